@@ -1,8 +1,8 @@
 import { z } from 'zod'
-import { type Answer, act, answer, defineCommand } from '../src/core/command.ts'
+import { type Answer, answer, defineCommand, planAction } from '../src/core/command.ts'
 import { isDirectMessage } from '../src/core/direct-messages.ts'
-import { Refused } from '../src/core/errors.ts'
-import { moment } from '../src/core/time.ts'
+import { UserError } from '../src/core/errors.ts'
+import { timestampMarkup } from '../src/core/time.ts'
 import { arg } from '../src/core/values/args.ts'
 import { nextBriefMs, parseBriefTime } from '../src/features/health/brief-time.ts'
 import type { Brief } from '../src/features/health/health-store.ts'
@@ -18,13 +18,13 @@ export default defineCommand({
     en: {
       summary: 'Post the health report in this channel every day',
       args: { at: 'In your time zone: 08:00, mon..fri 08:00, or off' },
-      words: {
+      strings: {
         title: 'Brief for {cluster} in this channel: {when} ({tz})',
         next: 'The next one comes on {time}. To stop it: `/pve brief off`',
         none: 'This channel gets no brief for {cluster}',
         start: 'To get one every day: `/pve brief 08:00`',
       },
-      refusals: {
+      errors: {
         'bad-brief-time': {
           says: '"{at}" is not one time of day, such as 08:00 or mon..fri 08:00.',
           hint: 'For a daily report: `brief 08:00`. For what has happened: `recap`.',
@@ -34,13 +34,13 @@ export default defineCommand({
     es: {
       summary: 'Publicar cada día el informe de salud en este canal',
       args: { at: 'En tu zona horaria: 08:00, de lunes a viernes 08:00, o bien off' },
-      words: {
+      strings: {
         title: 'Resumen de {cluster} en este canal: {when} ({tz})',
         next: 'El próximo llega el {time}. Para desactivarlo: `/pve brief off`',
         none: 'Este canal no recibe un resumen de {cluster}',
         start: 'Para recibir uno cada día: `/pve brief 08:00`',
       },
-      refusals: {
+      errors: {
         'bad-brief-time': {
           says: '«{at}» no es una hora del día, como 08:00 o de lunes a viernes 08:00.',
           hint: 'Para un informe diario: `brief 08:00`. Para saber qué pasó: `recap`.',
@@ -56,25 +56,25 @@ export default defineCommand({
     es: ['mándame el reporte diario {time}'],
   },
   examples: [
-    { say: 'brief 08:00', answers: true },
-    { say: 'brief mon..fri 07:30', answers: true },
-    { say: 'brief off', answers: true },
-    { say: 'brief 25:00', refuses: 'bad-brief-time' },
+    { input: 'brief 08:00', answers: true },
+    { input: 'brief mon..fri 07:30', answers: true },
+    { input: 'brief off', answers: true },
+    { input: 'brief 25:00', refuses: 'bad-brief-time' },
   ],
-  async plan({ args: { at }, services: { health }, cluster, channel, asker, say }) {
+  async plan({ args: { at }, services: { health }, cluster, channel, caller, translate }) {
     const describeBrief = (brief: Brief): Answer => ({
-      title: say('title', { ...brief }),
-      text: say('next', { time: moment(nextBriefMs(brief)!, asker) }),
+      title: translate('title', { ...brief }),
+      text: translate('next', { time: timestampMarkup(nextBriefMs(brief)!, caller) }),
     })
-    const noBriefCard = { title: say('none', { cluster }), text: say('start') }
+    const noBriefCard = { title: translate('none', { cluster }), text: translate('start') }
 
     const currentBrief = (await health.briefs()).find((brief) => brief.cluster === cluster && brief.target === channel)
     if (at === undefined) return answer(currentBrief ? describeBrief(currentBrief) : noBriefCard)
 
-    const emptyPlan = { shows: [], explain: { shell: [], clicks: [] } }
+    const emptyPlan = { fields: [], explain: { shell: [], clicks: [] } }
     if (/^(?:off|stop|no|desactivar)$/i.test(at)) {
       if (!currentBrief) return answer(noBriefCard)
-      return act({
+      return planAction({
         ...emptyPlan,
         title: noBriefCard.title,
         act: () => health.deleteBrief(currentBrief).then(() => ({ state: 'ok', ...noBriefCard })),
@@ -82,12 +82,12 @@ export default defineCommand({
     }
 
     const cronPattern = parseBriefTime(at)
-    if (cronPattern === undefined) throw new Refused('bad-brief-time', { arg: 'at', at })
+    if (cronPattern === undefined) throw new UserError('bad-brief-time', { arg: 'at', at })
 
-    const reader = isDirectMessage({ identity: asker.identity, target: channel }) ? asker.identity : undefined
-    const brief = { cluster, target: channel, reader, when: at, cronPattern, language: asker.language, tz: asker.tz }
+    const reader = isDirectMessage({ identity: caller.identity, target: channel }) ? caller.identity : undefined
+    const brief = { cluster, target: channel, reader, when: at, cronPattern, language: caller.language, tz: caller.tz }
     const card = describeBrief(brief)
-    return act({
+    return planAction({
       ...emptyPlan,
       title: card.title,
       act: () => health.saveBrief(brief).then(() => ({ state: 'ok', ...card })),

@@ -7,8 +7,8 @@ import { overviewCard } from '../src/cluster/ha/capacity/overview-card.ts'
 import { capacityTexts } from '../src/cluster/ha/capacity/texts.ts'
 import { findStorage } from '../src/cluster/storage/find-storage.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
-import { Refused } from '../src/core/errors.ts'
-import { reads } from '../src/core/needs.ts'
+import { UserError } from '../src/core/errors.ts'
+import { readPermissions } from '../src/core/needs.ts'
 import { arg, formatSize, GiB, MiB } from '../src/core/values/args.ts'
 
 const Args = z.object({
@@ -18,9 +18,9 @@ const Args = z.object({
   count: arg.integer({ min: 1, max: 1000 }).optional(),
 })
 
-const leastMemoryBytes = 16 * MiB
+const minMemoryBytes = 16 * MiB
 /** A larger size is a slip of the unit, such as `16384G`. */
-const mostMemoryBytes = 8192 * GiB
+const maxMemoryBytes = 8192 * GiB
 
 /** In a question about room, a size without a word for what it measures is the memory. */
 const sizeAndCount = 'memory:{size} count:{number}'
@@ -31,7 +31,7 @@ export default defineCommand({
   role: 'viewer',
   risk: 'reads',
   pools: 'shown',
-  needs: [reads.cluster, reads.guests, reads.nodes, reads.storages],
+  permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: Args,
   positionals: ['memory'],
   text: {
@@ -43,7 +43,7 @@ export default defineCommand({
         disk: 'Its disk size, such as 32G or Storage:32G. Default: 32G',
         count: 'How many such VMs. Default: 1',
       },
-      refusals: {
+      errors: {
         'too-much-memory': {
           says: '{given} is over the limit of {most} for one VM. Check the unit.',
           hint: 'capacity memory:16G',
@@ -62,7 +62,7 @@ export default defineCommand({
         disk: 'Tamaño de su disco, como 32G o Storage:32G. Por defecto: 32G',
         count: 'Cuántas VM así. Por defecto: 1',
       },
-      refusals: {
+      errors: {
         'too-much-memory': {
           says: '{given} supera el límite de {most} para una VM. Revisa la unidad.',
           hint: 'capacity memory:16G',
@@ -100,34 +100,34 @@ export default defineCommand({
     ],
   },
   examples: [
-    { say: 'capacity', answers: true },
-    { say: 'capacity memory:4G cores:2 disk:32G', answers: true },
-    { say: 'capacity memory:2G count:3', answers: true },
-    { say: 'capacity memory:16384G', refuses: 'too-much-memory' },
+    { input: 'capacity', answers: true },
+    { input: 'capacity memory:4G cores:2 disk:32G', answers: true },
+    { input: 'capacity memory:2G count:3', answers: true },
+    { input: 'capacity memory:16384G', refuses: 'too-much-memory' },
   ],
-  async plan({ args, proxmox, cluster, services, asker, signal }) {
+  async plan({ args, proxmox, cluster, services, caller, signal }) {
     const asksAboutNewGuests = Object.values(args).some((value) => value !== undefined)
-    if (!asksAboutNewGuests && asker.pools) throw new Refused('needs-size')
+    if (!asksAboutNewGuests && caller.pools) throw new UserError('needs-size')
     refuseAbsurdMemory(args.memory)
 
     const drainedNodes = (await services.drains.list(cluster)).map(({ node }) => node)
     const facts = await readCapacityFacts(proxmox, drainedNodes, signal)
-    if (asksAboutNewGuests) return answer(fitCard(facts, completeSize(args, facts, cluster), asker))
+    if (asksAboutNewGuests) return answer(fitCard(facts, completeSize(args, facts, cluster), caller))
 
-    const reader = { words: services.words[asker.language], texts: capacityTexts[asker.language] }
-    return answer(overviewCard(facts, cluster, reader))
+    const context = { strings: services.strings[caller.language], texts: capacityTexts[caller.language] }
+    return answer(overviewCard(facts, cluster, context))
   },
 })
 
 function refuseAbsurdMemory(bytes: number | undefined): void {
   if (bytes === undefined) return
-  if (bytes < leastMemoryBytes) throw new Refused('too-little-memory')
-  if (bytes > mostMemoryBytes) {
-    throw new Refused('too-much-memory', { given: formatSize(bytes), most: formatSize(mostMemoryBytes) })
+  if (bytes < minMemoryBytes) throw new UserError('too-little-memory')
+  if (bytes > maxMemoryBytes) {
+    throw new UserError('too-much-memory', { given: formatSize(bytes), most: formatSize(maxMemoryBytes) })
   }
 }
 
-/** Defaults and rounding are those of `vm create`. @throws Refused as `findStorage` */
+/** Defaults and rounding are those of `vm create`. @throws UserError as `findStorage` */
 function completeSize(args: z.output<typeof Args>, { storageConfigs }: CapacityFacts, cluster: string): WantedGuests {
   const defaults = presetDefaults.linux
   const { memory = defaults.memoryMiB * MiB, cores = defaults.cores, disk, count = 1 } = args

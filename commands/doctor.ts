@@ -21,7 +21,7 @@ export default defineCommand({
     en: {
       summary: 'Check the installation: configuration, Redis, chat, Proxmox endpoints and permissions',
       args: { show: 'all: one line per command; summary: commands without problems in one line' },
-      words: {
+      strings: {
         pass: 'All checks passed',
         unknown: 'No problems found, {unknown} checks without a result',
         warn: '{warn} warnings, {unknown} checks without a result',
@@ -37,7 +37,7 @@ export default defineCommand({
     es: {
       summary: 'Revisar la instalación: configuración, Redis, chat, endpoints de Proxmox y permisos',
       args: { show: 'all: una línea por comando; summary: los comandos sin problemas en una línea' },
-      words: {
+      strings: {
         pass: 'Todas las comprobaciones pasaron',
         unknown: 'No se encontraron problemas, {unknown} comprobaciones sin resultado',
         warn: '{warn} advertencias, {unknown} comprobaciones sin resultado',
@@ -56,14 +56,14 @@ export default defineCommand({
     es: ['diagnosticar'],
   },
   examples: [
-    { say: 'doctor', answers: true },
-    { say: 'doctor show:all', answers: true },
+    { input: 'doctor', answers: true },
+    { input: 'doctor show:all', answers: true },
   ],
-  async plan({ args, cluster, asker, services, say, signal }) {
-    const { labels, verdicts } = services.words[asker.language]
+  async plan({ args, cluster, caller, services, translate, signal }) {
+    const { labels, verdicts } = services.strings[caller.language]
     const clusters = cluster === '' ? {} : { clusters: [cluster] }
-    const all = problemsFirst(await services.doctor.examine({ language: asker.language, ...clusters, signal }))
-    const checks = args.show === 'all' ? all : groupQuietCommands(all, (count) => say('commands', { count }))
+    const all = problemsFirst(await services.doctor.examine({ language: caller.language, ...clusters, signal }))
+    const checks = args.show === 'all' ? all : groupQuietCommands(all, (count) => translate('commands', { count }))
 
     const count = (verdict: Verdict) => all.filter((check) => check.verdict === verdict).length
     const worst = worstOf(all)
@@ -71,15 +71,15 @@ export default defineCommand({
     const nextSteps = groupByNextStep(checks).filter(({ next }) => next.length > 0)
     const fields = nextSteps
       .slice(0, maxNextSteps)
-      .map(({ what, next }) => ({ name: say('next', { what }), value: next.join('\n') }))
+      .map(({ what, next }) => ({ name: translate('next', { what }), value: next.join('\n') }))
     const hiddenCount = nextSteps.length - maxNextSteps
-    if (hiddenCount > 0) fields.push({ name: say('more'), value: say('moreText', { count: hiddenCount }) })
+    if (hiddenCount > 0) fields.push({ name: translate('more'), value: translate('moreText', { count: hiddenCount }) })
 
     return answer({
-      title: say(worst, { fail: count('fail'), warn: count('warn'), unknown: count('unknown') }),
+      title: translate(worst, { fail: count('fail'), warn: count('warn'), unknown: count('unknown') }),
       state: states[worst],
       table: tableOf(
-        [say('check'), labels.status, say('found')],
+        [translate('check'), labels.status, translate('found')],
         checks.map(({ cluster, what, verdict, found }) => [
           cluster === undefined ? what : `${cluster}: ${what}`,
           { text: verdicts[verdict], tone: verdictTones[verdict] },

@@ -5,13 +5,13 @@ import { describeUnread } from '../src/cluster/guests/prediction.ts'
 import { asDetail } from '../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
 import type { GuestCondition } from '../src/core/evidence/guest-condition.ts'
-import { fill } from '../src/core/language.ts'
+import { interpolate } from '../src/core/language.ts'
 import { commandButton, type Field, optionalField, type Tone } from '../src/core/message.ts'
-import { reads } from '../src/core/needs.ts'
+import { readPermissions } from '../src/core/needs.ts'
 import { observe } from '../src/core/observed.ts'
 import { guestsStillDown, isStoppedByHa, type ObservedGuest } from '../src/features/incidents/affected.ts'
 import { incidentTitle } from '../src/features/incidents/cards/incident-card.ts'
-import { createReader, guestTitle } from '../src/features/incidents/cards/incident-lines.ts'
+import { createRenderContext, guestTitle } from '../src/features/incidents/cards/incident-lines.ts'
 import { describeNamedCauses } from '../src/features/incidents/faults/fault-card.ts'
 import { activeFaultsOf } from '../src/features/incidents/faults/guest-fault.ts'
 import { describeUnseenBeginning } from '../src/features/incidents/faults/time-ranges.ts'
@@ -29,13 +29,13 @@ export default defineCommand({
   aliases: { es: ['caídos'] },
   role: 'viewer',
   risk: 'reads',
-  needs: [reads.cluster, reads.guests, reads.nodes, reads.storages],
+  permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({}),
   text: {
     en: {
       summary: 'Which nodes and guests are down',
       args: {},
-      words: {
+      strings: {
         allUp: 'No failure is known: {nodeCount} nodes online, {runningCount} of {guestCount} guests running',
         quorumLost: 'no quorum',
         offlineCount: '{count} of {nodeCount} nodes down',
@@ -65,7 +65,7 @@ export default defineCommand({
     es: {
       summary: 'Qué nodos y guests están caídos',
       args: {},
-      words: {
+      strings: {
         allUp: 'Sin fallas conocidas: {nodeCount} nodos en línea, {runningCount} de {guestCount} guests en ejecución',
         quorumLost: 'sin quórum',
         offlineCount: '{count} de {nodeCount} nodos sin respuesta',
@@ -104,15 +104,15 @@ export default defineCommand({
     es: ['qué está caído', 'qué se cayó'],
   },
   lead: leadWithUps,
-  examples: [{ say: 'down', answers: true }],
-  async plan({ proxmox, cluster, asker, say, services, signal }) {
-    const reader = createReader(services.words, services.access, asker)
+  examples: [{ input: 'down', answers: true }],
+  async plan({ proxmox, cluster, caller, translate, services, signal }) {
+    const context = createRenderContext(services.strings, services.access, caller)
     const [{ nodes, guests, isQuorate }, incidents, outage, tasks] = await Promise.all([
       readCluster(proxmox, { isWanted: () => true, timeoutMs, signal }),
-      services.incidents.list({ cluster, live: true, most: 50 }),
+      services.incidents.list({ cluster, live: true, limit: 50 }),
       proxmox
         .resources({ signal })
-        .then((resources) => readStorageOutage(proxmox, resources, asker.language, { signal })),
+        .then((resources) => readStorageOutage(proxmox, resources, caller.language, { signal })),
       observe(proxmox.clusterTasks({ signal })),
     ])
 
@@ -126,61 +126,67 @@ export default defineCommand({
     const downSids = new Set(down.map(({ guest }) => guest))
     const faults = incidents.flatMap(activeFaultsOf).filter(({ fault }) => downSids.has(fault.guest))
 
-    const locate = (guest: ObservedGuest) => say('guest', { guest: guestTitle(guest), node: guest.node })
+    const locate = (guest: ObservedGuest) => translate('guest', { guest: guestTitle(guest), node: guest.node })
     const withWord = (guest: ObservedGuest) =>
-      `${locate(guest)}: ${guest.condition === 'start-failed' ? reader.words.ha.outlook.startFailed : guest.listedStatus}`
+      `${locate(guest)}: ${guest.condition === 'start-failed' ? context.strings.ha.outlook.startFailed : guest.listedStatus}`
     const listGuests = (group: readonly ObservedGuest[], describe = locate): string => {
       const lines = group.slice(0, maxGuests).map(describe)
       const restCount = group.length - lines.length
-      if (restCount > 0) lines.push(fill(reader.words.incidents.moreGuests, { count: restCount }))
+      if (restCount > 0) lines.push(interpolate(context.strings.incidents.moreGuests, { count: restCount }))
       return lines.join('\n')
     }
     const incidentLines = incidents.map((incident) =>
-      `${incidentTitle(incident, reader)} (\`incident show ${incident.id}\`) ${describeUnseenBeginning(incident, reader)}`.trim(),
+      `${incidentTitle(incident, context)} (\`incident show ${incident.id}\`) ${describeUnseenBeginning(incident, context)}`.trim(),
     )
 
     const counts = { nodeCount: nodes.length, runningCount: running.length, guestCount: guests.length }
     const problems: string[] = []
-    if (!isQuorate) problems.push(say('quorumLost'))
-    if (offline.length > 0) problems.push(say('offlineCount', { ...counts, count: offline.length }))
-    if (down.length > 0) problems.push(say('failedCount', { count: down.length }))
+    if (!isQuorate) problems.push(translate('quorumLost'))
+    if (offline.length > 0) problems.push(translate('offlineCount', { ...counts, count: offline.length }))
+    if (down.length > 0) problems.push(translate('failedCount', { count: down.length }))
     if (outage) problems.push(outage.summary)
-    if (unknownCount > 0) problems.push(say('unknownCount', { count: unknownCount }))
-    if (paused.length > 0) problems.push(say('pausedCount', { count: paused.length }))
-    if (!tasks.isKnown) problems.push(say('tasksUnknown'))
-    if (problems.length === 0 && incidents.length > 0) problems.push(say('incidentCount', { count: incidents.length }))
-    const verdict = problems.join(', ') || say('allUp', counts)
+    if (unknownCount > 0) problems.push(translate('unknownCount', { count: unknownCount }))
+    if (paused.length > 0) problems.push(translate('pausedCount', { count: paused.length }))
+    if (!tasks.isKnown) problems.push(translate('tasksUnknown'))
+    if (problems.length === 0 && incidents.length > 0)
+      problems.push(translate('incidentCount', { count: incidents.length }))
+    const verdict = problems.join(', ') || translate('allUp', counts)
 
     const card = {
       title: verdict.charAt(0).toUpperCase() + verdict.slice(1),
       fields: [
-        ...tonedField(say('nodes'), offline.join(', '), 'bad'),
-        ...tonedField(say('failed'), listGuests(failed), 'bad'),
-        ...tonedField(say('frozen'), listGuests(frozen), 'bad'),
-        ...tonedField(say('broken'), listGuests(broken, withWord), 'bad'),
-        ...optionalField(reader.words.labels.storage, outage && describeOutage(outage)),
-        ...optionalField(say('cause'), describeNamedCauses(faults, reader)),
-        ...tonedField(say('unknown'), listGuests(unknown), 'unknown'),
-        ...tonedField(say('unfamiliar'), listGuests(unfamiliar, withWord), 'unknown'),
-        ...tonedField(say('paused'), listGuests(paused), 'warning'),
-        ...tonedField(say('busy'), listGuests(busy), 'busy'),
-        ...optionalField(reader.words.say.warning, !tasks.isKnown && describeUnread(tasks.reason, reader.words)),
-        ...optionalField(say('stopped'), listGuests(stopped)).map(asDetail),
-        ...optionalField(say('incidents'), incidentLines.slice(0, maxIncidents).join('\n')),
+        ...tonedField(translate('nodes'), offline.join(', '), 'bad'),
+        ...tonedField(translate('failed'), listGuests(failed), 'bad'),
+        ...tonedField(translate('frozen'), listGuests(frozen), 'bad'),
+        ...tonedField(translate('broken'), listGuests(broken, withWord), 'bad'),
+        ...optionalField(context.strings.labels.storage, outage && describeOutage(outage)),
+        ...optionalField(translate('cause'), describeNamedCauses(faults, context)),
+        ...tonedField(translate('unknown'), listGuests(unknown), 'unknown'),
+        ...tonedField(translate('unfamiliar'), listGuests(unfamiliar, withWord), 'unknown'),
+        ...tonedField(translate('paused'), listGuests(paused), 'warning'),
+        ...tonedField(translate('busy'), listGuests(busy), 'busy'),
+        ...optionalField(
+          context.strings.common.warning,
+          !tasks.isKnown && describeUnread(tasks.reason, context.strings),
+        ),
+        ...optionalField(translate('stopped'), listGuests(stopped)).map(asDetail),
+        ...optionalField(translate('incidents'), incidentLines.slice(0, maxIncidents).join('\n')),
       ],
       actions: [
-        ...offline.map((name) => commandButton(`why ${name}`, say('why', { name }))),
-        ...down.map(({ guest, name }) => commandButton(`why ${vmidOfSid(guest)}`, say('why', { name }))),
-        ...paused.map(({ guest, name }) => commandButton(`vm resume ${vmidOfSid(guest)}`, say('resume', { name }))),
+        ...offline.map((name) => commandButton(`why ${name}`, translate('why', { name }))),
+        ...down.map(({ guest, name }) => commandButton(`why ${vmidOfSid(guest)}`, translate('why', { name }))),
+        ...paused.map(({ guest, name }) =>
+          commandButton(`vm resume ${vmidOfSid(guest)}`, translate('resume', { name })),
+        ),
       ].slice(0, maxButtons),
     }
 
-    if (!isQuorate) return answer({ ...card, state: 'failed', text: say('noQuorum') })
+    if (!isQuorate) return answer({ ...card, state: 'failed', text: translate('noQuorum') })
     if (offline.length > 0 || down.length > 0 || outage?.state === 'failed') return answer({ ...card, state: 'failed' })
     if (problems.length > 0) return answer({ ...card, state: 'warning' })
 
     // The text repeats the title, so only programs get it.
-    return answer({ ...card, state: 'ok', text: say('nothing'), abridged: { fields: card.fields } })
+    return answer({ ...card, state: 'ok', text: translate('nothing'), abridged: { fields: card.fields } })
   },
 })
 

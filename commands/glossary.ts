@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { answer, defineCommand, type Phrase } from '../src/core/command.ts'
-import { Refused } from '../src/core/errors.ts'
+import { UserError } from '../src/core/errors.ts'
 import type { Language } from '../src/core/language.ts'
 import { arg } from '../src/core/values/args.ts'
 import { closestTerms, findTerm, terms } from '../src/features/course/glossary.ts'
@@ -23,16 +23,16 @@ export default defineCommand({
     en: {
       summary: 'Explain a term, such as quorum or fencing',
       args: { term: 'Term. Default: all' },
-      words: { title: 'Glossary', term: 'Term', meaning: 'Meaning', more: 'Try: `/pve {command}`' },
-      refusals: {
+      strings: { title: 'Glossary', term: 'Term', meaning: 'Meaning', more: 'Try: `/pve {command}`' },
+      errors: {
         'unknown-term': { says: 'Unknown term: "{given}".', hint: 'See {lines}' },
       },
     },
     es: {
       summary: 'Explicar un término, como quórum o fencing',
       args: { term: 'Término. Por defecto: todos' },
-      words: { title: 'Glosario', term: 'Término', meaning: 'Significado', more: 'Prueba: `/pve {command}`' },
-      refusals: {
+      strings: { title: 'Glosario', term: 'Término', meaning: 'Significado', more: 'Prueba: `/pve {command}`' },
+      errors: {
         'unknown-term': { says: 'Término desconocido: «{given}».', hint: 'Mira {lines}' },
       },
     },
@@ -46,30 +46,33 @@ export default defineCommand({
     es: questionsAbout('es', 'qué es'),
   },
   examples: [
-    { say: 'glossary', answers: true },
-    { say: 'glossary quorum', answers: true },
-    { say: 'glossary weather', refuses: 'unknown-term' },
+    { input: 'glossary', answers: true },
+    { input: 'glossary quorum', answers: true },
+    { input: 'glossary weather', refuses: 'unknown-term' },
   ],
-  plan({ args, asker, say }) {
-    const { language } = asker
+  plan({ args, caller, translate }) {
+    const { language } = caller
     const all = terms.map((term) => term[language]).sort((a, b) => a.name.localeCompare(b.name, language))
 
     if (args.term === undefined) {
       return answer({
-        title: say('title'),
+        title: translate('title'),
         // Slack and Discord cut a table of this length, so the text above it lists all names.
         text: all.map(({ name }) => name).join(' · '),
-        table: { columns: [say('term'), say('meaning')], rows: all.map(({ name, means }) => [name, means]) },
+        table: {
+          columns: [translate('term'), translate('meaning')],
+          rows: all.map(({ name, means }) => [name, means]),
+        },
       })
     }
 
     const found = findTerm(args.term)
     if (!found) {
       const closest = closestTerms(args.term).map((term) => `\`glossary ${term[language].name.toLowerCase()}\``)
-      throw new Refused('unknown-term', { given: args.term.slice(0, 80), lines: closest.join(', ') || '`glossary`' })
+      throw new UserError('unknown-term', { given: args.term.slice(0, 80), lines: closest.join(', ') || '`glossary`' })
     }
 
     const { name, means } = found[language]
-    return answer({ title: name, text: `${means}\n${say('more', { command: found.command })}` })
+    return answer({ title: name, text: `${means}\n${translate('more', { command: found.command })}` })
   },
 })

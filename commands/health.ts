@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { asksAgent } from '../src/cluster/guests/network.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
-import { reads } from '../src/core/needs.ts'
+import { readPermissions } from '../src/core/needs.ts'
 import { arg } from '../src/core/values/args.ts'
 import { checkCard, healthCard, summarize } from '../src/features/health/cards.ts'
 import { checkIds, checks } from '../src/features/health/checks.ts'
@@ -13,7 +13,13 @@ export default defineCommand({
   aliases: { es: ['salud'] },
   role: 'viewer',
   risk: 'reads',
-  needs: [reads.cluster, reads.guests, reads.nodes, reads.storages, asksAgent],
+  permissions: [
+    readPermissions.cluster,
+    readPermissions.guests,
+    readPermissions.nodes,
+    readPermissions.storages,
+    asksAgent,
+  ],
   args: z.object({ check: arg.choice(checkIds).optional() }),
   positionals: ['check'],
   text: {
@@ -62,13 +68,13 @@ export default defineCommand({
   },
   lead: leadWithUps,
   examples: [
-    { say: 'health', answers: true },
-    { say: 'health backups', answers: true },
+    { input: 'health', answers: true },
+    { input: 'health backups', answers: true },
   ],
   async plan(context) {
-    const { args, services, cluster, asker } = context
+    const { args, services, cluster, caller } = context
     const summary = await summarize(services.health, cluster, await checkNow(context))
     const check = checks.find(({ id }) => id === args.check)
-    return answer(check ? checkCard(summary, check, asker) : healthCard(summary, asker))
+    return answer(check ? checkCard(summary, check, caller) : healthCard(summary, caller))
   },
 })

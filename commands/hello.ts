@@ -3,10 +3,10 @@ import { answer, defineCommand } from '../src/core/command.ts'
 import { isWorking } from '../src/core/evidence/guest-condition.ts'
 import { listUpNodes } from '../src/core/evidence/node-liveness.ts'
 import type { Values } from '../src/core/language.ts'
-import { reads } from '../src/core/needs.ts'
+import { readPermissions } from '../src/core/needs.ts'
 import { bestEffort } from '../src/core/observed.ts'
 import type { ProxmoxPort } from '../src/core/ports.ts'
-import { holds } from '../src/core/roles.ts'
+import { isRoleAtLeast } from '../src/core/roles.ts'
 import { arg } from '../src/core/values/args.ts'
 import { withInvitation } from '../src/features/course/invitation.ts'
 
@@ -16,14 +16,14 @@ export default defineCommand({
   role: 'anyone',
   risk: 'reads',
   cluster: false,
-  needs: [reads.cluster, reads.guests, reads.nodes],
+  permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({ to: arg.choice(['hello', 'thanks']).default('hello') }),
   positionals: ['to'],
   text: {
     en: {
       summary: 'Say hello; shows what to try first',
       args: { to: 'What you said: hello or thanks' },
-      words: {
+      strings: {
         hello: 'Hi{name}. I run Proxmox from chat.',
         thanks: "You're welcome{name}.",
         tryCluster: 'Try: `/pve status` · `/pve vm list` · `/pve vm create` · `/pve help`',
@@ -35,7 +35,7 @@ export default defineCommand({
     es: {
       summary: 'Saludar; muestra por dónde empezar',
       args: { to: 'Lo que dijiste: hola o gracias' },
-      words: {
+      strings: {
         hello: 'Hola{name}. Administro Proxmox desde el chat.',
         thanks: 'De nada{name}.',
         tryCluster: 'Prueba: `/pve status` · `/pve vm list` · `/pve vm create` · `/pve help`',
@@ -53,23 +53,23 @@ export default defineCommand({
     es: ['(hola|buenos días|quién eres|no sé qué hacer)', ['gracias', 'to:thanks']],
   },
   examples: [
-    { say: 'hello', answers: true },
-    { say: 'hola', answers: true },
+    { input: 'hello', answers: true },
+    { input: 'hola', answers: true },
   ],
-  async plan({ args, asker, cluster, proxmox, say, services, signal }) {
-    const person = services.access.person(asker.identity)?.name
-    const title = say(args.to, { name: person === undefined ? '' : `, ${person}` })
+  async plan({ args, caller, cluster, proxmox, translate, services, signal }) {
+    const person = services.access.person(caller.identity)?.name
+    const title = translate(args.to, { name: person === undefined ? '' : `, ${person}` })
     if (args.to === 'thanks') return answer({ title })
 
     // The greeting also works for people without a role, and while the cluster does not answer.
-    const state = holds(asker.role, 'viewer') && cluster !== '' ? await readState(proxmox, signal) : undefined
+    const state = isRoleAtLeast(caller.role, 'viewer') && cluster !== '' ? await readState(proxmox, signal) : undefined
 
     const isLoneHost = state?.node !== undefined
     const lines: string[] = []
-    if (state) lines.push(isLoneHost ? say('host', state) : say('cluster', { cluster, ...state }))
-    lines.push(say(isLoneHost ? 'tryHosts' : 'tryCluster'))
+    if (state) lines.push(isLoneHost ? translate('host', state) : translate('cluster', { cluster, ...state }))
+    lines.push(translate(isLoneHost ? 'tryHosts' : 'tryCluster'))
 
-    return answer(withInvitation({ title, text: lines.join('\n') }, services, asker.language))
+    return answer(withInvitation({ title, text: lines.join('\n') }, services, caller.language))
   },
 })
 

@@ -1,12 +1,12 @@
 import { z } from 'zod'
 import { type Answer, answer, defineCommand, type Plan } from '../src/core/command.ts'
-import { Refused } from '../src/core/errors.ts'
+import { UserError } from '../src/core/errors.ts'
 import { roles } from '../src/core/roles.ts'
 import { arg } from '../src/core/values/args.ts'
 import { parseChoice } from '../src/core/values/choice.ts'
 import { aboutAt, aboutCommand } from '../src/dialog/help/about-command.ts'
 import { aboutGroup, allCommands, firstPage } from '../src/dialog/help/lists.ts'
-import type { Extent, Reader } from '../src/dialog/help/reader.ts'
+import type { HelpContext, HelpLength } from '../src/dialog/help/reader.ts'
 import { withInvitation } from '../src/features/course/invitation.ts'
 import { tokenize } from '../src/syntax/parse.ts'
 
@@ -24,7 +24,7 @@ export default defineCommand({
     en: {
       summary: 'Show the commands, or how to use one of them',
       args: { command: 'Command or group, such as vm create or vm. Add all for everything' },
-      words: {
+      strings: {
         title: 'Commands',
         text: 'Details: `/pve help vm create`. Add `--explain` to a command to see its plan without running it.',
         plainWords: 'Write in plain words, such as “what is down?” or “start web1”, or type a command.',
@@ -73,7 +73,7 @@ export default defineCommand({
     es: {
       summary: 'Mostrar los comandos, o cómo usar uno de ellos',
       args: { command: 'Comando o grupo, por ejemplo vm create o vm. Agrega todos para ver todo' },
-      words: {
+      strings: {
         title: 'Comandos',
         text: 'Detalles: `/pve help vm create`. Agrega `--explain` a un comando para ver su plan sin ejecutarlo.',
         plainWords: 'Escribe con tus palabras, como «¿qué está caído?» o «inicia web1», o usa un comando.',
@@ -125,43 +125,50 @@ export default defineCommand({
     es: ['(ayuda|comandos|qué puedes hacer)'],
   },
   examples: [
-    { say: 'help', answers: true },
-    { say: 'help vm create', answers: true },
-    { say: 'help vm', answers: true },
-    { say: 'help all', answers: true },
-    { say: 'help at', answers: true },
-    { say: 'help xyzzy', refuses: 'unknown-command' },
+    { input: 'help', answers: true },
+    { input: 'help vm create', answers: true },
+    { input: 'help vm', answers: true },
+    { input: 'help all', answers: true },
+    { input: 'help at', answers: true },
+    { input: 'help xyzzy', refuses: 'unknown-command' },
   ],
-  async plan({ args, asker, cluster, channel, say, services }) {
+  async plan({ args, caller, cluster, channel, translate, services }) {
     const place = { cluster: cluster || undefined, channel }
-    const poolsByRole = await Promise.all(roles.map((role) => services.access.poolsOf(asker.identity, place, role)))
+    const poolsByRole = await Promise.all(roles.map((role) => services.access.poolsOf(caller.identity, place, role)))
     const inPools = new Map(roles.map((role, i) => [role, poolsByRole[i]!]))
 
-    const { language, role } = asker
-    const reader: Reader = { say: say as Reader['say'], language, services, place, role, inPools }
+    const { language, role } = caller
+    const context: HelpContext = {
+      translate: translate as HelpContext['translate'],
+      language,
+      services,
+      place,
+      role,
+      inPools,
+    }
 
     if (args.command === undefined) {
       const invite = (card: Answer): Answer => withInvitation({ text: '', ...card }, services, language)
-      return abridge(invite(allCommands(reader)), invite(firstPage(reader)))
+      return abridge(invite(allCommands(context)), invite(firstPage(context)))
     }
 
     const tokens = tokenize(args.command.replace(/^\/?(?:pve\s+)?/i, ''))
     const wantsAll = parseChoice(['all'], tokens.at(-1)?.text ?? '') !== undefined
     if (wantsAll) tokens.pop()
-    if (tokens.length === 0) return answer(allCommands(reader))
+    if (tokens.length === 0) return answer(allCommands(context))
 
-    const answerWith = (write: (extent: Extent) => Answer): Plan =>
+    const answerWith = (write: (extent: HelpLength) => Answer): Plan =>
       wantsAll ? answer(write('whole')) : abridge(write('for-programs'), write('short'))
 
     const typed = tokens.map(({ text }) => text.toLowerCase()).join(' ')
     const group = services.catalogue.groupNamed(typed)?.name
-    if (group !== undefined) return answerWith((extent) => aboutGroup(group, extent, reader))
+    if (group !== undefined) return answerWith((extent) => aboutGroup(group, extent, context))
 
-    if (atTopicPattern.test(typed)) return answer(aboutAt(reader))
+    if (atTopicPattern.test(typed)) return answer(aboutAt(context))
 
     const found = services.catalogue.findExact(tokens)
-    if (!found) throw new Refused('unknown-command', { given: typed.slice(0, 80) })
-    return answerWith((extent) => aboutCommand(found.entry, extent, reader))
+    if (!found) throw new UserError('unknown-command', { given: typed.slice(0, 80) })
+    return answerWith((extent) => aboutCommand(found.entry, extent, context))
   },
 })
 

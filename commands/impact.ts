@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { readCephLosses } from '../src/cluster/ceph/loss.ts'
 import { disarmedState } from '../src/cluster/guests/ha-state.ts'
-import { readSite, type SiteFacts } from '../src/cluster/guests/prediction.ts'
+import { type PlacementFacts, readPlacementFacts } from '../src/cluster/guests/prediction.ts'
 import { modelCluster } from '../src/cluster/ha/cluster-model.ts'
 import { judgeStop, readNodeStop } from '../src/cluster/ha/node-stop.ts'
 import { anyNodeImpactCard } from '../src/cluster/ha/prediction/any-node-card.ts'
@@ -10,9 +10,9 @@ import { type NodeFacts, nodeImpactCard, storageImpactCard } from '../src/cluste
 import { findStorage } from '../src/cluster/storage/find-storage.ts'
 import { closestMatches } from '../src/core/closest-matches.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
-import { Refused } from '../src/core/errors.ts'
-import { hasLeftCluster, listRemainingNodes, someNode } from '../src/core/evidence/node-liveness.ts'
-import { reads } from '../src/core/needs.ts'
+import { UserError } from '../src/core/errors.ts'
+import { hasLeftCluster, listRemainingNodes, pickClockNode } from '../src/core/evidence/node-liveness.ts'
+import { readPermissions } from '../src/core/needs.ts'
 import { arg } from '../src/core/values/args.ts'
 import type { Guest, StorageConfig } from '../src/proxmox/port.ts'
 
@@ -21,7 +21,7 @@ export default defineCommand({
   aliases: { es: ['impacto'] },
   role: 'viewer',
   risk: 'reads',
-  needs: [reads.cluster, reads.guests, reads.nodes, reads.storages],
+  permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({
     what: arg.node().optional(),
     kind: arg.choice(drillKinds).prefault('power'),
@@ -36,7 +36,7 @@ export default defineCommand({
         kind: 'How the node fails',
         storage: 'The storage that the node loses (kind:storage)',
       },
-      refusals: {
+      errors: {
         'already-offline': { says: 'Node {node} is already offline.', hint: 'why {node}' },
         'no-such-subject': {
           says: '{cluster} has no node or storage {given}. It has: {names}.',
@@ -55,7 +55,7 @@ export default defineCommand({
         kind: 'Cómo falla el nodo',
         storage: 'El almacenamiento que pierde el nodo (kind:storage)',
       },
-      refusals: {
+      errors: {
         'already-offline': { says: 'El nodo {node} ya está fuera de línea.', hint: 'why {node}' },
         'no-such-subject': {
           says: '{cluster} no tiene un nodo ni un almacenamiento {given}. Tiene: {names}.',
@@ -90,22 +90,22 @@ export default defineCommand({
     ],
   },
   examples: [
-    { say: 'impact pve1', answers: true },
-    { say: 'impact pve1 kind:migrate', answers: true },
-    { say: 'impact', answers: true },
-    { say: 'impact Storage', answers: true },
-    { say: 'impact pve1 kind:storage storage:Storage', answers: true },
-    { say: 'impact pve1 kind:storage', refuses: 'which-storage' },
-    { say: 'impact pve9', refuses: 'no-such-subject' },
+    { input: 'impact pve1', answers: true },
+    { input: 'impact pve1 kind:migrate', answers: true },
+    { input: 'impact', answers: true },
+    { input: 'impact Storage', answers: true },
+    { input: 'impact pve1 kind:storage storage:Storage', answers: true },
+    { input: 'impact pve1 kind:storage', refuses: 'which-storage' },
+    { input: 'impact pve9', refuses: 'no-such-subject' },
   ],
-  async plan({ args, proxmox, cluster, services, asker, signal }) {
-    const reader = { words: services.words[asker.language], language: asker.language }
+  async plan({ args, proxmox, cluster, services, caller, signal }) {
+    const context = { strings: services.strings[caller.language], language: caller.language }
     const [{ nodes, guests }, storages] = await Promise.all([
       proxmox.resources({ signal }),
       proxmox.storageConfig({ signal }),
     ])
 
-    const readFacts = async (look: SiteFacts, name: string): Promise<NodeFacts> => {
+    const readFacts = async (look: PlacementFacts, name: string): Promise<NodeFacts> => {
       const ip = look.status.members.find((member) => member.name === name)?.ip
       const ownParts = ip === undefined ? [] : await services.doctor.ownServicesAt([ip])
       return { look, ownParts, isHaDisarmed: disarmedState(look.ha) !== undefined }
@@ -117,7 +117,7 @@ export default defineCommand({
     if (named === undefined && kind !== 'storage' && remainingNodes.length > 0) {
       const vmids = chooseGuestsToRead(guests)
       const [look, cephLosses] = await Promise.all([
-        readSite(proxmox, ({ vmid }) => vmids.has(vmid), signal),
+        readPlacementFacts(proxmox, ({ vmid }) => vmids.has(vmid), signal),
         readCephLosses(
           proxmox,
           remainingNodes.map((node) => ({ node })),
@@ -129,16 +129,16 @@ export default defineCommand({
         stop: judgeStop(model, cephLosses[index]!, { node, kind }),
         facts: await readFacts(look, node),
       }))
-      return answer(anyNodeImpactCard(await Promise.all(losses), reader))
+      return answer(anyNodeImpactCard(await Promise.all(losses), context))
     }
 
-    const what = named ?? someNode({ nodes })
+    const what = named ?? pickClockNode({ nodes })
     const given = what.trim().toLowerCase()
     const node = nodes.find(({ name }) => name.toLowerCase() === given)
     const storage = storages.find((row) => row.storage.toLowerCase() === given)?.storage
     if (storage !== undefined && !node) {
-      const look = await readSite(proxmox, () => true, signal)
-      return answer(storageImpactCard(storage, undefined, look, reader.words))
+      const look = await readPlacementFacts(proxmox, () => true, signal)
+      return answer(storageImpactCard(storage, undefined, look, context.strings))
     }
 
     if (!node) {
@@ -146,19 +146,19 @@ export default defineCommand({
       const similar = closestMatches(what, names)
       const listed = similar.length > 0 ? similar : names
       const values = { cluster, given: what, names: listed.join(', '), first: listed[0] ?? '' }
-      throw new Refused('no-such-subject', values)
+      throw new UserError('no-such-subject', values)
     }
 
     const { name } = node
-    if (hasLeftCluster(node)) throw new Refused('already-offline', { node: name })
+    if (hasLeftCluster(node)) throw new UserError('already-offline', { node: name })
     if (args.kind === 'storage') {
       const lost = chooseLostStorage(args.storage, storages, name, cluster)
-      const look = await readSite(proxmox, (guest) => guest.node === name, signal)
-      return answer(storageImpactCard(lost, name, look, reader.words))
+      const look = await readPlacementFacts(proxmox, (guest) => guest.node === name, signal)
+      return answer(storageImpactCard(lost, name, look, context.strings))
     }
 
-    const { site: look, ...stop } = await readNodeStop(proxmox, { node: name, kind: args.kind }, signal)
-    return answer(nodeImpactCard(stop, await readFacts(look, name), reader))
+    const { snapshot: look, ...stop } = await readNodeStop(proxmox, { node: name, kind: args.kind }, signal)
+    return answer(nodeImpactCard(stop, await readFacts(look, name), context))
   },
 })
 
@@ -172,7 +172,7 @@ function chooseGuestsToRead(guests: readonly Guest[]): Set<number> {
   return new Set([...managed, ...others].slice(0, maxConfigReads).map(({ vmid }) => vmid))
 }
 
-/** @throws Refused `which-storage`, and as `findStorage` */
+/** @throws UserError `which-storage`, and as `findStorage` */
 function chooseLostStorage(
   given: string | undefined,
   storages: StorageConfig[],
@@ -183,5 +183,5 @@ function chooseLostStorage(
 
   const shared = storages.filter((row) => row.shared && (row.nodes?.includes(node) ?? true))
   const names = shared.map(({ storage }) => storage)
-  throw new Refused('which-storage', { node, names: names.join(', '), first: names[0] ?? '' })
+  throw new UserError('which-storage', { node, names: names.join(', '), first: names[0] ?? '' })
 }

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { act, answer, defineCommand } from '../src/core/command.ts'
+import { answer, defineCommand, planAction } from '../src/core/command.ts'
 import { languages } from '../src/core/language.ts'
 import { arg } from '../src/core/values/args.ts'
 
@@ -15,7 +15,7 @@ export default defineCommand({
     en: {
       summary: 'Show or change the language of your answers',
       args: { language: 'en or es. Default: show the current language' },
-      words: {
+      strings: {
         english: 'I answer you in English',
         spanish: 'Te respondo en español',
         other: 'Para español: `language es`',
@@ -25,7 +25,7 @@ export default defineCommand({
     es: {
       summary: 'Mostrar o cambiar el idioma de tus respuestas',
       args: { language: 'en o es. Por defecto: mostrar el idioma actual' },
-      words: {
+      strings: {
         english: 'I answer you in English',
         spanish: 'Te respondo en español',
         other: 'For English: `language en`',
@@ -45,23 +45,23 @@ export default defineCommand({
     ],
   },
   examples: [
-    { say: 'language', answers: true },
-    { say: 'language es', answers: true },
-    { say: 'language fr', refuses: 'bad-argument' },
+    { input: 'language', answers: true },
+    { input: 'language es', answers: true },
+    { input: 'language fr', refuses: 'bad-argument' },
   ],
-  plan({ args, asker, say, services }) {
+  plan({ args, caller, translate, services }) {
     // The answer is in the new language, not in the current one.
-    const titles = { en: say('english'), es: say('spanish') }
+    const titles = { en: translate('english'), es: translate('spanish') }
 
     const { language } = args
-    if (language === undefined) return answer({ title: titles[asker.language], text: say('other') })
+    if (language === undefined) return answer({ title: titles[caller.language], text: translate('other') })
 
-    return act({
-      title: say('will', { language }),
-      shows: [],
+    return planAction({
+      title: translate('will', { language }),
+      fields: [],
       explain: { shell: [], clicks: [] },
       async act() {
-        await services.preferences.setLanguage(asker.identity, language)
+        await services.preferences.setLanguage(caller.identity, language)
         return { state: 'ok', title: titles[language] }
       },
     })

@@ -1,12 +1,12 @@
 import { z } from 'zod'
-import { act, answer, type CommandWords, defineCommand, type PlanContext } from '../src/core/command.ts'
-import { Refused } from '../src/core/errors.ts'
+import { answer, type CommandStrings, defineCommand, type PlanContext, planAction } from '../src/core/command.ts'
+import { UserError } from '../src/core/errors.ts'
 import type { Language } from '../src/core/language.ts'
 import { commandButton, optionalField } from '../src/core/message.ts'
-import { formatDuration, plainMoments } from '../src/core/time.ts'
+import { formatDuration, timestampsAsText } from '../src/core/time.ts'
 import { arg } from '../src/core/values/args.ts'
 import { incidentTitle } from '../src/features/incidents/cards/incident-card.ts'
-import { createReader } from '../src/features/incidents/cards/incident-lines.ts'
+import { createRenderContext } from '../src/features/incidents/cards/incident-lines.ts'
 import { findIncident } from '../src/features/incidents/incident-commands.ts'
 import {
   findRecipient,
@@ -27,10 +27,10 @@ const args = z.object({
 
 type Context = PlanContext<
   z.output<typeof args>,
-  CommandWords & { words: Record<'whom' | 'noOncall' | 'how' | 'title' | 'oncall', string> }
+  CommandStrings & { strings: Record<'whom' | 'noOncall' | 'how' | 'title' | 'oncall', string> }
 >
 
-const mostOffered = 4
+const maxOffered = 4
 
 /** Wakes a colleague by direct message and push notification. Quiet hours and maintenance windows do not hold it back. */
 export default defineCommand({
@@ -48,7 +48,7 @@ export default defineCommand({
         text: 'Why you need them, in at most 300 characters',
         incident: 'Id. Default: the incident in whose thread you write',
       },
-      words: {
+      strings: {
         title: 'Page {person}',
         reason: 'Reason',
         whom: 'Whom do you want to page?',
@@ -56,7 +56,7 @@ export default defineCommand({
         noOncall: 'Nobody is on call.',
         how: 'To page somebody and say why, write `page NAME` and the reason.',
       },
-      refusals: {
+      errors: {
         'unknown-person': { says: 'Nobody in the team is named {given}, so nobody was paged.', hint: 'page' },
         'unknown-person-near': {
           says: 'Nobody in the team is named {given}, so nobody was paged. Similar names: {names}.',
@@ -98,7 +98,7 @@ export default defineCommand({
         text: 'Para qué lo necesitas, en 300 caracteres como máximo',
         incident: 'Id. Por defecto: el incidente en cuyo hilo escribes',
       },
-      words: {
+      strings: {
         title: 'Avisar a {person}',
         reason: 'Motivo',
         whom: '¿A quién quieres avisar?',
@@ -106,7 +106,7 @@ export default defineCommand({
         noOncall: 'Nadie está de guardia.',
         how: 'Para avisar a alguien y decirle por qué, escribe `page NAME` y el motivo.',
       },
-      refusals: {
+      errors: {
         'unknown-person': { says: 'Nadie del equipo se llama {given}, así que no se avisó a nadie.', hint: 'page' },
         'unknown-person-near': {
           says: 'Nadie del equipo se llama {given}, así que no se avisó a nadie. Nombres parecidos: {names}.',
@@ -161,15 +161,15 @@ export default defineCommand({
     ],
   },
   examples: [
-    { say: 'page ana the storage is full and I need help', answers: true },
-    { say: 'page oncall incident:i-4f2a9c', answers: true },
-    { say: 'page', answers: true },
-    { say: 'page anna', refuses: 'unknown-person-near' },
+    { input: 'page ana the storage is full and I need help', answers: true },
+    { input: 'page oncall incident:i-4f2a9c', answers: true },
+    { input: 'page', answers: true },
+    { input: 'page anna', refuses: 'unknown-person-near' },
   ],
   async plan(context) {
-    const { args, asker, channel, say, services } = context
-    const { pages, access, words } = services
-    if (services.student) throw new Refused('no-colleagues')
+    const { args, caller, channel, translate, services } = context
+    const { pages, access, strings } = services
+    if (services.student) throw new UserError('no-colleagues')
 
     const incident = await findSubject(context)
     if (args.person === undefined) return offerPeople(context, incident?.id)
@@ -177,28 +177,28 @@ export default defineCommand({
     const { person, reason } = await findRecipient(`${args.person} ${args.text ?? ''}`.trim(), channel, services)
     const personName = access.nameOf(person)
     const reach = pages.reachOf(person)
-    if (!isReachable(reach)) throw new Refused('cannot-be-paged', { person: personName })
+    if (!isReachable(reach)) throw new UserError('cannot-be-paged', { person: personName })
 
     const text = toPlainText(reason) || undefined
-    return act({
-      title: say('title', { person: personName }),
-      shows: optionalField(say('reason'), text),
+    return planAction({
+      title: translate('title', { person: personName }),
+      fields: optionalField(translate('reason'), text),
       explain: { shell: [], clicks: [] },
       async act(id) {
-        const sender = { by: asker.identity, byName: access.nameOf(asker.identity) }
+        const sender = { by: caller.identity, byName: access.nameOf(caller.identity) }
         const request: PageRequest = { id, ...sender, person, personName, ...reach, text, incident, atMs: Date.now() }
 
         const admission = await pages.send(request)
-        if (admission.kind === 'repeated') throw new Refused('just-paged', { person: personName })
+        if (admission.kind === 'repeated') throw new UserError('just-paged', { person: personName })
         if (admission.kind === 'limited') {
           const { count, withinMinutes: minutes } = pageLimit
           const wait = formatDuration(admission.waitMs / 1000)
-          throw new Refused('paged-too-often', { person: personName, count, minutes, wait })
+          throw new UserError('paged-too-often', { person: personName, count, minutes, wait })
         }
 
         return writeStatusCard(
           { request, notifications: [] },
-          { language: asker.language, words: words[asker.language] },
+          { language: caller.language, strings: strings[caller.language] },
         )
       },
     })
@@ -207,34 +207,39 @@ export default defineCommand({
 
 /** The incident that is named, else the one in whose thread the command is typed. */
 async function findSubject(context: Context): Promise<PageRequest['incident']> {
-  const { args, asker, channel, thread, services } = context
-  const conversation = { identity: asker.identity, target: channel, thread }
+  const { args, caller, channel, thread, services } = context
+  const conversation = { identity: caller.identity, target: channel, thread }
   const id = args.incident ?? (await services.alerts?.incidentOfThread(conversation))
   if (id === undefined) return undefined
 
   const incident = await findIncident(context, id)
   const writeTitle = (language: Language): string => {
-    const reader = createReader(services.words, services.access, { language, tz: asker.tz })
-    return nameClusterInTitle(plainMoments(incidentTitle(incident, reader)), incident.cluster, services.clusterNames)
+    const context = createRenderContext(services.strings, services.access, { language, tz: caller.tz })
+    return nameClusterInTitle(
+      timestampsAsText(incidentTitle(incident, context)),
+      incident.cluster,
+      services.clusterNames,
+    )
   }
   return { id: incident.id, titles: { en: writeTitle('en'), es: writeTitle('es') } }
 }
 
 /** Without a name nobody is paged. The buttons offer the person on call first. */
-async function offerPeople({ args, asker, say, services }: Context, incidentId: string | undefined) {
+async function offerPeople({ args, caller, translate, services }: Context, incidentId: string | undefined) {
   const { access } = services
   const [oncall] = await listOncall(services)
-  const colleagues = await listColleagues(asker.identity, services)
+  const colleagues = await listColleagues(caller.identity, services)
 
   const values: Record<string, string> = {}
   if (args.text !== undefined) values.text = toPlainText(args.text)
   if (incidentId !== undefined) values.incident = incidentId
 
-  const actions = colleagues.slice(0, mostOffered).map((person) => {
+  const actions = colleagues.slice(0, maxOffered).map((person) => {
     const line = formatFormLine({ path: 'page', values: { person, ...values } })
-    return commandButton(line, say('title', { person: access.nameOf(person) }))
+    return commandButton(line, translate('title', { person: access.nameOf(person) }))
   })
 
-  const whoIsOncall = oncall === undefined ? say('noOncall') : say('oncall', { person: access.nameOf(oncall) })
-  return answer({ title: say('whom'), text: `${whoIsOncall} ${say('how')}`, actions })
+  const whoIsOncall =
+    oncall === undefined ? translate('noOncall') : translate('oncall', { person: access.nameOf(oncall) })
+  return answer({ title: translate('whom'), text: `${whoIsOncall} ${translate('how')}`, actions })
 }

@@ -7,20 +7,20 @@ import { asDetail } from '../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
 import { isUp } from '../src/core/evidence/node-liveness.ts'
 import type { Field, State } from '../src/core/message.ts'
-import { reads } from '../src/core/needs.ts'
+import { readPermissions } from '../src/core/needs.ts'
 import { type Cell, tableOf } from '../src/core/table.ts'
 
 /** The votes of a cluster and what they mean, for somebody who hears of it for the first time. */
 export default defineCommand({
   role: 'viewer',
   risk: 'reads',
-  needs: [reads.cluster],
+  permissions: [readPermissions.cluster],
   args: z.object({}),
   text: {
     en: {
       summary: 'Who votes in the cluster, and how many more nodes it can lose',
       args: {},
-      words: {
+      strings: {
         lone: '{node} is not in a cluster',
         loneText: 'It needs no quorum. If it fails, no other node takes over its guests.',
         explained:
@@ -38,7 +38,7 @@ export default defineCommand({
     es: {
       summary: 'Quién vota en el clúster y cuántos nodos más puede perder',
       args: {},
-      words: {
+      strings: {
         lone: '{node} no está en un clúster',
         loneText: 'No necesita quórum. Si falla, ningún otro nodo toma sus guests.',
         explained:
@@ -63,15 +63,18 @@ export default defineCommand({
     ],
     es: ['tenemos quórum', 'cuántos nodos podemos perder'],
   },
-  examples: [{ say: 'quorum', answers: true }],
-  async plan({ proxmox, say, services, asker, signal }) {
-    const words = services.words[asker.language]
-    const { labels, nodeStates } = words
+  examples: [{ input: 'quorum', answers: true }],
+  async plan({ proxmox, translate, services, caller, signal }) {
+    const strings = services.strings[caller.language]
+    const { labels, nodeStates } = strings
 
     const status = await proxmox.clusterStatus({ signal })
     const { cluster, members } = status
     if (!cluster) {
-      return answer({ title: say('lone', { node: members[0]?.name ?? proxmox.cluster }), text: say('loneText') })
+      return answer({
+        title: translate('lone', { node: members[0]?.name ?? proxmox.cluster }),
+        text: translate('loneText'),
+      })
     }
 
     const voters = await readVotersOf(status, proxmox, { signal })
@@ -80,14 +83,14 @@ export default defineCommand({
     const areVotesKnown = votes.length > 0
 
     const advice: string[] = []
-    if (unread) advice.push(describeUnread(unread, words))
-    else if (!qdevice && members.length === 2) advice.push(say('two'))
-    else if (!qdevice && quorum.expected % 2 === 0) advice.push(say('even'))
-    if (!areVotesKnown) advice.push(say('votesUnread'))
+    if (unread) advice.push(describeUnread(unread, strings))
+    else if (!qdevice && members.length === 2) advice.push(translate('two'))
+    else if (!qdevice && quorum.expected % 2 === 0) advice.push(translate('even'))
+    if (!areVotesKnown) advice.push(translate('votesUnread'))
 
-    const fields: Field[] = [asDetail({ name: say('cluster'), value: cluster.name })]
-    if (quorum.offline.length > 0) fields.push({ name: say('offline'), value: quorum.offline.join(', ') })
-    for (const value of advice) fields.push({ name: words.say.warning, value })
+    const fields: Field[] = [asDetail({ name: translate('cluster'), value: cluster.name })]
+    if (quorum.offline.length > 0) fields.push({ name: translate('offline'), value: quorum.offline.join(', ') })
+    for (const value of advice) fields.push({ name: strings.common.warning, value })
 
     const countVotes = (node: string): number =>
       areVotesKnown ? (votes.find(({ name }) => name === node)?.votes ?? 0) : 1
@@ -101,17 +104,17 @@ export default defineCommand({
       ])
     if (qdevice) {
       const state: Cell = qdevice.isConnected
-        ? { text: say('connected'), tone: 'good' }
-        : { text: say('notConnected'), tone: 'bad' }
+        ? { text: translate('connected'), tone: 'good' }
+        : { text: translate('notConnected'), tone: 'bad' }
       rows.push(['QDevice', state, String(qdevice.votes), ''])
     }
 
     return answer({
-      title: describeQuorum(quorum, words),
+      title: describeQuorum(quorum, strings),
       state: judgeQuorum(quorum, advice),
-      text: say('explained'),
+      text: translate('explained'),
       fields,
-      table: tableOf([labels.node, labels.status, say('votes'), 'IP'], rows),
+      table: tableOf([labels.node, labels.status, translate('votes'), 'IP'], rows),
     })
   },
 })

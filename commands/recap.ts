@@ -1,10 +1,10 @@
 import { z } from 'zod'
 import { answer, defineCommand } from '../src/core/command.ts'
-import { Refused } from '../src/core/errors.ts'
+import { UserError } from '../src/core/errors.ts'
 import type { Locale } from '../src/core/language.ts'
-import { reads } from '../src/core/needs.ts'
+import { readPermissions } from '../src/core/needs.ts'
 import { arg } from '../src/core/values/args.ts'
-import { createReader } from '../src/features/incidents/cards/incident-lines.ts'
+import { createRenderContext } from '../src/features/incidents/cards/incident-lines.ts'
 import { buildRecap } from '../src/features/recap/build-recap.ts'
 import { type Present, readPresent, readSources } from '../src/features/recap/read-sources.ts'
 import { recapCard } from '../src/features/recap/recap-card.ts'
@@ -20,7 +20,7 @@ export default defineCommand({
   aliases: { es: ['recuento'] },
   role: 'viewer',
   risk: 'reads',
-  needs: [reads.guests, reads.nodes],
+  permissions: [readPermissions.guests, readPermissions.nodes],
   args: z.object({
     guest: arg.guest().optional(),
     since: arg.text({ longest: 60 }).optional(),
@@ -35,7 +35,7 @@ export default defineCommand({
         since: 'Such as 8h, 2d, yesterday, 22:00, mon or 2026-12-24. Default: 24h. At most 30 days',
         all: 'Attach every line as a file',
       },
-      refusals: {
+      errors: {
         'bad-since': {
           says: '"{given}" is no time. Give one such as 8h, 2d, yesterday, 22:00, mon or 2026-12-24.',
           hint: 'recap {subject}since:yesterday',
@@ -51,7 +51,7 @@ export default defineCommand({
         since: 'Como 8h, 2d, ayer, 22:00, lunes o 2026-12-24. Por defecto: 24h. Máximo 30 días',
         all: 'Adjuntar todas las líneas en un archivo',
       },
-      refusals: {
+      errors: {
         'bad-since': {
           says: '«{given}» no es un momento. Indica uno como 8h, 2d, ayer, 22:00, lunes o 2026-12-24.',
           hint: 'recap {subject}since:ayer',
@@ -97,23 +97,23 @@ export default defineCommand({
     ],
   },
   examples: [
-    { say: 'recap', answers: true },
-    { say: 'recap web1 since:yesterday', answers: true },
-    { say: 'recap pve2 since:8h', answers: true },
-    { say: 'recap since:90d', refuses: 'since-too-early' },
+    { input: 'recap', answers: true },
+    { input: 'recap web1 since:yesterday', answers: true },
+    { input: 'recap pve2 since:8h', answers: true },
+    { input: 'recap since:90d', refuses: 'since-too-early' },
   ],
-  async plan({ args, proxmox, cluster, asker, services }) {
+  async plan({ args, proxmox, cluster, caller, services }) {
     const context = { proxmox, services, cluster }
     const present = await readPresent(context)
-    const request = readRequest(args, present, asker)
-    const sinceMs = requireSince(request, present.nowMs, asker)
+    const request = readRequest(args, present, caller)
+    const sinceMs = requireSince(request, present.nowMs, caller)
 
     // A name cannot be looked up without the cluster. Asking once more gives the reason why it does not answer.
     if (request.guest !== undefined) present.resources ??= await proxmox.resources()
 
     const recap = buildRecap(await readSources(context, present, sinceMs), request.guest)
-    const reader = createReader(services.words, services.access, asker)
-    return answer(recapCard(recap, reader, { hasFile: args.all }))
+    const renderContext = createRenderContext(services.strings, services.access, caller)
+    return answer(recapCard(recap, renderContext, { hasFile: args.all }))
   },
 })
 
@@ -136,16 +136,16 @@ function readRequest(request: Request, { resources, nowMs }: Present, locale: Lo
   return time === undefined ? request : { since: time }
 }
 
-/** @throws Refused `bad-since`, `since-in-future`, `since-too-early` */
+/** @throws UserError `bad-since`, `since-in-future`, `since-too-early` */
 function requireSince({ guest, since = '24h' }: Request, nowMs: number, locale: Locale): number {
   const subject = guest !== undefined && /^[\w.-]+$/.test(guest) ? `${guest} ` : ''
   const values = { arg: 'since', given: since, subject, days: maxDays }
 
   const sinceMs = parseSince(since, nowMs, locale)
-  if (sinceMs === undefined) throw new Refused('bad-since', values)
-  if (sinceMs > nowMs) throw new Refused('since-in-future', values)
+  if (sinceMs === undefined) throw new UserError('bad-since', values)
+  if (sinceMs > nowMs) throw new UserError('since-in-future', values)
 
   // The date of 30 days ago is accepted from its beginning.
-  if (sinceMs < nowMs - (maxDays + 1) * dayMs) throw new Refused('since-too-early', values)
+  if (sinceMs < nowMs - (maxDays + 1) * dayMs) throw new UserError('since-too-early', values)
   return sinceMs
 }

@@ -1,8 +1,8 @@
 import { z } from 'zod'
-import { act, defineCommand } from '../src/core/command.ts'
-import { Refused } from '../src/core/errors.ts'
-import { reads } from '../src/core/needs.ts'
-import { moment } from '../src/core/time.ts'
+import { defineCommand, planAction } from '../src/core/command.ts'
+import { UserError } from '../src/core/errors.ts'
+import { readPermissions } from '../src/core/needs.ts'
+import { timestampMarkup } from '../src/core/time.ts'
 import { arg } from '../src/core/values/args.ts'
 import { listSubjects } from '../src/features/health/cards.ts'
 import { type Finding, ownerOf } from '../src/features/health/check.ts'
@@ -20,7 +20,7 @@ export default defineCommand({
   aliases: { es: ['posponer'] },
   role: 'operator',
   risk: 'changes',
-  needs: [reads.cluster, reads.guests, reads.nodes, reads.storages],
+  permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({
     check: arg.choice(checkIds),
     about: arg.text().optional(),
@@ -37,12 +37,12 @@ export default defineCommand({
         for: 'Such as 12h or 30d',
         end: 'Show them again now',
       },
-      words: {
+      strings: {
         title: 'Snoozed until {time}: {check} ({subjects})',
         ended: 'No longer snoozed: {check} ({subjects})',
         undo: 'To show the findings of this check again: `/pve snooze {id} end:true`',
       },
-      refusals: { 'no-such-finding': { says: 'The last check had no such finding.', hint: 'health {check}' } },
+      errors: { 'no-such-finding': { says: 'The last check had no such finding.', hint: 'health {check}' } },
     },
     es: {
       summary: 'Ocultar por un tiempo hallazgos del informe de salud',
@@ -52,12 +52,12 @@ export default defineCommand({
         for: 'Por ejemplo 12h o 30d',
         end: 'Mostrarlos de nuevo ahora',
       },
-      words: {
+      strings: {
         title: 'Pospuesto hasta el {time}: {check} ({subjects})',
         ended: 'Ya no está pospuesto: {check} ({subjects})',
         undo: 'Para mostrar de nuevo los hallazgos de esta comprobación: `/pve snooze {id} end:true`',
       },
-      refusals: { 'no-such-finding': { says: 'La última comprobación no tuvo ese hallazgo.', hint: 'health {check}' } },
+      errors: { 'no-such-finding': { says: 'La última comprobación no tuvo ese hallazgo.', hint: 'health {check}' } },
     },
   },
   phrases: {
@@ -65,12 +65,12 @@ export default defineCommand({
     es: ['ocultar las advertencias'],
   },
   examples: [
-    { say: 'snooze backups web1 for:30d', answers: true },
-    { say: 'snooze backups end:true', answers: true },
-    { say: 'snooze disks pve1', refuses: 'no-such-finding' },
+    { input: 'snooze backups web1 for:30d', answers: true },
+    { input: 'snooze backups end:true', answers: true },
+    { input: 'snooze disks pve1', refuses: 'no-such-finding' },
   ],
   async plan(context) {
-    const { args, services, cluster, asker, say } = context
+    const { args, services, cluster, caller, translate } = context
     const { health } = services
     const report = (await health.report(cluster)) ?? (await checkNow(context))
 
@@ -79,18 +79,18 @@ export default defineCommand({
       ({ check, finding }) => check.id === args.check && (!names || isAbout(finding, names)),
     )
     const [first] = findings
-    if (!first) throw new Refused('no-such-finding', { check: args.check })
+    if (!first) throw new UserError('no-such-finding', { check: args.check })
 
     const ids = new Set(findings.map(({ id }) => id))
     const values = {
-      check: first.check.title[asker.language],
+      check: first.check.title[caller.language],
       subjects: listSubjects(findings.map(({ finding }) => finding.subject)),
     }
-    const plan = { shows: [], explain: { shell: [], clicks: [] } }
+    const plan = { fields: [], explain: { shell: [], clicks: [] } }
 
     if (args.end) {
-      const title = say('ended', values)
-      return act({
+      const title = translate('ended', values)
+      return planAction({
         ...plan,
         title,
         async act() {
@@ -103,8 +103,8 @@ export default defineCommand({
     }
 
     const untilMs = health.now() + args.for * 1000
-    const title = say('title', { ...values, time: moment(untilMs, asker) })
-    return act({
+    const title = translate('title', { ...values, time: timestampMarkup(untilMs, caller) })
+    return planAction({
       ...plan,
       title,
       async act() {
@@ -112,7 +112,7 @@ export default defineCommand({
           ...current,
           ...Object.fromEntries([...ids].map((id) => [id, untilMs])),
         }))
-        return { state: 'ok', title, text: say('undo', { id: args.check }) }
+        return { state: 'ok', title, text: translate('undo', { id: args.check }) }
       },
     })
   },

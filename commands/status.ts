@@ -7,9 +7,9 @@ import { nodeRow } from '../src/cluster/nodes/describe-node.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
 import { isUp } from '../src/core/evidence/node-liveness.ts'
 import { readResources } from '../src/core/guests/find.ts'
-import { fill } from '../src/core/language.ts'
+import { interpolate } from '../src/core/language.ts'
 import type { Field, State } from '../src/core/message.ts'
-import { reads } from '../src/core/needs.ts'
+import { readPermissions } from '../src/core/needs.ts'
 import { observe } from '../src/core/observed.ts'
 import { tableOf } from '../src/core/table.ts'
 import { readHealthLine } from '../src/features/health/cards.ts'
@@ -29,7 +29,7 @@ import {
   toField,
   troubleLines,
 } from '../src/features/health/status-lines.ts'
-import { createReader } from '../src/features/incidents/cards/incident-lines.ts'
+import { createRenderContext } from '../src/features/incidents/cards/incident-lines.ts'
 import { leadWithUps } from '../src/features/power/answers/power-lead.ts'
 import { isShuttingDown } from '../src/features/power/planned-outage.ts'
 
@@ -41,13 +41,13 @@ export default defineCommand({
   aliases: { es: ['estado'] },
   role: 'viewer',
   risk: 'reads',
-  needs: [reads.cluster, reads.guests, reads.nodes, reads.storages],
+  permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({}),
   text: {
     en: {
       summary: 'The cluster on one card: quorum, nodes, high availability, storage, tasks, jobs',
       args: {},
-      words: {
+      strings: {
         title: 'Cluster {cluster}: {problems}',
         healthy: 'Cluster {cluster} is healthy: {nodes} nodes, {running} guests running',
         allOnline: '{count} nodes online',
@@ -107,7 +107,7 @@ export default defineCommand({
     es: {
       summary: 'El clúster en una tarjeta: quórum, nodos, alta disponibilidad, almacenamiento, tareas, trabajos',
       args: {},
-      words: {
+      strings: {
         title: 'Clúster {cluster}: {problems}',
         healthy: 'El clúster {cluster} funciona bien: {nodes} nodos, {running} guests en ejecución',
         allOnline: '{count} nodos en línea',
@@ -176,11 +176,11 @@ export default defineCommand({
     es: ['(todo bien|cómo está todo|qué pasa|estado del clúster)'],
   },
   lead: leadWithUps,
-  examples: [{ say: 'status', answers: true }],
-  async plan({ proxmox, cluster, say, services, asker, signal }) {
-    const words = services.words[asker.language]
-    const { labels } = words
-    const texts: Texts = { say: say as Texts['say'], words, language: asker.language }
+  examples: [{ input: 'status', answers: true }],
+  async plan({ proxmox, cluster, translate, services, caller, signal }) {
+    const strings = services.strings[caller.language]
+    const { labels } = strings
+    const texts: Texts = { translate: translate as Texts['translate'], strings, language: caller.language }
 
     const readVotes = async () => {
       const status = await proxmox.clusterStatus({ signal })
@@ -191,13 +191,13 @@ export default defineCommand({
       observe(readVotes()),
       observe(proxmox.haStatus({ signal })),
       observe(proxmox.clusterTasks({ signal })),
-      observe(services.jobs.list({ cluster, live: true, most: maxTasks })),
-      observe(services.incidents.list({ cluster, live: true, most: maxIncidents })),
+      observe(services.jobs.list({ cluster, live: true, limit: maxTasks })),
+      observe(services.incidents.list({ cluster, live: true, limit: maxIncidents })),
       services.drains.list(cluster),
     ])
     const shutdown = await services.power.readShutdown(cluster)
     const cephReading = storages.some(isCephType) ? await readCeph(proxmox, { signal }) : undefined
-    const ceph = cephReading ? summarizeCeph(cephReading, asker.language) : []
+    const ceph = cephReading ? summarizeCeph(cephReading, caller.language) : []
 
     // The state of what is on such a node is not known. The node's own row says that it is down.
     const downNodes = new Set(nodes.filter((node) => !isUp(node)).map(({ name }) => name))
@@ -212,37 +212,37 @@ export default defineCommand({
     const isHidden = (kind: string) => hidden.some(({ list }) => list === kind)
     let storage = storageLine(reachableStorages, texts)
     if (storage.state === 'ok' && isHidden('storages'))
-      storage = { ...storage, value: words.say.unknown, state: 'info' }
+      storage = { ...storage, value: strings.common.unknown, state: 'info' }
 
     const liveJobs = jobs.isKnown ? jobs.value : []
     const otherLines: Line[] = [
-      ...owedStartLines(shutdown, liveJobs, asker, texts),
+      ...owedStartLines(shutdown, liveJobs, caller, texts),
       ...troubleLines(guests, downNodes, texts),
       haSummary,
       storage,
       ...ceph.map((line) => ({ ...line, problem: `Ceph: ${line.value.split(' · ')[0]}` })),
       tasksLine(tasks, guests, texts),
       jobsLine(jobs, texts),
-      incidentsLine(incidents, createReader(services.words, services.access, asker), texts),
-      await readHealthLine(services.health, cluster, asker),
+      incidentsLine(incidents, createRenderContext(services.strings, services.access, caller), texts),
+      await readHealthLine(services.health, cluster, caller),
     ]
     const lines = [quorum, ...otherLines]
 
     const problems = listProblems({ nodes, quorum, otherLines, unknownGuestCount: counts.unknownCount }, texts)
     let state: State = lines.some((line) => line.state === 'failed') ? 'failed' : 'warning'
-    let title = say('title', { cluster, problems: problems.slice(0, maxProblemsInTitle).join(', ') })
+    let title = translate('title', { cluster, problems: problems.slice(0, maxProblemsInTitle).join(', ') })
     if (isShuttingDown(shutdown, liveJobs)) {
-      title = say('shuttingDown', { cluster })
+      title = translate('shuttingDown', { cluster })
     } else if (problems.length === 0) {
       state = 'ok'
-      title = say('healthy', { cluster, nodes: nodes.length, running: counts.running })
+      title = translate('healthy', { cluster, nodes: nodes.length, running: counts.running })
     }
 
-    const guestCounts = say(counts.unknownCount > 0 ? 'guestsUnknown' : 'guests', counts)
+    const guestCounts = translate(counts.unknownCount > 0 ? 'guestsUnknown' : 'guests', counts)
     const guestsField: Field = { name: labels.guests, value: guestCounts }
-    if (isHidden('guests') && counts.count === 0) guestsField.value = words.say.unknown
-    if (counts.running > 0 && findStorageOutage({ nodes, guests, storages }, cephReading, asker.language)) {
-      guestsField.short = say('guestsListed', counts)
+    if (isHidden('guests') && counts.count === 0) guestsField.value = strings.common.unknown
+    if (counts.running > 0 && findStorageOutage({ nodes, guests, storages }, cephReading, caller.language)) {
+      guestsField.short = translate('guestsListed', counts)
     }
 
     const drained = drains.filter(({ node }) => nodes.some(({ name }) => name === node))
@@ -252,11 +252,14 @@ export default defineCommand({
       fields: [
         ...lines.map(toField),
         guestsField,
-        ...drained.map(({ node }) => ({ name: say('drained'), value: fill(words.hosts.drained, { node }) })),
+        ...drained.map(({ node }) => ({
+          name: translate('drained'),
+          value: interpolate(strings.hosts.drained, { node }),
+        })),
       ],
       table: tableOf(
         [labels.node, labels.status, labels.cpu, labels.memory, labels.uptime],
-        nodes.map((node) => nodeRow(node, drains, words)),
+        nodes.map((node) => nodeRow(node, drains, strings)),
       ),
     })
   },

@@ -3,14 +3,14 @@ import { guestTitle } from '../src/cluster/guests/guest.ts'
 import { type Answer, answer, defineCommand } from '../src/core/command.ts'
 import { listUpNodes } from '../src/core/evidence/node-liveness.ts'
 import { findGuest, readResources } from '../src/core/guests/find.ts'
-import { fill } from '../src/core/language.ts'
-import { reads } from '../src/core/needs.ts'
+import { interpolate } from '../src/core/language.ts'
+import { readPermissions } from '../src/core/needs.ts'
 import { bestEffort } from '../src/core/observed.ts'
 import { tryWithin } from '../src/core/try-within.ts'
 import { arg } from '../src/core/values/args.ts'
 import { draw } from '../src/features/charts/draw.ts'
 import { toDataUrl } from '../src/features/png/data-url.ts'
-import type { Reader } from '../src/features/usage/describe-usage.ts'
+import type { RenderContext } from '../src/features/usage/describe-usage.ts'
 import {
   buildChart,
   collectFacts,
@@ -32,7 +32,7 @@ export default defineCommand({
   role: 'viewer',
   risk: 'reads',
   pools: 'shown',
-  needs: [reads.guests, reads.nodes],
+  permissions: [readPermissions.guests, readPermissions.nodes],
   args: z.object({ guest: arg.guest().optional() }),
   positionals: ['guest'],
   text: {
@@ -77,12 +77,12 @@ export default defineCommand({
     ],
   },
   examples: [
-    { say: 'top', answers: true },
-    { say: 'top web1', answers: true },
-    { say: 'top pve1', answers: true },
-    { say: 'top wbe1', refuses: 'unknown-guest-near' },
+    { input: 'top', answers: true },
+    { input: 'top web1', answers: true },
+    { input: 'top pve1', answers: true },
+    { input: 'top wbe1', refuses: 'unknown-guest-near' },
   ],
-  async plan({ args, proxmox, cluster, services, asker, signal }) {
+  async plan({ args, proxmox, cluster, services, caller, signal }) {
     // The list of guests needs the tasks too, and those who ask at the same moment share one request.
     const [{ nodes, guests }, tasks, earlier] = await Promise.all([
       readResources(proxmox, signal),
@@ -90,9 +90,16 @@ export default defineCommand({
       services.counters.read(cluster),
     ])
 
-    const { language, tz, pools } = asker
+    const { language, tz, pools } = caller
     const sees = pools === undefined ? 'everything' : 'own-pools'
-    const reader: Reader = { language, tz, sees, guests, texts: usageTexts[language], words: services.words[language] }
+    const context: RenderContext = {
+      language,
+      tz,
+      sees,
+      guests,
+      texts: usageTexts[language],
+      strings: services.strings[language],
+    }
     const readNode = (name: string) =>
       readUsage(proxmox, { nodes: nodes.filter((node) => node.name === name), guests, tasks }, earlier)
 
@@ -100,35 +107,35 @@ export default defineCommand({
       const hosts = new Set(guests.map(({ node }) => node))
       const shownNodes = nodes.filter(({ name }) => sees === 'everything' || hosts.has(name))
       const usage = await readUsage(proxmox, { nodes: shownNodes, guests, tasks }, earlier)
-      return answer(describeCluster(cluster, usage, reader))
+      return answer(describeCluster(cluster, usage, context))
     }
 
     const given = args.guest.toLowerCase()
     const node = nodes.find(({ name }) => name.toLowerCase() === given)
-    if (node) return answer(describeNode(await readNode(node.name), reader))
+    if (node) return answer(describeNode(await readNode(node.name), context))
 
     const guest = findGuest(guests, args.guest, cluster)
     const mayRun = !guest.template && ['running', 'unknown'].includes(guest.status)
-    if (!mayRun) return answer(describeIdleGuest(guest, reader))
+    if (!mayRun) return answer(describeIdleGuest(guest, context))
 
     // Proxmox lists the guests of an offline node as they last were, and would wait for that node's tasks in vain.
     const isOnline = listUpNodes(nodes).includes(guest.node)
     const readingPast = isOnline ? readGuestPast(proxmox, guest) : { history: [], tasks: [] }
     const [usage, past] = await Promise.all([readNode(guest.node), readingPast])
 
-    const facts = collectFacts(guest, usage, past, reader)
-    if (facts === 'no-statistics') return answer(describeUnmeasuredGuest(guest, usage, reader))
+    const facts = collectFacts(guest, usage, past, context)
+    if (facts === 'no-statistics') return answer(describeUnmeasuredGuest(guest, usage, context))
 
-    return answer(await addChart(describeGuest(facts, reader), facts, reader))
+    return answer(await addChart(describeGuest(facts, context), facts, context))
   },
 })
 
-async function addChart(card: Answer, facts: GuestFacts, reader: Reader): Promise<Answer> {
+async function addChart(card: Answer, facts: GuestFacts, context: RenderContext): Promise<Answer> {
   if (!facts.history.some(({ cpu }) => cpu !== undefined)) return card
 
-  const png = await tryWithin(chartTimeoutMs, (signal) => draw(buildChart(facts, reader), signal))
+  const png = await tryWithin(chartTimeoutMs, (signal) => draw(buildChart(facts, context), signal))
   if (!png) return card
 
-  const alt = fill(reader.texts.picture, { guest: guestTitle(facts.guest) })
+  const alt = interpolate(context.texts.picture, { guest: guestTitle(facts.guest) })
   return { ...card, image: { alt, url: toDataUrl(png) } }
 }

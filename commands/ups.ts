@@ -3,7 +3,7 @@ import { describeTokenFault, tokenTexts } from '../src/cluster/access/token-faul
 import { type Answer, answer, defineCommand } from '../src/core/command.ts'
 import type { Language } from '../src/core/language.ts'
 import { commandButton, type Field } from '../src/core/message.ts'
-import { formatDuration, moment } from '../src/core/time.ts'
+import { formatDuration, timestampMarkup } from '../src/core/time.ts'
 import { offerAbortShortcut } from '../src/features/power/answers/countdown-words.ts'
 import { leadWithCountdown } from '../src/features/power/answers/power-lead.ts'
 import { describeUpsRisk, findUpsRisks } from '../src/features/power/nut/risks.ts'
@@ -25,7 +25,7 @@ export default defineCommand({
     en: {
       summary: 'Whether the UPS is on mains power or on battery, and how long the battery lasts',
       args: {},
-      words: {
+      strings: {
         none: 'Quorum knows no UPS for this cluster',
         noneText:
           'A UPS is a battery that keeps servers running during a power cut. Quorum reads it through NUT (Network UPS Tools). Add this to the cluster in quorum.yaml and restart Quorum: `ups: { address: HOST, name: ups }`',
@@ -49,7 +49,7 @@ export default defineCommand({
     es: {
       summary: 'Si el UPS funciona con la red eléctrica o con batería, y cuánto dura la batería',
       args: {},
-      words: {
+      strings: {
         none: 'Quorum no conoce ningún UPS para este clúster',
         noneText:
           'Un UPS es una batería que mantiene encendidos los servidores durante un corte de energía. Quorum lo lee con NUT (Network UPS Tools). Agrega esto al clúster en quorum.yaml y reinicia Quorum: `ups: { address: HOST, name: ups }`',
@@ -86,10 +86,10 @@ export default defineCommand({
   },
   shortcut: offerAbortShortcut,
   lead: leadWithCountdown,
-  examples: [{ say: 'ups', answers: true }],
-  async plan({ proxmox, cluster, services, asker, say }) {
+  examples: [{ input: 'ups', answers: true }],
+  async plan({ proxmox, cluster, services, caller, translate }) {
     const { power } = services
-    const { language } = asker
+    const { language } = caller
 
     const [reading, record, { outage }, { faults }] = await Promise.all([
       power.readUps(cluster),
@@ -98,7 +98,11 @@ export default defineCommand({
       services.health.tokens(cluster),
     ])
     if (reading.state === 'not-configured') {
-      return answer({ title: say('none'), text: say('noneText'), actions: [commandButton('status', say('status'))] })
+      return answer({
+        title: translate('none'),
+        text: translate('noneText'),
+        actions: [commandButton('status', translate('status'))],
+      })
     }
 
     const rule = power.findUpsRule(cluster)
@@ -111,43 +115,43 @@ export default defineCommand({
     const actsInSilence = wasOnBattery && !outage.isStatusOutdated && !hasGivenUp
 
     const warnings = (status?.warnings ?? []).map((warning) => describeUpsWarning(warning, language))
-    if (rule && !status) warnings.push(say(actsInSilence ? 'ruleGoesOn' : 'ruleBlind'))
+    if (rule && !status) warnings.push(translate(actsInSilence ? 'ruleGoesOn' : 'ruleBlind'))
     warnings.push(...risks.map((risk) => describeUpsRisk(risk, language)))
     warnings.unshift(...faults.map((fault) => describeTokenFault(fault, language)))
 
     const canAct = !faults.some(({ kind }) => kind === 'act')
-    let ruleText = say('ruleOff')
-    if (rule) ruleText = canAct ? say('ruleOn', formatRule(rule)) : tokenTexts[language].noShutdown
+    let ruleText = translate('ruleOff')
+    if (rule) ruleText = canAct ? translate('ruleOn', formatRule(rule)) : tokenTexts[language].noShutdown
 
     const lastShutdown = measured
-      ? say('measured', {
+      ? translate('measured', {
           duration: formatMs(measured.durationMs),
           count: measured.guestCount,
-          when: moment(measured.endedAtMs, asker),
+          when: timestampMarkup(measured.endedAtMs, caller),
         })
-      : say('notMeasured')
+      : translate('notMeasured')
     const fields: Field[] = [
-      ...warnings.map((value) => ({ name: services.words[language].say.warning, value })),
-      { name: say('rule'), value: ruleText },
-      { name: say('lastShutdown'), value: lastShutdown },
+      ...warnings.map((value) => ({ name: services.strings[language].common.warning, value })),
+      { name: translate('rule'), value: ruleText },
+      { name: translate('lastShutdown'), value: lastShutdown },
     ]
 
     const isOnBattery = status ? status.source === 'battery' : wasOnBattery
     const isClusterDown = record?.phase === 'down'
-    const actions = isOnBattery && !isClusterDown ? [commandButton('cluster shutdown', say('shutDown'))] : []
+    const actions = isOnBattery && !isClusterDown ? [commandButton('cluster shutdown', translate('shutDown'))] : []
 
     if (reading.state === 'unknown') {
       const fault = describeUpsFault(reading.fault, language)
       if (!wasOnBattery)
-        return answer({ title: say('unknown'), state: 'stale', text: say('unknownText', fault), fields })
+        return answer({ title: translate('unknown'), state: 'stale', text: translate('unknownText', fault), fields })
 
-      const text = say('unknownInOutage', {
+      const text = translate('unknownInOutage', {
         ...fault,
-        when: moment(outage.readAtMs, asker),
+        when: timestampMarkup(outage.readAtMs, caller),
         source: describeUpsSource(outage.status, language),
         battery: describeBattery(outage.status, language),
       })
-      return answer({ title: say('unknown'), state: 'warning', text, fields, actions })
+      return answer({ title: translate('unknown'), state: 'warning', text, fields, actions })
     }
 
     const isWell = !isOnBattery && !reading.isBatteryLow && warnings.length === 0

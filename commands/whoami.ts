@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { answer, defineCommand } from '../src/core/command.ts'
 import type { Field } from '../src/core/message.ts'
-import { holds, roles } from '../src/core/roles.ts'
+import { isRoleAtLeast, roles } from '../src/core/roles.ts'
 import { knownClusters } from '../src/orders/choose-cluster.ts'
 
 /** Shows the asker's identity and role, also to people without a role. */
@@ -15,7 +15,7 @@ export default defineCommand({
     en: {
       summary: 'Show your identity and role in this channel',
       args: {},
-      words: {
+      strings: {
         title: 'You are {identity}',
         titleKnown: 'You are {person} ({identity})',
         identity: 'Identity',
@@ -35,7 +35,7 @@ export default defineCommand({
     es: {
       summary: 'Mostrar tu identidad y tu rol en este canal',
       args: {},
-      words: {
+      strings: {
         title: 'Eres {identity}',
         titleKnown: 'Eres {person} ({identity})',
         identity: 'Identidad',
@@ -57,10 +57,10 @@ export default defineCommand({
     en: ['(who am I|permissions|what are my permissions|what role do I have|am I admin)'],
     es: ['(quién soy|qué rol tengo)'],
   },
-  examples: [{ say: 'whoami', answers: true }],
-  async plan({ asker, cluster, channel, say, services }) {
-    const { labels, roles: names } = services.words[asker.language]
-    const { identity, role, language, tz } = asker
+  examples: [{ input: 'whoami', answers: true }],
+  async plan({ caller, cluster, channel, translate, services }) {
+    const { labels, roles: names } = services.strings[caller.language]
+    const { identity, role, language, tz } = caller
     const person = services.access.person(identity)
     const place = { cluster: cluster || undefined, channel }
     const admins = services.access.whoMay('admin', place)
@@ -69,29 +69,31 @@ export default defineCommand({
     // If somebody has several roles in a pool, only the highest is shown.
     const inPools = roles.flatMap((role, i) => {
       const pools = poolsByRole[i]!.filter((pool) => !poolsByRole[i + 1]?.includes(pool))
-      return holds(asker.role, role) || pools.length === 0 ? [] : [`${names[role]}: ${pools.join(', ')}`]
+      return isRoleAtLeast(caller.role, role) || pools.length === 0 ? [] : [`${names[role]}: ${pools.join(', ')}`]
     })
     const clusters = await knownClusters({ identity, target: channel }, services)
 
     const fields: Field[] = [
-      { name: say('identity'), value: (person?.ids ?? [identity]).join(', ') },
-      { name: say('person'), value: person?.name ?? say('nobody') },
-      { name: labels.role, value: role === undefined ? say('noRole') : names[role] },
+      { name: translate('identity'), value: (person?.ids ?? [identity]).join(', ') },
+      { name: translate('person'), value: person?.name ?? translate('nobody') },
+      { name: labels.role, value: role === undefined ? translate('noRole') : names[role] },
     ]
-    if (inPools.length > 0) fields.push({ name: say('inPools'), value: inPools.join('\n') })
+    if (inPools.length > 0) fields.push({ name: translate('inPools'), value: inPools.join('\n') })
     if (cluster || clusters.length > 0) {
-      fields.push({ name: labels.cluster, value: cluster || say('noCluster', { clusters: clusters.join(', ') }) })
+      fields.push({ name: labels.cluster, value: cluster || translate('noCluster', { clusters: clusters.join(', ') }) })
     }
 
     const whoGivesRoles =
-      admins.length > 0 ? say('givesValue', { admins: admins.join(', '), identity }) : say('givesNobody', { identity })
+      admins.length > 0
+        ? translate('givesValue', { admins: admins.join(', '), identity })
+        : translate('givesNobody', { identity })
     fields.push(
-      { name: say('language'), value: say('languageValue', { language }) },
-      { name: say('tz'), value: tz },
-      { name: say('gives'), value: whoGivesRoles },
+      { name: translate('language'), value: translate('languageValue', { language }) },
+      { name: translate('tz'), value: tz },
+      { name: translate('gives'), value: whoGivesRoles },
     )
 
-    const title = person ? say('titleKnown', { person: person.name, identity }) : say('title', { identity })
+    const title = person ? translate('titleKnown', { person: person.name, identity }) : translate('title', { identity })
     return answer({ title, fields })
   },
 })

@@ -1,10 +1,10 @@
 import { z } from 'zod'
 import { readStorageOutage } from '../src/cluster/ceph/storage-outages.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
-import { reads } from '../src/core/needs.ts'
+import { readPermissions } from '../src/core/needs.ts'
 import { arg } from '../src/core/values/args.ts'
-import { createReader } from '../src/features/incidents/cards/incident-lines.ts'
-import { explainGuest, readWhySite } from '../src/features/incidents/verdicts/explain-guest.ts'
+import { createRenderContext } from '../src/features/incidents/cards/incident-lines.ts'
+import { explainGuest, readGuestContext } from '../src/features/incidents/verdicts/explain-guest.ts'
 import { explainNode } from '../src/features/incidents/verdicts/explain-node.ts'
 import { readNodeHistory } from '../src/features/incidents/verdicts/node-history.ts'
 import { leadWithPowerCut } from '../src/features/power/answers/power-lead.ts'
@@ -14,7 +14,7 @@ export default defineCommand({
   aliases: { es: ['porqué'] },
   role: 'viewer',
   risk: 'reads',
-  needs: [reads.cluster, reads.guests, reads.nodes, reads.storages],
+  permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({ guest: arg.guest() }),
   positionals: ['guest'],
   text: {
@@ -59,22 +59,22 @@ export default defineCommand({
   },
   lead: leadWithPowerCut,
   examples: [
-    { say: 'why web1', answers: true },
-    { say: 'why vm:100', answers: true },
-    { say: 'why pve1', answers: true },
+    { input: 'why web1', answers: true },
+    { input: 'why vm:100', answers: true },
+    { input: 'why pve1', answers: true },
   ],
   async plan(context) {
-    const { args, proxmox, services, asker, signal } = context
-    const site = await readWhySite(context)
+    const { args, proxmox, services, caller, signal } = context
+    const snapshot = await readGuestContext(context)
 
-    const node = site.nodes.find(({ name }) => name.toLowerCase() === args.guest.trim().toLowerCase())
-    if (!node) return answer(await explainGuest(context, site, args.guest))
+    const node = snapshot.nodes.find(({ name }) => name.toLowerCase() === args.guest.trim().toLowerCase())
+    if (!node) return answer(await explainGuest(context, snapshot, args.guest))
 
     const [history, outage] = await Promise.all([
       readNodeHistory(proxmox, node, { services, signal }),
-      readStorageOutage(proxmox, { ...site, nodes: [node] }, asker.language, { signal }),
+      readStorageOutage(proxmox, { ...snapshot, nodes: [node] }, caller.language, { signal }),
     ])
-    const facts = { name: node.name, site, incidents: site.incidents, history, outage, role: asker.role }
-    return answer(explainNode(facts, createReader(services.words, services.access, asker)))
+    const facts = { name: node.name, snapshot, incidents: snapshot.incidents, history, outage, role: caller.role }
+    return answer(explainNode(facts, createRenderContext(services.strings, services.access, caller)))
   },
 })

@@ -10,7 +10,7 @@ const { createProgram }: typeof import('./app/cli/program.ts') = existsSync(bund
 /**
  * Errors that the person at the terminal can fix. Compared by name, so that their files are loaded only when needed.
  */
-const expectedErrors = ['UserError', 'ConfigFaults', 'NoPrivateRedis', 'StoreRefused']
+const expectedErrors = ['CliError', 'ConfigFaults', 'NoPrivateRedis', 'StoreRefused']
 
 // `quorum help worker` is another way to write `quorum worker --help`.
 const typed = process.argv.slice(2)

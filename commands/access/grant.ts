@@ -14,10 +14,10 @@ import {
 } from '../../src/cluster/access/granting.ts'
 import { findWantedAccess, smallestRole } from '../../src/cluster/access/least-access.ts'
 import { collectionOf } from '../../src/cluster/access/rights.ts'
-import { answer, defineCommand, run } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
-import { someNode } from '../../src/core/evidence/node-liveness.ts'
-import { reads } from '../../src/core/needs.ts'
+import { answer, defineCommand, planJob } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
+import { pickClockNode } from '../../src/core/evidence/node-liveness.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { shellLine } from '../../src/core/shell.ts'
 import { arg } from '../../src/core/values/args.ts'
 import type { AccessRole } from '../../src/proxmox/port.ts'
@@ -34,7 +34,12 @@ export default defineCommand({
   role: 'admin',
   risk: 'endangers',
   approval: 'access',
-  needs: [reads.guests, reads.nodes, reads.storages, { path: '/access', privileges: ['Sys.Audit'] }],
+  permissions: [
+    readPermissions.guests,
+    readPermissions.nodes,
+    readPermissions.storages,
+    { path: '/access', privileges: ['Sys.Audit'] },
+  ],
   args: z.object({
     who: arg.text(),
     path: arg.text(),
@@ -59,7 +64,7 @@ export default defineCommand({
         propagate: 'Apply it below the path too',
         everything: 'Yes: confirm full control of the cluster',
       },
-      words: {
+      strings: {
         title: 'Give {who} the role {role} on {path}',
         so: '{who} already has the role {role} on {path}',
         smallest: 'Smallest role',
@@ -72,7 +77,7 @@ export default defineCommand({
         ours: "This changes Quorum's own permissions.",
         clickFill: 'Path {path}, {who}, role {role}, propagate {propagate}; then Add',
       },
-      refusals: {
+      errors: {
         'access-no-role': {
           says: 'No role includes all of {wanted}.',
           hint: '{line}   # then: access grant … role:{name}',
@@ -88,7 +93,7 @@ export default defineCommand({
         propagate: 'Aplicarlo también debajo de la ruta',
         everything: 'Sí: confirma el control total del clúster',
       },
-      words: {
+      strings: {
         title: 'Dar a {who} el rol {role} en {path}',
         so: '{who} ya tiene el rol {role} en {path}',
         smallest: 'El rol más pequeño',
@@ -101,7 +106,7 @@ export default defineCommand({
         ours: 'Esto cambia los permisos del propio Quorum.',
         clickFill: 'Path {path}, {who}, rol {role}, propagate {propagate}; después Add',
       },
-      refusals: {
+      errors: {
         'access-no-role': {
           says: 'Ningún rol incluye todo esto: {wanted}.',
           hint: '{line}   # después: access grant … role:{name}',
@@ -114,17 +119,17 @@ export default defineCommand({
     es: ['dar (acceso|permisos) en proxmox'],
   },
   examples: [
-    { say: 'access grant ana@pve role:PVEVMUser path:/pool/web', plans: 'access-change' },
-    { say: 'access grant ana@pve may:power path:vm:100', plans: 'access-change' },
-    { say: 'access grant helpdesk may:"vm start" path:/pool/web', plans: 'access-change' },
-    { say: 'access grant ana@pve role:Administrator path:/', refuses: 'access-everything' },
-    { say: 'access grant quorum@pve!read role:PVEAdmin path:/', refuses: 'access-ours' },
-    { say: 'access grant luis@pve role:PVEVMUser path:/', refuses: 'access-who' },
-    { say: 'access grant ana@pve role:PVEVMUser path:/vms/999', refuses: 'access-absent' },
-    { say: 'access grant ana@pve path:/', asks: true },
+    { input: 'access grant ana@pve role:PVEVMUser path:/pool/web', plans: 'access-change' },
+    { input: 'access grant ana@pve may:power path:vm:100', plans: 'access-change' },
+    { input: 'access grant helpdesk may:"vm start" path:/pool/web', plans: 'access-change' },
+    { input: 'access grant ana@pve role:Administrator path:/', refuses: 'access-everything' },
+    { input: 'access grant quorum@pve!read role:PVEAdmin path:/', refuses: 'access-ours' },
+    { input: 'access grant luis@pve role:PVEVMUser path:/', refuses: 'access-who' },
+    { input: 'access grant ana@pve role:PVEVMUser path:/vms/999', refuses: 'access-absent' },
+    { input: 'access grant ana@pve path:/', asks: true },
   ],
-  async plan({ args, proxmox, cluster, say, services, asker, signal }) {
-    const { language } = asker
+  async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
+    const { language } = caller
     const [facts, quorumTokens, resources, version] = await Promise.all([
       readAccess(proxmox, signal),
       services.ownTokens(cluster),
@@ -148,43 +153,48 @@ export default defineCommand({
     const change = { ...subject, path, roles: [role.name], propagate, remove: false }
     const line = `access grant ${who} role:${role.name} path:${path}`
     refuseUnconfirmed(facts, change, { own: quorumTokens.all, ours, everything, line })
-    if (isApplied(facts.acl, change)) return answer({ title: say('so', values), state: 'ok' })
+    if (isApplied(facts.acl, change)) return answer({ title: translate('so', values), state: 'ok' })
 
     const effect = difference(facts, change)
-    const shows = changeFields(change, effect, language)
+    const fields = changeFields(change, effect, language)
     if (choice)
-      shows.push({ name: say('smallest'), value: say('smallestText', { role: role.name, wanted: choice.wanted }) })
+      fields.push({
+        name: translate('smallest'),
+        value: translate('smallestText', { role: role.name, wanted: choice.wanted }),
+      })
 
     const warnings: string[] = []
-    if (isOurs(subject, quorumTokens.all, facts.groups)) warnings.push(say('ours'))
+    if (isOurs(subject, quorumTokens.all, facts.groups)) warnings.push(translate('ours'))
     if (effect.shadowed.length > 0)
-      warnings.push(say('shadows', { roles: describeRoles(effect.shadowed, language), path }))
-    if (givesRights(role)) warnings.push(say('gives', values))
+      warnings.push(translate('shadows', { roles: describeRoles(effect.shadowed, language), path }))
+    if (givesRights(role)) warnings.push(translate('gives', values))
     if (choice && choice.surplus.length > 0) {
-      warnings.push(say('surplus', { role: role.name, surplus: choice.surplus.join(', '), line: choice.addRoleLine }))
+      warnings.push(
+        translate('surplus', { role: role.name, surplus: choice.surplus.join(', '), line: choice.addRoleLine }),
+      )
     }
-    for (const need of access?.elsewhere ?? []) {
-      const otherPath = collectionOf(need.path)
+    for (const permission of access?.elsewhere ?? []) {
+      const otherPath = collectionOf(permission.path)
       const otherLine = `access grant ${who} may:"${activity}" path:${otherPath}`
-      const privileges = need.privileges.join(', ')
-      warnings.push(say('elsewhere', { access: activity, privileges, path: otherPath, line: otherLine }))
+      const privileges = permission.privileges.join(', ')
+      warnings.push(translate('elsewhere', { access: activity, privileges, path: otherPath, line: otherLine }))
     }
-    if (type === 'token') warnings.push(say('token', { user: who.split('!')[0]! }))
+    if (type === 'token') warnings.push(translate('token', { user: who.split('!')[0]! }))
     warnings.push(...tokenWarnings(quorumTokens.access, language))
 
     let shellCommand = shellLine`pveum acl modify ${path} --${type}s ${who} --roles ${role.name}`
     if (!propagate) shellCommand += ' --propagate 0'
 
-    return run(accessChange.job({ ...change, ours }), {
-      title: say('title', values),
-      node: someNode(resources),
-      shows,
+    return planJob(accessChange.job({ ...change, ours }), {
+      title: translate('title', values),
+      node: pickClockNode(resources),
+      fields,
       warnings,
       explain: {
         shell: [shellCommand],
         clicks: [
           `Datacenter → Permissions → Add → ${dialogs[type]}`,
-          say('clickFill', { ...values, propagate: propagate ? '✓' : '–' }),
+          translate('clickFill', { ...values, propagate: propagate ? '✓' : '–' }),
         ],
       },
       state: { before: effect.before, privileges: role.privileges },
@@ -194,7 +204,7 @@ export default defineCommand({
 
 /**
  * Finds the smallest role with these privileges, and writes the shell command that creates a role with exactly them.
- * @throws Refused `access-no-role` if no role has all of them
+ * @throws UserError `access-no-role` if no role has all of them
  */
 function chooseSmallestRole(roles: readonly AccessRole[], privileges: string[], activity = '') {
   const wanted = privileges.join(', ')
@@ -202,7 +212,7 @@ function chooseSmallestRole(roles: readonly AccessRole[], privileges: string[], 
   const addRoleLine = `pveum role add ${newRoleName} --privs "${privileges.join(',')}"`
 
   const smallest = smallestRole(roles, privileges)
-  if (!smallest) throw new Refused('access-no-role', { wanted, line: addRoleLine, name: newRoleName })
+  if (!smallest) throw new UserError('access-no-role', { wanted, line: addRoleLine, name: newRoleName })
   return { ...smallest, wanted, addRoleLine }
 }
 

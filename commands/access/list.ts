@@ -14,14 +14,14 @@ export default defineCommand({
   aliases: { es: ['listar'] },
   role: 'admin',
   risk: 'reads',
-  needs: [{ path: '/access', privileges: ['Sys.Audit'] }],
+  permissions: [{ path: '/access', privileges: ['Sys.Audit'] }],
   args: z.object({ who: arg.text().optional(), path: arg.text().optional() }),
   positionals: ['who'],
   text: {
     en: {
       summary: 'List who has which role on which path',
       args: { who: 'User, group or token', path: 'Only this path' },
-      words: {
+      strings: {
         title: 'Permissions: {count}',
         titleOf: 'Permissions of {who}: {count}',
         none: 'No entries. The token `read` may lack the privilege to see them.',
@@ -37,7 +37,7 @@ export default defineCommand({
     es: {
       summary: 'Listar quién tiene qué rol en qué ruta',
       args: { who: 'Usuario, grupo o token', path: 'Solo esta ruta' },
-      words: {
+      strings: {
         title: 'Permisos: {count}',
         titleOf: 'Permisos de {who}: {count}',
         none: 'No hay entradas. Quizá al token `read` le falta el privilegio para verlas.',
@@ -56,13 +56,13 @@ export default defineCommand({
     es: ['quién tiene acceso'],
   },
   examples: [
-    { say: 'access list', answers: true },
-    { say: 'access list ana@pve path:/pool/web', answers: true },
-    { say: 'access list nobody@pve', refuses: 'access-who' },
-    { say: 'access list path:/nowhere', refuses: 'access-path' },
+    { input: 'access list', answers: true },
+    { input: 'access list ana@pve path:/pool/web', answers: true },
+    { input: 'access list nobody@pve', refuses: 'access-who' },
+    { input: 'access list path:/nowhere', refuses: 'access-path' },
   ],
-  async plan({ args, proxmox, cluster, say, services, asker, signal }) {
-    const words = services.words[asker.language]
+  async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
+    const strings = services.strings[caller.language]
     const [facts, quorumTokens] = await Promise.all([readAccess(proxmox, signal), services.ownTokens(cluster)])
 
     const subject = args.who === undefined ? undefined : findSubject(args.who, facts)
@@ -72,21 +72,24 @@ export default defineCommand({
 
     const fields: Field[] = []
     if (subject && path !== undefined) {
-      fields.push({ name: say('holds', { path }), value: describeRoles(rolesOn(facts, subject, path), asker.language) })
+      fields.push({
+        name: translate('holds', { path }),
+        value: describeRoles(rolesOn(facts, subject, path), caller.language),
+      })
     }
-    if (count > maxRowCount) fields.push({ name: '…', value: say('more', { count: count - maxRowCount }) })
+    if (count > maxRowCount) fields.push({ name: '…', value: translate('more', { count: count - maxRowCount }) })
 
-    const title = subject ? say('titleOf', { who: subject.who, count }) : say('title', { count })
+    const title = subject ? translate('titleOf', { who: subject.who, count }) : translate('title', { count })
     if (count === 0) {
-      const text = subject ? say('noneOf', { who: subject.who }) : say('none')
+      const text = subject ? translate('noneOf', { who: subject.who }) : translate('none')
       return answer({ title, text, fields })
     }
 
-    const columns = [say('path'), say('who'), words.labels.role, say('below')]
+    const columns = [translate('path'), translate('who'), strings.labels.role, translate('below')]
     const rows = entries.slice(0, maxRowCount).map((entry) => {
       const { type, who } = entry
-      const name = isOurs({ type, who }, quorumTokens.all, facts.groups) ? say('ours', { who }) : who
-      return [entry.path, name, entry.role, entry.propagate ? words.say.yes : words.say.no]
+      const name = isOurs({ type, who }, quorumTokens.all, facts.groups) ? translate('ours', { who }) : who
+      return [entry.path, name, entry.role, entry.propagate ? strings.common.yes : strings.common.no]
     })
     return answer({ title, table: { columns, rows }, fields })
   },

@@ -8,10 +8,10 @@ import {
   readAccess,
   refuseUnconfirmed,
 } from '../../src/cluster/access/granting.ts'
-import { defineCommand, run } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
-import { someNode } from '../../src/core/evidence/node-liveness.ts'
-import { reads } from '../../src/core/needs.ts'
+import { defineCommand, planJob } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
+import { pickClockNode } from '../../src/core/evidence/node-liveness.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { shellLine } from '../../src/core/shell.ts'
 import { arg } from '../../src/core/values/args.ts'
 import accessChange from '../../workers/access/access-change.ts'
@@ -22,7 +22,7 @@ export default defineCommand({
   role: 'admin',
   risk: 'endangers',
   approval: 'access',
-  needs: [reads.nodes, { path: '/access', privileges: ['Sys.Audit'] }],
+  permissions: [readPermissions.nodes, { path: '/access', privileges: ['Sys.Audit'] }],
   args: z.object({
     who: arg.text(),
     path: arg.text(),
@@ -34,7 +34,7 @@ export default defineCommand({
     en: {
       summary: 'Remove a role of a user, group or token on a path',
       args: { ...accessArgs.en, role: 'One role. Default: all that they have there' },
-      words: {
+      strings: {
         title: 'Remove {roles} of {who} on {path}',
         ours: "These are Quorum's own permissions: commands that need them will fail.",
         above: 'Inherited roles then apply on this path again: {roles}.',
@@ -42,7 +42,7 @@ export default defineCommand({
         clickSelect: 'Datacenter → Permissions: select the entry {path}, {who}, {role}',
         clickRemove: 'Click "Remove", and confirm',
       },
-      refusals: {
+      errors: {
         'access-not-there': {
           says: '{who} has no such entry on {path}. Entries of {who}: {there}.',
           hint: 'access list {who}',
@@ -52,7 +52,7 @@ export default defineCommand({
     es: {
       summary: 'Quitar un rol de un usuario, grupo o token en una ruta',
       args: { ...accessArgs.es, role: 'Un rol. Por defecto: todos los que tiene ahí' },
-      words: {
+      strings: {
         title: 'Quitar {roles} de {who} en {path}',
         ours: 'Son los permisos del propio Quorum: los comandos que los necesitan fallarán.',
         above: 'En esta ruta se vuelven a aplicar los roles heredados: {roles}.',
@@ -60,7 +60,7 @@ export default defineCommand({
         clickSelect: 'Datacenter → Permissions: selecciona la entrada {path}, {who}, {role}',
         clickRemove: 'Clic en «Remove», y confirma',
       },
-      refusals: {
+      errors: {
         'access-not-there': {
           says: '{who} no tiene esa entrada en {path}. Entradas de {who}: {there}.',
           hint: 'access list {who}',
@@ -73,13 +73,13 @@ export default defineCommand({
     es: ['revocar acceso en proxmox'],
   },
   examples: [
-    { say: 'access revoke ana@pve path:/vms/101', plans: 'access-change' },
-    { say: 'access revoke ana@pve path:/vms/101 role:PVEVMAdmin', refuses: 'access-not-there' },
-    { say: 'access revoke quorum@pve path:/', refuses: 'access-ours' },
-    { say: 'access revoke ana@pve', asks: true },
+    { input: 'access revoke ana@pve path:/vms/101', plans: 'access-change' },
+    { input: 'access revoke ana@pve path:/vms/101 role:PVEVMAdmin', refuses: 'access-not-there' },
+    { input: 'access revoke quorum@pve path:/', refuses: 'access-ours' },
+    { input: 'access revoke ana@pve', asks: true },
   ],
-  async plan({ args, proxmox, cluster, say, services, asker, signal }) {
-    const { language } = asker
+  async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
+    const { language } = caller
     const [facts, quorumTokens, { nodes }] = await Promise.all([
       readAccess(proxmox, signal),
       services.ownTokens(cluster),
@@ -103,19 +103,19 @@ export default defineCommand({
     const keepsAllPrivileges = loses.length === 0 && after.length > 0
 
     const warnings: string[] = []
-    if (isOurs(subject, quorumTokens.all, facts.groups)) warnings.push(say('ours'))
-    if (inheritedRoles.length > 0) warnings.push(say('above', { roles: describeRoles(inheritedRoles, language) }))
-    if (keepsAllPrivileges) warnings.push(say('nothingLost', { who, roles: describeRoles(after, language) }))
+    if (isOurs(subject, quorumTokens.all, facts.groups)) warnings.push(translate('ours'))
+    if (inheritedRoles.length > 0) warnings.push(translate('above', { roles: describeRoles(inheritedRoles, language) }))
+    if (keepsAllPrivileges) warnings.push(translate('nothingLost', { who, roles: describeRoles(after, language) }))
     warnings.push(...tokenWarnings(quorumTokens.access, language))
 
-    return run(accessChange.job({ ...change, ours: args.ours }), {
-      title: say('title', { who, roles: roles.join(', '), path }),
-      node: someNode({ nodes }),
-      shows: changeFields(change, effect, language),
+    return planJob(accessChange.job({ ...change, ours: args.ours }), {
+      title: translate('title', { who, roles: roles.join(', '), path }),
+      node: pickClockNode({ nodes }),
+      fields: changeFields(change, effect, language),
       warnings,
       explain: {
         shell: [shellLine`pveum acl delete ${path} --${type}s ${who} --roles ${roles.join(',')}`],
-        clicks: [...roles.map((role) => say('clickSelect', { path, who, role })), say('clickRemove')],
+        clicks: [...roles.map((role) => translate('clickSelect', { path, who, role })), translate('clickRemove')],
       },
       state: { before, after },
     })
@@ -124,7 +124,7 @@ export default defineCommand({
 
 /**
  * Picks the roles to remove from somebody's ACL entries: the typed one, or else all on the path.
- * @throws Refused `access-not-there`, which lists the entries that there are
+ * @throws UserError `access-not-there`, which lists the entries that there are
  */
 function selectRoles(
   entries: readonly { path: string; role: string }[],
@@ -136,5 +136,5 @@ function selectRoles(
   if (roles.length > 0) return roles
 
   const existingEntries = entries.map((entry) => `${entry.role} (${entry.path})`).join(', ') || '-'
-  throw new Refused('access-not-there', { who, path, there: existingEntries })
+  throw new UserError('access-not-there', { who, path, there: existingEntries })
 }

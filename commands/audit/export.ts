@@ -27,7 +27,7 @@ export default defineCommand({
         job: 'Job id',
         most: 'Number of entries',
       },
-      words: { title: 'Audit trail: {count} recent entries', none: 'No entry matches.', changed: 'MODIFIED' },
+      strings: { title: 'Audit trail: {count} recent entries', none: 'No entry matches.', changed: 'MODIFIED' },
     },
     es: {
       summary: 'Exportar las entradas más recientes de la auditoría en Markdown o JSON',
@@ -37,7 +37,7 @@ export default defineCommand({
         job: 'Id del trabajo',
         most: 'Número de entradas',
       },
-      words: {
+      strings: {
         title: 'Auditoría: {count} entradas recientes',
         none: 'Ninguna entrada coincide.',
         changed: 'MODIFICADA',
@@ -49,16 +49,16 @@ export default defineCommand({
     es: ['exportar la auditoría'],
   },
   examples: [
-    { say: 'audit export', answers: true },
-    { say: 'audit export json most:10', answers: true },
+    { input: 'audit export', answers: true },
+    { input: 'audit export json most:10', answers: true },
   ],
-  async plan({ args, cluster, channel, asker, say, services }) {
-    const entries = await readTrail({ services, asker, channel }, { ...args, cluster })
-    if (entries.length === 0) return answer({ title: say('title', { count: 0 }), text: say('none') })
+  async plan({ args, cluster, channel, caller, translate, services }) {
+    const entries = await readTrail({ services, caller, channel }, { ...args, limit: args.most, cluster })
+    if (entries.length === 0) return answer({ title: translate('title', { count: 0 }), text: translate('none') })
 
-    const lines = args.format === 'json' ? entries.map(toJson) : asMarkdown(entries, say('changed'))
+    const lines = args.format === 'json' ? entries.map(toJson) : asMarkdown(entries, translate('changed'))
     const fileName = args.format === 'json' ? 'audit.jsonl' : 'audit.md'
-    return answer({ title: say('title', { count: entries.length }), ...exportedAs(fileName, lines) })
+    return answer({ title: translate('title', { count: entries.length }), ...exportedAs(fileName, lines) })
   },
 })
 

@@ -21,7 +21,7 @@ export default defineCommand({
     en: {
       summary: 'List the newest entries of the audit trail',
       args: { who: 'A person, or an identity such as slack:U1', job: 'Job id', most: 'Number of entries' },
-      words: {
+      strings: {
         title: 'Audit trail: {count} entries',
         none: 'No entry matches.',
         number: 'No.',
@@ -41,7 +41,7 @@ export default defineCommand({
         job: 'Id del trabajo',
         most: 'Número de entradas',
       },
-      words: {
+      strings: {
         title: 'Auditoría: {count} entradas',
         none: 'Ninguna entrada coincide.',
         number: 'N.º',
@@ -60,31 +60,38 @@ export default defineCommand({
     es: ['auditoría', 'quién hizo qué'],
   },
   examples: [
-    { say: 'audit list', answers: true },
-    { say: 'audit list who:ana most:5', answers: true },
-    { say: 'audit list job:j-4f2a9c', answers: true },
+    { input: 'audit list', answers: true },
+    { input: 'audit list who:ana most:5', answers: true },
+    { input: 'audit list job:j-4f2a9c', answers: true },
   ],
-  async plan({ args, cluster, channel, asker, say, services }) {
-    const { audit } = services.words[asker.language]
-    const entries = await readTrail({ services, asker, channel }, { ...args, cluster })
-    const title = say('title', { count: entries.length })
-    if (entries.length === 0) return answer({ title, text: say('none') })
+  async plan({ args, cluster, channel, caller, translate, services }) {
+    const { audit } = services.strings[caller.language]
+    const entries = await readTrail({ services, caller, channel }, { ...args, limit: args.most, cluster })
+    const title = translate('title', { count: entries.length })
+    if (entries.length === 0) return answer({ title, text: translate('none') })
 
     const times = timeCells(
       entries.map(({ record }) => (record ? Date.parse(record.at) : 0)),
-      asker,
+      caller,
       'second',
     )
     const rows = entries.map(({ seq, record }, index) => {
-      if (!record) return [String(seq), '', '', { text: say('changed'), tone: 'bad' } as const, '', '']
+      if (!record) return [String(seq), '', '', { text: translate('changed'), tone: 'bad' } as const, '', '']
       const who = record.who?.person ?? record.who?.identity ?? ''
       return [String(seq), times[index]!, who, audit.kinds[record.kind], describeEntry(record), record.result ?? '']
     })
-    const columns = [say('number'), say('when'), say('who'), say('event'), say('about'), say('result')]
-    const table = tableOf(columns, rows, [say('event'), say('about'), say('who'), say('when')])
+    const columns = [
+      translate('number'),
+      translate('when'),
+      translate('who'),
+      translate('event'),
+      translate('about'),
+      translate('result'),
+    ]
+    const table = tableOf(columns, rows, [translate('event'), translate('about'), translate('who'), translate('when')])
 
     const hasChangedEntries = entries.some(({ record }) => !record)
-    if (hasChangedEntries) return answer({ title, state: 'failed', text: say('broken'), table })
+    if (hasChangedEntries) return answer({ title, state: 'failed', text: translate('broken'), table })
     return answer({ title, table })
   },
 })

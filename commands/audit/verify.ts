@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { tellVerdict } from '../../src/core/audit.ts'
+import { postVerdict } from '../../src/core/audit.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { arg } from '../../src/core/values/args.ts'
 
@@ -23,13 +23,13 @@ export default defineCommand({
     },
   },
   examples: [
-    { say: 'audit verify', answers: true },
-    { say: 'audit verify head:41.abc', refuses: 'bad-head' },
+    { input: 'audit verify', answers: true },
+    { input: 'audit verify head:41.abc', refuses: 'bad-head' },
   ],
-  async plan({ args, asker, services }) {
-    const words = services.words[asker.language]
+  async plan({ args, caller, services }) {
+    const strings = services.strings[caller.language]
     const verdict = await services.trail.verify(args.head === undefined ? [] : [args.head])
-    const { title, lines } = tellVerdict(verdict, words)
+    const { title, lines } = postVerdict(verdict, strings)
     const { head, faults, heads: comparedHeadCount, absent = [] } = verdict
 
     // The head is the hash of the newest entry. Without an earlier one to compare, a trail that was rewritten from its start
@@ -40,7 +40,7 @@ export default defineCommand({
 
     const card: Answer = { title, state: isProven ? 'ok' : 'warning', text: lines.join('\n') }
     if (faults.length > 0) card.state = 'failed'
-    if (head !== undefined) card.fields = [{ name: words.audit.head, value: head }]
+    if (head !== undefined) card.fields = [{ name: strings.audit.head, value: head }]
 
     return answer(card)
   },

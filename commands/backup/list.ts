@@ -2,18 +2,18 @@ import { z } from 'zod'
 import { type Backup, backupId, vmidOf } from '../../src/cluster/backups/backups.ts'
 import { type OwnedBackups, readAllBackups, readGuestBackups } from '../../src/cluster/backups/ownership.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
-import type { WithWords } from '../../src/cluster/guests/guest-command.ts'
+import type { WithStrings } from '../../src/cluster/guests/guest-command.ts'
 import { guestButton } from '../../src/cluster/guests/guest-job.ts'
 import { listNames } from '../../src/cluster/guests/selection.ts'
 import { storageLabel } from '../../src/cluster/storage/volumes.ts'
 import { answer, defineCommand, type Plan } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { readResources } from '../../src/core/guests/find.ts'
-import { fill } from '../../src/core/language.ts'
+import { interpolate } from '../../src/core/language.ts'
 import { optionalField } from '../../src/core/message.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
-import { moment } from '../../src/core/time.ts'
+import { timestampMarkup } from '../../src/core/time.ts'
 import { arg, formatSize } from '../../src/core/values/args.ts'
 import type { Guest, Resources } from '../../src/proxmox/port.ts'
 
@@ -25,14 +25,14 @@ export default defineCommand({
   aliases: { es: ['listar'] },
   role: 'viewer',
   risk: 'reads',
-  needs: [reads.guests, reads.nodes, reads.storages],
+  permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({ guest: arg.guest().optional() }),
   positionals: ['guest'],
   text: {
     en: {
       summary: 'List the backups of a guest, or the newest of each',
       args: { guest: 'Name or VMID; for a deleted guest its VMID' },
-      words: {
+      strings: {
         ofGuest: '{count} backups of {guest}, the newest from {time}',
         onlyDamaged: 'No backup of {guest} has passed verification',
         noneOfGuest: 'No backup of {guest} was found',
@@ -50,7 +50,7 @@ export default defineCommand({
     es: {
       summary: 'Listar los respaldos de un guest, o el más reciente de cada uno',
       args: { guest: 'Nombre o VMID; de un guest eliminado, su VMID' },
-      words: {
+      strings: {
         ofGuest: '{count} respaldos de {guest}, el más reciente del {time}',
         onlyDamaged: 'Ningún respaldo de {guest} pasó la verificación',
         noneOfGuest: 'No se encontró ningún respaldo de {guest}',
@@ -80,8 +80,8 @@ export default defineCommand({
     es: ['respaldos (|de {guest})', 'cuándo fue el respaldo de {guest}'],
   },
   examples: [
-    { say: 'backup list', answers: true },
-    { say: 'backup list app1', answers: true },
+    { input: 'backup list', answers: true },
+    { input: 'backup list app1', answers: true },
   ],
   async plan(context) {
     const { args, proxmox, cluster, signal } = context
@@ -109,7 +109,7 @@ interface Overview {
   unchecked: Guest[]
 }
 
-async function readClusterOverview(context: WithWords<'ofAll'>, resources: Resources): Promise<Overview> {
+async function readClusterOverview(context: WithStrings<'ofAll'>, resources: Resources): Promise<Overview> {
   const list = await readAllBackups(context, resources)
   const sound = list.backups.filter(({ isDamaged }) => !isDamaged)
 
@@ -118,17 +118,17 @@ async function readClusterOverview(context: WithWords<'ofAll'>, resources: Resou
   const withoutBackup = guests.filter(({ vmid }) => !backedUpVmids.has(vmid))
 
   const count = guests.length - withoutBackup.length
-  const title = context.say('ofAll', { cluster: context.cluster, count, guestCount: guests.length })
+  const title = context.translate('ofAll', { cluster: context.cluster, count, guestCount: guests.length })
   return { title, list, rows: keepNewestOfEachVmid(sound), scope: 'cluster', withoutBackup, unchecked: list.unchecked }
 }
 
 async function readGuestOverview(
-  context: WithWords<'ofGuest' | 'onlyDamaged' | 'noneOfGuest'>,
+  context: WithStrings<'ofGuest' | 'onlyDamaged' | 'noneOfGuest'>,
   resources: Resources,
   typedGuest: string,
   vmid: number,
 ): Promise<Overview> {
-  const { say, asker } = context
+  const { translate, caller } = context
   const list = await readGuestBackups(context, resources, vmid)
   const { backups } = list
   const guest = resources.guests.find((candidate) => candidate.vmid === vmid)
@@ -136,8 +136,8 @@ async function readGuestOverview(
   const values = { guest: guest ? guestTitle(guest) : typedGuest, count: backups.length }
   const newestSound = backups.find(({ isDamaged }) => !isDamaged)
   const title = newestSound
-    ? say('ofGuest', { ...values, time: moment(newestSound.madeAt * 1000, asker) })
-    : say(backups.length > 0 ? 'onlyDamaged' : 'noneOfGuest', values)
+    ? translate('ofGuest', { ...values, time: timestampMarkup(newestSound.madeAt * 1000, caller) })
+    : translate(backups.length > 0 ? 'onlyDamaged' : 'noneOfGuest', values)
   return { title, list, rows: backups, scope: 'guest', guest, withoutBackup: [], unchecked: [] }
 }
 
@@ -150,49 +150,50 @@ function keepNewestOfEachVmid(newestFirst: readonly Backup[]): Backup[] {
 function refuseIfNothingRead({ storages }: Resources, { unread }: OwnedBackups): void {
   const backupStorages = storages.filter(({ content }) => content.includes('backup'))
   const isNothingRead = unread.length > 0 && backupStorages.every((storage) => unread.includes(storageLabel(storage)))
-  if (isNothingRead) throw new Refused('storages-unread', { storages: unread.join(', ') })
+  if (isNothingRead) throw new UserError('storages-unread', { storages: unread.join(', ') })
 }
 
 function answerWith(
-  context: WithWords<'partly' | 'without' | 'unchecked' | 'damaged' | 'earlier' | 'more' | 'next' | 'made'>,
+  context: WithStrings<'partly' | 'without' | 'unchecked' | 'damaged' | 'earlier' | 'more' | 'next' | 'made'>,
   overview: Overview,
 ): Plan {
-  const { say, services, asker } = context
-  const words = services.words[asker.language]
+  const { translate, services, caller } = context
+  const strings = services.strings[caller.language]
   const { list, rows, guest } = overview
   const isIncomplete = list.unread.length > 0
-  const title = isIncomplete ? say('partly', { title: overview.title }) : overview.title
+  const title = isIncomplete ? translate('partly', { title: overview.title }) : overview.title
 
   const fields = [
-    ...optionalField(say('without'), listNames(overview.withoutBackup, words)),
-    ...optionalField(say('unchecked'), listNames(overview.unchecked, words)),
-    ...optionalField(say('damaged'), listIds(list.backups.filter(({ isDamaged }) => isDamaged))),
-    ...optionalField(say('earlier'), listIds(list.ofEarlierGuests)),
+    ...optionalField(translate('without'), listNames(overview.withoutBackup, strings)),
+    ...optionalField(translate('unchecked'), listNames(overview.unchecked, strings)),
+    ...optionalField(translate('damaged'), listIds(list.backups.filter(({ isDamaged }) => isDamaged))),
+    ...optionalField(translate('earlier'), listIds(list.ofEarlierGuests)),
   ]
   if (isIncomplete) {
-    const value = fill(words.guests.backupsUnread, { storages: list.unread.join(', ') })
-    fields.push({ name: words.say.warning, value })
+    const value = interpolate(strings.guests.backupsUnread, { storages: list.unread.join(', ') })
+    fields.push({ name: strings.common.warning, value })
   }
 
   const example = list.backups.find(({ isDamaged }) => !isDamaged) ?? rows[0]
-  if (!example) return answer({ title, fields, actions: guest ? [guestButton('backup run', guest.vmid, words)] : [] })
+  if (!example) return answer({ title, fields, actions: guest ? [guestButton('backup run', guest.vmid, strings)] : [] })
 
-  const nextStep = say('next', { vmid: example.vmid, id: backupId(example) })
-  const text = rows.length > maxRows ? `${say('more', { count: maxRows })} ${nextStep}` : nextStep
+  const nextStep = translate('next', { vmid: example.vmid, id: backupId(example) })
+  const text = rows.length > maxRows ? `${translate('more', { count: maxRows })} ${nextStep}` : nextStep
 
-  const { labels, guests: texts } = words
-  const columns = ['VMID', texts.notes, say('made'), labels.size, labels.storage, texts.backup]
-  const leadingColumns = overview.scope === 'cluster' ? ['VMID', texts.notes, say('made')] : [say('made'), labels.size]
+  const { labels, guests: texts } = strings
+  const columns = ['VMID', texts.notes, translate('made'), labels.size, labels.storage, texts.backup]
+  const leadingColumns =
+    overview.scope === 'cluster' ? ['VMID', texts.notes, translate('made')] : [translate('made'), labels.size]
   const cells = rows.slice(0, maxRows).map((backup) => buildRow(context, backup))
   return answer({ title, text, fields, table: tableOf(columns, cells, leadingColumns) })
 }
 
-function buildRow({ services, asker }: WithWords<never>, backup: Backup): (string | Cell)[] {
-  const { damaged } = services.words[asker.language].backups
+function buildRow({ services, caller }: WithStrings<never>, backup: Backup): (string | Cell)[] {
+  const { damaged } = services.strings[caller.language].backups
   return [
     String(backup.vmid),
     backup.isDamaged ? { text: `${backup.notes} (${damaged})`.trim(), tone: 'bad' } : backup.notes,
-    moment(backup.madeAt * 1000, asker),
+    timestampMarkup(backup.madeAt * 1000, caller),
     formatSize(backup.bytes),
     storageLabel(backup.storage),
     backupId(backup),

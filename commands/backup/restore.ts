@@ -18,16 +18,16 @@ import { type GuestFacts, guestTitle, refuseRunning } from '../../src/cluster/gu
 import {
   readUnlockedGuest,
   runOnGuest,
-  type WithWords,
+  type WithStrings,
   warnOfNamesakes,
 } from '../../src/cluster/guests/guest-command.ts'
 import { storageLabel } from '../../src/cluster/storage/volumes.ts'
-import { defineCommand, type Plan, run } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
-import { fill } from '../../src/core/language.ts'
-import { reads } from '../../src/core/needs.ts'
-import type { Words } from '../../src/core/ports.ts'
-import { moment } from '../../src/core/time.ts'
+import { defineCommand, type Plan, planJob } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
+import { interpolate } from '../../src/core/language.ts'
+import { readPermissions } from '../../src/core/needs.ts'
+import type { Strings } from '../../src/core/ports.ts'
+import { timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
 import backupOverwrite from '../../workers/backups/backup-overwrite.ts'
 import backupRestore from '../../workers/backups/backup-restore.ts'
@@ -39,14 +39,14 @@ const Args = z.object({
   overwrite: arg.boolean().prefault('false'),
   root: arg.boolean().prefault('true'),
 })
-type Context<Word extends string> = WithWords<Word, z.output<typeof Args>>
+type Context<Word extends string> = WithStrings<Word, z.output<typeof Args>>
 
 /** Restores a backup as a new guest, or with a confirmation and an approval over the original. */
 export default defineCommand({
   aliases: { es: ['restaurar'] },
   role: 'operator',
   risk: 'changes',
-  needs: [reads.guests, reads.nodes, reads.storages],
+  permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: Args,
   positionals: ['guest', 'backup'],
   text: {
@@ -62,7 +62,7 @@ export default defineCommand({
         overwrite: 'Replace the original; needs an approval',
         root: 'Use root@pam if the backup has bind mounts, devices or lxc.* lines',
       },
-      words: {
+      strings: {
         title: 'Overwrite {guest} with its backup',
         running: 'Restoring {guest}',
         click: 'Under "Backup" select the backup, then "Restore"',
@@ -72,7 +72,7 @@ export default defineCommand({
         lost: 'Its disks and snapshots are deleted: everything since {time} is lost, also if the restore fails.',
         mounts: 'Volumes that are not in the backup are deleted too. Bind mounts keep their files.',
       },
-      refusals: {
+      errors: {
         'not-the-original': {
           says: 'A backup can overwrite only its own guest, with the same VMID, name and node.',
           hint: 'backup restore {vmid} backup:{id}   # as a copy',
@@ -91,7 +91,7 @@ export default defineCommand({
         overwrite: 'Reemplazar el original; necesita una aprobación',
         root: 'Usar root@pam si el respaldo tiene bind mounts, dispositivos o líneas lxc.*',
       },
-      words: {
+      strings: {
         title: 'Sobrescribir {guest} con su respaldo',
         running: 'Restaurando {guest}',
         click: 'En «Backup» selecciona el respaldo, luego «Restore»',
@@ -102,7 +102,7 @@ export default defineCommand({
         mounts:
           'También se eliminan los volúmenes que no están en el respaldo. Los bind mounts conservan sus archivos.',
       },
-      refusals: {
+      errors: {
         'not-the-original': {
           says: 'Un respaldo solo puede sobrescribir su propio guest, con el mismo VMID, nombre y nodo.',
           hint: 'backup restore {vmid} backup:{id}   # como copia',
@@ -121,15 +121,15 @@ export default defineCommand({
     es: ['restaurar {guest} del respaldo', 'recuperar {guest} del respaldo de ayer'],
   },
   examples: [
-    { say: 'backup restore app1', plans: 'backup-restore' },
-    { say: 'backup restore app1 overwrite:true', plans: 'backup-overwrite' },
-    { say: 'backup restore web1', refuses: 'no-backup' },
+    { input: 'backup restore app1', plans: 'backup-restore' },
+    { input: 'backup restore app1 overwrite:true', plans: 'backup-overwrite' },
+    { input: 'backup restore web1', refuses: 'no-backup' },
   ],
   async plan(context) {
-    const { args, services, asker } = context
-    const words = services.words[asker.language]
+    const { args, services, caller } = context
+    const strings = services.strings[caller.language]
     const plan = await planRestore(context)
-    const method = args.root ? restoreCompletely(plan, words) : restoreByToken(plan, words)
+    const method = args.root ? restoreCompletely(plan, strings) : restoreByToken(plan, strings)
     return args.overwrite ? planOverwrite(context, plan, method) : planCopy(context, plan, method)
   },
 })
@@ -139,8 +139,8 @@ async function planCopy(
   plan: RestorePlan,
   method: RestoreMethod,
 ): Promise<Plan> {
-  const { args, proxmox, say, services, asker, signal } = context
-  const words = services.words[asker.language]
+  const { args, proxmox, translate, services, caller, signal } = context
+  const strings = services.strings[caller.language]
   const { order } = method
   await refuseTakenVmid(proxmox, args.vmid, signal)
 
@@ -149,19 +149,19 @@ async function planCopy(
   const keepsMacs = args.vmid === plan.backup.vmid
   const payload = { ...order, name, vmid: args.vmid, keepsMacs }
 
-  const warnings = [...plan.warnings, ...method.warnings, ...warnOfNamesakes(plan.resources.guests, name, words)]
+  const warnings = [...plan.warnings, ...method.warnings, ...warnOfNamesakes(plan.resources.guests, name, strings)]
   if (plan.original && order.rootOnlyKeys) {
-    warnings.push(fill(words.backups.sharesDevices, { keys: order.rootOnlyKeys.join(', ') }))
+    warnings.push(interpolate(strings.backups.sharesDevices, { keys: order.rootOnlyKeys.join(', ') }))
   }
 
-  return run(backupRestore.job(payload), {
-    title: say('copyTitle', { guest: plan.title, name }),
-    running: say('copyRunning', { guest: plan.title, name }),
+  return planJob(backupRestore.job(payload), {
+    title: translate('copyTitle', { guest: plan.title, name }),
+    running: translate('copyRunning', { guest: plan.title, name }),
     node: order.node,
-    shows: [...plan.shows, ...storageField(order, plan, words)],
-    warnings: [...warnings, ...warnOfEmptyMounts(plan, words)],
+    fields: [...plan.fields, ...storageField(order, plan, strings)],
+    warnings: [...warnings, ...warnOfEmptyMounts(plan, strings)],
     risk: warnings.length > 0 ? 'endangers' : 'changes',
-    explain: { shell: [restoreLine(payload, args.vmid, { unique: !keepsMacs })], clicks: [say('copyClick')] },
+    explain: { shell: [restoreLine(payload, args.vmid, { unique: !keepsMacs })], clicks: [translate('copyClick')] },
   })
 }
 
@@ -170,27 +170,27 @@ async function planOverwrite(
   plan: RestorePlan,
   method: RestoreMethod,
 ): Promise<Plan> {
-  const { args, say, services, asker } = context
-  const words = services.words[asker.language]
+  const { args, translate, services, caller } = context
+  const strings = services.strings[caller.language]
 
   const facts = await readUnlockedGuest(context, String(plan.backup.vmid))
   refuseOtherGuest(context, plan, facts)
   refuseRunning(facts)
   const { vmid, kind, name } = facts.guest
-  if (parseConfig(facts.config).isProtected) throw new Refused('guest-protected', { vmid })
+  if (parseConfig(facts.config).isProtected) throw new UserError('guest-protected', { vmid })
 
   const payload = { ...method.order, name, vmid }
   // Without a storage, Proxmox puts each disk of a VM where it was at the backup.
   if (kind === 'qemu' && args.storage === undefined && returnsToOwnStorages(plan)) payload.storage = undefined
   if (payload.storage !== undefined && isOnOneStorage(plan.placement)) refuseTooSmallStorage(facts, payload.storage)
 
-  const warnings = [say('lost', { time: moment(plan.backup.madeAt * 1000, asker) })]
+  const warnings = [translate('lost', { time: timestampMarkup(plan.backup.madeAt * 1000, caller) })]
   const hasMountPoints = parseConfig(facts.config).disks.some(({ key }) => key.startsWith('mp'))
-  if (hasMountPoints) warnings.push(say('mounts'))
+  if (hasMountPoints) warnings.push(translate('mounts'))
 
   return runOnGuest(context, facts, backupOverwrite.job(payload), {
-    shows: [...plan.shows, ...storageField(payload, plan, words)],
-    warnings: [...warnings, ...warnOfEmptyMounts(plan, words), ...plan.warnings, ...method.warnings],
+    fields: [...plan.fields, ...storageField(payload, plan, strings)],
+    warnings: [...warnings, ...warnOfEmptyMounts(plan, strings), ...plan.warnings, ...method.warnings],
     risk: 'destroys',
     shell: restoreLine(payload, vmid, { force: true }),
   })
@@ -203,10 +203,10 @@ function refuseOtherGuest({ args }: Context<never>, plan: RestorePlan, { guest }
 
   const namesOtherGuest = (args.name ?? name) !== name || (args.vmid ?? vmid) !== vmid
   const namesOtherNode = args.node !== undefined && plan.node !== node
-  if (namesOtherGuest || namesOtherNode || kind !== backup.kind) throw new Refused('not-the-original', { vmid, id })
+  if (namesOtherGuest || namesOtherNode || kind !== backup.kind) throw new UserError('not-the-original', { vmid, id })
 
-  if (!plan.original) throw new Refused('overwrite-with-other-guest', { vmid, guest: guestTitle(guest), id })
-  if (node !== plan.node) throw new Refused('backup-elsewhere', { storage: storageLabel(backup.storage), node, vmid })
+  if (!plan.original) throw new UserError('overwrite-with-other-guest', { vmid, guest: guestTitle(guest), id })
+  if (node !== plan.node) throw new UserError('backup-elsewhere', { storage: storageLabel(backup.storage), node, vmid })
 }
 
 /** Proxmox puts the disks of a VM either where they were at the backup, or all on one storage. */
@@ -221,9 +221,9 @@ function refuseTooSmallStorage({ config, guest, storages }: GuestFacts, storage:
   chooseStorage(storages, guest.node, { kind: guest.kind, storage, disk: { bytes } })
 }
 
-function warnOfEmptyMounts({ archived }: RestorePlan, words: Words): string[] {
+function warnOfEmptyMounts({ archived }: RestorePlan, strings: Strings): string[] {
   const keys = parseConfig(archived)
     .disks.filter(({ key, isBackedUp }) => key.startsWith('mp') && !isBackedUp)
     .map(({ key }) => key)
-  return keys.length === 0 ? [] : [fill(words.backups.emptyMounts, { keys: keys.join(', ') })]
+  return keys.length === 0 ? [] : [interpolate(strings.backups.emptyMounts, { keys: keys.join(', ') })]
 }

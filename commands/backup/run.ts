@@ -12,7 +12,7 @@ import {
 } from '../../src/cluster/guests/selection.ts'
 import { guestsEn, guestsEs } from '../../src/cluster/guests/texts.ts'
 import { defineCommand } from '../../src/core/command.ts'
-import { someNode } from '../../src/core/evidence/node-liveness.ts'
+import { pickClockNode } from '../../src/core/evidence/node-liveness.ts'
 import { findAnyNode } from '../../src/core/guests/find.ts'
 import { shellOptions } from '../../src/core/shell.ts'
 import { arg } from '../../src/core/values/args.ts'
@@ -40,7 +40,7 @@ export default defineCommand({
         storage: 'Default: a Proxmox Backup Server, else a shared storage',
         mode: 'snapshot: it keeps running; suspend and stop interrupt it',
       },
-      words: {
+      strings: {
         title: 'Back up {guest} to {storage}',
         running: 'Backing up {guest} to {storage}',
         click: 'Under "Backup" click "Backup now" and choose {storage}',
@@ -57,7 +57,7 @@ export default defineCommand({
         storage: 'Por defecto: un Proxmox Backup Server, o un almacenamiento compartido',
         mode: 'snapshot: sigue en ejecución; suspend y stop lo interrumpen',
       },
-      words: {
+      strings: {
         title: 'Respaldar {guest} en {storage}',
         running: 'Respaldando {guest} en {storage}',
         click: 'En «Backup», clic en «Backup now» y elige {storage}',
@@ -77,12 +77,12 @@ export default defineCommand({
     es: ['respaldar {guest}', 'hazme un respaldo de {guest}'],
   },
   examples: [
-    { say: 'backup run web1', plans: 'backup-run' },
-    { say: 'backup run tag:lab storage:NASAccess', plans: 'guest-bulk' },
-    { say: 'backup run web1 storage:Storage', refuses: 'not-for-backups' },
+    { input: 'backup run web1', plans: 'backup-run' },
+    { input: 'backup run tag:lab storage:NASAccess', plans: 'guest-bulk' },
+    { input: 'backup run web1 storage:Storage', refuses: 'not-for-backups' },
   ],
   async plan(context) {
-    const { args, say, services, asker } = context
+    const { args, translate, services, caller } = context
     const { mode } = args
 
     const typedGuest = singleGuest(args)
@@ -90,32 +90,32 @@ export default defineCommand({
     const selected = facts ? { ...facts, guests: [facts.guest] } : await selectGuests(context)
 
     const namedNode = args.node && findAnyNode(selected.nodes, args.node, context.cluster).name
-    const node = facts?.guest.node ?? namedNode ?? someNode(selected)
+    const node = facts?.guest.node ?? namedNode ?? pickClockNode(selected)
     const { storage, shared } = chooseBackupStorage(selected.storages, node, args.storage)
 
-    const { labels } = services.words[asker.language]
-    const shows = [{ name: labels.storage, value: shared ? storage : say('local', { storage }) }]
+    const { labels } = services.strings[caller.language]
+    const fields = [{ name: labels.storage, value: shared ? storage : translate('local', { storage }) }]
     const plan: Omit<GuestPlan, 'shell'> = { values: { storage } }
     if (mode !== 'snapshot') {
       plan.risk = 'endangers'
-      plan.warnings = [say('interrupts', { mode })]
+      plan.warnings = [translate('interrupts', { mode })]
     } else if (selected.guests.some(({ kind }) => kind === 'lxc')) {
-      plan.warnings = [say('containerPauses')]
+      plan.warnings = [translate('containerPauses')]
     }
 
     const options = { storage, mode }
     const shell = ({ vmid }: Guest) => `vzdump ${vmid} ${shellOptions({ ...options, compress: 'zstd', remove: false })}`
     if (!facts)
-      return runOnSelection(context, selected, guestBulk, { ...plan, worker: 'backup-run', options, shows, shell })
+      return runOnSelection(context, selected, guestBulk, { ...plan, worker: 'backup-run', options, fields, shell })
 
     const { guest, config } = facts
     const { disks, hostPaths } = parseConfig(config)
     const excludedKeys = [...disks, ...hostPaths].filter(({ isBackedUp }) => !isBackedUp).map(({ key }) => key)
-    if (excludedKeys.length > 0) shows.push({ name: say('excluded'), value: excludedKeys.join(', ') })
+    if (excludedKeys.length > 0) fields.push({ name: translate('excluded'), value: excludedKeys.join(', ') })
 
     return runOnGuest(context, facts, backupRun.job({ ...toGuestId(guest), ...options }), {
       ...plan,
-      shows,
+      fields,
       shell: shell(guest),
     })
   },

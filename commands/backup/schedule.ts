@@ -2,17 +2,17 @@ import { z } from 'zod'
 import { chooseBackupStorage } from '../../src/cluster/backups/backups.ts'
 import { findLoneMinute, looksLikeCalendarEvent } from '../../src/cluster/backups/calendar-event.ts'
 import { readAllBackups } from '../../src/cluster/backups/ownership.ts'
-import type { PlanDetails, WithWords } from '../../src/cluster/guests/guest-command.ts'
+import type { PlanDetails, WithStrings } from '../../src/cluster/guests/guest-command.ts'
 import { guestsNamed } from '../../src/cluster/guests/ha-state.ts'
 import { filterText, listNames } from '../../src/cluster/guests/selection.ts'
-import { type Answer, answer, defineCommand, type Plan, run } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
-import { someNode } from '../../src/core/evidence/node-liveness.ts'
+import { type Answer, answer, defineCommand, type Plan, planJob } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
+import { pickClockNode } from '../../src/core/evidence/node-liveness.ts'
 import { readResources } from '../../src/core/guests/find.ts'
 import { optionalField } from '../../src/core/message.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { shellOptions } from '../../src/core/shell.ts'
-import { moment } from '../../src/core/time.ts'
+import { timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { normalizeCalendarEvent } from '../../src/core/values/times.ts'
 import type { Guest, Resources } from '../../src/proxmox/port.ts'
@@ -23,7 +23,7 @@ export default defineCommand({
   aliases: { es: ['programar'] },
   role: 'operator',
   risk: 'changes',
-  needs: [reads.cluster, reads.guests, reads.nodes, reads.storages],
+  permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({
     guests: arg.tags().optional(),
     at: arg.text({ longest: 128 }).optional(),
@@ -47,7 +47,7 @@ export default defineCommand({
         storage: 'Default: a Proxmox Backup Server, else a shared storage',
         keep: 'Backups to keep of each guest. Default: all',
       },
-      words: {
+      strings: {
         title: 'Schedule backups to {storage}: {at}',
         click: 'Datacenter, "Backup", "Add"',
         list: 'Backup jobs: {count}',
@@ -64,7 +64,7 @@ export default defineCommand({
         last: 'the last {keep}',
         prunes: 'Each run deletes the older backups of these guests on {storage}, also those made by hand.',
       },
-      refusals: {
+      errors: {
         'bad-schedule': {
           says: '"{at}" is not a schedule of Proxmox.',
           hint: 'Write it like 02:30, sat 22:00 or mon..fri 21:00.',
@@ -80,7 +80,7 @@ export default defineCommand({
         storage: 'Por defecto: un Proxmox Backup Server, o un almacenamiento compartido',
         keep: 'Respaldos que se conservan de cada guest. Por defecto: todos',
       },
-      words: {
+      strings: {
         title: 'Programar respaldos en {storage}: {at}',
         click: 'Datacenter, «Backup», «Add»',
         list: 'Trabajos de respaldo: {count}',
@@ -98,7 +98,7 @@ export default defineCommand({
         prunes:
           'Cada ejecución elimina los respaldos más antiguos de estos guests en {storage}, también los hechos a mano.',
       },
-      refusals: {
+      errors: {
         'bad-schedule': {
           says: '«{at}» no es un horario de Proxmox.',
           hint: 'Escríbelo como 02:30, sat 22:00 o mon..fri 21:00.',
@@ -121,25 +121,25 @@ export default defineCommand({
     es: ['programar un respaldo diario de {guest}', ['respaldar todo cada noche', 'guests:all']],
   },
   examples: [
-    { say: 'backup schedule', answers: true },
-    { say: 'backup schedule all 02:30', plans: 'backup-schedule' },
-    { say: 'backup schedule web1,db1 sat 22:00 keep:4', plans: 'backup-schedule' },
-    { say: 'backup schedule web1 whenever', refuses: 'bad-schedule' },
+    { input: 'backup schedule', answers: true },
+    { input: 'backup schedule all 02:30', plans: 'backup-schedule' },
+    { input: 'backup schedule web1,db1 sat 22:00 keep:4', plans: 'backup-schedule' },
+    { input: 'backup schedule web1 whenever', refuses: 'bad-schedule' },
   ],
   async plan(context) {
-    const { args, proxmox, cluster, say, services, asker, signal } = context
-    const words = services.words[asker.language]
+    const { args, proxmox, cluster, translate, services, caller, signal } = context
+    const strings = services.strings[caller.language]
     const { pool, keep } = args
     const at = args.at && normalizeCalendarEvent(args.at)
     const resources = await readResources(proxmox, signal)
     if (at === undefined) return listJobs(context, resources)
 
-    if (!looksLikeCalendarEvent(at)) throw new Refused('bad-schedule', { arg: 'at', at })
+    if (!looksLikeCalendarEvent(at)) throw new UserError('bad-schedule', { arg: 'at', at })
     if (pool !== undefined && args.guests !== undefined) {
-      throw new Refused('guest-and-filter', { guest: args.guests, filter: filterText({ pool }) })
+      throw new UserError('guest-and-filter', { guest: args.guests, filter: filterText({ pool }) })
     }
 
-    const node = someNode(resources)
+    const node = pickClockNode(resources)
     const coversAll = ['all', 'todos'].includes(args.guests?.toLowerCase() ?? '')
     const namedGuests = coversAll ? [] : guestsNamed(resources, args.guests ?? '', cluster)
     const { storage } = chooseBackupStorage(resources.storages, namedGuests[0]?.node ?? node, args.storage)
@@ -157,19 +157,22 @@ export default defineCommand({
     }
     const job = backupSchedule.job(params)
 
-    const guestsText = coversAll ? say('all') : filterText({ pool }) || listNames(namedGuests, words)
+    const guestsText = coversAll ? translate('all') : filterText({ pool }) || listNames(namedGuests, strings)
     const minute = findLoneMinute(at)
     const plan: PlanDetails = {
-      title: say('title', { storage, at }),
+      title: translate('title', { storage, at }),
       node,
       isCumulative: true,
-      shows: [
-        { name: words.labels.guests, value: guestsText },
-        { name: say('schedule'), value: minute === undefined ? at : say('everyHour', { at, minute }) },
-        { name: words.labels.storage, value: storage },
-        { name: say('retention'), value: keep === undefined ? say('keepsAll') : say('last', { keep }) },
+      fields: [
+        { name: strings.labels.guests, value: guestsText },
+        { name: translate('schedule'), value: minute === undefined ? at : translate('everyHour', { at, minute }) },
+        { name: strings.labels.storage, value: storage },
+        {
+          name: translate('retention'),
+          value: keep === undefined ? translate('keepsAll') : translate('last', { keep }),
+        },
       ],
-      explain: { shell: [`pvesh create /cluster/backup ${shellOptions(params)}`], clicks: [say('click')] },
+      explain: { shell: [`pvesh create /cluster/backup ${shellOptions(params)}`], clicks: [translate('click')] },
     }
 
     if (keep !== undefined) {
@@ -181,44 +184,44 @@ export default defineCommand({
         storage,
       )
     }
-    return run(job, plan)
+    return planJob(job, plan)
   },
 })
 
 async function listJobs(
-  context: WithWords<'all' | 'except' | 'disabled' | 'schedule' | 'list' | 'add' | 'unused'>,
+  context: WithStrings<'all' | 'except' | 'disabled' | 'schedule' | 'list' | 'add' | 'unused'>,
   resources: Resources,
 ): Promise<Plan> {
-  const { proxmox, say, services, asker, signal } = context
-  const words = services.words[asker.language]
+  const { proxmox, translate, services, caller, signal } = context
+  const strings = services.strings[caller.language]
   const jobs = await proxmox.backupJobs({ signal })
 
   const rows = jobs.map((job) => {
     const selection = [
-      job.all && say('all'),
+      job.all && translate('all'),
       job.vmid.join(', '),
       filterText(job),
-      job.exclude.length > 0 && say('except', { vmids: job.exclude.join(', ') }),
+      job.exclude.length > 0 && translate('except', { vmids: job.exclude.join(', ') }),
     ]
-    const nextRun = job['next-run'] ? moment(job['next-run'] * 1000, asker) : words.say.unknown
+    const nextRun = job['next-run'] ? timestampMarkup(job['next-run'] * 1000, caller) : strings.common.unknown
     return [
       job.id,
       selection.filter(Boolean).join(' '),
       job.schedule,
       job.storage,
-      job.enabled ? nextRun : say('disabled'),
+      job.enabled ? nextRun : translate('disabled'),
     ]
   })
-  const columns = ['ID', words.labels.guests, say('schedule'), words.labels.storage, words.guests.nextRun]
+  const columns = ['ID', strings.labels.guests, translate('schedule'), strings.labels.storage, strings.guests.nextRun]
 
   const vmidsWithoutGuest = new Set(jobs.flatMap(({ vmid, exclude }) => [...vmid, ...exclude]))
   for (const { vmid } of resources.guests) vmidsWithoutGuest.delete(String(vmid))
-  const warning = vmidsWithoutGuest.size > 0 && say('unused', { vmids: [...vmidsWithoutGuest].join(', ') })
+  const warning = vmidsWithoutGuest.size > 0 && translate('unused', { vmids: [...vmidsWithoutGuest].join(', ') })
 
   const card: Answer = {
-    title: say('list', { count: rows.length }),
-    text: say('add'),
-    fields: optionalField(words.say.warning, warning),
+    title: translate('list', { count: rows.length }),
+    text: translate('add'),
+    fields: optionalField(strings.common.warning, warning),
   }
   if (rows.length > 0) card.table = { columns, rows }
   return answer(card)
@@ -226,11 +229,11 @@ async function listJobs(
 
 /** Pruning goes by VMID, so it also deletes the backups of an earlier guest that had the VMID of a covered one. */
 async function warnOfPruning(
-  context: WithWords<'prunes' | 'prunesEarlier'>,
+  context: WithStrings<'prunes' | 'prunesEarlier'>,
   covered: Resources,
   storage: string,
 ): Promise<string[]> {
-  const { say } = context
+  const { translate } = context
   const storages = covered.storages.filter((entry) => entry.storage === storage)
   const { ofEarlierGuests } = await readAllBackups(context, { ...covered, storages })
 
@@ -239,7 +242,7 @@ async function warnOfPruning(
     .filter((guest) => ofEarlierGuests.some(({ vmid, kind }) => vmid === guest.vmid && kind === guest.kind))
     .map(({ vmid }) => vmid)
 
-  const warnings = [say('prunes', { storage })]
-  if (affectedVmids.length > 0) warnings.push(say('prunesEarlier', { vmids: affectedVmids.join(', ') }))
+  const warnings = [translate('prunes', { storage })]
+  if (affectedVmids.length > 0) warnings.push(translate('prunesEarlier', { vmids: affectedVmids.join(', ') }))
   return warnings
 }

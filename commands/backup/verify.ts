@@ -10,10 +10,10 @@ import {
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { freeMemoryOf, readNodesWithoutCaches } from '../../src/cluster/guests/free-memory.ts'
 import { guestCliName } from '../../src/cluster/guests/guest.ts'
-import { defineCommand, run } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
-import { fill } from '../../src/core/language.ts'
-import { reads } from '../../src/core/needs.ts'
+import { defineCommand, planJob } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
+import { interpolate } from '../../src/core/language.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { arg, MiB } from '../../src/core/values/args.ts'
 import backupVerify from '../../workers/backups/backup-verify.ts'
 
@@ -22,7 +22,7 @@ export default defineCommand({
   aliases: { es: ['verificar'] },
   role: 'operator',
   risk: 'changes',
-  needs: [reads.guests, reads.nodes, reads.storages],
+  permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({
     ...restoreArgs,
     timeout: arg.seconds({ min: 5, max: 1800 }).prefault('300'),
@@ -40,12 +40,12 @@ export default defineCommand({
         timeout: 'Seconds to wait for the guest agent',
         root: 'Use root@pam if the backup has bind mounts or devices',
       },
-      words: {
+      strings: {
         title: 'Verify the backup of {guest}',
         running: 'Verifying the backup of {guest}',
         click: 'Restore the backup with a new VMID, disconnect its network cards, start it, then stop and remove it',
       },
-      refusals: {
+      errors: {
         'no-memory-for-copy': {
           says: 'Node {node} has {free} of free memory, and the copy may use {need}.',
           hint: 'backup verify {guest} node:NODE',
@@ -62,13 +62,13 @@ export default defineCommand({
         timeout: 'Segundos que se espera al guest agent',
         root: 'Usar root@pam si el respaldo tiene bind mounts o dispositivos',
       },
-      words: {
+      strings: {
         title: 'Verificar el respaldo de {guest}',
         running: 'Verificando el respaldo de {guest}',
         click:
           'Restaura el respaldo con otro VMID, desconecta sus tarjetas de red, inícialo, y luego detenlo y elimínalo',
       },
-      refusals: {
+      errors: {
         'no-memory-for-copy': {
           says: 'El nodo {node} tiene {free} de memoria libre, y la copia puede usar {need}.',
           hint: 'backup verify {guest} node:NODE',
@@ -81,19 +81,19 @@ export default defineCommand({
     es: ['probar el respaldo de {guest}'],
   },
   examples: [
-    { say: 'backup verify app1', plans: 'backup-verify' },
-    { say: 'backup verify web1', refuses: 'no-backup' },
+    { input: 'backup verify app1', plans: 'backup-verify' },
+    { input: 'backup verify web1', refuses: 'no-backup' },
   ],
   async plan(context) {
-    const { args, say, services, asker } = context
-    const words = services.words[asker.language]
+    const { args, translate, services, caller } = context
+    const strings = services.strings[caller.language]
     const plan = await planRestore(context)
-    const { resources, original, title, nameWith, shows, rootOnlyKeys } = plan
+    const { resources, original, title, nameWith, fields, rootOnlyKeys } = plan
 
     // Without its lxc.* lines a copy reaches nothing of the node, and can be started.
     const usesRoot = args.root && rootOnlyKeys.some((key) => key !== lxcLinesKey)
-    const { order, warnings } = usesRoot ? restoreCompletely(plan, words) : restoreByToken(plan, words)
-    if (usesRoot) warnings.push(fill(words.backups.notStarted, { keys: rootOnlyKeys.join(', ') }))
+    const { order, warnings } = usesRoot ? restoreCompletely(plan, strings) : restoreByToken(plan, strings)
+    if (usesRoot) warnings.push(interpolate(strings.backups.notStarted, { keys: rootOnlyKeys.join(', ') }))
 
     // A copy that root@pam restores is not started, so it needs no memory.
     const nodes = await readNodesWithoutCaches(context.proxmox, resources)
@@ -102,19 +102,19 @@ export default defineCommand({
     const needBytes = original?.maxMemory ?? parseConfig(plan.archived).memoryMiB * MiB
     const lacksMemory = target.maxMemory > 0 && freeBytes < needBytes
     if (!usesRoot && lacksMemory) {
-      throw new Refused('no-memory-for-copy', { node: order.node, freeBytes, needBytes, guest: args.guest })
+      throw new UserError('no-memory-for-copy', { node: order.node, freeBytes, needBytes, guest: args.guest })
     }
 
     const payload = { ...order, name: nameWith('verify'), original: title, timeoutSeconds: args.timeout }
     const bootSteps = usesRoot ? [] : ['set VMID --delete net0', 'start VMID', 'stop VMID']
     const steps = [...bootSteps, 'destroy VMID'].map((step) => `${guestCliName(order)} ${step}`)
-    return run(backupVerify.job(payload), {
-      title: say('title', { guest: title }),
-      running: say('running', { guest: title }),
+    return planJob(backupVerify.job(payload), {
+      title: translate('title', { guest: title }),
+      running: translate('running', { guest: title }),
       node: order.node,
-      shows: [...shows, ...storageField(order, plan, words)],
+      fields: [...fields, ...storageField(order, plan, strings)],
       warnings: [...plan.warnings, ...warnings],
-      explain: { shell: [restoreLine(payload, undefined, { unique: true }), ...steps], clicks: [say('click')] },
+      explain: { shell: [restoreLine(payload, undefined, { unique: true }), ...steps], clicks: [translate('click')] },
     })
   },
 })

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { describeFault, readBlueprint, shortName, stepsTable } from '../../src/features/blueprints/describe.ts'
 import { planBlueprint } from '../../src/features/blueprints/plan.ts'
@@ -10,14 +10,14 @@ export default defineCommand({
   aliases: { es: ['revisar'] },
   role: 'viewer',
   risk: 'reads',
-  needs: [reads.cluster, reads.guests, reads.nodes, reads.storages],
+  permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({ file: arg.text() }),
   positionals: ['file'],
   text: {
     en: {
       summary: 'Check a blueprint for errors, and whether this cluster can run it',
       args: { file: 'Name of the blueprint, such as azuay' },
-      words: {
+      strings: {
         faulty: 'Blueprint {file}: {count} errors',
         good: 'Blueprint {file} is valid',
         goodText: '{todo} steps to do, {done} done. To see them: `blueprint plan {file}`',
@@ -27,7 +27,7 @@ export default defineCommand({
     es: {
       summary: 'Revisar si un plano tiene errores y si este clúster puede aplicarlo',
       args: { file: 'Nombre del plano, por ejemplo azuay' },
-      words: {
+      strings: {
         faulty: 'Plano {file}: {count} errores',
         good: 'El plano {file} es válido',
         goodText: '{todo} pasos por hacer, {done} hechos. Para verlos: `blueprint plan {file}`',
@@ -36,35 +36,39 @@ export default defineCommand({
     },
   },
   examples: [
-    { say: 'blueprint check azuay', answers: true },
-    { say: 'blueprint check nowhere', refuses: 'blueprint-unknown' },
+    { input: 'blueprint check azuay', answers: true },
+    { input: 'blueprint check nowhere', refuses: 'blueprint-unknown' },
   ],
-  async plan({ say, ...context }) {
-    const { args, services, asker } = context
-    const words = services.words[asker.language]
+  async plan({ translate, ...context }) {
+    const { args, services, caller } = context
+    const strings = services.strings[caller.language]
     const file = shortName(args.file)
 
     const parsed = await readBlueprint(services.blueprints, file)
     if ('faults' in parsed) {
-      const { line, place, fault } = words.blueprint
+      const { line, place, fault } = strings.blueprint
       return answer({
-        title: say('faulty', { file, count: parsed.faults.length }),
+        title: translate('faulty', { file, count: parsed.faults.length }),
         state: 'failed',
         table: {
           columns: [line, place, fault],
-          rows: parsed.faults.map((error) => [String(error.line), error.path, describeFault(error, words)]),
+          rows: parsed.faults.map((error) => [String(error.line), error.path, describeFault(error, strings)]),
         },
       })
     }
 
     const { impossible, counts } = await planBlueprint(context)
     if (impossible.length === 0) {
-      return answer({ title: say('good', { file }), state: 'ok', text: say('goodText', { file, ...counts }) })
+      return answer({
+        title: translate('good', { file }),
+        state: 'ok',
+        text: translate('goodText', { file, ...counts }),
+      })
     }
     return answer({
-      title: say('cannot', { file, count: impossible.length }),
+      title: translate('cannot', { file, count: impossible.length }),
       state: 'warning',
-      table: stepsTable(impossible, words),
+      table: stepsTable(impossible, strings),
     })
   },
 })

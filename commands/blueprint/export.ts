@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { exportedAs } from '../../src/core/cards/export.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import type { Message } from '../../src/core/message.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { readClusterFacts } from '../../src/features/blueprints/cluster-facts.ts'
 import { exportBlueprint } from '../../src/features/blueprints/export.ts'
 
@@ -11,13 +11,13 @@ export default defineCommand({
   aliases: { es: ['exportar'] },
   role: 'viewer',
   risk: 'reads',
-  needs: [reads.cluster, reads.guests, reads.nodes, reads.storages],
+  permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({}),
   text: {
     en: {
       summary: 'Export this cluster as a blueprint',
       args: {},
-      words: {
+      strings: {
         title: 'Cluster {name} as a blueprint',
         text: 'Save it in your blueprints folder. `blueprint plan` then shows later differences.',
         omitted: 'Not included',
@@ -33,7 +33,7 @@ export default defineCommand({
     es: {
       summary: 'Exportar este clúster como plano',
       args: {},
-      words: {
+      strings: {
         title: 'El clúster {name} como plano',
         text: 'Guárdalo en tu carpeta de planos. `blueprint plan` muestra después las diferencias.',
         omitted: 'No incluido',
@@ -51,23 +51,23 @@ export default defineCommand({
     en: ['export (|the cluster) (|config) as yaml', 'export the cluster'],
     es: ['exportar el clúster'],
   },
-  examples: [{ say: 'blueprint export', answers: true }],
-  async plan({ proxmox, cluster, say, services, signal }) {
+  examples: [{ input: 'blueprint export', answers: true }],
+  async plan({ proxmox, cluster, translate, services, signal }) {
     const facts = await readClusterFacts(proxmox, undefined, signal)
     const { blueprint, omitted } = exportBlueprint(facts)
 
     const yamlLines = services.blueprints.write(blueprint).trimEnd().split('\n')
     const card: Omit<Message, 'state'> = {
-      title: say('title', { name: blueprint.cluster?.name ?? cluster }),
-      text: say('text'),
+      title: translate('title', { name: blueprint.cluster?.name ?? cluster }),
+      text: translate('text'),
       ...exportedAs('blueprint.yaml', yamlLines),
     }
 
     const kinds = ['link', 'container', 'template', 'storage', 'disks', 'ha', 'unread'] as const
     const omittedLines = kinds
       .filter((kind) => omitted[kind].length > 0)
-      .map((kind) => say(kind, { names: omitted[kind].join(', ') }))
-    if (omittedLines.length > 0) card.fields = [{ name: say('omitted'), value: omittedLines.join('\n') }]
+      .map((kind) => translate(kind, { names: omitted[kind].join(', ') }))
+    if (omittedLines.length > 0) card.fields = [{ name: translate('omitted'), value: omittedLines.join('\n') }]
 
     return answer(card)
   },

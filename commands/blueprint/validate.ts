@@ -1,10 +1,10 @@
 import { z } from 'zod'
 import { sidOf } from '../../src/cluster/guests/ha-state.ts'
-import { answer, defineCommand, run } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
-import { someNode } from '../../src/core/evidence/node-liveness.ts'
+import { answer, defineCommand, planJob } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
+import { pickClockNode } from '../../src/core/evidence/node-liveness.ts'
 import { findNode } from '../../src/core/guests/find.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { numbered } from '../../src/features/blueprints/describe.ts'
 import { planBlueprint } from '../../src/features/blueprints/plan.ts'
@@ -22,14 +22,14 @@ export default defineCommand({
   approval: 'drill',
   // Not found through the examples: in the simulated cluster they are all refused.
   workers: [blueprintValidate],
-  needs: [reads.cluster, reads.guests, reads.nodes, reads.storages],
+  permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({ file: arg.text() }),
   positionals: ['file'],
   text: {
     en: {
       summary: 'Run the drills of a blueprint to prove that the cluster works as described',
       args: { file: 'Name of the blueprint, such as azuay' },
-      words: {
+      strings: {
         title: 'Validate blueprint {file} (drills: {count})',
         drill: 'Failure of {node} ({kind})',
         wanted: '{name} on {to}',
@@ -42,7 +42,7 @@ export default defineCommand({
         stays: 'no recovery',
         click: '{drill}: select node {node}, then Shutdown; watch Datacenter → HA; power the node on again',
       },
-      refusals: {
+      errors: {
         'not-as-planned': {
           says: 'The cluster does not match blueprint {file} yet: {todo} steps to do, {impossible} not possible.',
           hint: 'blueprint plan {file}',
@@ -56,7 +56,7 @@ export default defineCommand({
     es: {
       summary: 'Ejecutar los simulacros de un plano para probar que el clúster funciona como se describe',
       args: { file: 'Nombre del plano, por ejemplo azuay' },
-      words: {
+      strings: {
         title: 'Validar el plano {file} (simulacros: {count})',
         drill: 'Falla de {node} ({kind})',
         wanted: '{name} en {to}',
@@ -68,7 +68,7 @@ export default defineCommand({
         stays: 'ninguna recuperación',
         click: '{drill}: selecciona el nodo {node}, luego Shutdown; mira Datacenter → HA; enciende el nodo otra vez',
       },
-      refusals: {
+      errors: {
         'not-as-planned': {
           says: 'El clúster todavía no coincide con el plano {file}: {todo} pasos por hacer, {impossible} no son posibles.',
           hint: 'blueprint plan {file}',
@@ -81,28 +81,28 @@ export default defineCommand({
     },
   },
   examples: [
-    { say: 'blueprint validate azuay', refuses: 'not-as-planned' },
-    { say: 'blueprint validate nowhere', refuses: 'blueprint-unknown' },
+    { input: 'blueprint validate azuay', refuses: 'not-as-planned' },
+    { input: 'blueprint validate nowhere', refuses: 'blueprint-unknown' },
   ],
-  async plan({ say, ...context }) {
+  async plan({ translate, ...context }) {
     const { proxmox, cluster, services, signal } = context
-    const { file, words, blueprint, current, counts } = await planBlueprint(context)
+    const { file, strings, blueprint, current, counts } = await planBlueprint(context)
     if (blueprint.validate.length === 0) {
-      return answer({ title: say('none', { file }), text: say('noneText'), state: 'warning' })
+      return answer({ title: translate('none', { file }), text: translate('noneText'), state: 'warning' })
     }
-    if (counts.todo + counts.impossible > 0) throw new Refused('not-as-planned', { file, ...counts })
+    if (counts.todo + counts.impossible > 0) throw new UserError('not-as-planned', { file, ...counts })
 
     const drills = await Promise.all(blueprint.validate.map(planBlueprintDrill))
     const { nodes } = current.ha
     const uninvolved = nodes.filter(({ name }) => drills.every(({ node }) => node !== name))
 
-    return run(blueprintValidate.job({ name: file, drills: drills.map(({ drill }) => drill) }), {
-      title: say('title', { file, count: drills.length }),
+    return planJob(blueprintValidate.job({ name: file, drills: drills.map(({ drill }) => drill) }), {
+      title: translate('title', { file, count: drills.length }),
       // A node that takes part in no drill, if there is one: it must stay online for the whole job.
-      node: someNode({ nodes: [...uninvolved, ...nodes] }),
-      shows: drills.map(({ drill: { title, expect }, within }, i) => {
-        const what = expect.map(({ name, to }) => say('wanted', { name, to })).join(', ') || say('runs')
-        return { name: numbered(title, i), value: say('within', { within, what }) }
+      node: pickClockNode({ nodes: [...uninvolved, ...nodes] }),
+      fields: drills.map(({ drill: { title, expect }, within }, i) => {
+        const what = expect.map(({ name, to }) => translate('wanted', { name, to })).join(', ') || translate('runs')
+        return { name: numbered(title, i), value: translate('within', { within, what }) }
       }),
       warnings: drills.flatMap(({ warnings }) => warnings),
       explain: {
@@ -110,7 +110,7 @@ export default defineCommand({
           `pvesh create /nodes/${node}/status --command shutdown`,
           'ha-manager status',
         ]),
-        clicks: drills.map(({ node, drill: { title } }) => say('click', { drill: title, node })),
+        clicks: drills.map(({ node, drill: { title } }) => translate('click', { drill: title, node })),
       },
       state: drills.map(({ approved }) => approved),
     })
@@ -128,17 +128,18 @@ export default defineCommand({
 
       const order = { node, kind, accept: [], expectsNothing: expect.length === 0 }
       const plan = planDrill(facts, order)
-      const failed = describeChecks(plan.checks, 'fail', order, words)
-      if (failed.length > 0) throw new Refused('validate-closed', { node, kind, checks: failed.join('\n') })
+      const failed = describeChecks(plan.checks, 'fail', order, strings)
+      if (failed.length > 0) throw new UserError('validate-closed', { node, kind, checks: failed.join('\n') })
 
       const warnings: string[] = []
       for (const { sid, name, to } of expect) {
         const predicted = plan.impact.predictions.find((prediction) => prediction.sid === sid)?.to
-        if (predicted !== to) warnings.push(say('other', { node, name, to, predicted: predicted ?? say('stays') }))
+        if (predicted !== to)
+          warnings.push(translate('other', { node, name, to, predicted: predicted ?? translate('stays') }))
       }
-      warnings.push(...describeChecks(plan.checks, 'warn', order, words))
+      warnings.push(...describeChecks(plan.checks, 'warn', order, strings))
 
-      const title = say('drill', { node, kind: words.ha.impact.kinds[kind] })
+      const title = translate('drill', { node, kind: strings.ha.impact.kinds[kind] })
       const drill = { title, drill: order, within: parseSeconds(within), expect }
       return { node, within, drill, warnings, approved: approvedPart(plan) }
     }

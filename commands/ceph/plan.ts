@@ -17,22 +17,22 @@ import { readSurvey } from '../../src/cluster/ceph/setup/survey.ts'
 import { cephSetupEn, cephSetupEs } from '../../src/cluster/ceph/setup/texts.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { listAbsentNodes, listUpNodes } from '../../src/core/evidence/node-liveness.ts'
-import { fill } from '../../src/core/language.ts'
+import { interpolate } from '../../src/core/language.ts'
 import { commandButton } from '../../src/core/message.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 
 /** Says whether Ceph suits the nodes, and what a setup would give. It changes nothing. */
 export default defineCommand({
   aliases: { es: ['planificar'] },
   role: 'viewer',
   risk: 'reads',
-  needs: [reads.cluster, reads.nodes, reads.guests, reads.storages],
+  permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
   args: z.object(layoutArgs),
   text: {
     en: {
       summary: 'Check whether Ceph suits these nodes: disks, space, failures, network, memory',
       args: cephSetupEn.args,
-      words: {
+      strings: {
         node: 'Node',
         disk: 'Disk',
         type: 'Type',
@@ -51,7 +51,7 @@ export default defineCommand({
     es: {
       summary: 'Revisar si Ceph conviene en estos nodos: discos, espacio, fallas, red, memoria',
       args: cephSetupEs.args,
-      words: {
+      strings: {
         node: 'Nodo',
         disk: 'Disco',
         type: 'Tipo',
@@ -74,14 +74,14 @@ export default defineCommand({
     es: ['ceph es adecuado'],
   },
   examples: [
-    { say: 'ceph plan', answers: true },
-    { say: 'ceph plan nodes:pve1,pve2', answers: true },
-    { say: 'ceph plan disks:pve1:sdz', refuses: 'ceph-unknown-disk' },
+    { input: 'ceph plan', answers: true },
+    { input: 'ceph plan nodes:pve1,pve2', answers: true },
+    { input: 'ceph plan disks:pve1:sdz', refuses: 'ceph-unknown-disk' },
   ],
-  async plan({ args, proxmox, cluster, asker, services, say, signal }) {
-    const texts = services.words[asker.language].cephSetup
+  async plan({ args, proxmox, cluster, caller, services, translate, signal }) {
+    const texts = services.strings[caller.language].cephSetup
     const request = readLayoutArgs(args)
-    const columns = [say('node'), say('disk'), say('type'), say('state')]
+    const columns = [translate('node'), translate('disk'), translate('type'), translate('state')]
 
     const { members } = await proxmox.clusterStatus({ signal })
     const offlineNodes = listAbsentNodes(members)
@@ -91,13 +91,13 @@ export default defineCommand({
       const { disks } = await readSurvey(proxmox, cluster, onlineNodes, signal)
       const rows = disks.map((disk) => [disk.node, describeDisk(disk), disk.type, texts.diskStates[disk.state]])
       return answer({
-        title: say('incomplete', { node }),
+        title: translate('incomplete', { node }),
         state: 'warning',
-        text: say('unknownDisks', { nodes: offlineNodes.join(', ') }),
+        text: translate('unknownDisks', { nodes: offlineNodes.join(', ') }),
         table: { columns, rows },
         actions: [
-          commandButton(`why ${node}`, say('diagnose', { node })),
-          commandButton(`ceph plan nodes:${onlineNodes.sort().join(',')}`, say('planOnline')),
+          commandButton(`why ${node}`, translate('diagnose', { node })),
+          commandButton(`ceph plan nodes:${onlineNodes.sort().join(',')}`, translate('planOnline')),
         ],
       })
     }
@@ -110,22 +110,22 @@ export default defineCommand({
 
     const { choice, arrays } = recommend(survey, shortages)
     const values = { arrays: arrays.join(', '), count: disks.length }
-    const title = fill(texts.recommendations[choice].title, values)
+    const title = interpolate(texts.recommendations[choice].title, values)
     const sentences = [...shortages, texts.recommendations[choice].why]
 
     const isPossible = usableBytes(osds) > 0
     const rows = survey.disks.map((disk) => {
       const state = texts.diskStates[disk.state]
       const becomesOsd = isPossible && disks.includes(disk)
-      return [disk.node, describeDisk(disk), disk.type, becomesOsd ? say('chosen', { state }) : state]
+      return [disk.node, describeDisk(disk), disk.type, becomesOsd ? translate('chosen', { state }) : state]
     })
     const table = { columns, rows }
     if (!isPossible) return answer({ title, text: sentences.join('\n'), table })
 
     const network = chooseNetwork(survey, request)
     const needsWipe = disks.some(({ hasData }) => hasData)
-    if (choice === 'ceph' && arrays.length > 0) sentences.push(say('hasArray', values))
-    if (needsWipe) sentences.push(say('hasData'))
+    if (choice === 'ceph' && arrays.length > 0) sentences.push(translate('hasArray', values))
+    if (needsWipe) sentences.push(translate('hasData'))
 
     const isReady = disks.length > 0 && shortages.length === 0 && !needsWipe
     return answer({
@@ -138,7 +138,7 @@ export default defineCommand({
         describeMemory(survey, osds, texts),
       ],
       table,
-      actions: isReady ? [commandButton(setupCommand(request), say('setup'))] : [],
+      actions: isReady ? [commandButton(setupCommand(request), translate('setup'))] : [],
     })
   },
 })

@@ -16,8 +16,8 @@ import { readSurvey } from '../../src/cluster/ceph/setup/survey.ts'
 import { cephSetupEn, cephSetupEs } from '../../src/cluster/ceph/setup/texts.ts'
 import { listCephRepositoryWarnings } from '../../src/cluster/hosts/packages/repositories.ts'
 import { requireRootAccess } from '../../src/cluster/nodes/root-access.ts'
-import { answer, defineCommand, run } from '../../src/core/command.ts'
-import { reads } from '../../src/core/needs.ts'
+import { answer, defineCommand, planJob } from '../../src/core/command.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { arg } from '../../src/core/values/args.ts'
 import cephSetup from '../../workers/ceph/ceph-setup.ts'
 
@@ -26,7 +26,7 @@ export default defineCommand({
   aliases: { es: ['instalar', 'configurar'] },
   role: 'admin',
   risk: 'endangers',
-  needs: [reads.cluster, reads.nodes, reads.guests, reads.storages],
+  permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
   workers: [cephSetup],
   args: z.object({
     name: arg.word().optional(),
@@ -44,7 +44,7 @@ export default defineCommand({
         wipe: 'yes: the data on the named disks may be lost',
         release: 'Release of Ceph: squid or tentacle. Default: the installed one, or the one that Proxmox recommends',
       },
-      words: {
+      strings: {
         title: 'Set up Ceph storage {storage}',
         running: 'Setting up Ceph storage {storage}',
         complete: 'Ceph storage {storage} is already set up, and there is no disk to add',
@@ -67,7 +67,7 @@ export default defineCommand({
         wipe: 'yes: se pueden perder los datos de los discos nombrados',
         release: 'Versión de Ceph: squid o tentacle. Por defecto: la instalada, o la que recomienda Proxmox',
       },
-      words: {
+      strings: {
         title: 'Instalar el almacenamiento Ceph {storage}',
         running: 'Instalando el almacenamiento Ceph {storage}',
         complete: 'El almacenamiento Ceph {storage} ya está instalado y no hay discos que agregar',
@@ -88,18 +88,18 @@ export default defineCommand({
     es: ['instalar ceph'],
   },
   examples: [
-    { say: 'ceph setup', plans: 'ceph-setup' },
-    { say: 'ceph setup vms nodes:pve1,pve2', refuses: 'ceph-few-nodes' },
-    { say: 'ceph setup release:jewel', refuses: 'ceph-no-release' },
-    { say: 'ceph setup disks:sda', refuses: 'ceph-disk-in-use' },
+    { input: 'ceph setup', plans: 'ceph-setup' },
+    { input: 'ceph setup vms nodes:pve1,pve2', refuses: 'ceph-few-nodes' },
+    { input: 'ceph setup release:jewel', refuses: 'ceph-no-release' },
+    { input: 'ceph setup disks:sda', refuses: 'ceph-disk-in-use' },
   ],
-  async plan({ args, proxmox, cluster, asker, services, say, signal }) {
-    const texts = services.words[asker.language].cephSetup
+  async plan({ args, proxmox, cluster, caller, services, translate, signal }) {
+    const texts = services.strings[caller.language].cephSetup
     const request = { ...readLayoutArgs(args), storage: args.name, release: args.release, mayWipe: args.wipe }
     const survey = await readSurvey(proxmox, cluster, request.nodes, signal)
     const layout = planLayout(survey, request)
     const { storage, network, disks, installNodes } = layout
-    if (isComplete(layout)) return answer({ title: say('complete', { storage }) })
+    if (isComplete(layout)) return answer({ title: translate('complete', { storage }) })
 
     const [hasRoot, release] = await Promise.all([
       services.hasRootWorker(cluster),
@@ -112,31 +112,31 @@ export default defineCommand({
     const disksToWipe = disks.filter(({ hasData }) => hasData)
 
     const warnings = [...findShortages(survey, osds, texts), ...findRisks(survey, disks, network, texts)]
-    if (disks.length > 0) warnings.unshift(say('overwrites'))
-    if (disksToWipe.length > 0) warnings.unshift(say('wipes', { disks: listDisks(disksToWipe) }))
-    warnings.push(...(await listCephRepositoryWarnings(proxmox, installNodes, asker.language, { signal })))
+    if (disks.length > 0) warnings.unshift(translate('overwrites'))
+    if (disksToWipe.length > 0) warnings.unshift(translate('wipes', { disks: listDisks(disksToWipe) }))
+    warnings.push(...(await listCephRepositoryWarnings(proxmox, installNodes, caller.language, { signal })))
     if (!hasRoot) warnings.push(texts.byPaste)
 
-    return run(cephSetup.job({ request, confirmedDisks: disks, confirmedRelease: release, hasRoot }), {
-      title: say('title', { storage }),
-      running: say('running', { storage }),
+    return planJob(cephSetup.job({ request, confirmedDisks: disks, confirmedRelease: release, hasRoot }), {
+      title: translate('title', { storage }),
+      running: translate('running', { storage }),
       node: layout.firstNode,
       risk: disksToWipe.length > 0 ? 'destroys' : 'endangers',
-      shows: [
-        { name: say('disks'), value: listDisks(disks) },
+      fields: [
+        { name: translate('disks'), value: listDisks(disks) },
         describeSpace(osds, texts),
         ...describeLosses(survey, osds, texts),
         { name: texts.fields.network, value: network },
-        { name: say('monitors'), value: layout.monitorNodes.join(', ') },
+        { name: translate('monitors'), value: layout.monitorNodes.join(', ') },
         {
-          name: say('packages'),
+          name: translate('packages'),
           value: installNodes.length > 0 ? `${installNodes.join(', ')}: ${installLine(installOptions)}` : '',
         },
       ].filter(({ value }) => value !== ''),
       warnings,
       explain: {
         shell: setupLines(layout, installOptions),
-        clicks: [say('clickInstall'), say('clickDaemons'), say('clickOsds'), say('clickPool')],
+        clicks: [translate('clickInstall'), translate('clickDaemons'), translate('clickOsds'), translate('clickPool')],
       },
       state: layout,
     })

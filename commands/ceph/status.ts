@@ -7,9 +7,9 @@ import { statusTexts } from '../../src/cluster/ceph/status/texts.ts'
 import { describeForecast } from '../../src/cluster/storage/forecast.ts'
 import { asDetail, percentOf } from '../../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
-import { fill } from '../../src/core/language.ts'
+import { interpolate } from '../../src/core/language.ts'
 import { commandButton, type Field, optionalField } from '../../src/core/message.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { formatSize } from '../../src/core/values/args.ts'
 import type { CephOsd } from '../../src/proxmox/replies/ceph.ts'
 
@@ -18,13 +18,13 @@ export default defineCommand({
   aliases: { es: ['estado'] },
   role: 'viewer',
   risk: 'reads',
-  needs: [reads.cluster, reads.nodes, reads.storages],
+  permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.storages],
   args: z.object({}),
   text: {
     en: {
       summary: 'The health of Ceph with causes and next steps, its redundancy, recovery and usage',
       args: {},
-      words: {
+      strings: {
         title: 'Ceph on {cluster}: {health}',
         absent: 'Ceph is not set up on {cluster}',
         plan: 'To see whether it suits these nodes: `ceph plan`',
@@ -47,7 +47,7 @@ export default defineCommand({
     es: {
       summary: 'La salud de Ceph con causas y siguientes pasos, su redundancia, recuperación y uso',
       args: {},
-      words: {
+      strings: {
         title: 'Ceph en {cluster}: {health}',
         absent: 'Ceph no está configurado en {cluster}',
         plan: 'Para ver si conviene en estos nodos: `ceph plan`',
@@ -72,27 +72,27 @@ export default defineCommand({
     en: ['ceph (|health|space|df|usage|ok|problem|storage|disks|osd|osd tree|pools|slow)', 'osd (|tree|down|space)'],
     es: ['cómo está ceph', 'espacio en ceph'],
   },
-  examples: [{ say: 'ceph status', answers: true }],
-  async plan({ proxmox, cluster, say, services, asker, signal }) {
-    const texts = statusTexts[asker.language]
-    const { unknown } = services.words[asker.language].say
+  examples: [{ input: 'ceph status', answers: true }],
+  async plan({ proxmox, cluster, translate, services, caller, signal }) {
+    const texts = statusTexts[caller.language]
+    const { unknown } = services.strings[caller.language].common
 
     const reading = await readCeph(proxmox, { signal })
     if (reading.state === 'absent') {
       return answer({
-        title: say('absent', { cluster }),
-        text: say('plan'),
-        actions: [commandButton('ceph plan', say('planButton'))],
+        title: translate('absent', { cluster }),
+        text: translate('plan'),
+        actions: [commandButton('ceph plan', translate('planButton'))],
       })
     }
 
-    const problems = listProblems(reading, asker.language)
+    const problems = listProblems(reading, caller.language)
     const state = stateOfProblems(problems)
-    const title = say('title', { cluster, health: texts.health[state] })
+    const title = translate('title', { cluster, health: texts.health[state] })
     const problemFields = problems.map(
       ({ code, cause, next, severity }): Field => ({
         name: code,
-        value: say('problem', { cause, next }),
+        value: translate('problem', { cause, next }),
         tone: severity === 'critical' ? 'bad' : 'warning',
       }),
     )
@@ -107,7 +107,7 @@ export default defineCommand({
       const percent = percentOf(usedBytes, totalBytes)
       return {
         name,
-        value: say('usage', { used: formatSize(usedBytes), total: formatSize(totalBytes), percent }),
+        value: translate('usage', { used: formatSize(usedBytes), total: formatSize(totalBytes), percent }),
         percent,
       }
     }
@@ -117,37 +117,41 @@ export default defineCommand({
     const downLines = [joinNames(downOsds.map(nameOsd))]
     const replaceable = downOsds.find(({ node }) => onlineNodes.some((name) => name === node))
     // While data is unavailable, a disk that is down may hold its last copy.
-    if (replaceable && state !== 'failed') downLines.push(say('replace', { id: replaceable.id }))
+    if (replaceable && state !== 'failed') downLines.push(translate('replace', { id: replaceable.id }))
 
     const outOsdNames = joinNames(osds.filter(({ isUp, isIn }) => isUp && !isIn).map(nameOsd))
     const slowOsdNames = joinNames(findSlowOsds(osds).map((osd) => `${nameOsd(osd)} ${osd.latencyMs} ms`))
 
-    const osdSummary = fill(texts.osdsUp, { up: status.upOsdCount, count: status.osdCount })
+    const osdSummary = interpolate(texts.osdsUp, { up: status.upOsdCount, count: status.osdCount })
     const monitorsInQuorum = status.monitors.filter(({ isInQuorum }) => isInQuorum)
-    const monitorSummary = say('monitors', { up: monitorsInQuorum.length, count: status.monitors.length })
+    const monitorSummary = translate('monitors', { up: monitorsInQuorum.length, count: status.monitors.length })
     const areAllOsdsUp = status.upOsdCount === status.osdCount
     const areAllUp = areAllOsdsUp && status.monitors.every(({ isInQuorum }) => isInQuorum)
 
     const lacksCopies = ['degraded', 'unavailable'].includes(judgeRedundancy(status))
     const storageFields = storages.map(({ storage, usedBytes, totalBytes, forecast }): Field => {
-      const name = say('storage', { storage })
-      if (lacksCopies) return { name, value: say('sizeUnknown'), tone: 'unknown' }
+      const name = translate('storage', { storage })
+      if (lacksCopies) return { name, value: translate('sizeUnknown'), tone: 'unknown' }
       const field = describeUsage(name, usedBytes, totalBytes)
-      return { ...field, value: `${field.value}; ${describeForecast(forecast, asker)}` }
+      return { ...field, value: `${field.value}; ${describeForecast(forecast, caller)}` }
     })
 
     return answer({
       title: areAllOsdsUp ? title : `${title}, ${osdSummary}`,
       state,
-      text: status.poolCount === 0 ? say('noPool') : describeRedundancy(status, asker.language),
+      text: status.poolCount === 0 ? translate('noPool') : describeRedundancy(status, caller.language),
       fields: [
         ...problemFields,
-        ...optionalField(say('down'), downLines.join('\n')),
-        ...optionalField(say('out'), outOsdNames),
-        ...optionalField(say('slow'), slowOsdNames && say('slowAdvice', { osds: slowOsdNames })),
-        { name: say('services'), value: [osdSummary, monitorSummary].join(' · '), tone: areAllUp ? 'good' : 'warning' },
+        ...optionalField(translate('down'), downLines.join('\n')),
+        ...optionalField(translate('out'), outOsdNames),
+        ...optionalField(translate('slow'), slowOsdNames && translate('slowAdvice', { osds: slowOsdNames })),
+        {
+          name: translate('services'),
+          value: [osdSummary, monitorSummary].join(' · '),
+          tone: areAllUp ? 'good' : 'warning',
+        },
         ...storageFields,
-        asDetail(describeUsage(say('raw'), status.rawUsedBytes, status.rawTotalBytes)),
+        asDetail(describeUsage(translate('raw'), status.rawUsedBytes, status.rawTotalBytes)),
       ],
     })
   },

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { answerPrivately, defineCommand } from '../../src/core/command.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { summarizeChat } from '../../src/features/course/classroom/chat-summary.ts'
-import { findStudent, studentRefusals } from '../../src/features/course/classroom/find-student.ts'
+import { findStudent, studentErrors } from '../../src/features/course/classroom/find-student.ts'
 import { requireTeacher } from '../../src/features/course/classroom/teaching.ts'
 
 export default defineCommand({
@@ -16,32 +16,32 @@ export default defineCommand({
     en: {
       summary: 'Show the latest lines and cards of the course of one student',
       args: { student: 'Name or account of the student' },
-      words: {
+      strings: {
         title: 'Chat of {name}',
         none: 'Quorum has no message of this student.',
         note: 'The newest is last. Long cards are shortened.',
       },
-      refusals: studentRefusals.en,
+      errors: studentErrors.en,
     },
     es: {
       summary: 'Mostrar las últimas líneas y tarjetas del curso de un estudiante',
       args: { student: 'Nombre o cuenta del estudiante' },
-      words: {
+      strings: {
         title: 'Chat de {name}',
         none: 'Quorum no tiene ningún mensaje de este estudiante.',
         note: 'Lo más reciente está al final. Las tarjetas largas están acortadas.',
       },
-      refusals: studentRefusals.es,
+      errors: studentErrors.es,
     },
   },
-  examples: [{ say: 'class chat ana', refuses: 'no-class' }],
-  async plan({ args, asker, say, services }) {
-    const teaching = await requireTeacher(services, asker)
+  examples: [{ input: 'class chat ana', refuses: 'no-class' }],
+  async plan({ args, caller, translate, services }) {
+    const teaching = await requireTeacher(services, caller)
     const { name, identity } = findStudent(teaching, args.student)
-    const title = say('title', { name })
+    const title = translate('title', { name })
 
     const messages = await teaching.readChat(identity, 0)
-    if (messages.length === 0) return answerPrivately({ title, text: say('none') })
-    return answerPrivately({ title, text: say('note'), quote: summarizeChat(messages, name, asker) })
+    if (messages.length === 0) return answerPrivately({ title, text: translate('none') })
+    return answerPrivately({ title, text: translate('note'), quote: summarizeChat(messages, name, caller) })
   },
 })

@@ -1,11 +1,11 @@
 import { z } from 'zod'
 import { answerPrivately, defineCommand } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { isTimeZone } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { classGradesTable, gradeStudent } from '../../src/features/course/classroom/gradebook.ts'
 import { resultsCsv } from '../../src/features/course/classroom/results.ts'
-import { requireTeacher, teacherRefusals } from '../../src/features/course/classroom/teaching.ts'
+import { requireTeacher, teacherErrors } from '../../src/features/course/classroom/teaching.ts'
 import { writeWorkbook } from '../../src/features/course/classroom/workbook.ts'
 
 export default defineCommand({
@@ -25,15 +25,15 @@ export default defineCommand({
         what: 'results: CSV for programs. grades: the gradebook as .xlsx',
         tz: 'Time zone of the gradebook. Default: yours',
       },
-      words: {
+      strings: {
         results: 'Results of the class',
         resultsFile: 'results.csv',
         grades: 'Gradebook of the class',
         gradesFile: 'grades.xlsx',
         zone: 'Time zone',
       },
-      refusals: {
-        ...teacherRefusals.en,
+      errors: {
+        ...teacherErrors.en,
         'unknown-zone': { says: 'Unknown time zone: "{given}"', hint: '/pve class export grades tz:America/Guayaquil' },
       },
     },
@@ -43,15 +43,15 @@ export default defineCommand({
         what: 'results (resultados): CSV para programas. grades (notas): las notas en .xlsx',
         tz: 'Zona horaria de las notas. Por defecto: la tuya',
       },
-      words: {
+      strings: {
         results: 'Resultados de la clase',
         resultsFile: 'resultados.csv',
         grades: 'Libro de notas de la clase',
         gradesFile: 'notas.xlsx',
         zone: 'Zona horaria',
       },
-      refusals: {
-        ...teacherRefusals.es,
+      errors: {
+        ...teacherErrors.es,
         'unknown-zone': {
           says: 'Zona horaria desconocida: «{given}»',
           hint: '/pve class export grades tz:America/Guayaquil',
@@ -60,19 +60,19 @@ export default defineCommand({
     },
   },
   examples: [
-    { say: 'class export', refuses: 'no-class' },
-    { say: 'class export grades', refuses: 'no-class' },
+    { input: 'class export', refuses: 'no-class' },
+    { input: 'class export grades', refuses: 'no-class' },
   ],
-  async plan({ args, asker, say, services }) {
-    const teaching = await requireTeacher(services, asker)
+  async plan({ args, caller, translate, services }) {
+    const teaching = await requireTeacher(services, caller)
     const { lessons } = teaching
-    const { language } = asker
-    const { what, tz = asker.tz } = args
-    if (!isTimeZone(tz)) throw new Refused('unknown-zone', { given: tz })
+    const { language } = caller
+    const { what, tz = caller.tz } = args
+    if (!isTimeZone(tz)) throw new UserError('unknown-zone', { given: tz })
 
     if (what === 'results') {
       const text = resultsCsv(teaching.students(), lessons, language)
-      return answerPrivately({ title: say('results'), files: [{ name: say('resultsFile'), text }] })
+      return answerPrivately({ title: translate('results'), files: [{ name: translate('resultsFile'), text }] })
     }
 
     const students = teaching.students().map((student) => gradeStudent(student, lessons))
@@ -80,9 +80,9 @@ export default defineCommand({
     const { columns, rows } = classGradesTable(students, language)
     const preview = [columns, ...rows].map((cells) => cells.join(' | ')).join('\n')
     return answerPrivately({
-      title: say('grades'),
-      fields: [{ name: say('zone'), value: tz }],
-      files: [{ name: say('gradesFile'), text: preview, base64: workbook.toString('base64') }],
+      title: translate('grades'),
+      fields: [{ name: translate('zone'), value: tz }],
+      files: [{ name: translate('gradesFile'), text: preview, base64: workbook.toString('base64') }],
     })
   },
 })

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { answerPrivately, defineCommand } from '../../src/core/command.ts'
 import { commandButton } from '../../src/core/message.ts'
 import { arg } from '../../src/core/values/args.ts'
-import { findStudent, studentRefusals } from '../../src/features/course/classroom/find-student.ts'
+import { findStudent, studentErrors } from '../../src/features/course/classroom/find-student.ts'
 import {
   classGradesTable,
   explainSigns,
@@ -22,7 +22,7 @@ export default defineCommand({
     en: {
       summary: 'Show the grades of the class, or the hints, wrong answers and minutes of one student',
       args: { student: 'Name or account of the student. Default: all' },
-      words: {
+      strings: {
         title: 'Grades of the class',
         ofStudent: 'Grades of {name}',
         none: 'Nobody has started the course yet.',
@@ -32,12 +32,12 @@ export default defineCommand({
         meanRule: 'The mean is that of the required challenges, without the exam. One that is not done counts as 0.',
         export: 'Export gradebook',
       },
-      refusals: studentRefusals.en,
+      errors: studentErrors.en,
     },
     es: {
       summary: 'Mostrar las notas de la clase, o las pistas, respuestas incorrectas y minutos de un estudiante',
       args: { student: 'Nombre o cuenta del estudiante. Por defecto: todos' },
-      words: {
+      strings: {
         title: 'Notas de la clase',
         ofStudent: 'Notas de {name}',
         none: 'Nadie ha empezado el curso todavía.',
@@ -47,36 +47,38 @@ export default defineCommand({
         meanRule: 'El promedio es el de los retos obligatorios, sin el examen. Un reto sin nota cuenta como 0.',
         export: 'Exportar notas',
       },
-      refusals: studentRefusals.es,
+      errors: studentErrors.es,
     },
   },
   examples: [
-    { say: 'class grades', refuses: 'no-class' },
-    { say: 'class grades ana', refuses: 'no-class' },
+    { input: 'class grades', refuses: 'no-class' },
+    { input: 'class grades ana', refuses: 'no-class' },
   ],
-  async plan({ args, asker, say, services }) {
-    const teaching = await requireTeacher(services, asker)
+  async plan({ args, caller, translate, services }) {
+    const teaching = await requireTeacher(services, caller)
     const { lessons } = teaching
-    const { language } = asker
+    const { language } = caller
 
     if (args.student !== undefined) {
       const row = gradeStudent(findStudent(teaching, args.student), lessons)
       return answerPrivately({
-        title: say('ofStudent', { name: row.name }),
-        text: say('meanRule'),
-        fields: [{ name: say('mean'), value: row.mean.toFixed(1) }],
+        title: translate('ofStudent', { name: row.name }),
+        text: translate('meanRule'),
+        fields: [{ name: translate('mean'), value: row.mean.toFixed(1) }],
         table: studentGradesTable(row, lessons, language),
       })
     }
 
     const rows = teaching.students().map((student) => gradeStudent(student, lessons))
-    if (rows.length === 0) return answerPrivately({ title: say('title'), text: say('none') })
+    if (rows.length === 0) return answerPrivately({ title: translate('title'), text: translate('none') })
 
     return answerPrivately({
-      title: say('title'),
-      text: [say('order'), explainSigns(language).join('; '), say('meanRule'), say('details')].join('\n'),
+      title: translate('title'),
+      text: [translate('order'), explainSigns(language).join('; '), translate('meanRule'), translate('details')].join(
+        '\n',
+      ),
       table: classGradesTable(rows, language),
-      actions: [commandButton('class export grades', say('export'))],
+      actions: [commandButton('class export grades', translate('export'))],
     })
   },
 })

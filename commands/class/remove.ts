@@ -1,8 +1,8 @@
 import { z } from 'zod'
-import { act, defineCommand } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { defineCommand, planAction } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { arg } from '../../src/core/values/args.ts'
-import { requireTeacher, teacherRefusals } from '../../src/features/course/classroom/teaching.ts'
+import { requireTeacher, teacherErrors } from '../../src/features/course/classroom/teaching.ts'
 
 export default defineCommand({
   aliases: { es: ['quitar'] },
@@ -15,51 +15,51 @@ export default defineCommand({
     en: {
       summary: 'Remove a student from the class, which frees a place',
       args: { student: 'Name or account of the student' },
-      words: {
+      strings: {
         will: 'Remove {name} from the class',
         done: '{name} removed from the class',
         account: 'Account',
         lost: 'The practice cluster and the progress of this student are deleted.',
       },
-      refusals: {
-        ...teacherRefusals.en,
+      errors: {
+        ...teacherErrors.en,
         'unknown-student': { says: 'The class has no student {given}.', hint: '/pve class progress' },
       },
     },
     es: {
       summary: 'Quitar a un estudiante de la clase, lo que libera un cupo',
       args: { student: 'Nombre o cuenta del estudiante' },
-      words: {
+      strings: {
         will: 'Quitar a {name} de la clase',
         done: 'Se quitó a {name} de la clase',
         account: 'Cuenta',
         lost: 'Se eliminan el clúster de práctica y el progreso de este estudiante.',
       },
-      refusals: {
-        ...teacherRefusals.es,
+      errors: {
+        ...teacherErrors.es,
         'unknown-student': { says: 'En la clase no está {given}.', hint: '/pve class progress' },
       },
     },
   },
-  examples: [{ say: 'class remove ana', refuses: 'no-class' }],
-  async plan({ args: { student: given }, asker, say, services }) {
-    const teaching = await requireTeacher(services, asker)
+  examples: [{ input: 'class remove ana', refuses: 'no-class' }],
+  async plan({ args: { student: given }, caller, translate, services }) {
+    const teaching = await requireTeacher(services, caller)
     const students = teaching.students()
     const student =
       students.find(({ identity }) => identity === given) ??
       students.find(({ name }) => name.toLowerCase() === given.toLowerCase())
-    if (!student) throw new Refused('unknown-student', { given })
+    if (!student) throw new UserError('unknown-student', { given })
 
     const { name, identity } = student
-    return act({
-      title: say('will', { name }),
-      shows: [{ name: say('account'), value: identity }],
-      warnings: [say('lost')],
+    return planAction({
+      title: translate('will', { name }),
+      fields: [{ name: translate('account'), value: identity }],
+      warnings: [translate('lost')],
       state: identity,
       explain: { shell: [], clicks: [] },
       async act() {
         await teaching.remove(identity)
-        return { state: 'ok', title: say('done', { name }) }
+        return { state: 'ok', title: translate('done', { name }) }
       },
     })
   },

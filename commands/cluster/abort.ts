@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import { act, defineCommand } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { defineCommand, planAction } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { abortShortcut } from '../../src/features/power/answers/countdown-words.ts'
 
 /** Does what Abort on the card of a power cut does. It does not ask Proxmox. */
@@ -13,14 +13,14 @@ export default defineCommand({
     en: {
       summary: 'Abort the countdown to the shutdown in a power cut',
       args: {},
-      words: { title: 'Abort the shutdown of {cluster}', click: 'Press Abort on the card of the power failure' },
-      refusals: { 'no-countdown': { says: 'No countdown to a shutdown is running.', hint: 'ups' } },
+      strings: { title: 'Abort the shutdown of {cluster}', click: 'Press Abort on the card of the power failure' },
+      errors: { 'no-countdown': { says: 'No countdown to a shutdown is running.', hint: 'ups' } },
     },
     es: {
       summary: 'Abortar la cuenta regresiva del apagado en un corte de energía',
       args: {},
-      words: { title: 'Abortar el apagado de {cluster}', click: 'Pulsa Abortar en la tarjeta del corte de energía' },
-      refusals: { 'no-countdown': { says: 'No hay ninguna cuenta regresiva para un apagado.', hint: 'ups' } },
+      strings: { title: 'Abortar el apagado de {cluster}', click: 'Pulsa Abortar en la tarjeta del corte de energía' },
+      errors: { 'no-countdown': { says: 'No hay ninguna cuenta regresiva para un apagado.', hint: 'ups' } },
     },
   },
   phrases: {
@@ -28,17 +28,17 @@ export default defineCommand({
     es: ['(abortar|detener) la cuenta regresiva'],
   },
   shortcut: abortShortcut,
-  examples: [{ say: 'cluster abort', refuses: 'no-countdown' }],
-  async plan({ cluster, channel, asker, say, services }) {
+  examples: [{ input: 'cluster abort', refuses: 'no-countdown' }],
+  async plan({ cluster, channel, caller, translate, services }) {
     const { upsCountdowns } = services
     const beganAtMs = await upsCountdowns.findOutage(cluster)
-    if (beganAtMs === undefined) throw new Refused('no-countdown')
+    if (beganAtMs === undefined) throw new UserError('no-countdown')
 
-    return act({
-      title: say('title', { cluster }),
-      shows: [],
-      explain: { shell: [], clicks: [say('click')] },
-      act: () => upsCountdowns.abort({ cluster, beganAtMs, who: asker.identity, target: channel }, asker.language),
+    return planAction({
+      title: translate('title', { cluster }),
+      fields: [],
+      explain: { shell: [], clicks: [translate('click')] },
+      act: () => upsCountdowns.abort({ cluster, beganAtMs, who: caller.identity, target: channel }, caller.language),
     })
   },
 })

@@ -1,10 +1,10 @@
 import { z } from 'zod'
 import { refuseForeignLinks } from '../../src/cluster/nodes/membership/join-rules.ts'
 import { completeLinks, describeLinks, linkOptions, listLinks } from '../../src/cluster/nodes/membership/links.ts'
-import { defineCommand, run } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { defineCommand, planJob } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { spellNodeName } from '../../src/core/guests/find.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { arg } from '../../src/core/values/args.ts'
 import clusterCreate from '../../workers/cluster/cluster-create.ts'
 
@@ -16,7 +16,7 @@ export default defineCommand({
   aliases: { es: ['crear'] },
   role: 'admin',
   risk: 'endangers',
-  needs: [reads.cluster, reads.nodes],
+  permissions: [readPermissions.cluster, readPermissions.nodes],
   workers: [clusterCreate],
   args: z.object({
     name: arg.name(),
@@ -34,7 +34,7 @@ export default defineCommand({
         link0: "Address for the first corosync link. Default: the host's own address",
         link1: 'Address for a second link, if possible on another network',
       },
-      words: {
+      strings: {
         title: 'Create cluster {name} on {first}',
         links: 'Links',
         own: "the host's own address",
@@ -44,7 +44,7 @@ export default defineCommand({
         clickMenu: 'Datacenter → Cluster → "Create Cluster"',
         clickFill: 'Cluster Name: {name}; choose the address of each link, then "Create"',
       },
-      refusals: {
+      errors: {
         'long-name': {
           says: 'A cluster name has up to {most} characters; "{name}" has {length}.',
           hint: 'cluster create {shorter} first:{first}',
@@ -63,7 +63,7 @@ export default defineCommand({
         link0: 'Dirección para el primer enlace de corosync. Por defecto: la del equipo',
         link1: 'Dirección para un segundo enlace, si es posible en otra red',
       },
-      words: {
+      strings: {
         title: 'Crear el clúster {name} en {first}',
         links: 'Enlaces',
         own: 'la dirección del equipo',
@@ -74,7 +74,7 @@ export default defineCommand({
         clickMenu: 'Datacenter → Cluster → «Create Cluster»',
         clickFill: 'Cluster Name: {name}; elige la dirección de cada enlace y luego «Create»',
       },
-      refusals: {
+      errors: {
         'long-name': {
           says: 'El nombre de un clúster tiene hasta {most} caracteres; «{name}» tiene {length}.',
           hint: 'cluster create {shorter} first:{first}',
@@ -91,10 +91,10 @@ export default defineCommand({
     es: ['crear un clúster'],
   },
   examples: [
-    { say: 'cluster create pvecluster first:pve1', refuses: 'own-cluster' },
-    { say: 'cluster create name-that-is-too-long first:pve1', refuses: 'long-name' },
+    { input: 'cluster create pvecluster first:pve1', refuses: 'own-cluster' },
+    { input: 'cluster create name-that-is-too-long first:pve1', refuses: 'long-name' },
   ],
-  async plan({ args, proxmox, cluster, say, services, signal }) {
+  async plan({ args, proxmox, cluster, translate, services, signal }) {
     const { name, link0, link1 } = args
     const status = await proxmox.clusterStatus({ signal })
     const localNode = status.members.find((member) => member.local)
@@ -103,27 +103,29 @@ export default defineCommand({
 
     if (name.length > maxNameLength) {
       const shorter = name.slice(0, maxNameLength).replace(/-+$/, '')
-      throw new Refused('long-name', { name, first, shorter, most: maxNameLength, length: name.length })
+      throw new UserError('long-name', { name, first, shorter, most: maxNameLength, length: name.length })
     }
-    if (status.cluster) throw new Refused('own-cluster', { node: here, cluster: status.cluster.name })
-    if (first !== here) throw new Refused('other-first', { cluster, here, first, name })
+    if (status.cluster) throw new UserError('own-cluster', { node: here, cluster: status.cluster.name })
+    if (first !== here) throw new UserError('other-first', { cluster, here, first, name })
     services.refuseAmbiguousHost?.(first, 'member')
 
     const addresses = await proxmox.addresses(first, { signal })
     refuseForeignLinks({ name: first, addresses }, { link0, link1 })
 
     const links = completeLinks(args, { name: first, ip: localNode?.ip })
-    const warnings = [say('restarts', { first }), say('forever')]
-    if (listLinks(links).length < 2) warnings.push(say('one', { link: link1 === undefined ? 'link1' : 'link0' }))
+    const warnings = [translate('restarts', { first }), translate('forever')]
+    if (listLinks(links).length < 2) warnings.push(translate('one', { link: link1 === undefined ? 'link1' : 'link0' }))
 
-    return run(clusterCreate.job({ name, first, link0, link1 }), {
-      title: say('title', { name, first }),
+    return planJob(clusterCreate.job({ name, first, link0, link1 }), {
+      title: translate('title', { name, first }),
       node: first,
-      shows: [{ name: say('links'), value: describeLinks(links) || `link0: ${localNode?.ip ?? say('own')}` }],
+      fields: [
+        { name: translate('links'), value: describeLinks(links) || `link0: ${localNode?.ip ?? translate('own')}` },
+      ],
       warnings,
       explain: {
         shell: [`pvecm create ${name}${linkOptions(links)}   # ${first}`],
-        clicks: [say('clickMenu'), say('clickFill', { name })],
+        clicks: [translate('clickMenu'), translate('clickFill', { name })],
       },
       state: { here, ownAddress: localNode?.ip },
     })

@@ -2,10 +2,10 @@ import { z } from 'zod'
 import { computeQuorum } from '../../src/cluster/hosts/quorum.ts'
 import { readVoters } from '../../src/cluster/hosts/voters.ts'
 import { readAnsweringNodes } from '../../src/cluster/nodes/membership/dead-nodes.ts'
-import { defineCommand, run } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { defineCommand, planJob } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { listUpNodes } from '../../src/core/evidence/node-liveness.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { describeReason } from '../../src/core/observed.ts'
 import clusterExpect from '../../workers/cluster/cluster-expect.ts'
 
@@ -15,14 +15,14 @@ export default defineCommand({
   role: 'admin',
   risk: 'endangers',
   needsPerson: true,
-  needs: [reads.cluster, reads.nodes],
+  permissions: [readPermissions.cluster, readPermissions.nodes],
   workers: [clusterExpect],
   args: z.object({}),
   text: {
     en: {
       summary: 'Restore quorum when most nodes stay dead: lower the expected votes',
       args: {},
-      words: {
+      strings: {
         title: 'Lower the expected votes from {expected} to {present}',
         remaining: 'Remaining nodes',
         how: 'How',
@@ -32,14 +32,14 @@ export default defineCommand({
         qdevice:
           'The QDevice is not connected. Try to bring it back first: its vote restores quorum without this risk.',
       },
-      refusals: {
+      errors: {
         'has-quorum': { says: 'Cluster {cluster} has quorum, so its votes need no change.', hint: 'quorum' },
       },
     },
     es: {
       summary: 'Recuperar el quórum si la mayoría de los nodos no vuelve: bajar los votos esperados',
       args: {},
-      words: {
+      strings: {
         title: 'Bajar los votos esperados de {expected} a {present}',
         remaining: 'Nodos que quedan',
         how: 'Cómo',
@@ -50,7 +50,7 @@ export default defineCommand({
         qdevice:
           'El QDevice no está conectado. Intenta recuperarlo primero: su voto devuelve el quórum sin este riesgo.',
       },
-      refusals: {
+      errors: {
         'has-quorum': {
           says: 'El clúster {cluster} tiene quórum, así que no hay que cambiar sus votos.',
           hint: 'quorum',
@@ -62,42 +62,43 @@ export default defineCommand({
     en: ['pvecm expected', '(force|restore|fix|recover) quorum'],
     es: ['forzar el quórum'],
   },
-  examples: [{ say: 'cluster expect', refuses: 'has-quorum' }],
-  async plan({ proxmox, cluster, say, services, asker, signal }) {
+  examples: [{ input: 'cluster expect', refuses: 'has-quorum' }],
+  async plan({ proxmox, cluster, translate, services, caller, signal }) {
     // Both wait for the dead nodes, and the last node may reset itself a minute after it lost them.
     const [voters, answering] = await Promise.all([
       readVoters(proxmox, { signal }),
       readAnsweringNodes(proxmox, signal),
     ])
-    if (voters.quorate) throw new Refused('has-quorum', { cluster })
+    if (voters.quorate) throw new UserError('has-quorum', { cluster })
 
     const { expected, present, needed, offline: unsorted } = computeQuorum(voters)
     const offline = unsorted.toSorted()
     const answeringNode = offline.find((name) => answering.includes(name))
-    if (answeringNode !== undefined) throw new Refused('node-still-answers', { node: answeringNode })
+    if (answeringNode !== undefined) throw new UserError('node-still-answers', { node: answeringNode })
 
     const remaining = listUpNodes(voters.members).sort()
     const [node] = remaining
     // Corosync is not running on the node that answers, so there is nobody to take the new number.
-    if (node === undefined) throw new Refused('no-quorum', { cluster })
+    if (node === undefined) throw new UserError('no-quorum', { cluster })
 
-    const warnings = [say('risk', { offline: offline.join(', ') })]
+    const warnings = [translate('risk', { offline: offline.join(', ') })]
     const { qdevice } = voters
     const wouldQdeviceHelp = qdevice && !qdevice.isConnected && present + qdevice.votes >= needed
-    if (voters.unread) warnings.push(say('votesUnread', { reason: describeReason(voters.unread, asker.language) }))
-    if (wouldQdeviceHelp) warnings.push(say('qdevice'))
+    if (voters.unread)
+      warnings.push(translate('votesUnread', { reason: describeReason(voters.unread, caller.language) }))
+    if (wouldQdeviceHelp) warnings.push(translate('qdevice'))
 
-    return run(clusterExpect.job({ node, voteCount: present, offline }), {
-      title: say('title', { expected, present }),
+    return planJob(clusterExpect.job({ node, voteCount: present, offline }), {
+      title: translate('title', { expected, present }),
       node,
-      shows: [
-        { name: say('remaining'), value: remaining.join(', ') },
-        { name: say('how'), value: say('howText', { node }) },
+      fields: [
+        { name: translate('remaining'), value: remaining.join(', ') },
+        { name: translate('how'), value: translate('howText', { node }) },
       ],
       warnings,
       explain: {
         shell: [`pvecm expected ${present}`, 'pvecm status'],
-        clicks: [services.words[asker.language].ha.clicks.noClicks],
+        clicks: [services.strings[caller.language].ha.clicks.noClicks],
       },
     })
   },

@@ -2,20 +2,20 @@ import { z } from 'zod'
 import { parseQdevice } from '../../src/cluster/hosts/quorum.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { isUp } from '../../src/core/evidence/node-liveness.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { describeReason, observe } from '../../src/core/observed.ts'
 
 /** Shows the corosync configuration, and what a host needs to join. The join password is never shown. */
 export default defineCommand({
   role: 'viewer',
   risk: 'reads',
-  needs: [reads.cluster],
+  permissions: [readPermissions.cluster],
   args: z.object({}),
   text: {
     en: {
       summary: 'Show the nodes, votes and links of the cluster, and what a host needs to join',
       args: {},
-      words: {
+      strings: {
         lone: '{node} is in no cluster',
         loneText: 'To create one: `cluster create NAME first:{node}`',
         title: 'Cluster {name}',
@@ -33,7 +33,7 @@ export default defineCommand({
     es: {
       summary: 'Mostrar los nodos, votos y enlaces del clúster, y lo que un equipo necesita para unirse',
       args: {},
-      words: {
+      strings: {
         lone: '{node} no está en ningún clúster',
         loneText: 'Para crear uno: `cluster create NAME first:{node}`',
         title: 'Clúster {name}',
@@ -53,9 +53,9 @@ export default defineCommand({
     en: ['pvecm (info|links)', 'cluster (fingerprint|links|members)', 'join info'],
     es: ['huella del clúster'],
   },
-  examples: [{ say: 'cluster info', answers: true }],
-  async plan({ proxmox, say, services, asker, signal }) {
-    const { labels, nodeStates, say: shared } = services.words[asker.language]
+  examples: [{ input: 'cluster info', answers: true }],
+  async plan({ proxmox, translate, services, caller, signal }) {
+    const { labels, nodeStates, common: shared } = services.strings[caller.language]
     const [{ cluster, members }, join, device] = await Promise.all([
       proxmox.clusterStatus({ signal }),
       proxmox.joinInfo(undefined, { signal }),
@@ -63,12 +63,15 @@ export default defineCommand({
     ])
 
     const unjoinedHosts = services.hosts.filter(({ name }) => !join?.members.some((member) => member.name === name))
-    const noHostsText = services.hosts.length === 0 ? say('unknown') : shared.none
-    const hostsField = { name: say('hosts'), value: unjoinedHosts.map(({ name }) => name).join(', ') || noHostsText }
+    const noHostsText = services.hosts.length === 0 ? translate('unknown') : shared.none
+    const hostsField = {
+      name: translate('hosts'),
+      value: unjoinedHosts.map(({ name }) => name).join(', ') || noHostsText,
+    }
 
     if (!cluster || !join) {
       const node = members[0]?.name ?? proxmox.cluster
-      return answer({ title: say('lone', { node }), text: say('loneText', { node }), fields: [hostsField] })
+      return answer({ title: translate('lone', { node }), text: translate('loneText', { node }), fields: [hostsField] })
     }
 
     const rows = join.members.map(({ name, nodeid, votes, links, linkNumbers }) => {
@@ -79,7 +82,7 @@ export default defineCommand({
     })
 
     if (!device.isKnown)
-      rows.push(['QDevice', '', nodeStates.unknown, '', describeReason(device.reason, asker.language)])
+      rows.push(['QDevice', '', nodeStates.unknown, '', describeReason(device.reason, caller.language)])
 
     const qdevice = device.isKnown ? parseQdevice(device.value, members.length) : undefined
     if (qdevice) {
@@ -89,16 +92,16 @@ export default defineCommand({
 
     const member = join.members.find(({ name }) => name === join.preferred)
     return answer({
-      title: say(cluster.quorate ? 'title' : 'noQuorum', { name: cluster.name }),
+      title: translate(cluster.quorate ? 'title' : 'noQuorum', { name: cluster.name }),
       state: cluster.quorate ? 'info' : 'failed',
-      text: say('secret'),
+      text: translate('secret'),
       fields: [
-        { name: say('joinAt'), value: member?.address ?? shared.unknown },
-        { name: say('fingerprint', { node: join.preferred }), value: member?.fingerprint ?? shared.unknown },
-        { name: say('version'), value: String(join.version) },
+        { name: translate('joinAt'), value: member?.address ?? shared.unknown },
+        { name: translate('fingerprint', { node: join.preferred }), value: member?.fingerprint ?? shared.unknown },
+        { name: translate('version'), value: String(join.version) },
         hostsField,
       ],
-      table: { columns: [labels.node, 'ID', labels.status, say('votes'), say('links')], rows },
+      table: { columns: [labels.node, 'ID', labels.status, translate('votes'), translate('links')], rows },
     })
   },
 })

@@ -16,10 +16,17 @@ import {
 } from '../../src/cluster/nodes/membership/join-rules.ts'
 import { describeLinks, forEachLink, linkNames, linkOptions } from '../../src/cluster/nodes/membership/links.ts'
 import type { NodeFacts } from '../../src/cluster/nodes/node-check.ts'
-import { answer, type CommandWords, defineCommand, type Plan, type PlanContext, run } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import {
+  answer,
+  type CommandStrings,
+  defineCommand,
+  type Plan,
+  type PlanContext,
+  planJob,
+} from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { spellNodeName } from '../../src/core/guests/find.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import type { HostMeasurements } from '../../src/core/services.ts'
 import { arg } from '../../src/core/values/args.ts'
 import type { JoinInfo } from '../../src/proxmox/replies/cluster.ts'
@@ -33,7 +40,7 @@ const argsSchema = z.object({
   fingerprint: arg.text({ longest: 95 }).optional(),
 })
 
-type Context = PlanContext<z.output<typeof argsSchema>, Required<CommandWords>>
+type Context = PlanContext<z.output<typeof argsSchema>, Required<CommandStrings>>
 
 /** An address for each corosync link, as far as it is known. */
 type LinkAddresses = readonly (string | undefined)[]
@@ -44,7 +51,7 @@ export default defineCommand({
   role: 'admin',
   risk: 'endangers',
   needsPerson: true,
-  needs: [reads.cluster, reads.nodes],
+  permissions: [readPermissions.cluster, readPermissions.nodes],
   workers: [clusterJoin, clusterJoinAddress],
   args: argsSchema,
   positionals: ['host'],
@@ -60,7 +67,7 @@ export default defineCommand({
         lose: 'yes: users, tokens and storages that only this host has may be lost',
         fingerprint: 'With an address: SHA-256 of its certificate. Needed if the certificate is your own',
       },
-      words: {
+      strings: {
         title: 'Join {host} to cluster {cluster}',
         repair: 'Complete the join of {host} to cluster {cluster}',
         noCertificate:
@@ -85,7 +92,7 @@ export default defineCommand({
         receives:
           "{host} receives root's password of {member}, and with it control of the whole cluster. The requester enters that password and the host's own outside of the chat.",
       },
-      refusals: {
+      errors: {
         'fingerprint-of-listed-host': {
           says: 'The certificate of {host} is set in quorum.yaml. fingerprint: works only with an address.',
           hint: 'cluster join {host}',
@@ -103,7 +110,7 @@ export default defineCommand({
         lose: 'yes: se pueden perder usuarios, tokens y almacenamientos que solo tiene este equipo',
         fingerprint: 'Con una dirección: SHA-256 de su certificado. Necesario si el certificado es propio',
       },
-      words: {
+      strings: {
         title: 'Unir {host} al clúster {cluster}',
         repair: 'Completar la unión de {host} al clúster {cluster}',
         noCertificate:
@@ -128,7 +135,7 @@ export default defineCommand({
         receives:
           '{host} recibe la contraseña de root de {member}, y con ella el control de todo el clúster. Quien lo solicita ingresa esa contraseña y la del equipo fuera del chat.',
       },
-      refusals: {
+      errors: {
         'fingerprint-of-listed-host': {
           says: 'El certificado de {host} se define en quorum.yaml. fingerprint: solo funciona con una dirección.',
           hint: 'cluster join {host}',
@@ -149,9 +156,9 @@ export default defineCommand({
     es: ['(agregar|unir) un nodo al clúster'],
   },
   examples: [
-    { say: 'cluster join pve2', answers: true },
-    { say: 'cluster join pve9', refuses: 'unknown-host' },
-    { say: 'cluster join https://10.0.0.4:8006/api2', refuses: 'join-bad-address' },
+    { input: 'cluster join pve2', answers: true },
+    { input: 'cluster join pve9', refuses: 'unknown-host' },
+    { input: 'cluster join https://10.0.0.4:8006/api2', refuses: 'join-bad-address' },
   ],
   async plan(context) {
     const { args, services } = context
@@ -163,7 +170,7 @@ export default defineCommand({
 })
 
 async function planJoinByName(context: Context, host: string): Promise<Plan> {
-  const { args, proxmox, cluster, say, services, asker, signal } = context
+  const { args, proxmox, cluster, translate, services, caller, signal } = context
   const { fingerprint, ...joinOptions } = args
   const viaOtherNodes = { signal, avoid: [host] }
 
@@ -171,16 +178,16 @@ async function planJoinByName(context: Context, host: string): Promise<Plan> {
   if (isMember(membership)) {
     const lacksCertificate = (await proxmox.nodeWithoutCertificate(viaOtherNodes)) === host
     if (lacksCertificate) return planRepair(context, host, membership)
-    return answer({ title: say('there', { host, cluster: membership.cluster }), state: 'ok' })
+    return answer({ title: translate('there', { host, cluster: membership.cluster }), state: 'ok' })
   }
 
   services.refuseAmbiguousHost?.(host, 'new-host')
   const configuredHost = services.hosts.find(({ name }) => name === host)
   if (!configuredHost) {
-    const hosts = services.hosts.map(({ name }) => name).join(', ') || services.words[asker.language].say.none
-    throw new Refused('unknown-host', { given: host, hosts })
+    const hosts = services.hosts.map(({ name }) => name).join(', ') || services.strings[caller.language].common.none
+    throw new UserError('unknown-host', { given: host, hosts })
   }
-  if (fingerprint !== undefined) throw new Refused('fingerprint-of-listed-host', { host })
+  if (fingerprint !== undefined) throw new UserError('fingerprint-of-listed-host', { host })
 
   const [target, info] = await Promise.all([
     readTargetCluster(proxmox, viaOtherNodes),
@@ -196,16 +203,16 @@ async function planJoinByName(context: Context, host: string): Promise<Plan> {
   const addresses = planAddresses(host, target, typedLinks, measurements)
 
   const plan = describeJoin(context, { host, target, info, addresses })
-  return run(clusterJoin.job({ ...joinOptions, host }), {
+  return planJob(clusterJoin.job({ ...joinOptions, host }), {
     ...plan,
-    shows: [{ name: say('endpoint'), value: configuredHost.endpoint }, ...plan.shows],
-    warnings: [say('looks', { host, member: target.member }), ...plan.warnings],
+    fields: [{ name: translate('endpoint'), value: configuredHost.endpoint }, ...plan.fields],
+    warnings: [translate('looks', { host, member: target.member }), ...plan.warnings],
   })
 }
 
 /** The address and the fingerprint are in the payload, so the agreement holds only for this certificate. */
 async function planJoinByAddress(context: Context): Promise<Plan> {
-  const { args, say } = context
+  const { args, translate } = context
   const { fingerprint, ...joinOptions } = args
   const typedLinks = linkNames.map((name) => args[name])
 
@@ -220,30 +227,30 @@ async function planJoinByAddress(context: Context): Promise<Plan> {
   const plan = describeJoin(context, { host, target, info, addresses })
   const values = { host, member: target.member }
   // The member's own fingerprint is left out, so that nobody compares the wrong one.
-  const otherFields = plan.shows.filter(({ name }) => name !== say('fingerprint', values))
+  const otherFields = plan.fields.filter(({ name }) => name !== translate('fingerprint', values))
 
-  return run(clusterJoinAddress.job({ ...joinOptions, ...newHost }), {
+  return planJob(clusterJoinAddress.job({ ...joinOptions, ...newHost }), {
     ...plan,
     approval: 'access',
-    shows: [{ name: say('hostFingerprint', values), value: newHost.fingerprint }, ...otherFields],
-    warnings: [say('compare', values), say('receives', values), ...plan.warnings],
+    fields: [{ name: translate('hostFingerprint', values), value: newHost.fingerprint }, ...otherFields],
+    warnings: [translate('compare', values), translate('receives', values), ...plan.warnings],
   })
 }
 
 /** The host already has a vote but no certificate, so the job only creates the certificate. */
-function planRepair({ say, services }: Context, host: string, { cluster, by: member }: Membership): Plan {
+function planRepair({ translate, services }: Context, host: string, { cluster, by: member }: Membership): Plan {
   // The restart needs root's password and the address from quorum.yaml.
   const isConfigured = services.hosts.some(({ name }) => name === host)
-  if (!isConfigured) throw new Refused('join-without-certificate', { host, cluster })
+  if (!isConfigured) throw new UserError('join-without-certificate', { host, cluster })
 
-  return run(clusterJoin.job({ host, lose: false }), {
-    title: say('repair', { host, cluster }),
+  return planJob(clusterJoin.job({ host, lose: false }), {
+    title: translate('repair', { host, cluster }),
     node: member,
-    shows: [],
-    warnings: [say('noCertificate', { host })],
+    fields: [],
+    warnings: [translate('noCertificate', { host })],
     explain: {
       shell: [`pvecm updatecerts && systemctl restart pveproxy pvedaemon   # ${host}`],
-      clicks: [say('clickRestart', { host })],
+      clicks: [translate('clickRestart', { host })],
     },
   })
 }
@@ -255,34 +262,34 @@ interface Join {
   addresses: LinkAddresses
 }
 
-function describeJoin({ args, say }: Context, { host, target, info, addresses }: Join) {
+function describeJoin({ args, translate }: Context, { host, target, info, addresses }: Join) {
   const { name: cluster, member, members } = target
   const memberInfo = info?.members.find(({ name }) => name === member)
   const fingerprint = memberInfo?.fingerprint ?? ''
 
   const shownLinks = target.links.map(
-    ({ address, cidr }, index) => addresses[index] ?? say('inNetwork', { range: cidr ?? address }),
+    ({ address, cidr }, index) => addresses[index] ?? translate('inNetwork', { range: cidr ?? address }),
   )
   const shellAddresses = addresses.map((address) => address ?? 'ADDRESS')
   const linkFlags = linkOptions(nameLinks(target, shellAddresses))
 
   const warnings: string[] = []
-  if (!args.lose) warnings.push(say('loses', { host }))
-  if (members.length === 1) warnings.push(say('readOnly', { host }))
+  if (!args.lose) warnings.push(translate('loses', { host }))
+  if (members.length === 1) warnings.push(translate('readOnly', { host }))
 
   return {
-    title: say('title', { host, cluster }),
+    title: translate('title', { host, cluster }),
     node: member,
-    shows: [
-      { name: say('member'), value: `${member} (${memberInfo?.address ?? memberInfo?.links[0] ?? ''})` },
-      { name: say('fingerprint', { member }), value: fingerprint },
-      { name: say('links'), value: describeLinks(nameLinks(target, shownLinks)) },
-      { name: say('nodes'), value: `${members.length} → ${members.length + 1}` },
+    fields: [
+      { name: translate('member'), value: `${member} (${memberInfo?.address ?? memberInfo?.links[0] ?? ''})` },
+      { name: translate('fingerprint', { member }), value: fingerprint },
+      { name: translate('links'), value: describeLinks(nameLinks(target, shownLinks)) },
+      { name: translate('nodes'), value: `${members.length} → ${members.length + 1}` },
     ],
     warnings,
     explain: {
       shell: [`pvecm add ${memberInfo?.address ?? member}${linkFlags} --fingerprint ${fingerprint}   # ${host}`],
-      clicks: [say('clickInfo', { member }), say('clickJoin', { host })],
+      clicks: [translate('clickInfo', { member }), translate('clickJoin', { host })],
     },
     // A confirmation must not depend on the members, because several hosts can be queued to join one after the other.
     state: { cluster },
@@ -292,7 +299,7 @@ function describeJoin({ args, say }: Context, { host, target, info, addresses }:
 /**
  * Chooses the host's address for each link of the cluster. Without a root worker that has its password, only the typed ones
  * are known, and the job chooses the others.
- * @throws Refused if the root worker does not trust the host, or as `chooseLinks`
+ * @throws UserError if the root worker does not trust the host, or as `chooseLinks`
  */
 function planAddresses(
   host: string,
@@ -302,7 +309,7 @@ function planAddresses(
 ): LinkAddresses {
   const measuredHosts = measurements?.hosts as readonly NodeFacts[] | undefined
   const facts = measuredHosts?.find(({ name }) => name === host)
-  if (facts?.standalone === 'other-certificate') throw new Refused('root-untrusted', { node: host })
+  if (facts?.standalone === 'other-certificate') throw new UserError('root-untrusted', { node: host })
 
   // The measurement has no IPv6 addresses, and no names.
   const isIpv4 = (address: string | undefined): boolean => address === undefined || /^[\d.]+$/.test(address)

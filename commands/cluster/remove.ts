@@ -1,9 +1,9 @@
 import { z } from 'zod'
 import { checkRemoval } from '../../src/cluster/nodes/membership/leave-rules.ts'
-import { defineCommand, run } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { defineCommand, planJob } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { spellNodeName } from '../../src/core/guests/find.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { arg } from '../../src/core/values/args.ts'
 import clusterRemove from '../../workers/cluster/cluster-remove.ts'
 
@@ -12,7 +12,7 @@ export default defineCommand({
   aliases: { es: ['quitar'] },
   role: 'admin',
   risk: 'destroys',
-  needs: [reads.cluster, reads.nodes, reads.guests, reads.storages],
+  permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
   workers: [clusterRemove],
   args: z.object({ node: arg.node(), unplugged: arg.boolean(), replication: arg.choice(['delete']).optional() }),
   positionals: ['node'],
@@ -24,7 +24,7 @@ export default defineCommand({
         unplugged: 'yes: its power and network cables are unplugged',
         replication: 'delete: also delete the replication jobs to this node',
       },
-      words: {
+      strings: {
         title: 'Remove {node} from cluster {cluster}',
         seen: 'Seen offline by',
         votes: 'Remaining votes',
@@ -35,7 +35,7 @@ export default defineCommand({
         replication: 'These replication jobs are deleted: {jobs}. Their snapshots stay on the source nodes.',
         noClicks: 'Not available in the web interface.',
       },
-      refusals: {
+      errors: {
         'not-unplugged': {
           says: '{node} must not start again by accident. Unplug its power and network cables first.',
           hint: 'cluster remove {node} unplugged:yes   # when that is done',
@@ -49,7 +49,7 @@ export default defineCommand({
         unplugged: 'yes: sus cables de corriente y de red están desconectados',
         replication: 'delete: borrar también los trabajos de replicación hacia este nodo',
       },
-      words: {
+      strings: {
         title: 'Quitar {node} del clúster {cluster}',
         seen: 'Lo ven fuera de línea',
         votes: 'Votos restantes',
@@ -60,7 +60,7 @@ export default defineCommand({
         replication: 'Se borran estos trabajos de replicación: {jobs}. Sus snapshots quedan en los nodos de origen.',
         noClicks: 'No está disponible en la interfaz web.',
       },
-      refusals: {
+      errors: {
         'not-unplugged': {
           says: '{node} no debe encenderse por accidente. Desconecta antes sus cables de corriente y de red.',
           hint: 'cluster remove {node} unplugged:yes   # cuando esté hecho',
@@ -77,32 +77,32 @@ export default defineCommand({
     es: ['(quitar|sacar) {node} del clúster', 'sacar un nodo del clúster'],
   },
   examples: [
-    { say: 'cluster remove pve3 unplugged:yes', refuses: 'leave-online' },
-    { say: 'cluster remove pve3 unplugged:yes replication:delete', refuses: 'leave-online' },
-    { say: 'cluster remove pve3 unplugged:no', refuses: 'not-unplugged' },
-    { say: 'cluster remove pve3', asks: true },
+    { input: 'cluster remove pve3 unplugged:yes', refuses: 'leave-online' },
+    { input: 'cluster remove pve3 unplugged:yes replication:delete', refuses: 'leave-online' },
+    { input: 'cluster remove pve3 unplugged:no', refuses: 'not-unplugged' },
+    { input: 'cluster remove pve3', asks: true },
   ],
-  async plan({ args, proxmox, say, services, signal }) {
+  async plan({ args, proxmox, translate, services, signal }) {
     const { unplugged, replication } = args
     const { members } = await proxmox.clusterStatus({ signal, avoid: [args.node] })
     const node = spellNodeName(members, args.node)
-    if (!unplugged) throw new Refused('not-unplugged', { node })
+    if (!unplugged) throw new UserError('not-unplugged', { node })
 
     const removal = await checkRemoval(proxmox, node, { signal, replication })
     const { cluster, witnesses, votes, storages, replicationJobs } = removal
     services.refuseAmbiguousHost?.(witnesses[0], 'member')
 
-    const warnings = [say('forGood', { node })]
-    if (replicationJobs.length > 0) warnings.push(say('replication', { jobs: replicationJobs.join(', ') }))
-    if (votes === 2) warnings.push(say('two'))
-    if (storages.length > 0) warnings.push(say('storages', { node, storages: storages.join(', ') }))
+    const warnings = [translate('forGood', { node })]
+    if (replicationJobs.length > 0) warnings.push(translate('replication', { jobs: replicationJobs.join(', ') }))
+    if (votes === 2) warnings.push(translate('two'))
+    if (storages.length > 0) warnings.push(translate('storages', { node, storages: storages.join(', ') }))
 
-    return run(clusterRemove.job({ node, replication }), {
-      title: say('title', { node, cluster }),
+    return planJob(clusterRemove.job({ node, replication }), {
+      title: translate('title', { node, cluster }),
       node: witnesses[0],
-      shows: [
-        { name: say('seen'), value: witnesses.join(', ') },
-        { name: say('votes'), value: String(votes) },
+      fields: [
+        { name: translate('seen'), value: witnesses.join(', ') },
+        { name: translate('votes'), value: String(votes) },
       ],
       warnings,
       explain: {
@@ -110,7 +110,7 @@ export default defineCommand({
           ...replicationJobs.map((id) => `pvesr delete ${id} --force`),
           `pvecm delnode ${node}   # ${witnesses[0]}`,
         ],
-        clicks: [say('noClicks')],
+        clicks: [translate('noClicks')],
       },
       state: { cluster, votes, replicationJobs },
     })

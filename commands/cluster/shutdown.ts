@@ -3,19 +3,19 @@ import { readCeph } from '../../src/cluster/ceph/read.ts'
 import { refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
 import { listNames } from '../../src/cluster/guests/selection.ts'
 import { asDetail } from '../../src/core/cards/marks.ts'
-import { defineCommand, type Explanation, run } from '../../src/core/command.ts'
-import { listAbsentNodes, listRemainingNodes, someNode } from '../../src/core/evidence/node-liveness.ts'
+import { defineCommand, type Explanation, planJob } from '../../src/core/command.ts'
+import { listAbsentNodes, listRemainingNodes, pickClockNode } from '../../src/core/evidence/node-liveness.ts'
 import { readResources } from '../../src/core/guests/find.ts'
-import { fill } from '../../src/core/language.ts'
+import { interpolate } from '../../src/core/language.ts'
 import type { Field } from '../../src/core/message.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { formatDuration } from '../../src/core/time.ts'
 import { tryWithin } from '../../src/core/try-within.ts'
 import type { UpsReading } from '../../src/features/power/power.ts'
 import { findForceAfterSeconds, isPowerEnding, nodeReserveSeconds } from '../../src/features/power/shutdown/battery.ts'
 import { shutdownFlags } from '../../src/features/power/shutdown/ceph-flags.ts'
-import { describeOwnFate } from '../../src/features/power/shutdown/own-place.ts'
-import { planWords, type SayInPlan } from '../../src/features/power/shutdown/plan-texts.ts'
+import { describeOwnShutdown } from '../../src/features/power/shutdown/own-place.ts'
+import { planStrings, type TranslateInPlan } from '../../src/features/power/shutdown/plan-texts.ts'
 import { type HaCase, judgeHa, refuseHarmfulDisarm } from '../../src/features/power/shutdown/release-ha.ts'
 import { isStillOwed } from '../../src/features/power/shutdown/remember.ts'
 import { shutdownTexts } from '../../src/features/power/shutdown/texts.ts'
@@ -31,20 +31,20 @@ export default defineCommand({
   aliases: { es: ['apagar'] },
   role: 'admin',
   risk: 'destroys',
-  needs: [reads.cluster, reads.nodes, reads.guests, reads.storages],
+  permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
   args: z.object({}),
   text: {
     en: {
       summary: 'Shut down all guests and nodes in order, and remember what ran',
       args: {},
-      words: planWords.en,
-      refusals: shutdownTexts.en.refusals,
+      strings: planStrings.en,
+      errors: shutdownTexts.en.errors,
     },
     es: {
       summary: 'Apagar en orden todos los guests y nodos, y recordar qué estaba en ejecución',
       args: {},
-      words: planWords.es,
-      refusals: shutdownTexts.es.refusals,
+      strings: planStrings.es,
+      errors: shutdownTexts.es.errors,
     },
   },
   phrases: {
@@ -62,11 +62,11 @@ export default defineCommand({
       'apagar todo',
     ],
   },
-  examples: [{ say: 'cluster shutdown', plans: 'cluster-shutdown' }],
-  async plan({ proxmox, cluster, services, asker, say, signal }) {
+  examples: [{ input: 'cluster shutdown', plans: 'cluster-shutdown' }],
+  async plan({ proxmox, cluster, services, caller, translate, signal }) {
     const { power, drills } = services
-    const words = services.words[asker.language]
-    const labels = shutdownTexts[asker.language].words
+    const strings = services.strings[caller.language]
+    const labels = shutdownTexts[caller.language].strings
     const [resources, entries, options, ceph, ups, record] = await Promise.all([
       readResources(proxmox, signal),
       proxmox.haStatus({ signal }),
@@ -84,11 +84,11 @@ export default defineCommand({
     const haFields: Field[] = []
     if (!lacksQuorum) {
       refuseHarmfulDisarm(ha)
-      if (ha !== 'unused') haFields.push(asDetail({ name: 'HA', value: say(`ha-${ha}`) }))
+      if (ha !== 'unused') haFields.push(asDetail({ name: 'HA', value: translate(`ha-${ha}`) }))
     }
 
     const place = power.findOwnPlace(cluster)
-    const ownFate = await describeOwnFate({ proxmox, say, signal }, place, resources)
+    const ownFate = await describeOwnShutdown({ proxmox, translate, signal }, place, resources)
     const answering = lacksQuorum ? await proxmox.reachableNodes({ signal, timeoutMs: nodeTimeoutMs }) : []
     const online = [...new Set([...listRemainingNodes(resources.nodes), ...answering])]
     const offline = listAbsentNodes(resources.nodes).filter((name) => !online.includes(name))
@@ -98,38 +98,41 @@ export default defineCommand({
     const startedSids = entries.filter(({ requestState }) => requestState === 'started').flatMap(({ sid }) => sid ?? [])
     const locked = running.filter(({ lock }) => lock !== undefined)
     const hasCeph = ceph.state !== 'absent'
-    const canPowerOn = online.some((node) => ['lab', 'redfish', 'webhook'].includes(drills.means(node).restore))
-    const duration = describeDuration(record?.lastMeasured, ups, say)
+    const canPowerOn = online.some((node) => ['lab', 'redfish', 'webhook'].includes(drills.powerControl(node).restore))
+    const duration = describeDuration(record?.lastMeasured, ups, translate)
 
-    const stubbornSentences = [say('asksFirst')]
+    const stubbornSentences = [translate('asksFirst')]
     if (ups?.state !== 'not-configured') {
-      stubbornSentences.push(fill(labels.forcesAfter, { time: formatDuration(findForceAfterSeconds(power, cluster)) }))
+      stubbornSentences.push(
+        interpolate(labels.forcesAfter, { time: formatDuration(findForceAfterSeconds(power, cluster)) }),
+      )
     }
 
-    const shows: Field[] = [
-      { name: labels.guests, value: say('guestPlan', { count: running.length }) },
-      { name: labels.nodes, value: say('nodePlan', { nodes: online.join(', ') }) },
+    const fields: Field[] = [
+      { name: labels.guests, value: translate('guestPlan', { count: running.length }) },
+      { name: labels.nodes, value: translate('nodePlan', { nodes: online.join(', ') }) },
       { name: labels.stubborn, value: stubbornSentences.join(' ') },
       { name: labels.duration, value: duration.text },
     ]
-    if (ownFate.text !== undefined) shows.push({ name: 'Quorum', value: ownFate.text })
-    shows.push(...haFields)
-    if (hasCeph) shows.push(asDetail({ name: 'Ceph', value: say('cephPlan', { flags: shutdownFlags.join(', ') }) }))
+    if (ownFate.text !== undefined) fields.push({ name: 'Quorum', value: ownFate.text })
+    fields.push(...haFields)
+    if (hasCeph)
+      fields.push(asDetail({ name: 'Ceph', value: translate('cephPlan', { flags: shutdownFlags.join(', ') }) }))
 
     const warnings = [...ownFate.warnings, ...duration.warnings]
-    if (!canPowerOn) warnings.push(say('noRemotePower'))
-    if (offline.length > 0) warnings.push(say('offline', { nodes: offline.join(', ') }))
-    if (locked.length > 0) warnings.push(say('locked', { guests: listNames(locked, words) }))
-    if (record && isStillOwed(record)) warnings.push(say('continues'))
-    if (lacksQuorum) warnings.unshift(say('noQuorum'))
+    if (!canPowerOn) warnings.push(translate('noRemotePower'))
+    if (offline.length > 0) warnings.push(translate('offline', { nodes: offline.join(', ') }))
+    if (locked.length > 0) warnings.push(translate('locked', { guests: listNames(locked, strings) }))
+    if (record && isStillOwed(record)) warnings.push(translate('continues'))
+    if (lacksQuorum) warnings.unshift(translate('noQuorum'))
 
-    return run(clusterShutdown.job({ orderedBy: 'person' }), {
-      title: say('title', { cluster }),
-      running: say('running', { cluster }),
-      node: someNode(resources),
-      shows,
+    return planJob(clusterShutdown.job({ orderedBy: 'person' }), {
+      title: translate('title', { cluster }),
+      running: translate('running', { cluster }),
+      node: pickClockNode(resources),
+      fields,
       warnings,
-      explain: explainByHand({ ha, hasCeph, nodes: online, startedSids }, say),
+      explain: explainByHand({ ha, hasCeph, nodes: online, startedSids }, translate),
       // Guests come and go until a planned shutdown is due, and all of them are meant.
       state: { nodes: online, ha, hasCeph, place, canPowerOn },
     })
@@ -137,47 +140,53 @@ export default defineCommand({
 })
 
 /** Compares the last shutdown with the battery. `ups` is missing if it has not answered in time. */
-function describeDuration(measured: MeasuredShutdown | undefined, ups: UpsReading | undefined, say: SayInPlan) {
+function describeDuration(
+  measured: MeasuredShutdown | undefined,
+  ups: UpsReading | undefined,
+  translate: TranslateInPlan,
+) {
   const runtimeSeconds = ups?.state === 'read' ? ups.runtimeSeconds : undefined
   const time = formatDuration((measured?.durationMs ?? 0) / 1000)
 
-  const sentences = [measured ? say('measured', { time, count: measured.guestCount }) : say('neverMeasured')]
+  const sentences = [
+    measured ? translate('measured', { time, count: measured.guestCount }) : translate('neverMeasured'),
+  ]
   const warnings: string[] = []
   if (runtimeSeconds !== undefined) {
     const runtime = formatDuration(runtimeSeconds)
-    sentences.push(say('runtime', { time: runtime }))
+    sentences.push(translate('runtime', { time: runtime }))
     if (measured && measured.durationMs / 1000 + nodeReserveSeconds > runtimeSeconds)
-      warnings.push(say('batteryTooShort', { runtime, time }))
+      warnings.push(translate('batteryTooShort', { runtime, time }))
   } else if (ups?.state !== 'not-configured') {
-    sentences.push(say('runtimeUnknown'))
+    sentences.push(translate('runtimeUnknown'))
   }
   return { text: sentences.join(' '), warnings }
 }
 
 function explainByHand(
   { ha, hasCeph, nodes, startedSids }: { ha: HaCase; startedSids: string[]; hasCeph: boolean; nodes: string[] },
-  say: SayInPlan,
+  translate: TranslateInPlan,
 ): Explanation {
   const shell: string[] = []
   const clicks: string[] = []
   if (ha === 'armed' || ha === 'stops-guests') {
     shell.push(...startedSids.slice(0, maxExplainedResources).map((sid) => `ha-manager set ${sid} --state ignored`))
     if (startedSids.length > maxExplainedResources) shell.push('# …')
-    clicks.push(say('clickIgnore'))
+    clicks.push(translate('clickIgnore'))
   }
   if (ha === 'armed') {
     shell.push('pvesh create /cluster/ha/status/disarm-ha --resource-mode ignore')
-    clicks.push(say('clickHa'))
+    clicks.push(translate('clickHa'))
   }
 
   shell.push(...nodes.map((node) => `pvesh create /nodes/${node}/stopall --force-stop 0`))
-  clicks.push(say('clickGuests'))
+  clicks.push(translate('clickGuests'))
   if (hasCeph) {
     shell.push(...shutdownFlags.map((flag) => `pvesh set /cluster/ceph/flags/${flag} --value 1`))
-    clicks.push(say('clickCeph'))
+    clicks.push(translate('clickCeph'))
   }
 
   shell.push(...nodes.map((node) => `pvesh create /nodes/${node}/status --command shutdown`))
-  clicks.push(say('clickNodes'))
+  clicks.push(translate('clickNodes'))
   return { shell, clicks }
 }

@@ -2,10 +2,17 @@ import { z } from 'zod'
 import { groupByStartOrder } from '../../src/cluster/guests/config/startup.ts'
 import { listNames } from '../../src/cluster/guests/selection.ts'
 import { hasPowerDevice, refuseAmbiguousDevice } from '../../src/cluster/nodes/power-device.ts'
-import { answer, defineCommand, type Explanation, type Plan, type PlanContext, run } from '../../src/core/command.ts'
+import {
+  answer,
+  defineCommand,
+  type Explanation,
+  type Plan,
+  type PlanContext,
+  planJob,
+} from '../../src/core/command.ts'
 import { listAbsentNodes, listUpNodes } from '../../src/core/evidence/node-liveness.ts'
 import { commandButton, type Field, optionalField } from '../../src/core/message.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { observe } from '../../src/core/observed.ts'
 import { noNode } from '../../src/core/order.ts'
 import { describeUpsSource } from '../../src/features/power/nut/texts.ts'
@@ -21,7 +28,7 @@ const maxExplainedGuests = 10
 const en = {
   summary: 'Power the cluster on and put it back as it was before cluster shutdown',
   args: {},
-  words: {
+  strings: {
     title: 'Start cluster {cluster}',
     running: 'Starting cluster {cluster}',
     nodes: 'Power',
@@ -58,7 +65,7 @@ export default defineCommand({
   aliases: { es: ['encender', 'iniciar'] },
   role: 'operator',
   risk: 'changes',
-  needs: [reads.cluster, reads.nodes],
+  permissions: [readPermissions.cluster, readPermissions.nodes],
   workers: [clusterStart],
   args: z.object({}),
   text: {
@@ -66,7 +73,7 @@ export default defineCommand({
     es: {
       summary: 'Encender el clúster y dejarlo como estaba antes de su apagado',
       args: {},
-      words: {
+      strings: {
         title: 'Encender el clúster {cluster}',
         running: 'Encendiendo el clúster {cluster}',
         nodes: 'Encendido',
@@ -112,29 +119,29 @@ export default defineCommand({
       '(encender|volver a encender) todo',
     ],
   },
-  examples: [{ say: 'cluster start', answers: true }],
+  examples: [{ input: 'cluster start', answers: true }],
   async plan(context) {
-    const { cluster, services, say, isForLater } = context
+    const { cluster, services, translate, isForLater } = context
     const job = clusterStart.job({ orderedBy: 'person' })
-    const plan = { title: say('title', { cluster }), running: say('running', { cluster }), node: noNode }
+    const plan = { title: translate('title', { cluster }), running: translate('running', { cluster }), node: noNode }
 
     const record = await services.power.readShutdown(cluster)
     if (!record || record.phase === 'started') {
       if (!isForLater) return answerWithoutRecord(context)
 
-      const explain = { shell: ['pvecm status'], clicks: [say('clickPower'), say('clickGuests')] }
-      return run(job, { ...plan, shows: [], warnings: [say('later')], explain })
+      const explain = { shell: ['pvecm status'], clicks: [translate('clickPower'), translate('clickGuests')] }
+      return planJob(job, { ...plan, fields: [], warnings: [translate('later')], explain })
     }
 
     await refuseAmbiguousDevices(record, context)
 
-    const warnings = [say('limit', { minutes: waitForOthersMinutes })]
+    const warnings = [translate('limit', { minutes: waitForOthersMinutes })]
     const ups = await services.power.readUps(cluster)
-    if (ups.state === 'read' && ups.source === 'battery') warnings.push(describeUpsSource(ups, context.asker.language))
+    if (ups.state === 'read' && ups.source === 'battery') warnings.push(describeUpsSource(ups, context.caller.language))
 
-    return run(job, {
+    return planJob(job, {
       ...plan,
-      shows: describeRecord(record, context),
+      fields: describeRecord(record, context),
       warnings,
       explain: explainRecord(record, context),
     })
@@ -147,28 +154,30 @@ async function refuseAmbiguousDevices(
   { proxmox, services: { drills }, signal }: Context,
 ): Promise<void> {
   const doubtful = nodes.filter(
-    ({ name, commandedAtMs }) => commandedAtMs !== undefined && drills.means(name).ambiguity,
+    ({ name, commandedAtMs }) => commandedAtMs !== undefined && drills.powerControl(name).ambiguity,
   )
   if (doubtful.length === 0) return
 
   const status = await observe(proxmox.clusterStatus({ signal, timeoutMs: statusTimeoutMs }))
   for (const { name } of doubtful) {
     const isSeenUp = status.isKnown && listUpNodes(status.value.members).includes(name)
-    if (!isSeenUp) refuseAmbiguousDevice(drills.means(name))
+    if (!isSeenUp) refuseAmbiguousDevice(drills.powerControl(name))
   }
 }
 
-function describeRecord({ nodes, guests }: ShutdownRecord, { say, services, asker }: Context): Field[] {
+function describeRecord({ nodes, guests }: ShutdownRecord, { translate, services, caller }: Context): Field[] {
   const shutDown = nodes.filter(({ commandedAtMs }) => commandedAtMs !== undefined)
-  const withMeans = shutDown.map(({ name }) => `${name} (${say(`by-${services.drills.means(name).restore}`)})`)
-  const guestNames = listNames(groupByStartOrder(guests).flat(), services.words[asker.language])
+  const withMeans = shutDown.map(
+    ({ name }) => `${name} (${translate(`by-${services.drills.powerControl(name).restore}`)})`,
+  )
+  const guestNames = listNames(groupByStartOrder(guests).flat(), services.strings[caller.language])
 
-  return [...optionalField(say('nodes'), withMeans.join(', ')), ...optionalField(say('guests'), guestNames)]
+  return [...optionalField(translate('nodes'), withMeans.join(', ')), ...optionalField(translate('guests'), guestNames)]
 }
 
 function explainRecord(
   { guests, cephFlags, haChange, ignoredSids = [] }: ShutdownRecord,
-  { say }: Context,
+  { translate }: Context,
 ): Explanation {
   const shell = ['pvecm status', ...cephFlags.map((flag) => `ceph osd unset ${flag}`)]
   for (const { kind, vmid, node } of groupByStartOrder(guests).flat().slice(0, maxExplainedGuests)) {
@@ -179,22 +188,28 @@ function explainRecord(
   if (ignoredSids.length > maxExplainedGuests) shell.push('# …')
   if (haChange === 'disarmed') shell.push('ha-manager crm-command arm-ha')
 
-  const clicks = [say('clickPower')]
-  if (cephFlags.length > 0) clicks.push(say('clickFlags'))
-  clicks.push(say('clickGuests'))
-  if (ignoredSids.length > 0) clicks.push(say('clickStates'))
-  if (haChange === 'disarmed') clicks.push(say('clickHa'))
+  const clicks = [translate('clickPower')]
+  if (cephFlags.length > 0) clicks.push(translate('clickFlags'))
+  clicks.push(translate('clickGuests'))
+  if (ignoredSids.length > 0) clicks.push(translate('clickStates'))
+  if (haChange === 'disarmed') clicks.push(translate('clickHa'))
   return { shell, clicks }
 }
 
-async function answerWithoutRecord({ proxmox, cluster, say, signal, services: { drills } }: Context): Promise<Plan> {
-  const statusButton = commandButton('status', say('status'))
+async function answerWithoutRecord({
+  proxmox,
+  cluster,
+  translate,
+  signal,
+  services: { drills },
+}: Context): Promise<Plan> {
+  const statusButton = commandButton('status', translate('status'))
   const offerToWake = (nodes: string[], text: string): Plan => {
     const wakeButtons = nodes
       .slice(0, maxWakeButtons)
-      .map((node) => commandButton(`node wake ${node}`, say('wakeButton', { node })))
+      .map((node) => commandButton(`node wake ${node}`, translate('wakeButton', { node })))
     return answer({
-      title: say('unknownBefore', { cluster }),
+      title: translate('unknownBefore', { cluster }),
       state: 'warning',
       text,
       actions: [...wakeButtons, statusButton],
@@ -206,17 +221,17 @@ async function answerWithoutRecord({ proxmox, cluster, say, signal, services: { 
     throw error
   })
   if (!status) {
-    const withDevice = drills.listPowerEntries().filter((node) => hasPowerDevice(drills.means(node)))
+    const withDevice = drills.listPowerEntries().filter((node) => hasPowerDevice(drills.powerControl(node)))
     return offerToWake(
       withDevice,
-      say(withDevice.length > 0 ? 'allOffWithDevices' : 'allOff', { nodes: withDevice.join(', ') }),
+      translate(withDevice.length > 0 ? 'allOffWithDevices' : 'allOff', { nodes: withDevice.join(', ') }),
     )
   }
 
   const offline = listAbsentNodes(status.members)
   if (offline.length === 0) {
-    return answer({ title: say('isUp', { cluster }), text: say('isUpText'), actions: [statusButton] })
+    return answer({ title: translate('isUp', { cluster }), text: translate('isUpText'), actions: [statusButton] })
   }
 
-  return offerToWake(offline, say('someOff', { nodes: offline.join(', ') }))
+  return offerToWake(offline, translate('someOff', { nodes: offline.join(', ') }))
 }

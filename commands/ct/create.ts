@@ -6,8 +6,8 @@ import { findTemplate, planProvisioning } from '../../src/cluster/guests/create/
 import type { PlanDetails } from '../../src/cluster/guests/guest-command.ts'
 import { addressOptions } from '../../src/cluster/guests/network.ts'
 import { guestsEn, guestsEs } from '../../src/cluster/guests/texts.ts'
-import { defineCommand, run } from '../../src/core/command.ts'
-import { reads } from '../../src/core/needs.ts'
+import { defineCommand, planJob } from '../../src/core/command.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { quoteForShell, shellOptions } from '../../src/core/shell.ts'
 import { arg } from '../../src/core/values/args.ts'
 import guestProvision from '../../workers/guests/guest-provision.ts'
@@ -18,7 +18,7 @@ export default defineCommand({
   role: 'operator',
   risk: 'changes',
   pools: ['pool'],
-  needs: [reads.guests, reads.nodes, reads.storages],
+  permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({
     name: arg.name(),
     template: arg.template().prefault('debian'),
@@ -47,7 +47,7 @@ export default defineCommand({
         ...guestsEn.nicArgs,
         privileged: 'Privileged; needs the role admin',
       },
-      words: {
+      strings: {
         title: 'Create container {name} on {node}',
         running: 'Creating container {name} on {node}',
         clickCreate: 'Click "Create CT" at the top right',
@@ -73,7 +73,7 @@ export default defineCommand({
         ...guestsEs.nicArgs,
         privileged: 'Privilegiado; necesita el rol admin',
       },
-      words: {
+      strings: {
         title: 'Crear el contenedor {name} en {node}',
         running: 'Creando el contenedor {name} en {node}',
         clickCreate: 'Clic en «Create CT», arriba a la derecha',
@@ -91,14 +91,14 @@ export default defineCommand({
     es: ['(crear|nuevo|necesito un) contenedor'],
   },
   examples: [
-    { say: 'ct create proxy1', plans: 'guest-provision' },
-    { say: 'ct create wiki ubuntu-24.04 memory:1G ip:10.0.0.8/24 gateway:10.0.0.1 for:3d', plans: 'guest-provision' },
-    { say: 'ct create proxy1 windows', refuses: 'unknown-template' },
-    { say: 'ct create', asks: true },
+    { input: 'ct create proxy1', plans: 'guest-provision' },
+    { input: 'ct create wiki ubuntu-24.04 memory:1G ip:10.0.0.8/24 gateway:10.0.0.1 for:3d', plans: 'guest-provision' },
+    { input: 'ct create proxy1 windows', refuses: 'unknown-template' },
+    { input: 'ct create', asks: true },
   ],
   async plan(context) {
-    const { args, proxmox, say, services, asker } = context
-    const words = services.words[asker.language]
+    const { args, proxmox, translate, services, caller } = context
+    const strings = services.strings[caller.language]
     const { name, privileged } = args
     const planned = await planNewGuest(context, 'lxc', args)
     const { node, storage, diskGiB, cores, memoryMiB, bridge, sshKeys } = planned
@@ -118,21 +118,21 @@ export default defineCommand({
       features: privileged ? undefined : 'nesting=1',
       net0: printOptions({ name: 'eth0', bridge, tag: planned.vlan, ...addressOptions(args) }),
     }
-    const { order, shows, warnings } = planProvisioning(args, planned, { ...template, user: 'root' }, words)
-    shows.push({ name: say('unprivileged'), value: privileged ? words.say.no : words.say.yes })
-    if (privileged) warnings.push(say('privileged'))
+    const { order, fields, warnings } = planProvisioning(args, planned, { ...template, user: 'root' }, strings)
+    fields.push({ name: translate('unprivileged'), value: privileged ? strings.common.no : strings.common.yes })
+    if (privileged) warnings.push(translate('privileged'))
 
     const options = shellOptions({ ...params, 'ssh-public-keys': sshKeys && 'FILE', start: order.start })
     const shellLine = `pct create ${args.vmid ?? nextVmid} ${quoteForShell(template.volid)} ${options}   # ${node}`
 
-    const clicks = [say('clickCreate'), say('clickGeneral', { node, name })]
-    if (privileged) clicks.push(say('clickPrivileged'))
-    clicks.push(say('clickTemplate', { template: template.volid, storage, diskGiB }))
-    clicks.push(say('clickResources', { cores, memoryMiB, bridge, ip: addressOptions(args).ip }))
+    const clicks = [translate('clickCreate'), translate('clickGeneral', { node, name })]
+    if (privileged) clicks.push(translate('clickPrivileged'))
+    clicks.push(translate('clickTemplate', { template: template.volid, storage, diskGiB }))
+    clicks.push(translate('clickResources', { cores, memoryMiB, bridge, ip: addressOptions(args).ip }))
 
     const plan: PlanDetails = {
       ...planned.plan,
-      shows,
+      fields,
       warnings,
       explain: { shell: [shellLine], clicks },
     }
@@ -142,6 +142,6 @@ export default defineCommand({
     }
 
     const createParams = { ...params, ostemplate: template.volid, 'ssh-public-keys': sshKeys }
-    return run(guestProvision.job({ ...order, params: createParams }), plan)
+    return planJob(guestProvision.job({ ...order, params: createParams }), plan)
   },
 })

@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import { act, defineCommand } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { defineCommand, planAction } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { findRunningDrill } from '../../src/features/drills/find.ts'
 
 /** Ends the running drill early, and restores its node. */
@@ -13,50 +13,50 @@ export default defineCommand({
     en: {
       summary: 'End the running drill early, and restore its node',
       args: {},
-      words: {
+      strings: {
         title: 'Abort drill {id}',
         done: 'Drill {id} is ending',
         nothing: 'It had not started. Nothing was done.',
         cannot:
           'A shutdown that has begun cannot be undone: the node goes down, and is powered on again at once. Guests that HA has moved stay there until they fail back. A storage is connected again at once.',
       },
-      refusals: { 'no-drill': { says: 'No drill is running in {cluster}.', hint: 'drill history' } },
+      errors: { 'no-drill': { says: 'No drill is running in {cluster}.', hint: 'drill history' } },
     },
     es: {
       summary: 'Terminar antes el simulacro en ejecución y restaurar su nodo',
       args: {},
-      words: {
+      strings: {
         title: 'Abortar el simulacro {id}',
         done: 'El simulacro {id} está terminando',
         nothing: 'No había empezado. No se hizo nada.',
         cannot:
           'Un apagado que ya empezó no se puede deshacer: el nodo se apaga y se enciende otra vez enseguida. Los guests que HA movió se quedan ahí hasta que vuelvan (failback). Un almacenamiento se conecta otra vez enseguida.',
       },
-      refusals: { 'no-drill': { says: 'En {cluster} no hay ningún simulacro en ejecución.', hint: 'drill history' } },
+      errors: { 'no-drill': { says: 'En {cluster} no hay ningún simulacro en ejecución.', hint: 'drill history' } },
     },
   },
   phrases: {
     en: ['(abort|stop|end) the (drill|failover test|test)'],
     es: ['(abortar|detener) el simulacro'],
   },
-  examples: [{ say: 'drill abort', refuses: 'no-drill' }],
-  async plan({ cluster, say, services, asker }) {
+  examples: [{ input: 'drill abort', refuses: 'no-drill' }],
+  async plan({ cluster, translate, services, caller }) {
     const running = await findRunningDrill(services, cluster)
-    if (!running) throw new Refused('no-drill', { cluster })
+    if (!running) throw new UserError('no-drill', { cluster })
 
     const { job, id } = running
-    return act({
-      title: say('title', { id }),
-      shows: [],
-      warnings: [say('cannot')],
+    return planAction({
+      title: translate('title', { id }),
+      fields: [],
+      warnings: [translate('cannot')],
       explain: { shell: [], clicks: [] },
       async act() {
-        const result = await services.jobs.cancel(job.id, asker.identity)
-        if (result === 'ended') throw new Refused('no-drill', { cluster })
+        const result = await services.jobs.cancel(job.id, caller.identity)
+        if (result === 'ended') throw new UserError('no-drill', { cluster })
         return {
           state: 'ok',
-          title: say('done', { id }),
-          text: say(result === 'left-queue' ? 'nothing' : 'cannot'),
+          title: translate('done', { id }),
+          text: translate(result === 'left-queue' ? 'nothing' : 'cannot'),
         }
       },
     })

@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import { act, defineCommand } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { defineCommand, planAction } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { findRunningDrill } from '../../src/features/drills/find.ts'
 
 /** Tells a drill to stop waiting for its node: somebody has handled it, or it will not come back today. */
@@ -13,12 +13,12 @@ export default defineCommand({
     en: {
       summary: 'Tell a drill that its node is handled, so that it stops waiting',
       args: {},
-      words: {
+      strings: {
         title: 'Drill {id}: stop waiting',
         done: 'Drill {id} stops waiting',
         text: 'If the node is back, the drill continues to its end. If not, it ends with a report, and the people on call are told that the node is down.',
       },
-      refusals: {
+      errors: {
         'no-drill': { says: 'No drill is running in {cluster}.', hint: 'drill history' },
         'not-waiting': {
           says: 'Drill {id} is not waiting for a person. It restores the node by itself, and asks for help if it cannot. To end it early: drill abort',
@@ -29,12 +29,12 @@ export default defineCommand({
     es: {
       summary: 'Avisar a un simulacro que alguien se encargó de su nodo, para que deje de esperar',
       args: {},
-      words: {
+      strings: {
         title: 'Simulacro {id}: dejar de esperar',
         done: 'El simulacro {id} deja de esperar',
         text: 'Si el nodo volvió, el simulacro sigue hasta el final. Si no, termina con un informe, y se avisa a la guardia que el nodo está apagado.',
       },
-      refusals: {
+      errors: {
         'no-drill': { says: 'En {cluster} no hay ningún simulacro en ejecución.', hint: 'drill history' },
         'not-waiting': {
           says: 'El simulacro {id} no está esperando a una persona. Restaura el nodo por sí mismo, y pide ayuda si no puede. Para terminarlo antes: drill abort',
@@ -47,21 +47,21 @@ export default defineCommand({
     en: ['finish the drill'],
     es: ['simulacro listo'],
   },
-  examples: [{ say: 'drill done', refuses: 'no-drill' }],
-  async plan({ cluster, say, services, asker }) {
+  examples: [{ input: 'drill done', refuses: 'no-drill' }],
+  async plan({ cluster, translate, services, caller }) {
     const running = await findRunningDrill(services, cluster)
-    if (!running) throw new Refused('no-drill', { cluster })
+    if (!running) throw new UserError('no-drill', { cluster })
 
     const { id, job } = running
-    return act({
-      title: say('title', { id }),
-      shows: [],
+    return planAction({
+      title: translate('title', { id }),
+      fields: [],
       warnings: [],
       explain: { shell: [], clicks: [] },
       async act() {
-        const result = await services.drills.markHandled(id, asker.identity)
-        if (result === 'not-asked') throw new Refused('not-waiting', { id, job: job.id })
-        return { state: 'ok', title: say('done', { id }), text: say('text') }
+        const result = await services.drills.markHandled(id, caller.identity)
+        if (result === 'not-asked') throw new UserError('not-waiting', { id, job: job.id })
+        return { state: 'ok', title: translate('done', { id }), text: translate('text') }
       },
     })
   },

@@ -2,10 +2,10 @@ import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { shortJobId } from '../../src/core/job-id.ts'
 import type { Message } from '../../src/core/message.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { bestEffort } from '../../src/core/observed.ts'
 import { tableOf } from '../../src/core/table.ts'
-import { moment } from '../../src/core/time.ts'
+import { timestampMarkup } from '../../src/core/time.ts'
 import { nameFaultTarget } from '../../src/features/drills/order.ts'
 import { describeProof, groupName, readProvenGroups } from '../../src/features/drills/overdue.ts'
 import { formatLongestDowntime } from '../../src/features/drills/report/report-card.ts'
@@ -19,13 +19,13 @@ export default defineCommand({
   aliases: { es: ['historial'] },
   role: 'viewer',
   risk: 'reads',
-  needs: [reads.cluster, reads.guests, reads.nodes],
+  permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({}),
   text: {
     en: {
       summary: 'Past drills, their trend, and when each HA group was last tested',
       args: {},
-      words: {
+      strings: {
         title: '{count} drills',
         withNewest: '{title}, the newest {result}',
         none: 'None yet. To plan one: drill plan NODE',
@@ -36,7 +36,7 @@ export default defineCommand({
     es: {
       summary: 'Simulacros anteriores, su tendencia, y cuándo se probó por última vez cada grupo de HA',
       args: {},
-      words: {
+      strings: {
         title: '{count} simulacros',
         withNewest: '{title}, el más reciente: {result}',
         none: 'Ninguno todavía. Para planear uno: drill plan NODO',
@@ -49,18 +49,18 @@ export default defineCommand({
     en: ['(|past|list) drills', 'when (|did we) (test failover|drill|test ha)', '(was|did) failover tested'],
     es: ['simulacros', 'cuándo fue el último simulacro'],
   },
-  examples: [{ say: 'drill history', answers: true }],
-  async plan({ cluster, proxmox, say, services, asker, signal }) {
-    const words = services.words[asker.language]
-    const { labels, results, trend: texts } = words.ha.drill
-    const { kinds } = words.ha.impact
+  examples: [{ input: 'drill history', answers: true }],
+  async plan({ cluster, proxmox, translate, services, caller, signal }) {
+    const strings = services.strings[caller.language]
+    const { labels, results, trend: texts } = strings.ha.drill
+    const { kinds } = strings.ha.impact
 
     const reports = await services.drills.list(cluster)
-    const title = say('title', { count: reports.length })
-    if (reports.length === 0) return answer({ title, text: say('none') })
+    const title = translate('title', { count: reports.length })
+    if (reports.length === 0) return answer({ title, text: translate('none') })
 
-    const reader = { ...asker, words }
-    const trend = drillTrend(reports, reader)
+    const context = { ...caller, strings }
+    const trend = drillTrend(reports, context)
     const [groups, pictureUrl] = await Promise.all([
       bestEffort(
         readProvenGroups(proxmox, services.drills, { cluster, signal }),
@@ -71,26 +71,26 @@ export default defineCommand({
 
     const groupLines = groups?.map((group) => {
       const mark = group.overdue ? '⚠️ ' : ''
-      return `${mark}${groupName(group, reader)}: ${describeProof(group, reader)}`
+      return `${mark}${groupName(group, context)}: ${describeProof(group, context)}`
     })
     const lastTested = groupLines ? groupLines.join('\n') || labels.none : texts.unseen
 
-    const columns = [labels.drill, labels.when, labels.node, labels.kind, say('result'), labels.longest]
-    const leadingColumns = [labels.node, say('result'), labels.longest, labels.when]
+    const columns = [labels.drill, labels.when, labels.node, labels.kind, translate('result'), labels.longest]
+    const leadingColumns = [labels.node, translate('result'), labels.longest, labels.when]
     const rows = reports
       .slice(0, maxRows)
       .map((report) => [
         { text: report.id, short: shortJobId(report.id) },
-        moment(report.startedAt * 1000, asker),
+        timestampMarkup(report.startedAt * 1000, caller),
         nameFaultTarget(report),
         kinds[report.kind as keyof typeof kinds],
         { text: results[report.verdict], tone: resultTones[report.verdict] },
-        formatLongestDowntime(report, words),
+        formatLongestDowntime(report, strings),
       ])
 
     const card: Omit<Message, 'state'> = {
-      title: say('withNewest', { title, result: results[reports[0]!.verdict] }),
-      fields: [{ name: say('tested'), value: lastTested }],
+      title: translate('withNewest', { title, result: results[reports[0]!.verdict] }),
+      fields: [{ name: translate('tested'), value: lastTested }],
       table: tableOf(columns, rows, leadingColumns),
     }
     if (trend && pictureUrl !== undefined) card.image = { alt: describeTrend(trend), url: pictureUrl }

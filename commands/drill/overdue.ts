@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { overdueCard, readProvenGroups } from '../../src/features/drills/overdue.ts'
 
 /** The HA groups and rules that no drill has tested for longer than configured, or ever. */
@@ -8,7 +8,7 @@ export default defineCommand({
   aliases: { es: ['vencidos'] },
   role: 'viewer',
   risk: 'reads',
-  needs: [reads.cluster, reads.guests, reads.nodes],
+  permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({}),
   text: {
     en: { summary: 'HA groups and rules that no drill has tested for long', args: {} },
@@ -18,10 +18,10 @@ export default defineCommand({
     en: ['(overdue|untested) drills'],
     es: ['simulacros vencidos'],
   },
-  examples: [{ say: 'drill overdue', answers: true }],
-  async plan({ proxmox, cluster, services, asker, signal }) {
-    const { drills, words } = services
+  examples: [{ input: 'drill overdue', answers: true }],
+  async plan({ proxmox, cluster, services, caller, signal }) {
+    const { drills, strings } = services
     const groups = await readProvenGroups(proxmox, drills, { cluster, signal })
-    return answer(overdueCard(groups, drills.provenWithinMs, { ...asker, words: words[asker.language] }))
+    return answer(overdueCard(groups, drills.proofMaxAgeMs, { ...caller, strings: strings[caller.language] }))
   },
 })

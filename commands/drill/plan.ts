@@ -2,8 +2,8 @@ import { z } from 'zod'
 import type { Prediction } from '../../src/cluster/ha/prediction/impact.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import type { Message } from '../../src/core/message.ts'
-import { reads } from '../../src/core/needs.ts'
-import type { Words } from '../../src/core/ports.ts'
+import { readPermissions } from '../../src/core/needs.ts'
+import type { Strings } from '../../src/core/ports.ts'
 import { formatDuration } from '../../src/core/time.ts'
 import {
   drillArguments,
@@ -22,7 +22,7 @@ const worstFirst = ['fail', 'warn', 'pass'] as const
 export default defineCommand({
   role: 'viewer',
   risk: 'reads',
-  needs: [reads.cluster, reads.guests, reads.nodes, reads.storages],
+  permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object(drillArguments),
   positionals: ['node'],
   dependentArguments: requiredArguments,
@@ -30,7 +30,7 @@ export default defineCommand({
     en: {
       summary: 'What a drill on a node would do and test, and the checks before it',
       args: drillArgumentTexts.en,
-      words: {
+      strings: {
         title: 'Drill on {node} ({kind}): {verdict}',
         ready: 'ready to run',
         blocked: '{count} checks failed',
@@ -45,7 +45,7 @@ export default defineCommand({
     es: {
       summary: 'Qué haría y probaría un simulacro en un nodo, y las comprobaciones previas',
       args: drillArgumentTexts.es,
-      words: {
+      strings: {
         title: 'Simulacro en {node} ({kind}): {verdict}',
         ready: 'listo para ejecutar',
         blocked: '{count} comprobaciones fallidas',
@@ -64,39 +64,39 @@ export default defineCommand({
     es: ['planear un simulacro {node}'],
   },
   examples: [
-    { say: 'drill plan pve1', answers: true },
-    { say: 'drill plan pve1 kind:power accept:web1', answers: true },
-    { say: 'drill plan pve9', refuses: 'unknown-node' },
+    { input: 'drill plan pve1', answers: true },
+    { input: 'drill plan pve1 kind:power accept:web1', answers: true },
+    { input: 'drill plan pve9', refuses: 'unknown-node' },
   ],
   async plan(context) {
-    const { args, say, services, asker } = context
-    const words = services.words[asker.language]
-    const { drill, impact: texts } = words.ha
+    const { args, translate, services, caller } = context
+    const strings = services.strings[caller.language]
+    const { drill, impact: texts } = strings.ha
     const { order, plan } = await planTypedDrill(args, context)
     const { node, kind } = order
     const { checks, impact, withinSeconds } = plan
 
     const failed = checks.filter(({ result }) => result === 'fail')
     const isReady = failed.length === 0
-    const verdict = isReady ? say('ready') : say('blocked', { count: failed.length })
+    const verdict = isReady ? translate('ready') : translate('blocked', { count: failed.length })
 
     const runLine = { node, id: formatOptions(acceptAll(order, failed)) }
     const onlyLacksAcceptance = failed.every(({ accept }) => accept !== undefined)
-    let nextStep = say('failed', { count: failed.length })
-    if (isReady) nextStep = say('passed', runLine)
-    else if (onlyLacksAcceptance) nextStep = say('unnamed', runLine)
+    let nextStep = translate('failed', { count: failed.length })
+    if (isReady) nextStep = translate('passed', runLine)
+    else if (onlyLacksAcceptance) nextStep = translate('unnamed', runLine)
 
     const restartsGuests = impact.predictions.some(({ outcome }) => outcome === 'moves' || outcome === 'relocates')
-    const downtime = restartsGuests ? say('atMost', { time: formatDuration(withinSeconds) }) : say('none')
+    const downtime = restartsGuests ? translate('atMost', { time: formatDuration(withinSeconds) }) : translate('none')
 
     const card: Message = {
-      title: say('title', { node: nameFaultTarget(order), kind: texts.kinds[kind], verdict }),
+      title: translate('title', { node: nameFaultTarget(order), kind: texts.kinds[kind], verdict }),
       state: chooseCardState(checks),
-      text: [drill.proves[kind], nextStep, '', ...listChecks(checks, order, words)].join('\n'),
-      fields: [kind === 'storage' ? holdField(plan, words) : { name: say('downtime'), value: downtime }],
+      text: [drill.proves[kind], nextStep, '', ...listChecks(checks, order, strings)].join('\n'),
+      fields: [kind === 'storage' ? holdField(plan, strings) : { name: translate('downtime'), value: downtime }],
     }
     if (impact.predictions.length > 0) {
-      const rows = impact.predictions.map((prediction) => guestRow(prediction, words))
+      const rows = impact.predictions.map((prediction) => guestRow(prediction, strings))
       card.table = { columns: [drill.labels.guest, drill.labels.predicted], rows }
     }
     return answer(card)
@@ -109,15 +109,15 @@ function chooseCardState(checks: readonly Check[]): Message['state'] {
   return 'ok'
 }
 
-function listChecks(checks: readonly Check[], order: DrillOrder, words: Words): string[] {
+function listChecks(checks: readonly Check[], order: DrillOrder, strings: Strings): string[] {
   return worstFirst.flatMap((result) => {
-    const sentences = describeChecks(checks, result, order, words)
+    const sentences = describeChecks(checks, result, order, strings)
     return sentences.map((sentence) => `${marks[result]} ${sentence}`)
   })
 }
 
-function guestRow(prediction: Prediction, words: Words): string[] {
-  const { outcome, reason } = describeInDrill(prediction, words)
+function guestRow(prediction: Prediction, strings: Strings): string[] {
+  const { outcome, reason } = describeInDrill(prediction, strings)
   const isStopped = prediction.outcome === 'off'
   return [`${prediction.name} (${prediction.sid})`, isStopped ? outcome : `${outcome}. ${reason}`]
 }

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { reportCard, reportFiles } from '../../src/features/drills/report/report-card.ts'
 import { describePicture, drillPicture } from '../../src/features/drills/report/report-picture.ts'
@@ -17,7 +17,7 @@ export default defineCommand({
     en: {
       summary: 'The report of a drill: predicted and actual downtime of each guest, and the timeline',
       args: { drill: 'Id of the drill. Default: the newest' },
-      refusals: {
+      errors: {
         'no-report': { says: 'There are no drill reports in {cluster} yet.', hint: 'drill overdue' },
         'unknown-drill': { says: 'Unknown drill: {given}', hint: 'drill history' },
       },
@@ -25,7 +25,7 @@ export default defineCommand({
     es: {
       summary: 'El informe de un simulacro: caída prevista y real de cada guest, y la cronología',
       args: { drill: 'Id del simulacro. Por defecto: el último' },
-      refusals: {
+      errors: {
         'no-report': { says: 'En {cluster} todavía no hay informes de simulacros.', hint: 'drill overdue' },
         'unknown-drill': { says: 'Simulacro desconocido: {given}', hint: 'drill history' },
       },
@@ -36,23 +36,23 @@ export default defineCommand({
     es: ['resultado del simulacro'],
   },
   examples: [
-    { say: 'drill report', refuses: 'no-report' },
-    { say: 'drill report j-0000', refuses: 'unknown-drill' },
+    { input: 'drill report', refuses: 'no-report' },
+    { input: 'drill report j-0000', refuses: 'unknown-drill' },
   ],
-  async plan({ args, cluster, services, asker }) {
+  async plan({ args, cluster, services, caller }) {
     const reports = await services.drills.list(cluster)
     const report = args.drill === undefined ? reports[0] : chooseById(reports, args.drill, 'drill history')
     if (!report) {
-      if (args.drill === undefined) throw new Refused('no-report', { cluster })
-      throw new Refused('unknown-drill', { given: args.drill })
+      if (args.drill === undefined) throw new UserError('no-report', { cluster })
+      throw new UserError('unknown-drill', { given: args.drill })
     }
 
-    const words = services.words[asker.language]
-    const reader = { words, ...asker }
+    const strings = services.strings[caller.language]
+    const reader = { strings, ...caller }
     const card = reportCard(report, reader, reports)
     card.files = reportFiles(report, reader, reports)
 
-    const pictureUrl = await services.drills.draw(drillPicture(report, words))
+    const pictureUrl = await services.drills.draw(drillPicture(report, strings))
     if (pictureUrl !== undefined) card.image = { alt: describePicture(report), url: pictureUrl }
     return answer(card)
   },

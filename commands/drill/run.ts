@@ -1,7 +1,7 @@
 import { z } from 'zod'
-import { defineCommand, run } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
-import { reads } from '../../src/core/needs.ts'
+import { defineCommand, planJob } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { formatDuration } from '../../src/core/time.ts'
 import {
   drillArguments,
@@ -21,7 +21,7 @@ export default defineCommand({
   role: 'operator',
   risk: 'endangers',
   approval: 'drill',
-  needs: [reads.cluster, reads.guests, reads.nodes, reads.storages],
+  permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object(drillArguments),
   positionals: ['node'],
   dependentArguments: requiredArguments,
@@ -29,7 +29,7 @@ export default defineCommand({
     en: {
       summary: 'Break a node on purpose, measure how its guests recover, and put everything back',
       args: drillArgumentTexts.en,
-      words: {
+      strings: {
         title: 'Run a drill on {node} ({kind})?',
         within: 'Guests must recover within',
         'click-shutdown': 'Select node {node}, then Shutdown. Watch Datacenter → HA. Power the node on again by hand.',
@@ -41,7 +41,7 @@ export default defineCommand({
         'click-storage':
           'Not possible in the web interface. Unplug the cable from {node} to the storage network, watch Datacenter → HA and the console of the guest, then plug it in again.',
       },
-      refusals: {
+      errors: {
         'checks-failed': {
           says: 'The drill on {node} cannot run yet:\n{checks}',
           hint: 'drill plan {node} kind:{options}',
@@ -51,7 +51,7 @@ export default defineCommand({
     es: {
       summary: 'Hacer fallar un nodo a propósito, medir cómo se recuperan sus guests y dejar todo como estaba',
       args: drillArgumentTexts.es,
-      words: {
+      strings: {
         title: '¿Ejecutar un simulacro en {node} ({kind})?',
         within: 'Los guests deben recuperarse en',
         'click-shutdown':
@@ -64,7 +64,7 @@ export default defineCommand({
         'click-storage':
           'No es posible en la interfaz web. Desconecta el cable de {node} a la red de almacenamiento, mira Datacenter → HA y la consola del guest, y conéctalo otra vez.',
       },
-      refusals: {
+      errors: {
         'checks-failed': {
           says: 'El simulacro en {node} todavía no se puede ejecutar:\n{checks}',
           hint: 'drill plan {node} kind:{options}',
@@ -85,33 +85,33 @@ export default defineCommand({
     es: ['(hacer un simulacro en|probar la alta disponibilidad con) {node}', 'simular la caída de {node}'],
   },
   examples: [
-    { say: 'drill run pve1 kind:shutdown accept:web1', plans: 'drill' },
-    { say: 'drill run pve1 kind:shutdown', refuses: 'checks-failed' },
-    { say: 'drill run pve1 kind:reboot accept:web1', refuses: 'checks-failed' },
-    { say: 'drill run pve9', refuses: 'unknown-node' },
+    { input: 'drill run pve1 kind:shutdown accept:web1', plans: 'drill' },
+    { input: 'drill run pve1 kind:shutdown', refuses: 'checks-failed' },
+    { input: 'drill run pve1 kind:reboot accept:web1', refuses: 'checks-failed' },
+    { input: 'drill run pve9', refuses: 'unknown-node' },
   ],
   async plan(context) {
-    const { args, say, services, asker } = context
-    const words = services.words[asker.language]
+    const { args, translate, services, caller } = context
+    const strings = services.strings[caller.language]
     const { order, plan, otherNode, storages } = await planTypedDrill(args, context)
     const { node, kind } = order
 
-    const failure = describeFailure(plan.checks, order, words)
-    if (failure) throw new Refused('checks-failed', failure)
+    const failure = describeFailure(plan.checks, order, strings)
+    if (failure) throw new UserError('checks-failed', failure)
 
-    const fields = planFields(plan, order, words)
-    if (kind !== 'storage') fields.push({ name: say('within'), value: formatDuration(plan.withinSeconds) })
+    const fields = planFields(plan, order, strings)
+    if (kind !== 'storage') fields.push({ name: translate('within'), value: formatDuration(plan.withinSeconds) })
 
     // A `migrate` drill is an ordinary shutdown of a node whose shutdown policy is `migrate`.
     const webAction = kind === 'migrate' ? 'shutdown' : kind
-    return run(drillWorker.job(order), {
-      title: say('title', { node: nameFaultTarget(order), kind: words.ha.impact.kinds[kind] }),
+    return planJob(drillWorker.job(order), {
+      title: translate('title', { node: nameFaultTarget(order), kind: strings.ha.impact.kinds[kind] }),
       node: otherNode,
-      shows: fields,
-      warnings: describeChecks(plan.checks, 'warn', order, words),
+      fields,
+      warnings: describeChecks(plan.checks, 'warn', order, strings),
       explain: {
         shell: shellCommands(order, storages),
-        clicks: [say(`click-${webAction}`, { node })],
+        clicks: [translate(`click-${webAction}`, { node })],
       },
       state: approvedPart(plan),
       riskierStates: listRiskierStates(plan),

@@ -1,7 +1,7 @@
 import { z } from 'zod'
-import { answer, defineCommand, run } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
-import { reads } from '../../src/core/needs.ts'
+import { answer, defineCommand, planJob } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { formatDuration, isTimeZone } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { parseSchedule } from '../../src/core/values/cron.ts'
@@ -32,7 +32,7 @@ export default defineCommand({
   role: 'operator',
   risk: 'endangers',
   approval: 'drill',
-  needs: [reads.cluster, reads.guests, reads.nodes, reads.storages],
+  permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({
     ...drillArguments,
     node: arg.node().optional(),
@@ -57,14 +57,14 @@ export default defineCommand({
         window: 'How much later it may start if something is in its way',
         tz: 'Time zone. Default: yours',
       },
-      words: {
+      strings: {
         title: 'Schedule drills on {node}, {when}?',
         next: 'Next drills',
         clicks:
           'Not possible in the web interface. Put it in a calendar, and each time select node {node}, then Shutdown.',
         lasts: 'The approval is valid for one year. A drill that would do more than this is skipped.',
       },
-      refusals: {
+      errors: {
         'no-time': {
           says: 'Unknown time: "{given}". Give days and a time, or cron: when:"0 10 * * 2#1".',
           hint: 'drill schedule {node} every month first tuesday 10:00',
@@ -92,14 +92,14 @@ export default defineCommand({
         window: 'Cuánto más tarde puede empezar si algo lo impide',
         tz: 'Zona horaria. Por defecto: la tuya',
       },
-      words: {
+      strings: {
         title: '¿Programar simulacros en {node}, {when}?',
         next: 'Próximos simulacros',
         clicks:
           'No es posible en la interfaz web. Anótalo en un calendario, y cada vez selecciona el nodo {node}, luego Shutdown.',
         lasts: 'La aprobación vale por un año. Un simulacro que haría más que esto se omite.',
       },
-      refusals: {
+      errors: {
         'no-time': {
           says: 'Hora desconocida: "{given}". Indica días y una hora, o cron: when:"0 10 * * 2#1".',
           hint: 'drill schedule {node} cada mes primer martes 10:00',
@@ -129,25 +129,25 @@ export default defineCommand({
     es: ['programar un simulacro {node}'],
   },
   examples: [
-    { say: 'drill schedule pve1 every month first tuesday 10:00 accept:web1', plans: 'drill-schedule' },
+    { input: 'drill schedule pve1 every month first tuesday 10:00 accept:web1', plans: 'drill-schedule' },
     {
-      say: 'drill schedule pve1 when:"0 3 * * 6L" accept:web1 notice:1d tz:America/Guayaquil',
+      input: 'drill schedule pve1 when:"0 3 * * 6L" accept:web1 notice:1d tz:America/Guayaquil',
       plans: 'drill-schedule',
     },
-    { say: 'drill schedule', answers: true },
-    { say: 'drill schedule pve1', asks: true },
-    { say: 'drill schedule pve1 every now and then', refuses: 'no-time' },
-    { say: 'drill schedule pve1 when:"*/5 * * * *" accept:web1', refuses: 'too-often' },
-    { say: 'drill schedule pve1 every monday 10:00', refuses: 'checks-failed' },
+    { input: 'drill schedule', answers: true },
+    { input: 'drill schedule pve1', asks: true },
+    { input: 'drill schedule pve1 every now and then', refuses: 'no-time' },
+    { input: 'drill schedule pve1 when:"*/5 * * * *" accept:web1', refuses: 'too-often' },
+    { input: 'drill schedule pve1 every monday 10:00', refuses: 'checks-failed' },
   ],
   async plan(context) {
-    const { args, say, services, asker } = context
-    const { when, notice, window, tz = asker.tz } = args
-    const words = services.words[asker.language]
+    const { args, translate, services, caller } = context
+    const { when, notice, window, tz = caller.tz } = args
+    const strings = services.strings[caller.language]
 
     if (args.node === undefined || when === undefined) {
       const nameOf = (identity: string) => services.access.nameOf(identity)
-      return answer(schedulesCard(await services.drills.schedules(context.cluster), { ...asker, words, nameOf }))
+      return answer(schedulesCard(await services.drills.schedules(context.cluster), { ...caller, strings, nameOf }))
     }
 
     const { order, plan, otherNode, storages } = await planTypedDrill({ ...args, node: args.node }, context)
@@ -157,22 +157,22 @@ export default defineCommand({
     const { pattern, next } = readTimes({ node, when, tz, noticeMs })
 
     const lastingChecks = plan.checks.filter(({ code }) => !temporary.includes(code))
-    const failure = describeFailure(lastingChecks, order, words)
-    if (failure) throw new Refused('checks-failed', failure)
+    const failure = describeFailure(lastingChecks, order, strings)
+    if (failure) throw new UserError('checks-failed', failure)
 
     const approved = effectsOf(plan)
-    const texts = words.ha.drill.schedule
-    return run(drillSchedule.job({ order, when, pattern, tz, noticeMs, withinMs, approved }), {
-      title: say('title', { node: nameFaultTarget(order), when }),
+    const texts = strings.ha.drill.schedule
+    return planJob(drillSchedule.job({ order, when, pattern, tz, noticeMs, withinMs, approved }), {
+      title: translate('title', { node: nameFaultTarget(order), when }),
       node: otherNode,
-      shows: [
-        { name: say('next'), value: next.map((at) => formatRunTime({ tz }, at, asker)).join('\n') },
-        ...planFields(plan, order, words),
+      fields: [
+        { name: translate('next'), value: next.map((at) => formatRunTime({ tz }, at, caller)).join('\n') },
+        ...planFields(plan, order, strings),
         { name: texts.notice, value: formatDuration(noticeMs / 1000) },
         { name: texts.canWait, value: formatDuration(withinMs / 1000) },
       ],
-      warnings: [...describeChecks(lastingChecks, 'warn', order, words), say('lasts')],
-      explain: { shell: shellCommands(order, storages), clicks: [say('clicks', { node })] },
+      warnings: [...describeChecks(lastingChecks, 'warn', order, strings), translate('lasts')],
+      explain: { shell: shellCommands(order, storages), clicks: [translate('clicks', { node })] },
       state: approved,
     })
   },
@@ -180,7 +180,7 @@ export default defineCommand({
 
 /** The cron pattern of a typed time, and its next three runs. */
 function readTimes({ node, when, tz, noticeMs }: { node: string; when: string; tz: string; noticeMs: number }) {
-  if (!isTimeZone(tz)) throw new Refused('no-zone', { given: tz, node, when })
+  if (!isTimeZone(tz)) throw new UserError('no-zone', { given: tz, node, when })
 
   const pattern = parseSchedule(when)
   const next: number[] = []
@@ -191,7 +191,7 @@ function readTimes({ node, when, tz, noticeMs }: { node: string; when: string; t
   }
 
   const [first, second] = next
-  if (pattern === undefined || first === undefined) throw new Refused('no-time', { given: when, node })
-  if (second !== undefined && second - first < minIntervalMs) throw new Refused('too-often', { given: when, node })
+  if (pattern === undefined || first === undefined) throw new UserError('no-time', { given: when, node })
+  if (second !== undefined && second - first < minIntervalMs) throw new UserError('too-often', { given: when, node })
   return { pattern, next }
 }

@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import { act, defineCommand } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { defineCommand, planAction } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { findSchedule } from '../../src/features/drills/find.ts'
 import { nameFaultTarget } from '../../src/features/drills/order.ts'
@@ -18,26 +18,26 @@ export default defineCommand({
     en: {
       summary: 'Cancel the next drill of a schedule',
       args: { schedule: 'Id of the schedule. Default: the only one' },
-      words: {
+      strings: {
         title: 'Cancel the next drill on {node}',
         done: 'Drill on {node} cancelled ({time})',
         after: 'Next drill: {next}',
         never: 'none',
       },
-      refusals: {
+      errors: {
         'nothing-next': { says: 'Schedule {id} has no more drills.', hint: 'drill schedule' },
       },
     },
     es: {
       summary: 'Cancelar el próximo simulacro de un programa',
       args: { schedule: 'Id del programa. Por defecto: el único' },
-      words: {
+      strings: {
         title: 'Cancelar el próximo simulacro en {node}',
         done: 'Simulacro en {node} cancelado ({time})',
         after: 'Próximo simulacro: {next}',
         never: 'ninguno',
       },
-      refusals: {
+      errors: {
         'nothing-next': { says: 'El programa {id} no tiene más simulacros.', hint: 'drill schedule' },
       },
     },
@@ -46,27 +46,27 @@ export default defineCommand({
     en: ['skip the (|next) drill'],
     es: ['saltar el próximo simulacro'],
   },
-  examples: [{ say: 'drill skip zz0000', refuses: 'no-schedule' }],
-  async plan({ args, cluster, say, services, asker }) {
+  examples: [{ input: 'drill skip zz0000', refuses: 'no-schedule' }],
+  async plan({ args, cluster, translate, services, caller }) {
     const schedule = await findSchedule(services, { cluster, given: args.schedule, path: 'drill skip' })
     const at = nextOpenRun(schedule, Date.now())
-    if (at === undefined) throw new Refused('nothing-next', { id: schedule.id })
+    if (at === undefined) throw new UserError('nothing-next', { id: schedule.id })
 
     const node = nameFaultTarget(schedule.order)
-    return act({
-      title: say('title', { node }),
-      shows: [],
+    return planAction({
+      title: translate('title', { node }),
+      fields: [],
       explain: { shell: [], clicks: [] },
       async act() {
-        const result = await services.drills.cancelRun(schedule, at, asker.identity)
-        if (result === 'too-late') throw new Refused('drill-decided')
+        const result = await services.drills.cancelRun(schedule, at, caller.identity)
+        if (result === 'too-late') throw new UserError('drill-decided')
 
         const after = nextRunAfter(schedule, at)
-        const next = after === undefined ? say('never') : formatRunTime(schedule, after, asker)
+        const next = after === undefined ? translate('never') : formatRunTime(schedule, after, caller)
         return {
           state: 'ok',
-          title: say('done', { node, time: formatRunTime(schedule, at, asker) }),
-          text: say('after', { next }),
+          title: translate('done', { node, time: formatRunTime(schedule, at, caller) }),
+          text: translate('after', { next }),
         }
       },
     })

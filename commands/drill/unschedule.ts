@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import { act, defineCommand } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { defineCommand, planAction } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { findSchedule } from '../../src/features/drills/find.ts'
 import { nameFaultTarget } from '../../src/features/drills/order.ts'
@@ -16,7 +16,7 @@ export default defineCommand({
     en: {
       summary: 'End a drill schedule',
       args: { schedule: 'Id of the schedule' },
-      words: {
+      strings: {
         title: 'End drill schedule {id} ({node}, {when})',
         done: 'Drill schedule on {node} ended ({when})',
         runs: 'A drill that is already running continues. To end it: drill abort',
@@ -25,26 +25,26 @@ export default defineCommand({
     es: {
       summary: 'Terminar un programa de simulacros',
       args: { schedule: 'Id del programa' },
-      words: {
+      strings: {
         title: 'Terminar el programa de simulacros {id} ({node}, {when})',
         done: 'Programa de simulacros en {node} terminado ({when})',
         runs: 'Un simulacro que ya está en ejecución continúa. Para terminarlo: drill abort',
       },
     },
   },
-  examples: [{ say: 'drill unschedule zz0000', refuses: 'no-schedule' }],
-  async plan({ args, cluster, say, services, asker }) {
+  examples: [{ input: 'drill unschedule zz0000', refuses: 'no-schedule' }],
+  async plan({ args, cluster, translate, services, caller }) {
     const schedule = await findSchedule(services, { cluster, given: args.schedule, path: 'drill unschedule' })
     const { id, when, order } = schedule
     const values = { id, when, node: nameFaultTarget(order) }
-    return act({
-      title: say('title', values),
-      shows: [],
+    return planAction({
+      title: translate('title', values),
+      fields: [],
       explain: { shell: [], clicks: [] },
       async act() {
-        const result = await services.drills.endSchedule(schedule, asker.identity)
-        if (result === 'not-found') throw new Refused('no-schedule', { cluster })
-        return { state: 'ok', title: say('done', values), text: say('runs') }
+        const result = await services.drills.endSchedule(schedule, caller.identity)
+        if (result === 'not-found') throw new UserError('no-schedule', { cluster })
+        return { state: 'ok', title: translate('done', values), text: translate('runs') }
       },
     })
   },

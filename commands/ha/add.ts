@@ -3,7 +3,7 @@ import { storagesInUse } from '../../src/cluster/guests/config/parse.ts'
 import { type GuestFacts, guestTitle, readGuest } from '../../src/cluster/guests/guest.ts'
 import {
   disarmedState,
-  type HaSite,
+  type HaSnapshot,
   readHa,
   refuseFirst,
   refuseWithoutQuorum,
@@ -19,10 +19,10 @@ import { joinNodeAffinity } from '../../src/cluster/ha/rule-members.ts'
 import { describeRisk, redundancyRisks, type StorageRisk, unreachedOn } from '../../src/cluster/ha/storage-risks.ts'
 import { survivesOneFailure } from '../../src/cluster/hosts/quorum.ts'
 import { readVoters } from '../../src/cluster/hosts/voters.ts'
-import { defineCommand, run } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
-import { fill } from '../../src/core/language.ts'
-import { reads } from '../../src/core/needs.ts'
+import { defineCommand, planJob } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
+import { interpolate } from '../../src/core/language.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import type { ProxmoxPort } from '../../src/core/ports.ts'
 import { arg } from '../../src/core/values/args.ts'
 import type { StorageConfig } from '../../src/proxmox/port.ts'
@@ -36,7 +36,7 @@ export default defineCommand({
   aliases: { es: ['agregar'] },
   role: 'operator',
   risk: 'changes',
-  needs: [reads.cluster, reads.guests, reads.nodes, reads.storages],
+  permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({
     guest: arg.guest(),
     prefer: arg.text().optional(),
@@ -64,7 +64,7 @@ export default defineCommand({
         comment: 'Comment',
         anyway: 'true: add it although something prevents its start on other nodes',
       },
-      words: {
+      strings: {
         title: 'Add {guest} to HA',
         running: 'Adding {guest} to HA',
         replica:
@@ -75,7 +75,7 @@ export default defineCommand({
           'The cluster has only {count} nodes. HA needs three, or two and a connected QDevice, so that quorum survives the failure of one.',
         noFailback: 'Before Proxmox VE 9 failback is a setting of the HA group, so it is ignored here.',
       },
-      refusals: {
+      errors: {
         'ha-already': { says: '{name} is already managed by HA.', hint: '{next}' },
       },
     },
@@ -92,7 +92,7 @@ export default defineCommand({
         comment: 'Comentario',
         anyway: 'true: agregar aunque algo impida su inicio en otros nodos',
       },
-      words: {
+      strings: {
         title: 'Agregar {guest} a HA',
         running: 'Agregando {guest} a HA',
         replica:
@@ -103,7 +103,7 @@ export default defineCommand({
           'El clúster solo tiene {count} nodos. HA necesita tres, o dos y un QDevice conectado, para que el quórum resista la falla de uno.',
         noFailback: 'Antes de Proxmox VE 9 el failback es un ajuste del grupo de HA, así que aquí se ignora.',
       },
-      refusals: {
+      errors: {
         'ha-already': { says: '{name} ya tiene HA.', hint: '{next}' },
       },
     },
@@ -121,39 +121,39 @@ export default defineCommand({
     es: ['(agregar|poner) {guest} en alta disponibilidad'],
   },
   examples: [
-    { say: 'ha add web1 restart:1 relocate:1 anyway:true', plans: 'ha-config' },
-    { say: 'ha add web1 group:ha-rule anyway:true', plans: 'ha-config' },
-    { say: 'ha add web1', refuses: 'ha-local-disk' },
-    { say: 'ha add ha1', refuses: 'ha-already' },
-    { say: 'ha add 9000', refuses: 'ha-template' },
-    { say: 'ha add db1 prefer:nothing', refuses: 'ha-no-rule' },
+    { input: 'ha add web1 restart:1 relocate:1 anyway:true', plans: 'ha-config' },
+    { input: 'ha add web1 group:ha-rule anyway:true', plans: 'ha-config' },
+    { input: 'ha add web1', refuses: 'ha-local-disk' },
+    { input: 'ha add ha1', refuses: 'ha-already' },
+    { input: 'ha add 9000', refuses: 'ha-template' },
+    { input: 'ha add db1 prefer:nothing', refuses: 'ha-no-rule' },
   ],
-  async plan({ args, proxmox, cluster, say, services, asker, signal }) {
-    const words = services.words[asker.language]
-    const [site, facts, drafts, voters] = await Promise.all([
+  async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
+    const strings = services.strings[caller.language]
+    const [snapshot, facts, drafts, voters] = await Promise.all([
       readHa(proxmox, signal),
       readGuest(proxmox, args.guest, cluster, signal),
       services.drafts.list(cluster),
       readVoters(proxmox, { signal }),
     ])
-    refuseWithoutQuorum(site, cluster)
+    refuseWithoutQuorum(snapshot, cluster)
 
     const { guest, sid, config } = facts
     const { name, vmid, node } = guest
-    const groups = listGroups(site, drafts)
+    const groups = listGroups(snapshot, drafts)
     const groupName = readGroupArgument(groups, args)
     const rule = groupName === 'none' ? undefined : groupName
     const group = groups.find((candidate) => candidate.name === rule)
-    refuseIfManaged(site, facts, { state: args.state, group })
+    refuseIfManaged(snapshot, facts, { state: args.state, group })
 
     const failback = args.failback ?? !group?.nofailback
-    const settings = buildSettings(site, { ...args, group: rule, failback })
-    const ruleChanges = rule === undefined ? [] : joinNodeAffinity(site, drafts, sid, rule)
+    const settings = buildSettings(snapshot, { ...args, group: rule, failback })
+    const ruleChanges = rule === undefined ? [] : joinNodeAffinity(snapshot, drafts, sid, rule)
     const changes: HaChange[] = [{ what: 'resource', id: sid, was: null, to: settings }, ...ruleChanges]
-    if (rule !== undefined) refuseConflicts(site, changes, rule)
+    if (rule !== undefined) refuseConflicts(snapshot, changes, rule)
 
-    const { affinities } = applyChanges(site, changes)
-    const nodeNames = site.nodes.map((member) => member.name)
+    const { affinities } = applyChanges(snapshot, changes)
+    const nodeNames = snapshot.nodes.map((member) => member.name)
     const targets = allowedNodes(affinities, sid, nodeNames)
 
     const startFacts = await readStartFacts(proxmox, [config], signal)
@@ -166,26 +166,26 @@ export default defineCommand({
 
     const replicaNodes = replicasOf(vmid, config, startFacts).map((replica) => replica.node)
     const risks = await readStorageRisks(proxmox, { facts, storages: startFacts.storages, targets }, signal)
-    const move = predictMove(site, facts, { affinities, targets, failback })
+    const move = predictMove(snapshot, facts, { affinities, targets, failback })
     const hasTooFewNodes = nodeNames.length < 3 && !survivesOneFailure(voters)
-    const isDisarmed = disarmedState(site) !== undefined
+    const isDisarmed = disarmedState(snapshot) !== undefined
 
-    const warnings = blockers.map(({ code, values }) => fill(words.errors[code].says, values))
-    if (replicaNodes.length > 0) warnings.push(say('replica', { nodes: replicaNodes.join(', ') }))
-    for (const risk of risks) warnings.push(describeRisk(risk, words))
-    if (args.state === 'started' && facts.state.status === 'stopped') warnings.push(say('starts'))
-    if (move) warnings.push(say('moves', { node, ...move }))
-    if (hasTooFewNodes) warnings.push(say('tooFewNodes', { count: nodeNames.length }))
-    if (args.failback !== undefined && !site.rules) warnings.push(say('noFailback'))
-    if (isDisarmed) warnings.push(words.ha.warnings.disarmed)
+    const warnings = blockers.map(({ code, values }) => interpolate(strings.errors[code].says, values))
+    if (replicaNodes.length > 0) warnings.push(translate('replica', { nodes: replicaNodes.join(', ') }))
+    for (const risk of risks) warnings.push(describeRisk(risk, strings))
+    if (args.state === 'started' && facts.state.status === 'stopped') warnings.push(translate('starts'))
+    if (move) warnings.push(translate('moves', { node, ...move }))
+    if (hasTooFewNodes) warnings.push(translate('tooFewNodes', { count: nodeNames.length }))
+    if (args.failback !== undefined && !snapshot.rules) warnings.push(translate('noFailback'))
+    if (isDisarmed) warnings.push(strings.ha.warnings.disarmed)
 
     const payload: HaConfigPayload = { changes, savedDrafts: draftsAfter(groups, changes) }
     if (!isDisarmed) payload.awaits = { sid, name, state: args.state }
 
-    const plan = planChanges(site, changes, words, warnings)
-    return run(haConfig.job(payload), {
-      title: say('title', { guest: guestTitle(guest) }),
-      running: say('running', { guest: guestTitle(guest) }),
+    const plan = planChanges(snapshot, changes, strings, warnings)
+    return planJob(haConfig.job(payload), {
+      title: translate('title', { guest: guestTitle(guest) }),
+      running: translate('running', { guest: guestTitle(guest) }),
       ...plan,
       node,
       state: { ha: plan.state, node, config: config.digest },
@@ -193,13 +193,13 @@ export default defineCommand({
   },
 })
 
-/** @throws Refused `ha-already`, which suggests the `ha set` command that does what was asked for */
+/** @throws UserError `ha-already`, which suggests the `ha set` command that does what was asked for */
 function refuseIfManaged(
-  site: HaSite,
+  snapshot: HaSnapshot,
   { sid, guest: { name, vmid } }: GuestFacts,
   { state, group }: { state: ResourceSettings['state']; group: Group | undefined },
 ): void {
-  const resource = site.managed.find((managed) => managed.sid === sid)
+  const resource = snapshot.managed.find((managed) => managed.sid === sid)
   if (!resource) return
 
   const differences: string[] = []
@@ -207,7 +207,7 @@ function refuseIfManaged(
   if (group && !group.sids.includes(sid)) differences.push(`group:${group.name}`)
 
   const next = differences.length > 0 ? `ha set ${vmid} ${differences.join(' ')}` : `why ${vmid}`
-  throw new Refused('ha-already', { name, vmid, next })
+  throw new UserError('ha-already', { name, vmid, next })
 }
 
 interface RequestedSettings {
@@ -219,9 +219,9 @@ interface RequestedSettings {
   group: string | undefined
 }
 
-function buildSettings(site: HaSite, requested: RequestedSettings): ResourceSettings {
+function buildSettings(snapshot: HaSnapshot, requested: RequestedSettings): ResourceSettings {
   const { state, restart: maxRestart, relocate: maxRelocate, failback, group, comment } = requested
-  if (site.rules) return { state, maxRestart, maxRelocate, failback, comment }
+  if (snapshot.rules) return { state, maxRestart, maxRelocate, failback, comment }
 
   // Before Proxmox VE 9 the guest itself names its group, and failback is a setting of that group.
   return { state, maxRestart, maxRelocate, group, comment }
@@ -229,11 +229,11 @@ function buildSettings(site: HaSite, requested: RequestedSettings): ResourceSett
 
 /** Finds out whether HA migrates the guest as soon as it manages it, and to which nodes. */
 function predictMove(
-  site: HaSite,
+  snapshot: HaSnapshot,
   { sid, guest }: GuestFacts,
   { affinities, targets, failback }: { affinities: Affinities; targets: readonly string[]; failback: boolean },
 ): { target: string; rule: string | undefined } | undefined {
-  const preferred = preferredNodes(affinities, sid, receivingNodes(site))
+  const preferred = preferredNodes(affinities, sid, receivingNodes(snapshot))
   const hasBetterNode = preferred.length > 0 && !preferred.includes(guest.node)
   const mayStay = !failback && targets.includes(guest.node)
   if (!hasBetterNode || mayStay) return undefined

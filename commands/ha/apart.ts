@@ -25,8 +25,8 @@ export default haRuleCommand(haConfig, {
     es: ['separar {guest}', '{guest} en nodos distintos'],
   },
   examples: [
-    { say: 'ha apart ha1 ha2', plans: 'ha-config' },
-    { say: 'ha apart ha1', refuses: 'ha-needs-two' },
-    { say: 'ha apart ha1 web1', refuses: 'ha-not-managed' },
+    { input: 'ha apart ha1 ha2', plans: 'ha-config' },
+    { input: 'ha apart ha1', refuses: 'ha-needs-two' },
+    { input: 'ha apart ha1 web1', refuses: 'ha-not-managed' },
   ],
 })

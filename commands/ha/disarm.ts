@@ -1,9 +1,9 @@
 import { z } from 'zod'
 import { refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
-import { defineCommand, run } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
-import { someNode } from '../../src/core/evidence/node-liveness.ts'
-import { reads } from '../../src/core/needs.ts'
+import { defineCommand, planJob } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
+import { pickClockNode } from '../../src/core/evidence/node-liveness.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { arg } from '../../src/core/values/args.ts'
 import haArm from '../../workers/ha/ha-arm.ts'
 
@@ -12,14 +12,14 @@ export default defineCommand({
   aliases: { es: ['desactivar'] },
   role: 'admin',
   risk: 'endangers',
-  needs: [reads.cluster, reads.nodes],
+  permissions: [readPermissions.cluster, readPermissions.nodes],
   args: z.object({ mode: arg.choice(['freeze', 'ignore']).prefault('freeze') }),
   positionals: ['mode'],
   text: {
     en: {
       summary: 'Disarm HA until ha arm, so that work on the network does not reset nodes',
       args: { mode: 'freeze: HA guests cannot be started or stopped; ignore: manage them by hand' },
-      words: {
+      strings: {
         title: 'Disarm HA ({mode})',
         running: 'Disarming HA ({mode})',
         means: 'If a node fails meanwhile, its guests stay down until `ha arm`.',
@@ -27,7 +27,7 @@ export default defineCommand({
         ignore: 'ignore: HA guests can be started, stopped and migrated by hand meanwhile.',
         what: 'Affected guests',
       },
-      refusals: {
+      errors: {
         'cannot-disarm': {
           says: 'HA cannot be disarmed in this version. It can from pve-ha-manager 5.1.3.',
           hint: 'ha set GUEST state:ignored   # for each guest',
@@ -38,7 +38,7 @@ export default defineCommand({
     es: {
       summary: 'Desarmar HA hasta ha arm, para que un trabajo en la red no reinicie nodos',
       args: { mode: 'freeze: los guests con HA no se inician ni detienen; ignore: se administran a mano' },
-      words: {
+      strings: {
         title: 'Desarmar HA ({mode})',
         running: 'Desarmando HA ({mode})',
         means: 'Si un nodo falla entretanto, sus guests no funcionan hasta `ha arm`.',
@@ -46,7 +46,7 @@ export default defineCommand({
         ignore: 'ignore: entretanto los guests con HA se pueden iniciar, detener y migrar a mano.',
         what: 'Guests afectados',
       },
-      refusals: {
+      errors: {
         'cannot-disarm': {
           says: 'En esta versión HA no se puede desarmar. Se puede desde pve-ha-manager 5.1.3.',
           hint: 'ha set GUEST state:ignored   # para cada guest',
@@ -60,30 +60,30 @@ export default defineCommand({
     es: ['desactivar ha'],
   },
   examples: [
-    { say: 'ha disarm', plans: 'ha-arm' },
-    { say: 'ha disarm mode:ignore', plans: 'ha-arm' },
+    { input: 'ha disarm', plans: 'ha-arm' },
+    { input: 'ha disarm mode:ignore', plans: 'ha-arm' },
   ],
-  async plan({ args, proxmox, cluster, say, services, asker, signal }) {
-    const { ha, say: commonWords } = services.words[asker.language]
+  async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
+    const { ha, common: commonStrings } = services.strings[caller.language]
     const [entries, { nodes }] = await Promise.all([proxmox.haStatus({ signal }), proxmox.resources({ signal })])
     refuseWithoutQuorum({ entries }, cluster)
 
     const fencing = entries.find(({ type }) => type === 'fencing')
-    if (!fencing) throw new Refused('cannot-disarm')
+    if (!fencing) throw new UserError('cannot-disarm')
     const state = fencing.armedState ?? ''
-    if (state.startsWith('disarm')) throw new Refused('is-disarmed', { mode: fencing.resourceMode ?? '' })
+    if (state.startsWith('disarm')) throw new UserError('is-disarmed', { mode: fencing.resourceMode ?? '' })
 
     const sids = entries.filter(({ type }) => type === 'service').map(({ sid = '' }) => sid)
     const { mode } = args
-    return run(haArm.job({ to: 'disarmed', mode }), {
-      title: say('title', { mode }),
-      running: say('running', { mode }),
-      node: someNode({ nodes }),
-      shows: [
+    return planJob(haArm.job({ to: 'disarmed', mode }), {
+      title: translate('title', { mode }),
+      running: translate('running', { mode }),
+      node: pickClockNode({ nodes }),
+      fields: [
         { name: ha.labels.ha, value: `${state} → disarmed (${mode})` },
-        { name: say('what'), value: sids.join(', ') || commonWords.none },
+        { name: translate('what'), value: sids.join(', ') || commonStrings.none },
       ],
-      warnings: [say('means'), mode === 'freeze' ? say('freeze') : say('ignore')],
+      warnings: [translate('means'), mode === 'freeze' ? translate('freeze') : translate('ignore')],
       explain: { shell: [`ha-manager crm-command disarm-ha ${mode}`], clicks: [ha.clicks.noClicks] },
       state: { state, sids },
     })

@@ -1,16 +1,16 @@
 import { z } from 'zod'
-import type { WithWords } from '../../src/cluster/guests/guest-command.ts'
+import type { WithStrings } from '../../src/cluster/guests/guest-command.ts'
 import { refuseWithoutQuorum, sidOf, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { type FailbackReason, type LeftGuest, planFailback } from '../../src/cluster/ha/failback-plan.ts'
 import { readMigrationFacts } from '../../src/cluster/ha/migration.ts'
 import { describeMove, describeStay, kindOfMove, moveLine } from '../../src/cluster/nodes/maintenance/move-guests.ts'
-import { type Answer, answer, defineCommand, run } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { type Answer, answer, defineCommand, planJob } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { findAnyNode } from '../../src/core/guests/find.ts'
-import { fill } from '../../src/core/language.ts'
+import { interpolate } from '../../src/core/language.ts'
 import { commandButton, type Field } from '../../src/core/message.ts'
-import { reads } from '../../src/core/needs.ts'
-import { moment } from '../../src/core/time.ts'
+import { readPermissions } from '../../src/core/needs.ts'
+import { timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { type Choice, findAwayGuests } from '../../src/features/incidents/failback/find-homes.ts'
 import { findIncident, visibleIncidents } from '../../src/features/incidents/incident-commands.ts'
@@ -21,7 +21,7 @@ export default defineCommand({
   aliases: { es: ['regresar'] },
   role: 'operator',
   risk: 'endangers',
-  needs: [reads.cluster, reads.nodes, reads.guests, reads.storages],
+  permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
   workers: [haFailback],
   takesIncidentOfThread: true,
   args: z.object({ incident: arg.incident().optional(), node: arg.node().optional() }),
@@ -33,7 +33,7 @@ export default defineCommand({
         incident: 'Default: the latest one whose guests are still on other nodes',
         node: 'Only the guests that ran on this node',
       },
-      words: {
+      strings: {
         title: 'Move {count} guests back to {nodes}',
         running: 'Moving {count} guests back to {nodes}',
         awaySince: 'Displaced since',
@@ -58,7 +58,7 @@ export default defineCommand({
         together: 'an affinity rule keeps it together with {others}, which does not return to {node}',
         localDisk: 'it has a disk on local storage. To copy that too: vm migrate {guest} {node} local:true',
       },
-      refusals: {
+      errors: {
         'incident-elsewhere': {
           says: 'Incident {incident} belongs to cluster {other}.',
           hint: 'ha failback {incident} cluster:{other}',
@@ -71,7 +71,7 @@ export default defineCommand({
         incident: 'Por defecto: el último cuyos guests siguen en otros nodos',
         node: 'Solo los guests que estaban en este nodo',
       },
-      words: {
+      strings: {
         title: 'Regresar {count} guests a {nodes}',
         running: 'Regresando {count} guests a {nodes}',
         awaySince: 'Desplazados desde',
@@ -97,7 +97,7 @@ export default defineCommand({
         localDisk:
           'tiene un disco en almacenamiento local. Para copiarlo también: vm migrate {guest} {node} local:true',
       },
-      refusals: {
+      errors: {
         'incident-elsewhere': {
           says: 'El incidente {incident} es del clúster {other}.',
           hint: 'ha failback {incident} cluster:{other}',
@@ -123,17 +123,17 @@ export default defineCommand({
     ],
   },
   examples: [
-    { say: 'ha failback', answers: true },
-    { say: 'ha failback pve3', answers: true },
-    { say: 'ha failback pve9', refuses: 'unknown-node' },
+    { input: 'ha failback', answers: true },
+    { input: 'ha failback pve3', answers: true },
+    { input: 'ha failback pve9', refuses: 'unknown-node' },
   ],
   async plan(context) {
-    const { args, proxmox, cluster, say, services, asker, signal } = context
-    const words = services.words[asker.language]
+    const { args, proxmox, cluster, translate, services, caller, signal } = context
+    const strings = services.strings[caller.language]
 
     const named = args.incident === undefined ? undefined : await findIncident(context, args.incident)
     if (named && named.cluster !== cluster) {
-      throw new Refused('incident-elsewhere', { incident: named.id, other: named.cluster })
+      throw new UserError('incident-elsewhere', { incident: named.id, other: named.cluster })
     }
     const { nodes } = await proxmox.resources({ signal })
     const choice = { incident: named?.id, node: args.node && findAnyNode(nodes, args.node, cluster).name }
@@ -144,81 +144,84 @@ export default defineCommand({
     const drainedNodes = (await services.drains.list(cluster)).map(({ node }) => node)
     const meantDrains = drainedNodes.filter((node) => node === (choice.node ?? node))
     if (awayGuests.length === 0) {
-      const card = { title: say('nothing'), text: explainNothing(context, choice) }
+      const card = { title: translate('nothing'), text: explainNothing(context, choice) }
       return answer(pointToUndrain(context, card, meantDrains))
     }
 
     const sids = new Set(awayGuests.filter(({ since }) => since === 'unchanged').map(({ sid }) => sid))
     const facts = await readMigrationFacts(proxmox, (guest) => sids.has(sidOf(guest)), signal)
-    refuseWithoutQuorum(facts.site.ha, cluster)
+    refuseWithoutQuorum(facts.snapshot.ha, cluster)
 
     const { moves, left } = planFailback(facts, awayGuests, drainedNodes)
     const leftFields = left.map((guest) => describeLeftGuest(context, guest))
     if (moves.length === 0) {
-      const card = { title: say('noneMovable'), fields: mergeIfMany(leftFields) }
+      const card = { title: translate('noneMovable'), fields: mergeIfMany(leftFields) }
       return answer(pointToUndrain(context, card, meantDrains))
     }
 
     // The latest incident that has left guests elsewhere may be months old, and not the one that the person has in mind.
     const earliestMs = Math.min(...awayGuests.map(({ awaySinceMs }) => awaySinceMs))
-    const awaySince = { name: say('awaySince'), value: moment(earliestMs, asker, 'minute') }
+    const awaySince = { name: translate('awaySince'), value: timestampMarkup(earliestMs, caller, 'minute') }
 
     const restarted = moves.filter((move) => kindOfMove(move) === 'restarts').map(({ name }) => name)
     const values = { count: moves.length, nodes: [...new Set(moves.map(({ target }) => target))].join(', ') }
-    return run(haFailback.job({ moves }), {
-      title: say('title', values),
-      running: say('running', values),
+    return planJob(haFailback.job({ moves }), {
+      title: translate('title', values),
+      running: translate('running', values),
       node: moves[0]!.target,
-      shows: [awaySince, ...mergeIfMany([...moves.map((move) => describeMove(move, words)), ...leftFields])],
-      warnings: restarted.length > 0 ? [say('restarts', { names: restarted.join(', ') })] : [],
+      fields: [awaySince, ...mergeIfMany([...moves.map((move) => describeMove(move, strings)), ...leftFields])],
+      warnings: restarted.length > 0 ? [translate('restarts', { names: restarted.join(', ') })] : [],
       explain: {
         shell: moves.map(moveLine),
-        clicks: moves.map(({ name, target }) => say('click', { name, node: target })),
+        clicks: moves.map(({ name, target }) => translate('click', { name, node: target })),
       },
     })
   },
 })
 
-function explainNothing({ say }: WithWords<'noneKnown' | 'noneOfIncident' | 'noneOfNode'>, choice: Choice): string {
-  if (choice.node !== undefined) return say('noneOfNode', { node: choice.node })
-  if (choice.incident !== undefined) return say('noneOfIncident', { incident: choice.incident })
-  return say('noneKnown')
+function explainNothing(
+  { translate }: WithStrings<'noneKnown' | 'noneOfIncident' | 'noneOfNode'>,
+  choice: Choice,
+): string {
+  if (choice.node !== undefined) return translate('noneOfNode', { node: choice.node })
+  if (choice.incident !== undefined) return translate('noneOfIncident', { incident: choice.incident })
+  return translate('noneKnown')
 }
 
-const mostUndrainButtons = 3
+const maxUndrainButtons = 3
 
 /** Somebody who finds nothing to move back may mean the guests of a drained node. */
 function pointToUndrain(
-  { say }: WithWords<'drained' | 'undrain'>,
+  { translate }: WithStrings<'drained' | 'undrain'>,
   card: Answer,
   drainedNodes: readonly string[],
 ): Answer {
-  const nodes = drainedNodes.slice(0, mostUndrainButtons)
+  const nodes = drainedNodes.slice(0, maxUndrainButtons)
   if (nodes.length === 0) return card
 
-  const lines = [card.text, ...nodes.map((node) => say('drained', { node }))]
-  const actions = nodes.map((node) => commandButton(`node undrain ${node}`, say('undrain', { node })))
+  const lines = [card.text, ...nodes.map((node) => translate('drained', { node }))]
+  const actions = nodes.map((node) => commandButton(`node undrain ${node}`, translate('undrain', { node })))
   return { ...card, text: lines.filter(Boolean).join('\n'), actions }
 }
 
 /** These guests are not where the incident left them, or will not remain there, so "stays" would be wrong. */
 const reasonsWithoutStay: readonly FailbackReason[] = ['deleted', 'replaced', 'byItself']
 
-function describeLeftGuest({ say, services, asker }: WithWords<FailbackReason>, guest: LeftGuest): Field {
-  const words = services.words[asker.language]
+function describeLeftGuest({ translate, services, caller }: WithStrings<FailbackReason>, guest: LeftGuest): Field {
+  const strings = services.strings[caller.language]
   const { sid, name, home } = guest
-  if ('stay' in guest) return describeStay(guest.stay, home, words)
+  if ('stay' in guest) return describeStay(guest.stay, home, strings)
 
-  const why = say(guest.reason, { node: home, guest: vmidOfSid(sid), others: guest.others })
-  const value = reasonsWithoutStay.includes(guest.reason) ? why : fill(words.hosts.moves.stays, { why })
+  const why = translate(guest.reason, { node: home, guest: vmidOfSid(sid), others: guest.others })
+  const value = reasonsWithoutStay.includes(guest.reason) ? why : interpolate(strings.hosts.moves.stays, { why })
   return { name: `${name} (${sid})`, value }
 }
 
-const mostSingleFields = 12
+const maxSingleFields = 12
 
 /** With many guests, those with the same move or reason share a field. */
 function mergeIfMany(fields: Field[]): Field[] {
-  if (fields.length <= mostSingleFields) return fields
+  if (fields.length <= maxSingleFields) return fields
 
   const namesByValue = new Map<string, string[]>()
   for (const { name, value } of fields) namesByValue.set(value, [...(namesByValue.get(value) ?? []), name])

@@ -9,5 +9,5 @@ export default {
     en: ['(|ha) groups', 'ha-manager groupconfig'],
     es: ['grupos de ha'],
   },
-  examples: [{ say: 'ha groups', answers: true }],
+  examples: [{ input: 'ha groups', answers: true }],
 } satisfies Command

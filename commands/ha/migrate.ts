@@ -24,8 +24,8 @@ export default haMoveCommand(haMove, {
     es: ['migrar {guest} con ha a {node}'],
   },
   examples: [
-    { say: 'ha migrate ha1 pve2', plans: 'ha-move' },
-    { say: 'ha migrate ha1 pve1', refuses: 'ha-already-there' },
-    { say: 'ha migrate web1 pve2', refuses: 'ha-not-under' },
+    { input: 'ha migrate ha1 pve2', plans: 'ha-move' },
+    { input: 'ha migrate ha1 pve1', refuses: 'ha-already-there' },
+    { input: 'ha migrate web1 pve2', refuses: 'ha-not-under' },
   ],
 })

@@ -1,10 +1,10 @@
 import { z } from 'zod'
 import { refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
-import { answer, defineCommand, run } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
-import { someNode } from '../../src/core/evidence/node-liveness.ts'
-import { fill } from '../../src/core/language.ts'
-import { reads } from '../../src/core/needs.ts'
+import { answer, defineCommand, planJob } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
+import { pickClockNode } from '../../src/core/evidence/node-liveness.ts'
+import { interpolate } from '../../src/core/language.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { arg } from '../../src/core/values/args.ts'
 import haPolicy from '../../workers/ha/ha-policy.ts'
 
@@ -15,14 +15,14 @@ export default defineCommand({
   aliases: { es: ['política'] },
   role: 'operator',
   risk: 'changes',
-  needs: [reads.cluster, reads.nodes],
+  permissions: [readPermissions.cluster, readPermissions.nodes],
   args: z.object({ to: arg.choice(policies).optional() }),
   positionals: ['to'],
   text: {
     en: {
       summary: 'Show or set what HA does with guests when their node is shut down or rebooted',
       args: { to: 'The policy to set: conditional, freeze, failover, migrate' },
-      words: {
+      strings: {
         shows: 'Shutdown policy of {cluster}: {policy}',
         text: 'It applies when a node is shut down or rebooted. A node that fails is always fenced, and HA starts its guests on other nodes.',
         set: 'To change it: ha policy NAME',
@@ -34,7 +34,7 @@ export default defineCommand({
     es: {
       summary: 'Mostrar o fijar qué hace HA con los guests al apagar o reiniciar su nodo',
       args: { to: 'La política que se fija: conditional, freeze, failover, migrate' },
-      words: {
+      strings: {
         shows: 'Política de apagado de {cluster}: {policy}',
         text: 'Se aplica al apagar o reiniciar un nodo. Un nodo que falla siempre se aísla (fencing), y HA inicia sus guests en otros nodos.',
         set: 'Para cambiarla: ha policy NAME',
@@ -49,21 +49,21 @@ export default defineCommand({
     es: ['política de apagado?'],
   },
   examples: [
-    { say: 'ha policy', answers: true },
-    { say: 'ha policy migrate', plans: 'ha-policy' },
-    { say: 'ha policy conditional', refuses: 'ha-nothing-to-change' },
+    { input: 'ha policy', answers: true },
+    { input: 'ha policy migrate', plans: 'ha-policy' },
+    { input: 'ha policy conditional', refuses: 'ha-nothing-to-change' },
   ],
-  async plan({ args, proxmox, cluster, say, services, asker, signal }) {
-    const { ha } = services.words[asker.language]
+  async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
+    const { ha } = services.strings[caller.language]
     const { shutdownPolicy: currentPolicy = 'conditional' } = await proxmox.clusterOptions({ signal })
     if (args.to === undefined) {
       return answer({
-        title: say('shows', { cluster, policy: currentPolicy }),
-        text: `${say('text')}\n${say('set')}`,
+        title: translate('shows', { cluster, policy: currentPolicy }),
+        text: `${translate('text')}\n${translate('set')}`,
         table: {
           columns: [ha.labels.policy, ha.labels.onShutdown, ha.labels.onReboot],
           rows: policies.map((policy) => [
-            policy === currentPolicy ? `${policy} (${say('current')})` : policy,
+            policy === currentPolicy ? `${policy} (${translate('current')})` : policy,
             ha.policies[policy].shutdown,
             ha.policies[policy].reboot,
           ]),
@@ -74,20 +74,20 @@ export default defineCommand({
     const { to } = args
     const [entries, { nodes }] = await Promise.all([proxmox.haStatus({ signal }), proxmox.resources({ signal })])
     refuseWithoutQuorum({ entries }, cluster)
-    if (to === currentPolicy) throw new Refused('ha-nothing-to-change', { what: `shutdown_policy ${currentPolicy}` })
+    if (to === currentPolicy) throw new UserError('ha-nothing-to-change', { what: `shutdown_policy ${currentPolicy}` })
 
-    return run(haPolicy.job({ was: currentPolicy, to }), {
-      title: say('title', { policy: to }),
-      running: say('running', { policy: to }),
-      node: someNode({ nodes }),
-      shows: [
+    return planJob(haPolicy.job({ was: currentPolicy, to }), {
+      title: translate('title', { policy: to }),
+      running: translate('running', { policy: to }),
+      node: pickClockNode({ nodes }),
+      fields: [
         { name: ha.labels.policy, value: `${currentPolicy} → ${to}` },
         { name: ha.labels.onShutdown, value: ha.policies[to].shutdown },
         { name: ha.labels.onReboot, value: ha.policies[to].reboot },
       ],
       explain: {
         shell: [`pvesh set /cluster/options --ha shutdown_policy=${to}`],
-        clicks: [fill(ha.clicks.options, { policy: to })],
+        clicks: [interpolate(ha.clicks.options, { policy: to })],
       },
       state: { was: currentPolicy },
     })

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import {
   guestsNamed,
-  type HaSite,
+  type HaSnapshot,
   readHa,
   refuseWithoutQuorum,
   ruleName,
@@ -20,10 +20,10 @@ import { listClicks } from '../../src/cluster/ha/clicks.ts'
 import { planChanges, refuseConflicts } from '../../src/cluster/ha/config-plan.ts'
 import { shellCommand } from '../../src/cluster/ha/describe-changes.ts'
 import { draftsAfter, listGroups } from '../../src/cluster/ha/groups.ts'
-import { act, defineCommand, run } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { defineCommand, planAction, planJob } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { spellNodeName } from '../../src/core/guests/find.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { arg } from '../../src/core/values/args.ts'
 import haConfig from '../../workers/ha/ha-config.ts'
 
@@ -35,7 +35,7 @@ export default defineCommand({
   aliases: { es: ['preferir'] },
   role: 'operator',
   risk: 'changes',
-  needs: [reads.cluster, reads.guests, reads.nodes],
+  permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({
     name: arg.text(),
     order: arg.text(),
@@ -54,7 +54,7 @@ export default defineCommand({
         strict: 'true: never run them on other nodes, even if none of these is online',
         failback: 'Before Proxmox VE 9: migrate guests back when their preferred node is online again',
       },
-      words: {
+      strings: {
         title: 'Save node affinity rule {rule}: {nodes}',
         running: 'Saving node affinity rule {rule}: {nodes}',
         draftSaved: 'Node affinity rule {rule} saved as a draft: {nodes}',
@@ -62,7 +62,7 @@ export default defineCommand({
         isDraft: 'It has no guests, so it stays a draft in Quorum until the first one is added.',
         moves: 'HA migrates its guests to the node with the highest priority that is online, live where possible.',
       },
-      refusals: {
+      errors: {
         'failback-of-guest': {
           says: 'From Proxmox VE 9 failback is a setting of each guest.',
           hint: 'ha set GUEST failback:{failback}',
@@ -79,7 +79,7 @@ export default defineCommand({
         strict: 'true: nunca en otros nodos, aunque ninguno de estos esté en línea',
         failback: 'Antes de Proxmox VE 9: los guests vuelven a su nodo preferido cuando está en línea',
       },
-      words: {
+      strings: {
         title: 'Guardar la regla de afinidad de nodos {rule}: {nodes}',
         running: 'Guardando la regla de afinidad de nodos {rule}: {nodes}',
         draftSaved: 'Regla de afinidad de nodos {rule} guardada como borrador: {nodes}',
@@ -87,7 +87,7 @@ export default defineCommand({
         isDraft: 'No tiene guests, así que queda como borrador en Quorum hasta que se agregue el primero.',
         moves: 'HA migra sus guests al nodo en línea con la prioridad más alta, en caliente si es posible.',
       },
-      refusals: {
+      errors: {
         'failback-of-guest': {
           says: 'Desde Proxmox VE 9 el failback es un ajuste de cada guest.',
           hint: 'ha set GUEST failback:{failback}',
@@ -100,62 +100,65 @@ export default defineCommand({
     },
   },
   examples: [
-    { say: 'ha prefer grupoHA pve1:3 pve2:2 pve3:1', answers: true },
-    { say: 'ha prefer grupoHA pve1:3 pve2:2 guests:ha1', plans: 'ha-config' },
-    { say: 'ha prefer grupoHA pve1:3 pve2:2 failback:false', refuses: 'failback-of-guest' },
-    { say: 'ha prefer grupoHA pve1:high', refuses: 'ha-bad-nodes' },
-    { say: 'ha prefer grupoHA pve9', refuses: 'ha-unknown-node' },
+    { input: 'ha prefer grupoHA pve1:3 pve2:2 pve3:1', answers: true },
+    { input: 'ha prefer grupoHA pve1:3 pve2:2 guests:ha1', plans: 'ha-config' },
+    { input: 'ha prefer grupoHA pve1:3 pve2:2 failback:false', refuses: 'failback-of-guest' },
+    { input: 'ha prefer grupoHA pve1:high', refuses: 'ha-bad-nodes' },
+    { input: 'ha prefer grupoHA pve9', refuses: 'ha-unknown-node' },
   ],
-  async plan({ args, proxmox, cluster, say, services, asker, signal }) {
-    const words = services.words[asker.language]
+  async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
+    const strings = services.strings[caller.language]
     const rule = ruleName(args.name)
     const typedNodes = parseNodes(args.order)
-    if (!typedNodes) throw new Refused('ha-bad-nodes', { given: args.order, rule })
+    if (!typedNodes) throw new UserError('ha-bad-nodes', { given: args.order, rule })
 
-    const site = await readHa(proxmox, signal)
-    const nodes = typedNodes.map((ranked) => ({ ...ranked, node: spellNodeName(site.nodes, ranked.node) }))
-    refuseWithoutQuorum(site, cluster)
+    const snapshot = await readHa(proxmox, signal)
+    const nodes = typedNodes.map((ranked) => ({ ...ranked, node: spellNodeName(snapshot.nodes, ranked.node) }))
+    refuseWithoutQuorum(snapshot, cluster)
 
     const { strict, failback } = args
-    const isResourceAffinity = site.rules?.some((other) => other.rule === rule && other.type === 'resource-affinity')
-    if (isResourceAffinity) throw new Refused('is-a-bond', { rule })
-    if (site.rules && failback !== undefined) throw new Refused('failback-of-guest', { failback: String(failback) })
+    const isResourceAffinity = snapshot.rules?.some(
+      (other) => other.rule === rule && other.type === 'resource-affinity',
+    )
+    if (isResourceAffinity) throw new UserError('is-a-bond', { rule })
+    if (snapshot.rules && failback !== undefined)
+      throw new UserError('failback-of-guest', { failback: String(failback) })
 
-    const sids = args.guests === undefined ? [] : guestsNamed(site, args.guests, cluster).map(sidOf)
+    const sids = args.guests === undefined ? [] : guestsNamed(snapshot, args.guests, cluster).map(sidOf)
     const request = { rule, nodes, strict, failback, sids }
     const changes = withoutUnchanged(
-      site.rules ? [computeRuleChange(site, request)] : computeGroupChanges(site, request),
+      snapshot.rules ? [computeRuleChange(snapshot, request)] : computeGroupChanges(snapshot, request),
     )
-    if (changes.length === 0) throw new Refused('ha-nothing-to-change', { what: rule })
+    if (changes.length === 0) throw new UserError('ha-nothing-to-change', { what: rule })
 
     const isDraft = changes.some(({ what, to }) => what === 'rule' && to?.sids.length === 0)
-    const mayBeEmpty = isDraft || !site.rules
-    refuseConflicts(site, changes, rule, mayBeEmpty)
+    const mayBeEmpty = isDraft || !snapshot.rules
+    refuseConflicts(snapshot, changes, rule, mayBeEmpty)
 
-    const groups = listGroups(site, await services.drafts.list(cluster))
+    const groups = listGroups(snapshot, await services.drafts.list(cluster))
     const savedDrafts = draftsAfter(groups, changes)
     const values = { rule, nodes: nodesText(nodes, ' ') }
 
     if (isDraft) {
-      const exampleChange = computeRuleChange(site, { ...request, sids: ['vm:ID'] })
-      return act({
-        title: say('title', values),
-        shows: [],
-        warnings: [say('isDraft')],
-        explain: { shell: [shellCommand(exampleChange)], clicks: listClicks([exampleChange], words) },
+      const exampleChange = computeRuleChange(snapshot, { ...request, sids: ['vm:ID'] })
+      return planAction({
+        title: translate('title', values),
+        fields: [],
+        warnings: [translate('isDraft')],
+        explain: { shell: [shellCommand(exampleChange)], clicks: listClicks([exampleChange], strings) },
         async act() {
           for (const draft of savedDrafts) await services.drafts.keep(cluster, draft)
-          return { state: 'ok', title: say('draftSaved', values), text: say('draftNext', { rule }) }
+          return { state: 'ok', title: translate('draftSaved', values), text: translate('draftNext', { rule }) }
         },
       })
     }
 
-    const isEmptyGroup = !site.rules && sids.length === 0 && site.managed.every(({ group }) => group !== rule)
+    const isEmptyGroup = !snapshot.rules && sids.length === 0 && snapshot.managed.every(({ group }) => group !== rule)
     const mayMoveGuests = !isEmptyGroup && failback !== false
-    return run(haConfig.job({ changes, savedDrafts }), {
-      title: say('title', values),
-      running: say('running', values),
-      ...planChanges(site, changes, words, mayMoveGuests ? [say('moves')] : []),
+    return planJob(haConfig.job({ changes, savedDrafts }), {
+      title: translate('title', values),
+      running: translate('running', values),
+      ...planChanges(snapshot, changes, strings, mayMoveGuests ? [translate('moves')] : []),
     })
   },
 })
@@ -169,7 +172,7 @@ interface AffinityRequest {
   sids: string[]
 }
 
-function computeRuleChange({ rules = [] }: HaSite, { rule, nodes, strict, sids }: AffinityRequest): HaChange {
+function computeRuleChange({ rules = [] }: HaSnapshot, { rule, nodes, strict, sids }: AffinityRequest): HaChange {
   const existingRule = rules.find((candidate) => candidate.rule === rule)
   const current = existingRule ? ruleSettings(existingRule) : null
 
@@ -184,7 +187,7 @@ function computeRuleChange({ rules = [] }: HaSite, { rule, nodes, strict, sids }
 }
 
 /** Before Proxmox VE 9 the group is saved first, and then each guest names it. */
-function computeGroupChanges({ groups = [], managed }: HaSite, request: AffinityRequest): HaChange[] {
+function computeGroupChanges({ groups = [], managed }: HaSnapshot, request: AffinityRequest): HaChange[] {
   const { rule, nodes, strict, failback, sids } = request
   const existingGroup = groups.find(({ group }) => group === rule)
   const current = existingGroup ? groupSettings(existingGroup) : null
@@ -195,7 +198,7 @@ function computeGroupChanges({ groups = [], managed }: HaSite, request: Affinity
 
   for (const sid of sids) {
     const resource = managed.find((candidate) => candidate.sid === sid)
-    if (!resource) throw new Refused('ha-not-managed', { rule, sid, guest: vmidOfSid(sid) })
+    if (!resource) throw new UserError('ha-not-managed', { rule, sid, guest: vmidOfSid(sid) })
 
     const settings = toResourceSettings(resource, false)
     changes.push({ what: 'resource', id: sid, was: settings, to: { ...settings, group: rule } })

@@ -26,8 +26,8 @@ export default haMoveCommand(haMove, {
     es: ['reubicar {guest} en {node}'],
   },
   examples: [
-    { say: 'ha relocate ha1 pve2', plans: 'ha-move' },
-    { say: 'ha relocate ha1 pve1', refuses: 'ha-already-there' },
-    { say: 'ha relocate web1 pve2', refuses: 'ha-not-under' },
+    { input: 'ha relocate ha1 pve2', plans: 'ha-move' },
+    { input: 'ha relocate ha1 pve1', refuses: 'ha-already-there' },
+    { input: 'ha relocate web1 pve2', refuses: 'ha-not-under' },
   ],
 })

@@ -4,8 +4,8 @@ import { type HaChange, toResourceSettings } from '../../src/cluster/ha/changes.
 import { planChanges } from '../../src/cluster/ha/config-plan.ts'
 import { draftsAfter, listGroups } from '../../src/cluster/ha/groups.ts'
 import { leaveRules } from '../../src/cluster/ha/rule-members.ts'
-import { defineCommand, run } from '../../src/core/command.ts'
-import { reads } from '../../src/core/needs.ts'
+import { defineCommand, planJob } from '../../src/core/command.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { arg } from '../../src/core/values/args.ts'
 import haConfig, { type HaConfigPayload } from '../../workers/ha/ha-config.ts'
 
@@ -14,14 +14,14 @@ export default defineCommand({
   aliases: { es: ['quitar'] },
   role: 'operator',
   risk: 'changes',
-  needs: [reads.cluster, reads.guests, reads.nodes],
+  permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({ guest: arg.guest() }),
   positionals: ['guest'],
   text: {
     en: {
       summary: 'Remove a VM or container from HA',
       args: { guest: 'Name or VMID' },
-      words: {
+      strings: {
         title: 'Remove {guest} from HA',
         running: 'Removing {guest} from HA',
         stays: 'If its node fails, it stays down.',
@@ -33,7 +33,7 @@ export default defineCommand({
     es: {
       summary: 'Quitar una VM o un contenedor de HA',
       args: { guest: 'Nombre o VMID' },
-      words: {
+      strings: {
         title: 'Quitar {guest} de HA',
         running: 'Quitando {guest} de HA',
         stays: 'Si falla su nodo, deja de funcionar.',
@@ -54,39 +54,39 @@ export default defineCommand({
     es: ['(quitar|sacar) {guest} de ha'],
   },
   examples: [
-    { say: 'ha remove ha1', plans: 'ha-config' },
-    { say: 'ha remove web1', refuses: 'ha-not-under' },
+    { input: 'ha remove ha1', plans: 'ha-config' },
+    { input: 'ha remove web1', refuses: 'ha-not-under' },
   ],
-  async plan({ args, proxmox, cluster, say, services, asker, signal }) {
-    const words = services.words[asker.language]
-    const site = await readHa(proxmox, signal)
-    refuseWithoutQuorum(site, cluster)
-    const { sid, name, title, resource } = findManaged(site, args.guest, cluster)
+  async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
+    const strings = services.strings[caller.language]
+    const snapshot = await readHa(proxmox, signal)
+    refuseWithoutQuorum(snapshot, cluster)
+    const { sid, name, title, resource } = findManaged(snapshot, args.guest, cluster)
 
     // The rules change first, because Proxmox accepts no rule with a guest that HA does not manage.
-    const ruleChanges = leaveRules(site.rules ?? [], sid)
-    const settings = toResourceSettings(resource, site.rules !== undefined)
+    const ruleChanges = leaveRules(snapshot.rules ?? [], sid)
+    const settings = toResourceSettings(resource, snapshot.rules !== undefined)
     const changes: HaChange[] = [...ruleChanges, { what: 'resource', id: sid, was: settings, to: null }]
 
-    const groups = listGroups(site, await services.drafts.list(cluster))
+    const groups = listGroups(snapshot, await services.drafts.list(cluster))
     const savedDrafts = draftsAfter(groups, changes)
 
-    const isDisarmed = disarmedState(site) !== undefined
+    const isDisarmed = disarmedState(snapshot) !== undefined
     const payload: HaConfigPayload = { changes, savedDrafts }
     if (!isDisarmed) payload.awaits = { sid, name, state: 'gone' }
 
-    const warnings = [say('stays')]
+    const warnings = [translate('stays')]
     const deletedRules = ruleChanges.filter(({ to }) => to === null).map(({ id }) => id)
     for (const rule of deletedRules) {
       const isKeptAsDraft = savedDrafts.some((draft) => draft.name === rule)
-      warnings.push(say(isKeptAsDraft ? 'emptied' : 'rule', { rule }))
+      warnings.push(translate(isKeptAsDraft ? 'emptied' : 'rule', { rule }))
     }
-    if (isDisarmed) warnings.push(say('disarmed'))
+    if (isDisarmed) warnings.push(translate('disarmed'))
 
-    return run(haConfig.job(payload), {
-      title: say('title', { guest: title }),
-      running: say('running', { guest: title }),
-      ...planChanges(site, changes, words, warnings),
+    return planJob(haConfig.job(payload), {
+      title: translate('title', { guest: title }),
+      running: translate('running', { guest: title }),
+      ...planChanges(snapshot, changes, strings, warnings),
     })
   },
 })

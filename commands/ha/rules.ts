@@ -3,8 +3,8 @@ import { readHa, sidOf } from '../../src/cluster/guests/ha-state.ts'
 import { type NodeAffinity, nodesText, toAffinities } from '../../src/cluster/ha/affinity.ts'
 import { findConflicts } from '../../src/cluster/ha/conflicts.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
-import { fill } from '../../src/core/language.ts'
-import { reads } from '../../src/core/needs.ts'
+import { interpolate } from '../../src/core/language.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
 
 /** All affinity rules (before Proxmox VE 9: HA groups), drafts included, and their conflicts. */
@@ -12,13 +12,13 @@ export default defineCommand({
   aliases: { es: ['reglas'] },
   role: 'viewer',
   risk: 'reads',
-  needs: [reads.cluster, reads.guests, reads.nodes],
+  permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({}),
   text: {
     en: {
       summary: 'List the affinity rules of HA',
       args: {},
-      words: {
+      strings: {
         title: 'HA rules of {cluster}: {count}',
         none: 'There are none. To create one: ha prefer NAME pve1:3 pve2:2 pve3:1',
         does: 'Effect',
@@ -32,7 +32,7 @@ export default defineCommand({
     es: {
       summary: 'Listar las reglas de afinidad de HA',
       args: {},
-      words: {
+      strings: {
         title: 'Reglas de HA de {cluster}: {count}',
         none: 'No hay ninguna. Para crear una: ha prefer NAME pve1:3 pve2:2 pve3:1',
         does: 'Efecto',
@@ -48,26 +48,26 @@ export default defineCommand({
     en: ['(|ha|affinity) rules', 'affinity'],
     es: ['reglas de ha'],
   },
-  examples: [{ say: 'ha rules', answers: true }],
-  async plan({ proxmox, cluster, say, services, asker, signal }) {
-    const { ha, labels, errors, say: shared } = services.words[asker.language]
-    const [site, drafts] = await Promise.all([readHa(proxmox, signal), services.drafts.list(cluster)])
+  examples: [{ input: 'ha rules', answers: true }],
+  async plan({ proxmox, cluster, translate, services, caller, signal }) {
+    const { ha, labels, errors, common: shared } = services.strings[caller.language]
+    const [snapshot, drafts] = await Promise.all([readHa(proxmox, signal), services.drafts.list(cluster)])
 
-    const affinities = toAffinities(site)
-    const nodes = site.nodes.map(({ name }) => name)
-    const managed = site.managed.map(({ sid }) => sid)
-    const conflicts = findConflicts(affinities, { nodes, managed, mayBeEmpty: site.groups !== undefined })
-    const ignored = (site.rules ?? []).filter(({ errors: ruleErrors }) => Object.keys(ruleErrors).length > 0)
+    const affinities = toAffinities(snapshot)
+    const nodes = snapshot.nodes.map(({ name }) => name)
+    const managed = snapshot.managed.map(({ sid }) => sid)
+    const conflicts = findConflicts(affinities, { nodes, managed, mayBeEmpty: snapshot.groups !== undefined })
+    const ignored = (snapshot.rules ?? []).filter(({ errors: ruleErrors }) => Object.keys(ruleErrors).length > 0)
 
     const describeNodes = ({ nodes, strict }: Pick<NodeAffinity, 'nodes' | 'strict'>) =>
-      say(strict ? 'strictly' : 'prefers', { nodes: nodesText(nodes, ' ') })
+      translate(strict ? 'strictly' : 'prefers', { nodes: nodesText(nodes, ' ') })
     const { nodeAffinities, resourceAffinities } = affinities
     const rules = [
       ...nodeAffinities.map((rule) => ({ ...rule, effect: describeNodes(rule) })),
       ...resourceAffinities.map((rule) => ({ ...rule, effect: ha.labels[rule.kind] })),
     ]
 
-    const names = new Map(site.guests.map((guest) => [sidOf(guest), guest.name]))
+    const names = new Map(snapshot.guests.map((guest) => [sidOf(guest), guest.name]))
     const guestsCell = (sids: readonly string[]): Cell => {
       if (sids.length === 0) return { text: shared.none }
       return {
@@ -79,28 +79,28 @@ export default defineCommand({
     const rows = [
       ...rules.map(({ name, effect, disabled, sids }) => [
         name,
-        disabled ? `${effect} (${say('disabled')})` : effect,
+        disabled ? `${effect} (${translate('disabled')})` : effect,
         guestsCell(sids),
       ]),
       ...drafts
         .filter((draft) => !rules.some(({ name }) => name === draft.name))
-        .map((draft) => [draft.name, describeNodes(draft), say('draft', { rule: draft.name })]),
+        .map((draft) => [draft.name, describeNodes(draft), translate('draft', { rule: draft.name })]),
     ]
 
     const warnings = [
       ...ignored.map(({ rule, errors: ruleErrors }) =>
-        say('ignored', { rule, raw: Object.values(ruleErrors).flat().join('; ') }),
+        translate('ignored', { rule, raw: Object.values(ruleErrors).flat().join('; ') }),
       ),
-      ...conflicts.map(({ code, values }) => fill(errors[code].says, values)),
+      ...conflicts.map(({ code, values }) => interpolate(errors[code].says, values)),
     ]
 
     const card: Answer = {
-      title: say('title', { cluster, count: rows.length }),
+      title: translate('title', { cluster, count: rows.length }),
       state: warnings.length > 0 ? 'warning' : 'info',
       fields: warnings.map((value) => ({ name: shared.warning, value })),
     }
 
-    if (rows.length === 0) return answer({ ...card, text: say('none') })
-    return answer({ ...card, table: tableOf([ha.labels.rule, say('does'), labels.guests], rows) })
+    if (rows.length === 0) return answer({ ...card, text: translate('none') })
+    return answer({ ...card, table: tableOf([ha.labels.rule, translate('does'), labels.guests], rows) })
   },
 })

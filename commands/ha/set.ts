@@ -2,7 +2,7 @@ import { z } from 'zod'
 import {
   disarmedState,
   findManaged,
-  type HaSite,
+  type HaSnapshot,
   readHa,
   refuseWithoutQuorum,
 } from '../../src/cluster/guests/ha-state.ts'
@@ -11,9 +11,9 @@ import { type ResourceSettings, toResourceSettings, withoutUnchanged } from '../
 import { planChanges, refuseConflicts } from '../../src/cluster/ha/config-plan.ts'
 import { draftsAfter, failbackAfterJoining, listGroups, readGroupArgument } from '../../src/cluster/ha/groups.ts'
 import { joinNodeAffinity } from '../../src/cluster/ha/rule-members.ts'
-import { defineCommand, run } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
-import { reads } from '../../src/core/needs.ts'
+import { defineCommand, planJob } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { arg } from '../../src/core/values/args.ts'
 import haConfig, { type HaConfigPayload } from '../../workers/ha/ha-config.ts'
 
@@ -22,7 +22,7 @@ export default defineCommand({
   aliases: { es: ['ajustar'] },
   role: 'operator',
   risk: 'changes',
-  needs: [reads.cluster, reads.guests, reads.nodes],
+  permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({
     guest: arg.guest(),
     state: arg.choice(['started', 'stopped', 'disabled', 'ignored']).optional(),
@@ -47,12 +47,12 @@ export default defineCommand({
         prefer: 'The same as group',
         comment: 'Comment; none removes it',
       },
-      words: {
+      strings: {
         title: 'Change the HA settings of {guest}',
         running: 'Changing the HA settings of {guest}',
         out: 'This clears the state "error". When its state is "disabled": ha set {vmid} state:started',
       },
-      refusals: {
+      errors: {
         'ha-no-failback': {
           says: 'Before Proxmox VE 9 failback is a setting of the HA group.',
           hint: 'ha prefer {group} {nodes} failback:{failback}',
@@ -71,12 +71,12 @@ export default defineCommand({
         prefer: 'Lo mismo que group',
         comment: 'Comentario; none lo quita',
       },
-      words: {
+      strings: {
         title: 'Cambiar los ajustes de HA de {guest}',
         running: 'Cambiando los ajustes de HA de {guest}',
         out: 'Esto quita el estado «error». Cuando su estado sea «disabled»: ha set {vmid} state:started',
       },
-      refusals: {
+      errors: {
         'ha-no-failback': {
           says: 'Antes de Proxmox VE 9 el failback es un ajuste del grupo de HA.',
           hint: 'ha prefer {group} {nodes} failback:{failback}',
@@ -93,30 +93,30 @@ export default defineCommand({
     es: [['que {guest} prefiera {node}', 'prefer:{node}']],
   },
   examples: [
-    { say: 'ha set ha1 restart:3', plans: 'ha-config' },
-    { say: 'ha set ha1 group:ha-rule', plans: 'ha-config' },
-    { say: 'ha set ha1', refuses: 'ha-nothing-to-change' },
-    { say: 'ha set db1 state:stopped', refuses: 'ha-not-under' },
+    { input: 'ha set ha1 restart:3', plans: 'ha-config' },
+    { input: 'ha set ha1 group:ha-rule', plans: 'ha-config' },
+    { input: 'ha set ha1', refuses: 'ha-nothing-to-change' },
+    { input: 'ha set db1 state:stopped', refuses: 'ha-not-under' },
   ],
-  async plan({ args, proxmox, cluster, say, services, asker, signal }) {
-    const words = services.words[asker.language]
-    const [site, drafts] = await Promise.all([readHa(proxmox, signal), services.drafts.list(cluster)])
-    refuseWithoutQuorum(site, cluster)
+  async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
+    const strings = services.strings[caller.language]
+    const [snapshot, drafts] = await Promise.all([readHa(proxmox, signal), services.drafts.list(cluster)])
+    refuseWithoutQuorum(snapshot, cluster)
 
-    const { sid, name, vmid, title, resource } = findManaged(site, args.guest, cluster)
-    const hasRules = site.rules !== undefined
-    if (args.failback !== undefined && !hasRules) refuseFailback(site, resource.group, { failback: args.failback })
+    const { sid, name, vmid, title, resource } = findManaged(snapshot, args.guest, cluster)
+    const hasRules = snapshot.rules !== undefined
+    if (args.failback !== undefined && !hasRules) refuseFailback(snapshot, resource.group, { failback: args.failback })
 
     // In the state "error" HA accepts only "disabled".
-    const entry = site.entries.find((candidate) => candidate.sid === sid)
+    const entry = snapshot.entries.find((candidate) => candidate.sid === sid)
     const isInError = (entry?.crmState ?? entry?.state) === 'error'
-    if (isInError && args.state !== 'disabled') throw new Refused('ha-error-first', { name, guest: vmid })
+    if (isInError && args.state !== 'disabled') throw new UserError('ha-error-first', { name, guest: vmid })
 
-    const groups = listGroups(site, drafts)
+    const groups = listGroups(snapshot, drafts)
     const groupArgument = readGroupArgument(groups, args)
     const changesGroup = groupArgument !== undefined
     const rule = isNone(groupArgument) ? undefined : groupArgument
-    const ruleChanges = changesGroup ? joinNodeAffinity(site, drafts, sid, rule) : []
+    const ruleChanges = changesGroup ? joinNodeAffinity(snapshot, drafts, sid, rule) : []
 
     const oldSettings = toResourceSettings(resource, hasRules)
     const newSettings = changeSettings(oldSettings, { ...args, group: hasRules ? undefined : groupArgument })
@@ -126,29 +126,33 @@ export default defineCommand({
     }
 
     const changes = withoutUnchanged([{ what: 'resource', id: sid, was: oldSettings, to: newSettings }, ...ruleChanges])
-    if (changes.length === 0) throw new Refused('ha-nothing-to-change', { what: name })
-    if (rule !== undefined) refuseConflicts(site, changes, rule)
+    if (changes.length === 0) throw new UserError('ha-nothing-to-change', { what: name })
+    if (rule !== undefined) refuseConflicts(snapshot, changes, rule)
 
-    const isDisarmed = disarmedState(site) !== undefined
+    const isDisarmed = disarmedState(snapshot) !== undefined
     const payload: HaConfigPayload = { changes, savedDrafts: draftsAfter(groups, changes) }
     if (args.state !== undefined && !isDisarmed) payload.awaits = { sid, name, state: args.state }
 
     const warnings: string[] = []
-    if (isInError) warnings.push(say('out', { vmid }))
-    if (isDisarmed) warnings.push(words.ha.warnings.disarmed)
+    if (isInError) warnings.push(translate('out', { vmid }))
+    if (isDisarmed) warnings.push(strings.ha.warnings.disarmed)
 
-    return run(haConfig.job(payload), {
-      title: say('title', { guest: title }),
-      running: say('running', { guest: title }),
-      ...planChanges(site, changes, words, warnings),
+    return planJob(haConfig.job(payload), {
+      title: translate('title', { guest: title }),
+      running: translate('running', { guest: title }),
+      ...planChanges(snapshot, changes, strings, warnings),
     })
   },
 })
 
 /** Before Proxmox VE 9 failback is a setting of the group, so the refusal suggests the command that changes the group. */
-function refuseFailback(site: HaSite, groupName: string | undefined, { failback }: { failback: boolean }): never {
-  const group = site.groups?.find((candidate) => candidate.group === groupName)
-  throw new Refused('ha-no-failback', {
+function refuseFailback(
+  snapshot: HaSnapshot,
+  groupName: string | undefined,
+  { failback }: { failback: boolean },
+): never {
+  const group = snapshot.groups?.find((candidate) => candidate.group === groupName)
+  throw new UserError('ha-no-failback', {
     group: group?.group ?? 'GROUP',
     nodes: group ? nodesText(group.nodes, ' ') : 'NODES',
     failback: String(failback),

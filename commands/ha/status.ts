@@ -1,7 +1,14 @@
 import { z } from 'zod'
 import { describeOutage, readStorageOutage } from '../../src/cluster/ceph/storage-outages.ts'
 import { guestStateCell, haTone } from '../../src/cluster/guests/describe-guest.ts'
-import { disarmedState, type HaSite, judgeSite, readHa, sidOf, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
+import {
+  disarmedState,
+  type HaSnapshot,
+  judgeHaSnapshot,
+  readHa,
+  sidOf,
+  vmidOfSid,
+} from '../../src/cluster/guests/ha-state.ts'
 import { withKnownNames } from '../../src/cluster/guests/known-names.ts'
 import { withLiveStatus } from '../../src/cluster/guests/troubles.ts'
 import { findNodeAffinity, toAffinities } from '../../src/cluster/ha/affinity.ts'
@@ -12,11 +19,11 @@ import { isWorking } from '../../src/core/evidence/guest-condition.ts'
 import { type HaVerdict, secondsSinceManagerUpdate, silentAfterSeconds } from '../../src/core/evidence/ha-protection.ts'
 import { hasLeftCluster, listAbsentNodes } from '../../src/core/evidence/node-liveness.ts'
 import { readFromNodes } from '../../src/core/guests/find.ts'
-import { fill, type Language, type Values } from '../../src/core/language.ts'
+import { interpolate, type Language, type Values } from '../../src/core/language.ts'
 import type { Field, State, Table, Tone } from '../../src/core/message.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { observe } from '../../src/core/observed.ts'
-import type { ProxmoxPort, Words } from '../../src/core/ports.ts'
+import type { ProxmoxPort, Strings } from '../../src/core/ports.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
 import type { Guest, HaEntry } from '../../src/proxmox/port.ts'
 
@@ -36,7 +43,7 @@ const managerTones = {
 } as const
 
 interface HaStatus {
-  site: HaSite
+  snapshot: HaSnapshot
   /** The entries of the HA status that stand for guests. */
   haGuests: HaEntry[]
   offlineNodes: string[]
@@ -52,8 +59,8 @@ interface HaStatus {
 }
 
 interface Texts {
-  words: Words
-  say(key: string, values?: Values): string
+  strings: Strings
+  translate(key: string, values?: Values): string
 }
 
 /** The state of HA on one card. A node without quorum answers with outdated data, which the card points out. */
@@ -61,13 +68,13 @@ export default defineCommand({
   aliases: { es: ['estado'] },
   role: 'viewer',
   risk: 'reads',
-  needs: [reads.cluster, reads.guests, reads.nodes],
+  permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({}),
   text: {
     en: {
       summary: 'The state of HA: quorum, manager, fencing, nodes, guests',
       args: {},
-      words: {
+      strings: {
         title: 'HA of {cluster}: {verdict}',
         unused: 'not in use',
         counted: '{running} of {count} guests running',
@@ -99,7 +106,7 @@ export default defineCommand({
     es: {
       summary: 'El estado de HA: quórum, gestor, fencing, nodos, guests',
       args: {},
-      words: {
+      strings: {
         title: 'HA de {cluster}: {verdict}',
         unused: 'sin usar',
         counted: '{running} de {count} guests en ejecución',
@@ -138,33 +145,36 @@ export default defineCommand({
     ],
     es: ['alta disponibilidad', 'qué máquinas tienen ha'],
   },
-  examples: [{ say: 'ha status', answers: true }],
-  async plan({ proxmox, cluster, say, services, asker, signal }) {
-    const site = await readHa(proxmox, signal)
+  examples: [{ input: 'ha status', answers: true }],
+  async plan({ proxmox, cluster, translate, services, caller, signal }) {
+    const snapshot = await readHa(proxmox, signal)
     const options = await observe(proxmox.clusterOptions({ signal }))
-    const guests = await withKnownNames(site.guests, services, cluster)
-    const status = await readStatus(proxmox, { ...site, guests: [...guests] }, asker.language, signal)
+    const guests = await withKnownNames(snapshot.guests, services, cluster)
+    const status = await readStatus(proxmox, { ...snapshot, guests: [...guests] }, caller.language, signal)
 
-    const words = services.words[asker.language]
-    const texts: Texts = { words, say }
-    const shutdownPolicy = options.isKnown ? (options.value.shutdownPolicy ?? 'conditional') : words.say.unknown
+    const strings = services.strings[caller.language]
+    const texts: Texts = { strings, translate }
+    const shutdownPolicy = options.isKnown ? (options.value.shutdownPolicy ?? 'conditional') : strings.common.unknown
     const card: Answer = {
-      title: say('title', { cluster, verdict: summarize(status, texts) }),
+      title: translate('title', { cluster, verdict: summarize(status, texts) }),
       state: rateStatus(status, texts),
       fields: [
         describeQuorum(status, texts),
         describeManager(status, texts),
         describeFencing(status, texts),
-        { name: words.ha.labels.nodes, value: site.nodes.map((node) => describeNode(status, node, texts)).join('\n') },
-        ...status.faults.map(({ text }): Field => ({ name: words.say.warning, value: text, tone: 'warning' })),
-        asDetail({ name: words.ha.labels.policy, value: shutdownPolicy }),
+        {
+          name: strings.ha.labels.nodes,
+          value: snapshot.nodes.map((node) => describeNode(status, node, texts)).join('\n'),
+        },
+        ...status.faults.map(({ text }): Field => ({ name: strings.common.warning, value: text, tone: 'warning' })),
+        asDetail({ name: strings.ha.labels.policy, value: shutdownPolicy }),
       ],
     }
 
     if (status.haGuests.length > 0) {
       card.table = tabulateGuests(status, texts)
-    } else if (site.managed.length === 0) {
-      card.text = say('empty', { nodes: site.nodes.map(({ name }) => name).join(',') })
+    } else if (snapshot.managed.length === 0) {
+      card.text = translate('empty', { nodes: snapshot.nodes.map(({ name }) => name).join(',') })
     }
     return answer(card)
   },
@@ -172,32 +182,32 @@ export default defineCommand({
 
 async function readStatus(
   proxmox: ProxmoxPort,
-  site: HaSite,
+  snapshot: HaSnapshot,
   language: Language,
   signal: AbortSignal,
 ): Promise<HaStatus> {
-  const haGuests = site.entries.filter(({ type }) => type === 'service')
-  const offlineNodes = listAbsentNodes(site.nodes)
+  const haGuests = snapshot.entries.filter(({ type }) => type === 'service')
+  const offlineNodes = listAbsentNodes(snapshot.nodes)
 
   // HA lists a guest as started for minutes after its node has failed, so the nodes themselves are asked.
   const startedVmids = new Set(
     haGuests.filter(({ state }) => state === 'started').map(({ sid = '' }) => vmidOfSid(sid)),
   )
-  const guests = site.guests.filter(({ vmid, node }) => startedVmids.has(vmid) && !offlineNodes.includes(node))
+  const guests = snapshot.guests.filter(({ vmid, node }) => startedVmids.has(vmid) && !offlineNodes.includes(node))
   const [liveStates, outage] = await Promise.all([
     readFromNodes(proxmox, guests),
-    readStorageOutage(proxmox, { ...site, guests }, language, { signal }),
+    readStorageOutage(proxmox, { ...snapshot, guests }, language, { signal }),
   ])
   const liveGuests = new Map(guests.map((guest) => [guest.vmid, withLiveStatus(guest, liveStates.get(guest.vmid))]))
 
-  const ha = judgeSite(site)
+  const ha = judgeHaSnapshot(snapshot)
   const faults = listHaFaults(ha, language)
   if (outage) faults.push({ summary: outage.summary, text: describeOutage(outage) })
 
-  const quorum = site.entries.find(({ type }) => type === 'quorum')
-  const master = site.entries.find(({ type }) => type === 'master')
+  const quorum = snapshot.entries.find(({ type }) => type === 'quorum')
+  const master = snapshot.entries.find(({ type }) => type === 'master')
   return {
-    site,
+    snapshot,
     haGuests,
     offlineNodes,
     liveGuests,
@@ -210,100 +220,100 @@ async function readStatus(
 }
 
 /** A manager whose node has just failed is only called silent once Proxmox does so. */
-function rateManager({ ha, site }: HaStatus): keyof typeof managerTones {
-  const isOverdue = secondsSinceManagerUpdate(site.entries) > silentAfterSeconds
+function rateManager({ ha, snapshot }: HaStatus): keyof typeof managerTones {
+  const isOverdue = secondsSinceManagerUpdate(snapshot.entries) > silentAfterSeconds
   return ha.manager.verdict === 'offline' && isOverdue ? 'silent' : ha.manager.verdict
 }
 
 function rateStatus(status: HaStatus, texts: Texts): State {
-  const { site, haGuests, offlineNodes, quorum, ha, faults } = status
+  const { snapshot, haGuests, offlineNodes, quorum, ha, faults } = status
   const hasGuestInError = listGuestsWithGap(ha, 'error').length > 0
   if (!quorum?.quorate || rateManager(status) === 'silent' || hasGuestInError) return 'failed'
 
-  const managerNodeStates = Object.values(site.manager?.nodes ?? {})
+  const managerNodeStates = Object.values(snapshot.manager?.nodes ?? {})
   const hasNodeTrouble = offlineNodes.length > 0 || managerNodeStates.some((state) => state !== 'online')
   const hasGuestTrouble = haGuests.some((entry) => !calmTones.includes(describeGuestState(status, entry, texts).tone))
-  if (hasNodeTrouble || hasGuestTrouble || faults.length > 0 || disarmedState(site) !== undefined) return 'warning'
+  if (hasNodeTrouble || hasGuestTrouble || faults.length > 0 || disarmedState(snapshot) !== undefined) return 'warning'
 
-  return site.managed.length === 0 ? 'info' : 'ok'
+  return snapshot.managed.length === 0 ? 'info' : 'ok'
 }
 
 /** Lists what is wrong, then how many guests are running. */
 function summarize(status: HaStatus, texts: Texts): string {
-  const { site, haGuests, offlineNodes, quorum, ha, faults } = status
-  const { say } = texts
+  const { snapshot, haGuests, offlineNodes, quorum, ha, faults } = status
+  const { translate } = texts
   const parts: string[] = []
 
-  if (!quorum?.quorate) parts.push(say('noQuorum'))
-  if (offlineNodes.length > 0) parts.push(say('nodesOffline', { nodes: offlineNodes.join(', ') }))
-  else if (ha.manager.verdict === 'silent') parts.push(say('managerSilent'))
-  if (disarmedState(site) !== undefined) parts.push(say('disarmed'))
+  if (!quorum?.quorate) parts.push(translate('noQuorum'))
+  if (offlineNodes.length > 0) parts.push(translate('nodesOffline', { nodes: offlineNodes.join(', ') }))
+  else if (ha.manager.verdict === 'silent') parts.push(translate('managerSilent'))
+  if (disarmedState(snapshot) !== undefined) parts.push(translate('disarmed'))
 
   const errorCount = listGuestsWithGap(ha, 'error').length
-  if (errorCount > 0) parts.push(say('inError', { count: errorCount }))
+  if (errorCount > 0) parts.push(translate('inError', { count: errorCount }))
   if (faults[0]) parts.push(faults[0].summary)
 
   const countGuests = (tone: Tone) =>
     haGuests.filter((entry) => describeGuestState(status, entry, texts).tone === tone).length
   // HA has no state yet for a guest that it has not picked up.
   const queuedSids = new Set(haGuests.filter(({ state }) => state === 'queued').map(({ sid }) => sid))
-  const workingQueued = site.guests.filter(
+  const workingQueued = snapshot.guests.filter(
     (guest) => queuedSids.has(sidOf(guest)) && isWorking(guest) && !offlineNodes.includes(guest.node),
   )
   const counts = {
     running: countGuests('good') + workingQueued.length,
     unknownCount: countGuests('unknown'),
-    count: Math.max(haGuests.length, site.managed.length),
+    count: Math.max(haGuests.length, snapshot.managed.length),
   }
-  if (counts.count === 0) parts.push(say('unused'))
-  else if (status.hasStorageOutage) parts.push(say('countedListed', counts))
-  else parts.push(say(counts.unknownCount > 0 ? 'countedUnknown' : 'counted', counts))
+  if (counts.count === 0) parts.push(translate('unused'))
+  else if (status.hasStorageOutage) parts.push(translate('countedListed', counts))
+  else parts.push(translate(counts.unknownCount > 0 ? 'countedUnknown' : 'counted', counts))
 
   return parts.join(', ')
 }
 
-function describeQuorum({ quorum }: HaStatus, { words, say }: Texts): Field {
-  const node = quorum?.node ?? words.say.unknown
-  if (quorum?.quorate) return { name: say('quorum'), value: say('has', { node }), tone: 'good' }
-  return { name: say('quorum'), value: say('lost', { node }), tone: 'bad' }
+function describeQuorum({ quorum }: HaStatus, { strings, translate }: Texts): Field {
+  const node = quorum?.node ?? strings.common.unknown
+  if (quorum?.quorate) return { name: translate('quorum'), value: translate('has', { node }), tone: 'good' }
+  return { name: translate('quorum'), value: translate('lost', { node }), tone: 'bad' }
 }
 
-function describeManager(status: HaStatus, { say }: Texts): Field {
-  const { site, master } = status
+function describeManager(status: HaStatus, { translate }: Texts): Field {
+  const { snapshot, master } = status
   const managerState = rateManager(status)
   if (!master || managerState === 'missing')
-    return { name: say('manager'), value: say('noManager'), tone: managerTones[managerState] }
+    return { name: translate('manager'), value: translate('noManager'), tone: managerTones[managerState] }
 
-  const value = say(managerState, { node: master.node, seconds: secondsSinceManagerUpdate(site.entries) })
-  return { name: say('manager'), value, tone: managerTones[managerState] }
+  const value = translate(managerState, { node: master.node, seconds: secondsSinceManagerUpdate(snapshot.entries) })
+  return { name: translate('manager'), value, tone: managerTones[managerState] }
 }
 
-function describeFencing({ site, haGuests, master }: HaStatus, { words, say }: Texts): Field {
-  const fencing = site.entries.find(({ type }) => type === 'fencing')
+function describeFencing({ snapshot, haGuests, master }: HaStatus, { strings, translate }: Texts): Field {
+  const fencing = snapshot.entries.find(({ type }) => type === 'fencing')
   const armedState = fencing?.armedState ?? 'unsaid'
 
   // `standby` is normal while HA manages no guests. Otherwise it means that the manager is not working.
   const isManagerDead = armedState === 'standby' && haGuests.length > 0 && master !== undefined
-  const armedTexts: Record<string, string> = words.ha.armed
-  const text = armedTexts[isManagerDead ? 'standbyDead' : armedState] ?? words.say.unknown
+  const armedTexts: Record<string, string> = strings.ha.armed
+  const text = armedTexts[isManagerDead ? 'standbyDead' : armedState] ?? strings.common.unknown
 
-  return { name: say('fencing'), value: fill(text, { mode: fencing?.resourceMode }) }
+  return { name: translate('fencing'), value: interpolate(text, { mode: fencing?.resourceMode }) }
 }
 
 function describeNode(
-  { site: { manager }, ha }: HaStatus,
-  { name, status }: HaSite['nodes'][number],
-  { words, say }: Texts,
+  { snapshot: { manager }, ha }: HaStatus,
+  { name, status }: HaSnapshot['nodes'][number],
+  { strings, translate }: Texts,
 ): string {
   const haState = manager?.nodes[name]
-  if (hasLeftCluster({ status }) && haState !== 'fence') return `${name}: ${words.nodeStates.offline}`
+  if (hasLeftCluster({ status }) && haState !== 'fence') return `${name}: ${strings.nodeStates.offline}`
 
-  const state = haState === undefined ? words.nodeStates[status] : translateState(words.ha.nodes, haState)
+  const state = haState === undefined ? strings.nodeStates[status] : translateState(strings.ha.nodes, haState)
 
   // The LRM (local resource manager) is the HA service on each node.
   const verdict = ha.lrms.get(name)?.verdict
-  if (verdict === 'dead') return `${name}: ${state} (${say('lrmDead')})`
-  if (verdict === 'unknown') return `${name}: ${state} (${words.say.unknown})`
+  if (verdict === 'dead') return `${name}: ${state} (${translate('lrmDead')})`
+  if (verdict === 'unknown') return `${name}: ${state} (${strings.common.unknown})`
 
   const lrm = manager?.lrms[name]
   const lrmState = lrm?.mode !== undefined && lrm.mode !== 'active' ? `${lrm.mode} mode` : lrm?.state
@@ -311,12 +321,12 @@ function describeNode(
 }
 
 function tabulateGuests(status: HaStatus, texts: Texts): Table {
-  const { ha, labels } = texts.words
-  const affinities = toAffinities(status.site)
+  const { ha, labels } = texts.strings
+  const affinities = toAffinities(status.snapshot)
 
   const rows = status.haGuests.map((entry) => {
     const { sid = '', node, requestState = '' } = entry
-    const name = status.site.guests.find(({ vmid }) => vmid === vmidOfSid(sid))?.name
+    const name = status.snapshot.guests.find(({ vmid }) => vmid === vmidOfSid(sid))?.name
     const state = describeGuestState(status, entry, texts)
     if (status.hasStorageOutage && state.tone === 'good') state.tone = 'unknown'
 
@@ -329,28 +339,32 @@ function tabulateGuests(status: HaStatus, texts: Texts): Table {
     ]
   })
 
-  const guestColumn = texts.say('guest')
+  const guestColumn = texts.translate('guest')
   const columns = [guestColumn, labels.node, labels.status, ha.labels.wanted, ha.labels.prefers]
   return tableOf(columns, rows, [guestColumn, labels.status])
 }
 
-function describeGuestState({ offlineNodes, liveGuests }: HaStatus, entry: HaEntry, { words, say }: Texts): Cell {
+function describeGuestState(
+  { offlineNodes, liveGuests }: HaStatus,
+  entry: HaEntry,
+  { strings, translate }: Texts,
+): Cell {
   const { sid = '', node, state = '' } = entry
   const vmid = vmidOfSid(sid)
 
-  const unreachable: Cell = { text: say('unreachable', { node }), tone: 'unknown' }
+  const unreachable: Cell = { text: translate('unreachable', { node }), tone: 'unknown' }
   if (offlineNodes.includes(node) && nodeReportedStates.includes(state)) return unreachable
 
   if (state === 'started') {
     const guest = liveGuests.get(vmid)
     if (!guest || guest.status === 'unknown') return unreachable
 
-    const { text, tone } = guestStateCell(guest, words)
+    const { text, tone } = guestStateCell(guest, strings)
     if (tone === 'busy') return { text, tone }
-    if (!isWorking(guest)) return { text: say('differs', { status: text }), tone: 'warning' }
+    if (!isWorking(guest)) return { text: translate('differs', { status: text }), tone: 'warning' }
   }
 
-  return { text: fill(translateState(words.ha.states, state), { guest: vmid }), tone: haTone(state) }
+  return { text: interpolate(translateState(strings.ha.states, state), { guest: vmid }), tone: haTone(state) }
 }
 
 /** A state without a translation is shown as Proxmox names it. */

@@ -24,8 +24,8 @@ export default haRuleCommand(haConfig, {
     es: ['mantener {guest} juntas'],
   },
   examples: [
-    { say: 'ha together ha1 ha2', plans: 'ha-config' },
-    { say: 'ha together ha1', refuses: 'ha-needs-two' },
-    { say: 'ha together ha1 web1', refuses: 'ha-not-managed' },
+    { input: 'ha together ha1 ha2', plans: 'ha-config' },
+    { input: 'ha together ha1', refuses: 'ha-needs-two' },
+    { input: 'ha together ha1 web1', refuses: 'ha-not-managed' },
   ],
 })

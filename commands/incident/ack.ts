@@ -1,8 +1,8 @@
 import { z } from 'zod'
-import { act, defineCommand } from '../../src/core/command.ts'
+import { defineCommand, planAction } from '../../src/core/command.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { acknowledgedAnswer, describeState, incidentTitle } from '../../src/features/incidents/cards/incident-card.ts'
-import { createReader } from '../../src/features/incidents/cards/incident-lines.ts'
+import { createRenderContext } from '../../src/features/incidents/cards/incident-lines.ts'
 import { changeIncident, explainButton, findIncidentToChange } from '../../src/features/incidents/incident-commands.ts'
 import { ackShortcut } from '../../src/features/power/answers/countdown-words.ts'
 
@@ -26,7 +26,7 @@ export default defineCommand({
         incident: 'Id. Default: the only open incident',
         for: 'How long before it alerts again',
       },
-      words: { title: 'Acknowledge: {title}', for: 'Duration' },
+      strings: { title: 'Acknowledge: {title}', for: 'Duration' },
     },
     es: {
       summary: 'Reconocer un incidente: las alertas se detienen mientras lo atiendes',
@@ -34,7 +34,7 @@ export default defineCommand({
         incident: 'Id. Por defecto: el único incidente abierto',
         for: 'Después de cuánto tiempo se alerta otra vez',
       },
-      words: { title: 'Reconocer: {title}', for: 'Duración' },
+      strings: { title: 'Reconocer: {title}', for: 'Duración' },
     },
   },
   phrases: {
@@ -48,25 +48,25 @@ export default defineCommand({
   },
   shortcut: ackShortcut,
   examples: [
-    { say: 'incident ack', refuses: 'which-incident' },
-    { say: 'incident ack i-4f2a9c for:4h', answers: true },
-    { say: 'incident ack i-0ver00', refuses: 'incident-over' },
+    { input: 'incident ack', refuses: 'which-incident' },
+    { input: 'incident ack i-4f2a9c for:4h', answers: true },
+    { input: 'incident ack i-0ver00', refuses: 'incident-over' },
   ],
   async plan(context) {
-    const { args, channel, asker, say, services } = context
+    const { args, channel, caller, translate, services } = context
     const incident = await findIncidentToChange(context, args.incident)
-    const reader = createReader(services.words, services.access, asker)
-    return act({
-      title: say('title', { title: incidentTitle(incident, reader) }),
-      shows: [
-        { name: reader.words.incidents.fields.state, value: describeState(incident, reader) },
-        { name: say('for'), value: args.for },
+    const renderContext = createRenderContext(services.strings, services.access, caller)
+    return planAction({
+      title: translate('title', { title: incidentTitle(incident, renderContext) }),
+      fields: [
+        { name: renderContext.strings.incidents.fields.state, value: describeState(incident, renderContext) },
+        { name: translate('for'), value: args.for },
       ],
-      explain: explainButton('ack', reader),
+      explain: explainButton('ack', renderContext),
       async act(once) {
-        const action = { kind: 'ack', by: asker.identity, once, forMs: hoursByChoice[args.for] * 3_600_000 } as const
-        const changed = await changeIncident(incident.id, action, { target: channel }, asker, services)
-        return acknowledgedAnswer(changed, reader)
+        const action = { kind: 'ack', by: caller.identity, once, forMs: hoursByChoice[args.for] * 3_600_000 } as const
+        const changed = await changeIncident(incident.id, action, { target: channel }, caller, services)
+        return acknowledgedAnswer(changed, renderContext)
       },
     })
   },

@@ -1,11 +1,15 @@
 import { z } from 'zod'
 import { exportedAs } from '../../src/core/cards/export.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
-import { fill } from '../../src/core/language.ts'
-import { formatDuration, formatTime, plainMoments } from '../../src/core/time.ts'
+import { interpolate } from '../../src/core/language.ts'
+import { formatDuration, formatTime, timestampsAsText } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { incidentTitle, measureResponseTimes } from '../../src/features/incidents/cards/incident-card.ts'
-import { createReader, entryText, type Reader } from '../../src/features/incidents/cards/incident-lines.ts'
+import {
+  createRenderContext,
+  entryText,
+  type RenderContext,
+} from '../../src/features/incidents/cards/incident-lines.ts'
 import { findIncident } from '../../src/features/incidents/incident-commands.ts'
 import type { Incident } from '../../src/features/incidents/incidents.ts'
 
@@ -24,12 +28,12 @@ export default defineCommand({
     en: {
       summary: 'Export an incident with its timeline as Markdown or JSON',
       args: { incident: 'Id. Default: the newest incident', format: 'markdown (a table) or json' },
-      words: { title: 'Export of incident {incident}' },
+      strings: { title: 'Export of incident {incident}' },
     },
     es: {
       summary: 'Exportar un incidente con su historia en Markdown o JSON',
       args: { incident: 'Id. Por defecto: el incidente más reciente', format: 'markdown (una tabla) o json' },
-      words: { title: 'Exportación del incidente {incident}' },
+      strings: { title: 'Exportación del incidente {incident}' },
     },
   },
   phrases: {
@@ -37,24 +41,24 @@ export default defineCommand({
     es: ['informe del incidente'],
   },
   examples: [
-    { say: 'incident export i-4f2a9c', answers: true },
-    { say: 'incident export i-4f2a9c json', answers: true },
+    { input: 'incident export i-4f2a9c', answers: true },
+    { input: 'incident export i-4f2a9c json', answers: true },
   ],
   async plan(context) {
-    const { args, asker, say, services } = context
+    const { args, caller, translate, services } = context
     const incident = await findIncident(context, args.incident)
-    const reader = createReader(services.words, services.access, asker)
+    const renderContext = createRenderContext(services.strings, services.access, caller)
 
     const exported =
       args.format === 'json'
-        ? exportedAs(`${incident.id}.json`, asJson(incident, reader))
-        : exportedAs(`${incident.id}.md`, asMarkdown(incident, reader))
-    return answer({ title: say('title', { incident: incident.id }), incident: incident.id, ...exported })
+        ? exportedAs(`${incident.id}.json`, asJson(incident, renderContext))
+        : exportedAs(`${incident.id}.md`, asMarkdown(incident, renderContext))
+    return answer({ title: translate('title', { incident: incident.id }), incident: incident.id, ...exported })
   },
 })
 
 /** One JSON document, with one line for each entry of the timeline. */
-function asJson(incident: Incident, reader: Reader): string[] {
+function asJson(incident: Incident, context: RenderContext): string[] {
   const { timeline, version: _, alerts: __, alertedAt: ___, ...about } = incident
 
   // `troubles` and `alone` are former names that scripts may still read.
@@ -63,7 +67,7 @@ function asJson(incident: Incident, reader: Reader): string[] {
     ...about,
     affected,
     troubles: incident.problems,
-    title: plainMoments(incidentTitle(incident, reader)),
+    title: timestampsAsText(incidentTitle(incident, context)),
     ...measureResponseTimes(incident),
   }
 
@@ -76,26 +80,26 @@ function asJson(incident: Incident, reader: Reader): string[] {
   return [firstLine, ...entryLines, ']}']
 }
 
-function asMarkdown(incident: Incident, reader: Reader): string[] {
-  const { fields, severities, states, timeline } = reader.words.incidents
+function asMarkdown(incident: Incident, context: RenderContext): string[] {
+  const { fields, severities, states, timeline } = context.strings.incidents
   const { mtta, mttr } = measureResponseTimes(incident)
-  const formatMoment = (at: string) => formatTime(Date.parse(at), reader, 'second')
+  const formatTimestampPart = (at: string) => formatTime(Date.parse(at), context, 'second')
 
   const lines = [
-    `# ${incident.id}: ${escapeMarkdown(incidentTitle(incident, reader))}`,
+    `# ${incident.id}: ${escapeMarkdown(incidentTitle(incident, context))}`,
     listItem(fields.cluster, incident.cluster),
     listItem(fields.severity, severities[incident.severity]),
     listItem(fields.state, states[incident.state]),
-    listItem(fields.since, formatMoment(incident.openedAt)),
+    listItem(fields.since, formatTimestampPart(incident.openedAt)),
   ]
   if (mtta !== undefined) lines.push(listItem(fields.mtta, formatDuration(mtta)))
   if (mttr !== undefined) lines.push(listItem(fields.mttr, formatDuration(mttr)))
 
   lines.push(tableRow([timeline.time, timeline.event]), '| --- | --- |')
   for (const entry of incident.timeline) {
-    lines.push(tableRow([formatMoment(entry.at), entryText(entry, incident, reader)]))
+    lines.push(tableRow([formatTimestampPart(entry.at), entryText(entry, incident, context)]))
   }
-  if (incident.left) lines.push(fill(timeline.omitted, { count: incident.left }))
+  if (incident.left) lines.push(interpolate(timeline.omitted, { count: incident.left }))
 
   return lines
 }
@@ -106,7 +110,7 @@ const tableRow = (cells: string[]): string => `| ${cells.map(escapeMarkdown).joi
 
 /** Makes a text fit for one cell of a Markdown table: one line, without markup, and not too long. */
 const escapeMarkdown = (text: string): string =>
-  plainMoments(text)
+  timestampsAsText(text)
     .replace(/\s+/g, ' ')
     .replace(/[\\|`<>[\]*_]/g, '\\$&')
     .slice(0, 500)

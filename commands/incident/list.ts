@@ -2,10 +2,10 @@ import { z } from 'zod'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { commandButton, type Tone } from '../../src/core/message.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
-import { moment } from '../../src/core/time.ts'
+import { timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { describeState, incidentCardState, incidentTitle } from '../../src/features/incidents/cards/incident-card.ts'
-import { createReader } from '../../src/features/incidents/cards/incident-lines.ts'
+import { createRenderContext } from '../../src/features/incidents/cards/incident-lines.ts'
 import { visibleIncidents } from '../../src/features/incidents/incident-commands.ts'
 import type { Incident } from '../../src/features/incidents/incidents.ts'
 
@@ -20,7 +20,7 @@ export default defineCommand({
     en: {
       summary: 'List the open incidents',
       args: { all: 'Also the resolved ones', most: 'Number of incidents' },
-      words: {
+      strings: {
         title: 'Incidents: {count}',
         none: 'No open incidents.',
         id: 'Id',
@@ -32,7 +32,7 @@ export default defineCommand({
     es: {
       summary: 'Listar los incidentes abiertos',
       args: { all: 'También los resueltos', most: 'Número de incidentes' },
-      words: {
+      strings: {
         title: 'Incidentes: {count}',
         none: 'No hay incidentes abiertos.',
         id: 'Id',
@@ -51,35 +51,35 @@ export default defineCommand({
     es: ['(alertas|incidentes abiertos)'],
   },
   examples: [
-    { say: 'incident list', answers: true },
-    { say: 'incident list all:true most:5', answers: true },
+    { input: 'incident list', answers: true },
+    { input: 'incident list all:true most:5', answers: true },
   ],
   async plan(context) {
-    const { args, asker, say, services } = context
+    const { args, caller, translate, services } = context
     const newest = await visibleIncidents(context)
     // An incident may stay open for longer than it is among the newest.
     const listed = args.all ? newest : await visibleIncidents(context, { live: true })
     const incidents = listed.slice(0, args.most)
 
-    const card: Answer = { title: say('title', { count: incidents.length }) }
+    const card: Answer = { title: translate('title', { count: incidents.length }) }
     const hidesResolved = !args.all && newest.some(({ state }) => state === 'resolved')
-    if (hidesResolved) card.actions = [commandButton('incident list all:true', say('showResolved'))]
-    if (incidents.length === 0) return answer(args.all ? card : { ...card, text: say('none') })
+    if (hidesResolved) card.actions = [commandButton('incident list all:true', translate('showResolved'))]
+    if (incidents.length === 0) return answer(args.all ? card : { ...card, text: translate('none') })
 
-    const reader = createReader(services.words, services.access, asker)
-    const { fields } = reader.words.incidents
+    const renderContext = createRenderContext(services.strings, services.access, caller)
+    const { fields } = renderContext.strings.incidents
     const rows = incidents.map((incident): (string | Cell)[] => [
       { text: incident.id, short: shortId(incident, newest) },
-      { text: incidentTitle(incident, reader), tone: chooseTone(incident) },
+      { text: incidentTitle(incident, renderContext), tone: chooseTone(incident) },
       incident.cluster,
-      moment(Date.parse(incident.openedAt), asker),
-      describeState(incident, reader),
+      timestampMarkup(Date.parse(incident.openedAt), caller),
+      describeState(incident, renderContext),
     ])
-    const columns = [say('id'), say('what'), fields.cluster, say('began'), fields.state]
+    const columns = [translate('id'), translate('what'), fields.cluster, translate('began'), fields.state]
     return answer({
       ...card,
       state: incidents.some(({ state }) => state !== 'resolved') ? 'warning' : 'info',
-      table: tableOf(columns, rows, [say('what'), fields.state, say('began')]),
+      table: tableOf(columns, rows, [translate('what'), fields.state, translate('began')]),
     })
   },
 })

@@ -1,8 +1,8 @@
 import { z } from 'zod'
-import { act, defineCommand } from '../../src/core/command.ts'
+import { defineCommand, planAction } from '../../src/core/command.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { describeState, incidentTitle } from '../../src/features/incidents/cards/incident-card.ts'
-import { createReader } from '../../src/features/incidents/cards/incident-lines.ts'
+import { createRenderContext } from '../../src/features/incidents/cards/incident-lines.ts'
 import { changeIncident, explainButton, findIncidentToChange } from '../../src/features/incidents/incident-commands.ts'
 import { isBroken } from '../../src/features/incidents/incidents.ts'
 
@@ -18,12 +18,12 @@ export default defineCommand({
     en: {
       summary: 'Resolve an incident',
       args: { incident: 'Id. Default: the only open incident', why: 'Why, for the timeline' },
-      words: { title: 'Resolve: {title}' },
+      strings: { title: 'Resolve: {title}' },
     },
     es: {
       summary: 'Resolver un incidente',
       args: { incident: 'Id. Por defecto: el único incidente abierto', why: 'Por qué, para la historia' },
-      words: { title: 'Resolver: {title}' },
+      strings: { title: 'Resolver: {title}' },
     },
   },
   phrases: {
@@ -37,32 +37,32 @@ export default defineCommand({
     es: ['(cierra el incidente|ya quedó|falsa alarma)'],
   },
   examples: [
-    { say: 'incident resolve i-77b1e0 the disk was replaced', answers: true },
-    { say: 'incident resolve i-0ver00', refuses: 'incident-over' },
+    { input: 'incident resolve i-77b1e0 the disk was replaced', answers: true },
+    { input: 'incident resolve i-0ver00', refuses: 'incident-over' },
   ],
   async plan(context) {
-    const { args, channel, asker, say, services } = context
+    const { args, channel, caller, translate, services } = context
     const incident = await findIncidentToChange(context, args.incident)
-    const reader = createReader(services.words, services.access, asker)
-    const { fields, resolveBroken } = reader.words.incidents
+    const renderContext = createRenderContext(services.strings, services.access, caller)
+    const { fields, resolveBroken } = renderContext.strings.incidents
 
-    const plan: Parameters<typeof act>[0] = {
-      title: say('title', { title: incidentTitle(incident, reader) }),
-      shows: [{ name: fields.state, value: describeState(incident, reader) }],
-      explain: explainButton('resolve', reader),
+    const plan: Parameters<typeof planAction>[0] = {
+      title: translate('title', { title: incidentTitle(incident, renderContext) }),
+      fields: [{ name: fields.state, value: describeState(incident, renderContext) }],
+      explain: explainButton('resolve', renderContext),
       async act(once) {
-        const action = { kind: 'resolve', by: asker.identity, once, text: args.why } as const
-        const changed = await changeIncident(incident.id, action, { target: channel }, asker, services)
+        const action = { kind: 'resolve', by: caller.identity, once, text: args.why } as const
+        const changed = await changeIncident(incident.id, action, { target: channel }, caller, services)
         return {
           state: 'ok',
-          title: incidentTitle(changed, reader),
-          text: describeState(changed, reader),
+          title: incidentTitle(changed, renderContext),
+          text: describeState(changed, renderContext),
           incident: changed.id,
         }
       },
     }
 
-    if (!isBroken(incident)) return act(plan)
-    return act({ ...plan, risk: 'endangers', warnings: [resolveBroken], state: incident.problems.length })
+    if (!isBroken(incident)) return planAction(plan)
+    return planAction({ ...plan, risk: 'endangers', warnings: [resolveBroken], state: incident.problems.length })
   },
 })

@@ -1,9 +1,9 @@
 import { z } from 'zod'
-import { act, defineCommand } from '../../src/core/command.ts'
-import { fill } from '../../src/core/language.ts'
+import { defineCommand, planAction } from '../../src/core/command.ts'
+import { interpolate } from '../../src/core/language.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { acknowledgedAnswer, describeState, incidentTitle } from '../../src/features/incidents/cards/incident-card.ts'
-import { createReader } from '../../src/features/incidents/cards/incident-lines.ts'
+import { createRenderContext } from '../../src/features/incidents/cards/incident-lines.ts'
 import { changeIncident, findIncidentToChange } from '../../src/features/incidents/incident-commands.ts'
 
 /** Replaces a colleague's acknowledgement with one's own. The timeline names both people. */
@@ -18,12 +18,12 @@ export default defineCommand({
     en: {
       summary: 'Take over an incident that a colleague has acknowledged',
       args: { incident: 'Id. Default: the only open incident' },
-      words: { title: 'Take over: {title}' },
+      strings: { title: 'Take over: {title}' },
     },
     es: {
       summary: 'Asumir un incidente que otra persona reconoció',
       args: { incident: 'Id. Por defecto: el único incidente abierto' },
-      words: { title: 'Asumir: {title}' },
+      strings: { title: 'Asumir: {title}' },
     },
   },
   phrases: {
@@ -31,22 +31,22 @@ export default defineCommand({
     es: ['asumir el incidente'],
   },
   examples: [
-    { say: 'incident take i-4f2a9c', answers: true },
-    { say: 'incident take i-0ver00', refuses: 'incident-over' },
+    { input: 'incident take i-4f2a9c', answers: true },
+    { input: 'incident take i-0ver00', refuses: 'incident-over' },
   ],
   async plan(context) {
-    const { args, channel, asker, say, services } = context
+    const { args, channel, caller, translate, services } = context
     const incident = await findIncidentToChange(context, args.incident)
-    const reader = createReader(services.words, services.access, asker)
-    const { fields, pressButton, takeOver } = reader.words.incidents
-    return act({
-      title: say('title', { title: incidentTitle(incident, reader) }),
-      shows: [{ name: fields.state, value: describeState(incident, reader) }],
-      explain: { shell: [], clicks: [fill(pressButton, { label: takeOver })] },
+    const renderContext = createRenderContext(services.strings, services.access, caller)
+    const { fields, pressButton, takeOver } = renderContext.strings.incidents
+    return planAction({
+      title: translate('title', { title: incidentTitle(incident, renderContext) }),
+      fields: [{ name: fields.state, value: describeState(incident, renderContext) }],
+      explain: { shell: [], clicks: [interpolate(pressButton, { label: takeOver })] },
       async act(once) {
-        const action = { kind: 'take', by: asker.identity, once } as const
-        const changed = await changeIncident(incident.id, action, { target: channel }, asker, services)
-        return acknowledgedAnswer(changed, reader)
+        const action = { kind: 'take', by: caller.identity, once } as const
+        const changed = await changeIncident(incident.id, action, { target: channel }, caller, services)
+        return acknowledgedAnswer(changed, renderContext)
       },
     })
   },

@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import { act, defineCommand } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { defineCommand, planAction } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { shortJobId } from '../../src/core/job-id.ts'
 import { shellLine } from '../../src/core/shell.ts'
 import { arg } from '../../src/core/values/args.ts'
@@ -19,7 +19,7 @@ export default defineCommand({
     en: {
       summary: 'Cancel a job that is scheduled, queued or running',
       args: { job: 'Job id' },
-      words: {
+      strings: {
         title: 'Cancel: {title}',
         leftQueue: 'The job was still queued. Nothing was changed.',
         unscheduled: 'The job is no longer scheduled. Nothing was changed.',
@@ -30,7 +30,7 @@ export default defineCommand({
     es: {
       summary: 'Cancelar un trabajo programado, en cola o en ejecución',
       args: { job: 'Id del trabajo' },
-      words: {
+      strings: {
         title: 'Cancelar: {title}',
         leftQueue: 'El trabajo todavía estaba en cola. No se cambió nada.',
         unscheduled: 'El trabajo ya no está programado. No se cambió nada.',
@@ -49,29 +49,29 @@ export default defineCommand({
     ],
     es: ['cancela el trabajo', 'cancela el (reinicio|apagado)'],
   },
-  examples: [{ say: 'job cancel j-4f2a9c', refuses: 'unknown-job' }],
-  async plan({ args, channel, asker, say, services, path }) {
-    const lookup = { services, asker, channel }
+  examples: [{ input: 'job cancel j-4f2a9c', refuses: 'unknown-job' }],
+  async plan({ args, channel, caller, translate, services, path }) {
+    const lookup = { services, caller, channel }
     const job = await findJob(lookup, args.job)
     await mayChange(lookup, job, path)
-    if (job.endedAt !== undefined) throw new Refused('already-ended', { job: job.id })
+    if (job.endedAt !== undefined) throw new UserError('already-ended', { job: job.id })
 
-    const title = say('title', { title: job.title })
+    const title = translate('title', { title: job.title })
     // A UPID is `UPID:node:pid:pstart:starttime:type:id:user:`.
     const tasks = job.upids.map((upid) => ({ upid, node: upid.split(':')[1] ?? '', type: upid.split(':')[5] ?? '' }))
 
-    return act({
+    return planAction({
       title,
-      shows: [{ name: services.words[asker.language].say.job, value: job.id, short: shortJobId(job.id) }],
+      fields: [{ name: services.strings[caller.language].common.job, value: job.id, short: shortJobId(job.id) }],
       explain: {
         shell: tasks.map(({ upid, node }) => shellLine`pvesh delete /nodes/${node}/tasks/${upid}`),
-        clicks: tasks.map(({ type, node }) => say('clickTask', { type, node })),
+        clicks: tasks.map(({ type, node }) => translate('clickTask', { type, node })),
       },
       async act() {
-        const result = await services.jobs.cancel(job.id, asker.identity)
-        if (result === 'ended') throw new Refused('already-ended', { job: job.id })
-        if (result === 'stopping') return { state: 'ok', title, text: say('stopping'), job: job.id }
-        return { state: 'ok', title, text: say(job.isScheduled ? 'unscheduled' : 'leftQueue'), job: job.id }
+        const result = await services.jobs.cancel(job.id, caller.identity)
+        if (result === 'ended') throw new UserError('already-ended', { job: job.id })
+        if (result === 'stopping') return { state: 'ok', title, text: translate('stopping'), job: job.id }
+        return { state: 'ok', title, text: translate(job.isScheduled ? 'unscheduled' : 'leftQueue'), job: job.id }
       },
     })
   },

@@ -2,15 +2,15 @@ import { z } from 'zod'
 import { jobTones, timeCells } from '../../src/core/cards/marks.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { shortJobId } from '../../src/core/job-id.ts'
-import { fill } from '../../src/core/language.ts'
+import { interpolate } from '../../src/core/language.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
-import { moment } from '../../src/core/time.ts'
+import { timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { listScheduledJobs, visibleJobs } from '../../src/orders/job.ts'
 
-const mostJobs = 20
+const maxJobs = 20
 /** Scheduled jobs stand above the others, and must leave room for them. */
-const mostScheduledAbove = 5
+const maxScheduledAbove = 5
 
 /** Lists the jobs of the channel's cluster, or of all clusters that the asker may see. */
 export default defineCommand({
@@ -24,7 +24,7 @@ export default defineCommand({
     en: {
       summary: 'List the jobs, newest first',
       args: { live: 'Only jobs that are queued or running', scheduled: 'Only jobs that wait for their time' },
-      words: {
+      strings: {
         title: '{count} jobs',
         live: '{count} not finished',
         failed: '{count} failed',
@@ -45,7 +45,7 @@ export default defineCommand({
     es: {
       summary: 'Listar los trabajos, los más recientes primero',
       args: { live: 'Solo los trabajos en cola o en ejecución', scheduled: 'Solo los trabajos que esperan su hora' },
-      words: {
+      strings: {
         title: '{count} trabajos',
         live: '{count} sin terminar',
         failed: '{count} fallidos',
@@ -81,41 +81,41 @@ export default defineCommand({
     ],
   },
   examples: [
-    { say: 'job list', answers: true },
-    { say: 'job list live:true', answers: true },
-    { say: 'job list scheduled:true', answers: true },
+    { input: 'job list', answers: true },
+    { input: 'job list live:true', answers: true },
+    { input: 'job list scheduled:true', answers: true },
   ],
-  async plan({ args, cluster, channel, asker, say, services }) {
-    const { labels, jobStates, say: shared } = services.words[asker.language]
-    const lookup = { services, asker, channel }
-    const filter = { live: args.live, most: mostJobs }
+  async plan({ args, cluster, channel, caller, translate, services }) {
+    const { labels, jobStates, common: shared } = services.strings[caller.language]
+    const lookup = { services, caller, channel }
+    const filter = { live: args.live, limit: maxJobs }
     const listed = args.scheduled ? [] : await services.jobs.list(cluster === '' ? filter : { ...filter, cluster })
     const others = await visibleJobs(lookup, listed)
 
     const allScheduled = args.live && !args.scheduled ? [] : await listScheduledJobs(services.jobs)
     const inCluster = allScheduled.filter((job) => cluster === '' || job.cluster === cluster)
     const scheduled = await visibleJobs(lookup, inCluster)
-    const soonest = scheduled.slice(0, args.scheduled ? mostJobs : mostScheduledAbove)
+    const soonest = scheduled.slice(0, args.scheduled ? maxJobs : maxScheduledAbove)
 
     const seen = [...soonest, ...others]
     if (seen.length === 0) {
-      const title = say('title', { count: 0 })
-      if (args.scheduled) return answer({ title, text: say('noneScheduled') })
-      return answer({ title, text: say(args.live ? 'noneLive' : 'none') })
+      const title = translate('title', { count: 0 })
+      if (args.scheduled) return answer({ title, text: translate('noneScheduled') })
+      return answer({ title, text: translate(args.live ? 'noneLive' : 'none') })
     }
 
     const times = timeCells(
       seen.map(({ createdAt }) => createdAt),
-      asker,
+      caller,
     )
     const rows = seen.map((job, index) => {
       const { id, title, state, cluster: place, position, locks } = job
       const progress = state === 'running' ? job.progress : undefined
       const details = [
-        job.isScheduled ? say('scheduledFor', { time: moment(job.dueAtMs!, asker) }) : jobStates[state],
-        progress && fill(shared.stepOf, { step: progress.step, of: progress.of }),
+        job.isScheduled ? translate('scheduledFor', { time: timestampMarkup(job.dueAtMs!, caller) }) : jobStates[state],
+        progress && interpolate(shared.stepOf, { step: progress.step, of: progress.of }),
         progress?.percent !== undefined && `${progress.percent} %`,
-        position !== undefined && say('place', { position }),
+        position !== undefined && translate('place', { position }),
       ].filter(Boolean)
       const lockOwner = locks.find(({ owner }) => owner !== undefined && owner !== id)?.owner
       const stateCell: Cell = { text: details.join(', '), tone: jobTones[state] }
@@ -136,21 +136,21 @@ export default defineCommand({
     const liveCount = others.filter(({ endedAt }) => endedAt === undefined).length
     const failedCount = seen.filter(({ state }) => state === 'failed').length
     const verdicts: string[] = []
-    if (scheduled.length > 0) verdicts.push(say('scheduled', { count: scheduled.length }))
-    if (liveCount > 0) verdicts.push(say('live', { count: liveCount }))
-    if (failedCount > 0) verdicts.push(say('failed', { count: failedCount }))
+    if (scheduled.length > 0) verdicts.push(translate('scheduled', { count: scheduled.length }))
+    if (liveCount > 0) verdicts.push(translate('live', { count: liveCount }))
+    if (failedCount > 0) verdicts.push(translate('failed', { count: failedCount }))
 
     const card: Answer = {
-      title: `${say('title', { count: scheduled.length + others.length })}: ${verdicts.join(', ') || say('noneFailed')}`,
-      table: tableOf([shared.job, say('what'), labels.status, say('who'), say('when'), labels.cluster], rows, [
-        say('what'),
-        labels.status,
-        say('when'),
-      ]),
+      title: `${translate('title', { count: scheduled.length + others.length })}: ${verdicts.join(', ') || translate('noneFailed')}`,
+      table: tableOf(
+        [shared.job, translate('what'), labels.status, translate('who'), translate('when'), labels.cluster],
+        rows,
+        [translate('what'), labels.status, translate('when')],
+      ),
     }
     if (soonest.length < scheduled.length) {
-      card.text = say('moreScheduled', { shown: soonest.length, count: scheduled.length })
-      if (!args.scheduled) card.text += ` ${say('seeScheduled')}`
+      card.text = translate('moreScheduled', { shown: soonest.length, count: scheduled.length })
+      if (!args.scheduled) card.text += ` ${translate('seeScheduled')}`
     }
     return answer(card)
   },

@@ -1,8 +1,8 @@
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { shortJobId } from '../../src/core/job-id.ts'
-import { fill } from '../../src/core/language.ts'
-import { reads } from '../../src/core/needs.ts'
+import { interpolate } from '../../src/core/language.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { findJob } from '../../src/orders/job.ts'
 
@@ -12,7 +12,7 @@ export default defineCommand({
   risk: 'reads',
   pools: 'shown',
   cluster: false,
-  needs: [reads.nodes],
+  permissions: [readPermissions.nodes],
   args: z.object({ job: arg.job().optional(), lines: arg.integer({ min: 1, max: 1000 }).prefault('50') }),
   positionals: ['job'],
   text: {
@@ -29,12 +29,12 @@ export default defineCommand({
     en: ['job (log|output)', 'log {job}'],
     es: ['registro del trabajo'],
   },
-  examples: [{ say: 'job log j-4f2a9c', refuses: 'unknown-job' }],
-  async plan({ args, channel, asker, services }) {
-    const { say: shared } = services.words[asker.language]
-    const job = await findJob({ services, asker, channel }, args.job)
+  examples: [{ input: 'job log j-4f2a9c', refuses: 'unknown-job' }],
+  async plan({ args, channel, caller, services }) {
+    const { common: shared } = services.strings[caller.language]
+    const job = await findJob({ services, caller, channel }, args.job)
     const log = await services.jobs.log(job.id, args.lines)
-    const title = fill(shared.logTitle, { title: `${job.title} (${shortJobId(job.id)})` })
+    const title = interpolate(shared.logTitle, { title: `${job.title} (${shortJobId(job.id)})` })
     return answer(log.length > 0 ? { title, log } : { title, text: shared.logEmpty })
   },
 })

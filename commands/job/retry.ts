@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import { act, defineCommand } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { defineCommand, planAction } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { shortJobId } from '../../src/core/job-id.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { findJob, mayChange } from '../../src/orders/job.ts'
@@ -18,22 +18,22 @@ export default defineCommand({
     en: {
       summary: 'Retry a job that failed or was cancelled',
       args: { job: 'Job id' },
-      words: {
+      strings: {
         title: 'Retry: {title}',
         again: 'Started again as {id}. Its card shows the progress.',
       },
-      refusals: {
+      errors: {
         'went-well': { says: 'Job {job} succeeded, so there is nothing to retry.', hint: 'job show {job}' },
       },
     },
     es: {
       summary: 'Reintentar un trabajo que falló o se canceló',
       args: { job: 'Id del trabajo' },
-      words: {
+      strings: {
         title: 'Reintentar: {title}',
         again: 'Se inició otra vez como {id}. Su tarjeta muestra el avance.',
       },
-      refusals: {
+      errors: {
         'went-well': {
           says: 'El trabajo {job} terminó bien, así que no hay nada que reintentar.',
           hint: 'job show {job}',
@@ -45,24 +45,24 @@ export default defineCommand({
     en: ['retry (|the job|the failed job|{job})'],
     es: ['reintenta el trabajo'],
   },
-  examples: [{ say: 'job retry j-4f2a9c', refuses: 'unknown-job' }],
-  async plan({ args, channel, asker, say, services, path }) {
-    const lookup = { services, asker, channel }
+  examples: [{ input: 'job retry j-4f2a9c', refuses: 'unknown-job' }],
+  async plan({ args, channel, caller, translate, services, path }) {
+    const lookup = { services, caller, channel }
     const job = await findJob(lookup, args.job)
     await mayChange(lookup, job, path)
 
-    if (job.endedAt === undefined) throw new Refused('not-ended', { job: job.id })
-    if (job.state === 'ok') throw new Refused('went-well', { job: job.id })
+    if (job.endedAt === undefined) throw new UserError('not-ended', { job: job.id })
+    if (job.state === 'ok') throw new UserError('went-well', { job: job.id })
 
-    const title = say('title', { title: job.title })
-    return act({
+    const title = translate('title', { title: job.title })
+    return planAction({
       title,
-      shows: [{ name: services.words[asker.language].say.job, value: job.id, short: shortJobId(job.id) }],
+      fields: [{ name: services.strings[caller.language].common.job, value: job.id, short: shortJobId(job.id) }],
       explain: { shell: [], clicks: [] },
       async act() {
-        const newJob = await services.jobs.retry(job.id, asker.identity)
-        if (!newJob) throw new Refused('not-ended', { job: job.id })
-        return { state: 'ok', title, text: say('again', { id: shortJobId(newJob.id) }), job: newJob.id }
+        const newJob = await services.jobs.retry(job.id, caller.identity)
+        if (!newJob) throw new UserError('not-ended', { job: job.id })
+        return { state: 'ok', title, text: translate('again', { id: shortJobId(newJob.id) }), job: newJob.id }
       },
     })
   },

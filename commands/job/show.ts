@@ -1,10 +1,10 @@
 import { z } from 'zod'
 import { asDetail, jobTones } from '../../src/core/cards/marks.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { shortJobId } from '../../src/core/job-id.ts'
 import { commandButton, optionalField, type State } from '../../src/core/message.ts'
-import { formatDuration, moment } from '../../src/core/time.ts'
+import { formatDuration, timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
 import type { JobView } from '../../src/core/worker.ts'
 import { findJob } from '../../src/orders/job.ts'
@@ -36,7 +36,7 @@ export default defineCommand({
     en: {
       summary: 'Show the progress of a job, or why it failed',
       args: { job: 'Job id. Default: the newest job' },
-      words: {
+      strings: {
         at: 'Requested',
         scheduled: 'scheduled',
         due: 'Scheduled for',
@@ -53,7 +53,7 @@ export default defineCommand({
     es: {
       summary: 'Mostrar el avance de un trabajo, o por qué falló',
       args: { job: 'Id del trabajo. Por defecto: el más reciente' },
-      words: {
+      strings: {
         at: 'Solicitado',
         scheduled: 'programado',
         due: 'Programado para',
@@ -73,44 +73,44 @@ export default defineCommand({
     es: ['por qué falló el trabajo'],
   },
   examples: [
-    { say: 'job show j-4f2a9c', refuses: 'unknown-job' },
-    { say: 'job show', refuses: 'unknown-job' },
+    { input: 'job show j-4f2a9c', refuses: 'unknown-job' },
+    { input: 'job show', refuses: 'unknown-job' },
   ],
-  async plan({ args, channel, asker, say, services }) {
-    const words = services.words[asker.language]
-    const job = await findJob({ services, asker, channel }, args.job)
+  async plan({ args, channel, caller, translate, services }) {
+    const strings = services.strings[caller.language]
+    const job = await findJob({ services, caller, channel }, args.job)
 
     const lockName = (name: string) => name.slice(job.cluster.length + 1)
     const waits = job.locks
       .filter(({ owner }) => owner !== undefined && owner !== job.id)
-      .map(({ owner, name }) => say('waitsFor', { owner, lock: lockName(name) }))
+      .map(({ owner, name }) => translate('waitsFor', { owner, lock: lockName(name) }))
     const heldLocks = job.locks.filter(({ owner }) => owner === job.id).map(({ name }) => lockName(name))
     // A scheduled job has not been at work while it waited, unless it never came to its time.
     const { createdAt, dueAtMs = createdAt, endedAt = 0 } = job
     const beganAtMs = endedAt < dueAtMs ? createdAt : dueAtMs
-    const stateText = job.isScheduled ? say('scheduled') : words.jobStates[job.state]
+    const stateText = job.isScheduled ? translate('scheduled') : strings.jobStates[job.state]
     const ended = job.endedAt !== undefined && {
-      at: moment(job.endedAt, asker),
+      at: timestampMarkup(job.endedAt, caller),
       duration: formatDuration((job.endedAt - beganAtMs) / 1000),
     }
 
     const fields = [
-      asDetail({ name: words.say.job, value: job.id, short: shortJobId(job.id) }),
-      { name: words.labels.status, value: stateText, tone: jobTones[job.state] },
-      asDetail({ name: words.labels.cluster, value: job.cluster }),
-      { name: words.say.asker, value: services.access.nameOf(job.requester) },
-      { name: say('at'), value: moment(job.createdAt, asker) },
-      ...optionalField(say('due'), job.dueAtMs && formatDueTime(job.dueAtMs, asker)),
-      ...optionalField(say('took'), ended && say('tookValue', ended)),
-      ...optionalField(say('place'), job.position?.toString()),
-      ...optionalField(say('waits'), waits.join('\n')),
-      ...optionalField(say('holds'), heldLocks.join(', ')).map(asDetail),
+      asDetail({ name: strings.common.job, value: job.id, short: shortJobId(job.id) }),
+      { name: strings.labels.status, value: stateText, tone: jobTones[job.state] },
+      asDetail({ name: strings.labels.cluster, value: job.cluster }),
+      { name: strings.common.asker, value: services.access.nameOf(job.requester) },
+      { name: translate('at'), value: timestampMarkup(job.createdAt, caller) },
+      ...optionalField(translate('due'), job.dueAtMs && formatDueTime(job.dueAtMs, caller)),
+      ...optionalField(translate('took'), ended && translate('tookValue', ended)),
+      ...optionalField(translate('place'), job.position?.toString()),
+      ...optionalField(translate('waits'), waits.join('\n')),
+      ...optionalField(translate('holds'), heldLocks.join(', ')).map(asDetail),
     ]
     if (job.upids.length > 0) {
       const shownIds = job.upids.map(shownTaskId).join(', ')
       fields.push(
-        asDetail({ name: say('tasks'), value: job.upids.join('\n'), short: shownIds }),
-        asDetail({ name: say('log'), value: `job log ${job.id}`, short: `\`job log ${shortJobId(job.id)}\`` }),
+        asDetail({ name: translate('tasks'), value: job.upids.join('\n'), short: shownIds }),
+        asDetail({ name: translate('log'), value: `job log ${job.id}`, short: `\`job log ${shortJobId(job.id)}\`` }),
       )
     }
 
@@ -118,14 +118,14 @@ export default defineCommand({
     const card: Answer = { title: `${job.title}: ${stateText}`, state: states[job.state], fields }
     if (job.progress && job.endedAt === undefined) card.progress = job.progress
     if (job.dueAtMs !== undefined && job.endedAt === undefined) {
-      card.actions = [commandButton(`job cancel ${job.id}`, words.actions.cancel)]
+      card.actions = [commandButton(`job cancel ${job.id}`, strings.actions.cancel)]
     }
     if (job.error) card.error = describeError(job.error)
     return answer(card)
 
     function describeError({ code, values, raw }: NonNullable<JobView['error']>) {
-      const own = services.catalogue.worker(job.worker)?.text[asker.language].refusals
-      const error = toMessageError(words, own, new Refused(code, values, { raw }), {
+      const own = services.catalogue.worker(job.worker)?.text[caller.language].errors
+      const error = toMessageError(strings, own, new UserError(code, values, { raw }), {
         job: job.id,
         command: '',
         line: '',

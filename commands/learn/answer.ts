@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { defineCommand } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { answerLetters, maxLessons } from '../../src/features/course/lesson.ts'
 import { planChallengeAnswer } from '../../src/features/course/parts/challenge.ts'
@@ -37,14 +37,14 @@ export default defineCommand({
     },
   },
   phrases: { en: ['the answer of the lesson'], es: ['respuesta de la lección'], isChange: true },
-  examples: [{ say: 'learn answer b', refuses: 'course-off' }],
+  examples: [{ input: 'learn answer b', refuses: 'course-off' }],
   plan(context) {
     const { args, services } = context
     const student = requireStudent(services)
 
     // The buttons of guided questions name only their lesson, and must never use up the one try of a challenge.
     const defaultPart = args.lesson === undefined ? student.progress().part : 'guided'
-    if (defaultPart === 'exam') throw new Refused('no-question')
+    if (defaultPart === 'exam') throw new UserError('no-question')
 
     const planAnswer = (args.part ?? defaultPart) === 'challenge' ? planChallengeAnswer : planGuidedAnswer
     return planAnswer(requireLesson(student, args.lesson), args.letter, context)

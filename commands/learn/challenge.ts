@@ -28,8 +28,8 @@ export default defineCommand({
     isChange: true,
   },
   examples: [
-    { say: 'learn challenge', refuses: 'course-off' },
-    { say: 'learn challenge 3', refuses: 'course-off' },
+    { input: 'learn challenge', refuses: 'course-off' },
+    { input: 'learn challenge 3', refuses: 'course-off' },
   ],
   plan: (context) => planChallenge(requireLesson(requireStudent(context.services), context.args.lesson), context),
 })

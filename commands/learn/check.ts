@@ -22,6 +22,6 @@ export default defineCommand({
     en: ['check my (exercise|answer|homework)', 'did I pass the exercise'],
     es: ['revisa mi ejercicio'],
   },
-  examples: [{ say: 'learn check', refuses: 'course-off' }],
+  examples: [{ input: 'learn check', refuses: 'course-off' }],
   plan: (context) => requireOpenPart(context.services).check(context),
 })

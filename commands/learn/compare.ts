@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { defineCommand } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { draw } from '../../src/features/charts/draw.ts'
 import { changeLab } from '../../src/features/course/plans.ts'
@@ -46,7 +46,7 @@ export default defineCommand({
     en: {
       summary: 'Compare Proxmox VE, oVirt and OpenStack with your own weights, from 0 to 5',
       args: labels.en,
-      words: {
+      strings: {
         winner: '{names} wins with {points} points',
         tie: 'Tie with {points} points: {names}',
         method:
@@ -55,14 +55,14 @@ export default defineCommand({
         weight: 'Weight',
         total: 'Weighted total',
       },
-      refusals: {
+      errors: {
         'no-weights': { says: 'At least one weight must be above 0.', hint: 'learn compare installation:5' },
       },
     },
     es: {
       summary: 'Comparar Proxmox VE, oVirt y OpenStack con tus propios pesos, de 0 a 5',
       args: labels.es,
-      words: {
+      strings: {
         winner: 'Gana {names} con {points} puntos',
         tie: 'Empate con {points} puntos: {names}',
         method:
@@ -71,28 +71,28 @@ export default defineCommand({
         weight: 'Peso',
         total: 'Total ponderado',
       },
-      refusals: {
+      errors: {
         'no-weights': { says: 'Al menos un peso debe ser mayor que 0.', hint: 'aprender comparar installation:5' },
       },
     },
   },
-  examples: [{ say: 'learn compare installation:5 scalability:0', answers: true }],
-  plan({ args: weights, asker: { language }, say, services: { student } }) {
-    if (criteria.every((criterion) => weights[criterion] === 0)) throw new Refused('no-weights')
+  examples: [{ input: 'learn compare installation:5 scalability:0', answers: true }],
+  plan({ args: weights, caller: { language }, translate, services: { student } }) {
+    if (criteria.every((criterion) => weights[criterion] === 0)) throw new UserError('no-weights')
 
     const winners = findWinners(weights)
-    const title = say(winners.length === 1 ? 'winner' : 'tie', {
+    const title = translate(winners.length === 1 ? 'winner' : 'tie', {
       names: winners.map(({ name }) => name).join(', '),
       points: totalOf(winners[0]!, weights),
     })
 
-    const columns = [say('criterion'), say('weight'), ...platforms.map(({ name }) => name)]
+    const columns = [translate('criterion'), translate('weight'), ...platforms.map(({ name }) => name)]
     const rows = criteria.map((criterion) => [
       labels[language][criterion],
       `${criterion}:${weights[criterion]}`,
       ...platforms.map(({ scores }) => String(scores[criterion])),
     ])
-    rows.push([say('total'), '-', ...platforms.map((platform) => String(totalOf(platform, weights)))])
+    rows.push([translate('total'), '-', ...platforms.map((platform) => String(totalOf(platform, weights)))])
     const alt = platforms.map((platform) => `${platform.name}: ${totalOf(platform, weights)}`).join(', ')
 
     return changeLab(title, async () => {
@@ -105,7 +105,7 @@ export default defineCommand({
       return {
         title,
         state: 'info',
-        text: say('method'),
+        text: translate('method'),
         table: { columns, rows },
         image: { alt, url: toDataUrl(png) },
       }

@@ -18,7 +18,7 @@ export default defineCommand({
     en: {
       summary: 'Cut the power or the network of a node in your simulated cluster, or pull a disk',
       args: { node: 'Node', what: 'What it loses' },
-      words: {
+      strings: {
         power: '{node} has no power',
         network: '{node} has no network',
         disk: 'One data disk of {node} is pulled out',
@@ -30,7 +30,7 @@ export default defineCommand({
     es: {
       summary: 'Cortar la energía o la red de un nodo de tu clúster simulado, o sacarle un disco',
       args: { node: 'Nodo', what: 'Qué pierde: power (energía), network (red) o disk (un disco)' },
-      words: {
+      strings: {
         power: '{node} está sin energía',
         network: '{node} está sin red',
         disk: 'Un disco de datos de {node} está fuera',
@@ -46,20 +46,20 @@ export default defineCommand({
     isChange: true,
   },
   examples: [
-    { say: 'learn cut pve3', refuses: 'course-off' },
-    { say: 'learn cut pve3 network', refuses: 'course-off' },
+    { input: 'learn cut pve3', refuses: 'course-off' },
+    { input: 'learn cut pve3 network', refuses: 'course-off' },
   ],
-  plan({ args, say, services }) {
+  plan({ args, translate, services }) {
     const { cluster } = requireStudent(services)
     const node = findAnyNode(cluster.nodes(), args.node, practiceCluster).name
-    const title = say(args.what, { node })
+    const title = translate(args.what, { node })
     return changeLab(title, async () => {
       cluster.change({ kind: `cut-${args.what}`, node })
       return {
         title,
         state: 'ok',
-        text: say('watch', { node }),
-        actions: [commandButton(`learn restore ${node}`, say('restore', { node }))],
+        text: translate('watch', { node }),
+        actions: [commandButton(`learn restore ${node}`, translate('restore', { node }))],
       }
     })
   },

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { findRunningAttempt, isHandedIn } from '../../src/features/course/exam/attempt.ts'
 import { examPart } from '../../src/features/course/exam/exam-part.ts'
@@ -19,7 +19,7 @@ export default defineCommand({
     en: {
       summary: 'Take the exam: find and repair three faults in a night on call',
       args: { what: 'Hand in (finish), or see your last result. Default: start the exam, or show it again' },
-      refusals: {
+      errors: {
         'no-result': {
           says: 'You have not handed in an exam, and none is open.',
           hint: 'learn exam',
@@ -35,7 +35,7 @@ export default defineCommand({
     es: {
       summary: 'Dar el examen: encontrar y reparar tres fallas en una noche de guardia',
       args: { what: 'Entregar (finish) o ver tu última nota (result). Por defecto: empezarlo o volver a verlo' },
-      refusals: {
+      errors: {
         'no-result': {
           says: 'No has entregado ningún examen ni tienes uno abierto.',
           hint: 'learn exam',
@@ -55,11 +55,11 @@ export default defineCommand({
     isChange: true,
   },
   examples: [
-    { say: 'learn exam', refuses: 'course-off' },
-    { say: 'learn exam finish', refuses: 'course-off' },
+    { input: 'learn exam', refuses: 'course-off' },
+    { input: 'learn exam finish', refuses: 'course-off' },
   ],
   plan(context) {
-    const { args, asker, services } = context
+    const { args, caller, services } = context
     const progress = requireStudent(services).progress()
     const running = findRunningAttempt(progress)
 
@@ -67,8 +67,8 @@ export default defineCommand({
     if (args.what === 'finish' && running) return planFinish(running, context)
 
     const { exams = [] } = progress
-    if (exams.some(isHandedIn)) return answer(resultCard(exams, asker.language))
-    if (running) throw new Refused('exam-not-handed-in')
-    throw new Refused('no-result')
+    if (exams.some(isHandedIn)) return answer(resultCard(exams, caller.language))
+    if (running) throw new UserError('exam-not-handed-in')
+    throw new UserError('no-result')
   },
 })

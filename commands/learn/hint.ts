@@ -22,6 +22,6 @@ export default defineCommand({
     en: ['(|give me a|another) hint', 'stuck on the lesson'],
     es: ['(|dame una|otra) pista'],
   },
-  examples: [{ say: 'learn hint', refuses: 'course-off' }],
+  examples: [{ input: 'learn hint', refuses: 'course-off' }],
   plan: (context) => requireOpenPart(context.services).hint(context),
 })

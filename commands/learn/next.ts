@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { learnButtons } from '../../src/features/course/cards.ts'
 import { guidedQuestionCard, planLesson } from '../../src/features/course/parts/guided.ts'
 import {
@@ -25,14 +25,14 @@ export default defineCommand({
     en: {
       summary: 'Go on to the next lesson',
       args: {},
-      words: {
+      strings: {
         complete: 'You have passed all {count} lessons',
         practice:
           'The cluster is still yours to practice on. Add `--explain` to a command to see how it is done in Proxmox itself.',
         exam: 'The exam is a night on call: `/pve learn exam`',
         extra: 'Optional lesson: {title}. `/pve learn start {number}`',
       },
-      refusals: {
+      errors: {
         'lesson-not-passed': {
           says: 'You have not passed lesson {number} yet.',
           hint: '`learn check` says what is missing. To skip it, choose another lesson from `learn progress`.',
@@ -43,14 +43,14 @@ export default defineCommand({
     es: {
       summary: 'Pasar a la siguiente lección',
       args: {},
-      words: {
+      strings: {
         complete: 'Aprobaste las {count} lecciones',
         practice:
           'El clúster sigue siendo tuyo para practicar. Agrega `--explain` a un comando para ver cómo se hace directamente en Proxmox.',
         exam: 'El examen es una noche de guardia: `/pve learn exam`',
         extra: 'Lección opcional: {title}. `/pve aprender empezar {number}`',
       },
-      refusals: {
+      errors: {
         'lesson-not-passed': {
           says: 'Todavía no apruebas la lección {number}.',
           hint: '`aprender comprobar` dice qué falta. Para saltarla, elige otra lección en `aprender progreso`.',
@@ -63,10 +63,10 @@ export default defineCommand({
     en: ['(next|continue the) lesson'],
     es: ['siguiente lección'],
   },
-  examples: [{ say: 'learn next', refuses: 'course-off' }],
+  examples: [{ input: 'learn next', refuses: 'course-off' }],
   plan(context) {
-    const { say, services } = context
-    const { language } = context.asker
+    const { translate, services } = context
+    const { language } = context.caller
     const student = requireStudent(services)
     const { lessons } = student
     const progress = student.progress()
@@ -77,7 +77,7 @@ export default defineCommand({
       // After an exam the cluster is no longer that of the lesson.
       if (progress.part === 'exam') return planLesson(openLesson, context)
       if (resultOf(progress, openLesson).isTaskDone) return answer(guidedQuestionCard(openLesson, lessons, language))
-      throw new Refused('lesson-not-passed', { number: lessonNumber(openLesson, lessons) })
+      throw new UserError('lesson-not-passed', { number: lessonNumber(openLesson, lessons) })
     }
 
     const nextLesson = findNextLesson(progress, lessons)
@@ -85,14 +85,14 @@ export default defineCommand({
 
     const paragraphs = lessons
       .filter((lesson) => !hasPassed(progress, lesson))
-      .map((lesson) => say('extra', { title: lesson.title[language], number: lessonNumber(lesson, lessons) }))
+      .map((lesson) => translate('extra', { title: lesson.title[language], number: lessonNumber(lesson, lessons) }))
     paragraphs.push(...describeOpenChallenges(progress, lessons, language))
-    if (!progress.exams?.length) paragraphs.push(say('exam'))
+    if (!progress.exams?.length) paragraphs.push(translate('exam'))
 
     return answer({
-      title: say('complete', { count: listRequired(lessons).length }),
+      title: translate('complete', { count: listRequired(lessons).length }),
       state: 'ok',
-      text: [...paragraphs, say('practice')].join('\n\n'),
+      text: [...paragraphs, translate('practice')].join('\n\n'),
       fields: listTotals(progress, lessons, language),
       table: lessonsTable(progress, lessons, language),
       actions: learnButtons(['progress'], language),

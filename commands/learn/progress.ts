@@ -14,7 +14,7 @@ export default defineCommand({
     en: {
       summary: 'List the lessons, which of them you have passed, and your grades',
       args: {},
-      words: {
+      strings: {
         title: '{passed} of {count} lessons passed',
         jump: 'Open any lesson by its number: `/pve learn start 1`. That replaces your cluster and keeps your progress.',
       },
@@ -22,7 +22,7 @@ export default defineCommand({
     es: {
       summary: 'Listar las lecciones, cuáles aprobaste y tus notas',
       args: {},
-      words: {
+      strings: {
         title: '{passed} de {count} lecciones aprobadas',
         jump: 'Abre cualquier lección por su número: `/pve aprender empezar 1`. Eso reemplaza tu clúster y conserva tu progreso.',
       },
@@ -32,8 +32,8 @@ export default defineCommand({
     en: ['(lessons|my progress)'],
     es: ['(lecciones|mi progreso)'],
   },
-  examples: [{ say: 'learn progress', refuses: 'course-off' }],
-  plan({ asker: { language }, say, services }) {
+  examples: [{ input: 'learn progress', refuses: 'course-off' }],
+  plan({ caller: { language }, translate, services }) {
     const student = requireStudent(services)
     const { lessons } = student
     const progress = student.progress()
@@ -41,8 +41,8 @@ export default defineCommand({
     const required = listRequired(lessons)
     const passed = required.filter((lesson) => hasPassed(progress, lesson))
     return answer({
-      title: say('title', { passed: passed.length, count: required.length }),
-      text: [say('jump'), ...describeOpenChallenges(progress, lessons, language)].join('\n\n'),
+      title: translate('title', { passed: passed.length, count: required.length }),
+      text: [translate('jump'), ...describeOpenChallenges(progress, lessons, language)].join('\n\n'),
       fields: listTotals(progress, lessons, language),
       table: lessonsTable(progress, lessons, language),
       actions: learnButtons(['start'], language),

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { defineCommand } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
-import { fill } from '../../src/core/language.ts'
+import { UserError } from '../../src/core/errors.ts'
+import { interpolate } from '../../src/core/language.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { findRunningAttempt, saveAttempt } from '../../src/features/course/exam/attempt.ts'
 import { describeDiagnosis, sheetCard } from '../../src/features/course/exam/cards.ts'
@@ -28,7 +28,7 @@ export default defineCommand({
     en: {
       summary: 'Report a fault that you have found in the exam',
       args: { cause: 'What is wrong; none withdraws a report', name: 'The VM, node or storage that has the fault' },
-      refusals: {
+      errors: {
         'no-exam': { says: 'Reports belong to an exam, and you have none open.', hint: 'learn exam', button: 'Exam' },
         'not-a-subject': {
           says: 'That cause cannot be reported of «{given}». This has cost you nothing.',
@@ -45,7 +45,7 @@ export default defineCommand({
     es: {
       summary: 'Reportar una falla que encontraste en el examen',
       args: { cause: 'Qué está mal; none retira un reporte', name: 'La VM, el nodo o el almacenamiento con la falla' },
-      refusals: {
+      errors: {
         'no-exam': {
           says: 'Los reportes son parte de un examen, y no tienes ninguno abierto.',
           hint: 'learn exam',
@@ -65,30 +65,30 @@ export default defineCommand({
     },
   },
   phrases: { en: ['report a fault in the exam'], es: ['reportar una falla del examen'], isChange: true },
-  examples: [{ say: 'learn report frozen web1', refuses: 'course-off' }],
-  plan({ args: { cause, name }, asker: { language }, services }) {
+  examples: [{ input: 'learn report frozen web1', refuses: 'course-off' }],
+  plan({ args: { cause, name }, caller: { language }, services }) {
     const student = requireStudent(services)
     const attempt = findRunningAttempt(student.progress())
-    if (!attempt) throw new Refused('no-exam')
+    if (!attempt) throw new UserError('no-exam')
 
     const allSubjects = listSubjects(drawNight(attempt.seed))
     const subjects = allSubjects.filter(({ kind }) => cause === 'none' || subjectKinds[cause].includes(kind))
     const subject = findSubject(subjects, name)?.name
     if (subject === undefined) {
       const names = subjects.map((candidate) => candidate.name).join(', ')
-      throw new Refused('not-a-subject', { arg: 'name', given: name, names })
+      throw new UserError('not-a-subject', { arg: 'name', given: name, names })
     }
 
     const earlier = attempt.diagnoses?.find((diagnosis) => diagnosis.subject === subject)
     const changed = cause === 'none' ? earlier : { cause, subject }
-    if (!changed) throw new Refused('not-reported', { name: subject })
+    if (!changed) throw new UserError('not-reported', { name: subject })
 
     const diagnoses = (attempt.diagnoses ?? []).filter((diagnosis) => diagnosis !== earlier)
     if (cause !== 'none') diagnoses.push(changed)
-    if (diagnoses.length > maxDiagnoses) throw new Refused('too-many-reports', { max: maxDiagnoses })
+    if (diagnoses.length > maxDiagnoses) throw new UserError('too-many-reports', { max: maxDiagnoses })
 
     const { noted, withdrawn } = examTexts[language].sheet
-    const title = fill(cause === 'none' ? withdrawn : noted, { diagnosis: describeDiagnosis(changed, language) })
+    const title = interpolate(cause === 'none' ? withdrawn : noted, { diagnosis: describeDiagnosis(changed, language) })
     return changeLab(title, async () => {
       await saveAttempt(student, { diagnoses })
       return { ...sheetCard({ ...attempt, diagnoses }, language), title }

@@ -23,6 +23,6 @@ export default defineCommand({
     es: ['reiniciar la lección'],
     isChange: true,
   },
-  examples: [{ say: 'learn reset', refuses: 'course-off' }],
+  examples: [{ input: 'learn reset', refuses: 'course-off' }],
   plan: (context) => requireOpenPart(context.services).reset(context),
 })

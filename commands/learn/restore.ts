@@ -18,7 +18,7 @@ export default defineCommand({
     en: {
       summary: 'Give a node of your simulated cluster its power, network and disk back',
       args: { node: 'Node. Default: all' },
-      words: {
+      strings: {
         title: 'Reconnected: {nodes}',
         nothing: 'Nothing to reconnect on {nodes}',
         watch: 'A node needs a few seconds to come back. Watch it with `/pve status`.',
@@ -27,7 +27,7 @@ export default defineCommand({
     es: {
       summary: 'Devolver la energía, la red y el disco a un nodo de tu clúster simulado',
       args: { node: 'Nodo. Por defecto: todos' },
-      words: {
+      strings: {
         title: 'Reconectaste {nodes}',
         nothing: 'No hay nada que reconectar en {nodes}',
         watch: 'Un nodo tarda unos segundos en volver. Obsérvalo con `/pve estado`.',
@@ -39,23 +39,23 @@ export default defineCommand({
     es: ['reconectar {node} en la lección'],
     isChange: true,
   },
-  examples: [{ say: 'learn restore pve3', refuses: 'course-off' }],
-  plan({ args, say, services }) {
+  examples: [{ input: 'learn restore pve3', refuses: 'course-off' }],
+  plan({ args, translate, services }) {
     const { cluster } = requireStudent(services)
     const chosen =
       args.node === undefined ? cluster.nodes() : [findAnyNode(cluster.nodes(), args.node, practiceCluster)]
     const nodes = chosen.filter((node) => isDisconnected(node) || node.hasPulledDisk).map(({ name }) => name)
     if (nodes.length === 0)
-      return answer({ title: say('nothing', { nodes: chosen.map(({ name }) => name).join(', ') }) })
+      return answer({ title: translate('nothing', { nodes: chosen.map(({ name }) => name).join(', ') }) })
 
-    const title = say('title', { nodes: nodes.join(', ') })
+    const title = translate('title', { nodes: nodes.join(', ') })
     return changeLab(title, async () => {
       for (const node of nodes) {
         cluster.change({ kind: 'restore-disk', node })
         cluster.change({ kind: 'restore-network', node })
         cluster.change({ kind: 'restore-power', node })
       }
-      return { title, state: 'ok', text: say('watch') }
+      return { title, state: 'ok', text: translate('watch') }
     })
   },
 })

@@ -15,7 +15,7 @@ export default defineCommand({
     en: {
       summary: 'Show or change how fast time passes in your simulated cluster',
       args: { speed: 'Simulated seconds per real second. Default: show it' },
-      words: {
+      strings: {
         title: 'The clock of your cluster runs at ×{speed}',
         usage: 'Cards report simulated time. Fast: `/pve learn speed 10`. Real time: `/pve learn speed 1`.',
       },
@@ -23,7 +23,7 @@ export default defineCommand({
     es: {
       summary: 'Mostrar o cambiar qué tan rápido pasa el tiempo en tu clúster simulado',
       args: { speed: 'Segundos simulados por segundo real. Por defecto: mostrarla' },
-      words: {
+      strings: {
         title: 'El reloj de tu clúster va a ×{speed}',
         usage:
           'Las tarjetas muestran el tiempo simulado. Rápido: `/pve aprender velocidad 10`. Tiempo real: `/pve aprender velocidad 1`.',
@@ -35,10 +35,10 @@ export default defineCommand({
     es: ['velocidad de la lección'],
     isChange: true,
   },
-  examples: [{ say: 'learn speed 10', refuses: 'course-off' }],
-  plan({ args: { speed }, say, services }) {
+  examples: [{ input: 'learn speed 10', refuses: 'course-off' }],
+  plan({ args: { speed }, translate, services }) {
     const { cluster } = requireStudent(services)
-    const card = { title: say('title', { speed: speed ?? cluster.speed() }), text: say('usage') }
+    const card = { title: translate('title', { speed: speed ?? cluster.speed() }), text: translate('usage') }
     if (speed === undefined) return answer(card)
     return changeLab(card.title, async () => {
       cluster.setSpeed(speed)

@@ -28,8 +28,8 @@ export default defineCommand({
     es: ['(quiero aprender|empezar el curso|enséñame)', 'lección {number}'],
   },
   examples: [
-    { say: 'learn start', refuses: 'course-off' },
-    { say: 'learn start 1', refuses: 'course-off' },
+    { input: 'learn start', refuses: 'course-off' },
+    { input: 'learn start 1', refuses: 'course-off' },
   ],
   plan(context) {
     const { args, services } = context

@@ -13,10 +13,10 @@ import { verdictTones } from '../../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { isUp } from '../../src/core/evidence/node-liveness.ts'
 import { findAnyNode } from '../../src/core/guests/find.ts'
-import { fill } from '../../src/core/language.ts'
+import { interpolate } from '../../src/core/language.ts'
 import { type Message, withTextForPrograms } from '../../src/core/message.ts'
-import { reads } from '../../src/core/needs.ts'
-import type { ProxmoxPort, Words } from '../../src/core/ports.ts'
+import { readPermissions } from '../../src/core/needs.ts'
+import type { ProxmoxPort, Strings } from '../../src/core/ports.ts'
 import type { HostMeasurements } from '../../src/core/services.ts'
 import { tableOf } from '../../src/core/table.ts'
 import { arg, formatSize } from '../../src/core/values/args.ts'
@@ -27,14 +27,14 @@ export default defineCommand({
   aliases: { es: ['revisar'] },
   role: 'viewer',
   risk: 'reads',
-  needs: [reads.cluster, reads.nodes, reads.guests, reads.storages],
+  permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
   args: z.object({ node: arg.node().optional() }),
   positionals: ['node'],
   text: {
     en: {
       summary: 'Check whether the nodes meet the requirements of Proxmox VE',
       args: { node: 'One node, with the health of its disks. Default: all nodes' },
-      words: {
+      strings: {
         title: 'Nodes of {cluster}: {fail} failed, {warn} warnings, {unknown} unknown',
         titleOne: 'Node {node}: {fail} failed, {warn} warnings, {unknown} unknown',
         outside: 'In no cluster: {names}.',
@@ -43,7 +43,7 @@ export default defineCommand({
     es: {
       summary: 'Revisar si los nodos cumplen los requisitos de Proxmox VE',
       args: { node: 'Un nodo, con la salud de sus discos. Por defecto: todos los nodos' },
-      words: {
+      strings: {
         title: 'Nodos de {cluster}: {fail} fallas, {warn} advertencias, {unknown} desconocidos',
         titleOne: 'Nodo {node}: {fail} fallas, {warn} advertencias, {unknown} desconocidos',
         outside: 'En ningún clúster: {names}.',
@@ -55,11 +55,11 @@ export default defineCommand({
     es: ['revisar los requisitos'],
   },
   examples: [
-    { say: 'node check', answers: true },
-    { say: 'node check pve1', answers: true },
-    { say: 'node check pve9', refuses: 'unknown-node' },
+    { input: 'node check', answers: true },
+    { input: 'node check pve1', answers: true },
+    { input: 'node check pve9', refuses: 'unknown-node' },
   ],
-  async plan({ args, proxmox, cluster, say, services, asker, signal }) {
+  async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
     const { nodes } = await proxmox.resources({ signal })
     const configuredNames = services.hosts.map(({ name }) => name)
     const standaloneNames = configuredNames.filter((name) => !nodes.some((node) => node.name === name))
@@ -83,11 +83,11 @@ export default defineCommand({
     const counts = { fail: countFindings('fail'), warn: countFindings('warn'), unknown: countFindings('unknown') }
 
     const card: Message = {
-      title: say(selectedNode === undefined ? 'title' : 'titleOne', { cluster, node: selectedNode, ...counts }),
+      title: translate(selectedNode === undefined ? 'title' : 'titleOne', { cluster, node: selectedNode, ...counts }),
       state: rateCounts(counts),
-      table: tabulateTopics(findings, standaloneNames, services.words[asker.language]),
+      table: tabulateTopics(findings, standaloneNames, services.strings[caller.language]),
     }
-    if (standaloneNames.length > 0) card.text = say('outside', { names: standaloneNames.join(', ') })
+    if (standaloneNames.length > 0) card.text = translate('outside', { names: standaloneNames.join(', ') })
     return answer(withTextForPrograms(card))
   },
 })
@@ -124,8 +124,8 @@ function rateCounts({
 }
 
 /** Builds one row for each topic: the worst result, what was found, what is required, and what to do. */
-function tabulateTopics(findings: readonly Finding[], standaloneNames: readonly string[], words: Words) {
-  const texts = words.hosts
+function tabulateTopics(findings: readonly Finding[], standaloneNames: readonly string[], strings: Strings) {
+  const texts = strings.hosts
 
   const describeResult = (finding: Finding) => fillFinding(texts.found, finding.found, finding)
 
@@ -144,7 +144,7 @@ function tabulateTopics(findings: readonly Finding[], standaloneNames: readonly 
     const { name, minimum, optimal } = texts.topics[topic]
     return [
       name,
-      { text: words.verdicts[worstVerdict], tone: verdictTones[worstVerdict] },
+      { text: strings.verdicts[worstVerdict], tone: verdictTones[worstVerdict] },
       groupNodesByText(topicFindings, describeResult, texts.all),
       `${minimum} / ${optimal}`,
       groupNodesByText(topicFindings, describeAdvice, texts.all),
@@ -163,7 +163,7 @@ function fillFinding(texts: Record<string, string>, code: string, { node, values
   for (const [key, value] of Object.entries(values)) {
     if (sizeKeys.has(key)) shownValues[key] = formatSize(Number(value))
   }
-  return fill(texts[code] ?? code, { ...shownValues, node })
+  return interpolate(texts[code] ?? code, { ...shownValues, node })
 }
 
 /** Writes one line for all nodes with the same text, such as `pve1, pve3: x86_64`. */

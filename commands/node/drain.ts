@@ -1,16 +1,16 @@
 import { z } from 'zod'
-import { type HaSite, haDecidedOn, refuseWithoutQuorum, sidOf } from '../../src/cluster/guests/ha-state.ts'
-import type { SiteFacts } from '../../src/cluster/guests/prediction.ts'
+import { type HaSnapshot, haDecidedOn, refuseWithoutQuorum, sidOf } from '../../src/cluster/guests/ha-state.ts'
+import type { PlacementFacts } from '../../src/cluster/guests/prediction.ts'
 import { judgeIntake } from '../../src/cluster/guests/receiving-nodes.ts'
-import { planDrain, type Stay } from '../../src/cluster/ha/drain.ts'
+import { planDrain, type StayingGuest } from '../../src/cluster/ha/drain.ts'
 import { readMigrationFacts } from '../../src/cluster/ha/migration.ts'
 import { failbackLine, findFailbacksToDisable } from '../../src/cluster/nodes/maintenance/failback.ts'
 import { describeMove, describeStay, moveLine } from '../../src/cluster/nodes/maintenance/move-guests.ts'
-import { answer, defineCommand, run } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { answer, defineCommand, planJob } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { findNode, readResources } from '../../src/core/guests/find.ts'
-import { fill } from '../../src/core/language.ts'
-import { reads } from '../../src/core/needs.ts'
+import { interpolate } from '../../src/core/language.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { arg } from '../../src/core/values/args.ts'
 import nodeDrain from '../../workers/nodes/node-drain.ts'
 
@@ -19,14 +19,14 @@ export default defineCommand({
   aliases: { es: ['vaciar'] },
   role: 'operator',
   risk: 'endangers',
-  needs: [reads.cluster, reads.nodes, reads.guests, reads.storages],
+  permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
   args: z.object({ node: arg.node(), local: arg.boolean().prefault('false') }),
   positionals: ['node'],
   text: {
     en: {
       summary: 'Migrate all guests off a node',
       args: { node: 'The node', local: 'Also migrate guests with disks on local storage; their disks are copied' },
-      words: {
+      strings: {
         title: 'Drain node {node}: {moves} guests migrate, {stays} stay',
         empty: 'Node {node} has no guests to migrate',
         failbacks: 'Failback disabled',
@@ -43,7 +43,7 @@ export default defineCommand({
           'Maintenance mode is not available in the API. On any node: ha-manager crm-command node-maintenance enable {node}',
         click: 'Right-click node {node} in the tree on the left, then "Bulk Migrate"',
       },
-      refusals: {
+      errors: {
         'nothing-moves': { says: 'No guest on {node} can be migrated: {stays}.', hint: '{next}' },
       },
     },
@@ -53,7 +53,7 @@ export default defineCommand({
         node: 'El nodo',
         local: 'Migrar también los guests con discos en almacenamiento local; sus discos se copian',
       },
-      words: {
+      strings: {
         title: 'Vaciar el nodo {node}: {moves} guests migran, {stays} se quedan',
         empty: 'El nodo {node} no tiene guests que migrar',
         failbacks: 'Failback desactivado',
@@ -70,7 +70,7 @@ export default defineCommand({
           'El modo de mantenimiento no está en la API. En cualquier nodo: ha-manager crm-command node-maintenance enable {node}',
         click: 'Clic derecho en el nodo {node} en el árbol de la izquierda, luego «Bulk Migrate»',
       },
-      refusals: {
+      errors: {
         'nothing-moves': {
           says: 'No se puede migrar ningún guest de {node}: {stays}.',
           hint: '{next}',
@@ -92,46 +92,51 @@ export default defineCommand({
     es: ['vaciar {node}', '(sacar|mover) todo de {node}', 'poner {node} en mantenimiento'],
   },
   examples: [
-    { say: 'node drain pve3', plans: 'node-drain' },
-    { say: 'node drain pve1 local:true', plans: 'node-drain' },
-    { say: 'node drain pve9', refuses: 'unknown-node' },
+    { input: 'node drain pve3', plans: 'node-drain' },
+    { input: 'node drain pve1 local:true', plans: 'node-drain' },
+    { input: 'node drain pve9', refuses: 'unknown-node' },
   ],
-  async plan({ args, proxmox, cluster, say, services, asker, signal }) {
-    const words = services.words[asker.language]
+  async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
+    const strings = services.strings[caller.language]
     const { nodes } = await readResources(proxmox, signal)
     const drainedNodes = (await services.drains.list(cluster)).map((drain) => drain.node)
     const node = findNode(nodes, args.node, cluster).name
 
     const facts = await readMigrationFacts(proxmox, (guest) => guest.node === node, signal)
-    const { ha } = facts.site
+    const { ha } = facts.snapshot
     refuseWithoutQuorum(ha, cluster)
 
     const { moves, stays } = planDrain(facts, node, { copies: args.local, avoid: drainedNodes })
-    const stayFields = [...stays, ...listTemplates(ha, node)].map((stay) => describeStay(stay, node, words))
+    const stayFields = [...stays, ...listTemplates(ha, node)].map((stay) => describeStay(stay, node, strings))
 
     const hasNoGuests = moves.length === 0 && stays.length === 0
     if (hasNoGuests && drainedNodes.includes(node)) {
-      return answer({ title: say('empty', { node }), text: fill(words.hosts.drained, { node }), state: 'ok' })
+      return answer({
+        title: translate('empty', { node }),
+        text: interpolate(strings.hosts.drained, { node }),
+        state: 'ok',
+      })
     }
 
     if (moves.length === 0 && stays.length > 0) {
       const wouldCopyingHelp = !args.local && stays.some(({ why }) => why === 'local-disk')
       const next = wouldCopyingHelp ? `node drain ${node} local:true` : `node status ${node}`
       const reasons = stayFields.map(({ name, value }) => `${name} ${value}`).join('; ')
-      throw new Refused('nothing-moves', { node, stays: reasons, next })
+      throw new UserError('nothing-moves', { node, stays: reasons, next })
     }
 
     const failbacks = findFailbacksToDisable(ha, moves)
     const ids = failbacks.map(({ id }) => id).join(', ')
 
-    const shows = [...moves.map((move) => describeMove(move, words)), ...stayFields]
-    if (failbacks.length > 0) shows.push({ name: say('failbacks'), value: say('failbacksAre', { ids, node }) })
-    shows.push({ name: say('afterwards'), value: say('afterwardsIs', { node }) })
-    shows.push({ name: say('maintenance'), value: say('maintenanceIs', { node }) })
+    const fields = [...moves.map((move) => describeMove(move, strings)), ...stayFields]
+    if (failbacks.length > 0)
+      fields.push({ name: translate('failbacks'), value: translate('failbacksAre', { ids, node }) })
+    fields.push({ name: translate('afterwards'), value: translate('afterwardsIs', { node }) })
+    fields.push({ name: translate('maintenance'), value: translate('maintenanceIs', { node }) })
 
     const warnings: string[] = []
-    if (ha.groups !== undefined && failbacks.length > 0) warnings.push(say('groups', { ids }))
-    if (mayGetGuestsBack(facts.site, node)) warnings.push(say('rebalances', { node }))
+    if (ha.groups !== undefined && failbacks.length > 0) warnings.push(translate('groups', { ids }))
+    if (mayGetGuestsBack(facts.snapshot, node)) warnings.push(translate('rebalances', { node }))
 
     const shell = [
       ...failbacks.map((place) => failbackLine(place, { isOn: false })),
@@ -139,25 +144,25 @@ export default defineCommand({
       'pvesh get /cluster/resources --type vm',
     ]
 
-    return run(nodeDrain.job({ node, failbacks, moves: moves.map(({ bounces, ...move }) => move) }), {
-      title: say('title', { node, moves: moves.length, stays: stayFields.length }),
+    return planJob(nodeDrain.job({ node, failbacks, moves: moves.map(({ bounces, ...move }) => move) }), {
+      title: translate('title', { node, moves: moves.length, stays: stayFields.length }),
       node,
-      shows,
+      fields,
       warnings,
-      explain: { shell, clicks: [say('click', { node })] },
+      explain: { shell, clicks: [translate('click', { node })] },
       state: { ha: haDecidedOn(ha), moves, stays },
     })
   },
 })
 
 /** Templates do not run, so a drain leaves them on their node. */
-function listTemplates({ guests }: HaSite, node: string): Stay[] {
+function listTemplates({ guests }: HaSnapshot, node: string): StayingGuest[] {
   const templates = guests.filter((guest) => guest.node === node && guest.template)
   return templates.map((template) => ({ sid: sidOf(template), name: template.name, why: 'template', key: '' }))
 }
 
 /** Proxmox knows nothing of a drain, and an empty node is the best choice of its scheduler. */
-function mayGetGuestsBack({ ha, options = {} }: SiteFacts, node: string): boolean {
+function mayGetGuestsBack({ ha, options = {} }: PlacementFacts, node: string): boolean {
   const { scheduler = 'basic', rebalancesOnStart = false, rebalancesByLoad = false } = options
   const isRebalancing = rebalancesOnStart || (rebalancesByLoad && scheduler !== 'basic')
   return isRebalancing && ha.managed.length > 0 && judgeIntake(ha, node) === 'open'

@@ -4,7 +4,7 @@ import { answer, defineCommand } from '../../src/core/command.ts'
 import { isWorking } from '../../src/core/evidence/guest-condition.ts'
 import { hasStatistics, isUp } from '../../src/core/evidence/node-liveness.ts'
 import { readResources } from '../../src/core/guests/find.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { tableOf } from '../../src/core/table.ts'
 
 /** Lists the nodes with their load. Values of offline nodes are outdated, so they are shown as unknown. */
@@ -12,18 +12,18 @@ export default defineCommand({
   aliases: { es: ['listar'] },
   role: 'viewer',
   risk: 'reads',
-  needs: [reads.nodes, reads.guests],
+  permissions: [readPermissions.nodes, readPermissions.guests],
   args: z.object({}),
   text: {
     en: {
       summary: 'List the nodes with their load',
       args: {},
-      words: { title: 'Nodes of {cluster}: {online} of {count} online' },
+      strings: { title: 'Nodes of {cluster}: {online} of {count} online' },
     },
     es: {
       summary: 'Listar los nodos con su carga',
       args: {},
-      words: { title: 'Nodos de {cluster}: {online} de {count} en línea' },
+      strings: { title: 'Nodos de {cluster}: {online} de {count} en línea' },
     },
   },
   phrases: {
@@ -37,10 +37,10 @@ export default defineCommand({
     ],
     es: ['(nodos|servidores)', 'qué nodo tiene más memoria libre'],
   },
-  examples: [{ say: 'node list', answers: true }],
-  async plan({ proxmox, cluster, say, services, asker, signal }) {
-    const words = services.words[asker.language]
-    const { labels } = words
+  examples: [{ input: 'node list', answers: true }],
+  async plan({ proxmox, cluster, translate, services, caller, signal }) {
+    const strings = services.strings[caller.language]
+    const { labels } = strings
     const [{ nodes, guests }, drains] = await Promise.all([
       readResources(proxmox, signal),
       services.drains.list(cluster),
@@ -51,11 +51,11 @@ export default defineCommand({
       const nodeGuests = guests.filter((guest) => guest.node === node.name && !guest.template)
       const runningCount = nodeGuests.filter(isWorking).length
       const guestCount = hasStatistics(node) ? `${runningCount} / ${nodeGuests.length}` : String(nodeGuests.length)
-      return [...nodeRow(node, drains, words), guestCount]
+      return [...nodeRow(node, drains, strings), guestCount]
     })
 
     return answer({
-      title: say('title', { cluster, online: onlineCount, count: nodes.length }),
+      title: translate('title', { cluster, online: onlineCount, count: nodes.length }),
       state: onlineCount === nodes.length ? 'info' : 'warning',
       table: tableOf([labels.node, labels.status, labels.cpu, labels.memory, labels.uptime, labels.guests], rows),
     })

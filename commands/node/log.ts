@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { logPrivilege } from '../../src/cluster/access/log-access.ts'
 import { readBootTime, readEndedBoot } from '../../src/cluster/nodes/logs/previous-boot.ts'
-import { mostLogLines, type NodeLog, readNodeLog } from '../../src/cluster/nodes/logs/read-log.ts'
+import { maxLogLines, type NodeLog, readNodeLog } from '../../src/cluster/nodes/logs/read-log.ts'
 import {
   describeLogZone,
   describeMissingPrivilege,
@@ -9,25 +9,25 @@ import {
   formatTokenId,
 } from '../../src/cluster/nodes/logs/show-log.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { findNode, readResources } from '../../src/core/guests/find.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { formatDuration } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
 import type { Proxmox } from '../../src/proxmox/port.ts'
 
 const defaultSeconds = 3600
 /** The node reads all of a window to count its lines. */
-const mostSeconds = 7 * 86_400
+const maxSeconds = 7 * 86_400
 /** Slack and Discord show about this much of a log, so a longer one is attached too. */
-const mostShownCharacters = 2000
+const maxShownCharacters = 2000
 
 /** Shows the end of a node's system log, without secrets. A log tells of all guests and users, so viewers may not read it. */
 export default defineCommand({
   aliases: { es: ['registro'] },
   role: 'operator',
   risk: 'reads',
-  needs: [reads.nodes, { path: '/nodes/{node}', privileges: [logPrivilege] }],
+  permissions: [readPermissions.nodes, { path: '/nodes/{node}', privileges: [logPrivilege] }],
   args: z.object({
     node: arg.node(),
     since: arg.lifetime().optional(),
@@ -48,7 +48,7 @@ export default defineCommand({
         search: 'Only lines with this text, among the last 2000',
         boot: 'previous: the end of the log before the last boot',
       },
-      words: {
+      strings: {
         title: 'Log of {node}, last {time}',
         titlePrevious: 'Log of {node} before its last boot',
         empty: 'It has no such lines.',
@@ -56,7 +56,7 @@ export default defineCommand({
         searched: 'The log is longer: only its last {count} lines were searched.',
         denied: 'Quorum may not read the log of {node}',
       },
-      refusals: {
+      errors: {
         'log-too-far': { says: 'Quorum reads at most the last 7 days of a log.', hint: 'node log {node} since:7d' },
         'log-since-and-boot': {
           says: 'The log before the last boot is read from its end, so it takes no time span.',
@@ -82,7 +82,7 @@ export default defineCommand({
         search: 'Solo líneas con este texto, entre las últimas 2000',
         boot: 'anterior: el final del registro antes del último arranque',
       },
-      words: {
+      strings: {
         title: 'Registro de {node} desde hace {time}',
         titlePrevious: 'Registro de {node} antes de su último arranque',
         empty: 'No tiene líneas así.',
@@ -90,7 +90,7 @@ export default defineCommand({
         searched: 'El registro es más largo: solo se buscó en sus últimas {count} líneas.',
         denied: 'Quorum no tiene permiso para leer el registro de {node}',
       },
-      refusals: {
+      errors: {
         'log-too-far': {
           says: 'Quorum lee como máximo los últimos 7 días de un registro.',
           hint: 'node log {node} since:7d',
@@ -115,26 +115,26 @@ export default defineCommand({
     es: ['(registro|bitácora) de {node}', 'registro del sistema de {node}'],
   },
   examples: [
-    { say: 'node log pve1', answers: true },
-    { say: 'node log pve1 service:corosync since:2d lines:50', answers: true },
-    { say: 'node log pve1 boot:previous', answers: true },
-    { say: 'node log pve1 since:30d', refuses: 'log-too-far' },
+    { input: 'node log pve1', answers: true },
+    { input: 'node log pve1 service:corosync since:2d lines:50', answers: true },
+    { input: 'node log pve1 boot:previous', answers: true },
+    { input: 'node log pve1 since:30d', refuses: 'log-too-far' },
   ],
-  async plan({ args, proxmox, cluster, say, asker, signal }) {
+  async plan({ args, proxmox, cluster, translate, caller, signal }) {
     const { nodes } = await readResources(proxmox, signal)
     const node = findNode(nodes, args.node, cluster).name
     const { since = defaultSeconds, service, search, boot } = args
 
-    if (since > mostSeconds) throw new Refused('log-too-far', { node })
-    if (boot === 'previous' && args.since !== undefined) throw new Refused('log-since-and-boot', { node })
+    if (since > maxSeconds) throw new UserError('log-too-far', { node })
+    if (boot === 'previous' && args.since !== undefined) throw new UserError('log-since-and-boot', { node })
     if (service !== undefined && !/^\w[\w@.:-]*$/.test(service))
-      throw new Refused('log-service', { node, given: service })
+      throw new UserError('log-service', { node, given: service })
 
     const log = await readLog(proxmox, node, { since, service, boot }, signal)
-    if (log.outcome === 'no-answer') throw new Refused('log-no-answer', { node })
+    if (log.outcome === 'no-answer') throw new UserError('log-no-answer', { node })
     if (log.outcome === 'no-privilege') {
-      const fields = describeMissingPrivilege(formatTokenId(proxmox.identity), asker.language)
-      return answer({ title: say('denied', { node }), state: 'warning', fields })
+      const fields = describeMissingPrivilege(formatTokenId(proxmox.identity), caller.language)
+      return answer({ title: translate('denied', { node }), state: 'warning', fields })
     }
 
     // The search sees the lines without their secrets, so it cannot be used to guess one.
@@ -143,22 +143,22 @@ export default defineCommand({
     const matches = lines
       .filter(({ program, pid }) => service !== 'kernel' || (program === 'kernel' && pid === undefined))
       .filter(({ program, text }) => `${program}: ${text}`.toLowerCase().includes(wantedText))
-    const shown = formatLogLines(matches.slice(-args.lines), asker)
+    const shown = formatLogLines(matches.slice(-args.lines), caller)
 
     const notes: string[] = []
     const isFilteredHere = search !== undefined || service === 'kernel'
-    if (shown.length === 0) notes.push(say('empty'))
-    if (shown.length < matches.length) notes.push(say('lastLines', { count: shown.length }))
-    if (isCut && isFilteredHere) notes.push(say('searched', { count: mostLogLines }))
+    if (shown.length === 0) notes.push(translate('empty'))
+    if (shown.length < matches.length) notes.push(translate('lastLines', { count: shown.length }))
+    if (isCut && isFilteredHere) notes.push(translate('searched', { count: maxLogLines }))
 
-    const title = say(boot === 'previous' ? 'titlePrevious' : 'title', { node, time: formatDuration(since) })
+    const title = translate(boot === 'previous' ? 'titlePrevious' : 'title', { node, time: formatDuration(since) })
     const card: Answer = { title }
     if (notes.length > 0) card.text = notes.join(' ')
     if (shown.length === 0) return answer(card)
 
-    const fileText = `${[`${title} (${asker.tz})`, ...shown].join('\n')}\n`
-    if (fileText.length > mostShownCharacters) card.files = [{ name: `${node}-log.txt`, text: fileText }]
-    return answer({ ...card, fields: [describeLogZone(asker)], log: shown })
+    const fileText = `${[`${title} (${caller.tz})`, ...shown].join('\n')}\n`
+    if (fileText.length > maxShownCharacters) card.files = [{ name: `${node}-log.txt`, text: fileText }]
+    return answer({ ...card, fields: [describeLogZone(caller)], log: shown })
   },
 })
 

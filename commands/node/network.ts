@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { type HaSite, readHa, refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
+import { type HaSnapshot, readHa, refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
 import { describeInterface } from '../../src/cluster/nodes/network/network.ts'
 import {
   type InterfaceRequest,
@@ -8,18 +8,18 @@ import {
   readAddresses,
   splitList,
 } from '../../src/cluster/nodes/network/network-plan.ts'
-import { type Answer, answer, defineCommand, run } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { type Answer, answer, defineCommand, planJob } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { listUpNodes } from '../../src/core/evidence/node-liveness.ts'
 import { findNode } from '../../src/core/guests/find.ts'
 import type { Values } from '../../src/core/language.ts'
 import type { Field } from '../../src/core/message.ts'
-import { reads } from '../../src/core/needs.ts'
-import type { Words } from '../../src/core/ports.ts'
+import { readPermissions } from '../../src/core/needs.ts'
+import type { Strings } from '../../src/core/ports.ts'
 import { arg } from '../../src/core/values/args.ts'
 import nodeNetwork from '../../workers/nodes/node-network.ts'
 
-type Say = (key: 'list' | 'pending' | 'iface' | 'is' | 'up', values?: Values) => string
+type Translate = (key: 'list' | 'pending' | 'iface' | 'is' | 'up', values?: Values) => string
 
 const bondModes = [
   'balance-rr',
@@ -36,7 +36,7 @@ export default defineCommand({
   aliases: { es: ['red'] },
   role: 'admin',
   risk: 'endangers',
-  needs: [reads.cluster, reads.nodes, reads.guests],
+  permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests],
   args: z.object({
     nodes: arg.text().optional(),
     iface: arg.text().optional(),
@@ -74,7 +74,7 @@ export default defineCommand({
         remove: 'Remove the interface',
         console: 'Somebody is at the console of the node and can revert the change',
       },
-      words: {
+      strings: {
         list: 'Network of {nodes}',
         iface: 'Interface',
         is: 'Settings',
@@ -89,7 +89,7 @@ export default defineCommand({
         clickEdit: 'On {node}: System → Network, select {iface}, "Edit": {after}; then "Apply Configuration"',
         clickRemove: 'On {node}: System → Network, select {iface}, "Remove"; then "Apply Configuration"',
       },
-      refusals: {
+      errors: {
         'network-gateway-taken': {
           says: '{node} already has the default gateway {gateway} on {owner}, and a node can have only one.',
           hint: 'Leave out gateway:.',
@@ -114,7 +114,7 @@ export default defineCommand({
         remove: 'Eliminar la interfaz',
         console: 'Hay alguien en la consola del nodo que puede revertir el cambio',
       },
-      words: {
+      strings: {
         list: 'Red de {nodes}',
         iface: 'Interfaz',
         is: 'Ajustes',
@@ -130,7 +130,7 @@ export default defineCommand({
         clickEdit: 'En {node}: System → Network, selecciona {iface}, «Edit»: {after}; luego «Apply Configuration»',
         clickRemove: 'En {node}: System → Network, selecciona {iface}, «Remove»; luego «Apply Configuration»',
       },
-      refusals: {
+      errors: {
         'network-gateway-taken': {
           says: '{node} ya tiene la puerta de enlace predeterminada {gateway} en {owner}, y un nodo solo puede tener una.',
           hint: 'Omite gateway:.',
@@ -143,16 +143,16 @@ export default defineCommand({
     es: ['red de {node}?'],
   },
   examples: [
-    { say: 'node network', answers: true },
-    { say: 'node network pve3 vmbr1 type:bridge ports:eno2', plans: 'node-network' },
+    { input: 'node network', answers: true },
+    { input: 'node network pve3 vmbr1 type:bridge ports:eno2', plans: 'node-network' },
     {
-      say: 'node network pve3 vmbr1 type:bridge address:10.6.0.3/24 gateway:10.6.0.1',
+      input: 'node network pve3 vmbr1 type:bridge address:10.6.0.3/24 gateway:10.6.0.1',
       refuses: 'network-gateway-taken',
     },
-    { say: 'node network pve3 vmbr0 mtu:9000', refuses: 'network-carries' },
-    { say: 'node network pve3 vmbr7', refuses: 'network-type' },
+    { input: 'node network pve3 vmbr0 mtu:9000', refuses: 'network-carries' },
+    { input: 'node network pve3 vmbr7', refuses: 'network-type' },
   ],
-  async plan({ args, proxmox, cluster, say, asker, services, signal }) {
+  async plan({ args, proxmox, cluster, translate, caller, services, signal }) {
     const { iface, remove } = args
     const ha = await readHa(proxmox, signal)
     const nodes =
@@ -162,12 +162,12 @@ export default defineCommand({
     const networks = await Promise.all(
       nodes.map(async (node) => ({ node, ...(await proxmox.hostNetwork(node, { signal })) })),
     )
-    if (iface === undefined) return answer(listNetworks(networks, say, services.words[asker.language]))
+    if (iface === undefined) return answer(listNetworks(networks, translate, services.strings[caller.language]))
 
     refuseWithoutQuorum(ha, cluster)
-    if (args.nodes === undefined) throw new Refused('network-which')
+    if (args.nodes === undefined) throw new UserError('network-which')
     if (args.address !== undefined && nodes.length > 1) {
-      throw new Refused('network-one-address', { node: nodes[0], iface, address: args.address })
+      throw new UserError('network-one-address', { node: nodes[0], iface, address: args.address })
     }
 
     const settings = {
@@ -194,30 +194,30 @@ export default defineCommand({
 
     const changes = nodePlans.filter(({ isDone }) => !isDone)
     const [first] = changes
-    if (!first) throw new Refused('network-so-already', { iface, nodes: nodes.join(',') })
+    if (!first) throw new UserError('network-so-already', { iface, nodes: nodes.join(',') })
 
     // The job makes the same change on all nodes.
     const mismatch = changes.find(({ change }) => change.type !== first.change.type)
-    if (mismatch) throw new Refused('network-other-type', { node: mismatch.node, iface, type: mismatch.change.type })
+    if (mismatch) throw new UserError('network-other-type', { node: mismatch.node, iface, type: mismatch.change.type })
 
-    const warnings = [say('one')]
+    const warnings = [translate('one')]
     for (const { node, isCritical } of changes) {
-      if (isCritical) warnings.push(say('carries', { node, iface }))
+      if (isCritical) warnings.push(translate('carries', { node, iface }))
     }
     for (const { node } of changes) {
-      if (ha.manager?.lrms[node]?.state === 'active') warnings.push(say('watched', { node }))
+      if (ha.manager?.lrms[node]?.state === 'active') warnings.push(translate('watched', { node }))
     }
 
     const clicks = changes.map(({ node, isNew, after }) => {
-      if (remove) return say('clickRemove', { node, iface })
-      return say(isNew ? 'clickCreate' : 'clickEdit', { node, iface, after })
+      if (remove) return translate('clickRemove', { node, iface })
+      return translate(isNew ? 'clickCreate' : 'clickEdit', { node, iface, after })
     })
 
     const statesBefore = changes.map(({ node, before }) => ({ node, was: before }))
-    return run(nodeNetwork.job({ nodes: statesBefore, remove, change: first.change }), {
-      title: say('title', { iface, nodes: changes.map(({ node }) => node).join(', ') }),
+    return planJob(nodeNetwork.job({ nodes: statesBefore, remove, change: first.change }), {
+      title: translate('title', { iface, nodes: changes.map(({ node }) => node).join(', ') }),
       node: first.node,
-      shows: changes.map(({ node, before, after }) => ({ name: node, value: `${before} → ${after}` })),
+      fields: changes.map(({ node, before, after }) => ({ name: node, value: `${before} → ${after}` })),
       warnings,
       explain: {
         shell: changes.flatMap(({ node, shell }) => [shell, `pvesh set /nodes/${node}/network`]),
@@ -228,34 +228,34 @@ export default defineCommand({
   },
 })
 
-function listNetworks(networks: readonly NodeNetwork[], say: Say, words: Words): Answer {
+function listNetworks(networks: readonly NodeNetwork[], translate: Translate, strings: Strings): Answer {
   const fields: Field[] = []
   const rows: string[][] = []
 
   for (const { node, interfaces, changes } of networks) {
-    if (changes !== undefined) fields.push({ name: say('pending', { node }), value: changes })
+    if (changes !== undefined) fields.push({ name: translate('pending', { node }), value: changes })
     for (const entry of interfaces) {
-      rows.push([node, entry.iface, describeInterface(entry), entry.active ? words.say.yes : words.say.no])
+      rows.push([node, entry.iface, describeInterface(entry), entry.active ? strings.common.yes : strings.common.no])
     }
   }
 
   return {
-    title: say('list', { nodes: networks.map(({ node }) => node).join(', ') }),
+    title: translate('list', { nodes: networks.map(({ node }) => node).join(', ') }),
     fields,
-    table: { columns: [words.labels.node, say('iface'), say('is'), say('up')], rows },
+    table: { columns: [strings.labels.node, translate('iface'), translate('is'), translate('up')], rows },
   }
 }
 
 function refuseSecondGateway({ node, interfaces }: NodeNetwork, iface: string): void {
   const owner = interfaces.find((other) => other.iface !== iface && other.gateway !== undefined)
-  if (owner) throw new Refused('network-gateway-taken', { node, owner: owner.iface, gateway: owner.gateway })
+  if (owner) throw new UserError('network-gateway-taken', { node, owner: owner.iface, gateway: owner.gateway })
 }
 
 /** HA does not run a guest in these states, so its node may lose the network. */
 const idleHaStates = ['stopped', 'disabled', 'ignored']
 
-function refuseIfHaGuestsRun({ entries }: HaSite, node: string): void {
+function refuseIfHaGuestsRun({ entries }: HaSnapshot, node: string): void {
   const haGuests = entries.filter((entry) => entry.type === 'service' && entry.node === node)
   const sids = haGuests.filter(({ state = '' }) => !idleHaStates.includes(state)).map(({ sid }) => sid)
-  if (sids.length > 0) throw new Refused('network-drain-first', { node, sids: sids.join(', ') })
+  if (sids.length > 0) throw new UserError('network-drain-first', { node, sids: sids.join(', ') })
 }

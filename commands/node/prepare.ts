@@ -1,9 +1,9 @@
 import { z } from 'zod'
 import { answerKeys } from '../../src/cluster/nodes/install/answer-file.ts'
 import type { InstallSettings } from '../../src/cluster/nodes/install/install.ts'
-import { act, answer, defineCommand } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
-import { moment } from '../../src/core/time.ts'
+import { answer, defineCommand, planAction } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
+import { timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
 
 const minutesByDuration = { '15m': 15, '30m': 30, '1h': 60, '2h': 120 } as const
@@ -66,7 +66,7 @@ export default defineCommand({
         gateway: 'Gateway',
         dns: 'DNS server',
       },
-      words: {
+      strings: {
         title: 'Install {host} unattended: it may fetch its answer file for {open}',
         missing: 'Missing settings',
         given: 'Settings',
@@ -86,7 +86,7 @@ export default defineCommand({
         erases: 'All data on disk {disk} of {host} will be lost.',
         byHand: 'Write answer.toml yourself and put it on the installation medium',
       },
-      refusals: {
+      errors: {
         'no-install-listener': {
           says: 'Unattended installation is not configured.',
           hint: 'In quorum.yaml: http: { install: { listen: 10.0.0.10:8486, url: "https://10.0.0.10:8486" } }',
@@ -113,7 +113,7 @@ export default defineCommand({
         gateway: 'Puerta de enlace',
         dns: 'Servidor DNS',
       },
-      words: {
+      strings: {
         title: 'Instalar {host} sin atención: puede descargar su archivo de respuestas durante {open}',
         missing: 'Ajustes que faltan',
         given: 'Ajustes',
@@ -133,7 +133,7 @@ export default defineCommand({
         erases: 'Se perderán todos los datos del disco {disk} de {host}.',
         byHand: 'Escribe answer.toml tú mismo y ponlo en el medio de instalación',
       },
-      refusals: {
+      errors: {
         'no-install-listener': {
           says: 'La instalación sin atención no está configurada.',
           hint: 'En quorum.yaml: http: { install: { listen: 10.0.0.10:8486, url: "https://10.0.0.10:8486" } }',
@@ -152,23 +152,23 @@ export default defineCommand({
     es: ['instalar proxmox en un servidor nuevo'],
   },
   examples: [
-    { say: 'node prepare pve4', answers: true },
-    { say: 'node prepare pve4 open:30m mailto:admin@lab.test', answers: true },
-    { say: 'node prepare pve4 open:30m', refuses: 'install-missing' },
-    { say: 'node prepare pve4 open:30m mailto:admin@lab.test cidr:10.0.0.4/24', refuses: 'install-missing' },
-    { say: 'node prepare pve4 open:30m mailto:nobody', refuses: 'install-setting' },
-    { say: 'node prepare pve4 open:off', answers: true },
-    { say: 'node prepare nobody open:30m', refuses: 'not-installable' },
+    { input: 'node prepare pve4', answers: true },
+    { input: 'node prepare pve4 open:30m mailto:admin@lab.test', answers: true },
+    { input: 'node prepare pve4 open:30m', refuses: 'install-missing' },
+    { input: 'node prepare pve4 open:30m mailto:admin@lab.test cidr:10.0.0.4/24', refuses: 'install-missing' },
+    { input: 'node prepare pve4 open:30m mailto:nobody', refuses: 'install-setting' },
+    { input: 'node prepare pve4 open:off', answers: true },
+    { input: 'node prepare nobody open:30m', refuses: 'not-installable' },
   ],
-  plan({ args, say, services, asker, channel }) {
+  plan({ args, translate, services, caller, channel }) {
     const { installs } = services
-    if (installs.url === undefined) throw new Refused('no-install-listener')
+    if (installs.url === undefined) throw new UserError('no-install-listener')
 
     const installableHosts = installs.list()
     const machine = installableHosts.find(({ name }) => name.toLowerCase() === args.host.toLowerCase())
     if (!machine) {
       const names = installableHosts.map(({ name }) => name).join(', ') || '-'
-      throw new Refused('not-installable', { given: args.host, names })
+      throw new UserError('not-installable', { given: args.host, names })
     }
 
     const { name: host, disk, serial, mac, filesystem } = machine
@@ -176,54 +176,54 @@ export default defineCommand({
     const settings = mergeSettings(args, machine.settings)
     const missingKeys = findMissingKeys(settings)
 
-    const shows = [
-      { name: say('disk'), value: diskId },
-      { name: say('serial'), value: serial },
+    const fields = [
+      { name: translate('disk'), value: diskId },
+      { name: translate('serial'), value: serial },
       { name: 'MAC', value: mac },
-      { name: say('filesystem'), value: filesystem },
-      { name: say('address'), value: `${settings.fqdn ?? '–'}, ${settings.cidr ?? say('dhcp')}` },
-      { name: say('given'), value: Object.values(settings).join(', ') },
+      { name: translate('filesystem'), value: filesystem },
+      { name: translate('address'), value: `${settings.fqdn ?? '–'}, ${settings.cidr ?? translate('dhcp')}` },
+      { name: translate('given'), value: Object.values(settings).join(', ') },
     ]
     if (args.open === undefined) {
-      if (missingKeys.length > 0) shows.push({ name: say('missing'), value: missingKeys.join(', ') })
-      return answer({ title: say('shows', { host }), text: say('showsText', { host }), fields: shows })
+      if (missingKeys.length > 0) fields.push({ name: translate('missing'), value: missingKeys.join(', ') })
+      return answer({ title: translate('shows', { host }), text: translate('showsText', { host }), fields })
     }
 
-    const explain = { shell: ['proxmox-auto-install-assistant prepare-iso --help'], clicks: [say('byHand')] }
+    const explain = { shell: ['proxmox-auto-install-assistant prepare-iso --help'], clicks: [translate('byHand')] }
     if (args.open === 'off') {
-      return act({
-        title: say('closes', { host }),
-        shows: [],
+      return planAction({
+        title: translate('closes', { host }),
+        fields: [],
         explain,
         async act() {
           await installs.close(host)
-          return { state: 'ok', title: say('closed', { host }) }
+          return { state: 'ok', title: translate('closed', { host }) }
         },
       })
     }
 
     if (missingKeys.length > 0) {
       const line = suggestLine(args, missingKeys)
-      throw new Refused('install-missing', { host, missing: missingKeys.join(', '), line })
+      throw new UserError('install-missing', { host, missing: missingKeys.join(', '), line })
     }
 
     const duration = args.open
     const completeSettings = settings as InstallSettings
-    return act({
-      title: say('title', { host, open: duration }),
-      shows,
-      warnings: [say('erases', { host, disk: diskId })],
+    return planAction({
+      title: translate('title', { host, open: duration }),
+      fields,
+      warnings: [translate('erases', { host, disk: diskId })],
       explain,
       // The installation erases a disk.
       risk: 'destroys',
       state: { settings: completeSettings, machine: [serial, mac, disk, filesystem] },
       async act(once) {
         const until = Date.now() + minutesByDuration[duration] * 60_000
-        const { identity: by, language } = asker
+        const { identity: by, language } = caller
         await installs.open(host, { until, by, target: channel, language, settings: completeSettings }, once)
 
-        const title = say('opened', { host, until: moment(until, asker) })
-        return { title, state: 'ok', text: say('openedText', { host }), fields: shows }
+        const title = translate('opened', { host, until: timestampMarkup(until, caller) })
+        return { title, state: 'ok', text: translate('openedText', { host }), fields }
       },
     })
   },
@@ -231,7 +231,7 @@ export default defineCommand({
 
 /**
  * Typed settings override those of quorum.yaml. Each is checked against the schema of the answer file.
- * @throws Refused `install-setting`
+ * @throws UserError `install-setting`
  */
 function mergeSettings(typed: Settings & { host: string }, configured: Settings): Settings {
   const schemas: Record<SettingKey, z.ZodType> = { ...answerKeys.global, ...answerKeys.network }
@@ -243,7 +243,7 @@ function mergeSettings(typed: Settings & { host: string }, configured: Settings)
 
     if (!schemas[key].safeParse(value).success) {
       const line = suggestLine(typed, [key])
-      throw new Refused('install-setting', { given: value, arg: key, example: examples[key], line })
+      throw new UserError('install-setting', { given: value, arg: key, example: examples[key], line })
     }
     settings[key] = value
   }

@@ -6,7 +6,7 @@ import { answer, defineCommand } from '../../src/core/command.ts'
 import { listAbsentNodes } from '../../src/core/evidence/node-liveness.ts'
 import { findAnyNode } from '../../src/core/guests/find.ts'
 import { type Action, commandButton, type Field } from '../../src/core/message.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { arg } from '../../src/core/values/args.ts'
 
 /** Lists the steps that are left when a node stays dead, each with its risk. It changes nothing itself. */
@@ -14,14 +14,14 @@ export default defineCommand({
   aliases: { es: ['recuperar'] },
   role: 'viewer',
   risk: 'reads',
-  needs: [reads.cluster, reads.nodes, reads.guests],
+  permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests],
   args: z.object({ node: arg.node() }),
   positionals: ['node'],
   text: {
     en: {
       summary: 'Show what to do when a node stays dead',
       args: { node: 'The node that has failed' },
-      words: {
+      strings: {
         title: 'If node {node} stays down',
         online: 'Node {node} is not offline: nothing to recover',
         network: 'Repair the network first',
@@ -49,7 +49,7 @@ export default defineCommand({
     es: {
       summary: 'Mostrar qué hacer cuando un nodo no vuelve',
       args: { node: 'El nodo que falló' },
-      words: {
+      strings: {
         title: 'Si el nodo {node} no vuelve',
         online: 'El nodo {node} no está fuera de línea: nada que recuperar',
         network: 'Primero repara la red',
@@ -83,13 +83,13 @@ export default defineCommand({
     es: ['recuperar {node}'],
   },
   examples: [
-    { say: 'node recover pve3', answers: true },
-    { say: 'node recover pve9', refuses: 'unknown-node' },
+    { input: 'node recover pve3', answers: true },
+    { input: 'node recover pve9', refuses: 'unknown-node' },
   ],
-  async plan({ args, proxmox, cluster, say, asker, signal }) {
-    const [site, status] = await Promise.all([readHa(proxmox, signal), proxmox.clusterStatus({ signal })])
+  async plan({ args, proxmox, cluster, translate, caller, signal }) {
+    const [snapshot, status] = await Promise.all([readHa(proxmox, signal), proxmox.clusterStatus({ signal })])
     const { name: node, online } = findAnyNode(status.members, args.node, cluster)
-    if (online) return answer({ title: say('online', { node }) })
+    if (online) return answer({ title: translate('online', { node }) })
 
     const isQuorate = status.cluster?.quorate ?? true
     const offlineNodes = listAbsentNodes(status.members)
@@ -99,28 +99,34 @@ export default defineCommand({
     const missingNodes = isQuorate ? [node] : offlineNodes.toSorted()
     const answeringNode = await findAnswering(proxmox, missingNodes, signal)
 
-    const guestCount = site.guests.filter((guest) => guest.node === node).length
-    const strandedCount = findStrandedGuests(site, node).length
-    const heldGuests = findHeldGuests(site, node)
+    const guestCount = snapshot.guests.filter((guest) => guest.node === node).length
+    const strandedCount = findStrandedGuests(snapshot, node).length
+    const heldGuests = findHeldGuests(snapshot, node)
     const recoverableCount = guestCount - strandedCount - heldGuests.length
 
     const steps: Field[] = []
-    if (answeringNode) steps.push({ name: say('network'), value: say('networkText', { node: answeringNode }) })
-    steps.push({ name: say('off'), value: say('offText', { nodes: missingNodes.join(', ') }) })
-    if (!isQuorate) steps.push({ name: say('quorum'), value: say('quorumText') })
+    if (answeringNode)
+      steps.push({ name: translate('network'), value: translate('networkText', { node: answeringNode }) })
+    steps.push({ name: translate('off'), value: translate('offText', { nodes: missingNodes.join(', ') }) })
+    if (!isQuorate) steps.push({ name: translate('quorum'), value: translate('quorumText') })
 
-    if (recoverableCount > 0) steps.push({ name: say('ha'), value: say('haText', { node, count: recoverableCount }) })
-    steps.push(...describeHeldGuests(heldGuests, node, asker.language))
-    if (strandedCount > 0) steps.push({ name: say('guests'), value: say('guestsText', { node, count: strandedCount }) })
+    if (recoverableCount > 0)
+      steps.push({ name: translate('ha'), value: translate('haText', { node, count: recoverableCount }) })
+    steps.push(...describeHeldGuests(heldGuests, node, caller.language))
+    if (strandedCount > 0)
+      steps.push({ name: translate('guests'), value: translate('guestsText', { node, count: strandedCount }) })
 
-    steps.push({ name: say('remove'), value: say(hasMajority ? 'removeText' : 'removeLaterText', { node }) })
+    steps.push({
+      name: translate('remove'),
+      value: translate(hasMajority ? 'removeText' : 'removeLaterText', { node }),
+    })
 
     const buttons: Action[] = []
-    if (!isQuorate) buttons.push(commandButton('cluster expect', say('quorum')))
-    else if (strandedCount > 0) buttons.push(commandButton(`node rescue ${node}`, say('guests')))
+    if (!isQuorate) buttons.push(commandButton('cluster expect', translate('quorum')))
+    else if (strandedCount > 0) buttons.push(commandButton(`node rescue ${node}`, translate('guests')))
 
     return answer({
-      title: say('title', { node }),
+      title: translate('title', { node }),
       state: 'warning',
       fields: steps.map(({ name, value }, index) => ({ name: `${index + 1}. ${name}`, value })),
       // Both commands refuse while a missing node answers.

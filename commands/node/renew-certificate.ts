@@ -1,8 +1,8 @@
 import { z } from 'zod'
-import { defineCommand, run } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { defineCommand, planJob } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { findNode } from '../../src/core/guests/find.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { arg } from '../../src/core/values/args.ts'
 import certificateRenew, { readProxyCertificateEnd } from '../../workers/nodes/certificate-renew.ts'
 
@@ -11,19 +11,19 @@ export default defineCommand({
   aliases: { es: ['renovar-certificado'] },
   role: 'admin',
   risk: 'endangers',
-  needs: [reads.cluster, reads.nodes, reads.guests],
+  permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests],
   args: z.object({ node: arg.node() }),
   positionals: ['node'],
   text: {
     en: {
       summary: "Renew the ACME (Let's Encrypt) certificate of a node",
       args: { node: 'The node' },
-      words: {
+      strings: {
         title: 'Renew the certificate of {node}',
         pinned: 'Its fingerprint changes. If quorum.yaml or another client pins it, enter the new one there.',
         click: 'Select node {node}, then System → Certificates, and click "Order Certificates Now"',
       },
-      refusals: {
+      errors: {
         'no-acme': {
           says: '{node} has no ACME certificate.',
           hint: "pvecm updatecerts --force   # on {node}, renews the cluster's own certificate",
@@ -33,12 +33,12 @@ export default defineCommand({
     es: {
       summary: "Renovar el certificado ACME (Let's Encrypt) de un nodo",
       args: { node: 'El nodo' },
-      words: {
+      strings: {
         title: 'Renovar el certificado de {node}',
         pinned: 'Su huella cambia. Si quorum.yaml u otro cliente la tiene fijada, pon allí la nueva.',
         click: 'Selecciona el nodo {node}, luego Sistema → Certificados, y haz clic en «Ordenar certificados ahora»',
       },
-      refusals: {
+      errors: {
         'no-acme': {
           says: '{node} no tiene un certificado ACME.',
           hint: 'pvecm updatecerts --force   # en {node}, renueva el certificado propio del clúster',
@@ -51,23 +51,23 @@ export default defineCommand({
     es: ['renovar el certificado de {node}'],
   },
   examples: [
-    { say: 'node renew-certificate pve2', plans: 'certificate-renew' },
-    { say: 'node renew-certificate pve1', refuses: 'no-acme' },
+    { input: 'node renew-certificate pve2', plans: 'certificate-renew' },
+    { input: 'node renew-certificate pve1', refuses: 'no-acme' },
   ],
-  async plan({ args, proxmox, cluster, say, signal }) {
+  async plan({ args, proxmox, cluster, translate, signal }) {
     const { nodes } = await proxmox.resources({ signal })
     const node = findNode(nodes, args.node, cluster).name
 
     const oldEndSeconds = await readProxyCertificateEnd(proxmox, node)
     if (oldEndSeconds === undefined || !(await proxmox.usesAcme(node, { signal })))
-      throw new Refused('no-acme', { node })
+      throw new UserError('no-acme', { node })
 
-    return run(certificateRenew.job({ node, oldEndSeconds }), {
-      title: say('title', { node }),
+    return planJob(certificateRenew.job({ node, oldEndSeconds }), {
+      title: translate('title', { node }),
       node,
-      shows: [],
-      warnings: [say('pinned')],
-      explain: { shell: [`pvenode acme cert renew --force   # ${node}`], clicks: [say('click', { node })] },
+      fields: [],
+      warnings: [translate('pinned')],
+      explain: { shell: [`pvenode acme cert renew --force   # ${node}`], clicks: [translate('click', { node })] },
     })
   },
 })

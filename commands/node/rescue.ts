@@ -7,7 +7,7 @@ import {
 } from '../../src/cluster/guests/create/closed-nodes.ts'
 import { freeMemoryOf, readNodesWithoutCaches } from '../../src/cluster/guests/free-memory.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
-import { guestsNamed, type HaSite, readHa } from '../../src/cluster/guests/ha-state.ts'
+import { guestsNamed, type HaSnapshot, readHa } from '../../src/cluster/guests/ha-state.ts'
 import {
   describeHeldGuests,
   findHeldGuests,
@@ -15,11 +15,11 @@ import {
 } from '../../src/cluster/nodes/maintenance/held-guests.ts'
 import { findStrandedGuests, moveConfigLine, refuseIfAnswering } from '../../src/cluster/nodes/membership/dead-nodes.ts'
 import { readVolumes } from '../../src/cluster/storage/volumes.ts'
-import { defineCommand, run } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { defineCommand, planJob } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { isUp } from '../../src/core/evidence/node-liveness.ts'
 import { findAnyNode, findNode } from '../../src/core/guests/find.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { arg, GiB } from '../../src/core/values/args.ts'
 import type { Guest, Node } from '../../src/proxmox/port.ts'
 import nodeRescue from '../../workers/nodes/node-rescue.ts'
@@ -36,7 +36,7 @@ export default defineCommand({
   role: 'admin',
   risk: 'endangers',
   needsPerson: true,
-  needs: [reads.cluster, reads.nodes, reads.guests, reads.storages],
+  permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
   workers: [nodeRescue],
   args: z.object({ node: arg.node(), target: arg.node().optional(), guests: arg.text().optional() }),
   positionals: ['node', 'target'],
@@ -48,7 +48,7 @@ export default defineCommand({
         target: 'The node that takes them. Default: the one with the most free memory',
         guests: 'Only these: 100,101. Default: all without HA',
       },
-      words: {
+      strings: {
         title: 'Move guests from the dead node {node} to {target}',
         shared: '→ {target}, disks on {storages}',
         copy: '→ {target}, from a copy on {storages}: what was written since its last sync is lost',
@@ -59,7 +59,7 @@ export default defineCommand({
         noDisks: 'Not moved, because {target} sees none of their disks: {guests}. See: backup list {first}',
         more: '{count} more guests can follow afterwards: node rescue {node}',
       },
-      refusals: {
+      errors: {
         'rescue-online': {
           says: 'Node {node} is online, so its guests can migrate normally.',
           hint: 'node drain {node}',
@@ -84,7 +84,7 @@ export default defineCommand({
         target: 'El nodo que los recibe. Por defecto: el que tiene más memoria libre',
         guests: 'Solo estos: 100,101. Por defecto: todos los que no tienen HA',
       },
-      words: {
+      strings: {
         title: 'Pasar guests del nodo caído {node} a {target}',
         shared: '→ {target}, discos en {storages}',
         copy: '→ {target}, desde una copia en {storages}: se pierde lo escrito desde su última sincronización',
@@ -95,7 +95,7 @@ export default defineCommand({
         noDisks: 'Sin mover, porque {target} no ve ninguno de sus discos: {guests}. Mira: backup list {first}',
         more: 'Después pueden seguir {count} guests más: node rescue {node}',
       },
-      refusals: {
+      errors: {
         'rescue-online': {
           says: 'El nodo {node} está en línea, así que sus guests pueden migrar normalmente.',
           hint: 'node drain {node}',
@@ -118,34 +118,36 @@ export default defineCommand({
     en: ['rescue (|the vms of) {node}'],
     es: ['rescatar las máquinas de {node}'],
   },
-  examples: [{ say: 'node rescue pve1', refuses: 'rescue-online' }],
-  async plan({ args, proxmox, cluster, say, services, asker, signal }) {
-    const [site, status, drains] = await Promise.all([
+  examples: [{ input: 'node rescue pve1', refuses: 'rescue-online' }],
+  async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
+    const [snapshot, status, drains] = await Promise.all([
       readHa(proxmox, signal),
       proxmox.clusterStatus({ signal }),
       services.drains.list(cluster),
     ])
 
     const { name: node, online } = findAnyNode(status.members, args.node, cluster)
-    if (online) throw new Refused('rescue-online', { node })
-    if (!status.cluster?.quorate) throw new Refused('rescue-no-quorum', { node })
+    if (online) throw new UserError('rescue-online', { node })
+    if (!status.cluster?.quorate) throw new UserError('rescue-no-quorum', { node })
 
-    const heldGuests = findHeldGuests(site, node)
-    const namedGuests = args.guests === undefined ? undefined : guestsNamed(site, args.guests, cluster)
-    const wanted = namedGuests ?? findStrandedGuests(site, node)
+    const heldGuests = findHeldGuests(snapshot, node)
+    const namedGuests = args.guests === undefined ? undefined : guestsNamed(snapshot, args.guests, cluster)
+    const wanted = namedGuests ?? findStrandedGuests(snapshot, node)
     const blockingGuests = wanted.length === 0 ? heldGuests : heldGuests.filter(({ guest }) => wanted.includes(guest))
     refuseHeldGuests(blockingGuests, node)
-    if (wanted.length === 0) throw new Refused('rescue-nothing', { node })
-    refuseOtherGuests(site, node, wanted)
+    if (wanted.length === 0) throw new UserError('rescue-nothing', { node })
+    refuseOtherGuests(snapshot, node, wanted)
 
     const drainedNodes = drains.map((drain) => drain.node)
-    const closed = findClosedNodes(site, drainedNodes)
-    const wantedTarget = args.target ?? chooseTarget(await readNodesWithoutCaches(proxmox, site), closed)
-    const target = findNode(site.nodes, wantedTarget, cluster).name
+    const closed = findClosedNodes(snapshot, drainedNodes)
+    const wantedTarget = args.target ?? chooseTarget(await readNodesWithoutCaches(proxmox, snapshot), closed)
+    const target = findNode(snapshot.nodes, wantedTarget, cluster).name
     const isClosedByHa = closed.has(target) && closed.get(target) !== 'drained'
-    if (args.target === undefined && isClosedByHa) throw new Refused('rescue-closed-target', { node, target })
+    if (args.target === undefined && isClosedByHa) throw new UserError('rescue-closed-target', { node, target })
 
-    const storages = site.storages.filter((storage) => storage.node === target && storage.content.some(isDiskContent))
+    const storages = snapshot.storages.filter(
+      (storage) => storage.node === target && storage.content.some(isDiskContent),
+    )
     const [{ volumes, unread }] = await Promise.all([
       readVolumes(services.volumes(cluster), storages, { signal }),
       refuseIfAnswering(proxmox, [node], signal),
@@ -159,33 +161,37 @@ export default defineCommand({
     const staying = wanted.filter((guest) => !movable.includes(guest))
     const stayingValues = { target, guests: staying.map(guestTitle).join(', '), first: staying[0]?.vmid }
     if (movable.length === 0 && unread.size > 0)
-      throw new Refused('storages-unread', { storages: [...unread.keys()].join(', ') })
-    if (movable.length === 0) throw new Refused('rescue-no-disks', stayingValues)
+      throw new UserError('storages-unread', { storages: [...unread.keys()].join(', ') })
+    if (movable.length === 0) throw new UserError('rescue-no-disks', stayingValues)
 
     const guests = movable.slice(0, maxGuestCount)
-    const warnings = [say('risk', { node }), ...warnOfClosedNode(target, closed, services.words[asker.language])]
-    if (staying.length > 0) warnings.push(say('noDisks', stayingValues))
-    if (movable.length > guests.length) warnings.push(say('more', { node, count: movable.length - guests.length }))
+    const warnings = [
+      translate('risk', { node }),
+      ...warnOfClosedNode(target, closed, services.strings[caller.language]),
+    ]
+    if (staying.length > 0) warnings.push(translate('noDisks', stayingValues))
+    if (movable.length > guests.length)
+      warnings.push(translate('more', { node, count: movable.length - guests.length }))
 
     const describeRescue = (guest: Guest): string => {
       const diskStorages = findDiskStorages(guest)
       const names = [...new Set(diskStorages.map(({ storage }) => storage))].join(', ')
       const isAllShared = diskStorages.every(({ shared }) => shared)
-      return say(isAllShared ? 'shared' : 'copy', { target, storages: names })
+      return translate(isAllShared ? 'shared' : 'copy', { target, storages: names })
     }
 
-    return run(nodeRescue.job({ node, target, guests }), {
-      title: say('title', { node, target }),
+    return planJob(nodeRescue.job({ node, target, guests }), {
+      title: translate('title', { node, target }),
       node: target,
-      shows: [
+      fields: [
         ...guests.map((guest) => ({ name: guestTitle(guest), value: describeRescue(guest) })),
-        ...describeHeldGuests(heldGuests, node, asker.language),
-        { name: say('how'), value: say('howText', { target }) },
+        ...describeHeldGuests(heldGuests, node, caller.language),
+        { name: translate('how'), value: translate('howText', { target }) },
       ],
       warnings,
       explain: {
         shell: guests.map((guest) => moveConfigLine(guest, node, target)),
-        clicks: [services.words[asker.language].ha.clicks.noClicks],
+        clicks: [services.strings[caller.language].ha.clicks.noClicks],
       },
     })
   },
@@ -193,11 +199,11 @@ export default defineCommand({
 
 const isDiskContent = (content: string): boolean => content === 'images' || content === 'rootdir'
 
-function refuseOtherGuests(site: HaSite, node: string, wanted: readonly Guest[]): void {
-  const stranded = findStrandedGuests(site, node)
+function refuseOtherGuests(snapshot: HaSnapshot, node: string, wanted: readonly Guest[]): void {
+  const stranded = findStrandedGuests(snapshot, node)
   const otherGuest = wanted.find((guest) => !stranded.includes(guest))
   if (otherGuest)
-    throw new Refused('rescue-other-guest', { name: guestTitle(otherGuest), node, guest: otherGuest.vmid })
+    throw new UserError('rescue-other-guest', { name: guestTitle(otherGuest), node, guest: otherGuest.vmid })
 }
 
 /** Memory counts in whole GiB, since it changes every second and people confirm this choice. */

@@ -1,10 +1,10 @@
 import { z } from 'zod'
 import { findCephRelease } from '../../src/cluster/hosts/packages/repositories.ts'
-import { defineCommand, run } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { defineCommand, planJob } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { findNode } from '../../src/core/guests/find.ts'
 import type { Field } from '../../src/core/message.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import type { ProxmoxPort } from '../../src/core/ports.ts'
 import { shellLine } from '../../src/core/shell.ts'
 import { arg } from '../../src/core/values/args.ts'
@@ -17,7 +17,7 @@ export default defineCommand({
   aliases: { es: ['ajustar'] },
   role: 'admin',
   risk: 'endangers',
-  needs: [reads.cluster, reads.nodes, reads.guests],
+  permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests],
   args: z.object({
     node: arg.node(),
     wakeonlan: arg.text().optional(),
@@ -32,7 +32,7 @@ export default defineCommand({
         wakeonlan: 'MAC address for Wake-on-LAN',
         repository: 'Use this repository instead of the enterprise repositories, also for Ceph',
       },
-      words: {
+      strings: {
         title: 'Change the settings of node {node}',
         repository: 'Repository',
         disables: 'This disables {uri}.',
@@ -41,7 +41,7 @@ export default defineCommand({
         clickAdd: 'Select node {node}, then Updates → Repositories → "Add": {handles}',
         clickDisable: 'Select {uri} in that list and click "Disable"',
       },
-      refusals: {
+      errors: {
         'no-setting': { says: 'No setting to change was given.', hint: 'help node set' },
         'bad-mac': { says: '"{given}" is not a MAC address such as bc:24:11:00:00:03.', hint: 'help node set' },
       },
@@ -53,7 +53,7 @@ export default defineCommand({
         wakeonlan: 'Dirección MAC para Wake-on-LAN',
         repository: 'Usar este repositorio en vez de los repositorios enterprise, también para Ceph',
       },
-      words: {
+      strings: {
         title: 'Cambiar los ajustes del nodo {node}',
         repository: 'Repositorio',
         disables: 'Esto desactiva {uri}.',
@@ -63,22 +63,22 @@ export default defineCommand({
         clickAdd: 'Selecciona el nodo {node}, luego Updates → Repositories → «Add»: {handles}',
         clickDisable: 'Selecciona {uri} en esa lista y haz clic en «Disable»',
       },
-      refusals: {
+      errors: {
         'no-setting': { says: 'No indicaste ningún ajuste.', hint: 'help node set' },
         'bad-mac': { says: '«{given}» no es una dirección MAC como bc:24:11:00:00:03.', hint: 'help node set' },
       },
     },
   },
   examples: [
-    { say: 'node set pve3 wakeonlan:bc:24:11:00:00:03', plans: 'node-set' },
-    { say: 'node set pve3 repository:no-subscription', plans: 'node-set' },
-    { say: 'node set pve3 wakeonlan:eno1', refuses: 'bad-mac' },
-    { say: 'node set pve3', refuses: 'no-setting' },
+    { input: 'node set pve3 wakeonlan:bc:24:11:00:00:03', plans: 'node-set' },
+    { input: 'node set pve3 repository:no-subscription', plans: 'node-set' },
+    { input: 'node set pve3 wakeonlan:eno1', refuses: 'bad-mac' },
+    { input: 'node set pve3', refuses: 'no-setting' },
   ],
-  async plan({ args, proxmox, cluster, say, signal }) {
+  async plan({ args, proxmox, cluster, translate, signal }) {
     const { wakeonlan, repository } = args
-    if (!wakeonlan && !repository) throw new Refused('no-setting')
-    if (wakeonlan && !macAddress.test(wakeonlan)) throw new Refused('bad-mac', { given: wakeonlan })
+    if (!wakeonlan && !repository) throw new UserError('no-setting')
+    if (wakeonlan && !macAddress.test(wakeonlan)) throw new UserError('bad-mac', { given: wakeonlan })
 
     const { nodes } = await proxmox.resources({ signal })
     const node = findNode(nodes, args.node, cluster).name
@@ -88,37 +88,37 @@ export default defineCommand({
     enterpriseRepositories.sort((a, b) => a.path.localeCompare(b.path) || a.index - b.index)
     const ceph = await findCephReplacements(proxmox, node, enterpriseRepositories, signal)
 
-    const shows: Field[] = []
+    const fields: Field[] = []
     const shell: string[] = []
     const clicks: string[] = []
     const warnings: string[] = []
 
     if (wakeonlan) {
-      shows.push({ name: 'Wake-on-LAN', value: `${currentMac ?? '–'} → ${wakeonlan}` })
+      fields.push({ name: 'Wake-on-LAN', value: `${currentMac ?? '–'} → ${wakeonlan}` })
       shell.push(shellLine`pvesh set /nodes/${node}/config --wakeonlan ${wakeonlan}`)
-      clicks.push(say('clickWake', { node, mac: wakeonlan }))
+      clicks.push(translate('clickWake', { node, mac: wakeonlan }))
     }
 
     if (repository) {
       const aptPath = `/nodes/${node}/apt/repositories`
       const handles = [repository, ...ceph.handles]
-      shows.push({ name: say('repository'), value: handles.join(', ') })
+      fields.push({ name: translate('repository'), value: handles.join(', ') })
       for (const handle of handles) shell.push(`pvesh set ${aptPath} --handle ${handle}`)
-      clicks.push(say('clickAdd', { node, handles: handles.join(', ') }))
+      clicks.push(translate('clickAdd', { node, handles: handles.join(', ') }))
 
       for (const { uri, path, index } of enterpriseRepositories) {
-        warnings.push(say('disables', { uri }))
+        warnings.push(translate('disables', { uri }))
         shell.push(shellLine`pvesh create ${aptPath} --path ${path} --index ${index} --enabled 0`)
-        clicks.push(say('clickDisable', { uri }))
+        clicks.push(translate('clickDisable', { uri }))
       }
-      for (const release of ceph.releasesWithout) warnings.push(say('noCeph', { node, release }))
+      for (const release of ceph.releasesWithout) warnings.push(translate('noCeph', { node, release }))
     }
 
     const payload = { node, wakeonlan, repository, cephRepositories: ceph.handles, disable: enterpriseRepositories }
-    return run(nodeSet.job(payload), {
-      title: say('title', { node }),
+    return planJob(nodeSet.job(payload), {
+      title: translate('title', { node }),
       node,
-      shows,
+      fields,
       warnings,
       explain: { shell, clicks },
       state: { was: currentMac },

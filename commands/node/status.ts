@@ -14,11 +14,11 @@ import { isWorking } from '../../src/core/evidence/guest-condition.ts'
 import { type HaVerdict, judgeHa } from '../../src/core/evidence/ha-protection.ts'
 import { hasLeftCluster, hasStatistics, listAbsentNodes } from '../../src/core/evidence/node-liveness.ts'
 import { findAnyNode, readFromNodes, readResources } from '../../src/core/guests/find.ts'
-import { fill, type Values } from '../../src/core/language.ts'
+import { interpolate, type Values } from '../../src/core/language.ts'
 import { commandButton, type Field } from '../../src/core/message.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { type Observed, observe, unobserved } from '../../src/core/observed.ts'
-import type { Words } from '../../src/core/ports.ts'
+import type { Strings } from '../../src/core/ports.ts'
 import { tableOf } from '../../src/core/table.ts'
 import { formatDuration } from '../../src/core/time.ts'
 import { arg, formatSize } from '../../src/core/values/args.ts'
@@ -27,21 +27,21 @@ import list from './list.ts'
 
 const answerTimeoutMs = 3000
 
-type Say = (key: 'silent' | 'wake' | 'recover', values?: Values) => string
+type Translate = (key: 'silent' | 'wake' | 'recover', values?: Values) => string
 
 /** One node on a card. The node itself is asked, since the cluster's list shows a failed node's last report for a minute. */
 export default defineCommand({
   aliases: { en: ['show'], es: ['estado', 'ver'] },
   role: 'viewer',
   risk: 'reads',
-  needs: [reads.cluster, reads.nodes, reads.guests, reads.storages],
+  permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
   args: z.object({ node: arg.node().optional() }),
   positionals: ['node'],
   text: {
     en: {
       summary: 'Show a node: state, load, version, storages and guests',
       args: { node: 'The node. Default: a list of all' },
-      words: {
+      strings: {
         title: 'Node {node}: {state}',
         withGuests: '{title}, {running} of {count} guests running',
         silent:
@@ -57,7 +57,7 @@ export default defineCommand({
     es: {
       summary: 'Mostrar un nodo: estado, carga, versión, almacenamientos y guests',
       args: { node: 'El nodo. Por defecto: una lista de todos' },
-      words: {
+      strings: {
         title: 'Nodo {node}: {state}',
         withGuests: '{title}, {running} de {count} guests en ejecución',
         silent:
@@ -80,18 +80,18 @@ export default defineCommand({
     es: ['cómo está {node}', 'cuánta memoria tiene {node}'],
   },
   examples: [
-    { say: 'node status pve1', answers: true },
-    { say: 'node status', answers: true },
-    { say: 'node status pve9', refuses: 'unknown-node' },
+    { input: 'node status pve1', answers: true },
+    { input: 'node status', answers: true },
+    { input: 'node status pve9', refuses: 'unknown-node' },
   ],
   async plan(context) {
-    const { args, proxmox, cluster, say, services, asker, signal } = context
+    const { args, proxmox, cluster, translate, services, caller, signal } = context
     if (args.node === undefined) {
-      const listWords = list.text[asker.language].words as Record<string, string>
-      return list.plan({ ...context, say: (key, values) => fill(listWords[key] ?? key, values) })
+      const listWords = list.text[caller.language].strings as Record<string, string>
+      return list.plan({ ...context, translate: (key, values) => interpolate(listWords[key] ?? key, values) })
     }
 
-    const words = services.words[asker.language]
+    const strings = services.strings[caller.language]
     const [resources, voters, haEntries, drains] = await Promise.all([
       readResources(proxmox, signal),
       readVoters(proxmox, { signal }),
@@ -112,44 +112,44 @@ export default defineCommand({
     const guests = namedGuests.map((guest) => withLiveStatus(guest, liveStates.get(guest.vmid)))
 
     const writeTitle = (status: Node['status']): string =>
-      say('title', { node, state: describeNodeState({ ...listedNode, status }, drains, words) })
+      translate('title', { node, state: describeNodeState({ ...listedNode, status }, drains, strings) })
 
     const isInCluster = voters.members.length > 1
     const quorumFields = isInCluster
-      ? [{ name: say('quorum'), value: describeQuorum(computeQuorum(voters), words) }]
+      ? [{ name: translate('quorum'), value: describeQuorum(computeQuorum(voters), strings) }]
       : []
 
     if (!reading.isKnown) {
       const { reason } = reading
       const hasAnswered = reason.kind === 'error' || reason.kind === 'privilege'
       const needsPerson = isOffline && (await services.drills.listManualPowerNodes(cluster)).includes(node)
-      const { text, buttons } = adviseOnUnreachableNode({ node, needsPerson }, say, words)
+      const { text, buttons } = adviseOnUnreachableNode({ node, needsPerson }, translate, strings)
 
       const card: Answer = {
         title: writeTitle(isOffline ? 'offline' : 'unknown'),
         state: 'warning',
-        text: hasAnswered ? describeUnread(reason, words) : text,
+        text: hasAnswered ? describeUnread(reason, strings) : text,
         fields: quorumFields,
         actions: isOffline ? buttons : [],
       }
-      return answer(addGuestTable(card, guests, words))
+      return answer(addGuestTable(card, guests, strings))
     }
 
     const host = reading.value
     const warnings: string[] = []
-    if (drains.some((drain) => drain.node === node)) warnings.push(fill(words.hosts.drained, { node }))
+    if (drains.some((drain) => drain.node === node)) warnings.push(interpolate(strings.hosts.drained, { node }))
     const isInMaintenance =
       haEntries.isKnown &&
       haEntries.value.some(({ id, status }) => id === `lrm:${node}` && status.includes('maintenance mode'))
-    if (isInMaintenance) warnings.push(say('maintenance'))
+    if (isInMaintenance) warnings.push(translate('maintenance'))
 
     const ha = judgeHaOn(node, haEntries, resources.nodes)
-    warnings.push(...listHaFaults(ha, asker.language).map(({ text }) => text))
+    warnings.push(...listHaFaults(ha, caller.language).map(({ text }) => text))
     const unprotectedCount = [...ha.guests.values()].filter(({ verdict }) => verdict === 'unprotected').length
-    if (unprotectedCount > 0) warnings.push(say('unprotected', { count: unprotectedCount }))
+    if (unprotectedCount > 0) warnings.push(translate('unprotected', { count: unprotectedCount }))
 
     const storages = resources.storages.filter((storage) => storage.node === node)
-    const storageLines = storages.map((storage) => describeStorage(storage, words))
+    const storageLines = storages.map((storage) => describeStorage(storage, strings))
     const areGuestsFine = guests.every((guest) => guest.status !== 'unknown' && !isTroubled(guest))
     const isHealthy =
       voters.quorate &&
@@ -163,18 +163,18 @@ export default defineCommand({
     const title = writeTitle('online')
 
     const card: Answer = {
-      title: areGuestsKnown ? say('withGuests', { title, running, count: guests.length }) : title,
+      title: areGuestsKnown ? translate('withGuests', { title, running, count: guests.length }) : title,
       state: isHealthy ? 'ok' : 'warning',
       fields: [
-        ...warnings.map((value) => ({ name: words.say.warning, value })),
+        ...warnings.map((value) => ({ name: strings.common.warning, value })),
         ...quorumFields,
-        ...describeLoad(listedNode, words),
-        asDetail({ name: words.labels.uptime, value: formatDuration(host.uptime) }),
-        asDetail({ name: say('version'), value: `Proxmox VE ${host.version}, Linux ${host.kernel}` }),
-        { name: words.labels.storage, value: storageLines.join('\n') || words.say.none },
+        ...describeLoad(listedNode, strings),
+        asDetail({ name: strings.labels.uptime, value: formatDuration(host.uptime) }),
+        asDetail({ name: translate('version'), value: `Proxmox VE ${host.version}, Linux ${host.kernel}` }),
+        { name: strings.labels.storage, value: storageLines.join('\n') || strings.common.none },
       ],
     }
-    return answer(addGuestTable(card, guests, words))
+    return answer(addGuestTable(card, guests, strings))
   },
 })
 
@@ -194,28 +194,31 @@ function judgeHaOn(node: string, entries: Observed<HaEntry[]>, nodes: readonly N
 /** @param needsPerson Quorum has no means to power the node on */
 function adviseOnUnreachableNode(
   { node, needsPerson }: { node: string; needsPerson: boolean },
-  say: Say,
-  words: Words,
+  translate: Translate,
+  strings: Strings,
 ) {
-  const recoverButton = commandButton(`node recover ${node}`, say('recover'))
+  const recoverButton = commandButton(`node recover ${node}`, translate('recover'))
   if (needsPerson) {
-    return { text: `${say('silent')} ${fill(words.ha.outlook.powerOnByHand, { node })}`, buttons: [recoverButton] }
+    return {
+      text: `${translate('silent')} ${interpolate(strings.ha.outlook.powerOnByHand, { node })}`,
+      buttons: [recoverButton],
+    }
   }
 
-  const wakeButton = commandButton(`node wake ${node}`, say('wake', { node }))
-  return { text: say('silent'), buttons: [wakeButton, recoverButton] }
+  const wakeButton = commandButton(`node wake ${node}`, translate('wake', { node }))
+  return { text: translate('silent'), buttons: [wakeButton, recoverButton] }
 }
 
-function addGuestTable(card: Answer, guests: readonly Guest[], words: Words): Answer {
+function addGuestTable(card: Answer, guests: readonly Guest[], strings: Strings): Answer {
   if (guests.length === 0) return card
 
-  const { labels } = words
-  const rows = guests.map((guest) => [String(guest.vmid), guest.name, guestStateCell(guest, words)])
+  const { labels } = strings
+  const rows = guests.map((guest) => [String(guest.vmid), guest.name, guestStateCell(guest, strings)])
   return { ...card, table: tableOf(['VMID', labels.name, labels.status], rows, [labels.name, labels.status]) }
 }
 
-function describeLoad(node: Node, { labels, say }: Words): Field[] {
-  if (!hasStatistics(node)) return [labels.cpu, labels.memory].map((name) => ({ name, value: say.unknown }))
+function describeLoad(node: Node, { labels, common }: Strings): Field[] {
+  if (!hasStatistics(node)) return [labels.cpu, labels.memory].map((name) => ({ name, value: common.unknown }))
 
   const percent = percentOf(node.cpu, 1)
   return [
@@ -224,7 +227,7 @@ function describeLoad(node: Node, { labels, say }: Words): Field[] {
   ]
 }
 
-function describeStorage({ storage, status, used = 0, total = 0 }: StorageOnNode, words: Words): string {
-  if (status !== 'available') return `${storage}: ${words.say.unknown}`
+function describeStorage({ storage, status, used = 0, total = 0 }: StorageOnNode, strings: Strings): string {
+  if (status !== 'available') return `${storage}: ${strings.common.unknown}`
   return total === 0 ? storage : `${storage}: ${formatSize(used)} / ${formatSize(total)}`
 }

@@ -1,7 +1,7 @@
 import { z } from 'zod'
-import { defineCommand, run } from '../../src/core/command.ts'
+import { defineCommand, planJob } from '../../src/core/command.ts'
 import { findNode } from '../../src/core/guests/find.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { arg } from '../../src/core/values/args.ts'
 import nodeSyncTime from '../../workers/nodes/node-sync-time.ts'
 
@@ -10,14 +10,14 @@ export default defineCommand({
   aliases: { es: ['sincronizar-hora'] },
   role: 'admin',
   risk: 'endangers',
-  needs: [reads.nodes, reads.guests],
+  permissions: [readPermissions.nodes, readPermissions.guests],
   args: z.object({ node: arg.node() }),
   positionals: ['node'],
   text: {
     en: {
       summary: 'Restart chrony on a node, so that it corrects the clock',
       args: { node: 'The node' },
-      words: {
+      strings: {
         title: 'Restart chrony on {node}',
         jumps: 'The clock of the node and of its containers may jump.',
         click: 'Select node {node}, then "System"; select chrony and click "Restart"',
@@ -26,7 +26,7 @@ export default defineCommand({
     es: {
       summary: 'Reiniciar chrony en un nodo, para que corrija el reloj',
       args: { node: 'El nodo' },
-      words: {
+      strings: {
         title: 'Reiniciar chrony en {node}',
         jumps: 'El reloj del nodo y de sus contenedores puede saltar.',
         click: 'Selecciona el nodo {node}, luego «System»; selecciona chrony y haz clic en «Restart»',
@@ -37,17 +37,17 @@ export default defineCommand({
     en: ['(sync|fix|set) the clock of {node}'],
     es: ['sincronizar la hora de {node}'],
   },
-  examples: [{ say: 'node sync-time pve3', plans: 'node-sync-time' }],
-  async plan({ args, proxmox, cluster, say, signal }) {
+  examples: [{ input: 'node sync-time pve3', plans: 'node-sync-time' }],
+  async plan({ args, proxmox, cluster, translate, signal }) {
     const { nodes } = await proxmox.resources({ signal })
     const node = findNode(nodes, args.node, cluster).name
 
-    return run(nodeSyncTime.job({ node }), {
-      title: say('title', { node }),
+    return planJob(nodeSyncTime.job({ node }), {
+      title: translate('title', { node }),
       node,
-      shows: [],
-      warnings: [say('jumps')],
-      explain: { shell: [`systemctl restart chrony   # ${node}`], clicks: [say('click', { node })] },
+      fields: [],
+      warnings: [translate('jumps')],
+      explain: { shell: [`systemctl restart chrony   # ${node}`], clicks: [translate('click', { node })] },
     })
   },
 })

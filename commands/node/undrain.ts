@@ -4,10 +4,10 @@ import { findUnreplacedGuests, planReturn } from '../../src/cluster/ha/drain-ret
 import { readMigrationFacts } from '../../src/cluster/ha/migration.ts'
 import { failbackLine, findDisabledFailbacks } from '../../src/cluster/nodes/maintenance/failback.ts'
 import { describeMove, describeStay, kindOfMove, moveLine } from '../../src/cluster/nodes/maintenance/move-guests.ts'
-import { defineCommand, run } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { defineCommand, planJob } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { findNode } from '../../src/core/guests/find.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { arg } from '../../src/core/values/args.ts'
 import nodeUndrain from '../../workers/nodes/node-undrain.ts'
 
@@ -16,7 +16,7 @@ export default defineCommand({
   aliases: { es: ['reactivar'] },
   role: 'operator',
   risk: 'changes',
-  needs: [reads.cluster, reads.nodes, reads.guests, reads.storages],
+  permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
   workers: [nodeUndrain],
   args: z.object({ node: arg.node(), migrate: arg.boolean().prefault('true') }),
   positionals: ['node'],
@@ -24,14 +24,14 @@ export default defineCommand({
     en: {
       summary: 'Use a drained node again, and migrate its guests back',
       args: { node: 'The node', migrate: 'false: guests stay where they are, unless HA fails them back' },
-      words: {
+      strings: {
         title: 'Use node {node} again',
         failbacks: 'Failback enabled for',
         byHa: '{ids}. HA migrates back the guests that prefer this node.',
         migrateClick: 'Select {name} in the tree on the left, click "Migrate", and choose {node}',
         click: 'Under Datacenter → HA edit {id}: select "Failback", and remove the note from the comment',
       },
-      refusals: {
+      errors: {
         'undrain-in-maintenance': {
           says: 'Node {node} is in maintenance mode, so its guests cannot return. First, on any node: ha-manager crm-command node-maintenance disable {node}',
           hint: 'node undrain {node}',
@@ -45,14 +45,14 @@ export default defineCommand({
     es: {
       summary: 'Volver a usar un nodo vaciado y traer de vuelta sus guests',
       args: { node: 'El nodo', migrate: 'false: los guests se quedan donde están, salvo que HA haga failback' },
-      words: {
+      strings: {
         title: 'Volver a usar el nodo {node}',
         failbacks: 'Failback activado para',
         byHa: '{ids}. HA trae de vuelta los guests que prefieren este nodo.',
         migrateClick: 'Selecciona {name} en el árbol de la izquierda, haz clic en «Migrate» y elige {node}',
         click: 'En Datacenter → HA edita {id}: marca «Failback» y quita la nota del comentario',
       },
-      refusals: {
+      errors: {
         'undrain-in-maintenance': {
           says: 'El nodo {node} está en modo de mantenimiento, así que sus guests no pueden volver. Primero, en cualquier nodo: ha-manager crm-command node-maintenance disable {node}',
           hint: 'node undrain {node}',
@@ -79,47 +79,47 @@ export default defineCommand({
       '(sacar de|terminar el) mantenimiento {node}',
     ],
   },
-  examples: [{ say: 'node undrain pve3', refuses: 'not-drained' }],
-  async plan({ args, proxmox, cluster, say, services, asker, signal }) {
-    const words = services.words[asker.language]
+  examples: [{ input: 'node undrain pve3', refuses: 'not-drained' }],
+  async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
+    const strings = services.strings[caller.language]
     const drains = await services.drains.list(cluster)
     const drain = drains.find(({ node }) => node.toLowerCase() === args.node.toLowerCase())
     const sids = drain && args.migrate ? await findUnreplacedGuests(proxmox, drain.guests) : []
 
     const facts = await readMigrationFacts(proxmox, (guest) => sids.includes(sidOf(guest)), signal)
-    const site = facts.site.ha
-    refuseWithoutQuorum(site, cluster)
+    const snapshot = facts.snapshot.ha
+    refuseWithoutQuorum(snapshot, cluster)
 
-    const node = findNode(site.nodes, args.node, cluster).name
-    const { failbacks, failbackSids } = findDisabledFailbacks(site, node)
-    if (!drain && failbacks.length === 0) throw new Refused('not-drained', { node })
+    const node = findNode(snapshot.nodes, args.node, cluster).name
+    const { failbacks, failbackSids } = findDisabledFailbacks(snapshot, node)
+    if (!drain && failbacks.length === 0) throw new UserError('not-drained', { node })
 
     // The job forgets which guests belong here, so it must not run while none of them can return.
     const { moves, stays } = planReturn(facts, { node, sids, failbackSids })
-    if (stays.some(({ why }) => why === 'maintenance')) throw new Refused('undrain-in-maintenance', { node })
-    if (stays.some(({ why }) => why === 'not-ready')) throw new Refused('ha-node-not-ready', { node })
+    if (stays.some(({ why }) => why === 'maintenance')) throw new UserError('undrain-in-maintenance', { node })
+    if (stays.some(({ why }) => why === 'not-ready')) throw new UserError('ha-node-not-ready', { node })
 
     const ids = failbacks.map(({ id }) => id)
-    const shows = [
-      ...moves.map((move) => describeMove(move, words)),
-      ...stays.map((stay) => describeStay(stay, node, words)),
+    const fields = [
+      ...moves.map((move) => describeMove(move, strings)),
+      ...stays.map((stay) => describeStay(stay, node, strings)),
     ]
-    if (ids.length > 0) shows.push({ name: say('failbacks'), value: say('byHa', { ids: ids.join(', ') }) })
+    if (ids.length > 0) fields.push({ name: translate('failbacks'), value: translate('byHa', { ids: ids.join(', ') }) })
 
     const restartsGuest = moves.some((move) => kindOfMove(move) === 'restarts')
-    return run(nodeUndrain.job({ node, failbacks, moves }), {
-      title: say('title', { node }),
+    return planJob(nodeUndrain.job({ node, failbacks, moves }), {
+      title: translate('title', { node }),
       node,
       risk: restartsGuest ? 'endangers' : 'changes',
-      shows,
+      fields,
       explain: {
         shell: [...failbacks.map((place) => failbackLine(place, { isOn: true })), ...moves.map(moveLine)],
         clicks: [
-          ...ids.map((id) => say('click', { id })),
-          ...moves.map(({ name }) => say('migrateClick', { name, node })),
+          ...ids.map((id) => translate('click', { id })),
+          ...moves.map(({ name }) => translate('migrateClick', { name, node })),
         ],
       },
-      state: haDecidedOn(site),
+      state: haDecidedOn(snapshot),
     })
   },
 })

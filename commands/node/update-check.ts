@@ -1,8 +1,8 @@
 import { z } from 'zod'
-import { defineCommand, run } from '../../src/core/command.ts'
+import { defineCommand, planJob } from '../../src/core/command.ts'
 import { listUpNodes } from '../../src/core/evidence/node-liveness.ts'
 import { findNode, readResources } from '../../src/core/guests/find.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { arg } from '../../src/core/values/args.ts'
 import nodeUpdates from '../../workers/nodes/node-updates.ts'
 
@@ -11,14 +11,14 @@ export default defineCommand({
   aliases: { es: ['actualizaciones'] },
   role: 'operator',
   risk: 'changes',
-  needs: [reads.nodes, reads.guests],
+  permissions: [readPermissions.nodes, readPermissions.guests],
   args: z.object({ node: arg.node().optional() }),
   positionals: ['node'],
   text: {
     en: {
       summary: 'Check the nodes for package updates; nothing is installed',
       args: { node: 'One node. Default: all that are online' },
-      words: {
+      strings: {
         title: 'Check {nodes} for updates',
         after: 'node update',
         afterwards: 'To install',
@@ -28,7 +28,7 @@ export default defineCommand({
     es: {
       summary: 'Buscar actualizaciones de paquetes en los nodos; no se instala nada',
       args: { node: 'Un nodo. Por defecto: todos los que están en línea' },
-      words: {
+      strings: {
         title: 'Buscar actualizaciones en {nodes}',
         after: 'node update',
         afterwards: 'Para instalar',
@@ -41,26 +41,26 @@ export default defineCommand({
     es: ['hay actualizaciones pendientes?'],
   },
   examples: [
-    { say: 'node update-check', plans: 'node-updates' },
-    { say: 'node update-check pve1', plans: 'node-updates' },
-    { say: 'node update-check pve9', refuses: 'unknown-node' },
+    { input: 'node update-check', plans: 'node-updates' },
+    { input: 'node update-check pve1', plans: 'node-updates' },
+    { input: 'node update-check pve9', refuses: 'unknown-node' },
   ],
-  async plan({ args, proxmox, cluster, say, signal }) {
+  async plan({ args, proxmox, cluster, translate, signal }) {
     const { nodes: allNodes } = await readResources(proxmox, signal)
     const nodes = args.node === undefined ? listUpNodes(allNodes) : [findNode(allNodes, args.node, cluster).name]
     const skipped =
       args.node === undefined ? allNodes.map(({ name }) => name).filter((name) => !nodes.includes(name)) : []
 
-    return run(nodeUpdates.job({ nodes, skipped }), {
-      title: say('title', { nodes: nodes.join(', ') }),
+    return planJob(nodeUpdates.job({ nodes, skipped }), {
+      title: translate('title', { nodes: nodes.join(', ') }),
       node: nodes[0] ?? '',
-      shows: [{ name: say('afterwards'), value: say('after') }],
+      fields: [{ name: translate('afterwards'), value: translate('after') }],
       explain: {
         shell: nodes.flatMap((node) => [
           `pvesh create /nodes/${node}/apt/update`,
           `pvesh get /nodes/${node}/apt/update`,
         ]),
-        clicks: nodes.map((node) => say('click', { node })),
+        clicks: nodes.map((node) => translate('click', { node })),
       },
     })
   },

@@ -2,15 +2,15 @@ import { z } from 'zod'
 import { vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import type { ClusterModel } from '../../src/cluster/ha/cluster-model.ts'
 import { type Drain, planDrain } from '../../src/cluster/ha/drain.ts'
-import { repositoryRefusals, requireRepositories } from '../../src/cluster/hosts/packages/repositories.ts'
+import { repositoryErrors, requireRepositories } from '../../src/cluster/hosts/packages/repositories.ts'
 import { kindOfMove, moveLine } from '../../src/cluster/nodes/maintenance/move-guests.ts'
 import { requireRootAccess } from '../../src/cluster/nodes/root-access.ts'
 import { asDetail } from '../../src/core/cards/marks.ts'
-import { defineCommand, run } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { defineCommand, planJob } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { findAnyNode } from '../../src/core/guests/find.ts'
-import { reads } from '../../src/core/needs.ts'
-import type { Words } from '../../src/core/ports.ts'
+import { readPermissions } from '../../src/core/needs.ts'
+import type { Strings } from '../../src/core/ports.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { requireHealthy } from '../../src/features/updates/cluster-checks.ts'
 import { listStays, readRunningFacts } from '../../src/features/updates/node-guests.ts'
@@ -32,7 +32,7 @@ export default defineCommand({
   aliases: { en: ['upgrade'], es: ['actualizar'] },
   role: 'operator',
   risk: 'destroys',
-  needs: [reads.cluster, reads.nodes, reads.guests, reads.storages],
+  permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
   args: updateArgs,
   positionals: ['node'],
   text: {
@@ -45,11 +45,11 @@ export default defineCommand({
         reboot: 'false: do not reboot for a new kernel',
         root: 'false: show the line to paste, even if a root worker runs',
       },
-      words: {
+      strings: {
         title: 'Update {nodes}',
         moves: 'Guests that migrate and return: {count}',
         drained: 'Is drained. It gets its guests back after the update.',
-        steps: updateTexts.en.words.nodeByNode,
+        steps: updateTexts.en.strings.nodeByNode,
         withReboot: 'Check quorum and Ceph, drain, install, reboot for a new kernel, migrate the guests back',
         withoutReboot: 'Check quorum and Ceph, drain, install, migrate the guests back',
         installation: 'Installation',
@@ -62,7 +62,7 @@ export default defineCommand({
         click:
           'Right-click {node}, "Bulk Migrate". Under "Updates" click "Refresh" and "Upgrade". For a new kernel, "Reboot". Migrate the guests back',
       },
-      refusals: { ...updateTexts.en.refusals, ...repositoryRefusals },
+      errors: { ...updateTexts.en.errors, ...repositoryErrors },
     },
     es: {
       summary: 'Instalar actualizaciones nodo por nodo; lo pide un admin y lo aprueba otra persona',
@@ -73,11 +73,11 @@ export default defineCommand({
         reboot: 'false: no reiniciar por un kernel nuevo',
         root: 'false: mostrar la línea para pegar, aunque haya un worker con root',
       },
-      words: {
+      strings: {
         title: 'Actualizar {nodes}',
         moves: 'Guests que migran y vuelven: {count}',
         drained: 'Está vaciado. Sus guests vuelven después de actualizarlo.',
-        steps: updateTexts.es.words.nodeByNode,
+        steps: updateTexts.es.strings.nodeByNode,
         withReboot:
           'Comprobar quórum y Ceph, vaciar, instalar, reiniciar si hay kernel nuevo, traer de vuelta los guests',
         withoutReboot: 'Comprobar quórum y Ceph, vaciar, instalar, traer de vuelta los guests',
@@ -92,7 +92,7 @@ export default defineCommand({
         click:
           'Clic derecho en {node}, «Bulk Migrate». En «Updates» haz clic en «Refresh» y «Upgrade». Con un kernel nuevo, «Reboot». Migra los guests de vuelta',
       },
-      refusals: { ...updateTexts.es.refusals, ...repositoryRefusals },
+      errors: { ...updateTexts.es.errors, ...repositoryErrors },
     },
   },
   phrases: {
@@ -104,17 +104,17 @@ export default defineCommand({
     es: ['actualizar (los nodos|{node})'],
   },
   examples: [
-    { say: 'node update local:true', plans: 'node-update' },
-    { say: 'node update pve3', plans: 'node-update' },
-    { say: 'node update pve9', refuses: 'unknown-node' },
+    { input: 'node update local:true', plans: 'node-update' },
+    { input: 'node update pve3', plans: 'node-update' },
+    { input: 'node update pve9', refuses: 'unknown-node' },
   ],
-  async plan({ args, proxmox, cluster, say, services, asker, signal }) {
+  async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
     const { members } = await proxmox.clusterStatus({ signal })
     const chosenMembers = args.node === undefined ? members : [findAnyNode(members, args.node, cluster)]
 
-    const liveJobs = await services.jobs.list({ cluster, live: true, most: 1000 })
+    const liveJobs = await services.jobs.list({ cluster, live: true, limit: 1000 })
     const runningUpdate = liveJobs.find(({ worker }) => worker === 'node-update')
-    if (runningUpdate) throw new Refused('update-running', { job: runningUpdate.id })
+    if (runningUpdate) throw new UserError('update-running', { job: runningUpdate.id })
 
     // A node at which an earlier update has stopped is finished before another one is touched.
     const drained = (await services.drains.list(cluster)).map(({ node }) => node)
@@ -124,15 +124,15 @@ export default defineCommand({
       ...names.filter((name) => !drained.includes(name)),
     ]
 
-    await requireHealthy(proxmox, nodes, asker.language)
-    const warnings = await requireRepositories(proxmox, nodes, asker.language, { signal })
+    await requireHealthy(proxmox, nodes, caller.language)
+    const warnings = await requireRepositories(proxmox, nodes, caller.language, { signal })
     const usesRoot = args.root && (await services.hasRootWorker(cluster))
     if (usesRoot) await requireRootAccess(services, cluster, nodes, signal)
 
     const facts = await readRunningFacts(proxmox, nodes, signal)
     const avoid = drained.filter((node) => !nodes.includes(node))
     const drains = nodes.map((node) => ({ node, ...planDrain(facts, node, { copies: args.local, avoid }) }))
-    for (const drain of drains) requireDrainable(drain, args, facts.model, services.words[asker.language])
+    for (const drain of drains) requireDrainable(drain, args, facts.model, services.strings[caller.language])
 
     const moves = drains.flatMap((drain) => drain.moves)
     const stays = drains.flatMap((drain) => drain.stays)
@@ -140,10 +140,10 @@ export default defineCommand({
     const copied = moves.filter(({ localDisks }) => localDisks)
     const ownServices = await services.doctor.ownServicesAt(chosenMembers.flatMap(({ ip }) => ip ?? []))
 
-    if (restarting.length > 0) warnings.push(say('restarts', { guests: listGuests(restarting) }))
-    if (copied.length > 0) warnings.push(say('copies', { guests: listGuests(copied) }))
-    if (stays.length > 0 && args.reboot) warnings.push(say('shutDown', { guests: listGuests(stays) }))
-    if (ownServices.length > 0) warnings.push(say('ownNode'))
+    if (restarting.length > 0) warnings.push(translate('restarts', { guests: listGuests(restarting) }))
+    if (copied.length > 0) warnings.push(translate('copies', { guests: listGuests(copied) }))
+    if (stays.length > 0 && args.reboot) warnings.push(translate('shutDown', { guests: listGuests(stays) }))
+    if (ownServices.length > 0) warnings.push(translate('ownNode'))
 
     const job = nodeUpdate.job({
       nodes,
@@ -154,18 +154,18 @@ export default defineCommand({
       stayingSids: stays.map(({ sid }) => sid).sort(),
       retryLine: formatUpdateCommand(args),
     })
-    return run(job, {
-      title: say('title', { nodes: listBriefly(nodes) }),
+    return planJob(job, {
+      title: translate('title', { nodes: listBriefly(nodes) }),
       node: nodes[0]!,
       role: 'admin',
-      shows: [
+      fields: [
         ...drains.map(({ node, moves }) => ({
           name: node,
-          value: say(drained.includes(node) ? 'drained' : 'moves', { count: moves.length }),
+          value: translate(drained.includes(node) ? 'drained' : 'moves', { count: moves.length }),
           tone: 'off' as const,
         })),
-        { name: say('steps'), value: say(args.reboot ? 'withReboot' : 'withoutReboot') },
-        asDetail({ name: say('installation'), value: say(usesRoot ? 'byRoot' : 'byPaste') }),
+        { name: translate('steps'), value: translate(args.reboot ? 'withReboot' : 'withoutReboot') },
+        asDetail({ name: translate('installation'), value: translate(usesRoot ? 'byRoot' : 'byPaste') }),
       ],
       warnings,
       explain: {
@@ -175,7 +175,7 @@ export default defineCommand({
           'apt-get update',
           'apt-get dist-upgrade',
         ]),
-        clicks: nodes.map((node) => say('click', { node })),
+        clicks: nodes.map((node) => translate('click', { node })),
       },
       state: restarting.map(({ sid }) => sid).sort(),
     })
@@ -186,21 +186,21 @@ function requireDrainable(
   { node, stays }: Drain & { node: string },
   args: Args,
   { managed, policy }: ClusterModel,
-  words: Words,
+  strings: Strings,
 ): void {
   if (stays.length === 0 || !args.reboot) return
 
   if (!args.shutdown) {
     const wouldCopyingHelp = !args.local && stays.some(({ why }) => why === 'local-disk')
     const next = formatUpdateCommand(wouldCopyingHelp ? { ...args, local: true } : { ...args, shutdown: true })
-    throw new Refused('update-cannot-drain', { node, stays: listStays(stays, node, words), next })
+    throw new UserError('update-cannot-drain', { node, stays: listStays(stays, node, strings), next })
   }
 
   const stayingHaGuest = stays.find(({ sid }) =>
     managed.some((resource) => resource.sid === sid && resource.wanted !== 'ignored'),
   )
   if (stayingHaGuest && (policy === 'migrate' || policy === 'failover')) {
-    throw new Refused('update-ha-policy', { name: stayingHaGuest.name, guest: vmidOfSid(stayingHaGuest.sid), policy })
+    throw new UserError('update-ha-policy', { name: stayingHaGuest.name, guest: vmidOfSid(stayingHaGuest.sid), policy })
   }
 }
 

@@ -1,10 +1,10 @@
 import { z } from 'zod'
 import { hasPowerDevice, refuseAmbiguousDevice } from '../../src/cluster/nodes/power-device.ts'
-import { defineCommand, type Plan, run } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { defineCommand, type Plan, planJob } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { isUp } from '../../src/core/evidence/node-liveness.ts'
 import { findAnyNode } from '../../src/core/guests/find.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { noNode } from '../../src/core/order.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { Unreachable } from '../../src/proxmox/errors/errors.ts'
@@ -24,7 +24,7 @@ export default defineCommand({
   aliases: { es: ['encender'] },
   role: 'operator',
   risk: 'changes',
-  needs: [reads.guests, reads.nodes],
+  permissions: [readPermissions.guests, readPermissions.nodes],
   workers: [nodeWake],
   args: z.object({ node: arg.node() }),
   positionals: ['node'],
@@ -32,14 +32,14 @@ export default defineCommand({
     en: {
       summary: 'Power on a node that is off',
       args: { node: 'The node' },
-      words: {
+      strings: {
         title: 'Power on node {node}',
         by: 'Wake-on-LAN packet from',
         device: 'Power device',
         deviceClick: 'Switch {node} on at its power device',
         click: 'Right-click node {node} in the tree on the left, then "Wake-on-LAN"',
       },
-      refusals: {
+      errors: {
         'host-is-on': { says: 'Node {node} is already online.', hint: 'node list' },
         'power-on-by-hand': {
           says: '{node} has no Wake-on-LAN address and no power device. Use its power button or its BMC.',
@@ -54,14 +54,14 @@ export default defineCommand({
     es: {
       summary: 'Encender un nodo apagado',
       args: { node: 'El nodo' },
-      words: {
+      strings: {
         title: 'Encender el nodo {node}',
         by: 'Paquete Wake-on-LAN desde',
         device: 'Dispositivo de encendido',
         deviceClick: 'Enciende {node} en su dispositivo de encendido',
         click: 'Clic derecho en el nodo {node} en el árbol de la izquierda, luego «Wake-on-LAN»',
       },
-      refusals: {
+      errors: {
         'host-is-on': { says: 'El nodo {node} ya está en línea.', hint: 'node list' },
         'power-on-by-hand': {
           says: '{node} no tiene dirección de Wake-on-LAN ni dispositivo de encendido. Usa su botón o su BMC.',
@@ -78,22 +78,22 @@ export default defineCommand({
     en: ['(power on|wake up) {node}', 'bring {node} back', 'power on a node'],
     es: ['encender {node}'],
   },
-  examples: [{ say: 'node wake pve3', refuses: 'host-is-on' }],
-  async plan({ args, proxmox, cluster, say, services, signal }) {
+  examples: [{ input: 'node wake pve3', refuses: 'host-is-on' }],
+  async plan({ args, proxmox, cluster, translate, services, signal }) {
     const { drills } = services
     const planByDevice = (payload: { node: string; isClusterSilent?: true }, via: string): Plan => {
       const { node } = payload
-      const device = drills.means(node).restore === 'redfish' ? redfish : webhook
-      return run(nodeWake.job(payload), {
-        title: say('title', { node }),
+      const device = drills.powerControl(node).restore === 'redfish' ? redfish : webhook
+      return planJob(nodeWake.job(payload), {
+        title: translate('title', { node }),
         node: via,
-        shows: [{ name: say('device'), value: device.name }],
-        explain: { shell: [device.shell], clicks: [say('deviceClick', { node })] },
+        fields: [{ name: translate('device'), value: device.name }],
+        explain: { shell: [device.shell], clicks: [translate('deviceClick', { node })] },
       })
     }
 
     // After a power cut no node answers, and a power device needs none.
-    const needsNoNode = hasPowerDevice(drills.means(args.node))
+    const needsNoNode = hasPowerDevice(drills.powerControl(args.node))
     const limits = needsNoNode ? { signal, timeoutMs: silentAfterMs } : { signal }
     const resources = await proxmox.resources(limits).catch((error: unknown) => {
       if (error instanceof Unreachable && needsNoNode) return 'silent' as const
@@ -103,22 +103,22 @@ export default defineCommand({
 
     const target = findAnyNode(resources.nodes, args.node, cluster)
     const node = target.name
-    if (isUp(target)) throw new Refused('host-is-on', { node })
+    if (isUp(target)) throw new UserError('host-is-on', { node })
 
     const sender = resources.nodes.find(isUp)?.name
-    const means = drills.means(node)
-    if (hasPowerDevice(means)) return planByDevice({ node }, sender ?? noNode)
-    if (sender === undefined) throw new Refused('nobody-wakes', { node })
-    refuseAmbiguousDevice(means)
+    const powerControl = drills.powerControl(node)
+    if (hasPowerDevice(powerControl)) return planByDevice({ node }, sender ?? noNode)
+    if (sender === undefined) throw new UserError('nobody-wakes', { node })
+    refuseAmbiguousDevice(powerControl)
 
     // An address may have been added in a shell since the node was last read.
     const isManual = (await drills.listManualPowerNodes(cluster)).includes(node)
-    return run(nodeWake.job({ node }), {
-      title: say('title', { node }),
+    return planJob(nodeWake.job({ node }), {
+      title: translate('title', { node }),
       node: sender,
-      obstacle: isManual ? new Refused('power-on-by-hand', { node }) : undefined,
-      shows: [{ name: say('by'), value: sender }],
-      explain: { shell: [`pvenode wakeonlan ${node}   # ${sender}`], clicks: [say('click', { node })] },
+      obstacle: isManual ? new UserError('power-on-by-hand', { node }) : undefined,
+      fields: [{ name: translate('by'), value: sender }],
+      explain: { shell: [`pvenode wakeonlan ${node}   # ${sender}`], clicks: [translate('click', { node })] },
     })
   },
 })

@@ -1,9 +1,9 @@
 import { z } from 'zod'
-import { act, answer, defineCommand } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { answer, defineCommand, planAction } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { spellNodeName } from '../../src/core/guests/find.ts'
-import { reads } from '../../src/core/needs.ts'
-import { moment } from '../../src/core/time.ts'
+import { readPermissions } from '../../src/core/needs.ts'
+import { timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
 
 const hours = { '30m': 0.5, '1h': 1, '2h': 2, '4h': 4, '8h': 8, '24h': 24 }
@@ -13,7 +13,7 @@ export default defineCommand({
   aliases: { es: ['mantenimiento'] },
   role: 'operator',
   risk: 'changes',
-  needs: [reads.nodes, reads.guests],
+  permissions: [readPermissions.nodes, readPermissions.guests],
   args: z.object({
     node: arg.node().optional(),
     for: arg.choice(['30m', '1h', '2h', '4h', '8h', '24h']).prefault('2h'),
@@ -30,7 +30,7 @@ export default defineCommand({
         why: 'Reason, shown in the incidents of this window',
         end: 'Id of the window to end now',
       },
-      words: {
+      strings: {
         title: 'Maintenance window for node {node}',
         until: 'Until',
         opened: 'Maintenance window {id} for node {node} started',
@@ -44,7 +44,7 @@ export default defineCommand({
         ending: 'End maintenance window {id}',
         ended: 'Maintenance window {id} ended',
       },
-      refusals: {
+      errors: {
         'unknown-window': { says: 'Unknown maintenance window: {given}.', hint: 'oncall maintenance' },
         'no-such-node': { says: '{cluster} has no node {given}. Nodes: {nodes}.', hint: 'oncall maintenance {first}' },
       },
@@ -57,7 +57,7 @@ export default defineCommand({
         why: 'Motivo, visible en los incidentes de esta ventana',
         end: 'Id de la ventana que debe terminar ahora',
       },
-      words: {
+      strings: {
         title: 'Ventana de mantenimiento para el nodo {node}',
         until: 'Hasta',
         opened: 'Ventana de mantenimiento {id} para el nodo {node} iniciada',
@@ -71,7 +71,7 @@ export default defineCommand({
         ending: 'Terminar la ventana de mantenimiento {id}',
         ended: 'La ventana de mantenimiento {id} terminó',
       },
-      refusals: {
+      errors: {
         'unknown-window': { says: 'Ventana de mantenimiento desconocida: {given}.', hint: 'oncall maintenance' },
         'no-such-node': {
           says: '{cluster} no tiene el nodo {given}. Nodos: {nodes}.',
@@ -91,15 +91,15 @@ export default defineCommand({
     es: ['silenciar {node}', 'ventana de mantenimiento {node}'],
   },
   examples: [
-    { say: 'oncall maintenance pve1 for:2h', answers: true },
-    { say: 'oncall maintenance pve1 why:"new memory"', answers: true },
-    { say: 'oncall maintenance', answers: true },
-    { say: 'oncall maintenance pve9', refuses: 'no-such-node' },
-    { say: 'oncall maintenance end:w-0', refuses: 'unknown-window' },
+    { input: 'oncall maintenance pve1 for:2h', answers: true },
+    { input: 'oncall maintenance pve1 why:"new memory"', answers: true },
+    { input: 'oncall maintenance', answers: true },
+    { input: 'oncall maintenance pve9', refuses: 'no-such-node' },
+    { input: 'oncall maintenance end:w-0', refuses: 'unknown-window' },
   ],
-  async plan({ args, asker, say, services: { oncall }, cluster, proxmox, signal }) {
+  async plan({ args, caller, translate, services: { oncall }, cluster, proxmox, signal }) {
     const from = oncall.now()
-    const formatTime = (at: number) => moment(at, asker)
+    const formatTime = (at: number) => timestampMarkup(at, caller)
     const windows = await oncall.windows()
     const open = windows.filter((window) => window.until > from && window.cluster === cluster)
     const explain = { shell: [], clicks: [] }
@@ -107,43 +107,46 @@ export default defineCommand({
 
     if (end !== undefined) {
       const window = open.find(({ id }) => id === end)
-      if (!window) throw new Refused('unknown-window', { given: end })
-      return act({
-        title: say('ending', { id: end }),
-        shows: [{ name: say('node'), value: window.node ?? cluster }],
+      if (!window) throw new UserError('unknown-window', { given: end })
+      return planAction({
+        title: translate('ending', { id: end }),
+        fields: [{ name: translate('node'), value: window.node ?? cluster }],
         explain,
         async act() {
-          const result = await oncall.endWindow(end, asker.identity)
-          if (result === 'not-open') throw new Refused('unknown-window', { given: end })
-          return { state: 'ok', title: say('ended', { id: end }) }
+          const result = await oncall.endWindow(end, caller.identity)
+          if (result === 'not-open') throw new UserError('unknown-window', { given: end })
+          return { state: 'ok', title: translate('ended', { id: end }) }
         },
       })
     }
 
     if (args.node === undefined) {
-      const title = say('list', { count: open.length })
-      if (open.length === 0) return answer({ title, text: say('none') })
+      const title = translate('list', { count: open.length })
+      if (open.length === 0) return answer({ title, text: translate('none') })
       const rows = open.map((window) => [window.id, window.node ?? cluster, formatTime(window.until), window.why ?? ''])
-      return answer({ title, table: { columns: [say('id'), say('node'), say('until'), say('why')], rows } })
+      return answer({
+        title,
+        table: { columns: [translate('id'), translate('node'), translate('until'), translate('why')], rows },
+      })
     }
 
     const resources = await proxmox.resources({ signal })
     const node = spellNodeName(resources.nodes, args.node)
     const nodes = resources.nodes.map(({ name }) => name)
     if (!nodes.includes(node)) {
-      throw new Refused('no-such-node', { cluster, given: node, nodes: nodes.join(', '), first: nodes[0] ?? '' })
+      throw new UserError('no-such-node', { cluster, given: node, nodes: nodes.join(', '), first: nodes[0] ?? '' })
     }
 
     const until = from + hours[args.for] * 3_600_000
-    const shows = [{ name: say('until'), value: formatTime(until) }]
-    if (why !== undefined) shows.push({ name: say('why'), value: why })
-    return act({
-      title: say('title', { node }),
-      shows,
+    const fields = [{ name: translate('until'), value: formatTime(until) }]
+    if (why !== undefined) fields.push({ name: translate('why'), value: why })
+    return planAction({
+      title: translate('title', { node }),
+      fields,
       explain,
       async act(once) {
-        const { id } = await oncall.openWindow({ cluster, node, why, from, until, by: asker.identity }, once)
-        return { state: 'ok', title: say('opened', { node, id }), text: say('pages'), fields: shows }
+        const { id } = await oncall.openWindow({ cluster, node, why, from, until, by: caller.identity }, once)
+        return { state: 'ok', title: translate('opened', { node, id }), text: translate('pages'), fields }
       },
     })
   },

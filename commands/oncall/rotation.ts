@@ -1,10 +1,10 @@
 import { z } from 'zod'
 import type { Turns } from '../../src/cluster/access/oncall-plan.ts'
-import { personRefusals } from '../../src/cluster/access/team-refusals.ts'
-import { act, answer, defineCommand } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { personErrors } from '../../src/cluster/access/team-refusals.ts'
+import { answer, defineCommand, planAction } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
 import type { Field } from '../../src/core/message.ts'
-import { moment } from '../../src/core/time.ts'
+import { timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { chainAt, turnAt } from '../../src/features/incidents/oncall/rotation.ts'
 import { describeHandoff, readRotation } from '../../src/features/incidents/oncall/typed-rotation.ts'
@@ -30,7 +30,7 @@ export default defineCommand({
         handoff: 'Weekday and time at which the next person takes over. Default: as it is, or mon 09:00',
         reset: 'Return to the rotation of quorum.yaml',
       },
-      words: {
+      strings: {
         shown: 'Rotation: {people}',
         none: 'There is no rotation',
         howToSet: 'To set it: `oncall rotation NAME NAME`. The first person is on call at once.',
@@ -43,8 +43,8 @@ export default defineCommand({
         source: 'Set by',
         cannotAct: '{name} can get alerts but cannot acknowledge them. To allow it: `team add {account} operator`',
       },
-      refusals: {
-        ...personRefusals.en,
+      errors: {
+        ...personErrors.en,
         'not-in-team': {
           says: '{name} has no role, and alerts go only to the team.',
           hint: 'team add {account} operator',
@@ -65,7 +65,7 @@ export default defineCommand({
         handoff: 'Día y hora del relevo. Por defecto: el actual, o lunes 09:00',
         reset: 'Volver a la rotación de quorum.yaml',
       },
-      words: {
+      strings: {
         shown: 'Rotación: {people}',
         none: 'No hay rotación',
         howToSet: 'Para definirla: `oncall rotation NOMBRE NOMBRE`. La primera persona queda de guardia de inmediato.',
@@ -78,8 +78,8 @@ export default defineCommand({
         source: 'Definida por',
         cannotAct: '{name} puede recibir alertas, pero no reconocerlas. Para permitirlo: `team add {account} operator`',
       },
-      refusals: {
-        ...personRefusals.es,
+      errors: {
+        ...personErrors.es,
         'not-in-team': {
           says: '{name} no tiene ningún rol, y las alertas solo van al equipo.',
           hint: 'team add {account} operator',
@@ -102,11 +102,11 @@ export default defineCommand({
     es: ['ver la rotación de guardias?'],
   },
   examples: [
-    { say: 'oncall rotation', answers: true },
-    { say: 'oncall rotation ana web:operator handoff:"fri 17:00"', answers: true },
-    { say: 'oncall rotation ana pedro', refuses: 'not-in-team' },
+    { input: 'oncall rotation', answers: true },
+    { input: 'oncall rotation ana web:operator handoff:"fri 17:00"', answers: true },
+    { input: 'oncall rotation ana pedro', refuses: 'not-in-team' },
   ],
-  async plan({ args, asker, channel, say, services }) {
+  async plan({ args, caller, channel, translate, services }) {
     const { access, oncall, team } = services
     const { tz, rotation: current } = team.oncall
     const now = oncall.now()
@@ -114,30 +114,33 @@ export default defineCommand({
 
     const listPeople = (rotation: Turns): string => chainAt(now, { rotation, tz }, []).join(' → ')
     const describeTitle = (rotation: Turns | undefined): string =>
-      rotation ? say('shown', { people: listPeople(rotation) }) : say('none')
+      rotation ? translate('shown', { people: listPeople(rotation) }) : translate('none')
     const describe = (rotation: Turns | undefined): Field[] => {
       if (!rotation) return []
       const ownSwaps = swaps.filter(({ person }) => rotation.everyone.includes(person))
       const onCallAt = (at: number): string => chainAt(at, { rotation, tz }, ownSwaps)[0]!
       const { until } = turnAt(now, rotation, tz)
       return [
-        { name: say('onCall'), value: onCallAt(now) },
-        { name: say('next'), value: say('nextValue', { name: onCallAt(until), time: moment(until, asker) }) },
-        { name: say('handoff'), value: `${describeHandoff(rotation.handoff, asker.language)} (${tz})` },
+        { name: translate('onCall'), value: onCallAt(now) },
+        {
+          name: translate('next'),
+          value: translate('nextValue', { name: onCallAt(until), time: timestampMarkup(until, caller) }),
+        },
+        { name: translate('handoff'), value: `${describeHandoff(rotation.handoff, caller.language)} (${tz})` },
       ]
     }
 
     const isChange = args.people !== undefined || args.handoff !== undefined
-    if (args.reset && isChange) throw new Refused('reset-alone')
+    if (args.reset && isChange) throw new UserError('reset-alone')
     if (args.reset) {
-      const shows = describe(team.configuredRotation)
-      return act({
-        title: say('backToFile'),
-        shows,
+      const fields = describe(team.configuredRotation)
+      return planAction({
+        title: translate('backToFile'),
+        fields,
         explain: { shell: [], clicks: [] },
         async act() {
           await team.resetRotation()
-          return { state: 'ok', title: describeTitle(team.configuredRotation), fields: shows }
+          return { state: 'ok', title: describeTitle(team.configuredRotation), fields }
         },
       })
     }
@@ -145,22 +148,23 @@ export default defineCommand({
     if (!isChange) {
       const fields = describe(current)
       const by = team.chatRotation?.by
-      if (current) fields.push({ name: say('source'), value: by === undefined ? 'quorum.yaml' : access.nameOf(by) })
-      return answer({ title: describeTitle(current), text: say('howToSet'), fields })
+      if (current)
+        fields.push({ name: translate('source'), value: by === undefined ? 'quorum.yaml' : access.nameOf(by) })
+      return answer({ title: describeTitle(current), text: translate('howToSet'), fields })
     }
 
     const { turns, viewers } = await readRotation(args, channel, services)
-    const shows = describe(turns)
-    const warnings = viewers.map(({ name, account }) => say('cannotAct', { name, account }))
-    return act({
-      title: say('set', { people: listPeople(turns) }),
-      shows,
+    const planFields = describe(turns)
+    const warnings = viewers.map(({ name, account }) => translate('cannotAct', { name, account }))
+    return planAction({
+      title: translate('set', { people: listPeople(turns) }),
+      fields: planFields,
       warnings,
       explain: { shell: [], clicks: [] },
       async act() {
-        await team.setRotation(turns, asker.identity)
+        await team.setRotation(turns, caller.identity)
 
-        const done = { title: describeTitle(turns), fields: shows }
+        const done = { title: describeTitle(turns), fields: planFields }
         return warnings.length === 0
           ? { state: 'ok', ...done }
           : { ...done, state: 'warning', text: warnings.join('\n') }

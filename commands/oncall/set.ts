@@ -1,7 +1,7 @@
 import { z } from 'zod'
-import { act, defineCommand } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
-import { moment } from '../../src/core/time.ts'
+import { defineCommand, planAction } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
+import { timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { chainAt } from '../../src/features/incidents/oncall/rotation.ts'
 import { findInRotation } from '../../src/features/incidents/oncall/typed-rotation.ts'
@@ -21,14 +21,14 @@ export default defineCommand({
     en: {
       summary: 'Put a person on call from now on',
       args: { person: 'Mention or name of somebody in the rotation', for: 'Duration' },
-      words: {
+      strings: {
         title: 'Put {person} on call',
         before: 'On call until now',
         until: 'Until',
         done: '{person} is on call',
         none: 'nobody',
       },
-      refusals: {
+      errors: {
         'not-in-rotation': {
           says: '{given} is not in the rotation: {people}. An admin changes it with `oncall rotation`.',
           hint: '{next}',
@@ -38,14 +38,14 @@ export default defineCommand({
     es: {
       summary: 'Poner a una persona de guardia desde ahora',
       args: { person: 'Mención o nombre de alguien de la rotación', for: 'Duración' },
-      words: {
+      strings: {
         title: 'Poner a {person} de guardia',
         before: 'De guardia hasta ahora',
         until: 'Hasta',
         done: '{person} está de guardia',
         none: 'nadie',
       },
-      refusals: {
+      errors: {
         'not-in-rotation': {
           says: '{given} no está en la rotación: {people}. Un administrador la cambia con `oncall rotation`.',
           hint: '{next}',
@@ -58,33 +58,33 @@ export default defineCommand({
     es: [['poner a {person} de guardia', 'person:{person}']],
   },
   examples: [
-    { say: 'oncall set luis for:8h', answers: true },
-    { say: 'oncall set pedro', refuses: 'not-in-rotation' },
+    { input: 'oncall set luis for:8h', answers: true },
+    { input: 'oncall set pedro', refuses: 'not-in-rotation' },
   ],
-  async plan({ args, asker, channel, say, services }) {
+  async plan({ args, caller, channel, translate, services }) {
     const { oncall } = services
     const { plan } = oncall
     const person = await findInRotation(args.person, channel, services)
     if (person === undefined) {
       const everyone = plan.rotation?.everyone ?? []
-      const people = everyone.join(', ') || say('none')
+      const people = everyone.join(', ') || translate('none')
       const suggestion = everyone[0] === undefined ? 'oncall who' : `oncall set ${everyone[0]}`
-      throw new Refused('not-in-rotation', { given: args.person, people, next: suggestion })
+      throw new UserError('not-in-rotation', { given: args.person, people, next: suggestion })
     }
 
     const from = oncall.now()
     const until = from + hoursByChoice[args.for] * 3_600_000
     const swaps = await oncall.swaps()
-    const currentPerson = chainAt(from, plan, swaps)[0] ?? say('none')
-    const untilField = { name: say('until'), value: moment(until, asker) }
+    const currentPerson = chainAt(from, plan, swaps)[0] ?? translate('none')
+    const untilField = { name: translate('until'), value: timestampMarkup(until, caller) }
 
-    return act({
-      title: say('title', { person }),
-      shows: [{ name: say('before'), value: currentPerson }, untilField],
+    return planAction({
+      title: translate('title', { person }),
+      fields: [{ name: translate('before'), value: currentPerson }, untilField],
       explain: { shell: [], clicks: [] },
       async act() {
-        await oncall.addSwap({ person, from, until, by: asker.identity })
-        return { state: 'ok', title: say('done', { person }), fields: [untilField] }
+        await oncall.addSwap({ person, from, until, by: caller.identity })
+        return { state: 'ok', title: translate('done', { person }), fields: [untilField] }
       },
     })
   },

@@ -1,8 +1,8 @@
 import { z } from 'zod'
 import type { Turns } from '../../src/cluster/access/oncall-plan.ts'
-import { act, defineCommand } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
-import { moment } from '../../src/core/time.ts'
+import { defineCommand, planAction } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
+import { timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { turnAt } from '../../src/features/incidents/oncall/rotation.ts'
 import { findInRotation } from '../../src/features/incidents/oncall/typed-rotation.ts'
@@ -20,24 +20,24 @@ export default defineCommand({
     en: {
       summary: 'Swap the next on-call turns of two people',
       args: { one: 'Name in the rotation', other: 'Another name in the rotation' },
-      words: {
+      strings: {
         title: 'Swap the turns of {one} and {other}',
         turn: '{from} to {until}',
         done: 'Turns of {one} and {other} swapped',
       },
-      refusals: {
+      errors: {
         'no-such-pair': { says: 'Give two different people of the rotation: {people}.', hint: 'oncall who' },
       },
     },
     es: {
       summary: 'Intercambiar los próximos turnos de guardia de dos personas',
       args: { one: 'Nombre en la rotación', other: 'Otro nombre en la rotación' },
-      words: {
+      strings: {
         title: 'Intercambiar los turnos de {one} y {other}',
         turn: '{from} a {until}',
         done: 'Turnos de {one} y {other} intercambiados',
       },
-      refusals: {
+      errors: {
         'no-such-pair': { says: 'Indica dos personas distintas de la rotación: {people}.', hint: 'oncall who' },
       },
     },
@@ -47,36 +47,36 @@ export default defineCommand({
     es: [['cambiar el turno de {person} con {person}', 'one:{person} other:{person}']],
   },
   examples: [
-    { say: 'oncall swap ana luis', answers: true },
-    { say: 'oncall swap ana ana', refuses: 'no-such-pair' },
+    { input: 'oncall swap ana luis', answers: true },
+    { input: 'oncall swap ana ana', refuses: 'no-such-pair' },
   ],
-  async plan({ args, asker, channel, say, services }) {
+  async plan({ args, caller, channel, translate, services }) {
     const { oncall } = services
     const { plan } = oncall
     const one = await findInRotation(args.one, channel, services)
     const other = await findInRotation(args.other, channel, services)
     if (!plan.rotation || one === undefined || other === undefined || one === other) {
       const people = plan.rotation?.everyone.join(', ') ?? ''
-      throw new Refused('no-such-pair', { one: args.one, other: args.other, people })
+      throw new UserError('no-such-pair', { one: args.one, other: args.other, people })
     }
 
     const now = oncall.now()
     const swaps = [
-      { person: other, ...findNextTurn(one, now, plan.rotation, plan.tz), by: asker.identity },
-      { person: one, ...findNextTurn(other, now, plan.rotation, plan.tz), by: asker.identity },
+      { person: other, ...findNextTurn(one, now, plan.rotation, plan.tz), by: caller.identity },
+      { person: one, ...findNextTurn(other, now, plan.rotation, plan.tz), by: caller.identity },
     ]
     const fields = swaps.map(({ person, from, until }) => ({
       name: person,
-      value: say('turn', { from: moment(from, asker), until: moment(until, asker) }),
+      value: translate('turn', { from: timestampMarkup(from, caller), until: timestampMarkup(until, caller) }),
     }))
 
-    return act({
-      title: say('title', { one, other }),
-      shows: fields,
+    return planAction({
+      title: translate('title', { one, other }),
+      fields,
       explain: { shell: [], clicks: [] },
       async act() {
         for (const swap of swaps) await oncall.addSwap(swap)
-        return { state: 'ok', title: say('done', { one, other }), fields }
+        return { state: 'ok', title: translate('done', { one, other }), fields }
       },
     })
   },

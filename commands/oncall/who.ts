@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
-import { moment } from '../../src/core/time.ts'
+import { timestampMarkup } from '../../src/core/time.ts'
 import { chainAt, quietUntil, turnAt } from '../../src/features/incidents/oncall/rotation.ts'
 
 /** Shows who is alerted in which order, swapped turns, maintenance windows and quiet hours. */
@@ -14,7 +14,7 @@ export default defineCommand({
     en: {
       summary: 'Show who is on call and who is next',
       args: {},
-      words: {
+      strings: {
         title: '{person} is on call',
         nobody: 'Nobody is on call',
         configure: 'An admin sets the rotation with `oncall rotation NAME NAME`.',
@@ -31,7 +31,7 @@ export default defineCommand({
     es: {
       summary: 'Mostrar quién está de guardia y quién sigue',
       args: {},
-      words: {
+      strings: {
         title: '{person} está de guardia',
         nobody: 'Nadie está de guardia',
         configure: 'Un administrador define la rotación con `oncall rotation NOMBRE NOMBRE`.',
@@ -53,11 +53,11 @@ export default defineCommand({
     ],
     es: ['a quién (despierto|le aviso)', 'quién está de guardia'],
   },
-  examples: [{ say: 'oncall who', answers: true }],
-  async plan({ asker, say, services: { oncall } }) {
+  examples: [{ input: 'oncall who', answers: true }],
+  async plan({ caller, translate, services: { oncall } }) {
     const { plan } = oncall
     const now = oncall.now()
-    const formatTime = (at: number) => moment(at, asker)
+    const formatTime = (at: number) => timestampMarkup(at, caller)
 
     const swaps = (await oncall.swaps()).filter(({ until }) => until > now)
     const windows = (await oncall.windows()).filter(({ until }) => until > now)
@@ -66,23 +66,24 @@ export default defineCommand({
     const turn = plan.rotation && turnAt(now, plan.rotation, plan.tz)
 
     const swapped = swaps.map(({ person, from, until }) =>
-      say('swap', { person, from: formatTime(from), until: formatTime(until) }),
+      translate('swap', { person, from: formatTime(from), until: formatTime(until) }),
     )
     const maintenance = windows.map(({ id, node, cluster, until }) =>
-      say('window', { id, what: node ?? cluster, until: formatTime(until) }),
+      translate('window', { id, what: node ?? cluster, until: formatTime(until) }),
     )
 
     const fields = [
-      { name: say('chain'), value: chain.join(' → ') },
-      { name: say('until'), value: turn ? formatTime(turn.until) : '' },
-      { name: say('swaps'), value: swapped.join('\n') },
-      { name: say('windows'), value: maintenance.join('\n') },
-      { name: say('hours'), value: quiet === undefined ? '' : say('quiet', { until: formatTime(quiet) }) },
+      { name: translate('chain'), value: chain.join(' → ') },
+      { name: translate('until'), value: turn ? formatTime(turn.until) : '' },
+      { name: translate('swaps'), value: swapped.join('\n') },
+      { name: translate('windows'), value: maintenance.join('\n') },
+      { name: translate('hours'), value: quiet === undefined ? '' : translate('quiet', { until: formatTime(quiet) }) },
     ]
     const filledFields = fields.filter(({ value }) => value !== '')
 
     const [person] = chain
-    if (person === undefined) return answer({ title: say('nobody'), text: say('configure'), fields: filledFields })
-    return answer({ title: say('title', { person }), fields: filledFields })
+    if (person === undefined)
+      return answer({ title: translate('nobody'), text: translate('configure'), fields: filledFields })
+    return answer({ title: translate('title', { person }), fields: filledFields })
   },
 })

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import type { PlanDetails, WithWords } from '../../src/cluster/guests/guest-command.ts'
+import type { PlanDetails, WithStrings } from '../../src/cluster/guests/guest-command.ts'
 import { describeRisk, redundancyRisks } from '../../src/cluster/ha/storage-risks.ts'
 import { inspectLun, type Lun } from '../../src/cluster/storage/lun.ts'
 import { hasSameData, listDifferences } from '../../src/cluster/storage/storage-compare.ts'
@@ -16,12 +16,12 @@ import {
   storageParams,
   storageTypes,
 } from '../../src/cluster/storage/storage-params.ts'
-import { answer, defineCommand, type Plan, run } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { answer, defineCommand, type Plan, planJob } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { isUp } from '../../src/core/evidence/node-liveness.ts'
 import type { Field } from '../../src/core/message.ts'
 import { withTextForPrograms } from '../../src/core/message.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { arg, formatSize } from '../../src/core/values/args.ts'
 import type { Node, StorageConfig } from '../../src/proxmox/port.ts'
 import storageAdd from '../../workers/storage/storage-add.ts'
@@ -61,7 +61,7 @@ export default defineCommand({
   aliases: { es: ['agregar'] },
   role: 'admin',
   risk: 'endangers',
-  needs: [reads.storages, reads.nodes, reads.cluster],
+  permissions: [readPermissions.storages, readPermissions.nodes, readPermissions.cluster],
   args: z.object({
     id: arg.text(),
     type: arg.choice(storageTypes),
@@ -102,7 +102,7 @@ export default defineCommand({
         shared: 'Whether all nodes access the same data (LVM, directory). Default: yes with base',
         wipe: 'true: erase the LUN although it may contain data',
       },
-      words: {
+      strings: {
         title: 'Add storage {id} ({type})',
         there: 'Storage {id} ({type}) already exists with these settings',
         lunOurs: '{lun} ({size}): already contains {vg}, which is kept',
@@ -122,7 +122,7 @@ export default defineCommand({
         thick: 'Thick LVM supports no linked clones, and snapshots only from Proxmox VE 9 on.',
         clickId: 'ID: {id}; enter: {fields}; click "Add"',
       },
-      refusals: {
+      errors: {
         'bad-id': {
           says: '"{id}" is not a valid storage name: use letters, digits, - _ . and start with a letter.',
           hint: 'storage add NAME type:{type}',
@@ -167,7 +167,7 @@ export default defineCommand({
         shared: 'Si todos los nodos acceden a los mismos datos (LVM, directorio). Por defecto: sí con base',
         wipe: 'true: borrar la LUN aunque pueda contener datos',
       },
-      words: {
+      strings: {
         title: 'Agregar el almacenamiento {id} ({type})',
         there: 'El almacenamiento {id} ({type}) ya existe con estos ajustes',
         lunOurs: '{lun} ({size}): ya contiene {vg}, que se conserva',
@@ -187,7 +187,7 @@ export default defineCommand({
         thick: 'LVM clásico no admite clones enlazados, e instantáneas solo desde Proxmox VE 9.',
         clickId: 'ID: {id}; completa: {fields}; clic en «Add»',
       },
-      refusals: {
+      errors: {
         'bad-id': {
           says: '«{id}» no es un nombre válido de almacenamiento: usa letras, dígitos, - _ . y empieza con una letra.',
           hint: 'storage add NOMBRE type:{type}',
@@ -221,25 +221,25 @@ export default defineCommand({
   },
   examples: [
     {
-      say: 'storage add isos type:nfs server:172.16.1.20 export:/volume1/NASAccess content:iso,vztmpl',
+      input: 'storage add isos type:nfs server:172.16.1.20 export:/volume1/NASAccess content:iso,vztmpl',
       plans: 'storage-add',
     },
     {
-      say: 'storage add array type:iscsi portal:172.16.1.30 target:iqn.2001-05.com.example:array.lun0',
+      input: 'storage add array type:iscsi portal:172.16.1.30 target:iqn.2001-05.com.example:array.lun0',
       plans: 'storage-add',
     },
-    { say: 'storage add NASAccess type:nfs server:172.16.1.20 export:/volume1/NASAccess', answers: true },
-    { say: 'storage add NASAccess type:nfs server:172.16.1.21 export:/isos', refuses: 'storage-taken' },
-    { say: 'storage add isos type:nfs server:172.16.1.20', asks: true },
-    { say: 'storage add vg2 type:lvm vg:vg2 base:array:0.0.1.scsi-36001', refuses: 'no-such-base' },
-    { say: 'storage add data type:zfspool pool:tank vg:data', refuses: 'not-of-type' },
+    { input: 'storage add NASAccess type:nfs server:172.16.1.20 export:/volume1/NASAccess', answers: true },
+    { input: 'storage add NASAccess type:nfs server:172.16.1.21 export:/isos', refuses: 'storage-taken' },
+    { input: 'storage add isos type:nfs server:172.16.1.20', asks: true },
+    { input: 'storage add vg2 type:lvm vg:vg2 base:array:0.0.1.scsi-36001', refuses: 'no-such-base' },
+    { input: 'storage add data type:zfspool pool:tank vg:data', refuses: 'not-of-type' },
   ],
   async plan(context) {
-    const { args, proxmox, cluster, say, services, asker, signal } = context
+    const { args, proxmox, cluster, translate, services, caller, signal } = context
     const { id, type, base, vg } = args
-    if (!isStorageId(id)) throw new Refused('bad-id', { id, type })
+    if (!isStorageId(id)) throw new UserError('bad-id', { id, type })
     const unsupportedArgs = dependentStorageArgs(type).hidden.filter((name) => args[name] !== undefined)
-    if (unsupportedArgs.length > 0) throw new Refused('not-of-type', { type, args: unsupportedArgs.join(', ') })
+    if (unsupportedArgs.length > 0) throw new UserError('not-of-type', { type, args: unsupportedArgs.join(', ') })
 
     const [sections, { nodes }] = await Promise.all([proxmox.storageConfig({ signal }), proxmox.resources({ signal })])
     const settings = parseSettings(args, nodes, cluster)
@@ -252,91 +252,92 @@ export default defineCommand({
       .filter((section) => hasSameData(section, { type, options: params }))
       .map(({ storage }) => storage)
     if (type === 'iscsi' && sameDataAs.length > 0) {
-      throw new Refused('target-taken', { storage: sameDataAs[0], target: args.target })
+      throw new UserError('target-taken', { storage: sameDataAs[0], target: args.target })
     }
 
     const allowedNodes = nodes.filter(({ name }) => settings.nodes?.includes(name) ?? true)
     const node = allowedNodes.find(isUp)?.name
-    if (node === undefined) throw new Refused('no-node')
+    if (node === undefined) throw new UserError('no-node')
 
     const lun = base === undefined ? undefined : await inspectLun(proxmox, { base, vg: vg!, node, signal })
     const wipesLun = lun?.holds === 'unproved'
     if (wipesLun && args.wipe !== true) {
       const line = `storage add ${id} type:lvm vg:${vg} base:${base}`
-      throw new Refused('lun-not-proved', { base, size: formatSize(lun.size), line })
+      throw new UserError('lun-not-proved', { base, size: formatSize(lun.size), line })
     }
 
     const secret = findSecretKind(type, args)
     const job = storageAdd.job({ id, type, params, secret, lun, node })
 
     const paramFields = Object.entries(params).map(([name, value]) => ({ name, value: String(value) }))
-    const shows: Field[] = paramFields.filter(({ name }) => name !== 'base' && name !== 'nodes')
-    shows.push({
-      name: services.words[asker.language].labels.node,
-      value: settings.nodes?.join(', ') ?? say('everyNode'),
+    const fields: Field[] = paramFields.filter(({ name }) => name !== 'base' && name !== 'nodes')
+    fields.push({
+      name: services.strings[caller.language].labels.node,
+      value: settings.nodes?.join(', ') ?? translate('everyNode'),
     })
     if (lun) {
       const values = { size: formatSize(lun.size), lun: lun.volid, vg }
-      shows.push({ name: 'LUN', value: say(wipesLun ? 'lunWiped' : 'lunOurs', values) })
+      fields.push({ name: 'LUN', value: translate(wipesLun ? 'lunWiped' : 'lunOurs', values) })
     }
-    if (secret) shows.push({ name: secret, value: say('secret') })
+    if (secret) fields.push({ name: secret, value: translate('secret') })
 
     const isOnAllNodes = allowedNodes.length === nodes.length
     const storage: NewStorage = { id, type, params, allowedNodes, isOnAllNodes, sameDataAs, lun }
     const secretOption = secret ? ` --${secret} …` : ''
     const plan: PlanDetails = {
-      title: say('title', { id, type }),
+      title: translate('title', { id, type }),
       node,
-      shows,
+      fields,
       warnings: [...warnOfLimits(context, storage), ...(await warnOfMissingRedundancy(context, storage))],
       explain: {
         shell: [addLine(type, id, params) + secretOption],
         clicks: [
           `Datacenter → Storage → Add → ${menuNames[type]}`,
-          say('clickId', { id, fields: paramFields.map(({ name, value }) => `${name} ${value}`).join(', ') }),
+          translate('clickId', { id, fields: paramFields.map(({ name, value }) => `${name} ${value}`).join(', ') }),
         ],
       },
       state: { lun },
     }
     if (wipesLun) plan.risk = 'destroys'
-    return run(job, plan)
+    return planJob(job, plan)
   },
 })
 
-/** Adding the same storage again is not an error. @throws Refused `storage-taken`, `storage-differs` */
+/** Adding the same storage again is not an error. @throws UserError `storage-taken`, `storage-differs` */
 function answerForExisting(
-  { say }: WithWords<'there'>,
+  { translate }: WithStrings<'there'>,
   existing: StorageConfig,
   { id, type, params }: Pick<NewStorage, 'id' | 'type' | 'params'>,
 ): Plan {
   const values = { id: existing.storage, type: existing.type }
   const isSameStorage = existing.storage === id && hasSameData(existing, { type, options: params })
-  if (!isSameStorage) throw new Refused('storage-taken', values)
+  if (!isSameStorage) throw new UserError('storage-taken', values)
 
   const differences = listDifferences(existing, params)
-  if (differences.length > 0) throw new Refused('storage-differs', { ...values, differs: differences.join(' ') })
-  return answer(withTextForPrograms({ title: say('there', values), state: 'ok' }))
+  if (differences.length > 0) throw new UserError('storage-differs', { ...values, differs: differences.join(' ') })
+  return answer(withTextForPrograms({ title: translate('there', values), state: 'ok' }))
 }
 
 function warnOfLimits(
-  { say }: WithWords<'wiped' | 'notShared' | 'local' | 'some' | 'thick' | 'twin' | 'multipath'>,
+  { translate }: WithStrings<'wiped' | 'notShared' | 'local' | 'some' | 'thick' | 'twin' | 'multipath'>,
   { id, type, params, allowedNodes, isOnAllNodes, sameDataAs, lun }: NewStorage,
 ): string[] {
   const warnings: string[] = []
-  if (lun?.holds === 'unproved') warnings.push(say('wiped'))
+  if (lun?.holds === 'unproved') warnings.push(translate('wiped'))
 
   const isShared = sharingSupport(type) === 'always' || params.shared === true
-  if (!isShared && canHoldDisks(type)) warnings.push(type === 'lvm' ? say('notShared') : say('local', { id }))
-  if (!isOnAllNodes) warnings.push(say('some', { nodes: allowedNodes.map(({ name }) => name).join(', ') }))
+  if (!isShared && canHoldDisks(type))
+    warnings.push(type === 'lvm' ? translate('notShared') : translate('local', { id }))
+  if (!isOnAllNodes) warnings.push(translate('some', { nodes: allowedNodes.map(({ name }) => name).join(', ') }))
 
-  if (type === 'lvm') warnings.push(say('thick'))
-  if (sameDataAs.length > 0) warnings.push(say('twin', { other: sameDataAs.join(', ') }))
-  if (type === 'iscsi') warnings.push(say('multipath'))
+  if (type === 'lvm') warnings.push(translate('thick'))
+  if (sameDataAs.length > 0) warnings.push(translate('twin', { other: sameDataAs.join(', ') }))
+  if (type === 'iscsi') warnings.push(translate('multipath'))
   return warnings
 }
 
 async function warnOfMissingRedundancy(
-  { proxmox, say, services, asker, signal }: WithWords<'redundancy'>,
+  { proxmox, translate, services, caller, signal }: WithStrings<'redundancy'>,
   { id, type, params, allowedNodes, lun }: NewStorage,
 ): Promise<string[]> {
   if (lun) return []
@@ -345,12 +346,12 @@ async function warnOfMissingRedundancy(
   const section = { storage: id, type, content: [], shared: params.shared === true, disabled: false, options }
   const risks = await redundancyRisks(proxmox, [section], allowedNodes, signal)
   const knownRisks = risks.filter(({ code }) => code !== 'unlooked')
-  const warnings = knownRisks.map((risk) => describeRisk(risk, services.words[asker.language]))
+  const warnings = knownRisks.map((risk) => describeRisk(risk, services.strings[caller.language]))
 
   // Only ZFS reports its redundancy. Below LVM and directories there may be a RAID that Proxmox cannot see.
   const isReported = type === 'zfspool' && knownRisks.length === risks.length
   const checkLine = findRedundancyCheck(type, params)
-  if (!isReported && checkLine !== undefined) warnings.push(say('redundancy', { look: checkLine }))
+  if (!isReported && checkLine !== undefined) warnings.push(translate('redundancy', { look: checkLine }))
   return warnings
 }
 

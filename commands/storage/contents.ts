@@ -4,7 +4,7 @@ import { volumeTypes } from '../../src/cluster/storage/storage-params.ts'
 import { readVolumes } from '../../src/cluster/storage/volumes.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { findNode, seenNow } from '../../src/core/guests/find.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { arg, formatSize } from '../../src/core/values/args.ts'
 import type { Volume } from '../../src/proxmox/port.ts'
 
@@ -15,7 +15,7 @@ export default defineCommand({
   aliases: { es: ['contenido'] },
   role: 'viewer',
   risk: 'reads',
-  needs: [reads.storages, reads.nodes],
+  permissions: [readPermissions.storages, readPermissions.nodes],
   args: z.object({
     storage: arg.storage().optional(),
     node: arg.node().optional(),
@@ -30,7 +30,7 @@ export default defineCommand({
         node: 'Node that reads the storage',
         content: 'Only this content type',
       },
-      words: {
+      strings: {
         title: '{storage}: {count} volumes',
         all: 'All storages',
         volume: 'Volume',
@@ -46,7 +46,7 @@ export default defineCommand({
         node: 'Nodo que lee el almacenamiento',
         content: 'Solo este tipo de contenido',
       },
-      words: {
+      strings: {
         title: '{storage}: {count} volúmenes',
         all: 'Todos los almacenamientos',
         volume: 'Volumen',
@@ -65,13 +65,13 @@ export default defineCommand({
     es: [['qué isos hay', 'content:iso'], 'qué hay en {storage}'],
   },
   examples: [
-    { say: 'storage contents', answers: true },
-    { say: 'storage contents NASAccess content:iso', answers: true },
-    { say: 'storage contents local node:pve2', answers: true },
-    { say: 'storage contents NASAcess', refuses: 'no-storage-near' },
+    { input: 'storage contents', answers: true },
+    { input: 'storage contents NASAccess content:iso', answers: true },
+    { input: 'storage contents local node:pve2', answers: true },
+    { input: 'storage contents NASAcess', refuses: 'no-storage-near' },
   ],
-  async plan({ args, proxmox, cluster, say, services, asker, signal }) {
-    const { labels } = services.words[asker.language]
+  async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
+    const { labels } = services.strings[caller.language]
     const { storages, nodes } = await proxmox.resources({ signal })
     const { content } = args
 
@@ -96,17 +96,17 @@ export default defineCommand({
     ])
 
     const notes: string[] = []
-    if (volumes.length === 0 && unread.size === 0) notes.push(say('empty'))
-    if (volumes.length > shown.length) notes.push(say('more', { shown: shown.length, count: volumes.length }))
-    if (unread.size > 0) notes.push(say('unread', { storages: [...unread.keys()].join(', ') }))
+    if (volumes.length === 0 && unread.size === 0) notes.push(translate('empty'))
+    if (volumes.length > shown.length) notes.push(translate('more', { shown: shown.length, count: volumes.length }))
+    if (unread.size > 0) notes.push(translate('unread', { storages: [...unread.keys()].join(', ') }))
 
     const card: Answer = {
-      title: say('title', { storage: storageName ?? say('all'), count: volumes.length }),
+      title: translate('title', { storage: storageName ?? translate('all'), count: volumes.length }),
       state: unread.size > 0 ? 'warning' : 'info',
     }
     if (notes.length > 0) card.text = notes.join('\n')
     if (rows.length > 0)
-      card.table = { columns: [say('volume'), labels.content, labels.size, 'VMID', labels.node], rows }
+      card.table = { columns: [translate('volume'), labels.content, labels.size, 'VMID', labels.node], rows }
     return answer(card)
   },
 })

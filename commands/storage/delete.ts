@@ -1,13 +1,13 @@
 import { z } from 'zod'
-import type { PlanDetails, WithWords } from '../../src/cluster/guests/guest-command.ts'
+import type { PlanDetails, WithStrings } from '../../src/cluster/guests/guest-command.ts'
 import { refuseUsedVolume } from '../../src/cluster/guests/storage-users.ts'
 import { findStorage } from '../../src/cluster/storage/find-storage.ts'
 import { readVolumes } from '../../src/cluster/storage/volumes.ts'
 import { closestMatches } from '../../src/core/closest-matches.ts'
-import { defineCommand, run } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { defineCommand, planJob } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { findNode, seenNow } from '../../src/core/guests/find.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { shellLine } from '../../src/core/shell.ts'
 import { arg, formatSize } from '../../src/core/values/args.ts'
 import type { Volume } from '../../src/proxmox/port.ts'
@@ -21,7 +21,7 @@ export default defineCommand({
   aliases: { es: ['eliminar', 'borrar'] },
   role: 'admin',
   risk: 'endangers',
-  needs: [reads.storages, reads.guests, reads.nodes],
+  permissions: [readPermissions.storages, readPermissions.guests, readPermissions.nodes],
   args: z.object({ volume: arg.text(), node: arg.node().optional(), unprotect: arg.boolean().optional() }),
   positionals: ['volume'],
   text: {
@@ -32,13 +32,13 @@ export default defineCommand({
         node: 'Node, for a storage that is not shared',
         unprotect: 'Delete a backup even if it is protected',
       },
-      words: {
+      strings: {
         title: 'Delete {volid} ({size})',
         forGood: 'This cannot be undone.',
         protected: 'This backup is protected. Its protection is removed first.',
         clickMenu: 'Select storage {storage} under node {node}, select {name}, click "Remove"',
       },
-      refusals: {
+      errors: {
         'bad-volume': {
           says: '"{given}" is not a volume. It starts with the storage: NASAccess:iso/old.iso.',
           hint: 'storage contents',
@@ -55,13 +55,13 @@ export default defineCommand({
         node: 'Nodo, si el almacenamiento no es compartido',
         unprotect: 'Borrar un respaldo aunque esté protegido',
       },
-      words: {
+      strings: {
         title: 'Borrar {volid} ({size})',
         forGood: 'Esto no se puede deshacer.',
         protected: 'Este respaldo está protegido. Primero se quita su protección.',
         clickMenu: 'Selecciona el almacenamiento {storage} bajo el nodo {node}, selecciona {name}, clic en «Remove»',
       },
-      refusals: {
+      errors: {
         'bad-volume': {
           says: '«{given}» no es un volumen. Empieza con el almacenamiento: NASAccess:iso/viejo.iso.',
           hint: 'storage contents',
@@ -80,51 +80,51 @@ export default defineCommand({
     es: ['borrar {iso}'],
   },
   examples: [
-    { say: 'storage delete NASAccess:iso/ubuntu-24.04.iso', plans: 'storage-delete' },
-    { say: 'storage delete NASAccess:iso/ubuntu-24.04.is', refuses: 'no-volume-near' },
-    { say: 'storage delete local:iso/alpine-virt-3.22.iso node:pve2', plans: 'storage-delete' },
-    { say: 'storage delete local:iso/alpine-virt-3.22.iso', refuses: 'which-node' },
-    { say: 'storage delete local-lvm:base-9000-disk-0', refuses: 'volume-of-guest' },
+    { input: 'storage delete NASAccess:iso/ubuntu-24.04.iso', plans: 'storage-delete' },
+    { input: 'storage delete NASAccess:iso/ubuntu-24.04.is', refuses: 'no-volume-near' },
+    { input: 'storage delete local:iso/alpine-virt-3.22.iso node:pve2', plans: 'storage-delete' },
+    { input: 'storage delete local:iso/alpine-virt-3.22.iso', refuses: 'which-node' },
+    { input: 'storage delete local-lvm:base-9000-disk-0', refuses: 'volume-of-guest' },
     {
-      say: 'storage delete NASAccess:backup/vzdump-qemu-900-2025_01_31-02_00_00.vma.zst unprotect:true',
+      input: 'storage delete NASAccess:backup/vzdump-qemu-900-2025_01_31-02_00_00.vma.zst unprotect:true',
       refuses: 'no-volume',
     },
-    { say: 'storage delete old.iso', refuses: 'bad-volume' },
-    { say: 'storage delete NASAccess:iso/nothing-of-the-kind', refuses: 'no-volume' },
+    { input: 'storage delete old.iso', refuses: 'bad-volume' },
+    { input: 'storage delete NASAccess:iso/nothing-of-the-kind', refuses: 'no-volume' },
   ],
   async plan(context) {
-    const { args, proxmox, say, services, asker, signal } = context
-    const { labels } = services.words[asker.language]
+    const { args, proxmox, translate, services, caller, signal } = context
+    const { labels } = services.strings[caller.language]
     const { volume, name, storage, node } = await locateVolume(context)
     const { volid, vmid, content, size } = volume
 
     const unprotect = volume.protected
-    if (unprotect && !args.unprotect) throw new Refused('volume-protected', { storage, volume: name })
+    if (unprotect && !args.unprotect) throw new UserError('volume-protected', { storage, volume: name })
     const isDisk = content === 'images' || content === 'rootdir'
     await refuseUsedVolume(proxmox, { volid, vmid: isDisk ? vmid : undefined }, signal)
 
-    const warnings = [say('forGood')]
+    const warnings = [translate('forGood')]
     const shell: string[] = []
     if (unprotect) {
-      warnings.push(say('protected'))
+      warnings.push(translate('protected'))
       shell.push(shellLine`pvesh set /nodes/${node}/storage/${storage}/content/${volid} --protected 0`)
     }
     shell.push(shellLine`pvesm free ${volid}   # ${node}`)
 
     const plan: PlanDetails = {
-      title: say('title', { volid, size: formatSize(size) }),
+      title: translate('title', { volid, size: formatSize(size) }),
       node,
-      shows: [
+      fields: [
         { name: labels.content, value: content },
         { name: labels.size, value: formatSize(size) },
         { name: labels.node, value: node },
       ],
       warnings,
-      explain: { shell, clicks: [say('clickMenu', { storage, node, name })] },
+      explain: { shell, clicks: [translate('clickMenu', { storage, node, name })] },
       state: { volid, size, node },
     }
     if (irreplaceableContent.has(content)) plan.risk = 'destroys'
-    return run(storageDelete.job({ node, storage, volid, vmid, isDisk, unprotect }), plan)
+    return planJob(storageDelete.job({ node, storage, volid, vmid, isDisk, unprotect }), plan)
   },
 })
 
@@ -136,13 +136,13 @@ interface LocatedVolume {
   node: string
 }
 
-/** @throws Refused `bad-volume`, `no-volume`, `no-volume-near`, `which-node` */
+/** @throws UserError `bad-volume`, `no-volume`, `no-volume-near`, `which-node` */
 async function locateVolume(
-  context: WithWords<never, { volume: string; node?: string | undefined }>,
+  context: WithStrings<never, { volume: string; node?: string | undefined }>,
 ): Promise<LocatedVolume> {
   const { args, proxmox, cluster, services, signal } = context
   const [, typedStorage = '', name = ''] = /^([^:\s]+):(\S+)$/.exec(args.volume.trim()) ?? []
-  if (name === '') throw new Refused('bad-volume', { given: args.volume.slice(0, 80) })
+  if (name === '') throw new UserError('bad-volume', { given: args.volume.slice(0, 80) })
 
   const [sections, { nodes, storages }] = await Promise.all([
     proxmox.storageConfig({ signal }),
@@ -164,14 +164,14 @@ async function locateVolume(
   if (!match) {
     const existingVolids = volumes.map(({ volume }) => volume.volid)
     const similar = closestMatches(volid, existingVolids)
-    if (similar.length > 0) throw new Refused('no-volume-near', { volid, storage, near: similar.join(', ') })
-    throw new Refused('no-volume', { volid, storage })
+    if (similar.length > 0) throw new UserError('no-volume-near', { volid, storage, near: similar.join(', ') })
+    throw new UserError('no-volume', { volid, storage })
   }
 
   const { node } = match.storage
   if (matches.length > 1) {
     const nodeNames = matches.map(({ storage }) => storage.node).join(', ')
-    throw new Refused('which-node', { storage, volid, nodes: nodeNames, first: node })
+    throw new UserError('which-node', { storage, volid, nodes: nodeNames, first: node })
   }
   return { volume: match.volume, name, storage, node }
 }

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import type { WithWords } from '../../src/cluster/guests/guest-command.ts'
+import type { WithStrings } from '../../src/cluster/guests/guest-command.ts'
 import {
   type Checksum,
   detectContentType,
@@ -10,11 +10,11 @@ import {
 } from '../../src/cluster/storage/download.ts'
 import { findVolume } from '../../src/cluster/storage/volumes.ts'
 import { closestMatches } from '../../src/core/closest-matches.ts'
-import { defineCommand, run } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { defineCommand, planJob } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { isUp } from '../../src/core/evidence/node-liveness.ts'
 import { findNode, seenNow } from '../../src/core/guests/find.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { shellLine } from '../../src/core/shell.ts'
 import { arg, formatSize } from '../../src/core/values/args.ts'
 import type { StorageOnNode } from '../../src/proxmox/port.ts'
@@ -28,7 +28,7 @@ export default defineCommand({
   aliases: { es: ['descargar'] },
   role: 'operator',
   risk: 'changes',
-  needs: [reads.storages, reads.nodes],
+  permissions: [readPermissions.storages, readPermissions.nodes],
   args: z.object({
     url: arg.text(),
     storage: arg.storage('iso', 'vztmpl', 'import').optional(),
@@ -47,7 +47,7 @@ export default defineCommand({
         checksum: 'Expected checksum: md5, sha1, sha256 or sha512',
         node: 'Node that downloads it',
       },
-      words: {
+      strings: {
         title: 'Download {name} to {storage}',
         free: 'Free space',
         file: 'File',
@@ -59,7 +59,7 @@ export default defineCommand({
         clickUrl: 'Click "Download from URL", paste {url}, file name {name}',
         clickTemplate: 'Click "Templates", select {name}, click "Download"',
       },
-      refusals: {
+      errors: {
         'bad-url': {
           says: '"{given}" is neither a URL (https:// or http://) nor a template name.',
           hint: 'storage templates',
@@ -89,7 +89,7 @@ export default defineCommand({
         checksum: 'Suma de verificación esperada: md5, sha1, sha256 o sha512',
         node: 'Nodo que lo descarga',
       },
-      words: {
+      strings: {
         title: 'Descargar {name} a {storage}',
         free: 'Espacio libre',
         file: 'Archivo',
@@ -102,7 +102,7 @@ export default defineCommand({
         clickUrl: 'Clic en «Download from URL», pega {url}, nombre del archivo {name}',
         clickTemplate: 'Clic en «Templates», selecciona {name}, clic en «Download»',
       },
-      refusals: {
+      errors: {
         'bad-url': {
           says: '«{given}» no es una URL (https:// o http://) ni el nombre de una plantilla.',
           hint: 'storage templates',
@@ -135,18 +135,19 @@ export default defineCommand({
   },
   examples: [
     {
-      say: 'storage download https://cdimage.debian.org/debian-13.iso checksum:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef',
+      input:
+        'storage download https://cdimage.debian.org/debian-13.iso checksum:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef',
       plans: 'storage-download',
     },
-    { say: 'storage download debian-13-standard_13.6-1_amd64.tar.zst', plans: 'storage-download' },
-    { say: 'storage download https://example.com/download', refuses: 'what-content' },
-    { say: 'storage download ftp://example.com/a.iso', refuses: 'bad-url' },
-    { say: 'storage download https://example.com/a.iso checksum:abc', refuses: 'bad-checksum' },
-    { say: 'storage download https://example.com/a.iso storage:Storage', refuses: 'not-taken' },
+    { input: 'storage download debian-13-standard_13.6-1_amd64.tar.zst', plans: 'storage-download' },
+    { input: 'storage download https://example.com/download', refuses: 'what-content' },
+    { input: 'storage download ftp://example.com/a.iso', refuses: 'bad-url' },
+    { input: 'storage download https://example.com/a.iso checksum:abc', refuses: 'bad-checksum' },
+    { input: 'storage download https://example.com/a.iso storage:Storage', refuses: 'not-taken' },
   ],
   async plan(context) {
-    const { args, proxmox, cluster, say, services, asker, signal } = context
-    const { labels } = services.words[asker.language]
+    const { args, proxmox, cluster, translate, services, caller, signal } = context
+    const { labels } = services.strings[caller.language]
     const { storages, nodes } = await proxmox.resources({ signal })
     const namedNode = args.node === undefined ? undefined : findNode(nodes, args.node, cluster).name
     const onlineNode = nodes.find(isUp)?.name
@@ -156,7 +157,7 @@ export default defineCommand({
     const address = parseAddress(url)
     const name = address ? nameIn(address, args.name) : await requireTemplate(context, url, namedNode ?? onlineNode)
     const content = address ? detectContentType(name) : 'vztmpl'
-    if (!content) throw new Refused('what-content', { name, url })
+    if (!content) throw new UserError('what-content', { name, url })
     const checksum = args.checksum === undefined ? undefined : requireChecksum(args.checksum, url)
 
     const candidates = seenNow(storages, nodes)
@@ -165,27 +166,27 @@ export default defineCommand({
       .sort(compareSharedFirst)
     const { storage, node, total, used = 0 } = chooseStorage(candidates, { storage: args.storage, content, url })
     const volid = `${storage}:${content}/${name}`
-    if (await findVolume(proxmox, node, volid)) throw new Refused('file-there', { volid, storage })
+    if (await findVolume(proxmox, node, volid)) throw new UserError('file-there', { volid, storage })
 
-    const shows = [
-      { name: say('file'), value: volid },
+    const fields = [
+      { name: translate('file'), value: volid },
       { name: 'URL', value: address ? url : 'download.proxmox.com' },
       { name: labels.node, value: node },
     ]
-    if (total !== undefined) shows.push({ name: say('free'), value: formatSize(total - used) })
-    if (checksum) shows.push({ name: say('sum'), value: `${checksum.algorithm} ${checksum.sum}` })
+    if (total !== undefined) fields.push({ name: translate('free'), value: formatSize(total - used) })
+    if (checksum) fields.push({ name: translate('sum'), value: `${checksum.algorithm} ${checksum.sum}` })
 
     const warnings: string[] = []
     if (address && !checksum) {
-      warnings.push(say('noSum'))
-      if (address.protocol === 'http:') warnings.push(say('plain'))
+      warnings.push(translate('noSum'))
+      if (address.protocol === 'http:') warnings.push(translate('plain'))
     }
 
     const from = address ? { url } : { template: name }
-    return run(storageDownload.job({ node, storage, content, name, checksum, from }), {
-      title: say('title', { name, storage }),
+    return planJob(storageDownload.job({ node, storage, content, name, checksum, from }), {
+      title: translate('title', { name, storage }),
       node,
-      shows,
+      fields,
       warnings,
       explain: {
         shell: [
@@ -194,8 +195,8 @@ export default defineCommand({
             : shellLine`pveam download ${storage} ${name}`,
         ],
         clicks: [
-          say('clickStorage', { storage, node, panel: panels[content] }),
-          address ? say('clickUrl', { url, name }) : say('clickTemplate', { name }),
+          translate('clickStorage', { storage, node, panel: panels[content] }),
+          address ? translate('clickUrl', { url, name }) : translate('clickTemplate', { name }),
         ],
       },
       state: { volid },
@@ -203,25 +204,25 @@ export default defineCommand({
   },
 })
 
-/** Returns the name if Proxmox offers such a container template. @throws Refused `bad-url` */
+/** Returns the name if Proxmox offers such a container template. @throws UserError `bad-url` */
 async function requireTemplate(
-  { proxmox, signal }: WithWords<never>,
+  { proxmox, signal }: WithStrings<never>,
   name: string,
   node: string | undefined,
 ): Promise<string> {
   const looksLikeUrl = /[:/\s]/.test(name)
-  if (looksLikeUrl || node === undefined) throw new Refused('bad-url', { given: name.slice(0, 80) })
+  if (looksLikeUrl || node === undefined) throw new UserError('bad-url', { given: name.slice(0, 80) })
 
   const offered = (await proxmox.appliances(node, { signal })).map(({ template }) => template)
   if (offered.includes(name)) return name
 
   const similar = closestMatches(name, offered)
-  throw new Refused('bad-url', { given: similar.length > 0 ? `${name} (${similar.join(', ')}?)` : name.slice(0, 80) })
+  throw new UserError('bad-url', { given: similar.length > 0 ? `${name} (${similar.join(', ')}?)` : name.slice(0, 80) })
 }
 
 function requireChecksum(text: string, url: string): Checksum {
   const checksum = parseChecksum(text)
-  if (!checksum) throw new Refused('bad-checksum', { length: text.length, url })
+  if (!checksum) throw new UserError('bad-checksum', { length: text.length, url })
   return checksum
 }
 
@@ -234,12 +235,12 @@ function chooseStorage(
   { storage, content, url }: { storage: string | undefined; content: string; url: string },
 ): StorageOnNode {
   const [first] = candidates
-  if (!first) throw new Refused('no-taker', { content })
+  if (!first) throw new UserError('no-taker', { content })
   if (storage === undefined) return first
 
   const named = candidates.find((candidate) => candidate.storage.toLowerCase() === storage.toLowerCase())
   if (named) return named
 
   const storages = [...new Set(candidates.map((candidate) => candidate.storage))].join(', ')
-  throw new Refused('not-taken', { storage, content, storages, first: first.storage, url })
+  throw new UserError('not-taken', { storage, content, storages, first: first.storage, url })
 }

@@ -1,12 +1,12 @@
 import { z } from 'zod'
-import type { WithWords } from '../../src/cluster/guests/guest-command.ts'
+import type { WithStrings } from '../../src/cluster/guests/guest-command.ts'
 import { readHa } from '../../src/cluster/guests/ha-state.ts'
 import { describeRisk, storageRisks } from '../../src/cluster/ha/storage-risks.ts'
 import { storageLabel } from '../../src/cluster/storage/volumes.ts'
 import { nearlyFullPercent, usageCell } from '../../src/core/cards/marks.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { findAnyNode, seenNow } from '../../src/core/guests/find.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
 import { arg } from '../../src/core/values/args.ts'
 import type { StorageOnNode } from '../../src/proxmox/port.ts'
@@ -16,13 +16,13 @@ export default defineCommand({
   aliases: { es: ['listar'] },
   role: 'viewer',
   risk: 'reads',
-  needs: [reads.storages, reads.nodes, reads.guests, reads.cluster],
+  permissions: [readPermissions.storages, readPermissions.nodes, readPermissions.guests, readPermissions.cluster],
   args: z.object({ node: arg.node().optional() }),
   text: {
     en: {
       summary: 'List the storages with their usage and nodes',
       args: { node: 'Only storages of this node' },
-      words: {
+      strings: {
         title: '{count} storages in {cluster}',
         full: '{storage} is {percent} % full',
         unknown: '{count} not available on every node',
@@ -36,7 +36,7 @@ export default defineCommand({
     es: {
       summary: 'Listar los almacenamientos con su uso y sus nodos',
       args: { node: 'Solo los almacenamientos de este nodo' },
-      words: {
+      strings: {
         title: '{count} almacenamientos en {cluster}',
         full: '{storage} está al {percent} %',
         unknown: '{count} sin acceso desde algún nodo',
@@ -53,43 +53,44 @@ export default defineCommand({
     es: ['(almacenamiento|disco lleno|cuánto espacio queda)'],
   },
   examples: [
-    { say: 'storage list', answers: true },
-    { say: 'storage list node:pve1', answers: true },
-    { say: 'storage list node:pve9', refuses: 'unknown-node' },
+    { input: 'storage list', answers: true },
+    { input: 'storage list node:pve1', answers: true },
+    { input: 'storage list node:pve9', refuses: 'unknown-node' },
   ],
   async plan(context) {
-    const { args, proxmox, cluster, say, services, asker, signal } = context
-    const words = services.words[asker.language]
-    const { labels } = words
-    const [site, sections] = await Promise.all([readHa(proxmox, signal), proxmox.storageConfig({ signal })])
+    const { args, proxmox, cluster, translate, services, caller, signal } = context
+    const strings = services.strings[caller.language]
+    const { labels } = strings
+    const [snapshot, sections] = await Promise.all([readHa(proxmox, signal), proxmox.storageConfig({ signal })])
 
-    const nodeName = args.node === undefined ? undefined : findAnyNode(site.nodes, args.node, cluster).name
-    const entries = seenNow(site.storages, site.nodes)
+    const nodeName = args.node === undefined ? undefined : findAnyNode(snapshot.nodes, args.node, cluster).name
+    const entries = seenNow(snapshot.storages, snapshot.nodes)
       .filter(({ node }) => nodeName === undefined || node === nodeName)
       .sort((a, b) => a.storage.localeCompare(b.storage) || a.node.localeCompare(b.node))
     const groups = groupSharedStorages(entries)
     const unreadNames = listDistinctNames(entries.filter((entry) => !hasUsage(entry)))
 
     const warnings: string[] = []
-    if (unreadNames.length > 0) warnings.push(say('text', { storages: unreadNames.join(', ') }))
-    for (const risk of await storageRisks(proxmox, site, sections, signal)) warnings.push(describeRisk(risk, words))
+    if (unreadNames.length > 0) warnings.push(translate('text', { storages: unreadNames.join(', ') }))
+    for (const risk of await storageRisks(proxmox, snapshot, sections, signal))
+      warnings.push(describeRisk(risk, strings))
 
     const fullest = findFullest(groups.flat())
     const isNearlyFull = fullest !== undefined && fullest.percent >= nearlyFullPercent
     const verdicts: string[] = []
-    if (isNearlyFull) verdicts.push(say('full', fullest))
-    if (unreadNames.length > 0) verdicts.push(say('unknown', { count: unreadNames.length }))
-    if (fullest && verdicts.length === 0) verdicts.push(say('fine', fullest))
+    if (isNearlyFull) verdicts.push(translate('full', fullest))
+    if (unreadNames.length > 0) verdicts.push(translate('unknown', { count: unreadNames.length }))
+    if (fullest && verdicts.length === 0) verdicts.push(translate('fine', fullest))
 
-    const title = say('title', { cluster, count: listDistinctNames(entries).length })
+    const title = translate('title', { cluster, count: listDistinctNames(entries).length })
     const card: Answer = {
       title: verdicts.length === 0 ? title : `${title}: ${verdicts.join(', ')}`,
       state: warnings.length > 0 || isNearlyFull ? 'warning' : 'info',
     }
     if (warnings.length > 0) card.text = warnings.join('\n')
 
-    const columns = [labels.storage, labels.type, labels.content, say('shared'), labels.used, say('nodes')]
-    const leadingColumns = [labels.storage, labels.used, say('nodes')]
+    const columns = [labels.storage, labels.type, labels.content, translate('shared'), labels.used, translate('nodes')]
+    const leadingColumns = [labels.storage, labels.used, translate('nodes')]
     const rows = groups.map((group) => buildRow(context, group))
     card.table = tableOf(columns, rows, leadingColumns)
     return answer(card)
@@ -106,13 +107,16 @@ function groupSharedStorages(entries: readonly StorageOnNode[]): StorageOnNode[]
   return [...groups.values()]
 }
 
-function buildRow({ say, services, asker }: WithWords<'cannotRead'>, group: StorageOnNode[]): (string | Cell)[] {
-  const { yes, no, unknown } = services.words[asker.language].say
+function buildRow(
+  { translate, services, caller }: WithStrings<'cannotRead'>,
+  group: StorageOnNode[],
+): (string | Cell)[] {
+  const { yes, no, unknown } = services.strings[caller.language].common
   const { storage, type, content, shared } = group[0]!
 
   const withUsage = group.find(hasUsage)
   const usage: Cell = withUsage ? describeUsage(withUsage) : { text: unknown, tone: 'unknown' }
-  const nodeNames = group.map((entry) => (hasUsage(entry) ? entry.node : say('cannotRead', { node: entry.node })))
+  const nodeNames = group.map((entry) => (hasUsage(entry) ? entry.node : translate('cannotRead', { node: entry.node })))
   return [storage, type, content.join(', '), shared ? yes : no, usage, nodeNames.join(', ')]
 }
 

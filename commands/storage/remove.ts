@@ -2,10 +2,10 @@ import { z } from 'zod'
 import { refuseUsedStorage } from '../../src/cluster/guests/storage-users.ts'
 import { findStorage } from '../../src/cluster/storage/find-storage.ts'
 import { isOnLunOf } from '../../src/cluster/storage/lun.ts'
-import { defineCommand, run } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
-import { someNode } from '../../src/core/evidence/node-liveness.ts'
-import { reads } from '../../src/core/needs.ts'
+import { defineCommand, planJob } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
+import { pickClockNode } from '../../src/core/evidence/node-liveness.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { arg } from '../../src/core/values/args.ts'
 import storageRemove from '../../workers/storage/storage-remove.ts'
 
@@ -14,19 +14,19 @@ export default defineCommand({
   aliases: { es: ['quitar'] },
   role: 'admin',
   risk: 'endangers',
-  needs: [reads.storages, reads.guests, reads.nodes],
+  permissions: [readPermissions.storages, readPermissions.guests, readPermissions.nodes],
   args: z.object({ storage: arg.storage() }),
   positionals: ['storage'],
   text: {
     en: {
       summary: 'Remove a storage from the cluster; its data is kept',
       args: { storage: 'Name of the storage' },
-      words: {
+      strings: {
         title: 'Remove storage {storage} from the cluster',
         stays: 'The data on it is not deleted. Nodes may keep it mounted until they reboot.',
         clickMenu: 'Datacenter → Storage → select {storage} → Remove',
       },
-      refusals: {
+      errors: {
         'is-base': {
           says: 'Storage {used} uses {storage} as its base. Remove {used} first.',
           hint: 'storage remove {used}',
@@ -36,12 +36,12 @@ export default defineCommand({
     es: {
       summary: 'Quitar un almacenamiento del clúster; sus datos se conservan',
       args: { storage: 'Nombre del almacenamiento' },
-      words: {
+      strings: {
         title: 'Quitar el almacenamiento {storage} del clúster',
         stays: 'Los datos que contiene no se borran. Los nodos pueden tenerlo montado hasta que se reinicien.',
         clickMenu: 'Datacenter → Storage → selecciona {storage} → Remove',
       },
-      refusals: {
+      errors: {
         'is-base': {
           says: 'El almacenamiento {used} usa {storage} como base. Quita primero {used}.',
           hint: 'storage remove {used}',
@@ -54,17 +54,17 @@ export default defineCommand({
     es: ['quitar el almacenamiento {storage}'],
   },
   examples: [
-    { say: 'storage remove NASAccess', plans: 'storage-remove' },
-    { say: 'storage remove NASAcess', refuses: 'no-storage-near' },
-    { say: 'storage remove local-lvm', refuses: 'storage-used' },
+    { input: 'storage remove NASAccess', plans: 'storage-remove' },
+    { input: 'storage remove NASAcess', refuses: 'no-storage-near' },
+    { input: 'storage remove local-lvm', refuses: 'storage-used' },
   ],
-  async plan({ args, proxmox, cluster, say, signal }) {
+  async plan({ args, proxmox, cluster, translate, signal }) {
     const [sections, { nodes }] = await Promise.all([proxmox.storageConfig({ signal }), proxmox.resources({ signal })])
     const section = findStorage(sections, args.storage, cluster)
     const { storage: id, type, options } = section
 
     const dependent = sections.find((other) => isOnLunOf(id, other))
-    if (dependent) throw new Refused('is-base', { storage: id, used: dependent.storage })
+    if (dependent) throw new UserError('is-base', { storage: id, used: dependent.storage })
     await refuseUsedStorage(proxmox, id, { signal })
 
     const content = section.content.join(',')
@@ -72,12 +72,12 @@ export default defineCommand({
     if (section.nodes) params.nodes = section.nodes.join(',')
     params.shared = section.shared
 
-    return run(storageRemove.job({ id, type, params }), {
-      title: say('title', { storage: id }),
-      node: someNode({ nodes }),
-      shows: Object.entries({ type, content, ...options }).map(([name, value]) => ({ name, value })),
-      warnings: [say('stays')],
-      explain: { shell: [`pvesm remove ${id}`], clicks: [say('clickMenu', { storage: id })] },
+    return planJob(storageRemove.job({ id, type, params }), {
+      title: translate('title', { storage: id }),
+      node: pickClockNode({ nodes }),
+      fields: Object.entries({ type, content, ...options }).map(([name, value]) => ({ name, value })),
+      warnings: [translate('stays')],
+      explain: { shell: [`pvesm remove ${id}`], clicks: [translate('clickMenu', { storage: id })] },
       state: params,
     })
   },

@@ -6,7 +6,7 @@ import { findStorage } from '../../src/cluster/storage/find-storage.ts'
 import { readReach } from '../../src/cluster/storage/storage-reach.ts'
 import { asDetail } from '../../src/core/cards/marks.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { arg } from '../../src/core/values/args.ts'
 
 /** Options that are of no interest to people. */
@@ -17,14 +17,14 @@ export default defineCommand({
   aliases: { es: ['ver', 'mostrar'] },
   role: 'viewer',
   risk: 'reads',
-  needs: [reads.storages, reads.nodes, reads.guests, reads.cluster],
+  permissions: [readPermissions.storages, readPermissions.nodes, readPermissions.guests, readPermissions.cluster],
   args: z.object({ storage: arg.storage() }),
   positionals: ['storage'],
   text: {
     en: {
       summary: 'Show a storage: its settings, the nodes that can use it, and its guests',
       args: { storage: 'Name of the storage' },
-      words: {
+      strings: {
         title: 'Storage {storage} ({type}): {nodes}',
         offText: 'No guest can use it. To enable it: storage update {storage} disabled:false',
         shared: 'Shared',
@@ -37,7 +37,7 @@ export default defineCommand({
     es: {
       summary: 'Mostrar un almacenamiento: sus ajustes, los nodos que pueden usarlo y sus guests',
       args: { storage: 'Nombre del almacenamiento' },
-      words: {
+      strings: {
         title: 'Almacenamiento {storage} ({type}): {nodes}',
         offText: 'Ningún guest puede usarlo. Para activarlo: storage update {storage} disabled:false',
         shared: 'Compartido',
@@ -53,43 +53,46 @@ export default defineCommand({
     es: ['cuánto espacio queda en {storage}'],
   },
   examples: [
-    { say: 'storage show NASAccess', answers: true },
-    { say: 'storage show local-lvm', answers: true },
-    { say: 'storage show NASAcess', refuses: 'no-storage-near' },
+    { input: 'storage show NASAccess', answers: true },
+    { input: 'storage show local-lvm', answers: true },
+    { input: 'storage show NASAcess', refuses: 'no-storage-near' },
   ],
-  async plan({ args, proxmox, cluster, say, services, asker, signal }) {
-    const words = services.words[asker.language]
-    const [site, sections] = await Promise.all([readHa(proxmox, signal), proxmox.storageConfig({ signal })])
+  async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
+    const strings = services.strings[caller.language]
+    const [snapshot, sections] = await Promise.all([readHa(proxmox, signal), proxmox.storageConfig({ signal })])
     const section = findStorage(sections, args.storage, cluster)
     const { storage, type } = section
 
     const [reach, { users, unread }, risks] = await Promise.all([
-      readReach(proxmox, section, { nodes: site.nodes, words }),
+      readReach(proxmox, section, { nodes: snapshot.nodes, strings }),
       readUsers(proxmox, section, signal),
-      readStorageRisks(proxmox, site, section, signal),
+      readStorageRisks(proxmox, snapshot, section, signal),
     ])
 
-    const warnings = section.disabled ? [say('offText', { storage })] : [...reach.warnings]
+    const warnings = section.disabled ? [translate('offText', { storage })] : [...reach.warnings]
     for (const risk of risks) {
-      if (risk.code !== 'unreached') warnings.push(describeRisk(risk, words))
+      if (risk.code !== 'unreached') warnings.push(describeRisk(risk, strings))
     }
-    if (unread.length > 0) warnings.push(say('unread', { guests: listByNode(unread) }))
+    if (unread.length > 0) warnings.push(translate('unread', { guests: listByNode(unread) }))
 
     const optionFields = Object.entries(section.options)
       .filter(([name]) => !hiddenOptions.has(name))
       .map(([name, value]) => asDetail({ name, value }))
 
     const card: Answer = {
-      title: say('title', { storage, type, nodes: reach.summary }),
+      title: translate('title', { storage, type, nodes: reach.summary }),
       state: warnings.length > 0 ? 'warning' : 'info',
     }
     if (warnings.length > 0) card.text = warnings.join('\n')
     card.fields = [
       ...reach.fields,
-      asDetail({ name: words.labels.content, value: section.content.join(', ') }),
-      asDetail({ name: say('shared'), value: section.shared ? words.say.yes : words.say.no }),
+      asDetail({ name: strings.labels.content, value: section.content.join(', ') }),
+      asDetail({ name: translate('shared'), value: section.shared ? strings.common.yes : strings.common.no }),
       ...optionFields,
-      { name: say('users'), value: describeUsers(users) || say(unread.length > 0 ? 'nobodyKnown' : 'nobody') },
+      {
+        name: translate('users'),
+        value: describeUsers(users) || translate(unread.length > 0 ? 'nobodyKnown' : 'nobody'),
+      },
     ]
     return answer(card)
   },

@@ -1,10 +1,10 @@
 import { z } from 'zod'
 import { readVolumes, storageLabel } from '../../src/cluster/storage/volumes.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { isUp } from '../../src/core/evidence/node-liveness.ts'
 import { findNode, seenNow } from '../../src/core/guests/find.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { arg } from '../../src/core/values/args.ts'
 
 const maxRows = 60
@@ -14,14 +14,14 @@ export default defineCommand({
   aliases: { es: ['plantillas'] },
   role: 'viewer',
   risk: 'reads',
-  needs: [reads.storages, reads.nodes],
+  permissions: [readPermissions.storages, readPermissions.nodes],
   args: z.object({ search: arg.text().optional(), node: arg.node().optional() }),
   positionals: ['search'],
   text: {
     en: {
       summary: 'List the container templates that Proxmox offers for download',
       args: { search: 'Text in the name', node: 'Node that reads the list' },
-      words: {
+      strings: {
         title: 'Container templates: {count}',
         template: 'Template',
         about: 'Description',
@@ -35,7 +35,7 @@ export default defineCommand({
     es: {
       summary: 'Listar las plantillas de contenedor que Proxmox ofrece para descargar',
       args: { search: 'Texto en el nombre', node: 'Nodo que lee la lista' },
-      words: {
+      strings: {
         title: 'Plantillas de contenedor: {count}',
         template: 'Plantilla',
         about: 'Descripción',
@@ -52,14 +52,14 @@ export default defineCommand({
     es: ['plantillas de contenedor'],
   },
   examples: [
-    { say: 'storage templates', answers: true },
-    { say: 'storage templates debian node:pve1', answers: true },
-    { say: 'storage templates node:pve9', refuses: 'unknown-node' },
+    { input: 'storage templates', answers: true },
+    { input: 'storage templates debian node:pve1', answers: true },
+    { input: 'storage templates node:pve9', refuses: 'unknown-node' },
   ],
-  async plan({ args, proxmox, cluster, say, signal }) {
+  async plan({ args, proxmox, cluster, translate, signal }) {
     const { nodes, storages } = await proxmox.resources({ signal })
     const node = args.node === undefined ? nodes.find(isUp)?.name : findNode(nodes, args.node, cluster).name
-    if (node === undefined) throw new Refused('no-online-node', { cluster })
+    if (node === undefined) throw new UserError('no-online-node', { cluster })
 
     const templateStorages = seenNow(storages, nodes).filter(({ content }) => content.includes('vztmpl'))
     const [offered, { volumes, unread }] = await Promise.all([
@@ -80,12 +80,14 @@ export default defineCommand({
     })
 
     const [first] = shown
-    const notes = [first ? say('text', { first: first.template }) : say('none', { search: args.search ?? '' })]
-    if (matches.length > shown.length) notes.push(say('more', { shown: shown.length, count: matches.length }))
-    if (unread.size > 0) notes.push(say('partly'))
+    const notes = [
+      first ? translate('text', { first: first.template }) : translate('none', { search: args.search ?? '' }),
+    ]
+    if (matches.length > shown.length) notes.push(translate('more', { shown: shown.length, count: matches.length }))
+    if (unread.size > 0) notes.push(translate('partly'))
 
-    const card: Answer = { title: say('title', { count: matches.length }), text: notes.join('\n') }
-    if (rows.length > 0) card.table = { columns: [say('template'), say('about'), say('here')], rows }
+    const card: Answer = { title: translate('title', { count: matches.length }), text: notes.join('\n') }
+    if (rows.length > 0) card.table = { columns: [translate('template'), translate('about'), translate('here')], rows }
     return answer(card)
   },
 })

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import type { WithWords } from '../../src/cluster/guests/guest-command.ts'
+import type { WithStrings } from '../../src/cluster/guests/guest-command.ts'
 import { readHa } from '../../src/cluster/guests/ha-state.ts'
 import { refuseUsedStorage } from '../../src/cluster/guests/storage-users.ts'
 import { describeRisk, readStorageRisks } from '../../src/cluster/ha/storage-risks.ts'
@@ -7,11 +7,11 @@ import { findStorage } from '../../src/cluster/storage/find-storage.ts'
 import { type ChangedSettings, changedSettings } from '../../src/cluster/storage/storage-compare.ts'
 import { sharingSupport } from '../../src/cluster/storage/storage-features.ts'
 import { parseSettings } from '../../src/cluster/storage/storage-params.ts'
-import { answer, defineCommand, run } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
-import { someNode } from '../../src/core/evidence/node-liveness.ts'
+import { answer, defineCommand, planJob } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
+import { pickClockNode } from '../../src/core/evidence/node-liveness.ts'
 import { withTextForPrograms } from '../../src/core/message.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { arg } from '../../src/core/values/args.ts'
 import type { StorageConfig } from '../../src/proxmox/port.ts'
 import storageUpdate from '../../workers/storage/storage-update.ts'
@@ -21,7 +21,7 @@ export default defineCommand({
   aliases: { es: ['actualizar'] },
   role: 'admin',
   risk: 'endangers',
-  needs: [reads.storages, reads.guests, reads.nodes, reads.cluster],
+  permissions: [readPermissions.storages, readPermissions.guests, readPermissions.nodes, readPermissions.cluster],
   args: z.object({
     storage: arg.storage(),
     content: arg.text().optional(),
@@ -40,7 +40,7 @@ export default defineCommand({
         shared: 'Whether all nodes access the same data (LVM, directory)',
         disabled: 'true: disable it; false: enable it',
       },
-      words: {
+      strings: {
         title: 'Change storage {storage} ({type})',
         same: 'Storage {storage} already has these settings',
         all: 'all',
@@ -50,7 +50,7 @@ export default defineCommand({
         clickMenu: 'Datacenter → Storage → select {storage} → Edit',
         clickSet: 'Set {fields}, click "OK"',
       },
-      refusals: {
+      errors: {
         'nothing-given': {
           says: 'Nothing to change: give at least one setting.',
           hint: 'storage update {storage} content:iso,vztmpl   # or nodes:, shared:, disabled:',
@@ -70,7 +70,7 @@ export default defineCommand({
         shared: 'Si todos los nodos acceden a los mismos datos (LVM, directorio)',
         disabled: 'true: desactivarlo; false: activarlo',
       },
-      words: {
+      strings: {
         title: 'Cambiar el almacenamiento {storage} ({type})',
         same: 'El almacenamiento {storage} ya tiene estos ajustes',
         all: 'todos',
@@ -80,7 +80,7 @@ export default defineCommand({
         clickMenu: 'Datacenter → Storage → selecciona {storage} → Edit',
         clickSet: 'Pon {fields}, clic en «OK»',
       },
-      refusals: {
+      errors: {
         'nothing-given': {
           says: 'No hay nada que cambiar: indica al menos un ajuste.',
           hint: 'storage update {storage} content:iso,vztmpl   # o nodes:, shared:, disabled:',
@@ -93,57 +93,57 @@ export default defineCommand({
     },
   },
   examples: [
-    { say: 'storage update NASAccess content:iso,vztmpl', plans: 'storage-update' },
-    { say: 'storage update NASAccess nodes:pve1,pve2', plans: 'storage-update' },
-    { say: 'storage update NASAccess nodes:all', answers: true },
-    { say: 'storage update NASAccess', refuses: 'nothing-given' },
-    { say: 'storage update NASAccess content:isos', refuses: 'unknown-content' },
-    { say: 'storage update NASAccess shared:false', refuses: 'shared-by-type' },
-    { say: 'storage update local-lvm disabled:true', refuses: 'storage-used' },
-    { say: 'storage update NASAcess disabled:true', refuses: 'no-storage-near' },
+    { input: 'storage update NASAccess content:iso,vztmpl', plans: 'storage-update' },
+    { input: 'storage update NASAccess nodes:pve1,pve2', plans: 'storage-update' },
+    { input: 'storage update NASAccess nodes:all', answers: true },
+    { input: 'storage update NASAccess', refuses: 'nothing-given' },
+    { input: 'storage update NASAccess content:isos', refuses: 'unknown-content' },
+    { input: 'storage update NASAccess shared:false', refuses: 'shared-by-type' },
+    { input: 'storage update local-lvm disabled:true', refuses: 'storage-used' },
+    { input: 'storage update NASAcess disabled:true', refuses: 'no-storage-near' },
   ],
   async plan(context) {
-    const { args, proxmox, cluster, say, services, asker, signal } = context
-    const words = services.words[asker.language]
-    const [sections, site] = await Promise.all([proxmox.storageConfig({ signal }), readHa(proxmox, signal)])
+    const { args, proxmox, cluster, translate, services, caller, signal } = context
+    const strings = services.strings[caller.language]
+    const [sections, snapshot] = await Promise.all([proxmox.storageConfig({ signal }), readHa(proxmox, signal)])
     const current = findStorage(sections, args.storage, cluster)
     const { storage, type } = current
 
     const { shared, disabled } = args
-    const wanted = { ...parseSettings(args, site.nodes, cluster), shared, disabled }
-    if (Object.values(wanted).every((value) => value === undefined)) throw new Refused('nothing-given', { storage })
-    if (shared !== undefined && sharingSupport(type) !== 'possible') throw new Refused('shared-by-type', { type })
+    const wanted = { ...parseSettings(args, snapshot.nodes, cluster), shared, disabled }
+    if (Object.values(wanted).every((value) => value === undefined)) throw new UserError('nothing-given', { storage })
+    if (shared !== undefined && sharingSupport(type) !== 'possible') throw new UserError('shared-by-type', { type })
 
     const changed = changedSettings(current, wanted)
     if (Object.keys(changed).length === 0)
-      return answer(withTextForPrograms({ title: say('same', { storage }), state: 'ok' }))
+      return answer(withTextForPrograms({ title: translate('same', { storage }), state: 'ok' }))
     await refuseUsedStorage(proxmox, storage, { changes: changed, signal })
 
     const warnings: string[] = []
-    if (changed.shared === true) warnings.push(say('sharedOnly'))
-    if (changed.shared === false) warnings.push(say('sharedNoMore'))
+    if (changed.shared === true) warnings.push(translate('sharedOnly'))
+    if (changed.shared === false) warnings.push(translate('sharedNoMore'))
 
     const mayRestrictHa = Array.isArray(changed.nodes) || changed.shared === false
     if (mayRestrictHa) {
       const updated = { ...current, shared: changed.shared ?? current.shared }
       if (changed.nodes) updated.nodes = changed.nodes
-      for (const risk of await readStorageRisks(proxmox, site, updated, signal)) {
-        if (risk.code === 'limited' || risk.code === 'local') warnings.push(describeRisk(risk, words))
+      for (const risk of await readStorageRisks(proxmox, snapshot, updated, signal)) {
+        if (risk.code === 'limited' || risk.code === 'local') warnings.push(describeRisk(risk, strings))
       }
     }
 
     const changes = describeChanges(context, current, changed)
-    const node = someNode(site)
-    return run(storageUpdate.job({ storage, set: changed, digest: current.digest, node }), {
-      title: say('title', { storage, type }),
+    const node = pickClockNode(snapshot)
+    return planJob(storageUpdate.job({ storage, set: changed, digest: current.digest, node }), {
+      title: translate('title', { storage, type }),
       node,
-      shows: changes.map(({ name, before, after }) => ({ name, value: `${before} → ${after}` })),
+      fields: changes.map(({ name, before, after }) => ({ name, value: `${before} → ${after}` })),
       warnings,
       explain: {
         shell: [`pvesm set ${storage} ${changes.map(({ option }) => option).join(' ')}`],
         clicks: [
-          say('clickMenu', { storage }),
-          say('clickSet', { fields: changes.map(({ name, after }) => `${name} ${after}`).join('; ') }),
+          translate('clickMenu', { storage }),
+          translate('clickSet', { fields: changes.map(({ name, after }) => `${name} ${after}`).join('; ') }),
         ],
       },
       state: current,
@@ -160,13 +160,13 @@ interface DescribedChange {
 }
 
 function describeChanges(
-  { say, services, asker }: WithWords<'all'>,
+  { translate, services, caller }: WithStrings<'all'>,
   current: StorageConfig,
   { content, nodes, shared, disabled }: ChangedSettings,
 ): DescribedChange[] {
-  const { yes, no } = services.words[asker.language].say
+  const { yes, no } = services.strings[caller.language].common
   const describeSwitch = (isOn: boolean) => (isOn ? yes : no)
-  const describeList = (names: readonly string[] | null | undefined) => names?.join(', ') || say('all')
+  const describeList = (names: readonly string[] | null | undefined) => names?.join(', ') || translate('all')
 
   const changes: DescribedChange[] = []
   if (content !== undefined) {

@@ -3,7 +3,7 @@ import { timeCells } from '../../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { findNode, readResources } from '../../src/core/guests/find.ts'
 import { optionalField, type Tone } from '../../src/core/message.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { tableOf } from '../../src/core/table.ts'
 import { arg } from '../../src/core/values/args.ts'
 import type { TaskFilter } from '../../src/proxmox/calls/task.ts'
@@ -24,7 +24,7 @@ export default defineCommand({
   aliases: { es: ['listar'] },
   role: 'viewer',
   risk: 'reads',
-  needs: [reads.guests, reads.nodes],
+  permissions: [readPermissions.guests, readPermissions.nodes],
   args: z.object({
     guest: arg.guest().optional(),
     node: arg.node().optional(),
@@ -45,7 +45,7 @@ export default defineCommand({
         running: 'Only those that are running',
         limit: 'How many to show',
       },
-      words: {
+      strings: {
         title: '{count} recent tasks in {cluster}',
         failedCount: '{count} failed',
         warningCount: '{count} with warnings',
@@ -71,7 +71,7 @@ export default defineCommand({
         running: 'Solo las que están en curso',
         limit: 'Cuántas mostrar',
       },
-      words: {
+      strings: {
         title: '{count} tareas recientes en {cluster}',
         failedCount: '{count} fallidas',
         warningCount: '{count} con advertencias',
@@ -101,13 +101,13 @@ export default defineCommand({
     es: ['(tareas|historial)'],
   },
   examples: [
-    { say: 'task list', answers: true },
-    { say: 'task list web1', answers: true },
-    { say: 'task list node:pve2 type:vzdump failed:true', answers: true },
-    { say: 'task list node:pve9', refuses: 'unknown-node' },
+    { input: 'task list', answers: true },
+    { input: 'task list web1', answers: true },
+    { input: 'task list node:pve2 type:vzdump failed:true', answers: true },
+    { input: 'task list node:pve9', refuses: 'unknown-node' },
   ],
-  async plan({ args, proxmox, cluster, say, services, asker, signal }) {
-    const words = services.words[asker.language]
+  async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
+    const strings = services.strings[caller.language]
     const resources = await readResources(proxmox, signal)
 
     // `task list pve2` means the node.
@@ -132,36 +132,36 @@ export default defineCommand({
       ['runningCount', countTasks('busy')],
       ['unreadCount', unreadNodes.length],
     ] as const
-    const verdicts = counts.filter(([, count]) => count > 0).map(([key, count]) => say(key, { count }))
-    if (verdicts.length === 0 && listed.length > 0) verdicts.push(say('noneFailed'))
+    const verdicts = counts.filter(([, count]) => count > 0).map(([key, count]) => translate(key, { count }))
+    if (verdicts.length === 0 && listed.length > 0) verdicts.push(translate('noneFailed'))
 
-    const heading = say('title', { cluster, count: listed.length })
+    const heading = translate('title', { cluster, count: listed.length })
     const title = verdicts.length === 0 ? heading : `${heading}: ${verdicts.join(', ')}`
 
     const fields = optionalField(
-      words.say.warning,
-      unreadNodes.length > 0 && say('unread', { nodes: unreadNodes.join(', ') }),
+      strings.common.warning,
+      unreadNodes.length > 0 && translate('unread', { nodes: unreadNodes.join(', ') }),
     )
     const [newest] = listed
-    if (!newest) return answer({ title, fields, text: say('none') })
+    if (!newest) return answer({ title, fields, text: translate('none') })
 
     const times = timeCells(
       listed.map(({ starttime }) => starttime * 1000),
-      asker,
+      caller,
     )
     const rows = listed.map((task, index) => [
       { text: shortIdOf(task.upid), short: shownTaskId(task.upid) },
       times[index]!,
-      { text: taskTitle(task), short: describeTask(task, guestsAtTimeOf(task, tasks, resources.guests), words) },
+      { text: taskTitle(task), short: describeTask(task, guestsAtTimeOf(task, tasks, resources.guests), strings) },
       taskUser(task),
-      { text: taskResult(task, words), tone: taskTone(task) },
+      { text: taskResult(task, strings), tone: taskTone(task) },
     ])
-    const columns = ['ID', say('started'), say('task'), say('user'), say('result')]
+    const columns = ['ID', translate('started'), translate('task'), translate('user'), translate('result')]
     return answer({
       title,
       fields,
-      text: say('showLog', { id: shownTaskId(newest.upid) }),
-      table: tableOf(columns, rows, [say('task'), say('result'), say('started')]),
+      text: translate('showLog', { id: shownTaskId(newest.upid) }),
+      table: tableOf(columns, rows, [translate('task'), translate('result'), translate('started')]),
     })
   },
 })

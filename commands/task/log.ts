@@ -1,12 +1,12 @@
 import { z } from 'zod'
 import { asDetail } from '../../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { findNode, guestsCalled, readResources } from '../../src/core/guests/find.ts'
 import { optionalField } from '../../src/core/message.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { redact } from '../../src/core/redact.ts'
-import { formatDuration, moment } from '../../src/core/time.ts'
+import { formatDuration, timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
 import type { TaskFilter } from '../../src/proxmox/calls/task.ts'
 import type { Proxmox, Resources, Task, TaskLog } from '../../src/proxmox/port.ts'
@@ -28,7 +28,7 @@ export default defineCommand({
   aliases: { es: ['registro'] },
   role: 'viewer',
   risk: 'reads',
-  needs: [reads.guests, reads.nodes],
+  permissions: [readPermissions.guests, readPermissions.nodes],
   args: z.object({
     task: arg.text({ longest: 255 }).optional(),
     lines: arg.integer({ min: 1, max: 1000 }).prefault('50'),
@@ -41,7 +41,7 @@ export default defineCommand({
         task: 'ID from task list, UPID, or a guest for its newest task. Default: the newest task',
         lines: 'Number of lines, from the end',
       },
-      words: {
+      strings: {
         title: '{task} on {node}: {result}',
         good: 'done',
         warning: 'done, with warnings',
@@ -55,7 +55,7 @@ export default defineCommand({
         lastLines: 'the last {count} of {total}',
         failedParts: 'Proxmox ended the task with OK, but its log reports a failure.',
       },
-      refusals: {
+      errors: {
         'unknown-task': { says: 'There is no task "{given}".', hint: 'task list' },
         'no-tasks': { says: 'No such task was found on the nodes that answer.', hint: 'task list' },
       },
@@ -66,7 +66,7 @@ export default defineCommand({
         task: 'ID de task list, UPID, o un guest para su última tarea. Por defecto: la más reciente',
         lines: 'Número de líneas, desde el final',
       },
-      words: {
+      strings: {
         title: '{task} en {node}: {result}',
         good: 'terminó bien',
         warning: 'terminó con advertencias',
@@ -80,7 +80,7 @@ export default defineCommand({
         lastLines: 'las últimas {count} de {total}',
         failedParts: 'Proxmox terminó la tarea con OK, pero su registro informa de una falla.',
       },
-      refusals: {
+      errors: {
         'unknown-task': { says: 'No existe la tarea «{given}».', hint: 'task list' },
         'no-tasks': { says: 'No se encontró ninguna tarea así en los nodos que responden.', hint: 'task list' },
       },
@@ -91,11 +91,11 @@ export default defineCommand({
     es: ['registro de la tarea'],
   },
   examples: [
-    { say: 'task log web1', answers: true },
-    { say: 'task log pve1-6b2e238d-107b', refuses: 'unknown-task' },
+    { input: 'task log web1', answers: true },
+    { input: 'task log pve1-6b2e238d-107b', refuses: 'unknown-task' },
   ],
-  async plan({ args, proxmox, say, services, asker, signal }) {
-    const words = services.words[asker.language]
+  async plan({ args, proxmox, translate, services, caller, signal }) {
+    const strings = services.strings[caller.language]
     const resources = await readResources(proxmox, signal)
     const task = await chooseTask(proxmox, resources, args.task)
     const { lines, total } = await readLastLines(proxmox, task, args.lines, signal)
@@ -105,22 +105,30 @@ export default defineCommand({
     const hasProblem = hasFailedParts || (task.exit !== undefined && task.exit !== 'OK')
     const tone = hasFailedParts ? 'warning' : taskTone(task)
 
-    const results = { good: say('good'), warning: say('warning'), bad: say('bad'), busy: say('busy') }
+    const results = {
+      good: translate('good'),
+      warning: translate('warning'),
+      bad: translate('bad'),
+      busy: translate('busy'),
+    }
     return answer({
-      title: say('title', {
-        task: describeTask(task, resources.guests, words),
+      title: translate('title', {
+        task: describeTask(task, resources.guests, strings),
         node: task.node,
         result: results[tone],
       }),
       state: hasProblem ? 'warning' : 'info',
       fields: [
-        { name: say('result'), value: taskResult(task, words), tone },
-        ...optionalField(words.say.warning, hasFailedParts && say('failedParts')),
-        { name: say('started'), value: moment(task.starttime * 1000, asker, 'second') },
-        ...optionalField(say('duration'), task.endtime && formatDuration(task.endtime - task.starttime)),
-        asDetail({ name: say('user'), value: taskUser(task) }),
+        { name: translate('result'), value: taskResult(task, strings), tone },
+        ...optionalField(strings.common.warning, hasFailedParts && translate('failedParts')),
+        { name: translate('started'), value: timestampMarkup(task.starttime * 1000, caller, 'second') },
+        ...optionalField(translate('duration'), task.endtime && formatDuration(task.endtime - task.starttime)),
+        asDetail({ name: translate('user'), value: taskUser(task) }),
         asDetail({ name: 'ID', value: shortIdOf(task.upid), short: shownTaskId(task.upid) }),
-        ...optionalField(say('lines'), total > lines.length && say('lastLines', { count: lines.length, total })),
+        ...optionalField(
+          translate('lines'),
+          total > lines.length && translate('lastLines', { count: lines.length, total }),
+        ),
       ],
       log: lines.map((line) => redact(line)),
     })
@@ -144,7 +152,7 @@ async function chooseTask(proxmox: Proxmox, resources: Resources, given: string 
 
 async function findNewestTask(proxmox: Proxmox, { nodes }: Resources, filter: TaskFilter): Promise<Task> {
   const [newest] = (await readTasks(proxmox, nodes, filter)).tasks
-  if (!newest) throw new Refused('no-tasks')
+  if (!newest) throw new UserError('no-tasks')
   return newest
 }
 

@@ -1,10 +1,10 @@
 import { z } from 'zod'
 import { findColleague } from '../../src/cluster/access/find-colleague.ts'
 import { planMember } from '../../src/cluster/access/plan-member.ts'
-import { memberRefusals } from '../../src/cluster/access/team-refusals.ts'
-import { act, answer, defineCommand } from '../../src/core/command.ts'
+import { memberErrors } from '../../src/cluster/access/team-refusals.ts'
+import { answer, defineCommand, planAction } from '../../src/core/command.ts'
 import type { Field } from '../../src/core/message.ts'
-import { holds, roles } from '../../src/core/roles.ts'
+import { isRoleAtLeast, roles } from '../../src/core/roles.ts'
 import { arg } from '../../src/core/values/args.ts'
 
 /** Gives a person a role on all clusters, or another account. */
@@ -28,7 +28,7 @@ export default defineCommand({
         role: 'Above viewer it needs an approval. Default: viewer for somebody new',
         name: 'Name on cards. With the name of a team member, this becomes their second account',
       },
-      words: {
+      strings: {
         giveRole: 'Give {name} the role {role}',
         addAccount: 'Add the account {account} to {name}',
         giveName: 'Name the account {account} {name}',
@@ -42,8 +42,8 @@ export default defineCommand({
         sharesRole: 'Anybody who uses {account} acts as {name}, with the same role.',
         signIn: 'For a link to the web chat, run this where Quorum runs: `quorum web-login {login}`',
       },
-      refusals: {
-        ...memberRefusals.en,
+      errors: {
+        ...memberErrors.en,
         'bad-name': {
           says: 'A name has only letters, digits, spaces, dots, hyphens and underscores.',
           hint: 'help team add',
@@ -62,7 +62,7 @@ export default defineCommand({
         role: 'Por encima de viewer necesita aprobación. Por defecto: viewer para alguien nuevo',
         name: 'Nombre en las tarjetas. Con el de alguien del equipo, esta será su segunda cuenta',
       },
-      words: {
+      strings: {
         giveRole: 'Dar a {name} el rol {role}',
         addAccount: 'Agregar la cuenta {account} a {name}',
         giveName: 'Poner el nombre {name} a la cuenta {account}',
@@ -76,8 +76,8 @@ export default defineCommand({
         sharesRole: 'Quien use {account} actúa como {name}, con el mismo rol.',
         signIn: 'Para obtener un enlace al chat web, ejecuta esto donde corre Quorum: `quorum web-login {login}`',
       },
-      refusals: {
-        ...memberRefusals.es,
+      errors: {
+        ...memberErrors.es,
         'bad-name': {
           says: 'Un nombre solo lleva letras, dígitos, espacios, puntos, guiones y guiones bajos.',
           hint: 'help team add',
@@ -108,30 +108,30 @@ export default defineCommand({
     ],
   },
   examples: [
-    { say: 'team add web:rosa', answers: true },
-    { say: 'team add web:marta operator', answers: true },
-    { say: 'team add web:admin viewer', refuses: 'granted-in-file' },
+    { input: 'team add web:rosa', answers: true },
+    { input: 'team add web:marta operator', answers: true },
+    { input: 'team add web:admin viewer', refuses: 'granted-in-file' },
   ],
-  async plan({ args, asker, channel, say, services }) {
+  async plan({ args, caller, channel, translate, services }) {
     const colleague = await findColleague(args.person, channel, services)
-    const request = { colleague, role: args.role, name: args.name, by: asker.identity }
+    const request = { colleague, role: args.role, name: args.name, by: caller.identity }
     const { member, before, accounts, roleBefore, roleAfter, kind, needsApproval } = await planMember(request, services)
     const { account } = colleague
     const values = { name: member.name, account, role: roleAfter }
-    if (kind === 'unchanged') return answer({ title: say(roleAfter ? 'unchanged' : 'unchangedLimited', values) })
+    if (kind === 'unchanged') return answer({ title: translate(roleAfter ? 'unchanged' : 'unchangedLimited', values) })
 
-    const shows: Field[] = [{ name: say('accounts'), value: accounts.join(', ') }]
-    if (roleAfter) shows.push({ name: services.words[asker.language].labels.role, value: roleAfter })
-    if (roleBefore && roleBefore !== roleAfter) shows.push({ name: say('roleBefore'), value: roleBefore })
+    const fields: Field[] = [{ name: translate('accounts'), value: accounts.join(', ') }]
+    if (roleAfter) fields.push({ name: services.strings[caller.language].labels.role, value: roleAfter })
+    if (roleBefore && roleBefore !== roleAfter) fields.push({ name: translate('roleBefore'), value: roleBefore })
 
     const warnings: string[] = []
-    if (kind === 'second-account') warnings.push(say('sharesRole', values))
-    if (holds(roleAfter, 'operator') && roleAfter !== roleBefore) warnings.push(say('approver', values))
+    if (kind === 'second-account') warnings.push(translate('sharesRole', values))
+    if (isRoleAtLeast(roleAfter, 'operator') && roleAfter !== roleBefore) warnings.push(translate('approver', values))
 
     const titles = { role: 'giveRole', 'second-account': 'addAccount', name: 'giveName' } as const
-    return act({
-      title: say(titles[kind], values),
-      shows,
+    return planAction({
+      title: translate(titles[kind], values),
+      fields,
       warnings,
       explain: { shell: [], clicks: [] },
       approval: needsApproval ? 'access' : undefined,
@@ -139,10 +139,10 @@ export default defineCommand({
       async act() {
         await services.team.saveMember(member, before)
 
-        const done = { title: say(kind === 'role' ? 'hasRole' : 'hasAccount', values), fields: shows }
+        const done = { title: translate(kind === 'role' ? 'hasRole' : 'hasAccount', values), fields }
         const isNewInWebChat = !colleague.person && account.startsWith('web:')
         return isNewInWebChat
-          ? { state: 'ok', ...done, text: say('signIn', { login: account }) }
+          ? { state: 'ok', ...done, text: translate('signIn', { login: account }) }
           : { state: 'ok', ...done }
       },
     })

@@ -14,7 +14,7 @@ export default defineCommand({
     en: {
       summary: 'Show who has which role',
       args: {},
-      words: {
+      strings: {
         title: 'Team',
         howToAdd: 'To add a colleague or change a role: `team add NAME operator`',
         person: 'Person',
@@ -28,7 +28,7 @@ export default defineCommand({
     es: {
       summary: 'Mostrar quién tiene cada rol',
       args: {},
-      words: {
+      strings: {
         title: 'Equipo',
         howToAdd: 'Para agregar a alguien o cambiar un rol: `team add NOMBRE operator`',
         person: 'Persona',
@@ -47,17 +47,17 @@ export default defineCommand({
     ],
     es: ['quién está en el equipo', 'quiénes pueden usar el bot'],
   },
-  examples: [{ say: 'team list', answers: true }],
-  plan({ asker, say, services: { access, team, words } }) {
+  examples: [{ input: 'team list', answers: true }],
+  plan({ caller, translate, services: { access, team, strings } }) {
     const describeRole = (grant: Grant): string => {
       const { role, clusters = [], channels = [], pools = [] } = grant
       const places = [...clusters, ...channels, ...pools.map((pool) => `pool ${pool}`)].join(', ')
-      return isUnlimited(grant) ? role : say('limited', { role, places })
+      return isUnlimited(grant) ? role : translate('limited', { role, places })
     }
     const describeAccounts = (who: string): string => {
       const person = access.people.find(({ name }) => name === who)
       if (person) return person.ids.join(', ')
-      return /:(?:\*|group:|role:)/.test(who) ? say('group') : who
+      return /:(?:\*|group:|role:)/.test(who) ? translate('group') : who
     }
 
     const grants = access.grants.toSorted((a, b) => roles.indexOf(b.role) - roles.indexOf(a.role))
@@ -70,10 +70,15 @@ export default defineCommand({
     for (const person of access.people.filter(({ name }) => !listedNames.has(name))) {
       const [member] = team.membersOf(person)
       const source = member ? access.nameOf(member.by) : 'quorum.yaml'
-      rows.push([person.name, say('noRole'), person.ids.join(', '), source])
+      rows.push([person.name, translate('noRole'), person.ids.join(', '), source])
     }
 
-    const columns = [say('person'), words[asker.language].labels.role, say('accounts'), say('source')]
-    return answer({ title: say('title'), text: say('howToAdd'), table: { columns, rows } })
+    const columns = [
+      translate('person'),
+      strings[caller.language].labels.role,
+      translate('accounts'),
+      translate('source'),
+    ]
+    return answer({ title: translate('title'), text: translate('howToAdd'), table: { columns, rows } })
   },
 })

@@ -5,9 +5,9 @@ import {
   highestRole,
   nameOfColleague,
 } from '../../src/cluster/access/find-colleague.ts'
-import { grantedInFile, memberRefusals } from '../../src/cluster/access/team-refusals.ts'
-import { act, defineCommand } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { grantedInFile, memberErrors } from '../../src/cluster/access/team-refusals.ts'
+import { defineCommand, planAction } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
 import type { Field } from '../../src/core/message.ts'
 import { arg } from '../../src/core/values/args.ts'
 
@@ -24,7 +24,7 @@ export default defineCommand({
     en: {
       summary: 'Take back a role that was given in the chat',
       args: { person: 'A mention, a name, or an identity such as web:luis' },
-      words: {
+      strings: {
         title: 'Remove {name} from the team',
         done: '{name} was removed from the team',
         doneButKeepsRole: '{name} keeps the role {role} from quorum.yaml',
@@ -36,15 +36,15 @@ export default defineCommand({
         nobodyOnCall: 'Nobody is on call now. Set the rotation with `oncall rotation`.',
         stillOnCall: '{name} is still in the rotation and gets its alerts. Change that with `oncall rotation`.',
       },
-      refusals: {
-        ...memberRefusals.en,
+      errors: {
+        ...memberErrors.en,
         'not-in-team': { says: '{name} has no role.', hint: 'team list' },
       },
     },
     es: {
       summary: 'Quitar un rol que se dio en el chat',
       args: { person: 'Una mención, un nombre o una identidad como web:luis' },
-      words: {
+      strings: {
         title: 'Quitar a {name} del equipo',
         done: '{name} ya no está en el equipo',
         doneButKeepsRole: '{name} conserva el rol {role} por quorum.yaml',
@@ -56,8 +56,8 @@ export default defineCommand({
         nobodyOnCall: 'Ahora nadie está de guardia. Define la rotación con `oncall rotation`.',
         stillOnCall: '{name} sigue en la rotación y recibe sus alertas. Cámbialo con `oncall rotation`.',
       },
-      refusals: {
-        ...memberRefusals.es,
+      errors: {
+        ...memberErrors.es,
         'not-in-team': { says: '{name} no tiene ningún rol.', hint: 'team list' },
       },
     },
@@ -71,10 +71,10 @@ export default defineCommand({
     es: [['(quitar|sacar) a {person} del equipo', 'person:{person}']],
   },
   examples: [
-    { say: 'team remove web:pedro', refuses: 'not-in-team' },
-    { say: 'team remove web:operator', refuses: 'granted-in-file' },
+    { input: 'team remove web:pedro', refuses: 'not-in-team' },
+    { input: 'team remove web:operator', refuses: 'granted-in-file' },
   ],
-  async plan({ args, channel, say, services }) {
+  async plan({ args, channel, translate, services }) {
     const { team } = services
     const colleague = await findColleague(args.person, channel, services)
     const { person } = colleague
@@ -84,39 +84,39 @@ export default defineCommand({
     const members = team.membersOf(person)
 
     if (!person || members.length === 0) {
-      throw fileGrants.length > 0 ? grantedInFile(name, fileGrants) : new Refused('not-in-team', { name })
+      throw fileGrants.length > 0 ? grantedInFile(name, fileGrants) : new UserError('not-in-team', { name })
     }
-    if (!team.hasAdminBesides(person)) throw new Refused('last-admin', { name })
+    if (!team.hasAdminBesides(person)) throw new UserError('last-admin', { name })
 
     const roleBefore = highestRole(grants)
     const fileRole = highestRole(fileGrants)
-    const shows: Field[] = [{ name: say('accounts'), value: person.ids.join(', ') }]
-    if (roleBefore) shows.push({ name: say('roleBefore'), value: roleBefore })
+    const planFields: Field[] = [{ name: translate('accounts'), value: person.ids.join(', ') }]
+    if (roleBefore) planFields.push({ name: translate('roleBefore'), value: roleBefore })
     const readRotation = (): readonly string[] => team.oncall.rotation?.everyone ?? []
 
-    return act({
-      title: say('title', { name }),
-      shows,
-      warnings: fileRole ? [say('keepsRole')] : [],
+    return planAction({
+      title: translate('title', { name }),
+      fields: planFields,
+      warnings: fileRole ? [translate('keepsRole')] : [],
       explain: { shell: [], clicks: [] },
       async act() {
         const wasInRotation = readRotation().some((who) => who === name || person.ids.includes(who))
         await team.removePerson(person, members)
         if (fileRole) {
-          const title = say('doneButKeepsRole', { name, role: fileRole })
-          return { title, state: 'warning', text: say('keepsRole'), fields: shows }
+          const title = translate('doneButKeepsRole', { name, role: fileRole })
+          return { title, state: 'warning', text: translate('keepsRole'), fields: planFields }
         }
 
-        const fields = [...shows]
+        const fields = [...planFields]
         if (wasInRotation) {
           const everyone = readRotation()
-          const remaining = everyone.join(' → ') || say('nobodyOnCall')
+          const remaining = everyone.join(' → ') || translate('nobodyOnCall')
           fields.push({
-            name: say('rotation'),
-            value: everyone.includes(name) ? say('stillOnCall', { name }) : remaining,
+            name: translate('rotation'),
+            value: everyone.includes(name) ? translate('stillOnCall', { name }) : remaining,
           })
         }
-        return { state: 'ok', title: say('done', { name }), text: say('ordersEnd'), fields }
+        return { state: 'ok', title: translate('done', { name }), text: translate('ordersEnd'), fields }
       },
     })
   },

@@ -11,14 +11,14 @@ import {
   readGuest,
   refuseLocked,
 } from '../../src/cluster/guests/guest.ts'
-import type { WithWords } from '../../src/cluster/guests/guest-command.ts'
+import type { WithStrings } from '../../src/cluster/guests/guest-command.ts'
 import { findStartBlockers, isLocalStorage } from '../../src/cluster/guests/start-blockers.ts'
 import { readStartFacts } from '../../src/cluster/guests/start-facts.ts'
 import { findIso, isDriversIso, isIsoNamed, isosOn } from '../../src/cluster/storage/iso.ts'
-import { answer, defineCommand, run } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { answer, defineCommand, planJob } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { optionalField, withTextForPrograms } from '../../src/core/message.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { shellOptions } from '../../src/core/shell.ts'
 import { arg } from '../../src/core/values/args.ts'
 import type { GuestConfig } from '../../src/proxmox/port.ts'
@@ -29,7 +29,7 @@ export default defineCommand({
   role: 'operator',
   risk: 'changes',
   pools: ['guest'],
-  needs: [reads.guests, reads.nodes, reads.storages],
+  permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({ guest: arg.guest(), disc: arg.iso(), drive: arg.text().optional() }),
   positionals: ['guest', 'disc'],
   text: {
@@ -40,7 +40,7 @@ export default defineCommand({
         disc: 'eject, or the file name of an ISO image',
         drive: 'The drive, such as ide2, if the VM has several',
       },
-      words: {
+      strings: {
         ejectTitle: 'Eject the disc of {guest}',
         ejecting: 'Ejecting the disc of {guest}',
         insertTitle: 'Insert {disc} into {guest}',
@@ -63,7 +63,7 @@ export default defineCommand({
         clickAdd: 'Click "Add", then "CD/DVD Drive": {drive}, ISO image {disc}; "Add"',
         clickBoot: 'Under "Options" double-click "Boot Order" and enable {drive}',
       },
-      refusals: {
+      errors: {
         'is-container': { says: '{name} is a container, and containers have no CD-ROM drive.', hint: 'ct show {vmid}' },
         'no-drive': { says: '{name} has no CD-ROM drive.', hint: 'vm show {vmid}' },
         'unknown-drive': {
@@ -84,7 +84,7 @@ export default defineCommand({
         disc: 'eject, o el nombre de archivo de una imagen ISO',
         drive: 'La unidad, como ide2, si la VM tiene varias',
       },
-      words: {
+      strings: {
         ejectTitle: 'Expulsar el disco de {guest}',
         ejecting: 'Expulsando el disco de {guest}',
         insertTitle: 'Insertar {disc} en {guest}',
@@ -108,7 +108,7 @@ export default defineCommand({
         clickAdd: 'Clic en «Add», luego «CD/DVD Drive»: {drive}, imagen ISO {disc}; «Add»',
         clickBoot: 'En «Options», doble clic en «Boot Order» y activa {drive}',
       },
-      refusals: {
+      errors: {
         'is-container': {
           says: '{name} es un contenedor, y los contenedores no tienen unidad de CD-ROM.',
           hint: 'ct show {vmid}',
@@ -143,19 +143,19 @@ export default defineCommand({
     es: ['montar {iso} en {guest}', ['(expulsar|sacar) la iso de {guest}', 'disc:eject']],
   },
   examples: [
-    { say: 'vm cdrom web1 debian-12.iso', plans: 'vm-cdrom' },
-    { say: 'vm cdrom db1 eject', answers: true },
-    { say: 'vm cdrom db1 eject drive:ide3', refuses: 'unknown-drive' },
-    { say: 'vm cdrom db1 debain-12.iso', refuses: 'no-such-iso-near' },
-    { say: 'vm cdrom db1', asks: true },
+    { input: 'vm cdrom web1 debian-12.iso', plans: 'vm-cdrom' },
+    { input: 'vm cdrom db1 eject', answers: true },
+    { input: 'vm cdrom db1 eject drive:ide3', refuses: 'unknown-drive' },
+    { input: 'vm cdrom db1 debain-12.iso', refuses: 'no-such-iso-near' },
+    { input: 'vm cdrom db1', asks: true },
   ],
   async plan(context) {
-    const { args, proxmox, cluster, say, services, asker, signal } = context
-    const { labels, guestStates } = services.words[asker.language]
+    const { args, proxmox, cluster, translate, services, caller, signal } = context
+    const { labels, guestStates } = services.strings[caller.language]
     const facts = await readGuest(proxmox, args.guest, cluster, signal)
     const { guest, config, state } = facts
     const { name, vmid, node } = guest
-    if (guest.kind === 'lxc') throw new Refused('is-container', { name, vmid })
+    if (guest.kind === 'lxc') throw new UserError('is-container', { name, vmid })
 
     const isEject = args.disc.toLowerCase() === 'eject'
     const iso = isEject ? undefined : findIso(await isosOn(proxmox, facts.storages, node, signal), args.disc, node)
@@ -166,37 +166,42 @@ export default defineCommand({
     const existing = typeof choice === 'object' ? choice : undefined
     const hasDiscAlready = existing?.disc === newDisc && !isMissingFromBootOrder(config, existing.key, newDisc)
     if (choice === 'nothing-to-eject' || hasDiscAlready) {
-      return answer(withTextForPrograms({ title: say(isEject ? 'emptyAlready' : 'thereAlready', values), state: 'ok' }))
+      return answer(
+        withTextForPrograms({ title: translate(isEject ? 'emptyAlready' : 'thereAlready', values), state: 'ok' }),
+      )
     }
 
     refuseLocked(facts)
     const drive = existing?.key ?? args.drive?.trim().toLowerCase() ?? freePlace(config)
-    if (drive === undefined) throw new Refused('no-place', { name, vmid })
+    if (drive === undefined) throw new UserError('no-place', { name, vmid })
     const addsToBootOrder = isMissingFromBootOrder(config, drive, newDisc)
     const boot = addsToBootOrder ? bootOrderWith(config, drive) : undefined
 
     const isRunning = state.status !== 'stopped'
     const warnings: string[] = []
-    if (isRunning && isEject) warnings.push(say('inUse'))
-    if (isRunning && !existing) warnings.push(say('afterStart'))
+    if (isRunning && isEject) warnings.push(translate('inUse'))
+    if (isRunning && !existing) warnings.push(translate('afterStart'))
     if (iso) warnings.push(...(await warnOfUnreachableIso(context, facts, iso)))
 
-    const describeDisc = (disc: string) => (disc === noDisc ? say('empty') : disc)
-    const before = existing ? describeDisc(existing.disc) : say('noDrive')
-    const clickToInsert = say(existing ? 'clickInsert' : 'clickAdd', { drive, disc: newDisc })
-    const clicks = [say('clickSelect', { vmid, name, node }), isEject ? say('clickEject', { drive }) : clickToInsert]
-    if (boot) clicks.push(say('clickBoot', { drive }))
+    const describeDisc = (disc: string) => (disc === noDisc ? translate('empty') : disc)
+    const before = existing ? describeDisc(existing.disc) : translate('noDrive')
+    const clickToInsert = translate(existing ? 'clickInsert' : 'clickAdd', { drive, disc: newDisc })
+    const clicks = [
+      translate('clickSelect', { vmid, name, node }),
+      isEject ? translate('clickEject', { drive }) : clickToInsert,
+    ]
+    if (boot) clicks.push(translate('clickBoot', { drive }))
 
     const job = vmCdrom.job({ vmid, name, drive, to: newDisc, was: existing?.disc, addsToBootOrder })
-    return run(job, {
-      title: say(isEject ? 'ejectTitle' : 'insertTitle', values),
-      running: say(isEject ? 'ejecting' : 'inserting', values),
+    return planJob(job, {
+      title: translate(isEject ? 'ejectTitle' : 'insertTitle', values),
+      running: translate(isEject ? 'ejecting' : 'inserting', values),
       node,
-      shows: [
+      fields: [
         { name: labels.node, value: node },
         { name: labels.status, value: describeStatus(state.status, { guestStates }) },
-        { name: say('drive', { drive }), value: `${before} → ${describeDisc(newDisc)}` },
-        ...optionalField(say('bootOrder'), boot && parseConfig({ boot }).bootOrder.join(', ')),
+        { name: translate('drive', { drive }), value: `${before} → ${describeDisc(newDisc)}` },
+        ...optionalField(translate('bootOrder'), boot && parseConfig({ boot }).bootOrder.join(', ')),
       ],
       warnings,
       explain: {
@@ -211,7 +216,7 @@ export default defineCommand({
 
 /** Warns of nodes on which the VM could not start with this image inserted. */
 async function warnOfUnreachableIso(
-  { proxmox, say, signal }: WithWords<'onlyHere' | 'notAll'>,
+  { proxmox, translate, signal }: WithStrings<'onlyHere' | 'notAll'>,
   { guest, nodes }: GuestFacts,
   { volid, storage }: { volid: string; storage: string },
 ): Promise<string[]> {
@@ -221,7 +226,7 @@ async function warnOfUnreachableIso(
 
   const wording = isLocalStorage(storage, startFacts) ? 'onlyHere' : 'notAll'
   return blockers.map(({ values }) =>
-    say(wording, { node: guest.node, nodes: values.nodes, storage, vmid: guest.vmid }),
+    translate(wording, { node: guest.node, nodes: values.nodes, storage, vmid: guest.vmid }),
   )
 }
 
@@ -229,12 +234,12 @@ async function warnOfUnreachableIso(
 type DiscRequest = { name: string; vmid: number; disc: string }
 type DriveChoice = CdromDrive | 'new-drive' | 'nothing-to-eject'
 
-/** @throws Refused `no-drive`, `unknown-drive`, `which-drive` */
+/** @throws UserError `no-drive`, `unknown-drive`, `which-drive` */
 function chooseDrive(config: GuestConfig, request: DiscRequest, typedDrive: string | undefined): DriveChoice {
   const { name, vmid, disc } = request
   const isEject = disc === 'eject'
   const drives = parseConfig(config).cdroms
-  if (drives.length === 0 && isEject) throw new Refused('no-drive', { name, vmid })
+  if (drives.length === 0 && isEject) throw new UserError('no-drive', { name, vmid })
   if (typedDrive !== undefined) return findTypedDrive(config, request, typedDrive)
   if (drives.length === 0) return 'new-drive'
 
@@ -252,7 +257,7 @@ function chooseDrive(config: GuestConfig, request: DiscRequest, typedDrive: stri
   if (usualDrive && !isEject) return usualDrive
 
   const offered = candidates.length > 0 ? candidates : drives
-  throw new Refused('which-drive', { ...request, first: offered[0]!.key, drives: listDrives(offered) })
+  throw new UserError('which-drive', { ...request, first: offered[0]!.key, drives: listDrives(offered) })
 }
 
 function findTypedDrive(config: GuestConfig, request: DiscRequest, typedDrive: string): DriveChoice {
@@ -265,7 +270,7 @@ function findTypedDrive(config: GuestConfig, request: DiscRequest, typedDrive: s
   if (isFreeSlot && request.disc !== 'eject') return 'new-drive'
 
   const first = drives[0]?.key ?? freePlace(config) ?? ''
-  throw new Refused('unknown-drive', { ...request, first, given: typedDrive, drives: listDrives(drives) || '-' })
+  throw new UserError('unknown-drive', { ...request, first, given: typedDrive, drives: listDrives(drives) || '-' })
 }
 
 const listDrives = (drives: readonly CdromDrive[]): string =>

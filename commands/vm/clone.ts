@@ -3,9 +3,9 @@ import { chooseNode } from '../../src/cluster/guests/create/choose-node.ts'
 import { nodesForClone, planClone } from '../../src/cluster/guests/create/clone-plan.ts'
 import { type ClosedNodes, readClosedNodes } from '../../src/cluster/guests/create/closed-nodes.ts'
 import { type GuestFacts, readGuest, refuseRunning } from '../../src/cluster/guests/guest.ts'
-import type { WithWords } from '../../src/cluster/guests/guest-command.ts'
-import { defineCommand, run } from '../../src/core/command.ts'
-import { reads } from '../../src/core/needs.ts'
+import type { WithStrings } from '../../src/cluster/guests/guest-command.ts'
+import { defineCommand, planJob } from '../../src/core/command.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { arg } from '../../src/core/values/args.ts'
 import vmClone from '../../workers/guests/vm-clone.ts'
 
@@ -16,7 +16,7 @@ export default defineCommand({
   role: 'operator',
   risk: 'changes',
   pools: ['source', 'pool'],
-  needs: [reads.guests, reads.nodes, reads.storages],
+  permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({
     source: arg.guest(),
     name: arg.name(),
@@ -40,7 +40,7 @@ export default defineCommand({
         vmid: 'VMID. Default: the next free one',
         pool: 'Pool of the new VM',
       },
-      words: {
+      strings: {
         vm: 'VM',
         container: 'container',
         linkedTitle: 'Create {what} {name} on {node} as a linked clone of {source}',
@@ -54,7 +54,7 @@ export default defineCommand({
         sameStorage: 'same as source',
         clickClone: 'Click "Clone"',
       },
-      refusals: {
+      errors: {
         'source-is-local': {
           says: '{source} has disks on {storage}, which exists only on {from}, so the clone must be on {from} too.',
           hint: 'vm clone {source} name:{new}',
@@ -72,7 +72,7 @@ export default defineCommand({
         vmid: 'VMID. Por defecto: el siguiente libre',
         pool: 'Pool de la VM nueva',
       },
-      words: {
+      strings: {
         vm: 'la VM',
         container: 'el contenedor',
         linkedTitle: 'Crear {what} {name} en {node} como clon enlazado de {source}',
@@ -86,7 +86,7 @@ export default defineCommand({
         sameStorage: 'el mismo del origen',
         clickClone: 'Clic en «Clone»',
       },
-      refusals: {
+      errors: {
         'source-is-local': {
           says: '{source} tiene discos en {storage}, que solo existe en {from}; el clon también tiene que estar en {from}.',
           hint: 'vm clone {source} name:{new}',
@@ -99,15 +99,15 @@ export default defineCommand({
     es: ['(clonar|hacer una copia de) {guest}'],
   },
   examples: [
-    { say: 'vm clone debian-12-template name:web5', plans: 'vm-clone' },
-    { say: 'vm clone debian-12-template web6 full:true storage:Storage', plans: 'vm-clone' },
-    { say: 'vm clone web1 name:web7', plans: 'vm-clone' },
-    { say: 'vm clone web1 name:web7 full:false', refuses: 'not-a-template' },
-    { say: 'vm clone debian-12-template name:web8 node:pve2', refuses: 'source-is-local' },
-    { say: 'vm clone debian-12-template', asks: true },
+    { input: 'vm clone debian-12-template name:web5', plans: 'vm-clone' },
+    { input: 'vm clone debian-12-template web6 full:true storage:Storage', plans: 'vm-clone' },
+    { input: 'vm clone web1 name:web7', plans: 'vm-clone' },
+    { input: 'vm clone web1 name:web7 full:false', refuses: 'not-a-template' },
+    { input: 'vm clone debian-12-template name:web8 node:pve2', refuses: 'source-is-local' },
+    { input: 'vm clone debian-12-template', asks: true },
   ],
   async plan(context) {
-    const { args, proxmox, cluster, say, signal } = context
+    const { args, proxmox, cluster, translate, signal } = context
     const source = await readGuest(proxmox, args.source, cluster, signal, args.node)
     const { guest } = source
     // Proxmox copies neither a container nor the state of a TPM while the guest runs.
@@ -116,25 +116,27 @@ export default defineCommand({
     const closed = await readClosedNodes(context, source.nodes)
     const node = args.node ?? (await chooseDefaultNode(context, source, closed))
     const { order, plan, shellLine } = await planClone(context, source, { ...args, node }, closed)
-    if (source.state.status === 'running') plan.warnings.push(say('live', { name: guest.name }))
+    if (source.state.status === 'running') plan.warnings.push(translate('live', { name: guest.name }))
 
     const values = {
-      what: say(guest.kind === 'qemu' ? 'vm' : 'container'),
+      what: translate(guest.kind === 'qemu' ? 'vm' : 'container'),
       source: guest.name,
       name: args.name,
       node: order.node,
     }
-    return run(vmClone.job(order), {
+    return planJob(vmClone.job(order), {
       ...plan,
-      title: say(order.full ? 'fullTitle' : 'linkedTitle', values),
-      running: say('running', values),
+      title: translate(order.full ? 'fullTitle' : 'linkedTitle', values),
+      running: translate('running', values),
       explain: {
         shell: [shellLine],
         clicks: [
-          say('clickSelect', { vmid: guest.vmid, name: guest.name, node: guest.node }),
-          say('clickTarget', values),
-          order.full ? say('clickFull', { storage: order.storage ?? say('sameStorage') }) : say('clickLinked'),
-          say('clickClone'),
+          translate('clickSelect', { vmid: guest.vmid, name: guest.name, node: guest.node }),
+          translate('clickTarget', values),
+          order.full
+            ? translate('clickFull', { storage: order.storage ?? translate('sameStorage') })
+            : translate('clickLinked'),
+          translate('clickClone'),
         ],
       },
     })
@@ -143,7 +145,7 @@ export default defineCommand({
 
 /** The node of the source, unless it is drained or in maintenance mode and another one can take the clone. */
 async function chooseDefaultNode(
-  { args, proxmox, cluster }: WithWords<never, { storage?: string | undefined }>,
+  { args, proxmox, cluster }: WithStrings<never, { storage?: string | undefined }>,
   source: GuestFacts,
   closed: ClosedNodes,
 ): Promise<string> {

@@ -20,14 +20,14 @@ import {
   wantsDrivers,
 } from '../../src/cluster/guests/create/presets.ts'
 import { planFromImage } from '../../src/cluster/guests/create/provision.ts'
-import type { WithWords } from '../../src/cluster/guests/guest-command.ts'
+import type { WithStrings } from '../../src/cluster/guests/guest-command.ts'
 import { guestsEn, guestsEs } from '../../src/cluster/guests/texts.ts'
 import { findDrivers, type Iso } from '../../src/cluster/storage/iso.ts'
 import { prefersQcow2 } from '../../src/cluster/storage/storage-features.ts'
-import { defineCommand, type Plan, run } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { defineCommand, type Plan, planJob } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { optionalField } from '../../src/core/message.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { arg, formatSize, GiB, MiB } from '../../src/core/values/args.ts'
 import guestProvision from '../../workers/guests/guest-provision.ts'
 import vmCreate from '../../workers/guests/vm-create.ts'
@@ -42,7 +42,7 @@ export default defineCommand({
   role: 'operator',
   risk: 'changes',
   pools: ['pool', 'template'],
-  needs: [reads.guests, reads.nodes, reads.storages],
+  permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({
     name: arg.name(),
     node: arg.node().optional(),
@@ -85,7 +85,7 @@ export default defineCommand({
         start: 'Start it. Default: only from a template or cloud image',
         ...guestsEn.nicArgs,
       },
-      words: {
+      strings: {
         title: 'Create VM {name} on {node}',
         running: 'Creating VM {name} on {node}',
         iso: 'ISO image',
@@ -116,7 +116,7 @@ export default defineCommand({
         clickDisk: 'Disks: {bus}, storage {storage}, {size} GiB',
         clickCpu: 'CPU: {cores} cores, type {cpu}; Memory: {memory} MiB; Network: bridge {bridge}, {nic}',
       },
-      refusals: {
+      errors: {
         'needs-image': { says: '{arg} works only with a cloud image or a template.', hint: 'image:debian-13' },
         'template-and-system': {
           says: 'A template is an installed system: it takes no image:, iso: or preset:.',
@@ -163,7 +163,7 @@ export default defineCommand({
         start: 'Iniciarla. Por defecto: solo desde una plantilla o imagen cloud',
         ...guestsEs.nicArgs,
       },
-      words: {
+      strings: {
         title: 'Crear la VM {name} en {node}',
         running: 'Creando la VM {name} en {node}',
         iso: 'Imagen ISO',
@@ -197,7 +197,7 @@ export default defineCommand({
         clickDisk: 'Disks: {bus}, almacenamiento {storage}, {size} GiB',
         clickCpu: 'CPU: {cores} núcleos, tipo {cpu}; Memory: {memory} MiB; Network: puente {bridge}, {nic}',
       },
-      refusals: {
+      errors: {
         'needs-image': { says: '{arg} solo funciona con una imagen cloud o una plantilla.', hint: 'image:debian-13' },
         'template-and-system': {
           says: 'Una plantilla es un sistema ya instalado: no lleva image:, iso: ni preset:.',
@@ -238,20 +238,21 @@ export default defineCommand({
     es: ['(crear una|nueva|necesito una) máquina', 'sacar una máquina de la plantilla'],
   },
   examples: [
-    { say: 'vm create name:web1 iso:debian-12.iso cores:2 memory:4G disk:32G', plans: 'vm-create' },
-    { say: 'vm create web2', plans: 'vm-create' },
-    { say: 'vm create web3 node:pve2 disk:local-lvm:8G', plans: 'vm-create' },
-    { say: 'vm create win1 preset:windows-11 iso:Win11.iso storage:Storage', plans: 'vm-create' },
+    { input: 'vm create name:web1 iso:debian-12.iso cores:2 memory:4G disk:32G', plans: 'vm-create' },
+    { input: 'vm create web2', plans: 'vm-create' },
+    { input: 'vm create web3 node:pve2 disk:local-lvm:8G', plans: 'vm-create' },
+    { input: 'vm create win1 preset:windows-11 iso:Win11.iso storage:Storage', plans: 'vm-create' },
     {
-      say: 'vm create web5 image:debian-13 user:ana key:"ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIKl3tUSFZv+/Z7ePgf31Tgdk6NpyVZg4ndS8HItV6/T+" for:3d',
+      input:
+        'vm create web5 image:debian-13 user:ana key:"ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIKl3tUSFZv+/Z7ePgf31Tgdk6NpyVZg4ndS8HItV6/T+" for:3d',
       plans: 'guest-provision',
     },
-    { say: 'vm create web6 template:debian-12-template cores:2 memory:4G', plans: 'vm-from-template' },
-    { say: 'vm create web6 template:web1', refuses: 'not-a-vm-template' },
-    { say: 'vm create web5 image:debian-13 key:hello', refuses: 'bad-key' },
-    { say: 'vm create web5 user:ana', refuses: 'needs-image' },
-    { say: 'vm create web4 iso:debain-12.iso', refuses: 'no-such-iso-near' },
-    { say: 'vm create', asks: true },
+    { input: 'vm create web6 template:debian-12-template cores:2 memory:4G', plans: 'vm-from-template' },
+    { input: 'vm create web6 template:web1', refuses: 'not-a-vm-template' },
+    { input: 'vm create web5 image:debian-13 key:hello', refuses: 'bad-key' },
+    { input: 'vm create web5 user:ana', refuses: 'needs-image' },
+    { input: 'vm create web4 iso:debain-12.iso', refuses: 'no-such-iso-near' },
+    { input: 'vm create', asks: true },
   ],
   async plan(context) {
     const { args } = context
@@ -259,13 +260,13 @@ export default defineCommand({
     const namesInstallation = args.iso !== undefined || preset !== 'linux'
 
     if (template !== undefined) {
-      if (image !== undefined || namesInstallation) throw new Refused('template-and-system')
+      if (image !== undefined || namesInstallation) throw new UserError('template-and-system')
       return planFromTemplate(context, template, vmFromTemplate)
     }
 
     const cloudInitArg = imageArgs.find((name) => args[name])
-    if (image === undefined && cloudInitArg) throw new Refused('needs-image', { arg: cloudInitArg })
-    if (image !== undefined && namesInstallation) throw new Refused('image-and-iso')
+    if (image === undefined && cloudInitArg) throw new UserError('needs-image', { arg: cloudInitArg })
+    if (image !== undefined && namesInstallation) throw new UserError('image-and-iso')
 
     const defaults = presetDefaults[preset]
     const planned = await planNewGuest(context, 'qemu', {
@@ -286,11 +287,11 @@ type ClickWord =
 
 /** The plan of a VM with an empty disk, on which somebody will install a system. */
 async function planEmptyVm(
-  context: WithWords<FieldWord | WarningWord | ClickWord, NewGuestArgs>,
+  context: WithStrings<FieldWord | WarningWord | ClickWord, NewGuestArgs>,
   planned: PlannedGuest,
   preset: Preset,
 ): Promise<Plan> {
-  const { args, proxmox, say } = context
+  const { args, proxmox, translate } = context
   const { node, storages, iso, plan } = planned
   const drivers = wantsDrivers(preset) ? await findDrivers(proxmox, storages, node) : undefined
   const { version } = await proxmox.capabilities()
@@ -315,14 +316,14 @@ async function planEmptyVm(
   const shell = [`${createLine(args.vmid, spec)}   # ${node}`]
   if (args.start) shell.push(`qm start ${args.vmid ?? 'VMID'}`)
 
-  return run(vmCreate.job({ ...spec, node, vmid: args.vmid, lifetime: args.for, start: args.start }), {
+  return planJob(vmCreate.job({ ...spec, node, vmid: args.vmid, lifetime: args.for, start: args.start }), {
     ...plan,
-    shows: [
-      ...plan.shows,
+    fields: [
+      ...plan.fields,
       ...optionalField('Preset', preset !== 'linux' && preset),
-      { name: say('iso'), value: iso?.volid ?? say('noIso') },
-      ...optionalField(say('drivers'), drivers?.volid),
-      ...optionalField(say('firmware'), isWindows11(preset) && 'UEFI (Secure Boot), TPM 2.0, q35'),
+      { name: translate('iso'), value: iso?.volid ?? translate('noIso') },
+      ...optionalField(translate('drivers'), drivers?.volid),
+      ...optionalField(translate('firmware'), isWindows11(preset) && 'UEFI (Secure Boot), TPM 2.0, q35'),
     ],
     warnings: [...plan.warnings, ...collectWarnings(context, planned, spec, drivers)],
     explain: { shell, clicks: listWizardClicks(context, node, spec) },
@@ -330,7 +331,7 @@ async function planEmptyVm(
 }
 
 function collectWarnings(
-  { say }: WithWords<WarningWord>,
+  { translate }: WithStrings<WarningWord>,
   { node, storages, iso }: PlannedGuest,
   { name, preset, storage, storageType, version, cores, memoryMiB, diskGiB }: VmSpec,
   drivers: Iso | undefined,
@@ -338,16 +339,16 @@ function collectWarnings(
   const warnings: string[] = []
 
   const hasRawTpmFile = prefersQcow2('scsi0', storageType, version) && !prefersQcow2('tpmstate0', storageType, version)
-  if (isWindows11(preset) && hasRawTpmFile) warnings.push(say('rawTpm', { storage }))
+  if (isWindows11(preset) && hasRawTpmFile) warnings.push(translate('rawTpm', { storage }))
 
-  if (iso && !iso.shared) warnings.push(say('isoLocal', { storage: iso.storage, node }))
-  if (drivers && !drivers.shared) warnings.push(say('driversLocal', { storage: drivers.storage, node }))
+  if (iso && !iso.shared) warnings.push(translate('isoLocal', { storage: iso.storage, node }))
+  if (drivers && !drivers.shared) warnings.push(translate('driversLocal', { storage: drivers.storage, node }))
 
   if (wantsDrivers(preset) && !drivers) {
     const isoStorages = storages.filter((entry) => entry.node === node && entry.content.includes('iso'))
     const suggested = isoStorages.find(({ shared }) => shared) ?? isoStorages[0]
     const storageArg = suggested ? ` storage:${suggested.storage}` : ''
-    warnings.push(say('noDrivers', { node, name, url: driversUrl, place: storageArg }))
+    warnings.push(translate('noDrivers', { node, name, url: driversUrl, place: storageArg }))
   }
 
   const minimum = presetDefaults['windows-11']
@@ -355,28 +356,29 @@ function collectWarnings(
   if (isWindows11(preset) && isBelowMinimum) {
     const memory = formatSize(minimum.memoryMiB * MiB)
     const disk = formatSize(minimum.diskGiB * GiB)
-    warnings.push(say('tooSmall', { cores: minimum.cores, memory, disk }))
+    warnings.push(translate('tooSmall', { cores: minimum.cores, memory, disk }))
   }
   return warnings
 }
 
 /** The steps that create the same VM in the "Create VM" wizard of the web interface. */
-function listWizardClicks({ say }: WithWords<ClickWord>, node: string, spec: VmSpec): string[] {
+function listWizardClicks({ translate }: WithStrings<ClickWord>, node: string, spec: VmSpec): string[] {
   const { name, preset, iso, drivers, storage, cores, bridge } = spec
   const options = vmOptions(spec)
-  const clicks = [say('clickCreate'), say('clickGeneral', { node, name })]
+  const clicks = [translate('clickCreate'), translate('clickGeneral', { node, name })]
 
-  clicks.push(iso === undefined ? say('clickOsNone') : say('clickOs', { iso }))
-  if (preset !== 'linux') clicks.push(say('clickType', { type: isWindows11(preset) ? '11/2022/2025' : '10/2016/2019' }))
-  if (drivers !== undefined) clicks.push(say('clickDrivers', { drivers }))
-  if (isWindows11(preset)) clicks.push(say('clickFirmware', { storage }))
-  if (options.agent !== undefined) clicks.push(say('clickAgent'))
+  clicks.push(iso === undefined ? translate('clickOsNone') : translate('clickOs', { iso }))
+  if (preset !== 'linux')
+    clicks.push(translate('clickType', { type: isWindows11(preset) ? '11/2022/2025' : '10/2016/2019' }))
+  if (drivers !== undefined) clicks.push(translate('clickDrivers', { drivers }))
+  if (isWindows11(preset)) clicks.push(translate('clickFirmware', { storage }))
+  if (options.agent !== undefined) clicks.push(translate('clickAgent'))
 
   const bus = options.sata0 === undefined ? 'SCSI' : 'SATA'
-  clicks.push(say('clickDisk', { bus, storage, size: spec.diskGiB }))
+  clicks.push(translate('clickDisk', { bus, storage, size: spec.diskGiB }))
 
   const [nicModel] = String(options.net0).split(',')
   const nic = nicModel === 'virtio' ? 'VirtIO' : 'Intel E1000'
-  clicks.push(say('clickCpu', { cores, cpu: defaultCpuType(spec.version), memory: spec.memoryMiB, bridge, nic }))
+  clicks.push(translate('clickCpu', { cores, cpu: defaultCpuType(spec.version), memory: spec.memoryMiB, bridge, nic }))
   return clicks
 }

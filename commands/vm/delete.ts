@@ -4,10 +4,10 @@ import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { readOwnership } from '../../src/cluster/guests/disks/disk-facts.ts'
 import { describeDrive } from '../../src/cluster/guests/disks/disks.ts'
 import { decidedOn, type GuestFacts, guestTitle, readGuest, refuseLocked } from '../../src/cluster/guests/guest.ts'
-import { defineCommand, run } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { defineCommand, planJob } from '../../src/core/command.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { optionalField } from '../../src/core/message.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { requestEach } from '../../src/core/parallel.ts'
 import { arg } from '../../src/core/values/args.ts'
 import type { Proxmox } from '../../src/proxmox/port.ts'
@@ -20,14 +20,14 @@ export default defineCommand({
   role: 'operator',
   risk: 'destroys',
   pools: ['guest'],
-  needs: [reads.guests, reads.nodes, reads.storages],
+  permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({ guest: arg.guest() }),
   positionals: ['guest'],
   text: {
     en: {
       summary: 'Delete a VM or container and its disks',
       args: { guest: 'Name or VMID' },
-      words: {
+      strings: {
         title: 'Delete {guest} and its disks',
         running: 'Deleting {guest}',
         disks: 'Disks to delete',
@@ -41,7 +41,7 @@ export default defineCommand({
         clickMore: 'Click "More" at the top right, then "Remove"',
         clickConfirm: 'Type {vmid}, tick "Purge from job configurations" and "Destroy unreferenced disks", and confirm',
       },
-      refusals: {
+      errors: {
         'is-running': { says: '{name} is running.', hint: 'vm stop {called}' },
         'is-protected': { says: '{name} is protected from deletion.', hint: 'vm set {vmid} protection:false' },
         'under-ha': { says: '{name} is managed by HA (state: {state}).', hint: 'ha remove {vmid}' },
@@ -54,7 +54,7 @@ export default defineCommand({
     es: {
       summary: 'Eliminar una VM o un contenedor con sus discos',
       args: { guest: 'Nombre o VMID' },
-      words: {
+      strings: {
         title: 'Eliminar {guest} con sus discos',
         running: 'Eliminando {guest}',
         disks: 'Discos que se eliminan',
@@ -70,7 +70,7 @@ export default defineCommand({
         clickConfirm:
           'Escribe {vmid}, marca «Purge from job configurations» y «Destroy unreferenced disks», y confirma',
       },
-      refusals: {
+      errors: {
         'is-running': { says: '{name} está en ejecución.', hint: 'vm stop {called}' },
         'is-protected': {
           says: '{name} tiene protección contra eliminación.',
@@ -89,20 +89,20 @@ export default defineCommand({
     es: ['eliminar {guest}'],
   },
   examples: [
-    { say: 'vm delete db1', plans: 'guest-delete' },
-    { say: 'vm delete web1', refuses: 'is-running' },
+    { input: 'vm delete db1', plans: 'guest-delete' },
+    { input: 'vm delete web1', refuses: 'is-running' },
   ],
   async plan(context) {
-    const { args, proxmox, cluster, say, services, asker, signal } = context
-    const { labels } = services.words[asker.language]
+    const { args, proxmox, cluster, translate, services, caller, signal } = context
+    const { labels } = services.strings[caller.language]
     const facts = await readGuest(proxmox, args.guest, cluster, signal)
     const { guest, state, config, tool, called } = facts
     const { name, vmid, node, kind } = guest
 
-    if (state.haManaged) throw new Refused('under-ha', { name, vmid, state: guest.haState ?? state.status })
-    if (state.status !== 'stopped') throw new Refused('is-running', { name, called })
+    if (state.haManaged) throw new UserError('under-ha', { name, vmid, state: guest.haState ?? state.status })
+    if (state.status !== 'stopped') throw new UserError('is-running', { name, called })
     const { isProtected, disks, unusedDisks, hostPaths } = parseConfig(config)
-    if (isProtected) throw new Refused('is-protected', { name, vmid, tool })
+    if (isProtected) throw new UserError('is-protected', { name, vmid, tool })
     refuseLocked(facts)
     const unread = guest.template ? await refuseIfLinkedClones(services.volumes(cluster), facts, signal) : []
 
@@ -111,20 +111,28 @@ export default defineCommand({
     const selectVolumes = (ownership: (typeof ownerships)[number]): Drive[] =>
       volumes.filter((_, i) => ownerships[i] === ownership)
 
-    return run(guestDelete.job({ vmid, kind, name, digest: config.digest }), {
-      title: say('title', { guest: guestTitle(guest) }),
-      running: say('running', { guest: guestTitle(guest) }),
+    return planJob(guestDelete.job({ vmid, kind, name, digest: config.digest }), {
+      title: translate('title', { guest: guestTitle(guest) }),
+      running: translate('running', { guest: guestTitle(guest) }),
       node,
-      shows: [
+      fields: [
         { name: labels.node, value: node },
-        { name: say('disks'), value: listDrives(selectVolumes('own')) || say('noDisks') },
-        ...optionalField(say('ownerUnknown'), listDrives(selectVolumes('unknown'))),
-        ...optionalField(say('kept'), listDrives([...selectVolumes('foreign'), ...hostPaths])),
+        { name: translate('disks'), value: listDrives(selectVolumes('own')) || translate('noDisks') },
+        ...optionalField(translate('ownerUnknown'), listDrives(selectVolumes('unknown'))),
+        ...optionalField(translate('kept'), listDrives([...selectVolumes('foreign'), ...hostPaths])),
       ],
-      warnings: [say('forGood'), say('settings'), ...unread.map((storage) => say('clonesUnknown', { storage }))],
+      warnings: [
+        translate('forGood'),
+        translate('settings'),
+        ...unread.map((storage) => translate('clonesUnknown', { storage })),
+      ],
       explain: {
         shell: [`${tool} destroy ${vmid} --purge 1 --destroy-unreferenced-disks 1   # ${node}`],
-        clicks: [say('clickSelect', { vmid, name, node }), say('clickMore'), say('clickConfirm', { vmid })],
+        clicks: [
+          translate('clickSelect', { vmid, name, node }),
+          translate('clickMore'),
+          translate('clickConfirm', { vmid }),
+        ],
       },
       state: decidedOn(facts),
       // A new note or snapshot may be a reason to keep the guest, so here every edit counts.
@@ -166,5 +174,5 @@ async function refuseIfLinkedClones(
   if (clones.size === 0) return unread
 
   const vmids = [...clones].sort((a, b) => a - b)
-  throw new Refused('has-clones', { clones: vmids.join(', '), first: vmids[0] })
+  throw new UserError('has-clones', { clones: vmids.join(', '), first: vmids[0] })
 }

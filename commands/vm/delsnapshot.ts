@@ -28,7 +28,7 @@ export default defineCommand({
     en: {
       summary: 'Delete a snapshot',
       args: { ...guestsEn.selectionArgs, name: 'Name of the snapshot' },
-      words: {
+      strings: {
         title: 'Delete snapshot {snapshot} of {guest}',
         running: 'Deleting snapshot {snapshot} of {guest}',
         click: 'Under "Snapshots" select {snapshot}, then "Remove"',
@@ -38,7 +38,7 @@ export default defineCommand({
     es: {
       summary: 'Eliminar un snapshot',
       args: { ...guestsEs.selectionArgs, name: 'Nombre del snapshot' },
-      words: {
+      strings: {
         title: 'Eliminar el snapshot {snapshot} de {guest}',
         running: 'Eliminando el snapshot {snapshot} de {guest}',
         click: 'En «Snapshots» selecciona {snapshot}, luego «Remove»',
@@ -51,13 +51,13 @@ export default defineCommand({
     es: ['borrar el snapshot de {guest}'],
   },
   examples: [
-    { say: 'vm delsnapshot app1 clean', plans: 'snapshot-delete' },
-    { say: 'vm delsnapshot tag:lab name:clean', plans: 'guest-bulk' },
+    { input: 'vm delsnapshot app1 clean', plans: 'snapshot-delete' },
+    { input: 'vm delsnapshot tag:lab name:clean', plans: 'guest-bulk' },
   ],
   async plan(context) {
-    const { args, proxmox, say, signal } = context
+    const { args, proxmox, translate, signal } = context
     const options = { snapshot: args.name }
-    const plan = { values: options, warnings: [say('final')] }
+    const plan = { values: options, warnings: [translate('final')] }
     const shell = (guest: Guest) => `${guestCliName(guest)} delsnapshot ${guest.vmid} ${args.name}`
 
     const given = singleGuest(args)

@@ -27,7 +27,7 @@ export default defineCommand({
     en: {
       summary: 'Change when a guest or snapshot expires',
       args: { ...guestsEn.selectionArgs, snapshot: 'Default: the guest itself', for: 'From now. Default: no expiry' },
-      words: {
+      strings: {
         title: 'Change the expiry of {what}{guest}',
         running: 'Changing the expiry of {what}{guest}',
         click: 'To remove an expiry date, delete the line "Quorum expiry" from the notes',
@@ -43,7 +43,7 @@ export default defineCommand({
         snapshot: 'Por defecto: el propio guest',
         for: 'Desde ahora. Por defecto: no vence',
       },
-      words: {
+      strings: {
         title: 'Cambiar el vencimiento de {what}{guest}',
         running: 'Cambiando el vencimiento de {what}{guest}',
         click: 'Para quitar un vencimiento, borra la línea «Quorum expiry» de las notas',
@@ -58,18 +58,20 @@ export default defineCommand({
     es: ['vencimiento de {guest}'],
   },
   examples: [
-    { say: 'vm keep app1 snapshot:clean for:2w', plans: 'guest-keep' },
-    { say: 'vm keep web1 for:3d', plans: 'guest-keep' },
+    { input: 'vm keep app1 snapshot:clean for:2w', plans: 'guest-keep' },
+    { input: 'vm keep web1 for:3d', plans: 'guest-keep' },
   ],
   async plan(context) {
-    const { args, proxmox, say, services, asker, signal } = context
-    const words = services.words[asker.language]
+    const { args, proxmox, translate, services, caller, signal } = context
+    const strings = services.strings[caller.language]
     const { snapshot, for: lifetime } = args
     const options = { snapshot, lifetime }
 
-    const values = { what: snapshot === undefined ? '' : say('snapshotOf', { snapshot }) }
-    const shows =
-      lifetime === undefined ? [{ name: words.guests.expires, value: say('never') }] : lifetimeField(lifetime, words)
+    const values = { what: snapshot === undefined ? '' : translate('snapshotOf', { snapshot }) }
+    const fields =
+      lifetime === undefined
+        ? [{ name: strings.guests.expires, value: translate('never') }]
+        : lifetimeField(lifetime, strings)
 
     const snapshotPath = snapshot ? `/snapshot/${snapshot}` : ''
     const shell = ({ node, kind, vmid }: Guest) =>
@@ -84,8 +86,8 @@ export default defineCommand({
         worker: 'guest-keep',
         options,
         values,
-        shows,
-        warnings: setsGuestExpiry ? [say('shutsDown')] : [],
+        fields,
+        warnings: setsGuestExpiry ? [translate('shutsDown')] : [],
         risk: setsGuestExpiry ? 'endangers' : undefined,
         shell,
       })
@@ -101,8 +103,8 @@ export default defineCommand({
 
     return runOnGuest(context, facts, guestKeep.job({ ...toGuestId(guest), ...options }), {
       values,
-      shows,
-      warnings: expiresEarlier ? [say('shutsDown')] : [],
+      fields,
+      warnings: expiresEarlier ? [translate('shutsDown')] : [],
       risk: expiresEarlier ? 'endangers' : undefined,
       shell: shell(guest),
     })

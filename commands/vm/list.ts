@@ -7,8 +7,8 @@ import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { type GuestCondition, judgeGuest } from '../../src/core/evidence/guest-condition.ts'
 import { listUpNodes } from '../../src/core/evidence/node-liveness.ts'
 import { findAnyNode, readResources } from '../../src/core/guests/find.ts'
-import { reads } from '../../src/core/needs.ts'
-import type { Words } from '../../src/core/ports.ts'
+import { readPermissions } from '../../src/core/needs.ts'
+import type { Strings } from '../../src/core/ports.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
 import { formatDuration } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
@@ -37,7 +37,7 @@ export default defineCommand({
   role: 'viewer',
   risk: 'reads',
   pools: 'shown',
-  needs: [reads.guests, reads.nodes],
+  permissions: [readPermissions.guests, readPermissions.nodes],
   args: z.object({
     node: arg.node().optional(),
     tag: arg.tag().optional(),
@@ -53,7 +53,7 @@ export default defineCommand({
         pool: 'Only those in this pool',
         running: 'true: only running ones; false: only stopped ones',
       },
-      words: {
+      strings: {
         vms: '{count} VMs in {cluster}',
         containers: '{count} containers in {cluster}',
         running: '{count} running',
@@ -80,7 +80,7 @@ export default defineCommand({
         pool: 'Solo lo que está en este pool',
         running: 'true: solo lo que está en ejecución; false: solo lo detenido',
       },
-      words: {
+      strings: {
         vms: '{count} VM en {cluster}',
         containers: '{count} contenedores en {cluster}',
         running: '{count} en ejecución',
@@ -112,14 +112,14 @@ export default defineCommand({
     es: ['(máquinas|plantillas)', ['máquinas apagadas', 'running:false'], 'qué corre en {node}'],
   },
   examples: [
-    { say: 'vm list', answers: true },
-    { say: 'vm list node:pve1 running:true', answers: true },
-    { say: 'ct list', answers: true },
-    { say: 'vm list node:pve9', refuses: 'unknown-node' },
+    { input: 'vm list', answers: true },
+    { input: 'vm list node:pve1 running:true', answers: true },
+    { input: 'ct list', answers: true },
+    { input: 'vm list node:pve9', refuses: 'unknown-node' },
   ],
-  async plan({ args, proxmox, cluster, say, services, asker, path, signal }) {
-    const words = services.words[asker.language]
-    const { labels } = words
+  async plan({ args, proxmox, cluster, translate, services, caller, path, signal }) {
+    const strings = services.strings[caller.language]
+    const { labels } = strings
     const { guests, nodes } = await readResources(proxmox, signal)
     const node = args.node === undefined ? undefined : findAnyNode(nodes, args.node, cluster).name
 
@@ -133,10 +133,10 @@ export default defineCommand({
       .filter((guest) => args.running !== true || switchedOn.includes(judgeGuest(guest)))
       .filter(({ status }) => args.running !== false || status === 'stopped')
 
-    const title = say(kind === 'qemu' ? 'vms' : 'containers', { cluster, count: listed.length })
+    const title = translate(kind === 'qemu' ? 'vms' : 'containers', { cluster, count: listed.length })
     const isFiltered = filterText(args) !== '' || args.running !== undefined
     if (listed.length === 0) {
-      const text = isFiltered ? say('noMatch', { path }) : say(kind === 'qemu' ? 'noVms' : 'noContainers')
+      const text = isFiltered ? translate('noMatch', { path }) : translate(kind === 'qemu' ? 'noVms' : 'noContainers')
       return answer({ title, text })
     }
 
@@ -144,16 +144,16 @@ export default defineCommand({
     const counts = groupsInTitle
       .map((group) => ({ group, count: groups.filter((other) => other === group).length }))
       .filter(({ count }) => count > 0)
-      .map(({ group, count }) => say(group, { count }))
+      .map(({ group, count }) => translate(group, { count }))
 
     const card: Answer = {
       title: `${title}: ${counts.join(', ')}`,
       state: groups.includes('unknown') || listed.some(isTroubled) ? 'warning' : 'info',
     }
-    if (listed.length > maxRows) card.text = say('more', { count: maxRows })
+    if (listed.length > maxRows) card.text = translate('more', { count: maxRows })
     card.table = tableOf(
       ['VMID', labels.name, labels.node, labels.status, labels.cpu, labels.memory, labels.uptime, 'HA'],
-      listed.slice(0, maxRows).map((guest) => buildRow(guest, words)),
+      listed.slice(0, maxRows).map((guest) => buildRow(guest, strings)),
       [labels.name, labels.status, labels.node],
     )
     return answer(card)
@@ -171,23 +171,23 @@ function findGroup({ kind, status, template, openStart }: Guest): (typeof groups
   return isBroken(condition) ? 'broken' : 'unknown'
 }
 
-function buildRow(guest: Guest, words: Words): (string | Cell)[] {
+function buildRow(guest: Guest, strings: Strings): (string | Cell)[] {
   return [
     String(guest.vmid),
     guest.name,
     guest.node,
-    guestStateCell(guest, words),
+    guestStateCell(guest, strings),
     // Proxmox has no sizes yet for a guest that was created seconds ago.
     guest.cpus === 0 ? '' : String(guest.cpus),
     guestMemoryCell(guest),
     ['stopped', 'unknown'].includes(guest.status) ? '' : formatDuration(guest.uptime),
-    haCell(guest, words),
+    haCell(guest, strings),
   ]
 }
 
-function haCell({ haState, status }: Guest, words: Words): Cell {
+function haCell({ haState, status }: Guest, strings: Strings): Cell {
   if (haState === undefined) return { text: '' }
   // HA lists a guest as started for minutes after its node has failed.
-  if (haState === 'started' && status === 'unknown') return { text: haState, short: words.say.unknown }
+  if (haState === 'started' && status === 'unknown') return { text: haState, short: strings.common.unknown }
   return haTone(haState) === 'bad' ? { text: haState, tone: 'bad' } : { text: haState }
 }

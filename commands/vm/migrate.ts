@@ -21,12 +21,12 @@ import {
   readMigrationFacts,
 } from '../../src/cluster/ha/migration.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
-import { Refused, refuseAll } from '../../src/core/errors.ts'
+import { refuseAll, UserError } from '../../src/core/errors.ts'
 import { isUp } from '../../src/core/evidence/node-liveness.ts'
 import { findNode } from '../../src/core/guests/find.ts'
-import { fill } from '../../src/core/language.ts'
+import { interpolate } from '../../src/core/language.ts'
 import { optionalField } from '../../src/core/message.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { arg, formatSize } from '../../src/core/values/args.ts'
 import guestMigrate from '../../workers/guests/guest-migrate.ts'
 import haMigrate from '../ha/migrate.ts'
@@ -37,7 +37,7 @@ export default defineCommand({
   aliases: { es: ['migrar'] },
   role: 'operator',
   risk: 'changes',
-  needs: [reads.cluster, reads.guests, reads.nodes, reads.storages],
+  permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({
     guest: arg.guest(),
     node: arg.node().optional(),
@@ -54,7 +54,7 @@ export default defineCommand({
         local: 'Copy local disks too',
         storage: 'Target storage for local disks',
       },
-      words: {
+      strings: {
         title: 'Migrate {guest} to {node}',
         running: 'Migrating {guest} to {node}',
         click: 'Click "Migrate" at the top right and choose {node}',
@@ -66,7 +66,7 @@ export default defineCommand({
         copied: 'Local disks copied',
         tight: 'Node {node} has only {free} of free memory, and the guest may use {memory}.',
       },
-      refusals: {
+      errors: {
         'migrate-local-disk': {
           says: 'Disk {key} is on the local storage {storage}: it has to be copied, which takes longer.',
           hint: 'vm migrate {vmid} {node} local:true',
@@ -133,7 +133,7 @@ export default defineCommand({
         local: 'Copiar también los discos locales',
         storage: 'Destino de los discos locales',
       },
-      words: {
+      strings: {
         title: 'Migrar {guest} a {node}',
         running: 'Migrando {guest} a {node}',
         click: 'Clic en «Migrate», arriba a la derecha, y elige {node}',
@@ -145,7 +145,7 @@ export default defineCommand({
         copied: 'Discos locales que se copian',
         tight: 'El nodo {node} solo tiene {free} de memoria libre, y el guest puede usar {memory}.',
       },
-      refusals: {
+      errors: {
         'migrate-local-disk': {
           says: 'El disco {key} está en el almacenamiento local {storage}: hay que copiarlo, y eso tarda más.',
           hint: 'vm migrate {vmid} {node} local:true',
@@ -213,26 +213,27 @@ export default defineCommand({
     es: ['(migrar|pasar|regresar) {guest} a {node}'],
   },
   examples: [
-    { say: 'vm migrate db1', plans: 'guest-migrate' },
-    { say: 'vm migrate web1 pve2 local:true', plans: 'guest-migrate' },
-    { say: 'vm migrate ha1 pve2', plans: 'ha-move' },
-    { say: 'vm migrate web1 pve2', refuses: 'migrate-local-disk' },
-    { say: 'vm migrate web1 pve1', answers: true },
+    { input: 'vm migrate db1', plans: 'guest-migrate' },
+    { input: 'vm migrate web1 pve2 local:true', plans: 'guest-migrate' },
+    { input: 'vm migrate ha1 pve2', plans: 'ha-move' },
+    { input: 'vm migrate web1 pve2', refuses: 'migrate-local-disk' },
+    { input: 'vm migrate web1 pve1', answers: true },
   ],
   async plan(context) {
-    const { args, proxmox, cluster, say, services, asker, signal } = context
+    const { args, proxmox, cluster, translate, services, caller, signal } = context
     const facts = await readUnlockedGuest(context, args.guest)
     const { guest, state, sid, nodes } = facts
     const { vmid, kind } = guest
     const migrationFacts = await readMigrationFacts(proxmox, (candidate) => candidate.vmid === vmid, signal)
-    refuseWithoutQuorum(migrationFacts.site.ha, cluster)
+    refuseWithoutQuorum(migrationFacts.snapshot.ha, cluster)
 
     const drained = (await services.drains.list(cluster)).map((drain) => drain.node)
-    const closed = findClosedNodes(migrationFacts.site.ha, drained)
-    const candidates = withoutZfsCaches(nodes, migrationFacts.site.zfsCaches)
+    const closed = findClosedNodes(migrationFacts.snapshot.ha, drained)
+    const candidates = withoutZfsCaches(nodes, migrationFacts.snapshot.zfsCaches)
     const target = findNode(candidates, args.node ?? chooseTarget(migrationFacts, facts, closed), cluster)
     const node = target.name
-    if (node === guest.node) return answer({ title: say('there', { guest: guestTitle(guest), node }), state: 'ok' })
+    if (node === guest.node)
+      return answer({ title: translate('there', { guest: guestTitle(guest), node }), state: 'ok' })
 
     const running = state.status !== 'stopped'
     const mode = chooseMode(facts)
@@ -241,40 +242,48 @@ export default defineCommand({
 
     // Proxmox copies local disks without being asked, except in a live migration.
     const copy = { isAllowed: args.local || storage !== undefined || mode !== 'live', storage }
-    const obstacles = findObstacles(migrationFacts, { ...modelGuest(guest, migrationFacts.site), running }, node, copy)
+    const obstacles = findObstacles(
+      migrationFacts,
+      { ...modelGuest(guest, migrationFacts.snapshot), running },
+      node,
+      copy,
+    )
     // The button is that of the first one, and copying the disks works only once the others are solved.
     obstacles.sort((a, b) => Number(a.why === 'local-disk') - Number(b.why === 'local-disk'))
-    refuseAll(obstacles.map(({ why, ...values }) => new Refused(`migrate-${why}`, { ...values, vmid, node })))
+    refuseAll(obstacles.map(({ why, ...values }) => new UserError(`migrate-${why}`, { ...values, vmid, node })))
 
     const isMovedByHa = migrationFacts.model.managed.some(
       (managed) => managed.sid === sid && managed.wanted !== 'ignored',
     )
     if (isMovedByHa) {
-      if (storage !== undefined) throw new Refused('storage-under-ha', { vmid, storage })
-      const { words } = haMigrate.text[asker.language]
+      if (storage !== undefined) throw new UserError('storage-under-ha', { vmid, storage })
+      const { strings } = haMigrate.text[caller.language]
       return haMigrate.plan({
         ...context,
         args: { guest: String(vmid), node },
-        say: (key, values) => fill(words?.[key] ?? '', values),
+        translate: (key, values) => interpolate(strings?.[key] ?? '', values),
       })
     }
 
-    const localDisks = localDisksOf(migrationFacts.site, vmid).map(({ key }) => key)
+    const localDisks = localDisksOf(migrationFacts.snapshot, vmid).map(({ key }) => key)
     const migration = { target: node, running, localDisks: args.local || localDisks.length > 0, storage }
 
     const freeBytes = freeMemoryOf(target)
     const lacksMemory = running && target.maxMemory > 0 && freeBytes < guest.maxMemory
     const warnings: string[] = []
     if (lacksMemory)
-      warnings.push(say('tight', { node, free: formatSize(freeBytes), memory: formatSize(guest.maxMemory) }))
-    warnings.push(...warnOfClosedNode(node, closed, services.words[asker.language]))
+      warnings.push(translate('tight', { node, free: formatSize(freeBytes), memory: formatSize(guest.maxMemory) }))
+    warnings.push(...warnOfClosedNode(node, closed, services.strings[caller.language]))
 
     return runOnGuest(context, facts, guestMigrate.job({ ...toGuestId(guest), ...migration }), {
       values: { node },
-      shows: [
-        { name: services.words[asker.language].labels.node, value: `${guest.node} → ${node}` },
-        { name: say('mode'), value: say(mode) },
-        ...optionalField(say('copied'), localDisks.map((key) => (storage ? `${key} → ${storage}` : key)).join(', ')),
+      fields: [
+        { name: services.strings[caller.language].labels.node, value: `${guest.node} → ${node}` },
+        { name: translate('mode'), value: translate(mode) },
+        ...optionalField(
+          translate('copied'),
+          localDisks.map((key) => (storage ? `${key} → ${storage}` : key)).join(', '),
+        ),
       ],
       warnings,
       risk: mode === 'restart' || warnings.length > 0 ? 'endangers' : undefined,
@@ -295,8 +304,8 @@ function chooseTarget(migrationFacts: MigrationFacts, { guest, sid, nodes }: Gue
   const others = nodes.filter((member) => member.name !== guest.node && isUp(member))
   const target = move?.target ?? openFirst(others, closed)[0]?.name
 
-  if (target === undefined) throw new Refused('no-other-node')
-  if (closed.get(target) === 'maintenance') throw new Refused('ha-in-maintenance', { node: target })
-  if (closed.get(target) === 'not-ready') throw new Refused('ha-node-not-ready', { node: target })
+  if (target === undefined) throw new UserError('no-other-node')
+  if (closed.get(target) === 'maintenance') throw new UserError('ha-in-maintenance', { node: target })
+  if (closed.get(target) === 'not-ready') throw new UserError('ha-node-not-ready', { node: target })
   return target
 }

@@ -31,8 +31,8 @@ export default powerCommand(guestPower, {
     es: ['reiniciar {guest}'],
   },
   examples: [
-    { say: 'vm reboot web1', plans: 'guest-power' },
-    { say: 'vm reboot tag:lab', plans: 'guest-bulk' },
-    { say: 'vm reboot db1', refuses: 'not-running' },
+    { input: 'vm reboot web1', plans: 'guest-power' },
+    { input: 'vm reboot tag:lab', plans: 'guest-bulk' },
+    { input: 'vm reboot db1', refuses: 'not-running' },
   ],
 })

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { changesGuest, readUnlockedGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
 import { defineCommand } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { shellLine } from '../../src/core/shell.ts'
 import { arg } from '../../src/core/values/args.ts'
 import guestReplicate from '../../workers/guests/guest-replicate.ts'
@@ -21,12 +21,12 @@ export default defineCommand({
         to: 'The target of the job. Default: the node with the oldest replica',
         enable: 'Enable the job if it is disabled',
       },
-      words: {
+      strings: {
         title: 'Replicate {guest} to {target}',
         running: 'Replicating {guest} to {target}',
         click: 'Under "Replication" select the job, then "Schedule now"',
       },
-      refusals: {
+      errors: {
         'no-replication': {
           says: 'Guest {vmid} has no such replication job.',
           hint: 'Add one in the web interface, under "Replication" of the guest.',
@@ -44,12 +44,12 @@ export default defineCommand({
         to: 'El destino del trabajo. Por defecto: el nodo con la réplica más antigua',
         enable: 'Activar el trabajo si está desactivado',
       },
-      words: {
+      strings: {
         title: 'Replicar {guest} a {target}',
         running: 'Replicando {guest} a {target}',
         click: 'En «Replicación» selecciona el trabajo y luego «Programar ahora»',
       },
-      refusals: {
+      errors: {
         'no-replication': {
           says: 'El guest {vmid} no tiene ese trabajo de replicación.',
           hint: 'Agrega uno en la interfaz web, en «Replicación» del guest.',
@@ -66,8 +66,8 @@ export default defineCommand({
     es: ['replicar {guest}'],
   },
   examples: [
-    { say: 'vm replicate app1', plans: 'guest-replicate' },
-    { say: 'vm replicate web1 pve2', refuses: 'no-replication' },
+    { input: 'vm replicate app1', plans: 'guest-replicate' },
+    { input: 'vm replicate web1 pve2', refuses: 'no-replication' },
   ],
   async plan(context) {
     const { args, proxmox, signal } = context
@@ -79,8 +79,8 @@ export default defineCommand({
       .filter((run) => run.vmid === vmid)
       .filter(({ target }) => (args.to ?? target).toLowerCase() === target.toLowerCase())
       .sort((a, b) => a.lastSyncSeconds - b.lastSyncSeconds)
-    if (!oldest) throw new Refused('no-replication', { vmid })
-    if (oldest.isDisabled && !args.enable) throw new Refused('replication-disabled', { vmid, target: oldest.target })
+    if (!oldest) throw new UserError('no-replication', { vmid })
+    if (oldest.isDisabled && !args.enable) throw new UserError('replication-disabled', { vmid, target: oldest.target })
 
     const shellPrefix = args.enable ? shellLine`pvesr enable ${oldest.id} && ` : ''
     const job = guestReplicate.job({ ...toGuestId(facts.guest), replication: oldest.id, mayEnable: args.enable })

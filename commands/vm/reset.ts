@@ -28,7 +28,7 @@ export default powerCommand(guestPower, {
     es: ['resetear {guest}'],
   },
   examples: [
-    { say: 'vm reset web1', plans: 'guest-power' },
-    { say: 'vm reset db1', refuses: 'not-running' },
+    { input: 'vm reset web1', plans: 'guest-power' },
+    { input: 'vm reset db1', refuses: 'not-running' },
   ],
 })

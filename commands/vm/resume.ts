@@ -27,7 +27,7 @@ export default powerCommand(guestPower, {
     es: ['reanudar {guest}'],
   },
   examples: [
-    { say: 'vm resume web1', refuses: 'already-running' },
-    { say: 'vm resume db1', refuses: 'not-running' },
+    { input: 'vm resume web1', refuses: 'already-running' },
+    { input: 'vm resume db1', refuses: 'not-running' },
   ],
 })

@@ -4,7 +4,7 @@ import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
 import { findSnapshot } from '../../src/cluster/guests/snapshots/snapshots.ts'
 import { defineCommand } from '../../src/core/command.ts'
 import { optionalField } from '../../src/core/message.ts'
-import { formatDuration, moment } from '../../src/core/time.ts'
+import { formatDuration, timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
 import snapshotRollback from '../../workers/guests/snapshot-rollback.ts'
 
@@ -26,7 +26,7 @@ export default defineCommand({
         name: 'Snapshot. Default: the last one',
         start: 'Start it. Default: if it is running',
       },
-      words: {
+      strings: {
         title: 'Roll back {guest} to {snapshot}',
         running: 'Rolling back {guest} to {snapshot}',
         click: 'Under "Snapshots" select {snapshot}, then "Rollback"',
@@ -45,7 +45,7 @@ export default defineCommand({
         name: 'Snapshot. Por defecto: el último',
         start: 'Iniciar. Por defecto: si está en ejecución',
       },
-      words: {
+      strings: {
         title: 'Revertir {guest} a {snapshot}',
         running: 'Revirtiendo {guest} a {snapshot}',
         click: 'En «Snapshots» selecciona {snapshot}, luego «Rollback»',
@@ -67,12 +67,12 @@ export default defineCommand({
     es: ['revertir {guest} al último snapshot'],
   },
   examples: [
-    { say: 'vm rollback app1 clean', plans: 'snapshot-rollback' },
-    { say: 'vm rollback app1 other', refuses: 'unknown-snapshot' },
-    { say: 'vm rollback web1', refuses: 'no-snapshots' },
+    { input: 'vm rollback app1 clean', plans: 'snapshot-rollback' },
+    { input: 'vm rollback app1 other', refuses: 'unknown-snapshot' },
+    { input: 'vm rollback web1', refuses: 'no-snapshots' },
   ],
   async plan(context) {
-    const { args, proxmox, say, asker, signal } = context
+    const { args, proxmox, translate, caller, signal } = context
     const facts = await readUnlockedGuest(context, args.guest)
     const { guest, config, state, tool } = facts
 
@@ -93,11 +93,17 @@ export default defineCommand({
     const start = canStart && (args.start ?? state.status !== 'stopped')
     const stateAfterwards = start ? 'boots' : 'stays'
 
-    const lost = say('since', { time: moment(takenAt * 1000, asker), age: formatDuration(nowSeconds - takenAt) })
+    const lost = translate('since', {
+      time: timestampMarkup(takenAt * 1000, caller),
+      age: formatDuration(nowSeconds - takenAt),
+    })
     return runOnGuest(context, facts, snapshotRollback.job({ ...toGuestId(guest), snapshot, start }), {
       values: { snapshot },
-      shows: [{ name: say('lost'), value: lost }, ...optionalField(say('settings'), revertedKeys.sort().join(', '))],
-      warnings: [say(hasMemory ? 'resumes' : stateAfterwards)],
+      fields: [
+        { name: translate('lost'), value: lost },
+        ...optionalField(translate('settings'), revertedKeys.sort().join(', ')),
+      ],
+      warnings: [translate(hasMemory ? 'resumes' : stateAfterwards)],
       shell: `${tool} rollback ${guest.vmid} ${snapshot}${start ? ' --start 1' : ''}`,
     })
   },

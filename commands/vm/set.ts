@@ -6,12 +6,12 @@ import type { GuestFacts } from '../../src/cluster/guests/guest.ts'
 import {
   changesGuest,
   readUnlockedGuest,
-  type WithWords,
+  type WithStrings,
   warnOfNamesakes,
 } from '../../src/cluster/guests/guest-command.ts'
 import { planSettingChanges, type Settings, settingArgs, settingKeys } from '../../src/cluster/guests/settings.ts'
 import { defineCommand } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { arg, MiB } from '../../src/core/values/args.ts'
 import guestConfig from '../../workers/guests/guest-config.ts'
 
@@ -55,7 +55,7 @@ export default defineCommand({
         key: 'cloud-init: all SSH keys',
         startup: 'Start order: 2, order=2,up=30,down=60, or none',
       },
-      words: {
+      strings: {
         title: 'Change {guest}',
         running: 'Changing {guest}',
         click: 'Edit each setting on its page. {places}',
@@ -75,7 +75,7 @@ export default defineCommand({
         startup: 'Start order',
         lessMemory: 'A running container loses the memory at once: processes that use it are killed.',
       },
-      refusals: {
+      errors: {
         'larger-than-node': {
           says: 'Node {node} has only {cores} cores and {memory} of memory: the guest could not start.',
           hint: 'node list',
@@ -109,7 +109,7 @@ export default defineCommand({
         key: 'cloud-init: todas las claves SSH',
         startup: 'Orden de inicio: 2, orden=2,up=30,down=60 o ninguno',
       },
-      words: {
+      strings: {
         title: 'Cambiar {guest}',
         running: 'Cambiando {guest}',
         click: 'Edita cada ajuste en su página. {places}',
@@ -130,7 +130,7 @@ export default defineCommand({
         lessMemory:
           'Un contenedor en ejecución pierde la memoria de inmediato: pueden terminarse los procesos que la usan.',
       },
-      refusals: {
+      errors: {
         'larger-than-node': {
           says: 'El nodo {node} solo tiene {cores} núcleos y {memory} de memoria: el guest no podría iniciar.',
           hint: 'node list',
@@ -177,27 +177,27 @@ export default defineCommand({
     ],
   },
   examples: [
-    { say: 'vm set web1 memory:4G cores:2', plans: 'guest-config' },
-    { say: 'vm set db1 name:db2 tags:lab,sql onboot:true boot:scsi0,net0', plans: 'guest-config' },
-    { say: 'vm set db1 startup:order=2,up=30,down=60', plans: 'guest-config' },
-    { say: 'vm set db1 startup:early', refuses: 'bad-startup' },
-    { say: 'vm set web1', refuses: 'nothing-to-change' },
-    { say: 'vm set web1 memory:100T', refuses: 'larger-than-node' },
-    { say: 'vm set web1 boot:scsi9', refuses: 'unknown-boot-device' },
-    { say: 'ct set dns1 agent:true', refuses: 'not-for-containers' },
+    { input: 'vm set web1 memory:4G cores:2', plans: 'guest-config' },
+    { input: 'vm set db1 name:db2 tags:lab,sql onboot:true boot:scsi0,net0', plans: 'guest-config' },
+    { input: 'vm set db1 startup:order=2,up=30,down=60', plans: 'guest-config' },
+    { input: 'vm set db1 startup:early', refuses: 'bad-startup' },
+    { input: 'vm set web1', refuses: 'nothing-to-change' },
+    { input: 'vm set web1 memory:100T', refuses: 'larger-than-node' },
+    { input: 'vm set web1 boot:scsi9', refuses: 'unknown-boot-device' },
+    { input: 'ct set dns1 agent:true', refuses: 'not-for-containers' },
   ],
   async plan(context) {
-    const { args, say } = context
+    const { args, translate } = context
     const facts = await readUnlockedGuest(context, args.guest)
 
     const settingChanges = await planSettingChanges(context, facts, args)
-    const changes = settingChanges.map(({ setting, ...change }) => ({ ...change, label: say(setting) }))
-    if (changes.length === 0) throw new Refused('nothing-to-change')
+    const changes = settingChanges.map(({ setting, ...change }) => ({ ...change, label: translate(setting) }))
+    if (changes.length === 0) throw new UserError('nothing-to-change')
 
     const pages = facts.guest.kind === 'qemu' ? vmPages : containerPages
     const places = settingChanges.map(({ setting, after }) => {
-      const page = setting === 'tags' ? say('tagsPlace') : (pages[setting] ?? 'Options')
-      return `${page}: ${say(setting)} ${after}`
+      const page = setting === 'tags' ? translate('tagsPlace') : (pages[setting] ?? 'Options')
+      return `${page}: ${translate(setting)} ${after}`
     })
 
     const warnings = collectWarnings(context, facts)
@@ -212,24 +212,24 @@ export default defineCommand({
 })
 
 function collectWarnings(
-  { args, say, services, asker }: WithWords<'lessMemory', Settings>,
+  { args, translate, services, caller }: WithStrings<'lessMemory', Settings>,
   { guest, guests, config, state }: GuestFacts,
 ): string[] {
-  const words = services.words[asker.language]
+  const strings = services.strings[caller.language]
   const { memoryMiB, cloudInit } = parseConfig(config)
   const warnings: string[] = []
 
   const changesCloudInitData = [args.name, args.user, args.key].some((value) => value !== undefined)
-  if (cloudInit !== undefined && changesCloudInitData) warnings.push(words.guests.newHostKeys)
+  if (cloudInit !== undefined && changesCloudInitData) warnings.push(strings.guests.newHostKeys)
 
   if (args.name !== undefined) {
     const otherGuests = guests.filter(({ vmid }) => vmid !== guest.vmid)
-    warnings.push(...warnOfNamesakes(otherGuests, args.name, words))
+    warnings.push(...warnOfNamesakes(otherGuests, args.name, strings))
   }
 
   const isRunningContainer = guest.kind === 'lxc' && state.status !== 'stopped'
   const losesMemory = args.memory !== undefined && args.memory < memoryMiB * MiB
-  if (isRunningContainer && losesMemory) warnings.push(say('lessMemory'))
+  if (isRunningContainer && losesMemory) warnings.push(translate('lessMemory'))
 
   return warnings
 }

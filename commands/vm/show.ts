@@ -6,7 +6,7 @@ import { describeConfig } from '../../src/cluster/guests/config-fields.ts'
 import { describeLoad, guestStateCell, haTone } from '../../src/cluster/guests/describe-guest.ts'
 import { expiryIn } from '../../src/cluster/guests/expiry/expiry.ts'
 import { type GuestFacts, guestTitle, hasAgent, readGuest } from '../../src/cluster/guests/guest.ts'
-import type { WithWords } from '../../src/cluster/guests/guest-command.ts'
+import type { WithStrings } from '../../src/cluster/guests/guest-command.ts'
 import { guestButton } from '../../src/cluster/guests/guest-job.ts'
 import { asksAgent } from '../../src/cluster/guests/network.ts'
 import { listNames } from '../../src/cluster/guests/selection.ts'
@@ -14,17 +14,17 @@ import { isTroubled } from '../../src/cluster/guests/troubles.ts'
 import { findUnreachableDisks } from '../../src/cluster/ha/why/why-facts.ts'
 import { asDetail, cellToField } from '../../src/core/cards/marks.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { isWorking, judgeGuest } from '../../src/core/evidence/guest-condition.ts'
-import { fill, type Values } from '../../src/core/language.ts'
+import { interpolate, type Values } from '../../src/core/language.ts'
 import { type Field, optionalField } from '../../src/core/message.ts'
-import { reads } from '../../src/core/needs.ts'
-import type { Words } from '../../src/core/ports.ts'
-import { formatDuration, moment } from '../../src/core/time.ts'
+import { readPermissions } from '../../src/core/needs.ts'
+import type { Strings } from '../../src/core/ports.ts'
+import { formatDuration, timestampMarkup } from '../../src/core/time.ts'
 import { tryWithin } from '../../src/core/try-within.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { draw } from '../../src/features/charts/draw.ts'
-import { explainGuest, readWhySite } from '../../src/features/incidents/verdicts/explain-guest.ts'
+import { explainGuest, readGuestContext } from '../../src/features/incidents/verdicts/explain-guest.ts'
 import { toDataUrl } from '../../src/features/png/data-url.ts'
 import type { Guest, GuestConfig, GuestRef } from '../../src/proxmox/port.ts'
 import type { PendingChange } from '../../src/proxmox/replies/guest.ts'
@@ -40,14 +40,20 @@ export default defineCommand({
   role: 'viewer',
   risk: 'reads',
   pools: ['guest'],
-  needs: [reads.cluster, reads.guests, reads.nodes, reads.storages, asksAgent],
+  permissions: [
+    readPermissions.cluster,
+    readPermissions.guests,
+    readPermissions.nodes,
+    readPermissions.storages,
+    asksAgent,
+  ],
   args: z.object({ guest: arg.guest() }),
   positionals: ['guest'],
   text: {
     en: {
       summary: 'Show a VM or container: state, hardware, disks, network',
       args: { guest: 'Name or VMID' },
-      words: {
+      strings: {
         title: '{guest}: {state} on {node}',
         titleUnknown: '{guest} on {node}: state unknown',
         stoppedVm: 'stopped',
@@ -93,7 +99,7 @@ export default defineCommand({
     es: {
       summary: 'Mostrar una VM o un contenedor: estado, hardware, discos, red',
       args: { guest: 'Nombre o VMID' },
-      words: {
+      strings: {
         title: '{guest}: {state} en {node}',
         titleUnknown: '{guest} en {node}: estado desconocido',
         stoppedVm: 'detenida',
@@ -145,35 +151,36 @@ export default defineCommand({
     es: ['(dónde corre|cuánta memoria tiene|está encendida) {guest}'],
   },
   examples: [
-    { say: 'vm show web1', answers: true },
-    { say: 'vm show 9000', answers: true },
-    { say: 'vm show wbe1', refuses: 'unknown-guest-near' },
+    { input: 'vm show web1', answers: true },
+    { input: 'vm show 9000', answers: true },
+    { input: 'vm show wbe1', refuses: 'unknown-guest-near' },
   ],
   async plan(typedContext) {
     // The helpers choose many words by the state of the guest, so they take any key.
     const context = typedContext as typeof typedContext & Context
-    const { args, proxmox, cluster, say, services, asker, signal } = context
-    const words = services.words[asker.language]
+    const { args, proxmox, cluster, translate, services, caller, signal } = context
+    const strings = services.strings[caller.language]
     let stored: GuestFacts
     try {
       stored = await readGuest(proxmox, args.guest, cluster, signal)
     } catch (error) {
       // `why` needs no answer of the guest's node. It may name other guests, so it is not for roles that are limited to pools.
-      const isNodeOffline = error instanceof Refused && /^(?:node-offline|guest-names-unknown)/.test(error.code)
-      if (!isNodeOffline || asker.pools !== undefined) throw error
-      return answer(await explainGuest(context, await readWhySite(context), args.guest))
+      const isNodeOffline = error instanceof UserError && /^(?:node-offline|guest-names-unknown)/.test(error.code)
+      if (!isNodeOffline || caller.pools !== undefined) throw error
+      return answer(await explainGuest(context, await readGuestContext(context), args.guest))
     }
     const details = await readDetails(context, stored)
 
     const { guest } = stored
     const current = { ...stored, config: withoutPending(stored.config, details.pending) }
     const fields = [...describeState(context, current, details), ...describeConfig(context, current).map(asDetail)]
-    if (isWorking(withOwnStatus(stored))) fields.push(...loadFields(guest, say, words))
+    if (isWorking(withOwnStatus(stored))) fields.push(...loadFields(guest, translate, strings))
 
     const card: Answer = { title: buildTitle(context, stored), fields }
     if (isTroubled(withOwnStatus(stored))) card.state = 'warning'
-    if (details.chart) card.image = { alt: say('picture', { guest: guestTitle(guest) }), url: toDataUrl(details.chart) }
-    card.actions = listActions(stored).map((action) => guestButton(action, guest.vmid, words))
+    if (details.chart)
+      card.image = { alt: translate('picture', { guest: guestTitle(guest) }), url: toDataUrl(details.chart) }
+    card.actions = listActions(stored).map((action) => guestButton(action, guest.vmid, strings))
     return answer(card)
   },
 })
@@ -184,12 +191,12 @@ const withOwnStatus = ({ guest, state, config, storages }: GuestFacts): Guest & 
   isStorageUnavailable: findUnreachableDisks({ storages }, guest.node, parseConfig(config).disks).length > 0,
 })
 
-type Say = (key: string, values?: Values) => string
-type Context = WithWords<string>
+type Translate = (key: string, values?: Values) => string
+type Context = WithStrings<string>
 type Details = Awaited<ReturnType<typeof readDetails>>
 
 /** What the card can do without. Each part is undefined if it cannot be read in time. */
-async function readDetails({ proxmox, services, cluster, asker }: WithWords<never>, facts: GuestFacts) {
+async function readDetails({ proxmox, services, cluster, caller }: WithStrings<never>, facts: GuestFacts) {
   const { guest } = facts
   const isRunning = isWorking(withOwnStatus(facts))
   const reportsAddresses = isRunning && hasAgent(facts)
@@ -197,7 +204,7 @@ async function readDetails({ proxmox, services, cluster, asker }: WithWords<neve
   const drawChart = async (signal: AbortSignal) => {
     const samples = await proxmox.guestUsage(guest)
     const hasRun = isRunning || samples.some(({ cpu }) => cpu !== undefined)
-    const labels = services.words[asker.language].guests.chart
+    const labels = services.strings[caller.language].guests.chart
     return hasRun ? draw({ kind: 'usage', samples, labels }, signal) : undefined
   }
 
@@ -242,80 +249,86 @@ function listActions(facts: GuestFacts): Parameters<typeof guestButton>[0][] {
  */
 const consoleUrl = (webUrl: string, { kind, vmid }: GuestRef): string => `${webUrl}/#v1:0:=${kind}%2F${vmid}`
 
-function buildTitle({ say, services, asker }: Context, facts: GuestFacts): string {
+function buildTitle({ translate, services, caller }: Context, facts: GuestFacts): string {
   const { guest, state } = facts
   const isStopped = state.status === 'stopped' && !guest.template
-  const stoppedText = say(guest.kind === 'qemu' ? 'stoppedVm' : 'stoppedContainer')
-  const stateText = isStopped ? stoppedText : guestStateCell(withOwnStatus(facts), services.words[asker.language]).text
+  const stoppedText = translate(guest.kind === 'qemu' ? 'stoppedVm' : 'stoppedContainer')
+  const stateText = isStopped
+    ? stoppedText
+    : guestStateCell(withOwnStatus(facts), services.strings[caller.language]).text
 
   const values = { guest: guestTitle(guest), node: guest.node, state: stateText }
-  return say(state.status === 'unknown' ? 'titleUnknown' : 'title', values)
+  return translate(state.status === 'unknown' ? 'titleUnknown' : 'title', values)
 }
 
 function describeState(context: Context, facts: GuestFacts, details: Details): Field[] {
-  const { say, services, asker } = context
-  const words = services.words[asker.language]
-  const { none, unknown } = words.say
+  const { translate, services, caller } = context
+  const strings = services.strings[caller.language]
+  const { none, unknown } = strings.common
   const { guest, state, config } = facts
   const { snapshots, pending } = details
   const isRunning = isWorking(withOwnStatus(facts))
 
-  const status = guestStateCell(withOwnStatus(facts), words)
+  const status = guestStateCell(withOwnStatus(facts), strings)
   const statusText = isRunning ? `${status.text}, ${formatDuration(state.uptime)}` : status.text
-  const snapshotNames = snapshots ? listNames(snapshots.toReversed(), words) || none : unknown
+  const snapshotNames = snapshots ? listNames(snapshots.toReversed(), strings) || none : unknown
   const pendingLines = pending?.map(({ key, next }) => `${key}: ${next ?? none}`)
   const expiresAt = expiryIn(config.description)
 
   const fields = [
-    cellToField(words.labels.status, { ...status, text: statusText }),
-    asDetail({ name: words.labels.node, value: guest.node }),
-    describeHa(facts, say),
-    ...optionalField(say('lock'), config.lock),
-    ...optionalField(words.guests.address, isRunning && describeAddresses(context, guest, details)),
-    { name: say('lastBackup'), value: describeLastBackup(context, details) },
+    cellToField(strings.labels.status, { ...status, text: statusText }),
+    asDetail({ name: strings.labels.node, value: guest.node }),
+    describeHa(facts, translate),
+    ...optionalField(translate('lock'), config.lock),
+    ...optionalField(strings.guests.address, isRunning && describeAddresses(context, guest, details)),
+    { name: translate('lastBackup'), value: describeLastBackup(context, details) },
     asDetail({ name: 'Snapshots', value: snapshotNames }),
-    ...optionalField(words.guests.expires, expiresAt && moment(expiresAt * 1000, asker)),
-    ...optionalField(say('pending'), pendingLines?.join('\n') ?? unknown),
+    ...optionalField(strings.guests.expires, expiresAt && timestampMarkup(expiresAt * 1000, caller)),
+    ...optionalField(translate('pending'), pendingLines?.join('\n') ?? unknown),
   ]
   if (isRunning) fields.push(asDetail(describeConsole(context, guest)))
   return fields
 }
 
 /** The simulator has the API of Proxmox but none of its pages, so a link would lead nowhere. */
-function describeConsole({ proxmox, say, services }: Context, guest: GuestRef): Field {
-  if (services.isSimulated) return { name: say('console'), value: say('noConsole') }
-  return { name: say('console'), value: say('open'), url: consoleUrl(proxmox.webUrl, guest) }
+function describeConsole({ proxmox, translate, services }: Context, guest: GuestRef): Field {
+  if (services.isSimulated) return { name: translate('console'), value: translate('noConsole') }
+  return { name: translate('console'), value: translate('open'), url: consoleUrl(proxmox.webUrl, guest) }
 }
 
-function describeAddresses({ say, services, asker }: Context, guest: Guest, { addresses }: Details): string {
-  if (addresses === undefined && guest.kind === 'qemu') return say('needsAgent')
-  return addresses?.slice(0, 6).join(', ') || services.words[asker.language].say.unknown
+function describeAddresses({ translate, services, caller }: Context, guest: Guest, { addresses }: Details): string {
+  if (addresses === undefined && guest.kind === 'qemu') return translate('needsAgent')
+  return addresses?.slice(0, 6).join(', ') || services.strings[caller.language].common.unknown
 }
 
-function describeLastBackup({ services, asker }: Context, { backups: list }: Details): string {
+function describeLastBackup({ services, caller }: Context, { backups: list }: Details): string {
   const newest = list?.backups.find(({ isDamaged }) => !isDamaged)
-  if (newest) return describeBackup(newest, asker)
+  if (newest) return describeBackup(newest, caller)
 
-  const { none, unknown } = services.words[asker.language].say
+  const { none, unknown } = services.strings[caller.language].common
   const isListComplete = list?.unread.length === 0
   return isListComplete ? none : unknown
 }
 
-function describeHa({ guest, state }: GuestFacts, say: Say): Field {
-  if (!state.haManaged) return asDetail({ name: 'HA', value: say('noHa') })
+function describeHa({ guest, state }: GuestFacts, translate: Translate): Field {
+  if (!state.haManaged) return asDetail({ name: 'HA', value: translate('noHa') })
   return { name: 'HA', value: guest.haState ?? '…', tone: haTone(guest.haState ?? 'queued') }
 }
 
 /** From the cluster's list. The guest's own status call measures CPU since the previous call, and first answers 0. */
-function loadFields(guest: Guest, say: Say, words: Words): Field[] {
+function loadFields(guest: Guest, translate: Translate, strings: Strings): Field[] {
   const load = describeLoad(guest)
   if (load === 'unknown') {
-    return ['cpuUsage', 'memoryUsage'].map((key) => ({ name: say(key), value: words.say.unknown }))
+    return ['cpuUsage', 'memoryUsage'].map((key) => ({ name: translate(key), value: strings.common.unknown }))
   }
 
   const percent = load.cpuPercent
   return [
-    { name: say('cpuUsage'), value: fill(words.labels.cpuLoad, { percent, cores: guest.cpus }), percent },
-    cellToField(say('memoryUsage'), load.memory),
+    {
+      name: translate('cpuUsage'),
+      value: interpolate(strings.labels.cpuLoad, { percent, cores: guest.cpus }),
+      percent,
+    },
+    cellToField(translate('memoryUsage'), load.memory),
   ]
 }

@@ -36,10 +36,10 @@ export default powerCommand(guestPower, {
     es: ['apagar {guest}'],
   },
   examples: [
-    { say: 'vm shutdown web1', plans: 'guest-power' },
-    { say: 'vm shutdown node:pve1', plans: 'guest-bulk' },
-    { say: 'vm shutdown web1 timeout:180 force:true', plans: 'guest-power' },
-    { say: 'vm shutdown db1', refuses: 'not-running' },
-    { say: 'vm shutdown web1 timeout:1', refuses: 'bad-argument' },
+    { input: 'vm shutdown web1', plans: 'guest-power' },
+    { input: 'vm shutdown node:pve1', plans: 'guest-bulk' },
+    { input: 'vm shutdown web1 timeout:180 force:true', plans: 'guest-power' },
+    { input: 'vm shutdown db1', refuses: 'not-running' },
+    { input: 'vm shutdown web1 timeout:1', refuses: 'bad-argument' },
   ],
 })

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { lifetimeField } from '../../src/cluster/guests/expiry/expiry.ts'
 import { type GuestFacts, guestCliName } from '../../src/cluster/guests/guest.ts'
-import { readUnlockedGuest, runOnGuest, type WithWords } from '../../src/cluster/guests/guest-command.ts'
+import { readUnlockedGuest, runOnGuest, type WithStrings } from '../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
 import {
   changesOneOrMany,
@@ -15,7 +15,7 @@ import { whyNoSnapshots } from '../../src/cluster/guests/snapshots/snapshot-advi
 import { readGuestSnapshot } from '../../src/cluster/guests/snapshots/snapshots.ts'
 import { guestsEn, guestsEs } from '../../src/cluster/guests/texts.ts'
 import { defineCommand } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { arg } from '../../src/core/values/args.ts'
 import type { Guest } from '../../src/proxmox/port.ts'
@@ -45,14 +45,14 @@ export default defineCommand({
         keep: 'Expires after, such as 7d',
         description: 'Description',
       },
-      words: {
+      strings: {
         title: 'Take snapshot {snapshot} of {guest}',
         running: 'Taking snapshot {snapshot} of {guest}',
         click: 'Under "Snapshots" click "Take Snapshot"',
         withMemory: 'With memory',
         able: '{storages} (snapshots supported)',
       },
-      refusals: {
+      errors: {
         'template-snapshot': { says: 'A template cannot have snapshots.', hint: 'vm clone {vmid} name:NEW' },
       },
     },
@@ -65,14 +65,14 @@ export default defineCommand({
         keep: 'Vence tras, por ejemplo, 7d',
         description: 'Descripción',
       },
-      words: {
+      strings: {
         title: 'Tomar el snapshot {snapshot} de {guest}',
         running: 'Tomando el snapshot {snapshot} de {guest}',
         click: 'En «Snapshots», clic en «Take Snapshot»',
         withMemory: 'Con memoria',
         able: '{storages} (admite snapshots)',
       },
-      refusals: {
+      errors: {
         'template-snapshot': { says: 'Una plantilla no puede tener snapshots.', hint: 'vm clone {vmid} name:NEW' },
       },
     },
@@ -82,21 +82,21 @@ export default defineCommand({
     es: ['(sacar|tomar) una instantánea de {guest}'],
   },
   examples: [
-    { say: 'vm snapshot web1 before-upgrade memory:true keep:7d', plans: 'snapshot-create' },
-    { say: 'vm snapshot tag:lab name:before-upgrade', plans: 'guest-bulk' },
-    { say: 'vm snapshot ha1 before-upgrade', refuses: 'no-shared-snapshot-storage' },
-    { say: 'vm snapshot app1 clean', refuses: 'snapshot-exists' },
+    { input: 'vm snapshot web1 before-upgrade memory:true keep:7d', plans: 'snapshot-create' },
+    { input: 'vm snapshot tag:lab name:before-upgrade', plans: 'guest-bulk' },
+    { input: 'vm snapshot ha1 before-upgrade', refuses: 'no-shared-snapshot-storage' },
+    { input: 'vm snapshot app1 clean', refuses: 'snapshot-exists' },
   ],
   async plan(context) {
-    const { args, say, services, asker } = context
-    const words = services.words[asker.language]
+    const { args, translate, services, caller } = context
+    const strings = services.strings[caller.language]
     const { name: snapshot, keep: lifetime, description } = args
     const options = { snapshot, lifetime, description, withMemory: args.memory }
     const values = { snapshot }
 
     const describeOptions = ({ withMemory }: { withMemory: boolean }) => [
-      { name: say('withMemory'), value: withMemory ? words.say.yes : words.say.no },
-      ...lifetimeField(lifetime, words),
+      { name: translate('withMemory'), value: withMemory ? strings.common.yes : strings.common.no },
+      ...lifetimeField(lifetime, strings),
     ]
     const shell = (guest: Guest) => {
       const memoryOption = args.memory && guest.kind === 'qemu' ? ' --vmstate 1' : ''
@@ -109,7 +109,7 @@ export default defineCommand({
         worker: 'snapshot-create',
         options,
         values,
-        shows: describeOptions(options),
+        fields: describeOptions(options),
         shell,
       })
     }
@@ -122,8 +122,8 @@ export default defineCommand({
     const storages = [...new Set(parseConfig(config).disks.map(({ storage }) => storage))].join(', ')
     return runOnGuest(context, facts, snapshotCreate.job({ ...toGuestId(guest), ...options, withMemory }), {
       values,
-      shows: [
-        ...optionalField(words.labels.storage, storages && say('able', { storages })),
+      fields: [
+        ...optionalField(strings.labels.storage, storages && translate('able', { storages })),
         ...describeOptions({ withMemory }),
       ],
       shell: shell(guest),
@@ -132,17 +132,17 @@ export default defineCommand({
 })
 
 async function refuseImpossibleSnapshot(
-  { proxmox, signal }: WithWords<never>,
+  { proxmox, signal }: WithStrings<never>,
   facts: GuestFacts,
   snapshot: string,
 ): Promise<void> {
   const { guest } = facts
-  if (guest.template) throw new Refused('template-snapshot', { vmid: guest.vmid })
+  if (guest.template) throw new UserError('template-snapshot', { vmid: guest.vmid })
 
   const [isSupported, existing] = await Promise.all([
     proxmox.canSnapshot(guest, { signal }),
     readGuestSnapshot(proxmox, guest, snapshot),
   ])
-  if (existing) throw new Refused('snapshot-exists', { snapshot, vmid: guest.vmid })
+  if (existing) throw new UserError('snapshot-exists', { snapshot, vmid: guest.vmid })
   if (!isSupported) throw whyNoSnapshots(facts, (await proxmox.capabilities()).version)
 }

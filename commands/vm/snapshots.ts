@@ -3,9 +3,9 @@ import { expiryIn, withExpiry } from '../../src/cluster/guests/expiry/expiry.ts'
 import { guestTitle, readGuest } from '../../src/cluster/guests/guest.ts'
 import { guestButton } from '../../src/cluster/guests/guest-job.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { redact } from '../../src/core/redact.ts'
-import { moment } from '../../src/core/time.ts'
+import { timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
 
 /** The snapshots of a guest, newest first. */
@@ -15,14 +15,14 @@ export default defineCommand({
   role: 'viewer',
   risk: 'reads',
   pools: ['guest'],
-  needs: [reads.guests, reads.nodes],
+  permissions: [readPermissions.guests, readPermissions.nodes],
   args: z.object({ guest: arg.guest() }),
   positionals: ['guest'],
   text: {
     en: {
       summary: 'List snapshots',
       args: { guest: 'Name or VMID' },
-      words: {
+      strings: {
         title: 'Snapshots of {guest}: {count}',
         taken: 'Taken',
         description: 'Description',
@@ -32,7 +32,7 @@ export default defineCommand({
     es: {
       summary: 'Listar los snapshots',
       args: { guest: 'Nombre o VMID' },
-      words: {
+      strings: {
         title: 'Snapshots de {guest}: {count}',
         taken: 'Creado',
         description: 'Descripción',
@@ -44,27 +44,33 @@ export default defineCommand({
     en: ['(snapshots|list snapshot|which snapshot) of {guest}'],
     es: ['instantáneas de {guest}'],
   },
-  examples: [{ say: 'vm snapshots app1', answers: true }],
+  examples: [{ input: 'vm snapshots app1', answers: true }],
   async plan(context) {
-    const { args, proxmox, cluster, say, services, asker, signal } = context
-    const words = services.words[asker.language]
+    const { args, proxmox, cluster, translate, services, caller, signal } = context
+    const strings = services.strings[caller.language]
     const { guest } = await readGuest(proxmox, args.guest, cluster, signal)
     const snapshots = (await proxmox.snapshots(guest, { signal })).reverse()
 
-    const title = say('title', { guest: guestTitle(guest), count: snapshots.length })
+    const title = translate('title', { guest: guestTitle(guest), count: snapshots.length })
     const [newest] = snapshots
-    if (!newest) return answer({ title, actions: [guestButton('vm snapshot', guest.vmid, words)] })
+    if (!newest) return answer({ title, actions: [guestButton('vm snapshot', guest.vmid, strings)] })
 
-    const formatTime = (seconds: number | undefined) => (seconds ? moment(seconds * 1000, asker) : '')
+    const formatTime = (seconds: number | undefined) => (seconds ? timestampMarkup(seconds * 1000, caller) : '')
     return answer({
       title,
-      text: say('next', { vmid: guest.vmid, name: newest.name }),
+      text: translate('next', { vmid: guest.vmid, name: newest.name }),
       table: {
-        columns: [words.labels.name, say('taken'), words.labels.memory, words.guests.expires, say('description')],
+        columns: [
+          strings.labels.name,
+          translate('taken'),
+          strings.labels.memory,
+          strings.guests.expires,
+          translate('description'),
+        ],
         rows: snapshots.map(({ name, takenAt, hasMemory, description }) => [
           name,
           formatTime(takenAt),
-          hasMemory ? words.say.yes : words.say.no,
+          hasMemory ? strings.common.yes : strings.common.no,
           formatTime(expiryIn(description)),
           redact(withExpiry(description, undefined).slice(0, 255)),
         ]),

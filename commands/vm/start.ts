@@ -29,10 +29,10 @@ export default powerCommand(guestPower, {
     es: ['(encender|levantar) {guest}'],
   },
   examples: [
-    { say: 'vm start db1', plans: 'guest-power' },
-    { say: 'vm start tag:lab', plans: 'guest-bulk' },
-    { say: 'vm start web1', refuses: 'already-running' },
-    { say: 'vm start debian-12-template', refuses: 'is-template' },
-    { say: 'vm start web9', refuses: 'unknown-guest-near' },
+    { input: 'vm start db1', plans: 'guest-power' },
+    { input: 'vm start tag:lab', plans: 'guest-bulk' },
+    { input: 'vm start web1', refuses: 'already-running' },
+    { input: 'vm start debian-12-template', refuses: 'is-template' },
+    { input: 'vm start web9', refuses: 'unknown-guest-near' },
   ],
 })

@@ -31,8 +31,8 @@ export default powerCommand(guestPower, {
     es: ['(matar|apagar a la fuerza) {guest}'],
   },
   examples: [
-    { say: 'vm stop web1', plans: 'guest-power' },
-    { say: 'vm stop tag:lab limit:1', plans: 'guest-bulk' },
-    { say: 'vm stop db1', refuses: 'not-running' },
+    { input: 'vm stop web1', plans: 'guest-power' },
+    { input: 'vm stop tag:lab limit:1', plans: 'guest-bulk' },
+    { input: 'vm stop db1', refuses: 'not-running' },
   ],
 })

@@ -29,7 +29,7 @@ export default powerCommand(guestPower, {
     es: ['pausar {guest}'],
   },
   examples: [
-    { say: 'vm suspend web1', plans: 'guest-power' },
-    { say: 'vm suspend db1', refuses: 'not-running' },
+    { input: 'vm suspend web1', plans: 'guest-power' },
+    { input: 'vm suspend db1', refuses: 'not-running' },
   ],
 })

@@ -3,7 +3,7 @@ import { guestTitle, refuseRunning } from '../../src/cluster/guests/guest.ts'
 import { changesGuest, readUnlockedGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { arg } from '../../src/core/values/args.ts'
 import guestTemplate from '../../workers/guests/guest-template.ts'
 
@@ -18,28 +18,28 @@ export default defineCommand({
     en: {
       summary: 'Convert to a template',
       args: { guest: 'Name or VMID' },
-      words: {
+      strings: {
         title: 'Convert {guest} to a template',
         running: 'Converting {guest} to a template',
         click: 'Click "More" at the top right, then "Convert to template"',
         already: '{guest} is a template already',
         final: 'This cannot be undone: a template can be cloned, but never started.',
       },
-      refusals: {
+      errors: {
         'template-under-ha': { says: 'HA manages this guest, and cannot manage a template.', hint: 'ha remove {vmid}' },
       },
     },
     es: {
       summary: 'Convertir en plantilla',
       args: { guest: 'Nombre o VMID' },
-      words: {
+      strings: {
         title: 'Convertir {guest} en plantilla',
         running: 'Convirtiendo {guest} en plantilla',
         click: 'Clic en «More», arriba a la derecha, luego en «Convert to template»',
         already: '{guest} ya es una plantilla',
         final: 'No se puede deshacer: una plantilla se puede clonar, pero nunca iniciar.',
       },
-      refusals: {
+      errors: {
         'template-under-ha': {
           says: 'HA administra este guest, y no puede administrar una plantilla.',
           hint: 'ha remove {vmid}',
@@ -52,22 +52,22 @@ export default defineCommand({
     es: ['convertir {guest} en plantilla'],
   },
   examples: [
-    { say: 'vm template db1', plans: 'guest-template' },
-    { say: 'vm template web1', refuses: 'must-be-stopped' },
+    { input: 'vm template db1', plans: 'guest-template' },
+    { input: 'vm template web1', refuses: 'must-be-stopped' },
   ],
   async plan(context) {
-    const { args, say, proxmox, signal } = context
+    const { args, translate, proxmox, signal } = context
     const facts = await readUnlockedGuest(context, args.guest)
     const { guest, state, tool } = facts
     const { vmid } = guest
-    if (guest.template) return answer({ title: say('already', { guest: guestTitle(guest) }), state: 'ok' })
+    if (guest.template) return answer({ title: translate('already', { guest: guestTitle(guest) }), state: 'ok' })
 
     refuseRunning(facts)
-    if (state.haManaged) throw new Refused('template-under-ha', { vmid })
-    if ((await proxmox.snapshots(guest, { signal })).length > 0) throw new Refused('has-snapshots', { vmid })
+    if (state.haManaged) throw new UserError('template-under-ha', { vmid })
+    if ((await proxmox.snapshots(guest, { signal })).length > 0) throw new UserError('has-snapshots', { vmid })
 
     return runOnGuest(context, facts, guestTemplate.job(toGuestId(guest)), {
-      warnings: [say('final')],
+      warnings: [translate('final')],
       shell: `${tool} template ${vmid}`,
     })
   },

@@ -4,7 +4,7 @@ import { changesGuest, runOnGuest } from '../../src/cluster/guests/guest-command
 import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
 import { findLockTask } from '../../src/cluster/guests/lock-task.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { arg } from '../../src/core/values/args.ts'
 import guestUnset from '../../workers/guests/guest-unset.ts'
 
@@ -21,14 +21,14 @@ export default defineCommand({
     en: {
       summary: 'Remove the lock of an interrupted task',
       args: { guest: 'Name or VMID' },
-      words: {
+      strings: {
         title: 'Unlock {guest}',
         running: 'Unlocking {guest}',
         click: 'The web interface cannot unlock a guest',
         notLocked: '{guest} is not locked',
         unfinished: 'What the interrupted task ({lock}) has left unfinished is not repaired.',
       },
-      refusals: {
+      errors: {
         'lock-in-use': {
           says: 'The task {type} is still running on {node}. It removes the lock when it ends.',
           hint: 'vm show {vmid}',
@@ -43,14 +43,14 @@ export default defineCommand({
     es: {
       summary: 'Quitar el bloqueo de una tarea interrumpida',
       args: { guest: 'Nombre o VMID' },
-      words: {
+      strings: {
         title: 'Desbloquear {guest}',
         running: 'Desbloqueando {guest}',
         click: 'La interfaz web no puede desbloquear un guest',
         notLocked: '{guest} no tiene ningún bloqueo',
         unfinished: 'No se repara lo que la tarea interrumpida ({lock}) dejó sin terminar.',
       },
-      refusals: {
+      errors: {
         'lock-in-use': {
           says: 'La tarea {type} sigue en ejecución en {node}. El bloqueo se quitará cuando termine.',
           hint: 'vm show {vmid}',
@@ -67,27 +67,27 @@ export default defineCommand({
     en: ['(unlock|remove the lock of|clear the lock of) {guest}'],
     es: ['desbloquear {guest}'],
   },
-  examples: [{ say: 'vm unlock web1', answers: true }],
+  examples: [{ input: 'vm unlock web1', answers: true }],
   async plan(context) {
-    const { args, proxmox, cluster, say, signal } = context
+    const { args, proxmox, cluster, translate, signal } = context
     const facts = await readGuest(proxmox, args.guest, cluster, signal)
     const { guest, config } = facts
     const { vmid, node } = guest
     const { lock, digest } = config
 
-    if (lock === undefined) return answer({ title: say('notLocked', { guest: guestTitle(guest) }), state: 'ok' })
-    if (lock === 'suspended') throw new Refused('is-hibernated', { vmid })
+    if (lock === undefined) return answer({ title: translate('notLocked', { guest: guestTitle(guest) }), state: 'ok' })
+    if (lock === 'suspended') throw new UserError('is-hibernated', { vmid })
 
     const taskLists = await Promise.all([
       proxmox.tasks(node, { source: 'active' }, { signal }),
       proxmox.clusterTasks({ signal }),
     ])
     const task = findLockTask(guest, lock, taskLists.flat())
-    if (task) throw new Refused('lock-in-use', { type: task.type, node: task.node, vmid })
-    if (guest.kind === 'lxc') throw new Refused('container-lock', { vmid, node })
+    if (task) throw new UserError('lock-in-use', { type: task.type, node: task.node, vmid })
+    if (guest.kind === 'lxc') throw new UserError('container-lock', { vmid, node })
 
     return runOnGuest(context, facts, guestUnset.job({ ...toGuestId(guest), key: 'lock', digest }), {
-      warnings: [say('unfinished', { lock })],
+      warnings: [translate('unfinished', { lock })],
       shell: `qm unlock ${vmid}`,
     })
   },

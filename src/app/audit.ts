@@ -1,7 +1,7 @@
 import { join } from 'node:path'
 import type { Head } from '../core/audit.ts'
 import { CardStage } from '../core/cards/outbox.ts'
-import { fill } from '../core/language.ts'
+import { interpolate } from '../core/language.ts'
 import type { Message } from '../core/message.ts'
 import type { Access } from '../core/roles.ts'
 import { steadyNow } from '../core/time.ts'
@@ -55,7 +55,7 @@ export function openAudit(options: {
   return { log, file, archive, trail: new Trail(chain, log, () => file.heads(), archive) }
 }
 
-const reportEveryMs = 3600_000
+const reportIntervalMs = 3600_000
 
 /** Logs and records a value with a wrong signature. Each kind is reported once an hour, since a forged value is read again and again. */
 export function reportBadSignatures({ audit, log }: Pick<Runtime, 'audit' | 'log'>): (purpose: string) => void {
@@ -66,7 +66,7 @@ export function reportBadSignatures({ audit, log }: Pick<Runtime, 'audit' | 'log
     // A cookie does not come from Redis: anybody can send a wrong one.
     if (kind === 'web-session') return
 
-    const wasReportedLately = steadyNow() - (reportedAt.get(kind) ?? 0) < reportEveryMs
+    const wasReportedLately = steadyNow() - (reportedAt.get(kind) ?? 0) < reportIntervalMs
     if (wasReportedLately) return
 
     reportedAt.set(kind, steadyNow())
@@ -76,7 +76,7 @@ export function reportBadSignatures({ audit, log }: Pick<Runtime, 'audit' | 'log
 }
 
 /** Ended jobs of all hosts, according to the audit trail. An entry that was changed is logged and recorded. */
-export function readEnds(runtime: Runtime, dataDir: string, everyMs?: number): AuditedJobEnds {
+export function readEnds(runtime: Runtime, dataDir: string, intervalMs?: number): AuditedJobEnds {
   const { audit, log, report, actedJobs } = runtime
   return new AuditedJobEnds({
     trail: audit.trail,
@@ -84,7 +84,7 @@ export function readEnds(runtime: Runtime, dataDir: string, everyMs?: number): A
     ended: new EndedJobs(dataDir, Date.now, 'told-ends'),
     acted: actedJobs,
     now: Date.now,
-    everyMs,
+    intervalMs,
     broken(at) {
       log.error({ entry: at }, 'the audit trail does not go on from what was read of it: quorum audit verify')
       audit.log.append({ kind: 'forged', result: 'trail-broken' }).catch((error) => report(error, { entry: at }))
@@ -124,13 +124,13 @@ export function keepAudit({ audit, config, outbox, log, labTime }: Runtime): () 
     report: (error) => log.error({ err: error }, 'the head of the audit trail could not be saved'),
     async post(day, head) {
       for (const { post, language } of config.channels) {
-        const say = texts[language ?? 'en']
-        const title = fill(say.headTitle, { day })
+        const strings = texts[language ?? 'en']
+        const title = interpolate(strings.headTitle, { day })
         const message: Message = {
           title,
           state: 'info',
-          text: fill(say.headText, { head }),
-          fields: [{ name: say.head, value: head }],
+          text: interpolate(strings.headText, { head }),
+          fields: [{ name: strings.head, value: head }],
         }
 
         for (const target of post) {

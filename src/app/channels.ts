@@ -1,10 +1,10 @@
-import type { LookOf } from '../chat/cards.ts'
+import type { GetCardStyle } from '../chat/cards.ts'
 import type { Config } from '../config.ts'
 import { steadyNow } from '../core/time.ts'
 import { withCache } from '../proxmox/cache.ts'
 import { listClusterChannels } from './cluster-channels.ts'
 import type { openViews } from './clusters.ts'
-import { words } from './runtime.ts'
+import { strings } from './runtime.ts'
 
 export type Readers = ReturnType<typeof openViews>
 
@@ -23,12 +23,12 @@ export function describeChannels(config: Config) {
 }
 
 /** The language of a card, or else of its channel. Cards of the lab and of students are marked as simulated. */
-export function cardLookOf(config: Config, lab: boolean): LookOf {
+export function cardStyleOf(config: Config, lab: boolean): GetCardStyle {
   const { languageOf } = describeChannels(config)
   return (card) => {
     const language = card.language ?? languageOf(card.target) ?? 'en'
     const isSimulated = lab || card.student
-    return isSimulated ? { language, simulated: words[language].say.simulated } : { language }
+    return isSimulated ? { language, simulated: strings[language].common.simulated } : { language }
   }
 }
 

@@ -118,7 +118,7 @@ export function openNodes(
   )
 }
 
-const learnEveryMs = 60_000
+const learnIntervalMs = 60_000
 
 /**
  * Reads the addresses and certificates of all nodes now and every minute, so that any of them can be asked when others
@@ -134,7 +134,7 @@ export function keepNodesKnown(clusters: Clusters): () => void {
   }
 
   learn()
-  const timer = setInterval(learn, learnEveryMs)
+  const timer = setInterval(learn, learnIntervalMs)
   timer.unref()
   return () => clearInterval(timer)
 }

@@ -3,11 +3,11 @@ import { readFileSync } from 'node:fs'
 import type { Config } from '../config.ts'
 import type { Identity } from '../core/roles.ts'
 import { RedisPreferences } from '../engine/messaging/preferences.ts'
-import { createReader, type Reader } from '../features/incidents/cards/incident-lines.ts'
+import { createRenderContext, type RenderContext } from '../features/incidents/cards/incident-lines.ts'
 import type { Reach } from '../features/incidents/oncall/pages/pages.ts'
 import { pushServices } from '../features/incidents/oncall/push/push.ts'
 import type { PushContacts } from '../features/incidents/oncall/push/push-steps.ts'
-import { type Runtime, words } from './runtime.ts'
+import { type Runtime, strings } from './runtime.ts'
 
 /** The rotation can also name an account, which need not have a person. */
 const findPerson = ({ people }: Config, person: string): Config['people'][number] | undefined =>
@@ -48,10 +48,10 @@ export function openRecipients({ config, access, queueRedis, prefix }: Runtime) 
     identityOf,
 
     /** The language that the person has set by command, else the configured one. */
-    async readerOf(person: string, account: Identity = identityOf(person)): Promise<Reader> {
+    async renderContextOf(person: string, account: Identity = identityOf(person)): Promise<RenderContext> {
       const configured = findPerson(config, person)
       const language = (await preferences.language(account)) ?? configured?.language ?? 'en'
-      return createReader(words, access, { language, tz: configured?.tz ?? config.oncall.tz })
+      return createRenderContext(strings, access, { language, tz: configured?.tz ?? config.oncall.tz })
     },
   }
 }

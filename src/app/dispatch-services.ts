@@ -28,11 +28,11 @@ import { openInstalls } from './install.ts'
 import { openOncall, openPages } from './oncall.ts'
 import { ownTokens } from './own-tokens.ts'
 import { openPower } from './power.ts'
-import { type Runtime, words } from './runtime.ts'
+import { type Runtime, strings } from './runtime.ts'
 import { createAccountSearch } from './team.ts'
 
 /** How long a confirmation or an approval stays open. */
-const decideWithinMs = 15 * 60_000
+const decisionTimeoutMs = 15 * 60_000
 
 /** Puts together everything that commands and card buttons may use. services.ts describes the members. */
 export function dispatchServices(parts: {
@@ -53,7 +53,7 @@ export function dispatchServices(parts: {
   lab: boolean
 }): DispatchServices {
   const { runtime, readers, jobs } = parts
-  const { config, queueRedis, prefix, seal } = runtime
+  const { config, queueRedis, prefix, recordCrypto } = runtime
   const power = openPower(runtime)
   const hasEnded = async (id: string) => ((await runtime.ended.of(id)) ?? (await parts.ends.of(id))) !== undefined
 
@@ -68,7 +68,7 @@ export function dispatchServices(parts: {
     access: runtime.access,
     team: runtime.team,
     searchAccounts: createAccountSearch(config, runtime.log),
-    words,
+    strings,
     clusters: readers,
     clusterNames: readers.names,
     isSimulated: parts.environment.labControl !== undefined,
@@ -87,17 +87,17 @@ export function dispatchServices(parts: {
       if (dropped) await runtime.ended.add(dropped, entry.kind)
     },
     trail: runtime.audit.trail,
-    drafts: new RedisDrafts(queueRedis, prefix, seal),
-    drains: new RedisDrains(queueRedis, prefix, seal),
+    drafts: new RedisDrafts(queueRedis, prefix, recordCrypto),
+    drains: new RedisDrains(queueRedis, prefix, recordCrypto),
     power,
     upsCountdowns: openCountdowns({
-      store: new UpsStore(queueRedis, prefix, seal),
+      store: new UpsStore(queueRedis, prefix, recordCrypto),
       audit: runtime.audit.log.append,
       access: runtime.access,
-      hash: (value) => seal.name(value),
+      hash: (value) => recordCrypto.name(value),
     }),
-    health: new RedisHealthStore({ redis: queueRedis, prefix, seal, now: runtime.now }),
-    counters: openCounterStore({ redis: queueRedis, prefix, seal }),
+    health: new RedisHealthStore({ redis: queueRedis, prefix, recordCrypto, now: runtime.now }),
+    counters: openCounterStore({ redis: queueRedis, prefix, recordCrypto }),
     installs: openInstalls(runtime),
     blueprints: openBlueprints(config.blueprints ?? (parts.lab ? labBlueprints : undefined)),
     explainLine,
@@ -119,15 +119,15 @@ export function dispatchServices(parts: {
       await runtime.audit.log.append({ ...about, kind: 'ended', result: 'ok' })
       await runtime.ended.add(about.card, 'ok')
     },
-    pendingOrders: new RedisPendingOrders(queueRedis, prefix, seal, hasEnded),
+    pendingOrders: new RedisPendingOrders(queueRedis, prefix, recordCrypto, hasEnded),
     approvals: (approvalClass) => config.approvals[approvalClass],
     soloMs: config.approvals.soloMs,
     explain: explainer(config),
     explainOutage: (error, locale) => explainOutage(power, error, locale),
     report: runtime.report,
-    hash: (value) => seal.name(value),
+    hash: (value) => recordCrypto.name(value),
     now: Date.now,
     defaultTz: config.oncall.tz,
-    decideWithinMs,
+    decisionTimeoutMs,
   }
 }

@@ -2,24 +2,24 @@ import { lookup } from 'node:dns/promises'
 import { accessSync, constants, existsSync } from 'node:fs'
 import { networkInterfaces } from 'node:os'
 import { dirname } from 'node:path'
-import { readTokenRights, type TokenLook } from '../cluster/access/rights.ts'
+import { readTokenRights, type TokenInspection } from '../cluster/access/rights.ts'
 import { listOwnHosts } from '../cluster/nodes/ownership.ts'
 import { type Config, type Env, type Environment, lookAtKey } from '../config.ts'
 import { bestEffort, observe } from '../core/observed.ts'
 import type { ProxmoxAccessPort } from '../core/ports.ts'
 import type { Redis } from '../engine/store/redis.ts'
-import { lookAtRedis } from '../engine/store/redis-look.ts'
+import { inspectRedis } from '../engine/store/redis-look.ts'
 import type { ValidateCards } from '../features/doctor/card-checks.ts'
-import type { ChatLooks } from '../features/doctor/chat-checks.ts'
+import type { ChatInspectors } from '../features/doctor/chat-checks.ts'
 import { createDoctor, type WatchedCluster } from '../features/doctor/doctor.ts'
-import type { InstallationLook } from '../features/doctor/installation-checks.ts'
+import type { InstallationFacts } from '../features/doctor/installation-checks.ts'
 import { type Network, ownServicesAt } from '../features/doctor/location-checks.ts'
-import type { OncallLook } from '../features/doctor/oncall-checks.ts'
+import type { OncallFacts } from '../features/doctor/oncall-checks.ts'
 import type { Doctor } from '../features/doctor/port.ts'
-import { type RightsBoard, reportEveryMs } from '../features/doctor/rights-board.ts'
+import { type RightsBoard, reportIntervalMs } from '../features/doctor/rights-board.ts'
 import type { ShutdownStore } from '../features/power/shutdown-store.ts'
 import { createProxmox, type ProxmoxOptions } from '../proxmox/client.ts'
-import { lookAtCertificate } from '../proxmox/http/certificate.ts'
+import { inspectCertificate } from '../proxmox/http/certificate.ts'
 import { endpointOrigin } from '../proxmox/http/endpoints.ts'
 import type { KnownNodes } from '../proxmox/http/known-nodes.ts'
 import type { Proxmox, ProxmoxWriter } from '../proxmox/port.ts'
@@ -31,7 +31,7 @@ import { reachOf } from './contacts.ts'
 import { explainer } from './explain-error.ts'
 import { readUpsOf } from './power.ts'
 import type { Runtime } from './runtime.ts'
-import { type TokenTest, testTokensEveryMs } from './tokens.ts'
+import { type TokenTest, testTokensIntervalMs } from './tokens.ts'
 
 export const connectTimeoutMs = 3000
 /** A node that hangs delays the check of its endpoint and then that of its clock, and both must fit into the 20 s of a command. */
@@ -62,15 +62,15 @@ export function openDoctor(parts: {
   /** Fails at once. */
   redis: Redis
   board: RightsBoard
-  chat: ChatLooks
+  chat: ChatInspectors
   shutdowns: ShutdownStore
 }): Doctor & { close(): Promise<void> } {
   const { config, environment, catalogue, chat, nodes, board } = parts
   const clusters = config.clusters.map((cluster) => watchCluster(cluster, config, board, nodes.get(cluster.name)))
   const doctor = createDoctor({
     catalogue,
-    installation: () => lookAtInstallation(config, environment, { isBot: true }),
-    redis: { at: environment.redis, look: () => lookAtRedis(parts.redis) },
+    installation: () => inspectInstallation(config, environment, { isBot: true }),
+    redis: { at: environment.redis, look: () => inspectRedis(parts.redis) },
     clusters,
     entries: config,
     shutdowns: parts.shutdowns,
@@ -117,14 +117,16 @@ export function watchCluster(
     name,
     endpoints,
     isPinned: (tls.fingerprints?.length ?? 0) > 0,
-    certificate: (endpoint) => lookAtCertificate(endpointOrigin(endpoint), readTlsTrust(cluster), connectTimeoutMs),
+    certificate: (endpoint) => inspectCertificate(endpointOrigin(endpoint), readTlsTrust(cluster), connectTimeoutMs),
     read: ownClients.read,
     at: (endpoint) => clientsByEndpoint.get(endpoint),
     async rights(kind, signal) {
       const client = kind === 'access' ? undefined : ownClients[kind]
       if (client) return readTokenRights(client, codeOf, signal)
       if (kind === 'read' || !board) return 'none'
-      return (await bestEffort(board.read<TokenLook>(name, kind), 'a missing report is shown as unknown')) ?? 'nobody'
+      return (
+        (await bestEffort(board.read<TokenInspection>(name, kind), 'a missing report is shown as unknown')) ?? 'nobody'
+      )
     },
     hasRoot: async () => (await board?.read(name, 'root')) !== undefined,
     ups: async () => ({ reading: await readUpsOf(cluster), rule: cluster.ups?.shutdown }),
@@ -132,11 +134,11 @@ export function watchCluster(
   }
 }
 
-export function lookAtInstallation(
+export function inspectInstallation(
   config: Config,
   { dataDir: dir, labControl }: Environment,
   { isBot, env }: { isBot: boolean; env?: Env | undefined },
-): InstallationLook {
+): InstallationFacts {
   return {
     file: config.file,
     clusters: config.clusters.length,
@@ -156,10 +158,10 @@ function findClustersWithoutChannel(config: Config): string[] {
 }
 
 /** Only the bot has the secret that the pager signs its webhooks with. */
-function oncallLook(config: Config, { isBot }: { isBot: boolean }): OncallLook {
+function oncallLook(config: Config, { isBot }: { isBot: boolean }): OncallFacts {
   const { rotation, pager } = config.oncall
 
-  let pagerState: OncallLook['pager'] = 'unseen'
+  let pagerState: OncallFacts['pager'] = 'unseen'
   if (pager === undefined) pagerState = 'none'
   else if (isBot) pagerState = pager.hookSecret ? 'both-ways' : 'one-way'
 
@@ -247,7 +249,7 @@ export function reportRights(parts: {
   }
 
   // No cluster waits for another, so that a slow one delays nothing.
-  const repeatForAll = (work: (cluster: Cluster) => Promise<void>, everyMs: number): void => {
+  const repeatForAll = (work: (cluster: Cluster) => Promise<void>, intervalMs: number): void => {
     const runAll = (): void => {
       for (const cluster of config.clusters) {
         work(cluster).catch((error) => {
@@ -257,11 +259,11 @@ export function reportRights(parts: {
     }
 
     runAll()
-    const timer = setInterval(runAll, everyMs).unref()
+    const timer = setInterval(runAll, intervalMs).unref()
     signal.addEventListener('abort', () => clearInterval(timer))
   }
 
-  repeatForAll(report, reportEveryMs)
-  repeatForAll(test, testTokensEveryMs)
+  repeatForAll(report, reportIntervalMs)
+  repeatForAll(test, testTokensIntervalMs)
   return { stop: () => stopping.abort() }
 }

@@ -11,17 +11,20 @@ import { openProbes } from '../features/drills/probes.ts'
 import { ReportStore } from '../features/drills/report/report-store.ts'
 import { ScheduleStore } from '../features/drills/schedules/schedule-store.ts'
 import { eventCard } from '../features/incidents/cards/incident-card.ts'
-import { createReader } from '../features/incidents/cards/incident-lines.ts'
+import { createRenderContext } from '../features/incidents/cards/incident-lines.ts'
 import { toDataUrl } from '../features/png/data-url.ts'
 import type { ClusterSnapshot } from '../features/watch/snapshot.ts'
 import { nameOnlyCluster, scopeOfNodes } from './cluster-entries.ts'
 import { openIncidents } from './incidents.ts'
-import { type Runtime, words } from './runtime.ts'
+import { type Runtime, strings } from './runtime.ts'
 import { openEventLog } from './watch.ts'
 
-export function openDrillSchedules({ queueRedis, prefix, seal, audit }: Runtime, now = Date.now): ScheduleStore {
+export function openDrillSchedules(
+  { queueRedis, prefix, recordCrypto, audit }: Runtime,
+  now = Date.now,
+): ScheduleStore {
   const note = async () => audit.file.add(new Date().toISOString(), await audit.log.head())
-  return new ScheduleStore({ redis: queueRedis, prefix, seal, audit: audit.log.append, note, now })
+  return new ScheduleStore({ redis: queueRedis, prefix, recordCrypto, audit: audit.log.append, note, now })
 }
 
 /** After this time a schedule must be approved again. The audit trail goes back a little further. */
@@ -36,9 +39,9 @@ export function openDrills(
   schedules: ScheduleStore,
   { labControl, lab = false }: { labControl?: string | undefined; lab?: boolean },
 ): DrillServices {
-  const { config, log, outbox, queueRedis, runs, seal } = runtime
+  const { config, log, outbox, queueRedis, runs, recordCrypto } = runtime
   const { tz } = config.oncall
-  const reports = new ReportStore(queueRedis, runtime.prefix, seal)
+  const reports = new ReportStore(queueRedis, runtime.prefix, recordCrypto)
   const { incidents, posts } = openIncidents(runtime, lab)
   const logs = new Map(config.clusters.map(({ name }) => [name, openEventLog(runtime, name)]))
   const devicesOf = (cluster: string) => openDevices(config.power, labControl, scopeOfNodes(runtime, cluster))
@@ -60,9 +63,10 @@ export function openDrills(
     noteWakeAddress: (cluster, node, address) => wakeAddresses.note(cluster, node, address),
     tz,
     nameOf: (identity) => runtime.access.nameOf(identity),
-    provenWithinMs: config.drills.provenWithinMs,
+    proofMaxAgeMs: config.drills.proofMaxAgeMs,
     // The clock of the simulator may be fast; a real cluster is asked less than once a second.
-    polling: labControl === undefined ? { everyMs: 1050, hasRealClock: true } : { everyMs: 150, hasRealClock: false },
+    polling:
+      labControl === undefined ? { intervalMs: 1050, hasRealClock: true } : { intervalMs: 150, hasRealClock: false },
 
     list: (cluster) => reports.list(cluster),
     saveReport: (report) => reports.save(report),
@@ -88,7 +92,7 @@ export function openDrills(
         target,
         language,
         createdAt,
-        id: seal.name(['drill-schedule', job]).slice(0, 6).toLowerCase(),
+        id: recordCrypto.name(['drill-schedule', job]).slice(0, 6).toLowerCase(),
         endsAt: createdAt + scheduleLifetimeMs,
         runs: [],
       }
@@ -128,22 +132,22 @@ export function openDrills(
     async postEvent({ kind, node, drill, at }) {
       const { cluster, card, target, thread = card, language } = await requireJobRecord(drill)
       const event = { kind, cluster, key: kind, severity: 'info' as const, at: new Date(at * 1000).toISOString(), node }
-      const reader = createReader(words, runtime.access, { language, tz })
-      const message = { ...eventCard(event, reader), job: drill, thread }
+      const context = createRenderContext(strings, runtime.access, { language, tz })
+      const message = { ...eventCard(event, context), job: drill, thread }
       const key = `${card}.${drill}.${kind}`
       await outbox.put({ key, target, thread, language, message, order: CardStage.final })
 
       // In other channels one card shows the start, and later the end.
       const order = kind === 'drill.started' ? CardStage.running : CardStage.final
       for (const other of posts(cluster).filter((post) => post.target !== target)) {
-        const { language } = other.reader
-        const card = eventCard(event, other.reader)
-        const key = `${drill}~${seal.name(other.target).slice(0, 8)}`
+        const { language } = other.renderContext
+        const card = eventCard(event, other.renderContext)
+        const key = `${drill}~${recordCrypto.name(other.target).slice(0, 8)}`
         await outbox.put({ key, target: other.target, language, message: card, order })
       }
     },
     async incidentsOf(cluster, drill) {
-      const all = await incidents.list({ cluster, most: 50 })
+      const all = await incidents.list({ cluster, limit: 50 })
       return all
         .filter(({ timeline }) => timeline.some(({ event }) => event?.beyond?.job === wholeJobId(drill)))
         .map(({ id, learntAt, firstAckAt }) => {

@@ -1,12 +1,12 @@
 import type { Config } from '../config.ts'
-import { Refused, Unavailable } from '../core/errors.ts'
+import { Unavailable, UserError } from '../core/errors.ts'
 import { findWriteRefusal } from '../engine/store/write-probe.ts'
 import { explain } from '../proxmox/errors/explain.ts'
 
 /** Turns an error of Proxmox or Redis into one that says what to do. Undefined means a bug in Quorum. */
 export function explainer(config: Config) {
-  return (error: unknown, cluster?: string): Refused | Unavailable | undefined => {
-    if (error instanceof Refused) return error
+  return (error: unknown, cluster?: string): UserError | Unavailable | undefined => {
+    if (error instanceof UserError) return error
     const configured = config.clusters.find(({ name }) => name === cluster) ?? config.clusters[0]
     const token = configured?.tokens.act ?? configured?.tokens.read
     const explained = explain(error, { cluster: configured?.name ?? '', user: token?.id ?? '' })

@@ -1,14 +1,14 @@
 import type { Language } from '../core/language.ts'
-import { createReader, type Reader } from '../features/incidents/cards/incident-lines.ts'
+import { createRenderContext, type RenderContext } from '../features/incidents/cards/incident-lines.ts'
 import type { Post } from '../features/incidents/cards/post-incident.ts'
 import { IncidentService } from '../features/incidents/incident-service.ts'
 import { IncidentStore } from '../features/incidents/incident-store.ts'
-import { type Runtime, words } from './runtime.ts'
+import { type Runtime, strings } from './runtime.ts'
 
 /** Opens the incidents in Redis, and finds the channels that they are posted to. */
 export function openIncidents(runtime: Runtime, lab: boolean) {
   const { access, outbox, audit } = runtime
-  const store = new IncidentStore(runtime.queueRedis, runtime.prefix, runtime.seal)
+  const store = new IncidentStore(runtime.queueRedis, runtime.prefix, runtime.recordCrypto)
   const posts = (cluster: string) => listPosts(runtime, cluster, { lab })
 
   const incidents = new IncidentService({
@@ -25,14 +25,14 @@ export function openIncidents(runtime: Runtime, lab: boolean) {
 /** Lists the channels of a cluster, each with its language. If none is configured, only the lab posts, to its own chat. */
 function listPosts(runtime: Runtime, cluster: string, { lab }: { lab: boolean }): Post[] {
   const { channels, oncall } = runtime.config
-  const readerIn = (language: Language = 'en'): Reader =>
-    createReader(words, runtime.access, { language, tz: oncall.tz })
+  const readerIn = (language: Language = 'en'): RenderContext =>
+    createRenderContext(strings, runtime.access, { language, tz: oncall.tz })
 
   if (channels.length === 0 && lab) {
     const labChat: Post = {
       target: 'web:general',
       // Posts are kept for the life of a process, and the person in the lab can change their language.
-      get reader(): Reader {
+      get renderContext(): RenderContext {
         return readerIn(runtime.labLanguage?.read())
       },
     }
@@ -41,5 +41,5 @@ function listPosts(runtime: Runtime, cluster: string, { lab }: { lab: boolean })
 
   return channels
     .filter((channel) => (channel.cluster ?? cluster) === cluster)
-    .flatMap(({ post, language }) => post.map((target) => ({ target, reader: readerIn(language) })))
+    .flatMap(({ post, language }) => post.map((target) => ({ target, renderContext: readerIn(language) })))
 }

@@ -8,11 +8,11 @@ import { installListener, type Machine, type Refusal } from '../cluster/nodes/in
 import { InstallWindows, installToken, type State } from '../cluster/nodes/install/install-windows.ts'
 import { installEn, installEs } from '../cluster/nodes/install/texts.ts'
 import type { Config } from '../config.ts'
-import { Refused } from '../core/errors.ts'
-import { fill, type Values } from '../core/language.ts'
+import { UserError } from '../core/errors.ts'
+import { interpolate, type Values } from '../core/language.ts'
 import type { Message } from '../core/message.ts'
 import { shellLine } from '../core/shell.ts'
-import type { Seal } from '../engine/store/seal.ts'
+import type { RecordCrypto } from '../engine/store/seal.ts'
 import type { Runtime } from './runtime.ts'
 
 type InstallableHost = Config['hosts'][number] & {
@@ -40,10 +40,10 @@ export const readFingerprint = ({ http }: Config): string | undefined =>
   http.tls && new X509Certificate(readFileSync(http.tls.cert)).fingerprint256
 
 /** Writes the command that prepares an installation medium, on a machine that has Proxmox's assistant. */
-export function mediumCommand(config: Config, url: string, host: string, seal: Seal): string {
+export function mediumCommand(config: Config, url: string, host: string, recordCrypto: RecordCrypto): string {
   const parts = [
     'proxmox-auto-install-assistant prepare-iso proxmox-ve.iso --fetch-from http',
-    shellLine`--url ${url}/answer/${installToken(seal, host)}`,
+    shellLine`--url ${url}/answer/${installToken(recordCrypto, host)}`,
   ]
 
   const fingerprint = readFingerprint(config)
@@ -52,7 +52,12 @@ export function mediumCommand(config: Config, url: string, host: string, seal: S
 }
 
 const openWindows = (runtime: Runtime) =>
-  new InstallWindows({ redis: runtime.requestRedis, prefix: runtime.prefix, seal: runtime.seal, now: Date.now })
+  new InstallWindows({
+    redis: runtime.requestRedis,
+    prefix: runtime.prefix,
+    recordCrypto: runtime.recordCrypto,
+    now: Date.now,
+  })
 
 /** Unattended installation as commands see it; `url` is known where a listener is configured. */
 export function openInstalls(runtime: Runtime): Installs {
@@ -115,7 +120,7 @@ class AnswerFileService {
     if (state.served) return refuse('served-before')
 
     const answer = this.#writeAnswerFile(host, state, token, machine)
-    if (answer instanceof Refused) {
+    if (answer instanceof UserError) {
       await this.#postMisfit(host, state, answer)
       return { refused: 'misfit' as const }
     }
@@ -127,11 +132,11 @@ class AnswerFileService {
 
     const { disk } = host.install
     const values = { host: host.name, from, disk: 'serial' in disk ? disk.serial : disk.wwn }
-    const say = texts[state.window.language]
+    const strings = texts[state.window.language]
     await this.#post(host, state, 'served', {
-      title: fill(say.served, values),
+      title: interpolate(strings.served, values),
       state: 'warning',
-      text: fill(say.servedText, values),
+      text: interpolate(strings.servedText, values),
     })
     return { answer }
   }
@@ -141,12 +146,12 @@ class AnswerFileService {
     const state = host && (await this.#windows.state(host.name))
     if (!host || !state?.served || !isSameMachine(host, machine)) return false
 
-    const say = texts[state.window.language]
+    const strings = texts[state.window.language]
     const values = { host: host.name, address: address ?? state.window.settings.cidr ?? host.endpoint }
     await this.#post(host, state, 'done', {
-      title: fill(say.done, values),
+      title: interpolate(strings.done, values),
       state: 'ok',
-      text: fill(say.doneText, values),
+      text: interpolate(strings.doneText, values),
     })
 
     await this.#windows.close(host.name)
@@ -154,22 +159,22 @@ class AnswerFileService {
   }
 
   /** The file is written before the window is used up, so that an installer that would not take it changes nothing. */
-  #writeAnswerFile(host: InstallableHost, { window }: State, token: string, { release }: Machine): string | Refused {
+  #writeAnswerFile(host: InstallableHost, { window }: State, token: string, { release }: Machine): string | UserError {
     const webhook = { url: `${this.url}/installed/${token}`, fingerprint: readFingerprint(this.#runtime.config) }
     const { passwordHash, filesystem, disk } = host.install
     try {
       const machine = { passwordHash: passwordHash!, filesystem, disk, mac: host.mac }
       return answerFile({ ...window.settings, ...machine }, webhook, release)
     } catch (error) {
-      if (error instanceof Refused) return error
+      if (error instanceof UserError) return error
       throw error
     }
   }
 
-  async #postMisfit(host: InstallableHost, state: State, { code, values }: Refused): Promise<void> {
+  async #postMisfit(host: InstallableHost, state: State, { code, values }: UserError): Promise<void> {
     const { misfit, why } = texts[state.window.language]
-    const text = fill(why[code as 'installer-too-old' | 'answer-misfit'], values)
-    await this.#post(host, state, 'misfit', { title: fill(misfit, { host: host.name }), state: 'warning', text })
+    const text = interpolate(why[code as 'installer-too-old' | 'answer-misfit'], values)
+    await this.#post(host, state, 'misfit', { title: interpolate(misfit, { host: host.name }), state: 'warning', text })
   }
 
   #findHost = (token: string): InstallableHost | undefined =>
@@ -177,11 +182,17 @@ class AnswerFileService {
 
   /** All refusals of a window share one card, so that nobody fills the channel by asking. */
   async #postRefusal(host: InstallableHost, state: State, why: Refusal, machine: Machine, from: string): Promise<void> {
-    const say = texts[state.window.language]
+    const strings = texts[state.window.language]
     const count = await this.#windows.refused(host.name)
     const values: Values = { host: host.name, count, from, serial: machine.serial, macs: machine.macs.join(', ') }
-    const text = `${fill(say.why[why as Exclude<Refusal, 'misfit'>], values)}\n${fill(say.again, values)}`
-    await this.#post(host, state, 'refused', { title: fill(say.refused, values), state: 'warning', text }, count)
+    const text = `${interpolate(strings.why[why as Exclude<Refusal, 'misfit'>], values)}\n${interpolate(strings.again, values)}`
+    await this.#post(
+      host,
+      state,
+      'refused',
+      { title: interpolate(strings.refused, values), state: 'warning', text },
+      count,
+    )
   }
 
   async #post({ name }: InstallableHost, { window }: State, what: string, message: Message, order = 0): Promise<void> {

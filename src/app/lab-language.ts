@@ -1,10 +1,10 @@
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
-import { type Language, spoken } from '../core/language.ts'
+import { type Language, pickLanguage } from '../core/language.ts'
 import type { Dispatch } from '../dialog/dispatch.ts'
 import { languageOfLine } from '../dialog/resolver/guess-line.ts'
 import type { DispatchServices } from '../orders/events.ts'
 
-type Handler = Pick<Dispatch, 'say' | 'click'>
+type Handler = Pick<Dispatch, 'handleLine' | 'click'>
 
 /**
  * The language of the person who uses the lab, for cards that answer no command, such as incidents. The bot learns it and the
@@ -20,12 +20,12 @@ export class LabLanguage {
 
   read(): Language {
     if (!existsSync(this.#file)) return 'en'
-    return spoken(readFileSync(this.#file, 'utf8')) ?? 'en'
+    return pickLanguage(readFileSync(this.#file, 'utf8')) ?? 'en'
   }
 
   /** Only a change counts, so that somebody who writes Spanish in an English browser keeps Spanish. */
   noteBrowser(locales: readonly string[]): void {
-    const language = spoken(...locales) ?? this.#browserLanguage ?? 'en'
+    const language = pickLanguage(...locales) ?? this.#browserLanguage ?? 'en'
     if (language !== this.#browserLanguage) this.#write(language)
     this.#browserLanguage = language
   }
@@ -34,9 +34,9 @@ export class LabLanguage {
   observe(handler: Handler, { preferences, catalogue }: DispatchServices): Handler {
     return {
       click: (clicked) => handler.click(clicked),
-      say: async (typed) => {
+      handleLine: async (typed) => {
         this.noteBrowser(typed.locales)
-        await handler.say(typed)
+        await handler.handleLine(typed)
 
         const language = (await preferences.language(typed.identity)) ?? languageOfLine(typed.text, catalogue)
         if (language) this.#write(language)

@@ -1,7 +1,7 @@
 /** Notices when the workers no longer watch a cluster or update its incidents, and tells its channels. */
 import { randomUUID } from 'node:crypto'
 import { CardStage, type Outbox } from '../core/cards/outbox.ts'
-import { fill } from '../core/language.ts'
+import { interpolate } from '../core/language.ts'
 import type { Message } from '../core/message.ts'
 import type { Redis } from '../engine/store/redis.ts'
 import type { Post } from '../features/incidents/cards/post-incident.ts'
@@ -63,7 +63,7 @@ export async function countLoopError(watched: WatchedCluster, loop: Loop): Promi
 interface MonitorOptions extends WatchedCluster {
   outbox: Outbox
   posts: readonly Post[]
-  checkEveryMs: number
+  checkIntervalMs: number
   /** Reads when a worker last polled this cluster, if one ever has. */
   lastPolledAt(): Promise<number | undefined>
 }
@@ -98,8 +98,8 @@ export class LoopMonitor {
   }
 
   async #findFailingLoops(): Promise<Loop[]> {
-    const { redis, checkEveryMs, pollMs } = this.#options
-    const isSilent = this.#silentChecks * checkEveryMs > Math.max(minSilenceMs, 5 * pollMs)
+    const { redis, checkIntervalMs, pollMs } = this.#options
+    const isSilent = this.#silentChecks * checkIntervalMs > Math.max(minSilenceMs, 5 * pollMs)
     const errorCounts = await redis.mget(loops.map((loop) => errorsKey(this.#options, loop)))
 
     return loops.filter((loop, i) => Number(errorCounts[i]) >= errorsUntilFailing || (loop === 'watcher' && isSilent))
@@ -113,10 +113,10 @@ export class LoopMonitor {
   async #announceFailure(loop: Loop): Promise<void> {
     const { redis, cluster } = this.#options
     await redis.set(this.#cardIdKey(loop), randomUUID(), 'NX')
-    await this.#post(loop, CardStage.running, (say) => ({
-      title: fill(say[loop].failing, { cluster }),
+    await this.#post(loop, CardStage.running, (texts) => ({
+      title: interpolate(texts[loop].failing, { cluster }),
       state: 'warning',
-      text: fill(say.advice, { cluster }),
+      text: interpolate(texts.advice, { cluster }),
     }))
   }
 
@@ -124,17 +124,25 @@ export class LoopMonitor {
     const { redis, cluster } = this.#options
     if (!(await redis.exists(this.#cardIdKey(loop)))) return
 
-    await this.#post(loop, CardStage.final, (say) => ({ title: fill(say[loop].working, { cluster }), state: 'ok' }))
+    await this.#post(loop, CardStage.final, (texts) => ({
+      title: interpolate(texts[loop].working, { cluster }),
+      state: 'ok',
+    }))
     await redis.del(this.#cardIdKey(loop))
   }
 
-  async #post(loop: Loop, order: number, messageIn: (say: typeof texts.en) => Message): Promise<void> {
+  async #post(loop: Loop, order: number, messageIn: (strings: typeof texts.en) => Message): Promise<void> {
     const { redis, outbox, posts } = this.#options
     const cardId = await redis.get(this.#cardIdKey(loop))
     if (cardId === null) return
 
-    for (const { target, reader } of posts) {
-      await outbox.put({ key: `loop-${cardId}-${target}`, target, order, message: messageIn(texts[reader.language]) })
+    for (const { target, renderContext } of posts) {
+      await outbox.put({
+        key: `loop-${cardId}-${target}`,
+        target,
+        order,
+        message: messageIn(texts[renderContext.language]),
+      })
     }
   }
 }

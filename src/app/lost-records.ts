@@ -2,9 +2,9 @@ import { randomUUID } from 'node:crypto'
 import { pause } from '../core/pause.ts'
 import type { LostRecord, RecordKind } from '../engine/store/record-monitor.ts'
 import { postWarning } from './post-warning.ts'
-import { type Runtime, words } from './runtime.ts'
+import { type Runtime, strings } from './runtime.ts'
 
-const checkEveryMs = 2000
+const checkIntervalMs = 2000
 /** Every process may notice the same loss. Within this time, each kind of record is posted once. */
 const noticeEverySeconds = 600
 
@@ -16,16 +16,16 @@ export function watchForLostRecords(runtime: Runtime): () => void {
 }
 
 async function checkUntil(stop: AbortSignal, runtime: Runtime): Promise<void> {
-  const { seal, log } = runtime
+  const { recordCrypto, log } = runtime
   const onError = (error: unknown) => log.error({ err: error }, 'lost records could not be reported')
 
   while (!stop.aborted) {
-    const lost = await seal.monitor.check()
+    const lost = await recordCrypto.monitor.check()
     if (lost.length > 0) {
       log.error({ records: lost }, 'records in Redis are missing or were replaced by an older copy')
       await Promise.all([writeAudit(lost, runtime).catch(onError), postNotice(lost, runtime).catch(onError)])
     }
-    await pause(checkEveryMs, stop)
+    await pause(checkIntervalMs, stop)
   }
 }
 
@@ -43,7 +43,10 @@ async function postNotice(lost: LostRecord[], runtime: Runtime): Promise<void> {
   if (kinds.length === 0) return
 
   await postWarning(runtime, `lost-records-${randomUUID()}`, (language) => {
-    const say = words[language].audit.lostRecords
-    return { title: say.title, text: [say.text, ...kinds.map((kind) => `• ${say.kinds[kind]}`), say.hint].join('\n') }
+    const texts = strings[language].audit.lostRecords
+    return {
+      title: texts.title,
+      text: [texts.text, ...kinds.map((kind) => `• ${texts.kinds[kind]}`), texts.hint].join('\n'),
+    }
   })
 }

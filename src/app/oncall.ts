@@ -1,6 +1,6 @@
 /** Connects the on-call feature to a process: who is notified of incidents, the external pager, and the heartbeat. */
 import { repeat } from '../core/repeat.ts'
-import { createReader } from '../features/incidents/cards/incident-lines.ts'
+import { createRenderContext } from '../features/incidents/cards/incident-lines.ts'
 import type { Incidents } from '../features/incidents/incidents.ts'
 import { Heartbeat, sendHeartbeat } from '../features/incidents/oncall/heartbeat.ts'
 import { OncallNotifier } from '../features/incidents/oncall/oncall-notifier.ts'
@@ -17,23 +17,23 @@ import { mayAcknowledgeByReceipt } from '../features/incidents/oncall/push/recei
 import { loadPushContacts, openRecipients } from './contacts.ts'
 import type { openIncidents } from './incidents.ts'
 import type { Runtime } from './runtime.ts'
-import { words } from './runtime.ts'
+import { strings } from './runtime.ts'
 import { openEventLog } from './watch.ts'
 
 /** Opens the store of shift swaps and maintenance windows. */
-export const openOncall = ({ config, queueRedis, prefix, seal, audit, now, team }: Runtime): OncallStore =>
-  new OncallStore({ redis: queueRedis, prefix, seal, plan: config.oncall, team, audit: audit.log.append, now })
+export const openOncall = ({ config, queueRedis, prefix, recordCrypto, audit, now, team }: Runtime): OncallStore =>
+  new OncallStore({ redis: queueRedis, prefix, recordCrypto, plan: config.oncall, team, audit: audit.log.append, now })
 
 /** Opens what `page` sends with. */
 export function openPages(runtime: Runtime): PageService {
-  const { queueRedis: redis, prefix, seal, outbox, cards, audit } = runtime
-  const store = new PageStore({ redis, prefix, seal })
+  const { queueRedis: redis, prefix, recordCrypto, outbox, cards, audit } = runtime
+  const store = new PageStore({ redis, prefix, recordCrypto })
   return new PageService({
     ...openRecipients(runtime),
     store,
     outbox,
     cards,
-    words,
+    strings,
     audit: audit.log.append,
     now: Date.now,
   })
@@ -41,7 +41,7 @@ export function openPages(runtime: Runtime): PageService {
 
 type IncidentParts = Pick<ReturnType<typeof openIncidents>, 'incidents' | 'posts'>
 
-const notifyEveryMs = 1000
+const notifyIntervalMs = 1000
 
 /** Starts on-call notifications, pages, the pager and the heartbeat. Every worker runs them. */
 export function startOncall(runtime: Runtime, { incidents, posts }: IncidentParts): { close(): Promise<void> } {
@@ -50,7 +50,7 @@ export function startOncall(runtime: Runtime, { incidents, posts }: IncidentPart
   const pager = openPager(runtime, incidents, oncall)
   const pages = openPages(runtime)
   const pushes = openPushQueue(runtime, { incidents, posts }, pages)
-  const { reachOf, readerOf } = openRecipients(runtime)
+  const { reachOf, renderContextOf } = openRecipients(runtime)
 
   const notifier = new OncallNotifier({
     ...runtime,
@@ -61,7 +61,7 @@ export function startOncall(runtime: Runtime, { incidents, posts }: IncidentPart
     clusterNames: runtime.config.clusters.map(({ name }) => name),
     accountsOf: (person) => reachOf(person).accounts,
     push: { queue: pushes, servicesOf: (person) => reachOf(person).services },
-    readerOf,
+    renderContextOf,
     updatePager: pager && ((incident, context) => pager.update(incident, context)),
   })
 
@@ -71,12 +71,12 @@ export function startOncall(runtime: Runtime, { incidents, posts }: IncidentPart
   const { signal } = stop
   const loops = [
     repeat(() => notifier.notify(), {
-      everyMs: notifyEveryMs,
+      intervalMs: notifyIntervalMs,
       signal,
       onError: (err) => log.error({ err }, 'people on call could not be notified'),
     }),
     repeat(() => pages.follow(pushes), {
-      everyMs: notifyEveryMs,
+      intervalMs: notifyIntervalMs,
       signal,
       onError: (err) => log.error({ err }, 'a page could not be sent'),
     }),
@@ -84,7 +84,7 @@ export function startOncall(runtime: Runtime, { incidents, posts }: IncidentPart
   if (heartbeat) {
     // Only the message is logged: other parts of the error can contain the URL, which is a secret.
     const onError = ({ message }: Error) => log.warn({ error: message }, 'the heartbeat could not be sent')
-    loops.push(repeat(() => heartbeat.sendIfDue(), { everyMs: heartbeat.checkEveryMs, signal, onError }))
+    loops.push(repeat(() => heartbeat.sendIfDue(), { intervalMs: heartbeat.checkIntervalMs, signal, onError }))
   }
 
   return {
@@ -128,7 +128,7 @@ function openPager(runtime: Runtime, incidents: Incidents, oncall: OncallStore):
     incidents,
     context: () => readOncallContext(oncall),
     send: pagerClient({ url: pager.url, key: pager.key }),
-    reader: createReader(words, runtime.access, { language: 'en', tz }),
+    renderContext: createRenderContext(strings, runtime.access, { language: 'en', tz }),
   })
 }
 
@@ -146,7 +146,7 @@ function openHeartbeat(runtime: Runtime): Heartbeat | undefined {
     prefix,
     outbox,
     cards,
-    everyMs: config.heartbeat.everyMs,
+    intervalMs: config.heartbeat.intervalMs,
     watched: () => Promise.all(logs.map(async ({ log, pollMs }) => ({ polledAt: await log.lastPolledAt(), pollMs }))),
     send: () => sendHeartbeat(url),
     now: Date.now,

@@ -1,4 +1,4 @@
-import type { TokenLook } from '../cluster/access/rights.ts'
+import type { TokenInspection } from '../cluster/access/rights.ts'
 import type { Config } from '../config.ts'
 import type { Services } from '../core/services.ts'
 import type { RightsBoard } from '../features/doctor/rights-board.ts'
@@ -6,7 +6,8 @@ import type { RightsBoard } from '../features/doctor/rights-board.ts'
 /** Ids of Quorum's own tokens in a cluster. The bot has only the read token; workers report the ids of theirs. */
 export function ownTokens({ clusters }: Pick<Config, 'clusters'>, board: RightsBoard): Services['ownTokens'] {
   return async (cluster) => {
-    const readReportedId = async (holder: 'act' | 'access') => (await board.read<TokenLook>(cluster, holder))?.token
+    const readReportedId = async (holder: 'act' | 'access') =>
+      (await board.read<TokenInspection>(cluster, holder))?.token
     const [act, access] = await Promise.all([readReportedId('act'), readReportedId('access')])
     const read = clusters.find(({ name }) => name === cluster)?.tokens.read?.id
 

@@ -10,9 +10,9 @@ import type { Runtime } from './runtime.ts'
 type Cluster = Config['clusters'][number]
 
 /** Connects `cluster shutdown` and `cluster start` to their record, to the UPS and to the configuration. */
-export function openPower({ config, queueRedis, prefix, seal }: Runtime): Power {
-  const shutdowns = new ShutdownStore(queueRedis, prefix, seal)
-  const upsStates = new UpsStore(queueRedis, prefix, seal)
+export function openPower({ config, queueRedis, prefix, recordCrypto }: Runtime): Power {
+  const shutdowns = new ShutdownStore(queueRedis, prefix, recordCrypto)
+  const upsStates = new UpsStore(queueRedis, prefix, recordCrypto)
   const findCluster = (name: string) => config.clusters.find((cluster) => cluster.name === name)
   const findUpsRule = (cluster: string) => findCluster(cluster)?.ups?.shutdown
 

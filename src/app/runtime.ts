@@ -19,7 +19,7 @@ import { readLossTime } from '../engine/store/data-loss.ts'
 import { showPresence } from '../engine/store/presence.ts'
 import { readRecord } from '../engine/store/records.ts'
 import { connect, type Redis } from '../engine/store/redis.ts'
-import { Seal } from '../engine/store/seal.ts'
+import { RecordCrypto } from '../engine/store/seal.ts'
 import type { KnownNodes } from '../proxmox/http/known-nodes.ts'
 import type { Proxmox } from '../proxmox/port.ts'
 import { Catalogue } from '../syntax/catalogue.ts'
@@ -34,7 +34,7 @@ import { migrateStore, UnreadableRecords } from './store.ts'
 import { openTeamStore, withTeam } from './team.ts'
 
 /** Every text in both languages. */
-export const words = { en, es }
+export const strings = { en, es }
 
 let catalogueOfProcess: Promise<Catalogue> | undefined
 
@@ -78,7 +78,7 @@ export interface Runtime {
   /** Its people, roles and rotation change with `team` and `oncall rotation`, so read them each time. */
   config: Config
   log: Logger
-  seal: Seal
+  recordCrypto: RecordCrypto
   /** Commands wait until Redis is back: for queues and background work. */
   queueRedis: Redis
   /** Commands fail at once while Redis is away: for requests that a person waits for. */
@@ -189,20 +189,20 @@ export function createRuntime(
   const audit = openAudit({ redis: queueRedis, prefix, key: options.key, dataDir: environment.dataDir, access })
 
   const unreadable = new UnreadableRecords()
-  const seal = new Seal(options.key, reportBadSignatures({ audit, log }), (purpose, id, value) => {
+  const recordCrypto = new RecordCrypto(options.key, reportBadSignatures({ audit, log }), (purpose, id, value) => {
     const reading = readRecord(purpose, id, value)
     if (reading.state !== 'unreadable') return reading.value
     unreadable.report(reading, runtime)
     return undefined
   })
-  const teamReader = openTeamStore({ redis: requestRedis, prefix, seal })
-  const teamWriter = openTeamStore({ redis: queueRedis, prefix, seal })
-  const outbox = new BullOutbox(queueRedis, prefix, seal)
+  const teamReader = openTeamStore({ redis: requestRedis, prefix, recordCrypto })
+  const teamWriter = openTeamStore({ redis: queueRedis, prefix, recordCrypto })
+  const outbox = new BullOutbox(queueRedis, prefix, recordCrypto)
 
   const runtime: Runtime = {
     config: withTeam(config, team),
     log,
-    seal,
+    recordCrypto,
     queueRedis,
     requestRedis,
     subscriber,
@@ -211,11 +211,11 @@ export function createRuntime(
     catalogue,
     access,
     team,
-    cards: new CardStore(queueRedis, prefix, seal),
+    cards: new CardStore(queueRedis, prefix, recordCrypto),
     outbox,
-    runs: new Runs(queueRedis, prefix, seal),
+    runs: new Runs(queueRedis, prefix, recordCrypto),
     locks: new Locks(queueRedis, prefix),
-    expectations: new Expectations({ redis: queueRedis, prefix, seal, now: Date.now }),
+    expectations: new Expectations({ redis: queueRedis, prefix, recordCrypto, now: Date.now }),
     ended: new EndedJobs(environment.dataDir, Date.now),
     actedJobs: new EndedJobs(environment.dataDir, Date.now, 'acted-jobs'),
     audit,
@@ -250,25 +250,25 @@ export function openJobService(runtime: Runtime, clusters: { get(name: string): 
     ended: runtime.ended,
     audit: runtime.audit.log.append,
     catalogue: runtime.catalogue,
-    words,
+    strings,
     nameOf: (identity) => runtime.access.nameOf(identity),
     now: Date.now,
-    taskLog: async (cluster, upid, most) => {
+    taskLog: async (cluster, upid, limit) => {
       const proxmox = clusters.get(cluster)
       const { total } = await proxmox.taskLog(upid, { start: 0, limit: 1 })
-      return (await proxmox.taskLog(upid, { start: Math.max(0, total - most), limit: most })).lines
+      return (await proxmox.taskLog(upid, { start: Math.max(0, total - limit), limit })).lines
     },
   })
 }
 
 /** Secrets that people enter for jobs. `redis`: `requestRedis` where a person waits, `queueRedis` in jobs. */
-export const openSecrets = ({ prefix, seal, outbox, config }: Runtime, redis: Redis): SecretBox =>
+export const openSecrets = ({ prefix, recordCrypto, outbox, config }: Runtime, redis: Redis): SecretBox =>
   new SecretBox({
     redis,
     prefix,
-    seal,
+    recordCrypto,
     outbox,
-    words,
+    strings,
     publicUrl: config.http.publicUrl,
     now: Date.now,
     random: randomBytes,

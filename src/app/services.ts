@@ -9,7 +9,7 @@ import type { Drains } from '../cluster/nodes/maintenance/drains.ts'
 import type { RootCheck } from '../cluster/nodes/root-access.ts'
 import type { AuditTrail } from '../core/audit.ts'
 import type { Language, Values } from '../core/language.ts'
-import type { Words } from '../core/ports.ts'
+import type { Strings } from '../core/ports.ts'
 import type { Access } from '../core/roles.ts'
 import type { HostMeasurements, Jobs, KnownHost, Preferences } from '../core/services.ts'
 import type { Blueprints } from '../features/blueprints/schema.ts'
@@ -33,7 +33,7 @@ declare module '../core/services.ts' {
   interface Services {
     // The installation.
     catalogue: Catalogue
-    words: Record<Language, Words>
+    strings: Record<Language, Strings>
     /** The clusters of the configuration. */
     clusterNames: readonly string[]
     /** The clusters are simulated, in the lab or for a student. Then nobody may make Quorum connect to another host. */
@@ -42,7 +42,7 @@ declare module '../core/services.ts' {
     hosts: readonly KnownHost[]
     /** With several clusters: the services to replace in a plan, so that it gets no other cluster's hosts, devices and probes. */
     entriesOf?: ((cluster: string) => Pick<Services, 'hosts' | 'refuseAmbiguousHost' | 'drills'>) | undefined
-    /** For a plan whose job logs in as root on this host. @throws Refused `ambiguous-entry` */
+    /** For a plan whose job logs in as root on this host. @throws UserError `ambiguous-entry` */
     refuseAmbiguousHost?(name: string, use: 'member' | 'new-host'): void
     doctor: Doctor
 

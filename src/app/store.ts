@@ -1,5 +1,5 @@
 /** Migrates the data in Redis when a process starts, and reports the records that cannot be read. */
-import { fill } from '../core/language.ts'
+import { interpolate } from '../core/language.ts'
 import { openStore } from '../engine/store/open-store.ts'
 import type { UnreadableRecord } from '../engine/store/records.ts'
 import { postWarning } from './post-warning.ts'
@@ -40,20 +40,20 @@ async function announce(kind: string, runtime: Runtime): Promise<void> {
   await runtime.audit.log.append({ kind: 'lost', result })
   await postWarning(runtime, `${result}-${Date.now()}`, (language) => ({
     title: texts[language].title,
-    text: fill(texts[language].text, { kind }),
+    text: interpolate(texts[language].text, { kind }),
   }))
 }
 
 /** Migrates the data before anything reads it. @throws StoreRefused */
 export async function migrateStore(runtime: Runtime, host: { key: Buffer; dataDir: string }): Promise<void> {
-  const { queueRedis: redis, prefix, seal, log, audit, config } = runtime
+  const { queueRedis: redis, prefix, recordCrypto, log, audit, config } = runtime
   const unreadable = new UnreadableRecords()
 
   await openStore({
     ...host,
     redis,
     prefix,
-    seal,
+    recordCrypto,
     log,
     tz: config.oncall.tz,
     onUnreadable: (record) => unreadable.report(record, runtime),

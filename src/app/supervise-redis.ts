@@ -10,7 +10,7 @@ import {
 } from '../engine/store/private-redis.ts'
 import { RepeatedErrors } from './log-repeats.ts'
 
-const checkEveryMs = 1000
+const checkIntervalMs = 1000
 const fullBelowBytes = 1024 * 1024
 
 /**
@@ -47,7 +47,7 @@ export async function superviseRedis(
         report('The private Redis has ended. Starting it again.')
         await start().catch((error: Error) => report(error.message))
       }
-      await pause(checkEveryMs, stopping.signal)
+      await pause(checkIntervalMs, stopping.signal)
     }
   }
 

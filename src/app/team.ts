@@ -6,13 +6,21 @@ import type { TeamRecord } from '../cluster/access/team-record.ts'
 import type { Config } from '../config.ts'
 import type { Services } from '../core/services.ts'
 import type { Redis } from '../engine/store/redis.ts'
-import type { Seal } from '../engine/store/seal.ts'
+import type { RecordCrypto } from '../engine/store/seal.ts'
 import { SealedHash } from '../engine/store/sealed-hash.ts'
 
 const searchTimeoutMs = 5000
 
-export function openTeamStore({ redis, prefix, seal }: { redis: Redis; prefix: string; seal: Seal }): TeamStore {
-  const hash = new SealedHash<TeamRecord>({ redis, seal, key: `${prefix}:team`, kind: 'team', purpose: 'team' })
+export function openTeamStore({
+  redis,
+  prefix,
+  recordCrypto,
+}: {
+  redis: Redis
+  prefix: string
+  recordCrypto: RecordCrypto
+}): TeamStore {
+  const hash = new SealedHash<TeamRecord>({ redis, recordCrypto, key: `${prefix}:team`, kind: 'team', purpose: 'team' })
   return { read: () => hash.get('team'), update: (change) => hash.update('team', change) }
 }
 

@@ -7,10 +7,10 @@ import type { Proxmox } from '../proxmox/port.ts'
 import { openIncidents } from './incidents.ts'
 import type { Runtime } from './runtime.ts'
 
-export const testTokensEveryMs = 30_000
+export const testTokensIntervalMs = 30_000
 const confirmAfterMs = 10_000
 /** A worker keeps its turn while it runs, so two workers with different secrets do not contradict each other in the chat. */
-const turnMs = testTokensEveryMs + 5000
+const turnMs = testTokensIntervalMs + 5000
 
 export type TokenTest = (cluster: string, signal: AbortSignal) => ReturnType<typeof checkTokens>
 
@@ -33,7 +33,7 @@ export function openTokenTest(
       cluster,
       services,
       clients: { read: services.clusters.get(cluster), act: writers.get(cluster) },
-      channels: posts(cluster).map(({ target, reader: { language } }) => ({ target, language })),
+      channels: posts(cluster).map(({ target, renderContext: { language } }) => ({ target, language })),
       async wait() {
         await pause(confirmAfterMs, signal)
         signal.throwIfAborted()

@@ -13,9 +13,9 @@ const offAfterShutdownMs = 3600_000
 
 /** Each channel gets one message for a period, which is edited as more nodes can be read. */
 export async function reportUnwatched(runtime: Runtime, cluster: string, period: UnwatchedPeriod): Promise<void> {
-  const { queueRedis: redis, prefix, seal, outbox, now } = runtime
+  const { queueRedis: redis, prefix, recordCrypto, outbox, now } = runtime
 
-  await new RedisHealthStore({ redis, prefix, seal, now }).saveUnwatched(cluster, period)
+  await new RedisHealthStore({ redis, prefix, recordCrypto, now }).saveUnwatched(cluster, period)
   if (period.restarts === 'pending') return
 
   const shutdown = await openPower(runtime).readShutdown(cluster)
@@ -23,13 +23,13 @@ export async function reportUnwatched(runtime: Runtime, cluster: string, period:
   const isRecent = beganAtMs !== undefined && period.fromMs - beganAtMs < offAfterShutdownMs
   const shutdownAtMs = isRecent || isUnfinished(shutdown) ? beganAtMs : undefined
 
-  for (const { target, reader } of openIncidents(runtime, false).posts(cluster)) {
+  for (const { target, renderContext } of openIncidents(runtime, false).posts(cluster)) {
     await outbox.put({
-      key: `unwatched-${seal.name([cluster, target, period.fromMs])}`,
+      key: `unwatched-${recordCrypto.name([cluster, target, period.fromMs])}`,
       target,
       cluster,
-      language: reader.language,
-      message: unwatchedCard(period, { cluster, shutdownAtMs }, reader),
+      language: renderContext.language,
+      message: unwatchedCard(period, { cluster, shutdownAtMs }, renderContext),
       order: CardStage.final,
     })
   }

@@ -13,13 +13,13 @@ import { countLoopError } from './loop-health.ts'
 import type { Runtime } from './runtime.ts'
 import { reportUnwatched } from './unwatched.ts'
 
-type Connections = Pick<Runtime, 'queueRedis' | 'subscriber' | 'prefix' | 'seal'>
+type Connections = Pick<Runtime, 'queueRedis' | 'subscriber' | 'prefix' | 'recordCrypto'>
 
 /** The events of a cluster, and when it was last polled. */
 export const openEventLog = (
-  { queueRedis, subscriber, prefix, seal }: Connections,
+  { queueRedis, subscriber, prefix, recordCrypto }: Connections,
   cluster: string,
-): EventLog<WatchState> => new EventLog<WatchState>({ redis: queueRedis, subscriber, prefix, cluster, seal })
+): EventLog<WatchState> => new EventLog<WatchState>({ redis: queueRedis, subscriber, prefix, cluster, recordCrypto })
 
 /** The watcher of one cluster. Every worker has one, and one of them polls at a time. */
 export function createWatcher(parts: {
@@ -98,8 +98,12 @@ export function startWatchers(runtime: Runtime, config: Config, clusters: Cluste
 }
 
 /** `top` needs an earlier reading of the guests' counters, and the watcher has the list anyway. */
-function keepCounters({ queueRedis, prefix, seal, labTime, log }: Runtime, cluster: string, proxmox: Proxmox): Proxmox {
-  const store = openCounterStore({ redis: queueRedis, prefix, seal })
+function keepCounters(
+  { queueRedis, prefix, recordCrypto, labTime, log }: Runtime,
+  cluster: string,
+  proxmox: Proxmox,
+): Proxmox {
+  const store = openCounterStore({ redis: queueRedis, prefix, recordCrypto })
   const warn = (error: unknown): void =>
     log.warn({ cluster, error: String(error) }, 'the counters of guests were not saved')
   return withCounterReadings(proxmox, {

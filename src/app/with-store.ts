@@ -3,7 +3,7 @@ import { loadConfig, readEnvironment } from '../config.ts'
 import type { Language } from '../core/language.ts'
 import type { StoreLocation } from '../engine/store/backup.ts'
 import { connectOnce } from '../engine/store/redis.ts'
-import { UserError } from './user-error.ts'
+import { CliError } from './user-error.ts'
 
 const texts = {
   en: {
@@ -19,11 +19,11 @@ const texts = {
 /** Gives `work` the data as it is: nothing is migrated, and no key is created. */
 export async function withStore(language: Language, work: (store: StoreLocation) => Promise<void>): Promise<void> {
   const { redis: address, dataDir } = readEnvironment()
-  if (!address) throw new UserError(texts[language].noRedis)
+  if (!address) throw new CliError(texts[language].noRedis)
 
   const { prefix } = loadConfig({ role: 'tool' }).redis
   const redis = await connectOnce(address).catch(() => {
-    throw new UserError(texts[language].noAnswer)
+    throw new CliError(texts[language].noAnswer)
   })
 
   try {

@@ -28,34 +28,34 @@ export interface DeliveryErrors {
   gone(reason: string): Error
 }
 
-export interface CardLook {
+export interface CardStyle {
   /** The language of the few words that the platform adds. */
   language: Language
   /** The word that marks cards of the simulated cluster. */
   simulated?: string
 }
 
-export type LookOf = (card: Pick<ShownCard, 'target' | 'language' | 'student'>) => CardLook
+export type GetCardStyle = (card: Pick<ShownCard, 'target' | 'language' | 'student'>) => CardStyle
 
 const passingStates: readonly State[] = ['queued', 'running', 'stale']
 
 /** Whether another state follows soon: its edit may wait while final states are sent. */
 export const isPassing = ({ message }: { message: Message }): boolean => passingStates.includes(message.state)
 
-const words = {
+const strings = {
   en: { more: (count: number) => `and ${count} more`, earlier: (count: number) => `(${count} earlier lines)` },
   es: { more: (count: number) => `y ${count} más`, earlier: (count: number) => `(${count} líneas anteriores)` },
 }
 
 /** Stands for the rows or fields that a platform has no room for. */
-export const andMore = (count: number, language: Language): string => words[language].more(count)
+export const andMore = (count: number, language: Language): string => strings[language].more(count)
 
 /** The last lines that fit into `maxLength` characters, and how many came before them. */
 function newestLines(lines: readonly string[], maxLength: number, language: Language): string {
   const whole = lines.join('\n')
   if (whole.length <= maxLength) return whole
 
-  const room = maxLength - words[language].earlier(lines.length).length
+  const room = maxLength - strings[language].earlier(lines.length).length
   let firstIndex = lines.length
   for (let length = 0; firstIndex > 0; firstIndex--) {
     length += lines[firstIndex - 1]!.length + 1
@@ -64,7 +64,7 @@ function newestLines(lines: readonly string[], maxLength: number, language: Lang
 
   // A last line that is too long by itself is cut by the caller.
   if (firstIndex === lines.length) return lines.at(-1) ?? ''
-  return [words[language].earlier(firstIndex), ...lines.slice(firstIndex)].join('\n')
+  return [strings[language].earlier(firstIndex), ...lines.slice(firstIndex)].join('\n')
 }
 
 /** The first whole lines that fit into `maxLength` characters, and how many follow. */
@@ -91,7 +91,7 @@ export const readFileBytes = ({ text, base64 }: AttachedFile): Buffer =>
 
 /** Lines to paste are shown as code, where a chat changes no character, and never in part. */
 export const isShellField = ({ name, value }: Field): boolean =>
-  name === en.say.byShell || name === es.say.byShell || isShellLine(value)
+  name === en.common.byShell || name === es.common.byShell || isShellLine(value)
 
 /** Both chats draw `:ab:` and `:100:` as emoji. No emoji is named like the minutes of a time. */
 export const hasEmojiCode = (text: string): boolean => /:(?!\d\d:)[\w+-]+:/.test(text)

@@ -1,4 +1,4 @@
-import { type Bilingual, type Language, spoken } from '../core/language.ts'
+import { type Bilingual, type Language, pickLanguage } from '../core/language.ts'
 import type { Message } from '../core/message.ts'
 
 const en = {
@@ -48,7 +48,7 @@ const en = {
   seeDirectMessages: 'Progress, the result and any files are in your direct messages with Quorum.',
 }
 
-const words: Bilingual<typeof en> = {
+const strings: Bilingual<typeof en> = {
   en,
   es: {
     notStored:
@@ -101,11 +101,12 @@ const words: Bilingual<typeof en> = {
 }
 
 /** Texts that a platform adapter shows itself, since no card can be stored. */
-export const say = (key: keyof typeof en, locales: readonly string[]): string => words[spoken(...locales) ?? 'en'][key]
+export const translate = (key: keyof typeof en, locales: readonly string[]): string =>
+  strings[pickLanguage(...locales) ?? 'en'][key]
 
 /** Stands in for a private answer that cannot reach its reader. It says nothing of that answer, since others may see it. */
 export const describeUnsentAnswer = (language: Language): Message => ({
-  title: words[language].privateNotSent,
+  title: strings[language].privateNotSent,
   state: 'warning',
-  text: words[language].allowDirectMessages,
+  text: strings[language].allowDirectMessages,
 })

@@ -38,9 +38,9 @@ function normalize(
     /** How many OTHER people must approve. `soloMs`: one person may confirm twice, this far apart. */
     approvals: { ...others, soloMs: solo },
     oncall: { ...same.oncall, policy: normalizePolicy(same.oncall) },
-    heartbeat: heartbeat && { url: heartbeat.url, everyMs: heartbeat.every },
-    drills: { provenWithinMs: drills.provenWithin * dayMs, remind: drills.remind },
-    health: { isInBackground: health.background === 'on', everyMs: health.every },
+    heartbeat: heartbeat && { url: heartbeat.url, intervalMs: heartbeat.every },
+    drills: { proofMaxAgeMs: drills.provenWithin * dayMs, remind: drills.remind },
+    health: { isInBackground: health.background === 'on', intervalMs: health.every },
     audit: { keepMs: audit.keep * dayMs },
     http: { ...http, listen: http.listen ?? listen },
   }

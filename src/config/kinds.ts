@@ -66,9 +66,9 @@ export const named = <T extends z.ZodType>(value: T, example: string) =>
   z.record(z.string(), value, { error: () => `Write ${example}.` })
 
 /** @param least the smallest number of entries */
-export const list = <T extends z.ZodType>(item: T, example: string, least = 1) => {
+export const list = <T extends z.ZodType>(item: T, example: string, min = 1) => {
   const error = () => `Write ${example}.`
-  return z.array(item, { error }).min(least, { error })
+  return z.array(item, { error }).min(min, { error })
 }
 
 export const oneOf = <const T extends string>(...words: T[]) =>
@@ -79,24 +79,24 @@ export const oneOf = <const T extends string>(...words: T[]) =>
 export const matching = (pattern: RegExp, expects: string, hint: string) =>
   leaf(expects, hint, (text) => (pattern.test(text) ? text : undefined))
 
-export const wholeNumber = (least: number, most: number) =>
-  leaf(`a whole number from ${least} to ${most}`, `Write a number from ${least} to ${most}.`, (text) => {
+export const wholeNumber = (min: number, max: number) =>
+  leaf(`a whole number from ${min} to ${max}`, `Write a number from ${min} to ${max}.`, (text) => {
     const number = /^\d{1,9}$/.test(text) ? Number(text) : Number.NaN
-    return number >= least && number <= most ? number : undefined
+    return number >= min && number <= max ? number : undefined
   })
 
-/** `250ms`, `2s`, `5m`, `1h` → milliseconds, from `least` to `most` (both written the same way). */
-export const duration = (least: string, most: string) =>
-  leaf(`a duration from ${least} to ${most}`, 'Write a whole number and its unit: 250ms, 2s, 5m or 1h.', (text) => {
+/** `250ms`, `2s`, `5m`, `1h` → milliseconds, from `min` to `max` (both written the same way). */
+export const duration = (min: string, max: string) =>
+  leaf(`a duration from ${min} to ${max}`, 'Write a whole number and its unit: 250ms, 2s, 5m or 1h.', (text) => {
     const ms = parseDurationMs(text)
-    return ms !== undefined && ms >= parseDurationMs(least)! && ms <= parseDurationMs(most)! ? ms : undefined
+    return ms !== undefined && ms >= parseDurationMs(min)! && ms <= parseDurationMs(max)! ? ms : undefined
   })
 
 /** `90d` → 90. */
-export const days = (least: number, most: number) =>
-  leaf(`a number of days from ${least}d to ${most}d`, 'Write a whole number and d: 90d.', (text) => {
+export const days = (min: number, max: number) =>
+  leaf(`a number of days from ${min}d to ${max}d`, 'Write a whole number and d: 90d.', (text) => {
     const count = (parseDurationMs(text) ?? Number.NaN) / 86_400_000
-    return Number.isInteger(count) && count >= least && count <= most ? count : undefined
+    return Number.isInteger(count) && count >= min && count <= max ? count : undefined
   })
 
 const secretHint = `Write \${NAME} to take it from the environment, or \${file:PATH} to take it from a file.`

@@ -7,7 +7,7 @@ import type { Path } from './faults.ts'
 export type ProcessRole = 'bot' | 'worker' | 'root-worker' | 'lab' | 'tool'
 
 /** `needs`: the secret must be set. `may`: it is used if it is set. */
-export type Use = 'needs' | 'may'
+export type SecretUse = 'needs' | 'may'
 
 /**
  * Which kind of process uses which secret. For all others it is not read and not in their `Config`. `*` is any index or key.
@@ -15,7 +15,7 @@ export type Use = 'needs' | 'may'
  * The bot has the token `read`, workers also `act`, and only the root worker root's password. Only the bot has the tokens of
  * the chats. The lab has no secret of real clusters or of alerts.
  */
-const usesByPlace: Readonly<Record<string, Partial<Record<ProcessRole, Use>>>> = {
+const usesByPlace: Readonly<Record<string, Partial<Record<ProcessRole, SecretUse>>>> = {
   'clusters.*.token': { bot: 'needs', worker: 'needs', 'root-worker': 'needs', tool: 'may' },
   'clusters.*.tokens.read': { bot: 'needs', worker: 'needs', 'root-worker': 'needs', tool: 'may' },
   'clusters.*.tokens.act': { worker: 'needs', 'root-worker': 'needs', tool: 'may' },
@@ -49,7 +49,7 @@ export const secretPlace = (path: Path): string | undefined =>
   places.find(({ parts }) => isAtOrBelow(parts, path))?.name
 
 /** How `role` uses the value at `path`; `open` if that is no secret. */
-export function findSecretUse(role: ProcessRole, path: Path): Use | 'never' | 'open' {
+export function findSecretUse(role: ProcessRole, path: Path): SecretUse | 'never' | 'open' {
   const place = places.find(({ parts }) => parts.length === path.length && isAtOrBelow(parts, path))
   return place ? (usesByPlace[place.name]?.[role] ?? 'never') : 'open'
 }

@@ -13,7 +13,7 @@ export const yamlLimits = {
 export type ExceededLimit = 'too-deep' | 'too-many-aliases' | 'too-many-values'
 
 /** A value comes with its key, punctuation, spaces and perhaps a comment. */
-const mostTokens = 10 * yamlLimits.valueCount
+const maxTokens = 10 * yamlLimits.valueCount
 
 /** Checked before parsing, since the parser is recursive and needs hundreds of bytes for each token. */
 export function findExceededLimit(text: string): ExceededLimit | undefined {
@@ -28,7 +28,7 @@ export function findExceededLimit(text: string): ExceededLimit | undefined {
     if (token === '\n' || token === ',') lineDepth = 0
     if (Math.max(bracketDepth, lineDepth) > yamlLimits.depth) return 'too-deep'
     if (token.startsWith('*') && ++aliasCount > yamlLimits.aliasCount) return 'too-many-aliases'
-    if (++tokenCount > mostTokens) return 'too-many-values'
+    if (++tokenCount > maxTokens) return 'too-many-values'
   }
   return /^ {400}/m.test(text) ? 'too-deep' : undefined
 }

@@ -1,9 +1,9 @@
-import type { Asker } from './command.ts'
+import type { Caller } from './command.ts'
 import { isJobId } from './job-id.ts'
-import { fill } from './language.ts'
+import { interpolate } from './language.ts'
 import type { Field, Target } from './message.ts'
-import type { Words } from './ports.ts'
-import { holds, type Identity } from './roles.ts'
+import type { Strings } from './ports.ts'
+import { type Identity, isRoleAtLeast } from './roles.ts'
 import type { Services } from './services.ts'
 
 /**
@@ -137,11 +137,11 @@ export interface RecentRecords {
 
 /** Reading the trail. */
 export interface AuditTrail {
-  /** The newest `most` that fit, oldest first. */
-  list(fits: (record: AuditRecord) => boolean, most: number): Promise<ReadEntry[]>
-  /** The entries since a time, but only the newest `most`, and none from the files: it is quick however long the trail is. */
-  since(sinceMs: number, most: number): Promise<RecentRecords>
-  /** @throws Refused `bad-head` for a text that is no head */
+  /** The newest `limit` that fit, oldest first. */
+  list(fits: (record: AuditRecord) => boolean, limit: number): Promise<ReadEntry[]>
+  /** The entries since a time, but only the newest `limit`, and none from the files: it is quick however long the trail is. */
+  since(sinceMs: number, limit: number): Promise<RecentRecords>
+  /** @throws UserError `bad-head` for a text that is no head */
   verify(heads?: readonly Head[]): Promise<AuditVerdict>
 }
 
@@ -154,7 +154,7 @@ export interface EntryFilter {
 interface TrailFilter extends EntryFilter {
   /** '' for all that the reader may see. */
   cluster: string
-  most: number
+  limit: number
 }
 
 /**
@@ -162,13 +162,13 @@ interface TrailFilter extends EntryFilter {
  * about one that is no longer configured, are for admins of all clusters.
  */
 export async function readTrail(
-  { services, asker, channel }: { services: Services; asker: Asker; channel: Target },
+  { services, caller, channel }: { services: Services; caller: Caller; channel: Target },
   filter: TrailFilter,
 ): Promise<ReadEntry[]> {
   const roles = await Promise.all(
     services.clusterNames.map(async (cluster) => {
-      const role = await services.access.roleOf(asker.identity, { cluster, channel })
-      return holds(role, 'admin') ? [cluster] : []
+      const role = await services.access.roleOf(caller.identity, { cluster, channel })
+      return isRoleAtLeast(role, 'admin') ? [cluster] : []
     }),
   )
   const mine = new Set(roles.flat())
@@ -178,7 +178,7 @@ export async function readTrail(
     if (!isOverAll && !(cluster !== undefined && mine.has(cluster))) return false
     if (filter.cluster !== '' && cluster !== undefined && cluster !== filter.cluster) return false
     return matchesEntry(record, filter)
-  }, filter.most)
+  }, filter.limit)
 }
 
 /** Whether an entry is about this job, and about somebody who requested or approved it. */
@@ -192,24 +192,24 @@ export function matchesEntry({ who, approvals = [], job }: AuditRecord, filter: 
   return names.some((name) => name?.toLowerCase() === wantedName)
 }
 
-const mostFaults = 20
+const maxFaults = 20
 
 /** The result of a check of the whole trail, as sentences. */
-export function tellVerdict(
+export function postVerdict(
   { entries, heads, absent = [], faults }: AuditVerdict,
-  words: Words,
+  strings: Strings,
 ): { title: string; lines: string[] } {
-  const { audit } = words
+  const { audit } = strings
   const notes = [
-    ...absent.map(({ from, to }) => fill(audit.absent, { from, to })),
-    heads > 0 ? fill(audit.held, { heads }) : audit.unheld,
+    ...absent.map(({ from, to }) => interpolate(audit.absent, { from, to })),
+    heads > 0 ? interpolate(audit.held, { heads }) : audit.unheld,
   ]
-  const lines = faults.slice(0, mostFaults).map(({ code, from, to, file }) => {
-    const line = fill(audit.faults[code], { from, to })
+  const lines = faults.slice(0, maxFaults).map(({ code, from, to, file }) => {
+    const line = interpolate(audit.faults[code], { from, to })
     return file === undefined ? line : `${file}: ${line}`
   })
-  if (faults.length > mostFaults) lines.push(`… +${faults.length - mostFaults}`)
+  if (faults.length > maxFaults) lines.push(`… +${faults.length - maxFaults}`)
   if (faults.length > 0) return { title: audit.broken, lines: [...lines, ...notes] }
   if (entries === 0) return { title: audit.empty, lines: notes }
-  return { title: fill(audit.whole, { entries }), lines: notes }
+  return { title: interpolate(audit.whole, { entries }), lines: notes }
 }

@@ -21,15 +21,15 @@ export function editDistance(a: string, b: string): number {
 /** Longer words are cut, since the work grows with the product of both lengths. */
 const maxWordLength = 64
 
-/** "Did you mean": the candidates close to what was typed, closest first, at most `most`; equally close ones as they came. */
-export function closestMatches(typed: string, candidates: Iterable<string>, most = 3): string[] {
+/** "Did you mean": the candidates close to what was typed, closest first, at most `limit`; equally close ones as they came. */
+export function closestMatches(typed: string, candidates: Iterable<string>, limit = 3): string[] {
   const word = typed.toLowerCase().slice(0, maxWordLength)
   const maxDistance = countAllowedEdits(word)
   return [...new Set(candidates)]
     .map((candidate) => ({ candidate, distance: measureDistance(word, candidate.toLowerCase()) }))
     .filter(({ distance }) => distance <= maxDistance)
     .sort((a, b) => a.distance - b.distance)
-    .slice(0, most)
+    .slice(0, limit)
     .map(({ candidate }) => candidate)
 }
 

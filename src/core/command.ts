@@ -1,10 +1,10 @@
 import type { z } from 'zod'
-import type { Refused, Sentence } from './errors.ts'
-import type { Bilingual, Language, Locale, Same, Values } from './language.ts'
+import type { ErrorText, UserError } from './errors.ts'
+import type { Bilingual, Language, Locale, Translation, Values } from './language.ts'
 import type { Field, Message } from './message.ts'
-import type { Need } from './needs.ts'
+import type { Permission } from './needs.ts'
 import type { ProxmoxPort } from './ports.ts'
-import type { Identity, Needed, Role } from './roles.ts'
+import type { Identity, RequiredRole, Role } from './roles.ts'
 import type { JobRequest, Worker } from './worker.ts'
 
 /**
@@ -13,17 +13,17 @@ import type { JobRequest, Worker } from './worker.ts'
  */
 export type Risk = 'reads' | 'changes' | 'endangers' | 'destroys'
 
-export interface CommandWords {
+export interface CommandStrings {
   summary: string
   args: Record<string, string>
   /** The command's own sentences, with `{places}`. */
-  words?: Record<string, string>
+  strings?: Record<string, string>
   /** Why it refuses, by code: what, and the next step. */
-  refusals?: Record<string, Sentence>
+  errors?: Record<string, ErrorText>
 }
 
 export interface Example {
-  say: string
+  input: string
   /** The worker that the plan hands the job to. */
   plans?: string
   /** The code it refuses with. */
@@ -36,7 +36,7 @@ export interface Example {
 
 /**
  * How people ask for a command when they do not know its name. `(a|b)` is either word, and `{guest}` is a place for a value of
- * that kind (`ThingKind`). `{colleague}` takes only a name in the team or a mention, and `{person}` any unknown word too.
+ * that kind (`EntityKind`). `{colleague}` takes only a name in the team or a mention, and `{person}` any unknown word too.
  * A phrase that ends with `?` is also understood in a question. A pair gives the arguments that the phrase implies.
  * Word order, articles and synonyms are the resolver's job, and each phrase is a test.
  */
@@ -72,7 +72,7 @@ export interface RunPlan {
   /** The title of the card from when the job begins: "Starting VM 100 (web1)". Absent: `title`. */
   running?: string
   /** The plan's values, defaults included. */
-  shows: Field[]
+  fields: Field[]
   warnings: string[]
   explain: Explanation
   /** The node that will do it: its clock dates the job. */
@@ -90,7 +90,7 @@ export interface RunPlan {
   /** What this plan asks of its requester beyond its command's role. */
   role?: Role
   /** Why it will most likely fail. Typed exactly it is tried anyway, but it is never offered. */
-  obstacle?: Refused | undefined
+  obstacle?: UserError | undefined
   /** Planned again, it would add once more what it has added, such as 10 GiB to a disk. Its job cannot be retried. */
   isCumulative?: boolean | undefined
 }
@@ -99,7 +99,7 @@ export interface RunPlan {
 export interface ActPlan {
   kind: 'act'
   title: string
-  shows: Field[]
+  fields: Field[]
   warnings: string[]
   explain: Explanation
   /** What this plan risks beyond its command's risk: it then waits for people as a job would, and the last click does it. */
@@ -125,19 +125,19 @@ export const answer = (message: Answer): Plan => ({ kind: 'answer', answer: mess
 /** An answer that only its asker sees, with its files. Where a chat cannot do that, it is not sent and the asker is told. */
 export const answerPrivately = (message: Answer): Plan => answer({ ...message, isPrivate: true })
 
-export const run = (
+export const planJob = (
   job: JobRequest,
   plan: Omit<RunPlan, 'kind' | 'job' | 'warnings' | 'state'> & { warnings?: string[]; state?: unknown },
 ): Plan => ({ kind: 'run', job, warnings: [], state: null, ...plan })
 
 /** Runs without asking, unless the command or this plan has a higher risk than `changes`. */
-export const act = (plan: Omit<ActPlan, 'kind' | 'warnings'> & { warnings?: string[] }): Plan => ({
+export const planAction = (plan: Omit<ActPlan, 'kind' | 'warnings'> & { warnings?: string[] }): Plan => ({
   kind: 'act',
   warnings: [],
   ...plan,
 })
 
-export interface Asker {
+export interface Caller {
   identity: Identity
   role: Role | undefined
   /** Its role is limited to these pools; absent: it is not. */
@@ -147,12 +147,12 @@ export interface Asker {
   tz: string
 }
 
-export interface PlanContext<A, E extends CommandWords> {
+export interface PlanContext<A, E extends CommandStrings> {
   args: A
   /** Absent for commands with `cluster: false`. */
   proxmox: ProxmoxPort
   cluster: string
-  asker: Asker
+  caller: Caller
   channel: string
   /** The card in whose thread it was typed. */
   thread?: string | undefined
@@ -161,7 +161,7 @@ export interface PlanContext<A, E extends CommandWords> {
   /** The command as it was found: `ct start` runs the file of `vm start`. */
   path: string
   /** The command's own words in the asker's language. */
-  say: (key: keyof E['words'] & string, values?: Values) => string
+  translate: (key: keyof E['strings'] & string, values?: Values) => string
   /** Jobs, people, and what Quorum keeps about the cluster. */
   services: Services
   signal: AbortSignal
@@ -184,11 +184,11 @@ export interface Shortcut {
   }): Promise<string | undefined>
 }
 
-export interface Command<S extends z.ZodObject = z.ZodObject, E extends CommandWords = CommandWords> {
+export interface Command<S extends z.ZodObject = z.ZodObject, E extends CommandStrings = CommandStrings> {
   /** Other groups that have this command too: `vm start` is also `ct start`. */
   also?: readonly string[]
   aliases?: Aliases
-  role: Needed
+  role: RequiredRole
   risk: Risk
   /**
    * A class of approvals in addition to those of its risk: `drill` breaks something on purpose, `access` changes rights. The
@@ -209,7 +209,7 @@ export interface Command<S extends z.ZodObject = z.ZodObject, E extends CommandW
    */
   pools?: 'shown' | readonly (keyof z.output<S> & string)[]
   /** The Proxmox privileges that its plan needs on the read token. Workers declare those of the acting token. */
-  needs?: readonly Need[]
+  permissions?: readonly Permission[]
   /** Its plan is made from a file that only the bot's machine may have, so a worker does not make it again. */
   isPlannedOnce?: true
   /** It takes no `at:`, because each of its jobs needs a person. Where only some do, their worker says so: `needsPerson`. */
@@ -217,7 +217,7 @@ export interface Command<S extends z.ZodObject = z.ZodObject, E extends CommandW
   /** Typed without arguments in the thread of an incident, it gets that incident as its argument `incident`. */
   takesIncidentOfThread?: true
   /** The workers that run its jobs. They are needed here only where no example can show them. */
-  workers?: readonly Pick<Worker, 'needs'>[]
+  workers?: readonly Pick<Worker, 'permissions'>[]
   args: S
   /** Arguments that may be given without their name, in order; at most three. */
   positionals?: readonly (keyof z.output<S> & string)[]
@@ -233,7 +233,7 @@ export interface Command<S extends z.ZodObject = z.ZodObject, E extends CommandW
   phrases?: Phrases
   shortcut?: Shortcut
   lead?: Lead
-  /** A read-only look at the cluster: answers, throws `Refused`, or returns the job. Chat wants it well within 3 s. */
+  /** A read-only look at the cluster: answers, throws `UserError`, or returns the job. Chat wants it well within 3 s. */
   plan(context: PlanContext<z.output<S>, E>): Promise<Plan> | Plan
 }
 
@@ -271,8 +271,8 @@ export type Aliases = { readonly [L in Language]?: readonly string[] }
  */
 export function defineCommand<
   S extends z.ZodObject,
-  const E extends CommandWords & { args: Record<keyof z.output<S> & string, string> },
->(command: Omit<Command<S, E>, 'text'> & { text: { en: E; es: Same<NoInfer<E>> } }): Command {
+  const E extends CommandStrings & { args: Record<keyof z.output<S> & string, string> },
+>(command: Omit<Command<S, E>, 'text'> & { text: { en: E; es: Translation<NoInfer<E>> } }): Command {
   return command as unknown as Command
 }
 

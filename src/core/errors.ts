@@ -6,19 +6,19 @@ import { redact } from './redact.ts'
  * never retried. Its text is found by `code` as `{says, hint}`, in the command or worker that refuses or in the shared texts.
  * `raw` is Proxmox's own message, without what looks like a secret.
  */
-export class Refused extends Error {
-  override readonly name = 'Refused'
+export class UserError extends Error {
+  override readonly name = 'UserError'
   readonly code: string
   readonly values: Values
   readonly raw: string | undefined
   /** Other faults in the same input, so that people see all of them at once. */
-  readonly others: readonly Refused[]
+  readonly others: readonly UserError[]
 
   /** `values.arg` names the wrong argument: a form shows the text at its field. */
   constructor(
     code: string,
     values: Values = {},
-    options: { raw?: string | undefined; cause?: unknown; others?: readonly Refused[] } = {},
+    options: { raw?: string | undefined; cause?: unknown; others?: readonly UserError[] } = {},
   ) {
     super(`${code} ${JSON.stringify(values)}`, { cause: options.cause })
     this.code = code
@@ -29,9 +29,9 @@ export class Refused extends Error {
 }
 
 /** Throws all faults of one input as one refusal; does nothing without any. */
-export function refuseAll(faults: readonly Refused[]): void {
+export function refuseAll(faults: readonly UserError[]): void {
   const [first, ...others] = faults
-  if (first) throw new Refused(first.code, first.values, { others })
+  if (first) throw new UserError(first.code, first.values, { others })
 }
 
 /** A service did not answer, or is too busy. Jobs retry with backoff. */
@@ -64,4 +64,4 @@ export class LostJob extends Error {
  * `hint` is the next step: a line to paste, `LINE   # remark`, or a sentence with its lines in backticks.
  * `button` is the label of a button that runs its first line.
  */
-export type Sentence = { says: string; hint: string; button?: string }
+export type ErrorText = { says: string; hint: string; button?: string }

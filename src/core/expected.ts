@@ -76,7 +76,7 @@ export const nodeKinds: readonly EventKind[] = [
 export const clusterKinds: readonly EventKind[] = ['quorum.lost', 'quorum.back', 'cluster.unseen', 'cluster.seen']
 
 /** A cluster is without quorum for 8 to 14 s when a host joins, as seen on Proxmox 9.2; the host may need longer to begin. */
-export const membershipWithinMs = 90_000
+export const membershipTimeoutMs = 90_000
 
 /** Corosync and Proxmox's services restart when `host` enters or leaves the cluster. */
 export const membershipChanges = (host: string): ExpectedChange[] => [

@@ -11,22 +11,22 @@ export interface Locale {
 }
 
 /** Has the same keys as `T` with any texts, so that a missing translation is a type error. */
-export type Same<T> = T extends string
+export type Translation<T> = T extends string
   ? string
   : T extends readonly string[]
     ? readonly string[]
-    : { readonly [K in keyof T]: Same<T[K]> }
+    : { readonly [K in keyof T]: Translation<T[K]> }
 
 /** Both languages; the second has exactly the keys of the first. */
 export interface Bilingual<E> {
   readonly en: E
-  readonly es: Same<E>
+  readonly es: Translation<E>
 }
 
 export type Values = Readonly<Record<string, string | number | undefined>>
 
 /** Puts values in the places `{name}` of a template; a place without a value stays visible as `{name}`. */
-export function fill(template: string, values: Values = {}): string {
+export function interpolate(template: string, values: Values = {}): string {
   return agreeWithCounts(template, values).replace(/\{(\w+)\}/g, (whole, key: string) => {
     const value = values[key]
     return value === undefined ? whole : String(value)
@@ -34,7 +34,7 @@ export function fill(template: string, values: Values = {}): string {
 }
 
 /** Finds the first supported language among BCP 47 tags, such as `es-419`, `es_EC` or `en-US`. */
-export function spoken(...tags: (string | undefined)[]): Language | undefined {
+export function pickLanguage(...tags: (string | undefined)[]): Language | undefined {
   for (const tag of tags) {
     const primary = tag?.toLowerCase().split(/[-_]/)[0]
     const known = languages.find((language) => language === primary)

@@ -1,8 +1,8 @@
-import type { MomentStyle } from './time.ts'
+import type { TimestampStyle } from './time.ts'
 
 /**
  * The one neutral message that Slack, Discord and the web chat render. Its JSON is a contract. A time in any of its texts
- * is written by `moment` (time.ts), so that each reader sees it in their own zone.
+ * is written by `timestampMarkup` (time.ts), so that each reader sees it in their own zone.
  */
 export interface Message {
   title: string
@@ -260,7 +260,7 @@ export interface ListedTime {
   text: string
   /** ISO 8601. */
   at: string
-  style: MomentStyle
+  style: TimestampStyle
 }
 
 /** A message of a web channel in its newest state, as the web chat's API lists it. */

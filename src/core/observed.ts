@@ -7,8 +7,8 @@
  *     const tasks = await observe(proxmox.clusterTasks())
  *     if (!tasks.isKnown) return describeReason(tasks.reason, language) // 'the token lacks Sys.Audit (/). …'
  */
-import { Cancelled, LostJob, Refused } from './errors.ts'
-import { type Bilingual, fill, type Language } from './language.ts'
+import { Cancelled, LostJob, UserError } from './errors.ts'
+import { type Bilingual, interpolate, type Language } from './language.ts'
 import { redact } from './redact.ts'
 
 export interface Reason {
@@ -33,7 +33,7 @@ export const unobserved = (kind: Reason['kind'], detail = ''): Unobserved => ({
 })
 
 /** These end a job or a plan, or are mistakes in the code. They say nothing about the cluster. */
-const rethrownErrors = [Cancelled, LostJob, Refused, TypeError, ReferenceError, RangeError]
+const rethrownErrors = [Cancelled, LostJob, UserError, TypeError, ReferenceError, RangeError]
 
 /** Turns a failed read into an unknown reading. */
 export async function observe<T>(reading: Promise<T>): Promise<Observed<T>> {
@@ -108,4 +108,4 @@ export const reasonTexts: Bilingual<Record<Reason['kind'], string>> = {
 
 /** Gives the end of a sentence, to follow a colon. */
 export const describeReason = ({ kind, detail }: Reason, language: Language): string =>
-  fill(reasonTexts[language][kind], { detail })
+  interpolate(reasonTexts[language][kind], { detail })

@@ -1,6 +1,6 @@
 import type { Language } from './language.ts'
 import type { Field, Target } from './message.ts'
-import type { Identity, Role, Within } from './roles.ts'
+import type { Identity, PoolScope, Role } from './roles.ts'
 
 /**
  * What a person asked for: one line of text once its command is found, unchanged from the parser to the worker. Plain JSON,
@@ -29,7 +29,7 @@ export interface Order {
   /** It is about the whole installation; see `Command`. */
   everything?: true
   /** The guests and pools that it acts on; known only where somebody's role is limited to pools. */
-  within?: Within
+  within?: PoolScope
   /** The guests that it means, from the moment that it waits for people or for a worker. */
   seen?: SeenGuests
 

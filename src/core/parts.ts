@@ -1,5 +1,5 @@
-import { fill } from './language.ts'
-import { type JobRequest, partJobId, type Results, type Worker, type WorkerWords } from './worker.ts'
+import { interpolate } from './language.ts'
+import { type JobRequest, partJobId, type Results, type Worker, type WorkerStrings } from './worker.ts'
 
 type Ended = Parameters<NonNullable<Worker['leftovers']>>[0]
 
@@ -8,10 +8,10 @@ export async function leftOfParts(parts: readonly JobRequest[], { job, results, 
   const left = parts.map(async ({ worker, payload }, i) => {
     const own = resultsOf(results, i + 1)
     if (Object.keys(own).length === 0) return []
-    const words: WorkerWords['words'] = worker.text[job.language].words
-    const say: Ended['say'] = (key, values) => fill(words?.[key] ?? `{${key}}`, values)
+    const strings: WorkerStrings['strings'] = worker.text[job.language].strings
+    const translate: Ended['translate'] = (key, values) => interpolate(strings?.[key] ?? `{${key}}`, values)
     const id = partJobId(job.id, i + 1)
-    const found = (await worker.leftovers?.({ ...rest, payload, job: { ...job, id }, say, results: own })) ?? []
+    const found = (await worker.leftovers?.({ ...rest, payload, job: { ...job, id }, translate, results: own })) ?? []
     return found.map((entry) => (typeof entry === 'string' ? entry : { ...entry, undone: `${i + 1}/${entry.undone}` }))
   })
   return (await Promise.all(left)).flat()

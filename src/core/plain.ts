@@ -1,5 +1,5 @@
 /** A word as it is compared: in lower case and without accents. */
-export const plain = (text: string): string =>
+export const normalizeWord = (text: string): string =>
   text
     .toLowerCase()
     .normalize('NFD')

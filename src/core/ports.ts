@@ -16,4 +16,4 @@ export type ProxmoxRootPort = Port<'proxmoxRoot'>
 /** The tokens for managing access; what a worker that changes rights gets. */
 export type ProxmoxAccessPort = Port<'proxmoxAccess'>
 /** The words shared by all commands, one set a language. */
-export type Words = Port<'words'>
+export type Strings = Port<'strings'>

@@ -1,7 +1,7 @@
 import { pause } from './pause.ts'
 
 interface Options {
-  everyMs: number
+  intervalMs: number
   signal: AbortSignal
   onError(error: Error): void
 }
@@ -9,15 +9,15 @@ interface Options {
 const afterErrorMs = 1000
 
 /** Repeats work until the signal aborts, with a pause after each time. An error is reported and does not end it. */
-export async function repeat(work: () => Promise<unknown>, { everyMs, signal, onError }: Options): Promise<void> {
+export async function repeat(work: () => Promise<unknown>, { intervalMs, signal, onError }: Options): Promise<void> {
   while (!signal.aborted) {
     try {
       await work()
-      await pause(everyMs, signal)
+      await pause(intervalMs, signal)
     } catch (error) {
       if (signal.aborted) return
       onError(error as Error)
-      await pause(Math.max(everyMs, afterErrorMs), signal)
+      await pause(Math.max(intervalMs, afterErrorMs), signal)
     }
   }
 }

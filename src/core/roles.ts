@@ -4,7 +4,7 @@ import type { Target } from './message.ts'
 export const roles = ['viewer', 'operator', 'admin'] as const
 export type Role = (typeof roles)[number]
 /** What a command asks for: a role, or nothing (`help`, `whoami`: also people without any role must find their way). */
-export type Needed = Role | 'anyone'
+export type RequiredRole = Role | 'anyone'
 
 /** `slack:U1`, `discord:42`, `web:ana`: who spoke, as the platform knows them; never a display name. */
 export type Identity = string
@@ -18,15 +18,15 @@ export const upsRule = { identity: 'quorum:ups', name: 'UPS' } as const
 const upsRuleWorkers = ['cluster-shutdown', 'cluster-start']
 
 /** Whether a holder of `held` may do what `needed` asks for; without a role, only what asks for none. */
-export const holds = (held: Role | undefined, needed: Needed): boolean =>
+export const isRoleAtLeast = (held: Role | undefined, needed: RequiredRole): boolean =>
   needed === 'anyone' || (held !== undefined && roles.indexOf(held) >= roles.indexOf(needed))
 
 /** Where something is asked: roles are given per cluster, channel and pool. */
-export interface Place {
+export interface RoleScope {
   cluster?: string | undefined
   channel: Target
   /** Who is there. On Discord only this tells a direct message from a channel. */
-  asker?: Identity | undefined
+  caller?: Identity | undefined
   /** The pools of what is acted on; a grant that is limited to pools must have them all. */
   pools?: readonly (string | undefined)[] | undefined
   /** It is about the whole installation: only a grant without any limit covers it. */
@@ -168,8 +168,8 @@ export class Access {
    * The grants as they hold at a place. In a direct message, those for the cluster's channels hold too. A grant to everybody in a
    * channel relies on who can enter that channel, so outside of it only people who are known by name keep it.
    */
-  #grantsAt({ cluster, channel, asker }: Place): readonly Grant[] {
-    const identity = this.person(channel) ? channel : (asker ?? '')
+  #grantsAt({ cluster, channel, caller }: RoleScope): readonly Grant[] {
+    const identity = this.person(channel) ? channel : (caller ?? '')
     if (!isDirectMessage({ identity, target: channel })) return this.grants
 
     const clusterChannels = this.#channelsOf?.(cluster) ?? []
@@ -193,9 +193,9 @@ export class Access {
   }
 
   /** The highest role that `identity` holds at `place`. */
-  async roleOf(identity: Identity, place: Place): Promise<Role | undefined> {
+  async roleOf(identity: Identity, place: RoleScope): Promise<Role | undefined> {
     const names = await this.#namesOf(identity)
-    const heldRoles = this.#grantsAt({ ...place, asker: identity })
+    const heldRoles = this.#grantsAt({ ...place, caller: identity })
       .filter((grant) => grant.who.some((who) => names.has(who)) && covers(grant, place))
       .map(({ role }) => role)
     return roles.findLast((role) => heldRoles.includes(role))
@@ -212,20 +212,20 @@ export class Access {
   }
 
   /** The pools in which `identity` holds at least `role` at `place` by grants that are limited to them. */
-  async poolsOf(identity: Identity, place: Place, role: Needed): Promise<string[]> {
+  async poolsOf(identity: Identity, place: RoleScope, role: RequiredRole): Promise<string[]> {
     if (!this.knowsPools) return []
     const names = await this.#namesOf(identity)
-    const pools = this.#grantsAt({ ...place, asker: identity }).flatMap((grant) => {
-      const reaches = holds(grant.role, role) && covers({ ...grant, pools: undefined }, place)
+    const pools = this.#grantsAt({ ...place, caller: identity }).flatMap((grant) => {
+      const reaches = isRoleAtLeast(grant.role, role) && covers({ ...grant, pools: undefined }, place)
       return reaches && grant.who.some((who) => names.has(who)) ? (grant.pools ?? []) : []
     })
     return [...new Set(pools)]
   }
 
   /** Who holds at least `role` at `place`, as the configuration names them; all of them, or all but one human. */
-  whoMay(role: Needed, place: Place, except?: Identity): string[] {
+  whoMay(role: RequiredRole, place: RoleScope, except?: Identity): string[] {
     const names = this.#grantsAt(place)
-      .filter((grant) => holds(grant.role, role) && covers(grant, place))
+      .filter((grant) => isRoleAtLeast(grant.role, role) && covers(grant, place))
       .flatMap((grant) => grant.who)
 
     const person = except === undefined ? undefined : this.person(except)
@@ -234,7 +234,7 @@ export class Access {
   }
 }
 
-function covers(grant: Grant, place: Place): boolean {
+function covers(grant: Grant, place: RoleScope): boolean {
   if (place.everything) return isUnlimited(grant)
 
   // A grant that is limited to clusters still lets its holder ask what concerns no cluster, such as `help`.
@@ -247,7 +247,7 @@ function covers(grant: Grant, place: Place): boolean {
 const isWithinLimit = (value: string, limit: readonly string[] | undefined): boolean =>
   limit === undefined || limit.includes(value)
 
-const includesAllPools = (granted: readonly string[], pools: Place['pools']): boolean =>
+const includesAllPools = (granted: readonly string[], pools: RoleScope['pools']): boolean =>
   pools !== undefined && pools.length > 0 && pools.every((pool) => pool !== undefined && granted.includes(pool))
 
 export interface PooledGuest {
@@ -256,7 +256,7 @@ export interface PooledGuest {
 }
 
 /** The guests that an order acts on, with the pools that they were in at that time, and the pools that it names. */
-export interface Within {
+export interface PoolScope {
   guests: readonly PooledGuest[]
   pools: readonly string[]
 }

@@ -8,7 +8,7 @@ export interface JobFilter {
   live?: boolean
   /** Only those that wait for their time, soonest first. No other list has them. */
   scheduled?: boolean
-  most: number
+  limit: number
 }
 
 /** Jobs as commands see them. */
@@ -18,8 +18,8 @@ export interface Jobs {
   get(id: string): Promise<JobView | undefined>
   /** The newest job that this card shows. */
   ofCard(card: string): Promise<JobView | undefined>
-  /** The lines of its Proxmox tasks, oldest first, at most the last `most`. */
-  log(id: string, most: number): Promise<string[]>
+  /** The lines of its Proxmox tasks, oldest first, at most the last `limit`. */
+  log(id: string, limit: number): Promise<string[]>
   /**
    * Cancels a job. `left-queue`: it had not started and will not. `stopping`: its worker stops the Proxmox task.
    * `ended`: too late.
@@ -28,7 +28,7 @@ export interface Jobs {
   /**
    * Runs a failed or cancelled job again, under a new id. There is no new job if it still runs or has succeeded.
    * @param once the id of the event that asks; the same event starts one retry, however often it is delivered
-   * @throws Refused `decide-again` for a job that needs a confirmation or an approval
+   * @throws UserError `decide-again` for a job that needs a confirmation or an approval
    */
   retry(id: string, by: Identity, once?: string): Promise<{ id: string } | undefined>
 }

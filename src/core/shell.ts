@@ -1,4 +1,4 @@
-import { fill, type Values } from './language.ts'
+import { interpolate, type Values } from './language.ts'
 
 /** One word of a shell line that people paste. Single quotes also prevent the history expansion of `!`. */
 export function quoteForShell(value: string): string {
@@ -17,13 +17,13 @@ const shellProgram =
 
 export const isShellLine = (text: string): boolean => shellProgram.test(text)
 
-/** `fill` for a next step. Values are quoted in its shell lines: the step itself up to `   # `, or parts in backticks. */
-export function fillHint(template: string, values: Values): string {
+/** `interpolate` for a next step. Values are quoted in its shell lines: the step itself up to `   # `, or parts in backticks. */
+export function interpolateHint(template: string, values: Values): string {
   const given = Object.entries(values).filter(([, value]) => value !== undefined)
   const quoted = Object.fromEntries(given.map(([key, value]) => [key, quoteForShell(String(value))]))
   return template
     .split(/(`|(?<! ) {2,}# )/)
-    .map((part) => fill(part, isShellLine(part) ? quoted : values))
+    .map((part) => interpolate(part, isShellLine(part) ? quoted : values))
     .join('')
 }
 

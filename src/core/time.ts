@@ -43,17 +43,17 @@ export function formatDuration(seconds: number): string {
 }
 
 /** Language and time zone for a time that cannot be shown in each reader's own. */
-interface TimeReader {
+interface TimeLocale {
   language: Language
   tz: string
 }
 
-const toIntlLocale = ({ language }: TimeReader) => (language === 'es' ? 'es-419' : 'en-GB')
+const toIntlLocale = ({ language }: TimeLocale) => (language === 'es' ? 'es-419' : 'en-GB')
 
 /** What is shown of a moment: `time` 03:12, `minute` 17 Dec, 03:12, `second` 17 Dec, 03:12:04. */
-export type MomentStyle = 'time' | 'minute' | 'second'
+export type TimestampStyle = 'time' | 'minute' | 'second'
 
-const formatsByStyle: Record<MomentStyle, Intl.DateTimeFormatOptions> = {
+const formatsByStyle: Record<TimestampStyle, Intl.DateTimeFormatOptions> = {
   time: { hour: '2-digit', minute: '2-digit' },
   minute: { day: 'numeric', month: 'short', hour: '2-digit', minute: '2-digit' },
   second: { day: 'numeric', month: 'short', hour: '2-digit', minute: '2-digit', second: '2-digit' },
@@ -61,23 +61,23 @@ const formatsByStyle: Record<MomentStyle, Intl.DateTimeFormatOptions> = {
 
 /**
  * A moment (milliseconds since the epoch) as fixed text that names its zone: `17 Dec, 03:12 GMT-5`. For files and other
- * plain text; cards use `moment`.
+ * plain text; cards use `timestampMarkup`.
  */
-export function formatTime(ms: number, reader: TimeReader, style: MomentStyle = 'minute'): string {
+export function formatTime(ms: number, reader: TimeLocale, style: TimestampStyle = 'minute'): string {
   const options = { ...formatsByStyle[style], timeZone: reader.tz, hourCycle: 'h23', timeZoneName: 'short' } as const
   return new Intl.DateTimeFormat(toIntlLocale(reader), options).format(ms)
 }
 
 /** A moment found in the text of a message. `text`: how `formatTime` writes it. */
-export interface Moment {
+export interface TimestampPart {
   seconds: number
-  style: MomentStyle
+  style: TimestampStyle
   text: string
 }
 
 /**
  * A moment in a text stands between U+FDD0 and U+FDD1. Unicode reserves both for use inside programs, so no text needs
- * them; `replaceMomentMarks` takes them out of everything that comes from outside.
+ * them; `replaceTimestampMarks` takes them out of everything that comes from outside.
  */
 const momentPattern = /\uFDD0(\d+) (time|minute|second) ([^\uFDD0\uFDD1]*)\uFDD1/g
 /** A moment that was cut in the middle, or a mark alone. */
@@ -87,19 +87,19 @@ const brokenMarkPattern = /\uFDD0[^\uFDD1]*$|[\uFDD0\uFDD1]/g
  * A moment (milliseconds since the epoch) for the text of a message. Each chat shows it in the zone of its reader;
  * where that is impossible (button labels, notifications, code blocks) it is written in the zone of `reader`, named.
  */
-export function moment(ms: number, reader: TimeReader, style: MomentStyle = 'minute'): string {
+export function timestampMarkup(ms: number, reader: TimeLocale, style: TimestampStyle = 'minute'): string {
   return `\uFDD0${Math.floor(ms / 1000)} ${style} ${formatTime(ms, reader, style)}\uFDD1`
 }
 
 /** The text in its parts: plain text, and the moments in it. */
-export function splitMoments(text: string): (string | Moment)[] {
-  const parts: (string | Moment)[] = []
+export function splitTimestamps(text: string): (string | TimestampPart)[] {
+  const parts: (string | TimestampPart)[] = []
   let from = 0
 
   for (const found of text.matchAll(momentPattern)) {
     const [whole, seconds, style, fixed] = found
     parts.push(text.slice(from, found.index).replace(brokenMarkPattern, ''))
-    parts.push({ seconds: Number(seconds), style: style as MomentStyle, text: fixed! })
+    parts.push({ seconds: Number(seconds), style: style as TimestampStyle, text: fixed! })
     from = found.index + whole.length
   }
 
@@ -107,13 +107,14 @@ export function splitMoments(text: string): (string | Moment)[] {
   return parts.filter((part) => part !== '')
 }
 
-export const hasMoments = (text: string): boolean => /[\uFDD0\uFDD1]/.test(text)
+export const hasTimestamps = (text: string): boolean => /[\uFDD0\uFDD1]/.test(text)
 
 /** The text with its moments as fixed text, for places that take nothing else. */
-export const plainMoments = (text: string): string => text.replace(momentPattern, '$3').replace(brokenMarkPattern, '')
+export const timestampsAsText = (text: string): string =>
+  text.replace(momentPattern, '$3').replace(brokenMarkPattern, '')
 
 /** JSON from outside with U+FFFD for the marks of a moment: nobody can write one into a card. */
-export const replaceMomentMarks = (json: string): string =>
+export const replaceTimestampMarks = (json: string): string =>
   // Every escape is matched, so that `\\\\ufdd0`, a backslash and five letters, stays what it is.
   json.replace(/\\(?:ufdd[01]|[\s\S])|[\uFDD0\uFDD1]/gi, (found) => (found.length === 2 ? found : '\uFFFD'))
 
@@ -126,7 +127,7 @@ export function isTimeZone(name: string): boolean {
 }
 
 /** The day of a moment in the reader's zone: `3 Mar 2026`. */
-export function formatDay(ms: number, reader: TimeReader): string {
+export function formatDay(ms: number, reader: TimeLocale): string {
   return new Intl.DateTimeFormat(toIntlLocale(reader), {
     timeZone: reader.tz,
     day: 'numeric',

@@ -1,24 +1,24 @@
 /**
  * The contract of the files in workers/. A worker runs one kind of job, and may be killed at any line. The next process runs it
- * again from the start, and `step`, `effect` and `change` return what was stored, so that Proxmox gets no call twice.
+ * again from the start, and `runStep`, `startTaskOnce` and `applyOnce` return what was stored, so that Proxmox gets no call twice.
  */
 import type { z } from 'zod'
-import type { Sentence } from './errors.ts'
+import type { ErrorText } from './errors.ts'
 import type { ExpectationLimit, ExpectedChange } from './expected.ts'
-import type { Bilingual, Language, Same, Values } from './language.ts'
+import type { Bilingual, Language, Translation, Values } from './language.ts'
 import type { Action, Field, Message, MessageError, Progress, Target } from './message.ts'
-import type { Need } from './needs.ts'
+import type { Permission } from './needs.ts'
 import type { Observed } from './observed.ts'
-import type { ProxmoxAccessPort, ProxmoxPort, ProxmoxRootPort, ProxmoxWriterPort, Words } from './ports.ts'
-import type { Identity, Within } from './roles.ts'
+import type { ProxmoxAccessPort, ProxmoxPort, ProxmoxRootPort, ProxmoxWriterPort, Strings } from './ports.ts'
+import type { Identity, PoolScope } from './roles.ts'
 import type { Secret } from './secret.ts'
 
 /** The texts of a worker in one language: a label for each step in their order, and `done` as the title of a success. */
-export interface WorkerWords {
+export interface WorkerStrings {
   steps: Record<string, string>
   done: string
-  words?: Record<string, string>
-  refusals?: Record<string, Sentence>
+  strings?: Record<string, string>
+  errors?: Record<string, ErrorText>
 }
 
 /** The end of a Proxmox task that ended well. */
@@ -52,7 +52,7 @@ export interface TaskEffect {
 // biome-ignore lint/suspicious/noEmptyInterface: src/app/services.ts declares the members.
 export interface RunServices {}
 
-export interface RunContext<P, E extends WorkerWords> extends RunServices {
+export interface RunContext<P, E extends WorkerStrings> extends RunServices {
   payload: P
   job: {
     id: string
@@ -80,26 +80,26 @@ export interface RunContext<P, E extends WorkerWords> extends RunServices {
 
   /**
    * Runs `work` once and stores its result, which a later attempt gets without running it again. `work` must not change the
-   * cluster: `effect` and `change` do that.
-   * @param round counts the repetitions of a step that needs a new result, such as a VMID that was taken meanwhile
+   * cluster: `startTaskOnce` and `applyOnce` do that.
+   * @param iteration counts the repetitions of a step that needs a new result, such as a VMID that was taken meanwhile
    */
-  step<T>(name: keyof E['steps'] & string, work: () => Promise<T>, round?: number): Promise<T>
+  runStep<T>(name: keyof E['steps'] & string, work: () => Promise<T>, iteration?: number): Promise<T>
   /**
    * Starts one Proxmox task at most once, and returns its UPID. It stores the intent, searches for the task in case an earlier
    * attempt has started it, and only then sends the call.
-   * @throws LostJob if another worker owns the job by now, and Refused for what Proxmox refuses
+   * @throws LostJob if another worker owns the job by now, and UserError for what Proxmox refuses
    */
-  effect(name: keyof E['steps'] & string, task: TaskEffect, round?: number): Promise<string>
+  startTaskOnce(name: keyof E['steps'] & string, task: TaskEffect, iteration?: number): Promise<string>
   /**
    * Makes a change that has no task, unless the cluster shows it already. If the answer is lost, the cluster is read again, and
    * the call is never repeated blindly.
    * @returns `made` if it sent the call, and `there` if somebody had made the change, perhaps this job before a crash
    */
-  change(name: keyof E['steps'] & string, change: ChangeEffect, round?: number): Promise<'made' | 'there'>
+  applyOnce(name: keyof E['steps'] & string, change: ChangeEffect, iteration?: number): Promise<'made' | 'there'>
   /**
    * Asks the requester for a secret outside of the chat, and waits for it. It is kept in memory only, so after a crash the person
    * is asked again.
-   * @throws Refused `no-secret` after ten minutes
+   * @throws UserError `no-secret` after ten minutes
    */
   secret(name: keyof E['steps'] & string, ask: { purpose: string; label: string }): Promise<Secret>
 
@@ -112,17 +112,20 @@ export interface RunContext<P, E extends WorkerWords> extends RunServices {
   /** Stops expecting events. Unless the work has succeeded, what is still wrong becomes an incident at once. */
   endExpectation(result: { succeeded: boolean }): Promise<void>
   /** Tells a worker with `restores` whether it should end early. Such a worker is never interrupted, so it must ask. */
-  stopAsked(): Promise<StopAsked | undefined>
+  readStopRequest(): Promise<StopRequest | undefined>
   /** Reserves a name in this cluster (`vmid:105`) for some hours. Returns whether this job has got it. */
   claim(name: string): Promise<boolean>
 
   /**
-   * Calls `read` every `everyMs` until it gives a value. There is no result if the job is stopped or `withinMs` have passed. A
+   * Calls `read` every `intervalMs` until it gives a value. There is no result if the job is stopped or `timeoutMs` have passed. A
    * failed request to Proxmox counts as "not yet", and only the error of the last call is thrown.
    */
-  until<T>(read: () => Promise<T | undefined>, times: { everyMs: number; withinMs: number }): Promise<T | undefined>
-  /** Waits for a task's end, showing its percent and log. Throws `Refused('task-failed')` with Proxmox's line. */
-  follow(name: keyof E['steps'] & string, upid: string): Promise<TaskEnd>
+  pollUntil<T>(
+    read: () => Promise<T | undefined>,
+    times: { intervalMs: number; timeoutMs: number },
+  ): Promise<T | undefined>
+  /** Waits for a task's end, showing its percent and log. Throws `UserError('task-failed')` with Proxmox's line. */
+  waitForTask(name: keyof E['steps'] & string, upid: string): Promise<TaskEnd>
   /** Stores the log of a task on a host that the cluster cannot reach, for `job log`. Saving it again replaces it. */
   saveTaskLog(upid: string, lines: readonly string[]): Promise<void>
 
@@ -130,23 +133,23 @@ export interface RunContext<P, E extends WorkerWords> extends RunServices {
    * Runs another kind of job as part `n` (from 1) of this one. Its steps are stored under names of their own, so that it goes on
    * after a crash. This job must hold the locks that the part needs. If the part cannot verify its result, neither can this job.
    */
-  part(place: { n: number; of: number }, job: JobRequest): Promise<Outcome>
+  runChild(place: { n: number; of: number }, job: JobRequest): Promise<Outcome>
   /**
    * Runs jobs as parts of this one, `atOnce` at a time. One that fails does not stop the others. The result of part `n` is
    * stored as round `n` of the step.
    */
-  parallelParts(name: keyof E['steps'] & string, jobs: readonly JobRequest[], atOnce: number): Promise<PartResult[]>
+  runChildren(name: keyof E['steps'] & string, jobs: readonly JobRequest[], atOnce: number): Promise<PartResult[]>
 
   /** Shows more on the card, such as the VMID once it is chosen. */
-  shows(fields: Field[]): Promise<void>
+  addCardFields(fields: Field[]): Promise<void>
   /**
    * Says something in the thread of its card; the same name again edits that line. A new line in the state `waiting`
    * notifies the requester, unless it only reminds them. Its `log` is lines to paste, which enter the journal under this name.
    */
-  says(name: string, message: Message, options?: { isReminder: boolean }): Promise<void>
+  postInThread(name: string, message: Message, options?: { isReminder: boolean }): Promise<void>
   /** The words shared by all, in the language of the job. */
-  words: Words
-  say(key: keyof E['words'] & string, values?: Values): string
+  strings: Strings
+  translate(key: keyof E['strings'] & string, values?: Values): string
   signal: AbortSignal
 }
 
@@ -161,11 +164,11 @@ export interface ChangeEffect {
   /** The call itself. Sent at most once, unless the cluster shows that an earlier one did not arrive. */
   send: () => Promise<unknown>
   /** How long a change that an earlier attempt may have sent can take to show. @default 10_000 */
-  showsWithinMs?: number
+  appearTimeoutMs?: number
 }
 
 /** Who cancelled the job, or why it would no longer be allowed to start: somebody has lost a role. */
-export type StopAsked = { by: Identity } | { code: string }
+export type StopRequest = { by: Identity } | { code: string }
 
 /** What a finished job says: values for `done`, fields for its card. */
 export interface Outcome {
@@ -191,7 +194,7 @@ export interface Outcome {
 /** Says that a reading has shown nothing to remain of the writes of a step: of one round, or else of all. */
 export interface Undone {
   undone: string
-  round?: number
+  iteration?: number
 }
 
 /** A line for the card of a job that did not end well, or a write that the card need not list. */
@@ -200,10 +203,10 @@ export type Leftover = string | Undone
 /** How one of several parallel parts has ended. A result that could not be verified is among its warnings. */
 export type PartResult = Pick<Outcome, 'warnings' | 'isSkipped'> & { error?: MessageError }
 
-export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerWords = WorkerWords> {
+export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerStrings = WorkerStrings> {
   payload: S
   /** The Proxmox privileges that its calls need, beyond those of every job. `quorum doctor` checks them. */
-  needs?: readonly Need[]
+  permissions?: readonly Permission[]
   /** For a worker of which only some jobs need root@pam: whether this one does. */
   needsRoot?(payload: z.output<S>): boolean
   /** Whether this job waits for a person, such as for a password or a pasted line. It cannot be ordered with `at:`. */
@@ -212,7 +215,7 @@ export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerWords =
   unstoppable?: true
   /** The jobs that one of these is made of, in their order; each keeps its own rules: who may run it, what may be stopped. */
   parts?(payload: z.output<S>): readonly JobRequest[]
-  /** Once started, it always ends by itself after restoring what it changed. It reads `stopAsked` to end early. */
+  /** Once started, it always ends by itself after restoring what it changed. It reads `readStopRequest` to end early. */
   restores?: true
   /** Names of what only one job may touch at a time: `guest:100`, `cluster`. */
   locks(payload: z.output<S>): string[]
@@ -223,7 +226,7 @@ export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerWords =
   /** Asked when Redis may have lost the job's steps: true if the cluster proves that it has made its change. It then keeps its plan. */
   hasActed?(context: Pick<RunContext<z.output<S>, E>, 'payload' | 'job' | 'proxmox'>): Promise<boolean>
   /** How long that proof may take to appear. @default 30_000 */
-  showsWithinMs?: number
+  appearTimeoutMs?: number
   /**
    * Removes what a failed or cancelled job has made for temporary use. Its steps need names or rounds that `run` does not use.
    * @param upids the tasks that the job has caused
@@ -236,7 +239,9 @@ export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerWords =
    * undone. Let a failed read throw: the card then gives the reason.
    */
   leftovers?(
-    context: Pick<RunContext<z.output<S>, E>, 'payload' | 'job' | 'proxmox' | 'say' | 'words'> & { results: Results },
+    context: Pick<RunContext<z.output<S>, E>, 'payload' | 'job' | 'proxmox' | 'translate' | 'strings'> & {
+      results: Results
+    },
   ): Promise<Leftover[]>
   /** A request for this worker. Made of plain JSON; never a secret. */
   job(payload: z.input<S>): JobRequest
@@ -252,7 +257,7 @@ export const partJobId = (job: string, n: number): string => `${job}.${String(n)
 export type Results = Readonly<Record<string, unknown>>
 
 /** The name under which a round of a step is stored. */
-export const inRound = (name: string, round = 1): string => (round === 1 ? name : `${name}#${round}`)
+export const toStepId = (name: string, iteration = 1): string => (iteration === 1 ? name : `${name}#${iteration}`)
 
 export interface JobRequest {
   worker: Worker
@@ -267,8 +272,8 @@ export const mustRestore = ({ worker, payload }: JobRequest): boolean =>
  * Defines one kind of job. Its file's name is the job's name. A wrong payload, a missing language or a step without a
  * label is a compile error.
  */
-export function defineWorker<S extends z.ZodType, const E extends WorkerWords>(
-  worker: Omit<Worker<S, E>, 'job' | 'text'> & { text: { en: E; es: Same<NoInfer<E>> } },
+export function defineWorker<S extends z.ZodType, const E extends WorkerStrings>(
+  worker: Omit<Worker<S, E>, 'job' | 'text'> & { text: { en: E; es: Translation<NoInfer<E>> } },
 ): Worker<S, E> {
   const defined = {
     ...worker,
@@ -295,7 +300,7 @@ export interface JobView {
   locks: { name: string; owner?: string }[]
   error?: { code: string; values: Values; raw?: string }
   /** Where it acts, for roles that are limited to pools. */
-  within?: Within
+  within?: PoolScope
   /** Milliseconds since the epoch, our own clock. */
   createdAt: number
   /** The time that it was scheduled for. */

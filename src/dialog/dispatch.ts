@@ -1,13 +1,13 @@
 import { type Card, CardStage } from '../core/cards/outbox.ts'
-import { Refused, Unavailable } from '../core/errors.ts'
+import { Unavailable, UserError } from '../core/errors.ts'
 import { dateButtons } from '../core/guests/guest-identity.ts'
-import { fill, type Locale } from '../core/language.ts'
+import { interpolate, type Locale } from '../core/language.ts'
 import { type Action, type ActionId, offerCode, type Target } from '../core/message.ts'
 import { bestEffort } from '../core/observed.ts'
 import type { Order } from '../core/order.ts'
 import { redact } from '../core/redact.ts'
 import type { Identity } from '../core/roles.ts'
-import { moment } from '../core/time.ts'
+import { timestampMarkup } from '../core/time.ts'
 import { originalCard } from '../orders/approvals.ts'
 import { decide } from '../orders/decisions.ts'
 import type { CardClick, Click, DispatchServices, TypedLine } from '../orders/events.ts'
@@ -18,7 +18,7 @@ import { shortTitle } from '../orders/order-card.ts'
 import { answerCardKey, readLocale, readOrder, tryReadLine } from '../orders/read-order.ts'
 import { explainPresentRefusal } from '../orders/schedule.ts'
 import { expandShortcut } from '../orders/shortcuts.ts'
-import { refusalMessage } from '../syntax/refusal.ts'
+import { errorMessage } from '../syntax/refusal.ts'
 import { commandClicks } from './buttons/command-buttons.ts'
 import { withHintButtons } from './buttons/hint-buttons.ts'
 import { readLocaleForLine } from './resolver/guess-line.ts'
@@ -51,7 +51,7 @@ export class Dispatch {
   }
 
   /** Takes a typed line. A line that is delivered twice is done once. */
-  async say(typed: TypedLine): Promise<void> {
+  async handleLine(typed: TypedLine): Promise<void> {
     const services = this.#services
     const locale = await readLocaleForLine(typed, services)
     const { identity, target, thread, text: line } = typed
@@ -71,7 +71,7 @@ export class Dispatch {
     } catch (thrown) {
       if (mayBeSentence(thrown)) return this.#resolve(typed, thrown, attempt)
 
-      const remark = order && thrown instanceof Refused ? explainPresentRefusal(order, thrown.code) : undefined
+      const remark = order && thrown instanceof UserError ? explainPresentRefusal(order, thrown.code) : undefined
       await this.#answerError(thrown, attempt, remark === undefined ? {} : { remark })
     }
   }
@@ -82,19 +82,19 @@ export class Dispatch {
     if (button.plan !== undefined) clicked.plan = button.plan
 
     const click = await this.#findClick(clicked, attempt.locale)
-    if (!click) throw new Refused('nothing-waits')
+    if (!click) throw new UserError('nothing-waits')
     attempt.line = click.line
     await click.take()
 
     // The command of an offer has answered with its own card, but a decision only changes the question's card.
     if (button.line !== undefined) return rememberCard(typed, attempt.card, this.#services)
     const { confirmed, cancelled } = resolverTexts[attempt.locale.language]
-    const title = fill(button.id === 'confirm' ? confirmed : cancelled, { title: card.message.title })
+    const title = interpolate(button.id === 'confirm' ? confirmed : cancelled, { title: card.message.title })
     await this.#answer(attempt, { message: { title, state: 'info' }, onlyTo: typed.identity })
   }
 
   /** Answers a line that is no exact command. */
-  async #resolve(typed: TypedLine, refusal: Refused, first: Attempt): Promise<void> {
+  async #resolve(typed: TypedLine, refusal: UserError, first: Attempt): Promise<void> {
     const services = this.#services
     // A Spanish sentence may begin with an English command: `status de web`.
     const isSpanish = detectLanguage(typed.text, services.catalogue) === 'es'
@@ -166,11 +166,11 @@ export class Dispatch {
     return jobClicks(onOriginal, locale, services)
   }
 
-  async #tooLate(card: string, locale: Locale): Promise<Refused> {
+  async #tooLate(card: string, locale: Locale): Promise<UserError> {
     const decision = await this.#services.pendingOrders.decisionOf(card)
-    if (!decision) return new Refused('nothing-waits')
+    if (!decision) return new UserError('nothing-waits')
     const who = this.#services.access.nameOf(decision.by)
-    return new Refused('already-decided', { who, time: moment(decision.at, locale) })
+    return new UserError('already-decided', { who, time: timestampMarkup(decision.at, locale) })
   }
 
   /** Answers with a card that says why nothing was done, and writes that to the audit trail. */
@@ -179,7 +179,7 @@ export class Dispatch {
     attempt: Attempt,
     { says, remark, buttons = [] }: Partial<Unresolved> = {},
   ): Promise<void> {
-    const { catalogue, words: allWords } = this.#services
+    const { catalogue, strings: allWords } = this.#services
     const { identity, target, thread, line, action, locale } = attempt
     const error = this.#expectedError(thrown, attempt)
     // Without Redis there is no answer either. The inbox hands the event in again when Redis is back, and nothing is done twice.
@@ -189,21 +189,21 @@ export class Dispatch {
     const path = read?.entry.path
     await this.#auditRefusal(attempt, path, error.code)
 
-    const words = allWords[locale.language]
-    const buttonLabel = line === action ? (words.actions as Record<string, string>)[action] : undefined
-    const refusals = path === undefined ? undefined : catalogue.commandAt(path).text[locale.language].refusals
-    const own = { ...refusals, ...(await this.#services.explainOutage(error, locale)) }
+    const strings = allWords[locale.language]
+    const buttonLabel = line === action ? (strings.actions as Record<string, string>)[action] : undefined
+    const errors = path === undefined ? undefined : catalogue.commandAt(path).text[locale.language].errors
+    const own = { ...errors, ...(await this.#services.explainOutage(error, locale)) }
     const title = buttonLabel ?? redact(shortTitle(line))
     const context = { title, command: path ?? '', line: shortTitle(line), identity }
-    const message = refusalMessage(words, own, error, context)
+    const message = errorMessage(strings, own, error, context)
     if (error.code === 'internal') message.state = 'failed'
     if (says && message.error) message.error.says = says
     if (remark) message.text = remark
 
     const conversation = { identity, target, thread }
-    const answer: Answer = await withHintButtons(message, { conversation, read, words, own }, this.#services)
+    const answer: Answer = await withHintButtons(message, { conversation, read, strings, own }, this.#services)
     if (buttons.length > 0) answer.message.actions = [...buttons, ...(answer.message.actions ?? [])]
-    if (error instanceof Refused && error.code !== 'internal') answer.onlyTo = identity
+    if (error instanceof UserError && error.code !== 'internal') answer.onlyTo = identity
 
     if (read?.entry.command.lead) {
       const typed: TypedLine = { event: attempt.card, identity, target, text: line, locales: [] }
@@ -224,12 +224,12 @@ export class Dispatch {
   }
 
   /** An error that has a text for people. Any other is a bug: it is logged, and the card has the id to find it in the log. */
-  #expectedError(thrown: unknown, { card, line }: Attempt): Refused | Unavailable {
-    if (thrown instanceof Refused || thrown instanceof Unavailable) return thrown
+  #expectedError(thrown: unknown, { card, line }: Attempt): UserError | Unavailable {
+    if (thrown instanceof UserError || thrown instanceof Unavailable) return thrown
 
     const explained = this.#services.explain(thrown)
     if (explained) return explained
-    return new Refused('internal', { incident: this.#services.report(thrown, { card, title: shortTitle(line) }) })
+    return new UserError('internal', { incident: this.#services.report(thrown, { card, title: shortTitle(line) }) })
   }
 
   /** The person gets an answer also when the audit trail cannot be written. */

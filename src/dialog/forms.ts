@@ -1,11 +1,11 @@
 import type { z } from 'zod'
 import type { Command } from '../core/command.ts'
-import { Refused } from '../core/errors.ts'
+import { UserError } from '../core/errors.ts'
 import type { Language } from '../core/language.ts'
 import type { FormField, Target } from '../core/message.ts'
 import type { Order } from '../core/order.ts'
 import type { ProxmoxPort } from '../core/ports.ts'
-import { holds, type Identity } from '../core/roles.ts'
+import { type Identity, isRoleAtLeast } from '../core/roles.ts'
 import { describeArg, findArg } from '../core/values/args.ts'
 import type { DispatchServices, TypedLine } from '../orders/events.ts'
 import { buildFormFields, describeMissing, formTitle } from '../orders/form.ts'
@@ -33,7 +33,7 @@ export interface OpenForm {
   action?: 'note'
 }
 
-interface Asker {
+interface Caller {
   card: string
   identity: Identity
   target: Target
@@ -68,13 +68,13 @@ export class Forms {
       await savePending(waitingFor('form', order, services), services)
       return await this.#open(order)
     } catch (error) {
-      if (error instanceof Refused) return undefined
+      if (error instanceof UserError) return undefined
       throw error
     }
   }
 
   /** The form that waits on this card, for its requester. */
-  async reopen({ card, identity }: Asker): Promise<OpenForm | undefined> {
+  async reopen({ card, identity }: Caller): Promise<OpenForm | undefined> {
     const order = await this.#findWaitingOrder(card)
     if (!order || !this.#services.access.samePerson(identity, order.requester)) return undefined
     return this.#open(order)
@@ -90,13 +90,13 @@ export class Forms {
     const [first, ...others] = argumentFaults({ values: Object.fromEntries(filled) }, command)
     if (!first) return {}
 
-    const refused = new Refused(first.code, first.values, { others })
-    const refusalTexts = command.text[order.language].refusals
-    return toMessageError(this.#services.words[order.language], refusalTexts, refused).fields ?? {}
+    const refused = new UserError(first.code, first.values, { others })
+    const refusalTexts = command.text[order.language].errors
+    return toMessageError(this.#services.strings[order.language], refusalTexts, refused).fields ?? {}
   }
 
   /** Values for a field from the live cluster; none for people who may not run the command. */
-  async choices({ card, identity, target }: Asker, field: string, typed: string): Promise<Choice[]> {
+  async choices({ card, identity, target }: Caller, field: string, typed: string): Promise<Choice[]> {
     const order = await this.#findWaitingOrder(card)
     if (!order) return []
 
@@ -106,7 +106,7 @@ export class Forms {
 
     const place = { cluster: order.cluster, channel: target }
     const { role, pools } = await rightsFor(this.#services.access, command, identity, place)
-    if (!holds(role, command.role)) return []
+    if (!isRoleAtLeast(role, command.role)) return []
 
     const search = typed.trim().toLowerCase()
     const all = await choices(describeArg(schema), limitToPools(this.#live(order.cluster), pools))
@@ -125,7 +125,7 @@ export class Forms {
 
   async #open(order: Order): Promise<OpenForm> {
     const { card, path, cluster, language, values } = order
-    const { actions } = this.#services.words[language]
+    const { actions } = this.#services.strings[language]
     const command = this.#services.catalogue.commandAt(path)
 
     const { pools } = await requesterRights(order, this.#services)

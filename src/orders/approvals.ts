@@ -2,12 +2,12 @@
 
 import { CardStage } from '../core/cards/outbox.ts'
 import { approvalClasses, type ChangePlan } from '../core/command.ts'
-import { fill } from '../core/language.ts'
+import { interpolate } from '../core/language.ts'
 import type { Action, Message, Target } from '../core/message.ts'
 import { bestEffort } from '../core/observed.ts'
 import type { Order, PendingOrder } from '../core/order.ts'
-import type { Words } from '../core/ports.ts'
-import { moment } from '../core/time.ts'
+import type { Strings } from '../core/ports.ts'
+import { timestampMarkup } from '../core/time.ts'
 import { describeCountdown, startCountdown } from './countdown.ts'
 import type { DispatchServices } from './events.ts'
 import { type ApprovalCard, notifyApprovers } from './notify.ts'
@@ -23,7 +23,7 @@ import { dueFields } from './schedule.ts'
  */
 export const originalCard = (card: string): string => card.split('~')[0]!
 
-const minutesToDecide = ({ decideWithinMs }: DispatchServices): number => Math.round(decideWithinMs / 60_000)
+const minutesToDecide = ({ decisionTimeoutMs }: DispatchServices): number => Math.round(decisionTimeoutMs / 60_000)
 
 interface ConfirmOptions {
   /** The form or the question that this one replaces. */
@@ -41,8 +41,8 @@ export async function askToConfirm(
   services: DispatchServices,
   { after, isChanged = false, question }: ConfirmOptions = {},
 ): Promise<void> {
-  const words = services.words[order.language]
-  const { actions, say } = words
+  const strings = services.strings[order.language]
+  const { actions, common } = strings
   const hash = planHash(order, plan, services)
   const pending = { ...waitingFor('confirm', order, services, after), plan: hash }
   if (question) pending.expiresAt = question.expiresAt
@@ -50,17 +50,17 @@ export async function askToConfirm(
   const classes = approvalClasses(services.catalogue.commandAt(order.path), plan)
   const isDangerous = classes.some((approvalClass) => approvalClass !== 'endangers')
 
-  const asker = describeRequest(order).by
+  const caller = describeRequest(order).by
   const hasCountdown = services.countdowns?.paths.includes(order.path) && approvalsNeeded(order, plan, services) === 0
   const usualText = hasCountdown
     ? describeCountdown(pending)
-    : fill(say.confirmText, { asker, minutes: minutesToDecide(services) })
+    : interpolate(common.confirmText, { asker: caller, minutes: minutesToDecide(services) })
   const text = question?.text ?? usualText
   const message: Message = {
     title: plan.title,
     state: 'waiting',
-    text: isChanged ? `${say.changedText}\n${text}` : text,
-    fields: [...dueFields(order), ...planFields(plan, words)],
+    text: isChanged ? `${common.changedText}\n${text}` : text,
+    fields: [...dueFields(order), ...planFields(plan, strings)],
     actions: [
       { id: 'confirm', label: actions.confirm, style: isDangerous ? 'danger' : 'primary', plan: hash },
       { id: 'cancel', label: actions.cancel },
@@ -105,7 +105,7 @@ export async function askForApproval(
   services: DispatchServices,
 ): Promise<void> {
   const { order, solo } = pending
-  const { actions } = services.words[order.language]
+  const { actions } = services.strings[order.language]
   const cancel = { id: 'cancel', label: actions.cancel } as const
   const question = approvalQuestion(pending, order, plan, services)
 
@@ -136,14 +136,14 @@ function agreeButton(id: 'confirm' | 'approve', label: string, { plan }: Pending
 
 /** @param shown the order itself, or its copy for another channel */
 function approvalQuestion(pending: PendingOrder, shown: Order, plan: ChangePlan, services: DispatchServices) {
-  const words = services.words[shown.language]
-  const { actions } = words
+  const strings = services.strings[shown.language]
+  const { actions } = strings
 
   return {
     title: plan.title,
     state: 'waiting',
     text: approvalText(pending, shown, plan, services),
-    fields: [...dueFields(shown), ...planFields(plan, words)],
+    fields: [...dueFields(shown), ...planFields(plan, strings)],
     actions: [agreeButton('approve', actions.approve, pending), { id: 'reject', label: actions.reject }],
   } satisfies Message
 }
@@ -154,15 +154,15 @@ function approvalText(
   plan: ChangePlan,
   services: DispatchServices,
 ): string {
-  const { say } = services.words[shown.language]
-  const asker = describeRequest(order).by
+  const { common } = services.strings[shown.language]
+  const caller = describeRequest(order).by
   const minutes = minutesToDecide(services)
-  if (solo) return fill(say.soloText, { asker, time: moment(solo.from, shown), minutes })
+  if (solo) return interpolate(common.soloText, { asker: caller, time: timestampMarkup(solo.from, shown), minutes })
 
   const count = approvalsNeeded(order, plan, services) - approvedBy.length
-  const who = [...new Set(nameApprovers(order, services))].join(', ') || say.none
+  const who = [...new Set(nameApprovers(order, services))].join(', ') || common.none
   const { role } = services.catalogue.commandAt(order.path)
-  return fill(say.approveText, { asker, count, role, who, minutes })
+  return interpolate(common.approveText, { asker: caller, count, role, who, minutes })
 }
 
 /**
@@ -202,13 +202,13 @@ async function planInLanguageOf(
 export async function closeCopies(
   pending: PendingOrder,
   services: DispatchServices,
-  messageIn: (words: Words) => Message,
+  messageIn: (strings: Strings) => Message,
 ): Promise<void> {
   const hasCopies = pending.kind === 'approve' && !pending.solo
   if (!hasCopies) return
 
   for (const copy of listCopies(pending, services)) {
-    await showChange(copy, messageIn(services.words[copy.language]), CardStage.decided, services)
+    await showChange(copy, messageIn(services.strings[copy.language]), CardStage.decided, services)
   }
 }
 
@@ -224,8 +224,8 @@ export async function announceSolo(
 
   for (const target of [order.target, ...otherChannels(order, services)]) {
     const language = channels.languageOf(target) ?? order.language
-    const time = moment(from, { language, tz: order.tz })
-    const text = fill(services.words[language].say.soloAnnounced, { asker: request.by, time })
+    const time = timestampMarkup(from, { language, tz: order.tz })
+    const text = interpolate(services.strings[language].common.soloAnnounced, { asker: request.by, time })
     const message: Message = { title: plan.title, state: 'warning', text, request }
     const key = `solo-${hash([order.card, version, target])}`
     await outbox.put({ key, target, message, language, order: CardStage.final })

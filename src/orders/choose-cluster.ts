@@ -1,7 +1,7 @@
 /** Decides whether a channel takes commands, and which cluster a line means. */
 
 import { isDirectMessage, type Speaker } from '../core/direct-messages.ts'
-import { Refused } from '../core/errors.ts'
+import { UserError } from '../core/errors.ts'
 import type { Target } from '../core/message.ts'
 import type { Access } from '../core/roles.ts'
 import type { Conversation } from './alerts.ts'
@@ -24,7 +24,7 @@ export function takesCommands(speaker: Speaker, { channels }: Pick<Addressing, '
 
 const platformOf = (target: Target): string => target.split(':')[0]!
 
-/** @throws Refused `wrong-channel` where the configuration takes commands in other channels only */
+/** @throws UserError `wrong-channel` where the configuration takes commands in other channels only */
 export function requireOpenChannel(speaker: Speaker, services: Pick<Addressing, 'channels'>): void {
   if (takesCommands(speaker, services)) return
 
@@ -32,7 +32,7 @@ export function requireOpenChannel(speaker: Speaker, services: Pick<Addressing, 
   const openChannels = services.channels.taken() ?? []
   const linkable = openChannels.filter((channel) => platformOf(channel) === platformOf(speaker.target))
   const named = linkable.length > 0 ? linkable : openChannels.map(platformOf)
-  throw new Refused('wrong-channel', { channels: [...new Set(named)].join(', ') })
+  throw new UserError('wrong-channel', { channels: [...new Set(named)].join(', ') })
 }
 
 /** The clusters whose names somebody may learn. Anybody can write a direct message, so there it takes a role. */
@@ -56,7 +56,7 @@ export async function knownClusters(
  * The cluster that a line means: the one that was typed, else that of the alert in whose thread it stands, else the channel's,
  * else the only one. In a direct message it is also the only one that the person is being alerted about. No cluster is chosen if
  * that leaves several, or if the person may know of none.
- * @throws Refused `unknown-cluster`
+ * @throws UserError `unknown-cluster`
  */
 export async function chooseCluster(
   named: string | undefined,
@@ -81,11 +81,11 @@ export async function chooseCluster(
 function findClusterInAnyCase(named: string, known: readonly string[]): string {
   const matches = known.filter((name) => name.toLowerCase() === named.toLowerCase())
   if (matches.length === 1) return matches[0]!
-  throw new Refused('unknown-cluster', { given: named, clusters: known.join(', '), first: known[0] ?? '' })
+  throw new UserError('unknown-cluster', { given: named, clusters: known.join(', '), first: known[0] ?? '' })
 }
 
 /** The answer to a line that needs a cluster where `chooseCluster` has found none. */
-export async function askForCluster(line: string, speaker: Speaker, services: Addressing): Promise<Refused> {
+export async function askForCluster(line: string, speaker: Speaker, services: Addressing): Promise<UserError> {
   const known = await knownClusters(speaker, services)
-  return new Refused('which-cluster', { clusters: known.join(', '), first: known[0] ?? '', line })
+  return new UserError('which-cluster', { clusters: known.join(', '), first: known[0] ?? '', line })
 }

@@ -3,7 +3,7 @@
  * pressing a button. Its end is a click on Confirm that waits in the inbox, so it survives a restart and passes the same checks.
  */
 
-import { type Bilingual, fill } from '../core/language.ts'
+import { type Bilingual, interpolate } from '../core/language.ts'
 import type { PendingOrder } from '../core/order.ts'
 import type { Click, DispatchServices } from './events.ts'
 
@@ -15,7 +15,7 @@ const texts: Bilingual<{ goesAhead: string }> = {
 }
 
 export const describeCountdown = ({ order }: PendingOrder): string =>
-  fill(texts[order.language].goesAhead, { seconds: countdownSeconds })
+  interpolate(texts[order.language].goesAhead, { seconds: countdownSeconds })
 
 /** A line that is delivered again starts the same countdown, because the inbox stores each event once. */
 export async function startCountdown(

@@ -1,9 +1,9 @@
 /** Checks who may press the buttons of an order that waits. */
-import { Refused } from '../core/errors.ts'
+import { UserError } from '../core/errors.ts'
 import type { Language } from '../core/language.ts'
 import type { ActionId } from '../core/message.ts'
 import type { Order, PendingOrder } from '../core/order.ts'
-import { holds, type Identity, type Role } from '../core/roles.ts'
+import { type Identity, isRoleAtLeast, type Role } from '../core/roles.ts'
 import { nameApprovers } from './approvals.ts'
 import type { Click, DispatchServices } from './events.ts'
 import { placeIgnoringPools, requireRole, rightsFor, roleNow } from './rights.ts'
@@ -18,7 +18,7 @@ const buttons: Record<PendingOrder['kind'], Partial<Record<ActionId, Decider>>> 
   approve: { approve: 'anybody else', reject: 'anybody', cancel: 'requester or admin', confirm: 'requester' },
 }
 
-/** @throws Refused unless the card has this button and this person may press it */
+/** @throws UserError unless the card has this button and this person may press it */
 export async function checkDecider(
   click: Click,
   pending: PendingOrder,
@@ -32,12 +32,12 @@ export async function checkDecider(
   // Other people see this button only on a card that was confirmed just now.
   const isOldButton = kind === 'approve' && click.action === 'confirm' && !isRequester
   const decider = buttons[kind][click.action]
-  if (decider === undefined || isOldButton) throw new Refused('not-a-decision')
+  if (decider === undefined || isOldButton) throw new UserError('not-a-decision')
 
   const role = await findClickersRole(click, pending, services)
   const isOpenToOthers = decider.startsWith('anybody') || (decider === 'requester or admin' && role === 'admin')
   if (!isRequester && !isOpenToOthers) {
-    throw new Refused('not-yours', { who: access.nameOf(order.requester), line: order.line })
+    throw new UserError('not-yours', { who: access.nameOf(order.requester), line: order.line })
   }
 
   const { role: needs } = catalogue.commandAt(order.path)
@@ -47,18 +47,18 @@ export async function checkDecider(
   if (decider === 'anybody else') requireAnotherPerson(click.identity, order, services)
 }
 
-/** @throws Refused unless the approver is certainly not the requester */
+/** @throws UserError unless the approver is certainly not the requester */
 function requireAnotherPerson(approver: Identity, order: Order, services: DispatchServices): void {
-  const { access, catalogue, words } = services
+  const { access, catalogue, strings } = services
 
   if (access.samePerson(approver, order.requester)) {
-    const who = nameApprovers(order, services).join(', ') || words[order.language].say.none
-    throw new Refused('own-approval', { role: catalogue.commandAt(order.path).role, who })
+    const who = nameApprovers(order, services).join(', ') || strings[order.language].common.none
+    throw new UserError('own-approval', { role: catalogue.commandAt(order.path).role, who })
   }
 
   if (!access.areTwoPeople(approver, order.requester)) {
     const unnamed = [approver, order.requester].filter((identity) => access.person(identity) === undefined)
-    throw new Refused('perhaps-one-person', { accounts: unnamed.join(', '), first: unnamed[0]! })
+    throw new UserError('perhaps-one-person', { accounts: unnamed.join(', '), first: unnamed[0]! })
   }
 }
 
@@ -88,7 +88,7 @@ export async function validApprovals(
   for (const identity of approvedBy) {
     const place = placeIgnoringPools(order, approvedIn?.[identity] ?? order.target)
     const role = await roleNow({ identity, needs, place, within: order.within }, access, clusters)
-    if (holds(role, needs) && access.areTwoPeople(identity, order.requester)) valid.push(identity)
+    if (isRoleAtLeast(role, needs) && access.areTwoPeople(identity, order.requester)) valid.push(identity)
   }
   return valid
 }

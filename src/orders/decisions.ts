@@ -2,13 +2,13 @@
 
 import { CardStage } from '../core/cards/outbox.ts'
 import type { ChangePlan } from '../core/command.ts'
-import { Refused, refuseAll } from '../core/errors.ts'
-import { fill, type Language } from '../core/language.ts'
+import { refuseAll, UserError } from '../core/errors.ts'
+import { interpolate, type Language } from '../core/language.ts'
 import type { Message } from '../core/message.ts'
 import { type Decision, jobIdOf, type Order, type PendingOrder } from '../core/order.ts'
-import type { Words } from '../core/ports.ts'
+import type { Strings } from '../core/ports.ts'
 import type { Access, Identity } from '../core/roles.ts'
-import { moment } from '../core/time.ts'
+import { timestampMarkup } from '../core/time.ts'
 import { argumentFaults } from '../syntax/parse.ts'
 import { isAgreedPlan } from './agreed-plan.ts'
 import {
@@ -33,7 +33,7 @@ import { locateOrder, requireRequesterRole } from './rights.ts'
 /**
  * Takes a click on an order that waits. Of several clicks at once the first counts.
  * @param language of the person who clicked
- * @throws Refused
+ * @throws UserError
  */
 export async function decide(
   click: Click,
@@ -45,7 +45,7 @@ export async function decide(
   const order = { requesterName: services.access.nameOf(stored.order.requester), ...stored.order }
   const pending = { ...stored, order }
 
-  if (!services.catalogue.get(pending.order.path)) throw new Refused('nothing-waits')
+  if (!services.catalogue.get(pending.order.path)) throw new UserError('nothing-waits')
   if (pending.expiresAt < services.now()) return expire(pending, services)
   await checkDecider(click, pending, language, services)
 
@@ -60,26 +60,28 @@ async function expire(pending: PendingOrder, services: DispatchServices): Promis
   if (await services.pendingOrders.remove(pending)) {
     await auditOrder('expired', order, services)
     const title = shortTitle(describeRequest(order).line)
-    await closeCards(pending, services, ({ say }) => ({ title, state: 'warning', text: say.expiredText }))
+    await closeCards(pending, services, ({ common }) => ({ title, state: 'warning', text: common.expiredText }))
   }
 
-  throw new Refused('expired', { line: order.line })
+  throw new UserError('expired', { line: order.line })
 }
 
 /** Ends an order that was cancelled or rejected. Nothing is done, and all its cards say so. */
 async function drop(click: Click, pending: PendingOrder, services: DispatchServices): Promise<void> {
   const { order } = pending
   const isFirstClick = await services.pendingOrders.remove(pending, toDecision(click, services))
-  if (!isFirstClick) throw new Refused('nothing-waits')
+  if (!isFirstClick) throw new UserError('nothing-waits')
 
   const isRejected = click.action === 'reject'
   await auditOrder(isRejected ? 'rejected' : 'dropped', order, services, { ...clickedBy(click), job: jobIdOf(order) })
 
   const who = services.access.nameOf(click.identity)
-  await closeCards(pending, services, ({ say }) => ({
-    title: fill(isRejected ? say.rejectedTitle : say.droppedTitle, { title: shortTitle(describeRequest(order).line) }),
+  await closeCards(pending, services, ({ common }) => ({
+    title: interpolate(isRejected ? common.rejectedTitle : common.droppedTitle, {
+      title: shortTitle(describeRequest(order).line),
+    }),
     state: 'warning',
-    text: fill(isRejected ? say.rejectedText : say.droppedText, { who }),
+    text: interpolate(isRejected ? common.rejectedText : common.droppedText, { who }),
   }))
 }
 
@@ -103,7 +105,7 @@ async function submitForm(click: Click, pending: PendingOrder, services: Dispatc
 
 /** Plans once more: people decide about the plan on the card, and only that one is carried out. */
 async function confirmOrApprove(click: Click, asked: PendingOrder, services: DispatchServices): Promise<void> {
-  if (click.plan !== undefined && click.plan !== asked.plan) throw new Refused('old-plan')
+  if (click.plan !== undefined && click.plan !== asked.plan) throw new UserError('old-plan')
 
   // An approval does not replace the requester's own role.
   await requireRequesterRole(asked.order, services)
@@ -117,10 +119,10 @@ async function confirmOrApprove(click: Click, asked: PendingOrder, services: Dis
   }
 
   if (!isAgreedPlan(plan, pending.plan, order, services)) {
-    await closeCopies(pending, services, (words) => ({
-      title: titleForReaders(plan, order, words, services),
+    await closeCopies(pending, services, (strings) => ({
+      title: titleForReaders(plan, order, strings, services),
       state: 'warning',
-      text: words.say.changedText,
+      text: strings.common.changedText,
     }))
     return askToConfirm(order, plan, services, { after: pending, isChanged: true })
   }
@@ -156,7 +158,7 @@ async function confirm(
   if (mayDecideAlone(order, services)) {
     next.solo = { from: await announceSolo(pending, plan, services), event: click.event }
   }
-  next.expiresAt = (next.solo?.from ?? services.now()) + services.decideWithinMs
+  next.expiresAt = (next.solo?.from ?? services.now()) + services.decisionTimeoutMs
 
   await waitForApproval(next, plan, services)
 }
@@ -175,10 +177,10 @@ async function confirmAgain(
   if (isFirstConfirmation) return askForApproval(pending, plan, services)
 
   if (!mayDecideAlone(order, services)) {
-    throw new Refused('solo-no-more', { who: possibleApprovers(order, services).join(', '), line: order.line })
+    throw new UserError('solo-no-more', { who: possibleApprovers(order, services).join(', '), line: order.line })
   }
   if (services.now() < solo.from) {
-    throw new Refused('solo-too-early', { time: moment(solo.from, order), line: order.line })
+    throw new UserError('solo-too-early', { time: timestampMarkup(solo.from, order), line: order.line })
   }
 
   await auditOrder('confirmed', order, services, {
@@ -207,13 +209,13 @@ async function approve(
 
   // Somebody else has approved, so the requester can no longer decide alone.
   const { solo: _solo, ...rest } = pending
-  const expiresAt = services.now() + services.decideWithinMs
+  const expiresAt = services.now() + services.decisionTimeoutMs
   const next = { ...rest, approvedBy, approvedIn, expiresAt, version: pending.version + 1 }
   await waitForApproval(next, plan, services)
 }
 
 async function waitForApproval(next: PendingOrder, plan: ChangePlan, services: DispatchServices): Promise<void> {
-  if (!(await services.pendingOrders.save(next))) throw new Refused('nothing-waits')
+  if (!(await services.pendingOrders.save(next))) throw new UserError('nothing-waits')
   await askForApproval(next, plan, services)
 }
 
@@ -233,10 +235,10 @@ async function carryOut(
   }
 
   const who = agreement.approvedBy.map((identity) => services.access.nameOf(identity)).join(', ')
-  await closeCopies(pending, services, (words) => ({
-    title: titleForReaders(plan, order, words, services),
+  await closeCopies(pending, services, (strings) => ({
+    title: titleForReaders(plan, order, strings, services),
     state: 'info',
-    text: fill(words.say.approvedBy, { who }),
+    text: interpolate(strings.common.approvedBy, { who }),
   }))
 
   // The order is removed last. A click that is delivered again after a crash finds it and queues the same job id, which is one job.
@@ -247,16 +249,21 @@ async function carryOut(
 async function closeCards(
   pending: PendingOrder,
   services: DispatchServices,
-  messageIn: (words: Words) => Message,
+  messageIn: (strings: Strings) => Message,
 ): Promise<void> {
   const { order } = pending
-  await showChange(order, messageIn(services.words[order.language]), CardStage.decided, services)
+  await showChange(order, messageIn(services.strings[order.language]), CardStage.decided, services)
   await closeCopies(pending, services, messageIn)
 }
 
 /** A plan has its title in one language only. In the other language the typed line stands for it. */
-function titleForReaders(plan: ChangePlan, order: Order, readersWords: Words, { words }: DispatchServices): string {
-  const isOrdersLanguage = readersWords === words[order.language]
+function titleForReaders(
+  plan: ChangePlan,
+  order: Order,
+  readerStrings: Strings,
+  { strings }: DispatchServices,
+): string {
+  const isOrdersLanguage = readerStrings === strings[order.language]
   return isOrdersLanguage ? plan.title : shortTitle(describeRequest(order).line)
 }
 

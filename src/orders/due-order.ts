@@ -1,11 +1,11 @@
 /** Gives an order the time that its `at:` names, and refuses an order that cannot wait for one. */
 import type { Plan } from '../core/command.ts'
-import { Refused } from '../core/errors.ts'
+import { UserError } from '../core/errors.ts'
 import { isForRoot } from '../core/needs.ts'
 import type { Order } from '../core/order.ts'
 import { formatTime } from '../core/time.ts'
 import { findDueMoment, writeDueMoment } from '../core/values/due-moment.ts'
-import { longestTime } from '../core/values/later-time.ts'
+import { maxTimeLength } from '../core/values/later-time.ts'
 import type { JobRequest } from '../core/worker.ts'
 import { findAtObstacle } from '../syntax/at-argument.ts'
 import { writeLine } from '../syntax/write-line.ts'
@@ -14,45 +14,45 @@ import type { DispatchServices } from './events.ts'
 /**
  * The moment that `at:` names for the requester, counted from the time of their message, so that a message which is delivered
  * again means the same one.
- * @throws Refused
+ * @throws UserError
  */
 export function readDueAtMs(given: string, order: Order, services: DispatchServices): number {
   const bare = writeBareLine(order, services)
   const obstacle = findAtObstacle(services.catalogue.commandAt(order.path))
-  if (obstacle) throw new Refused(obstacle, { bare })
-  if (given.length > longestTime)
-    throw new Refused('long-argument', { arg: 'at', length: given.length, most: longestTime })
+  if (obstacle) throw new UserError(obstacle, { bare })
+  if (given.length > maxTimeLength)
+    throw new UserError('long-argument', { arg: 'at', length: given.length, most: maxTimeLength })
 
   const due = findDueMoment(given, order.askedAt, order)
   switch (due.kind) {
     case 'due':
       return due.atMs
     case 'past':
-      throw new Refused('at-past', { given, time: formatTime(order.askedAt, order) })
+      throw new UserError('at-past', { given, time: formatTime(order.askedAt, order) })
     case 'skipped':
-      throw new Refused('at-skipped', { given, tz: order.tz, bare, next: writeDueMoment(due.nextMs, order.tz) })
+      throw new UserError('at-skipped', { given, tz: order.tz, bare, next: writeDueMoment(due.nextMs, order.tz) })
     case 'too-far':
-      throw new Refused('at-too-far', { given })
+      throw new UserError('at-too-far', { given })
     case 'day-alone':
-      throw new Refused('at-day-alone', { given })
+      throw new UserError('at-day-alone', { given })
     case 'unreadable':
-      throw new Refused('at-unreadable', { given })
+      throw new UserError('at-unreadable', { given })
   }
 }
 
 /**
  * Only a job that needs nobody can wait. Once its time has come, an order is planned as any other.
- * @throws Refused
+ * @throws UserError
  */
 export async function refuseUnlessItCanWait(order: Order, plan: Plan, services: DispatchServices): Promise<void> {
   if (order.dueAtMs === undefined || order.dueAtMs <= services.now()) return
 
   const bare = writeBareLine(order, services)
-  if (plan.kind === 'answer') throw new Refused('at-nothing-to-do', { bare, answer: plan.answer.title })
-  if (plan.kind === 'act') throw new Refused('at-acts-at-once', { bare })
+  if (plan.kind === 'answer') throw new UserError('at-nothing-to-do', { bare, answer: plan.answer.title })
+  if (plan.kind === 'act') throw new UserError('at-acts-at-once', { bare })
 
   const asksForRootPassword = isForRoot(plan.job) && !(await services.hasRootWorker(order.cluster))
-  if (asksForRootPassword || needsPerson(plan.job)) throw new Refused('at-needs-person', { bare })
+  if (asksForRootPassword || needsPerson(plan.job)) throw new UserError('at-needs-person', { bare })
 }
 
 const needsPerson = ({ worker, payload }: JobRequest): boolean =>

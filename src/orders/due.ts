@@ -2,10 +2,10 @@
 
 import { CardStage } from '../core/cards/outbox.ts'
 import type { RunPlan } from '../core/command.ts'
-import { Refused } from '../core/errors.ts'
-import { fill } from '../core/language.ts'
+import { UserError } from '../core/errors.ts'
+import { interpolate } from '../core/language.ts'
 import type { Order, OrderedJob } from '../core/order.ts'
-import { moment } from '../core/time.ts'
+import { timestampMarkup } from '../core/time.ts'
 import { hasSameEssentials, isAgreedPlan, listChangedEssentials } from './agreed-plan.ts'
 import { approvalsNeeded, askToConfirm, mayDecideAlone } from './approvals.ts'
 import type { DispatchServices } from './events.ts'
@@ -17,7 +17,7 @@ import { formatDueTime, isLate, maxLateMinutes } from './schedule.ts'
 import { scheduleTexts } from './schedule-texts.ts'
 
 /** A question from Friday night can still be answered on Monday. */
-const answerWithinMs = 72 * 3600_000
+const answerTimeoutMs = 72 * 3600_000
 
 export type DueJob = OrderedJob & { dueAtMs: number }
 
@@ -54,7 +54,7 @@ export async function planOnAgreedNode(job: DueJob, services: DispatchServices):
   if (!createsGuest || !('node' in args.shape) || job.values.node !== undefined) return undefined
 
   const plan = await planOrder({ ...job, values: { ...job.values, node: job.node } }, services).catch((error) => {
-    if (error instanceof Refused) return undefined
+    if (error instanceof UserError) return undefined
     throw error
   })
   if (plan?.kind !== 'run') return undefined
@@ -82,12 +82,18 @@ export async function askWhenDue(
   const texts = scheduleTexts[job.language]
   const nowMs = services.now()
   const asked: Order = { ...order, card: questionCardOf(job, services), run: 0, askedAt: nowMs }
-  const expiresAt = nowMs + answerWithinMs
+  const expiresAt = nowMs + answerTimeoutMs
 
-  let reason = fill(texts.obstacles[obstacle], { time: formatDueTime(job.dueAtMs, job), minutes: maxLateMinutes })
+  let reason = interpolate(texts.obstacles[obstacle], {
+    time: formatDueTime(job.dueAtMs, job),
+    minutes: maxLateMinutes,
+  })
   const changes = obstacle === 'changed' ? listChanges(job, plan, services) : []
-  if (changes.length > 0) reason += ` ${fill(texts.changes, { changes: changes.join(', ') })}`
-  const offer = fill(texts.confirmNow, { asker: describeRequest(job).by, until: moment(expiresAt, job) })
+  if (changes.length > 0) reason += ` ${interpolate(texts.changes, { changes: changes.join(', ') })}`
+  const offer = interpolate(texts.confirmNow, {
+    asker: describeRequest(job).by,
+    until: timestampMarkup(expiresAt, job),
+  })
 
   await auditOrder('asked', asked, services, { changePlan: plan })
   await askToConfirm(asked, plan, services, { question: { text: `${reason}\n${offer}`, expiresAt } })
@@ -99,7 +105,7 @@ function listChanges(job: DueJob, plan: RunPlan, services: DispatchServices): st
   const essentials = listChangedEssentials(job, plan, services)
   if (essentials.length > 0) return essentials
 
-  const fields = planFields(plan, services.words[job.language])
+  const fields = planFields(plan, services.strings[job.language])
   const changed = fields.filter(({ name, value }) => !job.shows.some((old) => old.name === name && old.value === value))
   return [...new Set(changed.map(({ name }) => name))]
 }
@@ -107,7 +113,7 @@ function listChanges(job: DueJob, plan: RunPlan, services: DispatchServices): st
 /** Closes the card of the job, and notifies its requester of the question. */
 export async function pointToQuestion(job: DueJob, services: DispatchServices): Promise<void> {
   const { notRunTitle, askedAgain } = scheduleTexts[job.language]
-  const title = fill(notRunTitle, { title: job.title })
+  const title = interpolate(notRunTitle, { title: job.title })
   await showChange(job, { title, state: 'warning', text: askedAgain, job: job.id }, CardStage.final, services)
   await notifyOfDueQuestion({ ...job, card: questionCardOf(job, services) }, job.title, services.outbox)
 }

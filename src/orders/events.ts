@@ -1,14 +1,14 @@
 import type { AuditEntry, WriteAudit } from '../core/audit.ts'
 import type { Card, Outbox } from '../core/cards/outbox.ts'
 import type { ApprovalClass, ChangePlan } from '../core/command.ts'
-import type { Refused, Unavailable } from '../core/errors.ts'
+import type { Unavailable, UserError } from '../core/errors.ts'
 import type { Language, Locale } from '../core/language.ts'
 import type { ActionId, Target } from '../core/message.ts'
 import type { Enqueue, Order, PendingOrders } from '../core/order.ts'
 import type { ProxmoxPort } from '../core/ports.ts'
 import type { Identity } from '../core/roles.ts'
 import type { Services } from '../core/services.ts'
-import type { OwnWords } from '../syntax/refusal.ts'
+import type { OwnErrors } from '../syntax/refusal.ts'
 import type { Alerts } from './alerts.ts'
 
 /** Something a person typed. */
@@ -55,7 +55,7 @@ export interface CardClick {
 }
 
 /** Finds what a click does, if the card belongs to the feature that provides this function. */
-export type CardClicks = (clicked: Click, asker: Locale, services: DispatchServices) => Promise<CardClick | undefined>
+export type CardClicks = (clicked: Click, caller: Locale, services: DispatchServices) => Promise<CardClick | undefined>
 
 /** What `Dispatch` needs: the services of commands, and the stores for cards, jobs and decisions. */
 export interface DispatchServices extends Services {
@@ -91,14 +91,14 @@ export interface DispatchServices extends Services {
   /** A requester whom nobody could approve may confirm again after this time. Absent: never. */
   soloMs?: number | undefined
   /** Translates an error of a client, such as the one for Proxmox. An error that it does not know is a bug in Quorum. */
-  explain(error: unknown): Refused | Unavailable | undefined
+  explain(error: unknown): UserError | Unavailable | undefined
   /** Other words for the error, if its cluster does not answer because it was shut down. */
-  explainOutage(error: Refused | Unavailable, locale: Locale): Promise<OwnWords>
+  explainOutage(error: UserError | Unavailable, locale: Locale): Promise<OwnErrors>
   /** Logs a bug and returns the id to find it in the log. */
   report(error: unknown, about: Record<string, unknown>): string
   hash(value: unknown): string
   now(): number
   defaultTz: string
   /** Milliseconds that a confirmation or approval stays open. */
-  decideWithinMs: number
+  decisionTimeoutMs: number
 }

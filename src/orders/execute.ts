@@ -23,7 +23,7 @@ import { refuseUnseenApproval } from './unseen-approval.ts'
 /**
  * Does what an order asks for, as far as that is possible now: opens a form if arguments are missing, else plans it and goes
  * on with the plan.
- * @throws Refused
+ * @throws UserError
  */
 export async function executeOrder(order: Order, services: DispatchServices): Promise<void> {
   const command = services.catalogue.commandAt(order.path)
@@ -74,7 +74,7 @@ export async function followPlan(
     return showAnswer(addressed, await withLead({ state: 'info', ...message }, order, services), services, form)
   }
   if (order.explain)
-    return showAnswer(order, explainedCard(order, plan, services.words[order.language]), services, form)
+    return showAnswer(order, explainedCard(order, plan, services.strings[order.language]), services, form)
 
   if (form && order.seen) await requireSameGuests(services.clusters.get(order.cluster), order.seen)
 
@@ -161,7 +161,7 @@ export async function startJob(
 
   // The card comes first: after a crash in between, the chat sends the line again and the job is queued then. In the opposite
   // order the card could be missing for good.
-  const card = describeQueuedJob(job, services.words[order.language], services.now())
+  const card = describeQueuedJob(job, services.strings[order.language], services.now())
   await showChange(order, card, CardStage.queued, services)
 
   await services.enqueue(job)
@@ -178,7 +178,7 @@ async function prepareJob(
   const nodeNowSeconds = await readPlanClock(order, plan, services)
   const guests = await readPlannedGuests(order, plan.job, services)
 
-  const fields: Field[] = [...dueFields(order), ...planFields(plan, services.words[order.language])]
+  const fields: Field[] = [...dueFields(order), ...planFields(plan, services.strings[order.language])]
   if (agreement) fields.push(agreementField(agreement, order, services))
 
   const job: OrderedJob = {

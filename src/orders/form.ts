@@ -1,8 +1,8 @@
 import type { z } from 'zod'
 import type { Command } from '../core/command.ts'
-import { Refused } from '../core/errors.ts'
+import { UserError } from '../core/errors.ts'
 import { findGuest } from '../core/guests/find.ts'
-import { fill, type Language } from '../core/language.ts'
+import { interpolate, type Language } from '../core/language.ts'
 import type { FormField, Message } from '../core/message.ts'
 import { bestEffort } from '../core/observed.ts'
 import type { Order } from '../core/order.ts'
@@ -40,18 +40,18 @@ export function describeMissing(
 ): string {
   const command = spellLine(path, language, services.catalogue)
   const missing = names.map((name) => spellKey(name, language)).join(', ')
-  return fill(services.words[language].say.formText, { command, missing })
+  return interpolate(services.strings[language].common.formText, { command, missing })
 }
 
 /** The card with the form of an order's command; each fault is shown at its field. */
 export async function formCard(
   order: Order,
   services: DispatchServices,
-  { text, faults }: { text?: string; faults: readonly Refused[] },
+  { text, faults }: { text?: string; faults: readonly UserError[] },
 ): Promise<Message> {
   const { path, cluster, language, values } = order
   const command = services.catalogue.commandAt(path)
-  const words = services.words[language]
+  const strings = services.strings[language]
   const { pools } = await requesterRights(order, services)
   const proxmox = command.cluster === false ? undefined : limitToPools(services.clusters.get(cluster), pools)
 
@@ -60,16 +60,16 @@ export async function formCard(
     state: 'waiting',
     form: { id: order.card, fields: await buildFormFields(command, values, language, proxmox) },
     actions: [
-      { id: 'form.submit', label: words.actions['form.submit'], style: 'primary' },
-      { id: 'form.cancel', label: words.actions['form.cancel'] },
+      { id: 'form.submit', label: strings.actions['form.submit'], style: 'primary' },
+      { id: 'form.cancel', label: strings.actions['form.cancel'] },
     ],
   }
   if (text !== undefined) card.text = text
 
   const [first, ...others] = faults
   if (first) {
-    const refusal = new Refused(first.code, first.values, { others })
-    card.error = toMessageError(words, command.text[language].refusals, refusal, { command: path })
+    const refusal = new UserError(first.code, first.values, { others })
+    card.error = toMessageError(strings, command.text[language].errors, refusal, { command: path })
   }
   return card
 }

@@ -1,11 +1,11 @@
 /** Finds jobs for the people who may see them, and takes the clicks on a job's card. */
 import { CardStage } from '../core/cards/outbox.ts'
-import type { Asker } from '../core/command.ts'
-import { Refused } from '../core/errors.ts'
+import type { Caller } from '../core/command.ts'
+import { UserError } from '../core/errors.ts'
 import { matchJobId, withJobPrefix } from '../core/job-id.ts'
-import { fill, type Language } from '../core/language.ts'
+import { interpolate, type Language } from '../core/language.ts'
 import type { Message, Target } from '../core/message.ts'
-import { holds, type Role } from '../core/roles.ts'
+import { isRoleAtLeast, type Role } from '../core/roles.ts'
 import type { Services } from '../core/services.ts'
 import type { JobView } from '../core/worker.ts'
 import type { CardClicks, Click, DispatchServices } from './events.ts'
@@ -13,49 +13,49 @@ import { placeOf, requireRole } from './rights.ts'
 
 interface Lookup {
   services: Services
-  asker: Asker
+  caller: Caller
   channel: Target
 }
 
 /** The jobs that the asker may look at: a role is held per cluster and pool, and jobs run in several. */
-export async function visibleJobs({ services, asker, channel }: Lookup, jobs: readonly JobView[]): Promise<JobView[]> {
-  const roles = await Promise.all(jobs.map((job) => services.access.roleOf(asker.identity, placeOf(job, channel))))
-  return jobs.filter((_, i) => holds(roles[i], 'viewer'))
+export async function visibleJobs({ services, caller, channel }: Lookup, jobs: readonly JobView[]): Promise<JobView[]> {
+  const roles = await Promise.all(jobs.map((job) => services.access.roleOf(caller.identity, placeOf(job, channel))))
+  return jobs.filter((_, i) => isRoleAtLeast(roles[i], 'viewer'))
 }
 
 /** All of them, soonest first: people who may see only some must find theirs. */
 export const listScheduledJobs = (jobs: Services['jobs']): Promise<JobView[]> =>
-  jobs.list({ scheduled: true, most: Number.POSITIVE_INFINITY })
+  jobs.list({ scheduled: true, limit: Number.POSITIVE_INFINITY })
 
 const maxSearchedJobs = 100
 const maxNamedIds = 5
 
 /**
  * Finds a job by its id, in full or as cards show it, or by the beginning of its id; without any, the newest.
- * @throws Refused `unknown-job`, `ambiguous-id`
+ * @throws UserError `unknown-job`, `ambiguous-id`
  */
 export async function findJob(lookup: Lookup, given: string | undefined): Promise<JobView> {
   const { jobs } = lookup.services
   if (given === undefined) {
-    const [recent] = await visibleJobs(lookup, await jobs.list({ most: maxSearchedJobs }))
+    const [recent] = await visibleJobs(lookup, await jobs.list({ limit: maxSearchedJobs }))
     const scheduled = await visibleJobs(lookup, await listScheduledJobs(jobs))
     const newest = scheduled.reduce((a, b) => (a && a.createdAt > b.createdAt ? a : b), recent)
-    if (!newest) throw new Refused('unknown-job', { given: '' })
+    if (!newest) throw new UserError('unknown-job', { given: '' })
     return newest
   }
 
   const exact = await jobs.get(withJobPrefix(given))
   const candidates = await visibleJobs(lookup, exact ? [exact] : await listRecentAndOpen(jobs))
   const job = chooseById(candidates, given, 'job list')
-  if (!job) throw new Refused('unknown-job', { given })
+  if (!job) throw new UserError('unknown-job', { given })
   return job
 }
 
 /** A job that has run for long or waits for its time is found, however many came after it. */
 async function listRecentAndOpen(jobs: Services['jobs']): Promise<JobView[]> {
   const lists = await Promise.all([
-    jobs.list({ most: maxSearchedJobs }),
-    jobs.list({ live: true, most: maxSearchedJobs }),
+    jobs.list({ limit: maxSearchedJobs }),
+    jobs.list({ live: true, limit: maxSearchedJobs }),
     listScheduledJobs(jobs),
   ])
   return [...new Map(lists.flat().map((job) => [job.id, job])).values()]
@@ -64,7 +64,7 @@ async function listRecentAndOpen(jobs: Services['jobs']): Promise<JobView[]> {
 /**
  * The job or drill that `given` means, if there is one.
  * @param list the command that lists them
- * @throws Refused `ambiguous-id`
+ * @throws UserError `ambiguous-id`
  */
 export function chooseById<T extends { id: string }>(
   candidates: readonly T[],
@@ -74,13 +74,13 @@ export function chooseById<T extends { id: string }>(
   const matches = matchJobId(candidates, given)
   if (matches.length <= 1) return matches[0]
   const ids = matches.slice(0, maxNamedIds).map(({ id }) => id)
-  throw new Refused('ambiguous-id', { given, ids: ids.join(', '), list })
+  throw new UserError('ambiguous-id', { given, ids: ids.join(', '), list })
 }
 
-/** @throws Refused `not-allowed` unless the asker is an operator where the job runs */
-export async function mayChange({ services, asker, channel }: Lookup, job: JobView, command: string): Promise<void> {
+/** @throws UserError `not-allowed` unless the asker is an operator where the job runs */
+export async function mayChange({ services, caller, channel }: Lookup, job: JobView, command: string): Promise<void> {
   const place = placeOf(job, channel)
-  const { identity, language } = asker
+  const { identity, language } = caller
   const role = await services.access.roleOf(identity, place)
   requireRole(role, { command, needs: 'operator', identity, place, language }, services)
 }
@@ -110,12 +110,12 @@ export const jobClicks: CardClicks = async (clicked, { language }, services) => 
 
 async function retryJob({ id }: JobView, { identity, event }: Click, { jobs }: Services): Promise<void> {
   const newJob = await jobs.retry(id, identity, event)
-  if (!newJob) throw new Refused('not-ended', { job: id })
+  if (!newJob) throw new UserError('not-ended', { job: id })
 }
 
 async function cancelJob({ id }: JobView, { identity }: Click, { jobs }: Services): Promise<void> {
   const result = await jobs.cancel(id, identity)
-  if (result === 'ended') throw new Refused('already-ended', { job: id })
+  if (result === 'ended') throw new UserError('already-ended', { job: id })
 }
 
 /** Shows the newest 200 lines of the job's tasks in the thread of its card. */
@@ -123,14 +123,14 @@ async function showLog(
   { id, title }: JobView,
   { event, card: thread, target }: Click,
   language: Language,
-  { jobs, words, hash, outbox }: DispatchServices,
+  { jobs, strings, hash, outbox }: DispatchServices,
 ): Promise<void> {
-  const { say } = words[language]
+  const { common } = strings[language]
   const log = await jobs.log(id, 200)
 
-  const message: Message = { title: fill(say.logTitle, { title }), state: 'info', job: id, thread }
+  const message: Message = { title: interpolate(common.logTitle, { title }), state: 'info', job: id, thread }
   if (log.length > 0) message.log = log
-  else message.text = say.logEmpty
+  else message.text = common.logEmpty
 
   await outbox.put({ key: `r-${hash(event)}`, target, thread, message, language, order: CardStage.final })
 }

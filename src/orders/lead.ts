@@ -5,7 +5,7 @@
  * cluster does not answer, and on the question which of several clusters is meant.
  */
 import type { Card } from '../core/cards/outbox.ts'
-import { Refused } from '../core/errors.ts'
+import { UserError } from '../core/errors.ts'
 import type { Locale } from '../core/language.ts'
 import { commandButton, type Message } from '../core/message.ts'
 import { bestEffort } from '../core/observed.ts'
@@ -29,7 +29,7 @@ export async function withLeadsOnError(
   const tryOrder = (text: string): Promise<Order | undefined> =>
     bestEffort(readOrder({ ...typed, text }, locale, services), 'somebody who may not ask learns nothing')
 
-  const lacksCluster = error instanceof Refused && error.code === 'which-cluster'
+  const lacksCluster = error instanceof UserError && error.code === 'which-cluster'
   if (!lacksCluster) {
     const order = await tryOrder(typed.text)
     if (!order) return answer

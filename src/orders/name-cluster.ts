@@ -5,7 +5,7 @@ import type { Order } from '../core/order.ts'
 import type { Services } from '../core/services.ts'
 
 type Subject = Pick<Order, 'cluster' | 'language'>
-type Naming = Pick<Services, 'clusterNames' | 'words'>
+type Naming = Pick<Services, 'clusterNames' | 'strings'>
 
 const needsName = (cluster: string, clusterNames: readonly string[]): boolean =>
   cluster !== '' && clusterNames.length > 1
@@ -17,14 +17,14 @@ export const nameClusterInTitle = (title: string, cluster: string, clusterNames:
 export function nameClusterInFields(
   fields: readonly Field[],
   { cluster, language }: Subject,
-  { clusterNames, words }: Naming,
+  { clusterNames, strings }: Naming,
 ): Field[] {
-  const field = { name: words[language].labels.cluster, value: cluster }
+  const field = { name: strings[language].labels.cluster, value: cluster }
   const isNamed = fields.some(({ name, value }) => name === field.name && value === cluster)
   return needsName(cluster, clusterNames) && !isNamed ? [field, ...fields] : [...fields]
 }
 
 export function nameClusterInPlan(plan: Plan, order: Subject, services: Naming): Plan {
   if (plan.kind === 'answer' || !needsName(order.cluster, services.clusterNames)) return plan
-  return { ...plan, shows: nameClusterInFields(plan.shows, order, services) }
+  return { ...plan, fields: nameClusterInFields(plan.fields, order, services) }
 }

@@ -1,5 +1,5 @@
 import { type Card, CardStage, type Outbox } from '../core/cards/outbox.ts'
-import { type Bilingual, fill } from '../core/language.ts'
+import { type Bilingual, interpolate } from '../core/language.ts'
 import { commandButton, type Message, type Target } from '../core/message.ts'
 import type { Order, OrderedJob } from '../core/order.ts'
 import type { Identity } from '../core/roles.ts'
@@ -76,8 +76,8 @@ export async function notifyApprovers(
       people.push(account)
     }
 
-    const asker = describeRequest(order).by
-    const request = fill(texts[order.language].approve, { asker, title })
+    const caller = describeRequest(order).by
+    const request = interpolate(texts[order.language].approve, { asker: caller, title })
     const message: Message = { title: nameClusterInTitle(request, order.cluster, clusterNames), state: 'info' }
     await notify(order, { reason: `approve-${planHash}`, people, message }, outbox)
   }
@@ -85,12 +85,15 @@ export async function notifyApprovers(
 
 /** Notifies the requester that their job has not begun, since its plan is no longer the one that they confirmed. */
 export function notifyOfChangedPlan(order: Order, title: string, outbox: Outbox): Promise<void> {
-  const message: Message = { title: fill(texts[order.language].confirmAgain, { title }), state: 'info' }
+  const message: Message = { title: interpolate(texts[order.language].confirmAgain, { title }), state: 'info' }
   return notify(order, { reason: `changed-${order.run}`, people: [order.requester], message }, outbox)
 }
 
 export function notifyOfDueQuestion(order: Order, title: string, outbox: Outbox): Promise<void> {
-  const message: Message = { title: fill(scheduleTexts[order.language].needsConfirmation, { title }), state: 'info' }
+  const message: Message = {
+    title: interpolate(scheduleTexts[order.language].needsConfirmation, { title }),
+    state: 'info',
+  }
   return notify(order, { reason: 'due', people: [order.requester], message }, outbox)
 }
 
@@ -102,7 +105,7 @@ async function showDueNote(job: OrderedJob, message: Message, stage: number, out
   if (dueAtMs === undefined) return
 
   const { wasScheduled, showJob } = scheduleTexts[language]
-  const sentences = [message.text, fill(wasScheduled, { time: formatDueTime(dueAtMs, job) })]
+  const sentences = [message.text, interpolate(wasScheduled, { time: formatDueTime(dueAtMs, job) })]
   const note: Message = {
     ...message,
     text: sentences.filter(Boolean).join('\n'),
@@ -120,7 +123,7 @@ async function showDueNote(job: OrderedJob, message: Message, stage: number, out
 
 /** Says that a scheduled job has started. It does nothing for any other. */
 export function announceDueStart(job: OrderedJob, outbox: Outbox): Promise<void> {
-  const title = fill(scheduleTexts[job.language].startedTitle, { title: job.title })
+  const title = interpolate(scheduleTexts[job.language].startedTitle, { title: job.title })
   return showDueNote(job, { title, state: 'info' }, CardStage.running, outbox)
 }
 
@@ -128,7 +131,7 @@ export function announceDueStart(job: OrderedJob, outbox: Outbox): Promise<void>
 export async function notifyOfResult(job: OrderedJob, result: Message, outbox: Outbox): Promise<void> {
   const { title, state, error } = result
   const message: Message = { title, state }
-  if (state === 'failed') message.title = fill(texts[job.language].failed, { title })
+  if (state === 'failed') message.title = interpolate(texts[job.language].failed, { title })
   if (error) message.text = error.says
 
   await showDueNote(job, { ...message, text: message.text ?? result.text ?? '' }, CardStage.final, outbox)

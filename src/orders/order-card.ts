@@ -1,10 +1,10 @@
 import { type Card, CardStage, stageOf } from '../core/cards/outbox.ts'
 import type { ChangePlan } from '../core/command.ts'
 import { dateButtons } from '../core/guests/guest-identity.ts'
-import { fill, type Language } from '../core/language.ts'
+import { interpolate, type Language } from '../core/language.ts'
 import type { Field, Message } from '../core/message.ts'
 import type { Approved, Order, PendingOrder } from '../core/order.ts'
-import type { Words } from '../core/ports.ts'
+import type { Strings } from '../core/ports.ts'
 import type { Services } from '../core/services.ts'
 import type { DispatchServices } from './events.ts'
 import { describeRequest } from './request.ts'
@@ -54,23 +54,23 @@ export const shortTitle = (text: string): string => {
 }
 
 /** The plan's values, then its warnings. */
-export const planFields = ({ shows, warnings }: ChangePlan, { say }: Words): Field[] => [
-  ...shows,
-  ...warnings.map((value): Field => ({ name: say.warning, value, tone: 'warning' })),
+export const planFields = ({ fields, warnings }: ChangePlan, { common }: Strings): Field[] => [
+  ...fields,
+  ...warnings.map((value): Field => ({ name: common.warning, value, tone: 'warning' })),
 ]
 
 /** The card for `--explain`: the plan, and how to do the same by hand. */
-export function explainedCard(order: Order, plan: ChangePlan, words: Words): Message {
-  const { say } = words
+export function explainedCard(order: Order, plan: ChangePlan, strings: Strings): Message {
+  const { common } = strings
   const byHand = [
-    { name: say.byShell, value: plan.explain.shell.join('\n') },
-    { name: say.byClicks, value: plan.explain.clicks.map((click, i) => `${i + 1}. ${click}`).join('\n') },
+    { name: common.byShell, value: plan.explain.shell.join('\n') },
+    { name: common.byClicks, value: plan.explain.clicks.map((click, i) => `${i + 1}. ${click}`).join('\n') },
   ]
   return {
-    title: fill(say.wouldRun, { title: plan.title }),
+    title: interpolate(common.wouldRun, { title: plan.title }),
     state: 'info',
-    text: say.explainText,
-    fields: [...dueFields(order), ...planFields(plan, words), ...byHand].filter(({ value }) => value !== ''),
+    text: common.explainText,
+    fields: [...dueFields(order), ...planFields(plan, strings), ...byHand].filter(({ value }) => value !== ''),
   }
 }
 
@@ -84,29 +84,29 @@ export interface Agreement extends Approved {
 export function agreementField(
   { approvedBy, isAlone }: Agreement,
   { requester, language }: { requester: string; language: Language },
-  { access, words }: Services,
+  { access, strings }: Services,
 ): Field {
-  const { say } = words[language]
+  const { common } = strings[language]
   if (approvedBy.length > 0) {
     const who = approvedBy.map((identity) => access.nameOf(identity)).join(', ')
-    return { name: say.decision, value: fill(say.approvedBy, { who }) }
+    return { name: common.decision, value: interpolate(common.approvedBy, { who }) }
   }
 
-  const text = isAlone ? say.soloConfirmed : say.confirmedBy
-  return { name: say.decision, value: fill(text, { who: access.nameOf(requester) }) }
+  const text = isAlone ? common.soloConfirmed : common.confirmedBy
+  return { name: common.decision, value: interpolate(text, { who: access.nameOf(requester) }) }
 }
 
 /** An order that now waits for a click. `before`: the question that this one replaces. */
 export const waitingFor = (
   kind: PendingOrder['kind'],
   order: Order,
-  { now, decideWithinMs }: DispatchServices,
+  { now, decisionTimeoutMs }: DispatchServices,
   before?: PendingOrder,
 ): PendingOrder => ({
   kind,
   order,
   approvedBy: [],
-  expiresAt: now() + decideWithinMs,
+  expiresAt: now() + decisionTimeoutMs,
   version: (before?.version ?? 0) + 1,
 })
 

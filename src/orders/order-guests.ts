@@ -70,7 +70,7 @@ export function pinGuest(order: Order, { vmids }: SeenGuests, services: Dispatch
   return { ...order, values: { ...order.values, [name]: String(vmids[0]) } }
 }
 
-/** Prepares an order that has waited for people for being planned again. @throws Refused as `requireSameGuests` */
+/** Prepares an order that has waited for people for being planned again. @throws UserError as `requireSameGuests` */
 export async function checkWaitingOrder(order: Order, services: DispatchServices): Promise<Order> {
   if (!order.seen) return order
 
@@ -80,7 +80,7 @@ export async function checkWaitingOrder(order: Order, services: DispatchServices
 
 /**
  * Binds the order of a button to the guests that its card was about. A button for several guests acts on those that are left.
- * @throws Refused as `requireSameGuests`
+ * @throws UserError as `requireSameGuests`
  */
 export async function bindToSeenGuests(order: Order, atSeconds: number, services: DispatchServices): Promise<Order> {
   const vmids = await readNamedVmids(order, services)

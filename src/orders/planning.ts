@@ -5,11 +5,11 @@ import { Unavailable } from '../core/errors.ts'
 import { type HiddenList, judgesWholeLists, noteHiddenLists, withHiddenLists } from '../core/evidence/hidden-lists.ts'
 import { withCurrentGuests } from '../core/guests/current-guests.ts'
 import { retryWithCurrentNames } from '../core/guests/renamed-guests.ts'
-import { fill } from '../core/language.ts'
+import { interpolate } from '../core/language.ts'
 import type { Field } from '../core/message.ts'
 import { withField } from '../core/message.ts'
 import { noNode, type Order } from '../core/order.ts'
-import type { ProxmoxPort, Words } from '../core/ports.ts'
+import type { ProxmoxPort, Strings } from '../core/ports.ts'
 import { steadyNow } from '../core/time.ts'
 import { convertArguments } from '../syntax/parse.ts'
 import { refuseUnlessItCanWait } from './due-order.ts'
@@ -25,13 +25,13 @@ const progressAfterMs = 1200
 
 /**
  * Asks the command what the order would do. This only reads the cluster.
- * @throws Refused
+ * @throws UserError
  */
 export async function planOrder(order: Order, services: DispatchServices): Promise<Plan> {
   const { path, cluster, language } = order
   const command = services.catalogue.commandAt(path)
   const { role, pools } = await requesterRights(order, services)
-  const words = command.text[language].words as Record<string, string> | undefined
+  const strings = command.text[language].strings as Record<string, string> | undefined
   const signal = AbortSignal.timeout(planTimeoutMs)
 
   const planWith = async (proxmox?: ProxmoxPort): Promise<Plan> => {
@@ -42,12 +42,12 @@ export async function planOrder(order: Order, services: DispatchServices): Promi
       // A command that concerns no cluster gets no client, and uses none.
       proxmox: visibleCluster as ProxmoxPort,
       cluster,
-      asker: { identity: order.requester, role, pools, language, tz: order.tz },
+      caller: { identity: order.requester, role, pools, language, tz: order.tz },
       channel: order.target,
       thread: order.thread,
       isForLater: isBeforeDue(order, services.now()),
       path,
-      say: (key, values) => fill(words?.[key] ?? `{${key}}`, values),
+      translate: (key, values) => interpolate(strings?.[key] ?? `{${key}}`, values),
       services: services.entriesOf && cluster !== '' ? { ...services, ...services.entriesOf(cluster) } : services,
       signal,
     })
@@ -75,12 +75,16 @@ export async function planOrder(order: Order, services: DispatchServices): Promi
 
   const viewpoint = client?.nodeReadWithoutQuorum?.(beganAtMs)
   if (plan.kind !== 'answer' || viewpoint === undefined) return nameClusterInPlan(plan, order, services)
-  return { ...plan, answer: withViewpoint(plan.answer, viewpoint, services.words[language]) }
+  return { ...plan, answer: withViewpoint(plan.answer, viewpoint, services.strings[language]) }
 }
 
 /** A node without quorum calls every node that it does not reach offline, so the card says whose word that is. */
-function withViewpoint(card: Answer, node: string, { say }: Words): Answer {
-  const field: Field = { name: say.viewpoint, value: fill(say.viewpointWithoutQuorum, { node }), tone: 'warning' }
+function withViewpoint(card: Answer, node: string, { common }: Strings): Answer {
+  const field: Field = {
+    name: common.viewpoint,
+    value: interpolate(common.viewpointWithoutQuorum, { node }),
+    tone: 'warning',
+  }
   return withField(card, field)
 }
 
@@ -99,9 +103,9 @@ export async function planForReaders(order: Order, services: DispatchServices): 
 
 /** Says on the card that the cluster is being read if `work` takes longer than a moment. */
 export async function withProgress<T>(order: Order, services: DispatchServices, work: () => Promise<T>): Promise<T> {
-  const { say } = services.words[order.language]
+  const { common } = services.strings[order.language]
   const timer = setTimeout(() => {
-    const text = fill(say.reading, { cluster: order.cluster })
+    const text = interpolate(common.reading, { cluster: order.cluster })
     withLead({ title: shortTitle(order.line), state: 'running', text }, order, services)
       .then((message) => showOnCard(order, { ...message, state: 'running' }, CardStage.interim, services))
       .catch((error) => services.report(error, { card: order.card }))
@@ -140,7 +144,7 @@ export async function auditOrder(
 ): Promise<void> {
   const { requester: who, target, cluster, card, path, line } = order
   const { changePlan: plan, ...entry } = details
-  const planned = plan && { title: plan.title, hash: planHash(order, plan, services), fields: plan.shows }
+  const planned = plan && { title: plan.title, hash: planHash(order, plan, services), fields: plan.fields }
 
   await services.audit({ kind, who, target, cluster: cluster || undefined, card, path, line, plan: planned, ...entry })
 }

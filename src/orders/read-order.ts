@@ -1,5 +1,5 @@
-import { Refused } from '../core/errors.ts'
-import { type Language, type Locale, spoken } from '../core/language.ts'
+import { UserError } from '../core/errors.ts'
+import { type Language, type Locale, pickLanguage } from '../core/language.ts'
 import type { Target } from '../core/message.ts'
 import { bestEffort } from '../core/observed.ts'
 import type { Order } from '../core/order.ts'
@@ -16,7 +16,7 @@ import { placeOf, requireRole, rightsFor } from './rights.ts'
 
 /**
  * Turns a typed line into an order: finds its command, its arguments and its cluster, and checks the person's role.
- * @throws Refused
+ * @throws UserError
  */
 export async function readOrder(typed: TypedLine, locale: Locale, services: DispatchServices): Promise<Order> {
   const { identity, target, text, thread } = typed
@@ -73,7 +73,7 @@ export async function readLocale(
 ): Promise<Locale> {
   const person = access.person(identity)
   const chosen = await bestEffort(preferences.language(identity), 'another language will do')
-  const language = chosen ?? person?.language ?? spoken(...locales) ?? channels.languageOf(target) ?? 'en'
+  const language = chosen ?? person?.language ?? pickLanguage(...locales) ?? channels.languageOf(target) ?? 'en'
   return { language, tz: person?.tz ?? defaultTz }
 }
 
@@ -89,25 +89,25 @@ export interface ReadLine {
 
 /**
  * Finds the command that a line orders exactly. A group alone is read as `help GROUP`.
- * @throws Refused `empty`, `unknown-command`, `unknown-command-in-group`
+ * @throws UserError `empty`, `unknown-command`, `unknown-command-in-group`
  */
 export function readLine(text: string, catalogue: Catalogue): ReadLine {
   refuseLongLine(text)
   const tokens = tokenize(unwrapLine(text).replace(/^\/(?=\S)/, ''))
   const [first, second] = tokens
-  if (!first) throw new Refused('empty')
+  if (!first) throw new UserError('empty')
 
   const found = catalogue.findExact(tokens)
   if (found) return found
 
   const group = catalogue.groupNamed(first.text)
-  if (!group) throw new Refused('unknown-command', { given: first.text.slice(0, 80) })
+  if (!group) throw new UserError('unknown-command', { given: first.text.slice(0, 80) })
 
   const help = catalogue.get('help')
   if (help && !second) return { entry: help, rest: tokens, language: group.language, isGroupAlone: true }
 
   const given = `${first.text} ${second?.text ?? ''}`.trim().slice(0, 80)
-  throw new Refused('unknown-command-in-group', { given, group: group.name })
+  throw new UserError('unknown-command-in-group', { given, group: group.name })
 }
 
 /** `readLine`, but undefined for a line that cannot be read. */
@@ -115,7 +115,7 @@ export function tryReadLine(text: string, catalogue: Catalogue): ReadLine | unde
   try {
     return readLine(text, catalogue)
   } catch (error) {
-    if (error instanceof Refused) return undefined
+    if (error instanceof UserError) return undefined
     throw error
   }
 }

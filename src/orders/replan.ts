@@ -36,7 +36,7 @@ export type Replanned = { kind: 'go'; job: PlannedJob } | { kind: 'replaced' } |
  * somebody has confirmed or approved is done only as they saw it; if the plan differs by now, they are asked again.
  * A job with a time asks then even if it needed no confirmation, and also if it is late.
  * @param mayGoOn throws if the job was cancelled or lost meanwhile; called before people are asked or another job starts
- * @throws Refused as the command does
+ * @throws UserError as the command does
  */
 export async function replan(
   job: OrderedJob,
@@ -94,10 +94,10 @@ export async function replan(
 }
 
 function applyPlan(job: OrderedJob, plan: RunPlan, services: DispatchServices): PlannedJob {
-  const words = services.words[job.language]
-  const decisions = job.shows.filter(({ name }) => name === words.say.decision)
-  const shows = [...dueFields(job), ...planFields(plan, words), ...decisions]
-  return { payload: plan.job.payload, title: plan.running ?? plan.title, shows }
+  const strings = services.strings[job.language]
+  const decisions = job.shows.filter(({ name }) => name === strings.common.decision)
+  const fields = [...dueFields(job), ...planFields(plan, strings), ...decisions]
+  return { payload: plan.job.payload, title: plan.running ?? plan.title, shows: fields }
 }
 
 /**
@@ -127,7 +127,7 @@ const withoutJob = (jobs: Jobs, hiddenId: string): Jobs => ({
   list: async (filter) => (await jobs.list(filter)).filter((job) => job.id !== hiddenId),
   get: (id) => jobs.get(id),
   ofCard: (card) => jobs.ofCard(card),
-  log: (id, most) => jobs.log(id, most),
+  log: (id, limit) => jobs.log(id, limit),
   cancel: (id, by) => jobs.cancel(id, by),
   retry: (id, by, once) => jobs.retry(id, by, once),
 })

@@ -1,14 +1,22 @@
 /** Checks people's roles for an order. A role may be limited to clusters, channels and Proxmox's resource pools. */
 import type { z } from 'zod'
-import { Refused } from '../core/errors.ts'
+import { UserError } from '../core/errors.ts'
 import { findGuest, readResources } from '../core/guests/find.ts'
 import { retryWithCurrentNames } from '../core/guests/renamed-guests.ts'
 import type { Language } from '../core/language.ts'
 import type { Target } from '../core/message.ts'
 import type { Order, OrderedJob } from '../core/order.ts'
 import type { ProxmoxPort } from '../core/ports.ts'
-import type { PooledGuest, Within } from '../core/roles.ts'
-import { type Access, holds, type Identity, type Needed, type Place, type Role, upsRule } from '../core/roles.ts'
+import type { PooledGuest, PoolScope } from '../core/roles.ts'
+import {
+  type Access,
+  type Identity,
+  isRoleAtLeast,
+  type RequiredRole,
+  type Role,
+  type RoleScope,
+  upsRule,
+} from '../core/roles.ts'
 import type { Services } from '../core/services.ts'
 import { describeArg } from '../core/values/args.ts'
 import type { DispatchServices } from './events.ts'
@@ -22,32 +30,37 @@ export const planTimeoutMs = 20_000
 export const placeOf = (
   { cluster, everything, within }: Pick<Order, 'cluster' | 'everything' | 'within'>,
   channel: Target,
-): Place => ({ cluster: cluster || undefined, everything, channel, pools: within && poolsIn(within) })
+): RoleScope => ({ cluster: cluster || undefined, everything, channel, pools: within && poolsIn(within) })
 
 /** The same place without the pools of its guests, so that only a role without a limit to pools holds there. */
-export const placeIgnoringPools = ({ within: _within, ...order }: Order, channel: Target): Place =>
+export const placeIgnoringPools = ({ within: _within, ...order }: Order, channel: Target): RoleScope =>
   placeOf(order, channel)
 
 interface RoleRequirement {
   /** The command's path, for the answer. */
   command: string
-  needs: Needed
+  needs: RequiredRole
   identity: Identity
-  place: Place
+  place: RoleScope
   language: Language
 }
 
-/** @throws Refused `not-allowed`, or `no-roles` where the configuration gives the role to nobody */
+/** @throws UserError `not-allowed`, or `no-roles` where the configuration gives the role to nobody */
 export function requireRole(
   heldRole: Role | undefined,
   { command, needs, identity, place, language }: RoleRequirement,
-  { access, words }: Pick<Services, 'access' | 'words'>,
+  { access, strings }: Pick<Services, 'access' | 'strings'>,
 ): void {
-  if (holds(heldRole, needs)) return
+  if (isRoleAtLeast(heldRole, needs)) return
 
-  const who = access.whoMay(needs, { ...place, asker: identity })
-  if (who.length === 0) throw new Refused('no-roles', { command, needs, identity })
-  throw new Refused('not-allowed', { command, needs, have: heldRole ?? words[language].say.none, who: who.join(', ') })
+  const who = access.whoMay(needs, { ...place, caller: identity })
+  if (who.length === 0) throw new UserError('no-roles', { command, needs, identity })
+  throw new UserError('not-allowed', {
+    command,
+    needs,
+    have: heldRole ?? strings[language].common.none,
+    who: who.join(', '),
+  })
 }
 
 /** What the requester holds now where the order acts: a role, and the pools that it is limited to, if any. */
@@ -62,7 +75,7 @@ export async function requesterRights(
   return { ...rights, role: await access.roleOf(order.requester, placeOf(order, order.target)) }
 }
 
-/** @throws Refused unless the requester holds the command's role, or the one given, where the order acts */
+/** @throws UserError unless the requester holds the command's role, or the one given, where the order acts */
 export async function requireRequesterRole(order: Order, services: Services, needs?: Role): Promise<void> {
   const { role } = await requesterRights(order, services)
   const requirement = {
@@ -78,7 +91,7 @@ export async function requireRequesterRole(order: Order, services: Services, nee
 /**
  * Finds the guests and pools that an order acts on, where the configuration limits anybody's role to pools. Names of guests
  * become VMIDs, so that the order cannot mean another guest later.
- * @throws Refused `unknown-guest`, `outside-pools`, `which-pool`, `not-allowed`
+ * @throws UserError `unknown-guest`, `outside-pools`, `which-pool`, `not-allowed`
  */
 export async function locateOrder(order: Order, services: DispatchServices): Promise<Order> {
   const { pools: placeArguments, args, dependentArguments } = services.catalogue.commandAt(order.path)
@@ -99,7 +112,7 @@ export async function locateOrder(order: Order, services: DispatchServices): Pro
     if (given === undefined) {
       if (hiddenArguments.includes(arg)) continue
       if (allowedPools === undefined) return order
-      throw new Refused('which-pool', { arg, pools: allowedPools.join(', '), first: allowedPools[0] ?? '' })
+      throw new UserError('which-pool', { arg, pools: allowedPools.join(', '), first: allowedPools[0] ?? '' })
     }
 
     if (describeArg(args.shape[arg] as z.ZodType).kind === 'pool') {
@@ -119,7 +132,7 @@ export async function locateOrder(order: Order, services: DispatchServices): Pro
 
 function requireAllowedPool(given: string, allowedPools: readonly string[] | undefined): void {
   if (allowedPools === undefined || allowedPools.includes(given)) return
-  throw new Refused('outside-pools', { given, pools: allowedPools.join(', '), first: allowedPools[0] ?? '' })
+  throw new UserError('outside-pools', { given, pools: allowedPools.join(', '), first: allowedPools[0] ?? '' })
 }
 
 async function findPooledGuest(
@@ -136,12 +149,17 @@ async function findPooledGuest(
 
 /** The role of somebody at a place; for roles limited to pools, with the pools that the guests are in now. */
 export async function roleNow(
-  { identity, needs, place, within }: { identity: Identity; needs: Needed; place: Place; within: Within | undefined },
+  {
+    identity,
+    needs,
+    place,
+    within,
+  }: { identity: Identity; needs: RequiredRole; place: RoleScope; within: PoolScope | undefined },
   access: Access,
   clusters: Clusters,
 ): Promise<Role | undefined> {
   const role = await access.roleOf(identity, place)
-  if (holds(role, needs) || within === undefined || !place.cluster) return role
+  if (isRoleAtLeast(role, needs) || within === undefined || !place.cluster) return role
 
   return access.roleOf(identity, { ...place, pools: await poolsNow(within, clusters.get(place.cluster)) })
 }
@@ -153,8 +171,8 @@ export async function roleNow(
 export async function stillAllowed(
   { catalogue, access, proxmox }: Pick<Services, 'catalogue' | 'access'> & { proxmox: Clusters },
   job: OrderedJob,
-): Promise<Refused | undefined> {
-  if (job.requester === upsRule.identity) return access.letsUpsRuleOrder(job) ? undefined : new Refused('no-ups-rule')
+): Promise<UserError | undefined> {
+  if (job.requester === upsRule.identity) return access.letsUpsRuleOrder(job) ? undefined : new UserError('no-ups-rule')
 
   const commandRole = catalogue.get(job.path)?.command.role ?? 'admin'
   const requester = { identity: job.requester, needs: job.role ?? commandRole }
@@ -163,19 +181,19 @@ export async function stillAllowed(
   for (const { identity, needs } of [requester, ...approvers]) {
     const place = placeIgnoringPools(job, job.approvedIn?.[identity] ?? job.target)
     const role = await roleNow({ identity, needs, place, within: job.within }, access, proxmox)
-    if (holds(role, needs)) continue
+    if (isRoleAtLeast(role, needs)) continue
 
     const who = access.whoMay(needs, place).join(', ')
-    return new Refused('not-allowed', { command: job.path, needs, have: role ?? '-', who })
+    return new UserError('not-allowed', { command: job.path, needs, have: role ?? '-', who })
   }
   return undefined
 }
 
 /** The pools that a limited role must include, all of them; `undefined` (a guest in no pool) is in no limited role. */
-const poolsIn = ({ guests, pools }: Within): (string | undefined)[] => [...guests.map(({ pool }) => pool), ...pools]
+const poolsIn = ({ guests, pools }: PoolScope): (string | undefined)[] => [...guests.map(({ pool }) => pool), ...pools]
 
 /** The same with the pools that the guests are in now. A guest that no longer exists counts with its last pool. */
-async function poolsNow(within: Within, proxmox: ProxmoxPort): Promise<(string | undefined)[]> {
+async function poolsNow(within: PoolScope, proxmox: ProxmoxPort): Promise<(string | undefined)[]> {
   if (within.guests.length === 0) return poolsIn(within)
 
   const { guests: current } = await proxmox.resources()
@@ -209,12 +227,12 @@ interface Rights {
 /** The role that somebody holds for a command at a place, and the pools that it is limited to, if any. */
 export async function rightsFor(
   access: Pick<Access, 'roleOf' | 'poolsOf'>,
-  command: { role: Needed; pools?: unknown },
+  command: { role: RequiredRole; pools?: unknown },
   identity: Identity,
-  place: Place,
+  place: RoleScope,
 ): Promise<Rights> {
   const role = await access.roleOf(identity, place)
-  if (holds(role, command.role) || command.pools === undefined) return { role }
+  if (isRoleAtLeast(role, command.role) || command.pools === undefined) return { role }
 
   const pools = await access.poolsOf(identity, place, command.role)
   if (pools.length === 0) return { role }

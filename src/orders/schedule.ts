@@ -1,8 +1,8 @@
 /** An order with a time is confirmed and approved at once, and its job waits in the queue. due.ts decides about it when it is due. */
-import { fill, type Locale } from '../core/language.ts'
+import { interpolate, type Locale } from '../core/language.ts'
 import type { Field, Message } from '../core/message.ts'
 import type { Order, OrderedJob } from '../core/order.ts'
-import type { Words } from '../core/ports.ts'
+import type { Strings } from '../core/ports.ts'
 import { scheduleTexts } from './schedule-texts.ts'
 
 /** A job that is later than this asks before it runs. */
@@ -37,23 +37,23 @@ export function dueFields(order: Order): Field[] {
   return [{ name: scheduleTexts[order.language].dueField, value: formatDueTime(order.dueAtMs, order) }]
 }
 
-export const withoutDueField = ({ shows, language }: OrderedJob): Field[] =>
-  shows.filter(({ name }) => name !== scheduleTexts[language].dueField)
+export const withoutDueField = ({ shows: fields, language }: OrderedJob): Field[] =>
+  fields.filter(({ name }) => name !== scheduleTexts[language].dueField)
 
 /** The card of a job that no worker has taken yet. */
-export function describeQueuedJob(job: OrderedJob, { actions }: Words, nowMs: number): Message {
-  const { id, title, shows, dueAtMs } = job
+export function describeQueuedJob(job: OrderedJob, { actions }: Strings, nowMs: number): Message {
+  const { id, title, shows: fields, dueAtMs } = job
   const cancel = { id: 'cancel', label: actions.cancel } as const
-  const queued: Message = { title, state: 'queued', fields: shows, job: id, actions: [cancel] }
+  const queued: Message = { title, state: 'queued', fields, job: id, actions: [cancel] }
   if (dueAtMs === undefined) return queued
 
   const texts = scheduleTexts[job.language]
-  if (!isBeforeDue(job, nowMs)) return { ...queued, text: fill(texts.alreadyDue, { minutes: maxLateMinutes }) }
+  if (!isBeforeDue(job, nowMs)) return { ...queued, text: interpolate(texts.alreadyDue, { minutes: maxLateMinutes }) }
 
   return {
     ...queued,
-    title: fill(texts.scheduledTitle, { title }),
-    text: fill(texts.scheduledText, { time: formatDueTime(dueAtMs, job) }),
+    title: interpolate(texts.scheduledTitle, { title }),
+    text: interpolate(texts.scheduledText, { time: formatDueTime(dueAtMs, job) }),
     fields: withoutDueField(job),
   }
 }

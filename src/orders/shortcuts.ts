@@ -5,7 +5,7 @@
  * rights. At any other time the words go to the resolver.
  */
 import type { Shortcut } from '../core/command.ts'
-import { holds } from '../core/roles.ts'
+import { isRoleAtLeast } from '../core/roles.ts'
 import { unwrapLine } from '../syntax/pasted.ts'
 import { chooseCluster } from './choose-cluster.ts'
 import type { DispatchServices, TypedLine } from './events.ts'
@@ -39,7 +39,9 @@ async function listLines(shortcut: Shortcut, typed: TypedLine, services: Dispatc
   const lines: string[] = []
   for (const cluster of chosen === undefined ? clusterNames : [chosen]) {
     const role = await access.roleOf(typed.identity, { cluster, channel: typed.target })
-    const line = holds(role, 'viewer') ? await shortcut.findLine({ cluster, incidentOfThread, services }) : undefined
+    const line = isRoleAtLeast(role, 'viewer')
+      ? await shortcut.findLine({ cluster, incidentOfThread, services })
+      : undefined
     if (line !== undefined) lines.push(clusterNames.length > 1 ? `${line} cluster:${cluster}` : line)
   }
   return lines

@@ -6,7 +6,7 @@
  * joins takes over that of its cluster. So both clients are asked for it. Machines that were cloned share their authority,
  * which is why the addresses and states of the nodes are compared too.
  */
-import { Refused, Unavailable } from '../core/errors.ts'
+import { Unavailable, UserError } from '../core/errors.ts'
 import { listUpNodes } from '../core/evidence/node-liveness.ts'
 import { observe } from '../core/observed.ts'
 import type { CallOptions } from './http/call-options.ts'
@@ -19,7 +19,7 @@ interface Identity extends ClusterStatus {
 
 /**
  * @param cluster a client with a token of the job's cluster
- * @throws Refused `root-other-host`; Unavailable `root-unproven`, after which a job tries again
+ * @throws UserError `root-other-host`; Unavailable `root-unproven`, after which a job tries again
  */
 export async function requireSameCluster(
   root: Proxmox,
@@ -34,7 +34,7 @@ export async function requireSameCluster(
   const [reached, wanted] = identities.value
   const hasNode = reached.members.some(({ name }) => name === node)
   if (!hasNode || reached.authority !== wanted.authority || hasOtherAddresses(reached, wanted)) {
-    throw new Refused('root-other-host', { node, cluster: cluster.cluster })
+    throw new UserError('root-other-host', { node, cluster: cluster.cluster })
   }
 
   // This can also differ within one cluster, at the moment when a node comes or goes.

@@ -1,4 +1,4 @@
-import { Refused } from '../core/errors.ts'
+import { UserError } from '../core/errors.ts'
 import type { Clusters, Proxmox } from './port.ts'
 
 /** Hands out the clients of the configured clusters, in the order given. */
@@ -10,7 +10,7 @@ export function createClusters<P extends Proxmox>(clients: readonly P[]): Cluste
     get(cluster) {
       const client = byName.get(cluster)
       if (!client)
-        throw new Refused('unknown-cluster', { given: cluster, clusters: names.join(', '), first: names[0] ?? '' })
+        throw new UserError('unknown-cluster', { given: cluster, clusters: names.join(', '), first: names[0] ?? '' })
       return client
     },
   }

@@ -100,7 +100,7 @@ export interface ProxmoxAccess extends Proxmox, ReturnType<typeof accessWrites> 
   close(): Promise<void>
 }
 
-/** The clients of all configured clusters. `get` throws `Refused('unknown-cluster')` for other names. */
+/** The clients of all configured clusters. `get` throws `UserError('unknown-cluster')` for other names. */
 export interface Clusters<P extends Proxmox = Proxmox> {
   readonly names: string[]
   get(cluster: string): P
@@ -120,7 +120,7 @@ export interface RootAccess {
   isPinned(place: RootPlace): boolean
   /** Whether the configuration has root's password there. */
   knows(place: RootPlace): boolean
-  /** `password`: given by a person; else the configured one. Throws `Refused('unknown-host')`. */
+  /** `password`: given by a person; else the configured one. Throws `UserError('unknown-host')`. */
   open(place: RootPlace, password?: Secret): ProxmoxRoot
   /** The configured password. */
   password(place: RootPlace): Secret | undefined

@@ -2,7 +2,7 @@
 import type { z } from 'zod'
 import { closestMatches } from '../core/closest-matches.ts'
 import type { Command } from '../core/command.ts'
-import { Refused } from '../core/errors.ts'
+import { UserError } from '../core/errors.ts'
 import { arg, describeArg } from '../core/values/args.ts'
 import { parseBoolean } from '../core/values/boolean.ts'
 import { atArgument, isNameWithValue, readsAt, takesAt } from './at-argument.ts'
@@ -32,7 +32,7 @@ export interface TokenUse {
 
 export interface ReadArguments {
   given: GivenArguments
-  faults: Refused[]
+  faults: UserError[]
   uses: ReadonlyMap<Token, TokenUse>
 }
 
@@ -53,7 +53,7 @@ export class Assignment {
   readonly #greedy: string | undefined
   readonly #greedyWords: Token[] = []
   readonly #values: Record<string, string> = {}
-  readonly #faults: Refused[] = []
+  readonly #faults: UserError[] = []
   readonly #uses = new Map<Token, TokenUse>()
   readonly #unread: Token[]
 
@@ -130,7 +130,7 @@ export class Assignment {
     if (inlineValue !== undefined) this.#put(key, { ...token, text: inlineValue })
     else if (isFlag) this.#put(key, { ...token, text: 'true' })
     else if (next && !isOption(next)) this.#put(key, this.#unread.shift()!)
-    else this.#faults.push(new Refused('no-value', { arg: key }))
+    else this.#faults.push(new UserError('no-value', { arg: key }))
   }
 
   #skipUnknownOption(key: string, inlineValue: string | undefined): void {
@@ -190,7 +190,7 @@ export class Assignment {
       (positional) => !(positional in this.#values) && this.#accepts(positional, token),
     )
     if (name === undefined) {
-      this.#faults.push(new Refused('left-over', { given: token.text.slice(0, 80) }))
+      this.#faults.push(new UserError('left-over', { given: token.text.slice(0, 80) }))
     } else if (name === this.#greedy) {
       this.#uses.set(token, { argument: this.#argument(name), hasKey: false })
       this.#values[name] = token.text
@@ -255,8 +255,8 @@ export class Assignment {
   }
 
   #put(key: string, first: Token): void {
-    if (first.text === '') this.#faults.push(new Refused('no-value', { arg: key }))
-    else if (key in this.#values) this.#faults.push(new Refused('twice', { arg: key }))
+    if (first.text === '') this.#faults.push(new UserError('no-value', { arg: key }))
+    else if (key in this.#values) this.#faults.push(new UserError('twice', { arg: key }))
     else this.#values[key] = this.#takeValue(key, first)
   }
 
@@ -283,10 +283,10 @@ export class Assignment {
 
 const isBooleanWord = (text: string): boolean => parseBoolean(withoutPunctuation(text)) !== undefined
 
-export function unknownArgument(given: string, known: readonly string[]): Refused {
+export function unknownArgument(given: string, known: readonly string[]): UserError {
   const [word] = closestMatches(given, [...known, ...known.map((key) => spellKey(key, 'es'))], 1)
   const close = word === undefined || known.includes(word) ? word : readSpanishKey(word, known)
   return close === undefined
-    ? new Refused('unknown-argument', { given: given.slice(0, 80), known: known.join(', ') })
-    : new Refused('unknown-argument-near', { given: given.slice(0, 80), near: close })
+    ? new UserError('unknown-argument', { given: given.slice(0, 80), known: known.join(', ') })
+    : new UserError('unknown-argument-near', { given: given.slice(0, 80), near: close })
 }

@@ -1,4 +1,4 @@
-import type { Bilingual, Same } from '../core/language.ts'
+import type { Bilingual, Translation } from '../core/language.ts'
 
 const en = {
   description: 'Run it later, at this time',
@@ -6,7 +6,7 @@ const en = {
 }
 
 /** What completion says of `at:`. */
-export const atWords: Bilingual<typeof en> = {
+export const atStrings: Bilingual<typeof en> = {
   en,
   es: {
     description: 'Ejecutarlo más tarde, a esta hora',
@@ -62,7 +62,7 @@ export const atErrorsEn = {
   },
 }
 
-export const atErrorsEs: Same<typeof atErrorsEn> = {
+export const atErrorsEs: Translation<typeof atErrorsEn> = {
   'at-unreadable': {
     says: '«{given}» no es una hora que yo pueda leer. No se programó nada.',
     hint: 'Escríbela como `02:00`, `sáb 22:00`, `en 2h` o `2027-01-03 02:00`.',

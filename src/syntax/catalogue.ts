@@ -1,6 +1,6 @@
 import type { Aliases, Command, Group } from '../core/command.ts'
 import type { Language } from '../core/language.ts'
-import { plain } from '../core/plain.ts'
+import { normalizeWord } from '../core/plain.ts'
 import { spanishMiddleWords } from '../core/spanish-words.ts'
 import type { Worker } from '../core/worker.ts'
 import type { Token } from './parse.ts'
@@ -65,7 +65,7 @@ export class Catalogue {
 
   /** The command with this path; also by another name, which stored jobs and cards may have (`host wake` is `node wake`). */
   get(path: string): Entry | undefined {
-    return this.#byPath.get(path) ?? this.spellings.get(plain(path))?.entry
+    return this.#byPath.get(path) ?? this.spellings.get(normalizeWord(path))?.entry
   }
 
   /** The command of a path that was found here before. */
@@ -82,7 +82,7 @@ export class Catalogue {
 
   /** The group with this name or alias, and the language of that word: `node` and Spanish for `nodo`. */
   groupNamed(word: string): GroupName | undefined {
-    return this.#groupNames.get(plain(word))
+    return this.#groupNames.get(normalizeWord(word))
   }
 
   /** The other names of a command, behind its group's own: `vm crear`. */
@@ -119,7 +119,7 @@ export class Catalogue {
   }
 
   #findSpelling(typed: string): Spelling | undefined {
-    const words = plain(cleanName(withoutPunctuation(typed)))
+    const words = normalizeWord(cleanName(withoutPunctuation(typed)))
     const statement = words.replace(/^¿|\?$/g, '')
     const spelling = this.spellings.get(shortcuts.get(statement) ?? translateMiddleWord(statement))
 
@@ -148,7 +148,7 @@ function listEntries(commands: ReadonlyMap<string, Command>): Entry[] {
 function indexSpellings(entries: readonly Entry[], groups: ReadonlyMap<string, Group>): Map<string, Spelling> {
   const spellings = entries.flatMap((entry) => listSpellings(entry, groups))
   // A command's own words come first in its list. They must win, and in a map the last one does.
-  return new Map(spellings.reverse().map((spelling) => [plain(spelling.text), spelling]))
+  return new Map(spellings.reverse().map((spelling) => [normalizeWord(spelling.text), spelling]))
 }
 
 function indexGroupNames(entries: readonly Entry[], groups: ReadonlyMap<string, Group>): Map<string, GroupName> {
@@ -156,7 +156,7 @@ function indexGroupNames(entries: readonly Entry[], groups: ReadonlyMap<string, 
   const namesByWord = new Map<string, GroupName>()
   for (const name of names) {
     for (const { word, language } of listWords(name, groups.get(name)?.aliases)) {
-      namesByWord.set(plain(word), language === undefined ? { name } : { name, language })
+      namesByWord.set(normalizeWord(word), language === undefined ? { name } : { name, language })
     }
   }
   return namesByWord
@@ -215,9 +215,9 @@ function listSpellings(entry: Entry, groups: ReadonlyMap<string, Group>): Spelli
   const verbs = listWords(pathWords.at(-1)!, command.aliases)
   if (group === undefined) return verbs.map((verb) => joinWords(entry, [verb]))
 
-  const groupWords = listWords(group, groups.get(group)?.aliases)
+  const groupStrings = listWords(group, groups.get(group)?.aliases)
   const folders = pathWords.slice(1, -1).map((word) => ({ word }))
-  return groupWords.flatMap((groupWord) => verbs.map((verb) => joinWords(entry, [groupWord, ...folders, verb])))
+  return groupStrings.flatMap((groupWord) => verbs.map((verb) => joinWords(entry, [groupWord, ...folders, verb])))
 }
 
 function joinWords(entry: Entry, words: readonly Word[]): Spelling {

@@ -1,12 +1,12 @@
 import type { Language } from '../core/language.ts'
 import { bestEffort } from '../core/observed.ts'
-import { plain } from '../core/plain.ts'
+import { normalizeWord } from '../core/plain.ts'
 import { describeArg, findArg } from '../core/values/args.ts'
 import { atArgument, takesAt } from './at-argument.ts'
-import { atWords } from './at-texts.ts'
+import { atStrings } from './at-texts.ts'
 import type { Catalogue, Entry } from './catalogue.ts'
 import { completeTime, completeValue, type ValueSources } from './completion-values.ts'
-import { byNeed } from './everyday.ts'
+import { byFrequencyOfUse } from './everyday.ts'
 import { readArguments, type Token } from './parse.ts'
 import { readSpanishKey, spellDescription, spellKey, spellOption } from './spanish-arguments.ts'
 import { spellPath } from './spell-line.ts'
@@ -24,7 +24,7 @@ interface Ask extends ValueSources {
   language: Language
   /** Whether the asker can run a command. The others are not offered. */
   may: (entry: Entry) => boolean
-  most: number
+  limit: number
 }
 
 /**
@@ -36,13 +36,13 @@ export async function complete(line: string, catalogue: Catalogue, ask: Ask): Pr
   const lead = /^\s*(?:\/?pve\s+|\/pve$|\/)/.exec(line)?.[0] ?? ''
   const words = line.slice(lead.length).split(/\s+/)
   const found = catalogue.findExact(words.slice(0, -1).map((text) => ({ text, quoted: false, endsQuoted: false })))
-  if (!found) return commands(lead.replace(/pve$/, 'pve '), words, catalogue, ask).slice(0, ask.most)
+  if (!found) return commands(lead.replace(/pve$/, 'pve '), words, catalogue, ask).slice(0, ask.limit)
 
   const typed = words.at(-1) ?? ''
   const before = line.slice(0, line.length - typed.length)
   const lists = ask.may(found.entry) ? ask.lists : undefined
   const offered = await completeArgument(found, typed, { ...ask, lists, language: found.language ?? ask.language })
-  return offered.slice(0, ask.most).map((completion) => ({ ...completion, value: before + completion.value }))
+  return offered.slice(0, ask.limit).map((completion) => ({ ...completion, value: before + completion.value }))
 }
 
 /** Completions of the last word alone. */
@@ -69,10 +69,12 @@ async function completeArgument(
   const values = open === undefined ? [] : await valuesFor(entry, open, typed, ask)
   const names = keys
     .filter((name) => !(name in given))
-    .filter((name) => [name, spellKey(name, ask.language)].some((word) => plain(word).startsWith(plain(typed))))
+    .filter((name) =>
+      [name, spellKey(name, ask.language)].some((word) => normalizeWord(word).startsWith(normalizeWord(typed))),
+    )
     .map((name) => {
       const label = `${spellKey(name, ask.language)}:`
-      if (!findArg(args, name)) return { value: label, label, note: atWords[ask.language].description }
+      if (!findArg(args, name)) return { value: label, label, note: atStrings[ask.language].description }
 
       const description = text[ask.language].args[name] ?? ''
       return {
@@ -91,7 +93,9 @@ async function valuesFor(entry: Entry, key: string, typed: string, ask: Ask): Pr
   const { options } = describeArg(schema)
   if (options) {
     return options
-      .filter((option) => plain(`${option} ${spellOption(option, ask.language)}`).includes(plain(typed)))
+      .filter((option) =>
+        normalizeWord(`${option} ${spellOption(option, ask.language)}`).includes(normalizeWord(typed)),
+      )
       .map((option) => spellOption(option, ask.language))
       .map((word) => ({ value: `${word} `, label: word }))
   }
@@ -103,14 +107,14 @@ async function valuesFor(entry: Entry, key: string, typed: string, ask: Ask): Pr
 const quote = (value: string) => (/\s/.test(value) ? `"${value}"` : value)
 
 function commands(lead: string, words: string[], catalogue: Catalogue, ask: Ask): Completion[] {
-  const start = plain(words.join(' '))
+  const start = normalizeWord(words.join(' '))
   return catalogue.entries
     .filter(ask.may)
-    .sort((a, b) => byNeed(a.path, b.path))
+    .sort((a, b) => byFrequencyOfUse(a.path, b.path))
     .flatMap((entry) => {
       // Its name in the asker's language, or the first other one that begins like this: `est` completes to `estado`.
       const names = [spellPath(entry, ask.language, catalogue), ...catalogue.namesOf(entry)]
-      const name = names.find((one) => plain(one).startsWith(start))
+      const name = names.find((one) => normalizeWord(one).startsWith(start))
       return name === undefined ? [] : { entry, name }
     })
     .map(({ entry, name }) => ({

@@ -1,12 +1,12 @@
 import { type Choice, choices } from '../core/cards/choices.ts'
 import type { Language } from '../core/language.ts'
 import { bestEffort } from '../core/observed.ts'
-import { plain } from '../core/plain.ts'
+import { normalizeWord } from '../core/plain.ts'
 import type { ProxmoxPort } from '../core/ports.ts'
 import type { Services } from '../core/services.ts'
 import { type ArgFacts, describeArg, findArg } from '../core/values/args.ts'
 import { parseLaterTime } from '../core/values/later-time.ts'
-import { atWords } from './at-texts.ts'
+import { atStrings } from './at-texts.ts'
 import type { Entry } from './catalogue.ts'
 
 /** What Quorum itself can list. */
@@ -31,8 +31,8 @@ const itemKinds: ReadonlyMap<string, 'guest' | 'node'> = new Map([
   ['order', 'node'],
 ])
 const completedKinds = ['guest', 'node', 'storage', 'iso', 'pool', 'tag', 'template', 'job', 'incident', 'command']
-const mostListed = 50
-const mostScheduledFirst = 5
+const maxListed = 50
+const maxScheduledFirst = 5
 
 /** Whether the values of an argument are looked up while one types. */
 export const isCompleted = (name: string, { kind }: ArgFacts): boolean =>
@@ -67,7 +67,7 @@ export async function completeValue(
 /** Examples for `at:`. What is typed comes first once it is a time, since a chat may select the first choice by itself. */
 export function completeTime(typed: string, language: Language): Choice[] {
   const own = parseLaterTime(typed) ? [typed.trim()] : []
-  const times = new Set([...own, ...atWords[language].examples])
+  const times = new Set([...own, ...atStrings[language].examples])
   return containing(
     typed,
     [...times].map((value) => ({ value, label: value })),
@@ -75,8 +75,8 @@ export function completeTime(typed: string, language: Language): Choice[] {
 }
 
 function containing(typed: string, all: readonly Choice[]): Choice[] {
-  const part = plain(typed.trim())
-  return all.filter(({ value, label }) => plain(`${value} ${label}`).includes(part))
+  const part = normalizeWord(typed.trim())
+  return all.filter(({ value, label }) => normalizeWord(`${value} ${label}`).includes(part))
 }
 
 async function valuesOf(entry: Entry, name: string, facts: ArgFacts, sources: ValueSources): Promise<Choice[]> {
@@ -107,7 +107,7 @@ async function listJobs({ lists, cluster }: ValueSources): Promise<Choice[]> {
   ])
 
   // A chat shows only the first choices, and neither list may crowd out the other.
-  const jobs = [...scheduled.slice(0, mostScheduledFirst), ...recent, ...scheduled.slice(mostScheduledFirst)]
+  const jobs = [...scheduled.slice(0, maxScheduledFirst), ...recent, ...scheduled.slice(maxScheduledFirst)]
   return jobs.map(({ id, title }) => ({ value: id, label: `${id} ${title}` }))
 }
 
@@ -117,5 +117,5 @@ async function listIncidents({ command }: Entry, { lists, cluster }: ValueSource
   return incidents.map(({ id, subject }) => ({ value: id, label: `${id} ${subject}` }))
 }
 
-const filterFor = (cluster: string | undefined): { cluster?: string; most: number } =>
-  cluster === undefined ? { most: mostListed } : { cluster, most: mostListed }
+const filterFor = (cluster: string | undefined): { cluster?: string; limit: number } =>
+  cluster === undefined ? { limit: maxListed } : { cluster, limit: maxListed }

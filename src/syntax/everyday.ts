@@ -26,7 +26,7 @@ const everyday = [
 ]
 
 /** Sorts paths of commands and names of groups so that a list begins with what people do most. */
-export function byNeed(a: string, b: string): number {
+export function byFrequencyOfUse(a: string, b: string): number {
   return rankOf(a) - rankOf(b) || verbRankOf(a) - verbRankOf(b) || a.localeCompare(b)
 }
 

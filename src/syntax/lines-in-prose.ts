@@ -18,7 +18,7 @@ const clauseEnd = /[.,;](?:\s|$)|[()`]| [·—→]|\s{2,}|\s*$/
 const reportWords = / (?:failed|aborted|timed|is|was|has)\b/
 /** As values, these are more common than as commands: `link: down`. */
 const ordinaryWords = ['down', 'hello', 'language', 'quorum']
-const mostWords = 16
+const maxWords = 16
 
 /** The English commands in one row of prose: `To power it on: node wake pve2.` */
 export function findLinesInProse(row: string, kind: ProseKind, catalogue: Catalogue): LineInProse[] {
@@ -52,7 +52,7 @@ function isAnnounced(line: string, before: string, kind: ProseKind): boolean {
 
 /** The most words from the beginning of a clause that are a command with its arguments. */
 function longestCommandIn(clause: string, catalogue: Catalogue): string | undefined {
-  const tokens = clause.split(' ', mostWords).map((text): Token => ({ text, quoted: false, endsQuoted: false }))
+  const tokens = clause.split(' ', maxWords).map((text): Token => ({ text, quoted: false, endsQuoted: false }))
   const found = catalogue.findExact(tokens)
   if (!found) return undefined
 

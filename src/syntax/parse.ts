@@ -1,7 +1,7 @@
 /** Reads the arguments of a command from the tokens of a line, and converts them to values. */
 import { z } from 'zod'
 import type { Command } from '../core/command.ts'
-import { Refused, refuseAll } from '../core/errors.ts'
+import { refuseAll, UserError } from '../core/errors.ts'
 import type { Values } from '../core/language.ts'
 import { describeArg, findArg } from '../core/values/args.ts'
 import { findAmbiguousNumber } from '../core/values/number.ts'
@@ -9,13 +9,13 @@ import { Assignment, type GivenArguments, type ReadArguments, unknownArgument } 
 import type { Token } from './tokenize.ts'
 
 export type { GivenArguments } from './assignment.ts'
-export { longestLine, type Token, tokenize } from './tokenize.ts'
+export { maxLineLength, type Token, tokenize } from './tokenize.ts'
 
 /**
  * Assigns the tokens after a command's name to its arguments. `key:value`, `key=value`, `--key value` and `--key=value`
  * are the same; a token is `key<sep>value` only when the text before its first `:` or `=` is an argument of this command,
  * so that `vm:100`, URLs and volume ids stay whole.
- * @throws Refused `unknown-argument`, `twice`, `no-value`, `left-over`, with everything else that is wrong in the line
+ * @throws UserError `unknown-argument`, `twice`, `no-value`, `left-over`, with everything else that is wrong in the line
  */
 export function assignArguments(tokens: readonly Token[], command: Command): GivenArguments {
   const { given, faults } = readArguments(tokens, command)
@@ -46,10 +46,10 @@ export function listMissingArguments(given: WithValues, command: Command): strin
     .map(([name]) => name)
 }
 
-const missingFaults = (given: WithValues, command: Command): Refused[] =>
-  listMissingArguments(given, command).map((arg) => new Refused('missing-argument', { arg }))
+const missingFaults = (given: WithValues, command: Command): UserError[] =>
+  listMissingArguments(given, command).map((arg) => new UserError('missing-argument', { arg }))
 
-function valueFaults({ values }: WithValues, command: Command): Refused[] {
+function valueFaults({ values }: WithValues, command: Command): UserError[] {
   return Object.entries(values).flatMap(([arg, given]) => {
     const schema = findArg(command.args, arg)
     if (!schema) return unknownArgument(arg, Object.keys(command.args.shape))
@@ -57,33 +57,33 @@ function valueFaults({ values }: WithValues, command: Command): Refused[] {
   })
 }
 
-function explainBadValue(arg: string, typed: string, schema: z.ZodType): Refused {
+function explainBadValue(arg: string, typed: string, schema: z.ZodType): UserError {
   const { kind, longest, min, max, options } = describeArg(schema)
-  if (typed.length > longest) return new Refused('long-argument', { arg, length: typed.length, most: longest })
+  if (typed.length > longest) return new UserError('long-argument', { arg, length: typed.length, most: longest })
 
   const number = findAmbiguousNumber(typed)
   const isOnlyTheNumberWrong = number && schema.safeParse(typed.replace(number, '1')).success
   if (isOnlyTheNumberWrong) {
     const whole = typed.replace(number, number.replace(/\D/, ''))
-    return new Refused('ambiguous-number', { arg, number, whole })
+    return new UserError('ambiguous-number', { arg, number, whole })
   }
 
   const values: Record<string, Values[string]> = { arg, given: typed.slice(0, 80), kind }
   if (min !== undefined) values.min = min
   if (max !== undefined) values.max = max
   if (options !== undefined) values.options = options.join(', ')
-  return new Refused('bad-argument', values)
+  return new UserError('bad-argument', values)
 }
 
 /** Everything that is wrong with the arguments, each fault with its argument: what a form shows at its fields. */
-export const argumentFaults = (given: WithValues, command: Command): Refused[] => [
+export const argumentFaults = (given: WithValues, command: Command): UserError[] => [
   ...valueFaults(given, command),
   ...missingFaults(given, command),
 ]
 
 /**
  * Turns typed text into values.
- * @throws Refused `bad-argument`, `missing-argument`, all faults at once
+ * @throws UserError `bad-argument`, `missing-argument`, all faults at once
  */
 export function convertArguments(given: WithValues, command: Command): Record<string, unknown> {
   refuseAll(argumentFaults(given, command))

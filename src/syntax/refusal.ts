@@ -1,11 +1,11 @@
 /** Turns a refusal, which is a code and its values, into what a person reads: what happened, the next step, and its buttons. */
 
-import type { Sentence } from '../core/errors.ts'
-import { Refused, type Unavailable } from '../core/errors.ts'
-import { fill, type Language, spoken, type Values } from '../core/language.ts'
+import type { ErrorText } from '../core/errors.ts'
+import { type Unavailable, UserError } from '../core/errors.ts'
+import { interpolate, type Language, pickLanguage, type Values } from '../core/language.ts'
 import { type Action, commandButton, type Message, type MessageError } from '../core/message.ts'
-import type { Words } from '../core/ports.ts'
-import { fillHint } from '../core/shell.ts'
+import type { Strings } from '../core/ports.ts'
+import { interpolateHint } from '../core/shell.ts'
 import { formatSize } from '../core/values/args.ts'
 import type { Catalogue } from './catalogue.ts'
 import { findLinesInProse } from './lines-in-prose.ts'
@@ -13,19 +13,19 @@ import { assignArguments, convertArguments, listMissingArguments, tokenize } fro
 import { spellKey, spellOption } from './spanish-arguments.ts'
 
 /** Words by code of the command or worker at hand; they come before the shared ones. */
-export type OwnWords = Readonly<Record<string, Sentence>> | undefined
+export type OwnErrors = Readonly<Record<string, ErrorText>> | undefined
 
-const findSentence = (words: Words, ownWords: OwnWords, code: string): Sentence =>
-  ownWords?.[code] ?? (words.errors as Record<string, Sentence>)[code] ?? words.errors['proxmox-refused']
+const findErrorText = (strings: Strings, ownErrors: OwnErrors, code: string): ErrorText =>
+  ownErrors?.[code] ?? (strings.errors as Record<string, ErrorText>)[code] ?? strings.errors['proxmox-refused']
 
 /** What a kind of argument wants, with its bounds. */
-export function wants(words: Words, values: Values): string {
-  const kind = (words.kinds as Record<string, string>)[String(values.kind)] ?? words.kinds.text
-  const options = spellList(values.options, (option) => spellOption(option, readLanguage(words)))
-  return fill(kind, { ...values, options })
+export function describeExpectedValue(strings: Strings, values: Values): string {
+  const kind = (strings.kinds as Record<string, string>)[String(values.kind)] ?? strings.kinds.text
+  const options = spellList(values.options, (option) => spellOption(option, readLanguage(strings)))
+  return interpolate(kind, { ...values, options })
 }
 
-const readLanguage = (words: Words): Language => spoken(words.language) ?? 'en'
+const readLanguage = (strings: Strings): Language => pickLanguage(strings.language) ?? 'en'
 
 const spellList = (list: Values[string], spellItem: (item: string) => string): string | undefined =>
   list?.toString().split(', ').map(spellItem).join(', ')
@@ -33,18 +33,18 @@ const spellList = (list: Values[string], spellItem: (item: string) => string): s
 /** The values of a refusal that are keys of arguments, by its code. `arg` is one in every refusal. */
 const keyValues: Readonly<Record<string, string>> = { 'unknown-argument': 'known', 'unknown-argument-near': 'near' }
 
-function spellKeys(words: Words, { code, values }: Refused): Values {
+function spellKeys(strings: Strings, { code, values }: UserError): Values {
   const spelled = { ...values }
   for (const name of ['arg', keyValues[code] ?? 'arg']) {
-    if (name in values) spelled[name] = spellList(values[name], (key) => spellKey(key, readLanguage(words)))
+    if (name in values) spelled[name] = spellList(values[name], (key) => spellKey(key, readLanguage(strings)))
   }
   return spelled
 }
 
 /** Adds what a kind of argument wants, and each number of bytes as a size: `{free}` for `freeBytes`. */
-function addReadableValues(words: Words, values: Values): Values {
+function addReadableValues(strings: Strings, values: Values): Values {
   const readable: Record<string, string | number | undefined> = { ...values }
-  if (values.kind !== undefined) readable.wants = wants(words, values)
+  if (values.kind !== undefined) readable.wants = describeExpectedValue(strings, values)
   for (const key of ['needBytes', 'freeBytes', 'memoryBytes']) {
     const bytes = values[key]
     if (typeof bytes === 'number') readable[key.replace('Bytes', '')] = formatSize(bytes)
@@ -54,48 +54,48 @@ function addReadableValues(words: Words, values: Values): Values {
 
 /** The `error` of a message, in the reader's language, with Proxmox's own message. */
 export function toMessageError(
-  words: Words,
-  ownWords: OwnWords,
-  error: Refused | Unavailable,
+  strings: Strings,
+  ownErrors: OwnErrors,
+  error: UserError | Unavailable,
   context: Values = {},
 ): MessageError {
-  const { says, hint, button } = findSentence(words, ownWords, error.code)
-  const errorValues = error instanceof Refused ? spellKeys(words, error) : { service: error.service }
-  const values = addReadableValues(words, { ...context, ...errorValues })
+  const { says, hint, button } = findErrorText(strings, ownErrors, error.code)
+  const errorValues = error instanceof UserError ? spellKeys(strings, error) : { service: error.service }
+  const values = addReadableValues(strings, { ...context, ...errorValues })
 
-  const faults = error instanceof Refused ? [error, ...error.others] : []
-  const describeFault = (fault: Refused) => {
-    const faultValues = addReadableValues(words, { ...context, ...spellKeys(words, fault) })
-    return fill(findSentence(words, ownWords, fault.code).says, faultValues)
+  const faults = error instanceof UserError ? [error, ...error.others] : []
+  const describeFault = (fault: UserError) => {
+    const faultValues = addReadableValues(strings, { ...context, ...spellKeys(strings, fault) })
+    return interpolate(findErrorText(strings, ownErrors, fault.code).says, faultValues)
   }
 
   const hasSeveralFaults = faults.length > 1
-  const nextStep = hasSeveralFaults && button === undefined ? words.errors['bad-argument'].hint : hint
+  const nextStep = hasSeveralFaults && button === undefined ? strings.errors['bad-argument'].hint : hint
   const described: MessageError = {
     code: error.code,
-    says: hasSeveralFaults ? faults.map(describeFault).join('\n') : fill(says, values),
-    hint: readHint(fillHint(nextStep, values)),
+    says: hasSeveralFaults ? faults.map(describeFault).join('\n') : interpolate(says, values),
+    hint: readHint(interpolateHint(nextStep, values)),
   }
 
   const argumentFaults = faults.filter((fault) => fault.values.arg !== undefined)
   if (argumentFaults.length > 0) {
     described.fields = Object.fromEntries(argumentFaults.map((fault) => [fault.values.arg, describeFault(fault)]))
   }
-  if (error instanceof Refused && error.raw !== undefined) described.raw = error.raw
+  if (error instanceof UserError && error.raw !== undefined) described.raw = error.raw
   return described
 }
 
 /** A message that says why not: `refused` for what the person can change, `failed` for what did not answer. */
-export function refusalMessage(
-  words: Words,
-  ownWords: OwnWords,
-  error: Refused | Unavailable,
+export function errorMessage(
+  strings: Strings,
+  ownErrors: OwnErrors,
+  error: UserError | Unavailable,
   context: Values & { title: string },
 ): Message {
   return {
     title: context.title,
-    state: error instanceof Refused ? 'refused' : 'failed',
-    error: toMessageError(words, ownWords, error, context),
+    state: error instanceof UserError ? 'refused' : 'failed',
+    error: toMessageError(strings, ownErrors, error, context),
   }
 }
 
@@ -115,17 +115,21 @@ export function withCommands(error: MessageError, catalogue: Catalogue): Message
   return { ...error, commands }
 }
 
-const mostButtons = 3
+const maxButtons = 3
 
 /**
  * A button for each command of the next step. The first has the label of the error's text if there is one, the others their line.
  * @param error with its `commands`
  */
-export function fixButtons(words: Words, ownWords: OwnWords, { code, hint, commands = [] }: MessageError): Action[] {
-  const { button } = findSentence(words, ownWords, code)
+export function fixButtons(
+  strings: Strings,
+  ownErrors: OwnErrors,
+  { code, hint, commands = [] }: MessageError,
+): Action[] {
+  const { button } = findErrorText(strings, ownErrors, code)
   const firstInHint = /`([^`\n]+)`/.exec(hint)?.[1]
 
-  return commands.slice(0, mostButtons).map((command, i) => {
+  return commands.slice(0, maxButtons).map((command, i) => {
     const line = command.replace(/^\/?pve /, '')
     // The label belongs to the hint's first line, which is missing here if the reader may not run it.
     const hasLabel = button !== undefined && i === 0 && (firstInHint ?? command) === command
@@ -150,7 +154,7 @@ export function isComplete(line: string, catalogue: Catalogue): boolean {
     if (!opensForm) convertArguments(given, command)
     return true
   } catch (error) {
-    if (error instanceof Refused) return false
+    if (error instanceof UserError) return false
     throw error
   }
 }

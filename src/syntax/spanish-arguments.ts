@@ -1,5 +1,5 @@
 import type { Language } from '../core/language.ts'
-import { plain } from '../core/plain.ts'
+import { normalizeWord } from '../core/plain.ts'
 import { keywords, spanishKeys, spanishValues } from '../core/spanish-words.ts'
 import { describeArg } from '../core/values/args.ts'
 import { findBySpanishWord } from '../core/values/choice.ts'
@@ -8,12 +8,13 @@ import type { Argument } from './typed-value.ts'
 /** One word can stand for different keys in different commands: `tipo` is `type` or `kind`. */
 const keysBySpanishWord = new Map<string, string[]>()
 for (const [key, words] of spanishKeys) {
-  for (const word of words.map(plain)) keysBySpanishWord.set(word, [...(keysBySpanishWord.get(word) ?? []), key])
+  for (const word of words.map(normalizeWord))
+    keysBySpanishWord.set(word, [...(keysBySpanishWord.get(word) ?? []), key])
 }
 
 /** The key among `keys` that a Spanish word stands for: `memory` for `memoria`, and `cluster` for `clúster`. */
 export function readSpanishKey(word: string, keys: Iterable<string>): string | undefined {
-  const typed = plain(word)
+  const typed = normalizeWord(word)
   const meanings = keysBySpanishWord.get(typed) ?? [typed]
   return [...keys].find((key) => meanings.includes(key))
 }

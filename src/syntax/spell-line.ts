@@ -1,5 +1,5 @@
 import type { Command } from '../core/command.ts'
-import { Refused } from '../core/errors.ts'
+import { UserError } from '../core/errors.ts'
 import type { Language } from '../core/language.ts'
 import { spanishMiddleWords } from '../core/spanish-words.ts'
 import { findArg } from '../core/values/args.ts'
@@ -40,7 +40,7 @@ export function spellLine(line: string, language: Language, catalogue: Catalogue
   try {
     return prefix + spellCommand(line.slice(prefix.length).normalize('NFC'), language, catalogue)
   } catch (error) {
-    if (error instanceof Refused) return line
+    if (error instanceof UserError) return line
     throw error
   }
 }

@@ -1,4 +1,4 @@
-import { Refused } from '../core/errors.ts'
+import { UserError } from '../core/errors.ts'
 
 export interface Token {
   text: string
@@ -21,17 +21,17 @@ const closingQuotes: Record<string, string> = {
 }
 
 /** Longest line that is read; longer ones are refused before anything looks at them. */
-export const longestLine = 4000
+export const maxLineLength = 4000
 
-/** @throws Refused `too-long` */
+/** @throws UserError `too-long` */
 export function refuseLongLine(line: string): void {
-  if (line.length > longestLine) throw new Refused('too-long', { length: line.length, most: longestLine })
+  if (line.length > maxLineLength) throw new UserError('too-long', { length: line.length, most: maxLineLength })
 }
 
 /**
  * Splits a line as a shell would: spaces separate, quotes keep them (also the curly ones that chat clients make), a
  * quote in the middle of a word is a plain character unless it follows `:` or `=`.
- * @throws Refused `open-quote`, `too-long`
+ * @throws UserError `open-quote`, `too-long`
  */
 export function tokenize(line: string): Token[] {
   refuseLongLine(line)
@@ -75,7 +75,7 @@ export function locateTokens(line: string): LocatedToken[] {
       }
 
       const end = characters.findIndex((character, j) => j > i && close.includes(character))
-      if (end < 0) throw new Refused('open-quote', { quote: characters[i]! })
+      if (end < 0) throw new UserError('open-quote', { quote: characters[i]! })
       text += characters.slice(i + 1, end).join('')
       i = end + 1
     }

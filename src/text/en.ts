@@ -1,7 +1,7 @@
 import { accessErrorsEn } from '../cluster/access/texts.ts'
 import { backupErrorsEn, backupsEn } from '../cluster/backups/texts.ts'
 import { cephSetupEn, cephSetupErrorsEn } from '../cluster/ceph/setup/texts.ts'
-import { cephRefusalsEn } from '../cluster/ceph/texts.ts'
+import { cephErrorsEn } from '../cluster/ceph/texts.ts'
 import { newGuestEn, newGuestErrorsEn } from '../cluster/guests/create/texts.ts'
 import { guestErrorsEn, guestsEn } from '../cluster/guests/texts.ts'
 import { haEn, haErrorsEn } from '../cluster/ha/texts.ts'
@@ -149,7 +149,7 @@ export const en = {
     address: 'dhcp, or an IPv4 address with its prefix such as 192.168.1.50/24',
     ip: 'an IPv4 address such as 192.168.1.1',
   },
-  say: {
+  common: {
     reading: 'Reading cluster {cluster}…',
     viewpoint: 'Seen from',
     viewpointWithoutQuorum:
@@ -349,7 +349,7 @@ export const en = {
     ...cephSetupErrorsEn,
     ...clusterErrorsEn,
     ...storageErrorsEn,
-    ...cephRefusalsEn,
+    ...cephErrorsEn,
     ...accessErrorsEn,
     ...lessonErrorsEn,
     ...atErrorsEn,
@@ -360,6 +360,6 @@ export const en = {
 
 declare module '../core/ports.ts' {
   interface Ports {
-    words: import('../core/language.ts').Same<typeof en>
+    strings: import('../core/language.ts').Translation<typeof en>
   }
 }

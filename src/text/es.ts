@@ -1,14 +1,14 @@
 import { accessErrorsEs } from '../cluster/access/texts.ts'
 import { backupErrorsEs, backupsEs } from '../cluster/backups/texts.ts'
 import { cephSetupErrorsEs, cephSetupEs } from '../cluster/ceph/setup/texts.ts'
-import { cephRefusalsEs } from '../cluster/ceph/texts.ts'
+import { cephErrorsEs } from '../cluster/ceph/texts.ts'
 import { newGuestErrorsEs, newGuestEs } from '../cluster/guests/create/texts.ts'
 import { guestErrorsEs, guestsEs } from '../cluster/guests/texts.ts'
 import { haErrorsEs, haEs } from '../cluster/ha/texts.ts'
 import { clusterErrorsEs } from '../cluster/nodes/membership/texts.ts'
 import { hostsEs } from '../cluster/nodes/texts.ts'
 import { storageErrorsEs, storageEs } from '../cluster/storage/texts.ts'
-import type { Same } from '../core/language.ts'
+import type { Translation } from '../core/language.ts'
 import { blueprintErrorsEs, blueprintEs } from '../features/blueprints/texts.ts'
 import { lessonErrorsEs } from '../features/course/texts.ts'
 import { drillEs } from '../features/drills/texts.ts'
@@ -17,7 +17,7 @@ import { atErrorsEs } from '../syntax/at-texts.ts'
 import type { en } from './en.ts'
 import { errorsEs } from './errors-es.ts'
 
-export const es: Same<typeof en> = {
+export const es: Translation<typeof en> = {
   language: 'es',
   states: {
     info: 'información',
@@ -146,7 +146,7 @@ export const es: Same<typeof en> = {
     address: 'dhcp, o una dirección IPv4 con su prefijo como 192.168.1.50/24',
     ip: 'una dirección IPv4 como 192.168.1.1',
   },
-  say: {
+  common: {
     reading: 'Leyendo el clúster {cluster}…',
     viewpoint: 'Visto desde',
     viewpointWithoutQuorum:
@@ -345,7 +345,7 @@ export const es: Same<typeof en> = {
     ...cephSetupErrorsEs,
     ...clusterErrorsEs,
     ...storageErrorsEs,
-    ...cephRefusalsEs,
+    ...cephErrorsEs,
     ...accessErrorsEs,
     ...lessonErrorsEs,
     ...atErrorsEs,

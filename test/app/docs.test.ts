@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url'
 import { describe, expect, test } from 'vitest'
 import { generatedDocs } from '../../src/app/cli/docs.ts'
 import { createProgram } from '../../src/app/cli/program.ts'
-import { loadCatalogue, words } from '../../src/app/runtime.ts'
+import { loadCatalogue, strings } from '../../src/app/runtime.ts'
 
 const root = fileURLToPath(new URL('../../', import.meta.url))
 
@@ -43,7 +43,7 @@ const manual = ['README.md', 'CONTRIBUTING.md', ...listFiles('docs', /\.md$/)]
 const sources = ['src', 'commands', 'workers'].flatMap((folder) => listFiles(folder, /\.(?:ts|mjs)$/))
 
 test('the command reference in docs/ says what the commands say; `npm run docs` writes it anew', async () => {
-  for (const [name, text] of generatedDocs(await loadCatalogue(), words)) {
+  for (const [name, text] of generatedDocs(await loadCatalogue(), strings)) {
     expect(read(`docs/${name}`), `docs/${name}`).toBe(text)
   }
 })

@@ -39,7 +39,7 @@ const repeated = [
   ...['sha1a.', 'ssh-a.', 'eyJaaaaaaaaa-', 'vm-', '-----BEGIN A', '&amp;'],
 ]
 const texts = repeated.map((part) => `${part.repeat(10_000 / part.length)}\u0001`)
-const mostMs = 15
+const maxMs = 15
 
 function cpuMsOf(work: () => unknown): number {
   const start = process.cpuUsage().user
@@ -50,11 +50,11 @@ function cpuMsOf(work: () => unknown): number {
 /** A careless pattern shows how fast the machine is at this moment, which on a shared one changes from second to second. */
 const carelessMs = () => cpuMsOf(() => `${'-'.repeat(10_000)}\u0001`.replace(/-+$/g, ''))
 
-/** Whether one of the texts takes, five times in a row, over `mostMs` and over an eighth of the careless pattern's time. */
+/** Whether one of the texts takes, five times in a row, over `maxMs` and over an eighth of the careless pattern's time. */
 function isSlow(work: (text: string) => unknown): boolean {
   const takesLong = (text: string) => {
     const ms = cpuMsOf(() => work(text))
-    return ms > mostMs && ms > carelessMs() / 8
+    return ms > maxMs && ms > carelessMs() / 8
   }
   return texts.some((text) => Array(5).fill(text).every(takesLong))
 }

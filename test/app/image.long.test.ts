@@ -13,7 +13,7 @@ import { Buildah } from './image/buildah.ts'
 import { buildWithoutContainer, type ContainerSetup, type Launcher } from './image/dockerfile.ts'
 
 const checkout = join(import.meta.dirname, '../..')
-const buildWithinMs = 600_000
+const buildTimeoutMs = 600_000
 
 let folder: string
 let buildah: Buildah
@@ -30,12 +30,12 @@ beforeAll(async () => {
     buildahState = { canRun: false, reason: (error as Error).message }
     console.log(`Only the lines of the build stage are run, because buildah cannot run here: ${buildahState.reason}`)
   }
-}, buildWithinMs)
+}, buildTimeoutMs)
 
 afterAll(async () => {
   if (buildahState.canRun) await buildah.removeImages()
   await rm(folder, { recursive: true, force: true })
-}, buildWithinMs)
+}, buildTimeoutMs)
 
 /** A simulated cluster and a Redis, both over TCP, because the image's user may not open the socket of a private Redis. */
 async function startSurroundings(): Promise<{ installation: TestInstallation; setup: ContainerSetup }> {
@@ -100,14 +100,14 @@ async function expectToCreateVm({ commandLine, env }: Launcher, installation: Te
   expect(await (await fetch(`${installation.sim.control}/api/lab`)).text()).toContain('"first"')
 }
 
-test('buildah builds the image, whose bot and worker create a VM', { timeout: buildWithinMs }, async ({ skip }) => {
+test('buildah builds the image, whose bot and worker create a VM', { timeout: buildTimeoutMs }, async ({ skip }) => {
   skip(!buildahState.canRun, 'buildah cannot run here')
   const { installation, setup } = await startSurroundings()
   await expectToCreateVm(await buildah.build(checkout, setup), installation)
 })
 
 test('without buildah, the lines of the build stage make a bot and a worker that create a VM', {
-  timeout: buildWithinMs,
+  timeout: buildTimeoutMs,
 }, async ({ skip }) => {
   skip(buildahState.canRun, 'buildah has run these lines')
   const { installation, setup } = await startSurroundings()

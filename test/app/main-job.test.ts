@@ -47,7 +47,7 @@ async function openWebChat(): Promise<Platform> {
 }
 
 async function openSlack(): Promise<Platform> {
-  const slack = await workspace({ users, ackWithinMs: noHurryMs })
+  const slack = await workspace({ users, ackTimeoutMs: noHurryMs })
   onTestFinished(() => slack.close())
   return {
     chat: { slack: { botToken: slack.botToken, appToken: slack.appToken, apiUrl: slack.apiUrl } },
@@ -58,7 +58,7 @@ async function openSlack(): Promise<Platform> {
 }
 
 async function openDiscord(): Promise<Platform> {
-  const discord = await startDiscord({ users, channels: [{ name: 'ops' }], ackWithinMs: noHurryMs })
+  const discord = await startDiscord({ users, channels: [{ name: 'ops' }], ackTimeoutMs: noHurryMs })
   onTestFinished(() => discord.close())
   return {
     chat: { discord: { token: discord.token, guilds: [discord.guildId], apiUrl: discord.apiUrl } },

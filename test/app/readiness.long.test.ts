@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { LoopMonitor } from '../../src/app/loop-health.ts'
-import { words } from '../../src/app/runtime.ts'
+import { strings } from '../../src/app/runtime.ts'
 import { parseRedisUrl } from '../../src/config.ts'
 import type { Card } from '../../src/core/cards/outbox.ts'
 import { connectOnce } from '../../src/engine/store/redis.ts'
@@ -35,10 +35,12 @@ test('dead workers are announced on one card, which only a new poll takes back',
       prefix: 'silent',
       cluster: 'main',
       pollMs: 2000,
-      checkEveryMs: 30_000,
+      checkIntervalMs: 30_000,
       lastPolledAt: async () => polledAt,
       outbox: { put: async (card) => Boolean(cards.set(card.key, card)) },
-      posts: [{ target: 'web:alertas', reader: { words: words.es, language: 'es', tz: 'UTC', nameOf: String } }],
+      posts: [
+        { target: 'web:alertas', renderContext: { strings: strings.es, language: 'es', tz: 'UTC', nameOf: String } },
+      ],
     })
   const monitor = startMonitor()
   await monitor.check()

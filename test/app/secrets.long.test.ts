@@ -11,7 +11,7 @@ import { pino } from 'pino'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { z } from 'zod'
 import { readSecret } from '../../src/app/cli/read-secret.ts'
-import { words } from '../../src/app/runtime.ts'
+import { strings } from '../../src/app/runtime.ts'
 import { WebSignIn } from '../../src/cluster/access/web-sign-in.ts'
 import { parseRedisUrl } from '../../src/config.ts'
 import { known } from '../../src/core/observed.ts'
@@ -19,7 +19,7 @@ import { defineWorker } from '../../src/core/worker.ts'
 import { SecretBox } from '../../src/engine/jobs/secret-box.ts'
 import { CardStore } from '../../src/engine/messaging/outbox.ts'
 import { connect, type Redis } from '../../src/engine/store/redis.ts'
-import { Seal } from '../../src/engine/store/seal.ts'
+import { RecordCrypto } from '../../src/engine/store/seal.ts'
 import { makeAuthority, makeNodeCertificate } from '../../src/simulator/system/pki.ts'
 import { hasBrowser, startBrowser } from '../chat/web/browser.ts'
 import { ask, form } from '../fixtures/http.ts'
@@ -68,9 +68,9 @@ function asker() {
     payload: z.object({}),
     locks: () => [],
     text: { en: { steps, done: 'Joined' }, es: { steps, done: 'Unido' } },
-    run: async ({ secret, step }) => {
+    run: async ({ secret, runStep }) => {
       const password = await secret('ask', { purpose: 'root-password', label: 'the root password of pve3' })
-      await step('use', async () => got.push(password.reveal()))
+      await runStep('use', async () => got.push(password.reveal()))
       return { verified: known(got.length) }
     },
   })
@@ -100,15 +100,15 @@ async function bot(prefix: string, more: object) {
       },
       `the bot to log "${text}"; it logged ${log.join('\n')}`,
     )
-  const seal = new Seal(Buffer.from(env.QUORUM_KEY!, 'hex'))
+  const recordCrypto = new RecordCrypto(Buffer.from(env.QUORUM_KEY!, 'hex'))
   const [page, links] = [await url('web chat'), await url('health and links')]
   await until(async () => (await ask(`${page}/sign-in?link=x`)).status === 404, 'the bot to reach Redis')
-  return { chat: page, links, log, seal, env }
+  return { chat: page, links, log, recordCrypto, env }
 }
 
 /** The web chat as one person sees it. */
-async function reader(chat: string, redis: Redis, prefix: string, seal: Seal, identity: string) {
-  const signIn = new WebSignIn({ redis, prefix, seal, now: Date.now, random: randomBytes })
+async function reader(chat: string, redis: Redis, prefix: string, recordCrypto: RecordCrypto, identity: string) {
+  const signIn = new WebSignIn({ redis, prefix, recordCrypto, now: Date.now, random: randomBytes })
   const reply = await ask(`${chat}/sign-in`, form({ link: await signIn.issue(identity) }))
   const headers = { cookie: String(reply.headers['set-cookie']).split(';')[0]! }
   return async () => {
@@ -140,22 +140,22 @@ const disguises = (secret: string) => [
 describe('a secret that a job asks for', () => {
   test('goes by a link and a code to that job alone, and is found nowhere afterwards', async () => {
     const prefix = 'story'
-    const { chat, links, log, seal } = await bot(prefix, { http: { listen: '127.0.0.1:0', publicUrl, tls } })
+    const { chat, links, log, recordCrypto } = await bot(prefix, { http: { listen: '127.0.0.1:0', publicUrl, tls } })
     const { got, worker } = asker()
     const jobLog = new PassThrough()
     createInterface(jobLog).on('line', (line) => void log.push(line))
     const here = oneWorker({
       connection,
       prefix,
-      seal,
+      recordCrypto,
       publicUrl,
       workers: { join: worker },
       log: pino({ level: 'trace' }, jobLog),
     })
     closers.push(here.close)
     const { faults } = here.worker()
-    const ana = await reader(chat, here.redis, prefix, seal, 'web:ana')
-    const luis = await reader(chat, here.redis, prefix, seal, 'web:luis')
+    const ana = await reader(chat, here.redis, prefix, recordCrypto, 'web:ana')
+    const luis = await reader(chat, here.redis, prefix, recordCrypto, 'web:luis')
     const id = await here.order('join')
     const told = await until(
       async () => (await ana()).find(({ message }) => message.text?.includes(`${publicUrl}/secret/`)),
@@ -211,13 +211,13 @@ describe('a secret that a job asks for', () => {
 
   test('without a public address is typed on the bot machine', async () => {
     const prefix = 'byhand'
-    const { log, seal, env, links } = await bot(prefix, {})
+    const { log, recordCrypto, env, links } = await bot(prefix, {})
     const { got, worker } = asker()
-    const here = oneWorker({ connection, prefix, seal, workers: { join: worker } })
+    const here = oneWorker({ connection, prefix, recordCrypto, workers: { join: worker } })
     closers.push(here.close)
     here.worker()
     const id = await here.order('join', { language: 'es' })
-    const cards = new CardStore(here.redis, prefix, seal)
+    const cards = new CardStore(here.redis, prefix, recordCrypto)
     const handle = await until(
       async () => (await here.runs.read<{ result: string }>(id, 'step:secret ask'))?.result,
       '',
@@ -258,12 +258,12 @@ describe('the box', () => {
   function box(options: { publicUrl?: string } = { publicUrl }) {
     const prefix = `box${++count}`
     const redis = connection()
-    const seal = new Seal(randomBytes(32))
+    const recordCrypto = new RecordCrypto(randomBytes(32))
     const cards: { target: string; message: { text?: string }; onlyTo?: string }[] = []
     const clock = { now: Date.now() }
     const outbox = { put: async (card: object) => Boolean(cards.push(card as (typeof cards)[number])) }
-    const common = { redis, prefix, outbox, words, publicUrl: options.publicUrl, now: () => clock.now }
-    const made = new SecretBox({ ...common, seal, random: randomBytes })
+    const common = { redis, prefix, outbox, strings, publicUrl: options.publicUrl, now: () => clock.now }
+    const made = new SecretBox({ ...common, recordCrypto, random: randomBytes })
     const asked = async (job = 'j-1', step = 'join', person = 'web:ana') => {
       const { handle } = await made.request({
         purpose: 'root-password',
@@ -276,7 +276,15 @@ describe('the box', () => {
       })
       return { handle, code: options.publicUrl ? read(cards.at(-1)!.message.text!).code : '' }
     }
-    return { box: made, asked, cards, clock, redis, seal, key: (handle: string) => `${prefix}:secret:${handle}` }
+    return {
+      box: made,
+      asked,
+      cards,
+      clock,
+      redis,
+      recordCrypto,
+      key: (handle: string) => `${prefix}:secret:${handle}`,
+    }
   }
 
   test('tells one person alone, in each chat in its way', async () => {
@@ -334,7 +342,7 @@ describe('the box', () => {
   })
 
   test('believes nothing that was moved or made in Redis', async () => {
-    const { box: made, asked, redis, seal, key } = box()
+    const { box: made, asked, redis, recordCrypto, key } = box()
     const [mine, yours] = [await asked('j-1'), await asked('j-2')]
     await made.give(mine.handle, mine.code, 'mine')
     const stored = await redis.hgetall(key(mine.handle))
@@ -344,10 +352,10 @@ describe('the box', () => {
     const forged = `s-${'0'.repeat(32)}`
     await redis.hset(key(forged), stored)
     expect(await made.take(forged, { job: 'j-1', step: 'join' })).toBeUndefined()
-    const stranger = new Seal(randomBytes(32))
+    const stranger = new RecordCrypto(randomBytes(32))
     await redis.hset(key(forged), 'request', stranger.wrap('secret request', forged, { job: 'j-1', step: 'join' }))
     expect(await made.take(forged, { job: 'j-1', step: 'join' })).toBeUndefined()
-    expect(seal.decrypt('secret', { handle: mine.handle }, stored.secret)).toBeUndefined()
+    expect(recordCrypto.decrypt('secret', { handle: mine.handle }, stored.secret)).toBeUndefined()
     expect((await made.take(mine.handle, { job: 'j-1', step: 'join' }))?.reveal()).toBe('mine')
   })
 
@@ -387,28 +395,28 @@ describe('the box', () => {
 
 describe('the seal', () => {
   test('opens only what it closed, for the same purpose and place', () => {
-    const seal = new Seal(randomBytes(32))
+    const recordCrypto = new RecordCrypto(randomBytes(32))
     const about = { job: 'j-1', step: 'join', person: 'web:ana' }
     fc.assert(
       fc.property(fc.string({ unit: 'grapheme' }), (text) => {
-        const hidden = seal.encrypt('secret', about, text)
-        expect(seal.decrypt('secret', { ...about }, hidden)).toBe(text)
-        expect(hidden).not.toBe(seal.encrypt('secret', about, text))
-        expect(seal.decrypt('other', about, hidden)).toBeUndefined()
+        const hidden = recordCrypto.encrypt('secret', about, text)
+        expect(recordCrypto.decrypt('secret', { ...about }, hidden)).toBe(text)
+        expect(hidden).not.toBe(recordCrypto.encrypt('secret', about, text))
+        expect(recordCrypto.decrypt('other', about, hidden)).toBeUndefined()
         for (const part of ['job', 'step', 'person']) {
-          expect(seal.decrypt('secret', { ...about, [part]: 'x' }, hidden)).toBeUndefined()
+          expect(recordCrypto.decrypt('secret', { ...about, [part]: 'x' }, hidden)).toBeUndefined()
         }
-        expect(new Seal(randomBytes(32)).decrypt('secret', about, hidden)).toBeUndefined()
+        expect(new RecordCrypto(randomBytes(32)).decrypt('secret', about, hidden)).toBeUndefined()
       }),
       { numRuns: 50 },
     )
-    const hidden = seal.encrypt('secret', about, 'pass word')
+    const hidden = recordCrypto.encrypt('secret', about, 'pass word')
     const change = fc.record({ at: fc.nat(hidden.length - 1), take: fc.nat(3), put: fc.string({ maxLength: 3 }) })
     fc.assert(
       fc.property(change, ({ at, take, put }) => {
         const changed = hidden.slice(0, at) + put + hidden.slice(at + take)
         fc.pre(changed !== hidden)
-        expect(seal.decrypt('secret', about, changed)).toBeUndefined()
+        expect(recordCrypto.decrypt('secret', about, changed)).toBeUndefined()
       }),
       { numRuns: 1000 },
     )
@@ -466,10 +474,10 @@ describe('the page', () => {
     const http = { listen: '127.0.0.1:0', publicUrl, ...(prefix === plain ? {} : { tls }) }
     const started = running.get(prefix) ?? bot(prefix, { http })
     running.set(prefix, started)
-    const { links, seal } = await started
+    const { links, recordCrypto } = await started
     const texts: string[] = []
     const outbox = { put: async (card: { message: { text?: string } }) => Boolean(texts.push(card.message.text ?? '')) }
-    const common = { redis: connection(), prefix, seal, outbox, words, publicUrl }
+    const common = { redis: connection(), prefix, recordCrypto, outbox, strings, publicUrl }
     const made = new SecretBox({ ...common, now: Date.now, random: randomBytes })
     const about = { purpose: 'test', person: 'web:ana', language: 'en' as const, target: 'web:general' }
     const { handle } = await made.request({ ...about, label })

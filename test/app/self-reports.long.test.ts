@@ -14,7 +14,7 @@ test('two workers that start after three hours tell once of the gap and of an ex
   const redis = new Redis(installation.redis.url)
   const at = Date.now() - 3 * 3600_000
   const lastPoll = { at, watchedMs: 0, view: { state: 'fresh', since: new Date(at).toISOString() } }
-  await redis.set('away:watch:main:beat', installation.seal.wrap('watch-beat', 'away:watch:main', lastPoll))
+  await redis.set('away:watch:main:beat', installation.recordCrypto.wrap('watch-beat', 'away:watch:main', lastPoll))
   redis.disconnect()
 
   await Promise.all([installation.worker('away', settings), installation.worker('away', settings)])

@@ -28,8 +28,8 @@ export class ChatStream {
   }
 
   /** The first arrival that fits, come or to come; it and those before it are forgotten. */
-  async next(fits: (listed: Listed) => boolean, withinMs: number): Promise<Arrival> {
-    const giveUpAt = performance.now() + withinMs
+  async next(fits: (listed: Listed) => boolean, timeoutMs: number): Promise<Arrival> {
+    const giveUpAt = performance.now() + timeoutMs
     for (;;) {
       const place = this.#arrivals.findIndex(({ listed }) => fits(listed))
       const found = this.#arrivals[place]
@@ -38,14 +38,14 @@ export class ChatStream {
         return found
       }
       const leftMs = giveUpAt - performance.now()
-      if (leftMs <= 0) throw new Error(`nothing that fits came over the stream within ${withinMs} ms`)
+      if (leftMs <= 0) throw new Error(`nothing that fits came over the stream within ${timeoutMs} ms`)
       await this.#news(leftMs)
     }
   }
 
-  #news(withinMs: number): Promise<void> {
+  #news(timeoutMs: number): Promise<void> {
     return new Promise((resolve) => {
-      const timer = setTimeout(resolve, withinMs)
+      const timer = setTimeout(resolve, timeoutMs)
       this.#waiting = () => {
         clearTimeout(timer)
         resolve()

@@ -9,7 +9,7 @@ import { type Figure, percentiles, round } from './figures.ts'
 import { type BenchInstallation, cli, lineWith } from './installation.ts'
 
 const studentCount = 30
-const lineEveryMs = 8000
+const lineIntervalMs = 8000
 
 /** The first lesson, a node failure at ten times real time, and the reset with which the second lesson begins. */
 const lines = [
@@ -30,14 +30,14 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
   const beganAt = performance.now()
   const byStudent = await Promise.all(
     Array.from({ length: studentCount }, async (_, index) => {
-      await delay((index * lineEveryMs) / studentCount)
+      await delay((index * lineIntervalMs) / studentCount)
       return study(await openPage(`http://127.0.0.1:${port}`, `Student ${index}`, pin, closing.signal))
     }),
   )
   const cpu = round(((await sum(pids, cpuMs)) - cpuBeforeMs) / ((performance.now() - beganAt) / 1000))
   const peak = round(await sum(pids, peakMegabytes))
   const answers = percentiles(byStudent.flat())
-  const what = `${studentCount} students who each type a line every ${lineEveryMs / 1000} s`
+  const what = `${studentCount} students who each type a line every ${lineIntervalMs / 1000} s`
   const details = Object.fromEntries(lines.map((line, i) => [line, percentiles(byStudent.map((waits) => waits[i]!))]))
   return [
     {
@@ -74,7 +74,7 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
 async function study({ send, answers }: Awaited<ReturnType<typeof openPage>>): Promise<number[]> {
   const waitsMs: number[] = []
   for (const [index, line] of lines.entries()) {
-    await delay(lineEveryMs)
+    await delay(lineIntervalMs)
     const sentAt = performance.now()
     const reply = await send(line)
     if (!reply.ok) throw new Error(`${line} was not taken: ${await reply.text()}`)

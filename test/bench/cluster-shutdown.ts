@@ -6,8 +6,8 @@ import { type Figure, round } from './figures.ts'
 import type { BenchInstallation } from './installation.ts'
 
 const prefix = 'cut'
-const sampleEveryMs = 20
-const endsWithinMs = 10 * 60_000
+const sampleIntervalMs = 20
+const endTimeoutMs = 10 * 60_000
 const targetSeconds = 15
 
 /** How much of a shutdown on battery is Quorum's own waiting. The simulator runs in real time, all clusters side by side. */
@@ -42,12 +42,12 @@ async function measureShutdown(
   const { cluster } = installation.sim
   cluster.clock.setSpeed(1)
   const samples: Sample[] = []
-  const sampler = setInterval(() => samples.push({ atMs: Date.now(), work: findWork(cluster) }), sampleEveryMs)
+  const sampler = setInterval(() => samples.push({ atMs: Date.now(), work: findWork(cluster) }), sampleIntervalMs)
   bench.defer(async () => clearInterval(sampler))
 
   cut.cutMains()
   const orderedAtMs = await until(async () => (await cut.readUpsState()).outage?.order?.atMs, 'the order')
-  await until(cut.isClusterOff, 'all nodes to be off', endsWithinMs)
+  await until(cut.isClusterOff, 'all nodes to be off', endTimeoutMs)
   clearInterval(sampler)
 
   const seconds = sumSeconds(samples, orderedAtMs)

@@ -3,7 +3,7 @@ import type { Redis } from 'ioredis'
 import type { AuditEntry } from '../../src/core/audit.ts'
 import type { ClusterEvent } from '../../src/core/cluster-events.ts'
 import { Chain, emptyHead, headOf } from '../../src/engine/audit/chain.ts'
-import type { Seal } from '../../src/engine/store/seal.ts'
+import type { RecordCrypto } from '../../src/engine/store/seal.ts'
 import { applyEvents } from '../../src/features/incidents/apply-events.ts'
 import type { IncidentStore } from '../../src/features/incidents/incident-store.ts'
 import type { SimCluster, SimNode } from '../../src/simulator/model/model.ts'
@@ -101,8 +101,8 @@ function listJobEntries(index: number): AuditEntry[] {
 }
 
 /** In each, a node is offline for five minutes. */
-export async function addIncidents(store: IncidentStore, seal: Seal, sim: SimCluster): Promise<void> {
-  const makeId = (value: unknown): string => seal.name(value)
+export async function addIncidents(store: IncidentStore, recordCrypto: RecordCrypto, sim: SimCluster): Promise<void> {
+  const makeId = (value: unknown): string => recordCrypto.name(value)
 
   for (const [index, lostAtMs] of spreadOverMonth(incidentCount).entries()) {
     const backAtMs = lostAtMs + 300_000

@@ -11,7 +11,7 @@ export const cli = join(here, '../../src/cli.js')
 export const root = join(here, '../../..')
 
 /** How long a process may take to end when it is asked to. */
-const endWithinMs = 8000
+const endTimeoutMs = 8000
 
 /** What a part of the bench has started. All of it ends with the part, the newest first, also when the part fails. */
 export class BenchInstallation {
@@ -86,7 +86,7 @@ export async function ended(child: ChildProcess): Promise<void> {
   if (child.exitCode !== null || child.signalCode !== null) return
   const exit = once(child, 'exit')
   child.kill('SIGTERM')
-  const timer = setTimeout(() => child.kill('SIGKILL'), endWithinMs)
+  const timer = setTimeout(() => child.kill('SIGKILL'), endTimeoutMs)
   await exit
   clearTimeout(timer)
 }

@@ -56,7 +56,7 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
   const small = await create(few)
   const large = await create(many)
   const nodes = installation.sim.endpoints.length
-  const most = nodes + 5
+  const limit = nodes + 5
   return [
     {
       name: 'many-creates',
@@ -65,8 +65,8 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
       samples: many,
       measured: { average: large.shared, [`worst ${windowMs / 1000} s`]: large.worst },
       floor: { [`with ${few} jobs`]: small.shared },
-      target: `average ≤ nodes + 5 = ${most}; reads for one job as many as with ${few}; ${many} VMs`,
-      holds: large.shared <= most && large.perJob <= small.perJob * 1.2 && large.vms === many,
+      target: `average ≤ nodes + 5 = ${limit}; reads for one job as many as with ${few}; ${many} VMs`,
+      holds: large.shared <= limit && large.perJob <= small.perJob * 1.2 && large.vms === many,
       details: { readsPerJob: { [few]: small.perJob, [many]: large.perJob }, vms: large.vms, requests: large.kinds },
     },
   ]
@@ -75,12 +75,12 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
 /** The most requests in any two seconds, wherever they begin. */
 function countBusiestWindow(requests: readonly Seen[]): number {
   let first = 0
-  let most = 0
+  let limit = 0
   requests.forEach(({ at }, last) => {
     while (requests[first]!.at <= at - windowMs) first += 1
-    most = Math.max(most, last - first + 1)
+    limit = Math.max(limit, last - first + 1)
   })
-  return most
+  return limit
 }
 
 function countByKind(requests: readonly Seen[]): Record<string, number> {

@@ -24,7 +24,7 @@ const deathCount = 10
 const backgroundMs = 60_000
 const quietMs = 12_000
 /** In turn with its other slow requests, the watcher reads the replication of one node this often. */
-const replicationEveryMs = 15_000
+const replicationIntervalMs = 15_000
 const target = { answerSeconds: 2, requestsPerPoll: 4, requestsPerSecond: 1, memoryMb: 300 }
 
 /** Three of these are in every poll, and the others take turns as its fourth request. */
@@ -44,7 +44,7 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
 
   const settings = { clusters: configureClusters(installation, '2s') }
   const environment = await installation.environment(prefix, settings)
-  const incidents = new IncidentStore(redis, prefix, installation.seal)
+  const incidents = new IncidentStore(redis, prefix, installation.recordCrypto)
 
   // The bot comes first, because it marks the empty store with its format.
   const bot = await startBotProcess(bench, environment)
@@ -52,7 +52,7 @@ export async function measure(bench: BenchInstallation): Promise<Figure[]> {
   setLoad(sim, busyVmid, { cpu: 1, memory: 0.9 })
   addTasks(sim)
   await addAuditTrail(redis, prefix, Buffer.from(environment.QUORUM_KEY!, 'hex'))
-  await addIncidents(incidents, installation.seal, sim)
+  await addIncidents(incidents, installation.recordCrypto, sim)
 
   const record: RecordRequests = async (work) => {
     const requests: Seen[] = []
@@ -187,7 +187,7 @@ function describePolls(quiet: readonly Seen[], dying: readonly Seen[]): Figure {
 function describeBackground(requests: readonly Seen[]): Figure {
   // The checks read replication too, so only the watcher's share of these requests is left out.
   const others = requests.filter((request) => !isOfPoll(request) || request.path.endsWith('/replication'))
-  const rate = round((others.length - backgroundMs / replicationEveryMs) / (backgroundMs / 1000))
+  const rate = round((others.length - backgroundMs / replicationIntervalMs) / (backgroundMs / 1000))
   return {
     name: 'on-call-background',
     what: `all requests of the bot and the worker besides the watcher's polls, during a round of checks of ${size}`,

@@ -1,14 +1,14 @@
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { setTimeout as wait } from 'node:timers/promises'
-import { words } from '../../src/app/runtime.ts'
+import { strings } from '../../src/app/runtime.ts'
 import type { OncallPlan } from '../../src/cluster/access/oncall-plan.ts'
 import { repeat } from '../../src/core/repeat.ts'
 import { Access } from '../../src/core/roles.ts'
 import { Secret } from '../../src/core/secret.ts'
 import { CardStore } from '../../src/engine/messaging/outbox.ts'
 import { applyEvents } from '../../src/features/incidents/apply-events.ts'
-import { createReader } from '../../src/features/incidents/cards/incident-lines.ts'
+import { createRenderContext } from '../../src/features/incidents/cards/incident-lines.ts'
 import { IncidentService } from '../../src/features/incidents/incident-service.ts'
 import { IncidentStore } from '../../src/features/incidents/incident-store.ts'
 import { OncallNotifier } from '../../src/features/incidents/oncall/oncall-notifier.ts'
@@ -51,24 +51,27 @@ export async function measure(): Promise<Figure[]> {
 }
 
 async function story(testRedis: TestRedis, url: string, accepted: ReadonlyMap<string, number>) {
-  const { redis, prefix, seal } = testRedis.newKeyspace()
+  const { redis, prefix, recordCrypto } = testRedis.newKeyspace()
   const now = Date.now
   const audit = async () => {}
-  const cards = new CardStore(redis, prefix, seal)
+  const cards = new CardStore(redis, prefix, recordCrypto)
   const outbox = { put: async (card: Parameters<CardStore['put']>[0]) => (await cards.put(card)).stored }
-  const store = new IncidentStore(redis, prefix, seal)
+  const store = new IncidentStore(redis, prefix, recordCrypto)
   const posts = () => []
   const samePerson = (a: string, b: string) => a === b
   const incidents = new IncidentService({ store, outbox, posts, audit, samePerson, now })
-  const oncall = new OncallStore({ redis, prefix, seal, plan, audit, now })
+  const oncall = new OncallStore({ redis, prefix, recordCrypto, plan, audit, now })
   const line = new PagerSync({
     redis,
     prefix,
-    seal,
+    recordCrypto,
     incidents,
     context: async () => ({ now: now(), plan, swaps: [], windows: [] }),
     send: pagerClient({ url, key: new Secret('key') }),
-    reader: createReader(words, new Access([], [], { groupsOf: async () => [] }), { language: 'en', tz: 'UTC' }),
+    renderContext: createRenderContext(strings, new Access([], [], { groupsOf: async () => [] }), {
+      language: 'en',
+      tz: 'UTC',
+    }),
   })
   const nobody = () => {
     throw new Error('nobody is called')
@@ -79,24 +82,28 @@ async function story(testRedis: TestRedis, url: string, accepted: ReadonlyMap<st
   const common = {
     redis,
     prefix,
-    seal,
+    recordCrypto,
     incidents,
     oncall,
     outbox,
     cards,
     posts,
     accountsOf: nobody,
-    readerOf: nobody,
+    renderContextOf: nobody,
     updatePager,
     log,
   }
   const notifier = new OncallNotifier(common)
-  const running = repeat(() => notifier.notify(), { everyMs: 1000, signal: stop.signal, onError: log.error })
+  const running = repeat(() => notifier.notify(), { intervalMs: 1000, signal: stop.signal, onError: log.error })
   const began: [string, number][] = []
   for (let i = 0; i < incidentsMeasured; i++) {
     const at = new Date().toISOString()
     const event = { kind: 'node.lost', cluster: 'main', key: `k${i}`, severity: 'critical', at, node: `n${i}` } as const
-    const [incident] = applyEvents([], [event], { now: now(), severities: {}, makeId: (value) => seal.name(value) })
+    const [incident] = applyEvents([], [event], {
+      now: now(),
+      severities: {},
+      makeId: (value) => recordCrypto.name(value),
+    })
     began.push([incident!.id, performance.now()])
     await store.commit('main', [{ before: undefined, after: incident! }])
     // Spread over the keeper's round, so that no phase of it is preferred.

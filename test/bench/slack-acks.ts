@@ -8,7 +8,7 @@ import { type Figure, named, percentile, percentiles, round } from './figures.ts
 import { type BenchInstallation, cli, lineWith, told } from './installation.ts'
 
 const commands = 200
-const withinMs = 1000
+const timeoutMs = 1000
 const warmUps = 20
 const rounds = 3
 const target = { p99: 500, longest: 3000, timesBare: 2 }
@@ -58,7 +58,7 @@ async function measureBursts(slack: SlackStandIn): Promise<number[]> {
 
   const samples: number[] = []
   for (let i = 0; i < rounds; i++) {
-    await delay(withinMs)
+    await delay(timeoutMs)
     samples.push(...(await burst(slack, commands)))
   }
   return samples
@@ -69,7 +69,7 @@ async function burst(slack: SlackStandIn, count: number): Promise<number[]> {
   const start = performance.now()
   const sent: Promise<number>[] = []
   for (let i = 0; i < count; i++) {
-    const wait = start + (i * withinMs) / commands - performance.now()
+    const wait = start + (i * timeoutMs) / commands - performance.now()
     if (wait > 1) await delay(wait)
     sent.push(slack.slash('/pve', 'whoami', { user: 'luis', channel: 'ops' }).then(acknowledged))
   }

@@ -5,7 +5,7 @@ import { render as forDiscord, renderShort } from '../../src/chat/discord/render
 import { render as forSlack, renderPlain } from '../../src/chat/slack/render.ts'
 import type { Message } from '../../src/core/message.ts'
 import { tableOf } from '../../src/core/table.ts'
-import { moment } from '../../src/core/time.ts'
+import { timestampMarkup } from '../../src/core/time.ts'
 import { textsIn as discordTextsIn } from '../stand-ins/discord/index.ts'
 import { textsIn } from '../stand-ins/slack/index.ts'
 
@@ -86,7 +86,9 @@ describe('in Discord', () => {
   })
 
   test('a table that is wider than a phone is a list, with times in the reader’s zone', () => {
-    const rows = [[moment(60_000, { language: 'en', tz: 'UTC' }, 'time'), 'web1 was recovered on pve2 after 73 s']]
+    const rows = [
+      [timestampMarkup(60_000, { language: 'en', tz: 'UTC' }, 'time'), 'web1 was recovered on pve2 after 73 s'],
+    ]
     expect(inDiscord({ table: { columns: ['When', 'What'], rows } })).toEqual([
       '-# When · What\n**<t:60:t>** · web1 was recovered on pve2 after 73 s',
     ])

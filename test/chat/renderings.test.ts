@@ -3,7 +3,7 @@ import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { render as forDiscord, renderShort } from '../../src/chat/discord/render.ts'
 import { render as forSlack, renderPlain } from '../../src/chat/slack/render.ts'
-import { webCarrier } from '../../src/chat/web/carrier.ts'
+import { webSender } from '../../src/chat/web/carrier.ts'
 import { withPlainTimes } from '../../src/chat/web/plain-times.ts'
 import type { Field, ListedMessage, Message } from '../../src/core/message.ts'
 import { messageProblems, pingsOf } from '../stand-ins/discord/message-rules.ts'
@@ -21,8 +21,8 @@ const spanish = { language: 'es', simulated: 'SIMULADO' } as const
 /** One message as each platform is given it. */
 async function drawn(message: Message) {
   const written: unknown[] = []
-  const carrier = webCarrier({ write: async (channel, entry) => void written.push({ channel, ...entry }) })
-  await carrier.post({ key, target: 'web:ops', message, ...(message.thread ? { thread: message.thread } : {}) })
+  const sender = webSender({ write: async (channel, entry) => void written.push({ channel, ...entry }) })
+  await sender.post({ key, target: 'web:ops', message, ...(message.thread ? { thread: message.thread } : {}) })
   const web = withPlainTimes(written[0] as ListedMessage)
   return { slack: forSlack(message, key, english), discord: forDiscord(message, key, english), web }
 }

@@ -1,6 +1,6 @@
 import type { Field, Message } from '../../src/core/message.ts'
 import { tableOf } from '../../src/core/table.ts'
-import { moment } from '../../src/core/time.ts'
+import { timestampMarkup } from '../../src/core/time.ts'
 
 const at = Date.UTC(2026, 11, 17, 8, 12, 4)
 const guayaquil = { language: 'en', tz: 'America/Guayaquil' } as const
@@ -130,13 +130,13 @@ export const cards: Readonly<Record<string, Message>> = {
     event: { kind: 'node.lost', cluster: 'main', severity: 'critical', node: 'pve1', at: '2026-11-28T14:03:10.000Z' },
   },
   times: {
-    title: `Maintenance of pve1 until ${moment(at, guayaquil)}`,
+    title: `Maintenance of pve1 until ${timestampMarkup(at, guayaquil)}`,
     state: 'waiting',
-    text: `Began at ${moment(at, guayaquil, 'time')}.`,
-    fields: [{ name: 'Since', value: moment(at, guayaquil) }],
-    table: { columns: ['When', 'What'], rows: [[moment(at, guayaquil, 'second'), 'pve1 offline']] },
-    log: [`ended ${moment(at, guayaquil, 'second')}`],
-    actions: [{ id: 'cancel', label: `End before ${moment(at, guayaquil, 'time')}`, style: 'danger' }],
+    text: `Began at ${timestampMarkup(at, guayaquil, 'time')}.`,
+    fields: [{ name: 'Since', value: timestampMarkup(at, guayaquil) }],
+    table: { columns: ['When', 'What'], rows: [[timestampMarkup(at, guayaquil, 'second'), 'pve1 offline']] },
+    log: [`ended ${timestampMarkup(at, guayaquil, 'second')}`],
+    actions: [{ id: 'cancel', label: `End before ${timestampMarkup(at, guayaquil, 'time')}`, style: 'danger' }],
   },
   marks: {
     title: '@everyone <!channel> <@U1> *bold* `code`',
@@ -185,13 +185,16 @@ export const worst: Readonly<Record<string, Message>> = {
     ),
   },
   'more times than fit': {
-    title: `a${moment(at, guayaquil)}`.repeat(40),
+    title: `a${timestampMarkup(at, guayaquil)}`.repeat(40),
     state: 'waiting',
-    text: `&*${moment(at, guayaquil, 'second')}`.repeat(400),
-    fields: many(30, () => ({ name: moment(at, guayaquil).repeat(20), value: moment(at, guayaquil).repeat(60) })),
-    table: { columns: ['When'], rows: many(300, () => [moment(at, guayaquil, 'second').repeat(9)]) },
-    log: many(90, () => moment(at, guayaquil, 'second')),
-    actions: [{ id: 'cancel', label: moment(at, guayaquil).repeat(9), style: 'danger' }],
+    text: `&*${timestampMarkup(at, guayaquil, 'second')}`.repeat(400),
+    fields: many(30, () => ({
+      name: timestampMarkup(at, guayaquil).repeat(20),
+      value: timestampMarkup(at, guayaquil).repeat(60),
+    })),
+    table: { columns: ['When'], rows: many(300, () => [timestampMarkup(at, guayaquil, 'second').repeat(9)]) },
+    log: many(90, () => timestampMarkup(at, guayaquil, 'second')),
+    actions: [{ id: 'cancel', label: timestampMarkup(at, guayaquil).repeat(9), style: 'danger' }],
   },
   'marks, details and a request on everything': {
     title: 'Marks',
@@ -204,7 +207,9 @@ export const worst: Readonly<Record<string, Message>> = {
     }),
     table: tableOf(
       many(25, String),
-      many(200, () => many(25, () => ({ text: 'x', tone: 'good', percent: 50, short: moment(at, guayaquil) }))),
+      many(200, () =>
+        many(25, () => ({ text: 'x', tone: 'good', percent: 50, short: timestampMarkup(at, guayaquil) })),
+      ),
       ['24'],
     ),
   },

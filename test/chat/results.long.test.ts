@@ -1,12 +1,12 @@
 /** The result of a job whose card cannot be edited any more, through the real delivery and both carriers. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { SlackCarrier } from '../../src/chat/slack/carrier.ts'
+import { SlackSender } from '../../src/chat/slack/carrier.ts'
 import { openClients } from '../../src/chat/slack/clients.ts'
 import { Pace } from '../../src/chat/slack/pace.ts'
 import { threadKey } from '../../src/chat/slack/place.ts'
 import { CardStage } from '../../src/core/cards/outbox.ts'
 import { Secret } from '../../src/core/secret.ts'
-import { type Carrier, deliveryErrors, startDelivery } from '../../src/engine/messaging/delivery.ts'
+import { type ChatSender, deliveryErrors, startDelivery } from '../../src/engine/messaging/delivery.ts'
 import { BullOutbox, CardStore } from '../../src/engine/messaging/outbox.ts'
 import { TestRedis } from '../fixtures/test-redis.ts'
 import { textOf } from '../stand-ins/discord/index.ts'
@@ -25,17 +25,17 @@ const log = { info: () => {}, warn: () => {}, error: () => {} }
 const tempo = 20
 
 /** Shows the card of a running job. The returned function ends the job and waits until its result counts as sent. */
-async function startJob(carrier: Carrier, place: { target: string; thread?: string }): Promise<() => Promise<void>> {
-  const { redis, prefix, seal } = testRedis.newKeyspace()
-  const outbox = new BullOutbox(redis, prefix, seal)
-  const cards = new CardStore(redis, prefix, seal)
-  const worker = startDelivery({ redis: testRedis.connection(), prefix, cards, outbox, carrier, log, tempo })
+async function startJob(sender: ChatSender, place: { target: string; thread?: string }): Promise<() => Promise<void>> {
+  const { redis, prefix, recordCrypto } = testRedis.newKeyspace()
+  const outbox = new BullOutbox(redis, prefix, recordCrypto)
+  const cards = new CardStore(redis, prefix, recordCrypto)
+  const worker = startDelivery({ redis: testRedis.connection(), prefix, cards, outbox, sender, log, tempo })
   testRedis.onClose(() => worker.close(true))
   testRedis.onClose(() => outbox.close())
 
   const show = async (title: string, state: 'running' | 'ok', order: number): Promise<void> => {
     await outbox.put({ key: 'c-1', ...place, order, message: { title, state, job: 'j-1' } })
-    await until(async () => (await cards.lanes(carrier.platform)).length === 0, `the delivery of "${title}"`)
+    await until(async () => (await cards.lanes(sender.platform)).length === 0, `the delivery of "${title}"`)
   }
   await show('Backing up', 'running', CardStage.running)
   return () => show('Backed up', 'ok', CardStage.final)
@@ -43,7 +43,7 @@ async function startJob(carrier: Carrier, place: { target: string; thread?: stri
 
 describe('in Discord', () => {
   async function startInThread(thread: 'public' | 'private' | 'post', user = 'eva') {
-    const { discord, carrier } = await adapter({
+    const { discord, sender } = await adapter({
       users: [{ name: 'eva' }, { name: 'ana', takesDms: false }],
       channels: [
         { name: 'general', threads: [{ name: 'public' }, { name: 'private', isPrivate: true }] },
@@ -52,7 +52,7 @@ describe('in Discord', () => {
       requester: user,
     })
     const target = `discord:${discord.channels[thread === 'post' ? 'forum' : 'general']}`
-    const end = await startJob(carrier, { target, thread: `discord-thread:${discord.channels[thread]}` })
+    const end = await startJob(sender, { target, thread: `discord-thread:${discord.channels[thread]}` })
     onTestFinished(() => expect(discord.violations).toEqual([]))
     return { discord, end, shownIn: (channel: string) => discord.messages(channel).map(textOf) }
   }
@@ -117,7 +117,7 @@ describe('in Slack', () => {
     const slack = await workspace()
     onTestFinished(() => slack.close())
     const names = { members: false, groups: false }
-    const carrier = new SlackCarrier({
+    const sender = new SlackSender({
       clients: openClients({ botToken: new Secret(slack.botToken), apiUrl: slack.apiUrl, log, names }),
       pace: new Pace(() => Date.now() * tempo),
       errors: deliveryErrors,
@@ -126,11 +126,11 @@ describe('in Slack', () => {
     })
     const target = `slack:${slack.channels.ops}`
     const shownIn = (channel: string) => slack.messages(channel).map(read)
-    if (!isInThread) return { slack, shownIn, end: await startJob(carrier, { target }) }
+    if (!isInThread) return { slack, shownIn, end: await startJob(sender, { target }) }
 
-    await carrier.post({ key: 'root', target, message: { title: 'A thread', state: 'info' } }, false, undefined)
+    await sender.post({ key: 'root', target, message: { title: 'A thread', state: 'info' } }, false, undefined)
     const thread = threadKey(slack.channels.ops!, slack.messages('ops')[0]!.ts)
-    return { slack, shownIn, end: await startJob(carrier, { target, thread }) }
+    return { slack, shownIn, end: await startJob(sender, { target, thread }) }
   }
   const result = [expect.stringContaining('Backed up')]
 

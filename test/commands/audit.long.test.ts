@@ -2,7 +2,7 @@ import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { type AuditRecord, readTrail } from '../../src/core/audit.ts'
 import { Unavailable } from '../../src/core/errors.ts'
 import { Access } from '../../src/core/roles.ts'
-import { CommandHarness, catalogue, words } from './fixtures/harness.ts'
+import { CommandHarness, catalogue, strings } from './fixtures/harness.ts'
 
 let harness: CommandHarness
 
@@ -118,16 +118,16 @@ test('an admin of one cluster reads the trail of that cluster alone', async () =
   ]
   const access = new Access(grants, [], { groupsOf: async () => [] })
   const read = async (who: string, filter: Partial<Parameters<typeof readTrail>[1]> = {}) => {
-    const asker = { identity: `web:${who}`, role: 'admin' as const, language: 'en' as const, tz: 'UTC' }
-    const services = { catalogue, access, words, trail: harness.trail, clusterNames: ['main', 'other'] } as never
-    const found = await readTrail({ services, asker, channel: 'web:general' }, { cluster: '', most: 10, ...filter })
+    const caller = { identity: `web:${who}`, role: 'admin' as const, language: 'en' as const, tz: 'UTC' }
+    const services = { catalogue, access, strings, trail: harness.trail, clusterNames: ['main', 'other'] } as never
+    const found = await readTrail({ services, caller, channel: 'web:general' }, { cluster: '', limit: 10, ...filter })
     return found.map(({ record }) => record?.line)
   }
   expect(await read('all')).toEqual(['main', 'other', 'gone', 'undefined'])
   expect(await read('some')).toEqual(['main'])
   expect(await read('nobody')).toEqual([])
   expect(await read('all', { cluster: 'other' })).toEqual(['other', 'undefined'])
-  expect(await read('all', { most: 1 })).toEqual(['undefined'])
+  expect(await read('all', { limit: 1 })).toEqual(['undefined'])
   expect(await read('all', { who: 'WEB:X', job: '1' })).toHaveLength(4)
   expect(await read('all', { who: 'web:y' })).toEqual([])
 })

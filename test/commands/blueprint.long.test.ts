@@ -2,7 +2,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { fill } from '../../src/core/language.ts'
+import { interpolate } from '../../src/core/language.ts'
 import blueprintApply from '../../workers/blueprints/blueprint-apply.ts'
 import blueprintValidate from '../../workers/blueprints/blueprint-validate.ts'
 import { runJob, warningsOf } from './fixtures/ha-harness.ts'
@@ -128,12 +128,12 @@ describe('a part', () => {
       payload: { name: 'site', parts: [{ worker: 'vm-create', title: name, payload }] },
       job: { id: 'j-2', language: 'en' },
       proxmox: harness.proxmox,
-      step: (_: string, work: () => Promise<unknown>) => work(),
-      part: async ({ n }: { n: number }) => {
+      runStep: (_: string, work: () => Promise<unknown>) => work(),
+      runChild: async ({ n }: { n: number }) => {
         parts.push(n)
         return {}
       },
-      shows: async () => {},
+      addCardFields: async () => {},
       say: (key: string) => key,
     } as never)
     expect(outcome.values).toEqual({ name: 'site', count: 1 })
@@ -153,7 +153,7 @@ describe('a verdict', () => {
     const expect = [{ sid: 'vm:100', name: 'Win11', to: 'pve2' }]
     const drills = ['pve1', 'pve2'].map((node) => ({ title: node, drill: { ...order, node }, within: 180, expect }))
     const good = { verdict: 'passed', guests: [{ sid: 'vm:100', to: 'pve2', downSeconds: 60 }] }
-    const { words } = blueprintValidate.text.en
+    const { strings } = blueprintValidate.text.en
     const { values, fields, warnings } = await blueprintValidate.run({
       payload: { name: 'site', drills },
       job: { id: 'j-3', cluster: 'main' },
@@ -163,10 +163,10 @@ describe('a verdict', () => {
           { id: 'j-3.002', ...good },
         ],
       },
-      step: (_: string, work: () => Promise<unknown>) => work(),
-      part: async () => ({}),
-      shows: async () => {},
-      say: (key: keyof typeof words, about?: object) => fill(words[key], about as never),
+      runStep: (_: string, work: () => Promise<unknown>) => work(),
+      runChild: async () => ({}),
+      addCardFields: async () => {},
+      say: (key: keyof typeof strings, about?: object) => interpolate(strings[key], about as never),
     } as never)
     return { result: values?.result, told: fields?.map(({ value }) => value), warnings }
   }

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { timeCells } from '../../src/core/cards/marks.ts'
-import { fill } from '../../src/core/language.ts'
+import { interpolate } from '../../src/core/language.ts'
 import type { Message } from '../../src/core/message.ts'
 import { arrangeTable } from '../../src/core/table.ts'
-import { plainMoments } from '../../src/core/time.ts'
+import { timestampsAsText } from '../../src/core/time.ts'
 import type { Incident } from '../../src/features/incidents/incidents.ts'
 import { cutNetwork } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import { CommandHarness } from './fixtures/harness.ts'
@@ -115,13 +115,13 @@ test.each([
   ['{count} of {total} nodes', '1 of 2 nodes'],
   ['{count} {name}', '1 warnings'],
 ])('"%s" agrees with its numbers, and leaves names alone', (template, text) => {
-  expect(fill(template, { count: 1, total: 2, name: 'warnings' })).toBe(text)
+  expect(interpolate(template, { count: 1, total: 2, name: 'warnings' })).toBe(text)
 })
 
 test('rows show their date only when the day changes in the zone of the reader', () => {
   const times = [4, 6, 7].map((hour) => Date.UTC(2025, 0, 2, hour))
   const cells = timeCells(times, { language: 'en', tz: 'America/Guayaquil' })
-  expect(cells.map(({ text, short }) => plainMoments(short ?? text))).toEqual([
+  expect(cells.map(({ text, short }) => timestampsAsText(short ?? text))).toEqual([
     '1 Jan, 23:00 GMT-5',
     '2 Jan, 01:00 GMT-5',
     '02:00 GMT-5',

@@ -31,25 +31,25 @@ async function upToEffect(job: string, at: number, claimedByOthers: string[] = [
     payload: vmClone.payload.parse({ source: 9000, name: job, node: 'pve1', full: true }),
     job: { id: job, cluster: 'main', ordered: { node: 'pve1', at }, mayHaveActed: true },
     proxmox: harness.proxmox,
-    async step(name: string, work: () => Promise<unknown>) {
+    async runStep(name: string, work: () => Promise<unknown>) {
       const result = await work()
       if (name === 'choose') chosen = (result as { vmid: number }).vmid
       return result
     },
-    async effect(_: string, found: TaskEffect) {
+    async startTaskOnce(_: string, found: TaskEffect) {
       look = found
       throw new Stopped()
     },
     claim: async (name: string) => !claimedByOthers.includes(name),
-    async until(work: () => Promise<unknown>, { withinMs }: { withinMs: number }) {
-      for (const end = Date.now() + withinMs; ; ) {
+    async pollUntil(work: () => Promise<unknown>, { timeoutMs }: { timeoutMs: number }) {
+      for (const end = Date.now() + timeoutMs; ; ) {
         const value = await work()
         if (value !== undefined || Date.now() > end) return value
         await new Promise((resolve) => setTimeout(resolve, 50))
       }
     },
-    shows: async () => {},
-    say: (key: string) => key,
+    addCardFields: async () => {},
+    translate: (key: string) => key,
   } as unknown as RunContext<unknown, never>
   await expect(vmClone.run(context as never)).rejects.toBeInstanceOf(Stopped)
   return { chosen, look: look! }

@@ -23,12 +23,12 @@ beforeAll(async () => {
 afterAll(() => harness.close())
 
 const commands = catalogue.entries.filter(({ path, file }) => path === file).map(({ command }) => command)
-const examples = commands.flatMap((command) => command.examples.map(({ say }) => say))
+const examples = commands.flatMap((command) => command.examples.map(({ input }) => input))
 
 const exampleGuest = /(?<= )(?:web1|db1|app1|dns1|ha1)(?= |$)/
 const guestExamples = commands.flatMap((command) => {
-  const example = command.examples.find(({ say, refuses }) => !refuses && exampleGuest.test(say))
-  return example && !/ create /.test(example.say) ? [example.say] : []
+  const example = command.examples.find(({ input, refuses }) => !refuses && exampleGuest.test(input))
+  return example && !/ create /.test(example.input) ? [example.input] : []
 })
 const examplesAbout = ({ vmid }: { vmid: number }) => [
   `ha add ${vmid}`,

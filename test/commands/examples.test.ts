@@ -20,9 +20,9 @@ afterAll(() => harness.close())
 const own = catalogue.entries.filter(({ path, file }) => path === file)
 
 /** What came of an example, in the terms that examples are written in. */
-async function outcome({ say }: Example, locale: string): Promise<Omit<Example, 'say'>> {
+async function outcome({ input }: Example, locale: string): Promise<Omit<Example, 'input'>> {
   const before = harness.enqueued.length
-  const card = await harness.say(say, 'admin', locale)
+  const card = await harness.say(input, 'admin', locale)
   if (card.error) return { refuses: card.error.code }
   if (card.form) return { asks: true }
   if (card.state === 'waiting') {
@@ -38,26 +38,29 @@ async function outcome({ say }: Example, locale: string): Promise<Omit<Example, 
 describe.each(own)('$path', ({ command }) => {
   test('has examples', () => expect(command.examples.length).toBeGreaterThan(0))
 
-  test.each(command.examples.map((example) => ({ example, line: example.say })))('$line', async ({ example }) => {
-    const { say, ...promised } = example
+  test.each(command.examples.map((example) => ({ example, line: example.input })))('$line', async ({ example }) => {
+    const { input, ...promised } = example
     expect(await outcome(example, 'en')).toEqual(promised)
     expect(harness.reported).toEqual([])
     if (promised.asks) return
     harness.forgetLanguages()
-    const card = await harness.say(say, 'admin', 'es')
+    const card = await harness.say(input, 'admin', 'es')
     expect(JSON.stringify(card), 'a place that was not filled').not.toMatch(/(?<!\/)\{[a-z]\w*\}/i)
   })
 
   const planned = command.examples.filter(({ plans }) => plans)
   if (planned.length > 0) {
-    test.each(planned.map(({ say }) => say))('%s --explain: by hand in both ways, and nothing is done', async (say) => {
-      const before = harness.enqueued.length
-      const card = await harness.say(`${say} --explain`, 'admin')
-      expect(card.state).toBe('info')
-      const names = card.fields?.map(({ name }) => name)
-      expect(names).toEqual(expect.arrayContaining(['By hand, in a shell', 'By hand, in the web interface']))
-      expect(JSON.stringify(card), 'a place that was not filled').not.toMatch(/(?<!\/)\{[a-z]\w*\}/i)
-      expect(harness.enqueued.length).toBe(before)
-    })
+    test.each(planned.map(({ input }) => input))(
+      '%s --explain: by hand in both ways, and nothing is done',
+      async (say) => {
+        const before = harness.enqueued.length
+        const card = await harness.say(`${say} --explain`, 'admin')
+        expect(card.state).toBe('info')
+        const names = card.fields?.map(({ name }) => name)
+        expect(names).toEqual(expect.arrayContaining(['By hand, in a shell', 'By hand, in the web interface']))
+        expect(JSON.stringify(card), 'a place that was not filled').not.toMatch(/(?<!\/)\{[a-z]\w*\}/i)
+        expect(harness.enqueued.length).toBe(before)
+      },
+    )
   }
 })

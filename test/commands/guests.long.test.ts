@@ -246,12 +246,12 @@ describe('vm create', () => {
 
   test('a new VM whose notes somebody replaces at once is not created a second time', async () => {
     await harness.say('vm create noted node:pve1 storage:local-lvm disk:1G')
-    const follow = async (_: string, upid: string) => {
+    const waitForTask = async (_: string, upid: string) => {
       await harness.ended(upid)
       site().guests.get(Number(upid.split(':')[6]))!.keys.description = 'The new web server'
       return { upid, exit: 'OK', log: [], starttime: 0 }
     }
-    const { values } = await runJob(harness, harness.enqueued.at(-1)!, 'none', { follow, claim: async () => true })
+    const { values } = await runJob(harness, harness.enqueued.at(-1)!, 'none', { waitForTask, claim: async () => true })
     const vmids = [...site().guests].filter(([, { keys }]) => keys.name === 'noted').map(([vmid]) => vmid)
     expect(vmids).toEqual([values?.vmid])
     await harness.ended(await harness.proxmox.deleteGuest({ node: 'pve1', kind: 'qemu', vmid: vmids[0]! }))

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import { known } from '../../src/core/observed.ts'
 import type { RunContext, TaskEffect } from '../../src/core/worker.ts'
 import guestPower from '../../workers/guests/guest-power.ts'
-import { CommandHarness, words } from './fixtures/harness.ts'
+import { CommandHarness, strings } from './fixtures/harness.ts'
 
 let harness: CommandHarness
 
@@ -22,28 +22,28 @@ afterAll(() => harness.close())
 const site = () => harness.sim.cluster.nodes[0]!.config
 
 /** Starts the machine under HA; `patience` is what the worker waits with until it runs. */
-async function start(patience: RunContext<unknown, never>['until']) {
+async function start(patience: RunContext<unknown, never>['pollUntil']) {
   const context = {
     payload: guestPower.payload.parse({ vmid: 100, kind: 'qemu', name: 'web1', action: 'start' }),
     job: { id: 'j-1', cluster: 'main' },
     proxmox: harness.proxmox,
-    step: (_: string, work: () => Promise<unknown>) => work(),
-    effect: (_: string, { send }: TaskEffect) => send(),
-    async follow(_: string, upid: string) {
+    runStep: (_: string, work: () => Promise<unknown>) => work(),
+    startTaskOnce: (_: string, { send }: TaskEffect) => send(),
+    async waitForTask(_: string, upid: string) {
       await harness.ended(upid)
       return { upid, exit: 'OK', log: [], starttime: 0 }
     },
-    until: patience,
-    words: words.en,
-    say: (key: string, values?: object) => (values ? `${key} ${JSON.stringify(values)}` : key),
+    pollUntil: patience,
+    strings: strings.en,
+    translate: (key: string, values?: object) => (values ? `${key} ${JSON.stringify(values)}` : key),
   } as unknown as RunContext<unknown, never>
   return guestPower.run(context as never)
 }
 
 test('the job ends with a warning if HA has not started the VM in time', async () => {
   const looks: unknown[] = []
-  const outcome = await start(async (look, { withinMs }) => {
-    looks.push(await look(), withinMs)
+  const outcome = await start(async (look, { timeoutMs }) => {
+    looks.push(await look(), timeoutMs)
     return undefined
   })
   expect(looks).toEqual([undefined, 180_000])

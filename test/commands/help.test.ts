@@ -2,7 +2,7 @@ import { afterAll, describe, expect, test } from 'vitest'
 import { forPeople, type Message } from '../../src/core/message.ts'
 import { withHintButtons } from '../../src/dialog/buttons/hint-buttons.ts'
 import { spellMessage } from '../../src/syntax/spell-message.ts'
-import { CommandHarness, catalogue, words } from './fixtures/harness.ts'
+import { CommandHarness, catalogue, strings } from './fixtures/harness.ts'
 
 const harness = await CommandHarness.open()
 await harness.machine(100, 'web1')
@@ -142,7 +142,7 @@ describe('the hint of a refusal', () => {
       const about = {
         conversation: { identity, target: 'web:general' },
         read: undefined,
-        words: words.en,
+        strings: strings.en,
         own: undefined,
       }
       return withHintButtons(refusal, about, harness.services)

@@ -57,7 +57,7 @@ test('a suggested command runs only while the card suggests it', async () => {
 })
 
 test('a note needs no id while one incident alone is open', async () => {
-  for (const { id } of await harness.incidents.list({ live: true, most: 50 })) {
+  for (const { id } of await harness.incidents.list({ live: true, limit: 50 })) {
     await harness.incidents.act(id, { kind: 'resolve', by: 'web:operator' })
   }
   harness.incidents.begin('i-only1', { kind: 'node.lost', node: 'pve1' })

@@ -23,7 +23,7 @@ const lines = [
     catalogue.entries
       .filter(({ command }) => command.cluster !== false)
       .flatMap(({ command }) =>
-        command.examples.map((example) => (command.risk === 'reads' ? example.say : `${example.say} --explain`)),
+        command.examples.map((example) => (command.risk === 'reads' ? example.input : `${example.input} --explain`)),
       ),
   ),
 ]

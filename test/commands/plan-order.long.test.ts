@@ -64,7 +64,7 @@ async function expectOnePlan(on: CommandHarness, line: string): Promise<void> {
 
 const exampleLines = catalogue.entries
   .filter(({ path, file }) => path === file)
-  .flatMap(({ command }) => command.examples.filter(({ plans }) => plans).map(({ say }) => say))
+  .flatMap(({ command }) => command.examples.filter(({ plans }) => plans).map(({ input }) => input))
 
 test.each([...exampleLines, 'storage update spare content:iso', 'storage remove spare'])(
   '%s has the same plan in whatever order Proxmox answers',

@@ -92,7 +92,7 @@ describe('a guest with a process that does not work', () => {
 
   test('stops an update', async () => {
     reportQemuState('internal-error')
-    const context = { proxmox: harness.proxmox, until: async () => undefined }
+    const context = { proxmox: harness.proxmox, pollUntil: async () => undefined }
 
     await expect(waitUntilRunning(context as never, [move])).rejects.toMatchObject({ code: 'update-guests-down' })
   })
@@ -145,14 +145,14 @@ test('votes that cannot be read stop an update', async () => {
 })
 
 test('the line that lowers the votes comes with a warning if a BMC cannot be read', async () => {
-  const drills = { means: () => ({ restore: 'redfish' }), readPower: async () => 'unknown' }
+  const drills = { powerControl: () => ({ restore: 'redfish' }), readPower: async () => 'unknown' }
   const thread: object[] = []
-  const says = async (_: string, message: object) => void thread.push(message)
+  const postInThread = async (_: string, message: object) => void thread.push(message)
   const payload = { node: 'pve1', voteCount: 1, offline: ['pve4'] }
 
   await runJob(harness, { id: 'j-1', worker: 'cluster-expect', payload, node: 'pve1', since: 0 }, undefined, {
     drills: drills as never,
-    says,
+    postInThread,
   })
 
   expect(thread[0]).toMatchObject({ text: expect.stringContaining('The BMC of pve4 could not be read') })

@@ -15,8 +15,8 @@ afterAll(() => harness.close())
 
 test('no example that is scheduled asks again on a cluster that nobody has changed', async () => {
   const commands = catalogue.entries.filter(({ path, file }) => path === file).map(({ command }) => command)
-  for (const { say } of commands.flatMap(({ examples }) => examples).filter(({ plans }) => plans)) {
-    const card = await harness.say(`${say} at:in 2h`, 'admin')
+  for (const { input } of commands.flatMap(({ examples }) => examples).filter(({ plans }) => plans)) {
+    const card = await harness.say(`${input} at:in 2h`, 'admin')
     if (card.state === 'waiting') await harness.click(card.key, 'confirm', 'admin')
   }
   const jobs = harness.enqueued.filter(({ dueAtMs }) => dueAtMs !== undefined)

@@ -26,11 +26,11 @@ const changing = catalogue.entries.filter(
 test.each(changing)('a shell reads the lines of $path with every typed value whole', async ({ path, command }) => {
   const tried = new Set<string>()
   const checks: { line: string; check(words: string[]): void }[] = []
-  for (const { say } of command.examples.filter(({ plans }) => plans)) {
-    const lines = await readShellLines(harness, say)
+  for (const { input } of command.examples.filter(({ plans }) => plans)) {
+    const lines = await readShellLines(harness, input)
     expect(lines).not.toEqual([])
     for (const line of lines) checks.push({ line, check: (words) => expect(words, line).not.toEqual([]) })
-    const { values } = assignArguments(readLine(say, catalogue).rest, command)
+    const { values } = assignArguments(readLine(input, catalogue).rest, command)
     for (const name of Object.keys(command.args.shape)) {
       const schema = findArg(command.args, name)!
       const base = values[name] ?? ''

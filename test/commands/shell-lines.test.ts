@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { fillHint, quoteForShell, shellLine } from '../../src/core/shell.ts'
+import { interpolateHint, quoteForShell, shellLine } from '../../src/core/shell.ts'
 import { CommandHarness } from './fixtures/harness.ts'
 import { readShellLines, splitAll } from './shell-lines.ts'
 
@@ -32,7 +32,7 @@ test.each(['', 'a b', "it's", '$HOME', 'a```b', 'UPID:pve1:0:0:0:qmstart:100:bot
 
 test('a next step quotes values in its shell line, and neither in its remark nor in a chat command', () => {
   const values = { path: '/mnt/my disk' }
-  expect(fillHint('ls -ld {path}   # shows {path}', values)).toBe("ls -ld '/mnt/my disk'   # shows /mnt/my disk")
-  expect(fillHint('Check {path}: `ls {path}`', values)).toBe("Check /mnt/my disk: `ls '/mnt/my disk'`")
-  expect(fillHint('storage add path:"{path}"', values)).toBe('storage add path:"/mnt/my disk"')
+  expect(interpolateHint('ls -ld {path}   # shows {path}', values)).toBe("ls -ld '/mnt/my disk'   # shows /mnt/my disk")
+  expect(interpolateHint('Check {path}: `ls {path}`', values)).toBe("Check /mnt/my disk: `ls '/mnt/my disk'`")
+  expect(interpolateHint('storage add path:"{path}"', values)).toBe('storage add path:"/mnt/my disk"')
 })

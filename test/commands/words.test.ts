@@ -128,22 +128,22 @@ const rooms: Record<string, string[]> = {
 
 describe.each(pieces.filter(({ name }) => !name.endsWith('/group')))('$name', ({ name, text }) => {
   const code = [name, ...(rooms[name] ?? [])].map(source).join('\n')
-  const own = text.en as { refusals?: object; words?: object }
+  const own = text.en as { errors?: object; strings?: object }
 
   test('has words for every refusal that it throws', () => {
-    const thrown = [...code.matchAll(/new Refused\(\s*'([\w-]+)'/g)].map(([, refusal]) => refusal!)
-    for (const refusal of thrown) expect(Object.keys({ ...en.errors, ...own.refusals })).toContain(refusal)
+    const thrown = [...code.matchAll(/new UserError\(\s*'([\w-]+)'/g)].map(([, refusal]) => refusal!)
+    for (const refusal of thrown) expect(Object.keys({ ...en.errors, ...own.errors })).toContain(refusal)
   })
 
   test('throws every refusal and says every word that it has', () => {
-    // Thrown by what follows: new Refused(`migrate-${why}`).
-    const prefix = /Refused\(`([\w-]+)\$\{/.exec(code)?.[1]
-    for (const refusal of Object.keys(own.refusals ?? {}).filter((one) => !prefix || !one.startsWith(prefix)))
-      expect(code).toMatch(new RegExp(`Refused\\(\\s*'${refusal}'`))
+    // Thrown by what follows: new UserError(`migrate-${why}`).
+    const prefix = /UserError\(`([\w-]+)\$\{/.exec(code)?.[1]
+    for (const refusal of Object.keys(own.errors ?? {}).filter((one) => !prefix || !one.startsWith(prefix)))
+      expect(code).toMatch(new RegExp(`UserError\\(\\s*'${refusal}'`))
     // Said by what follows: say(`how-${restore}`).
     const begun = [...code.matchAll(/say\(`([\w-]+)\$\{/g)].map(([, start]) => start!)
     // `help` says a risk by its name.
-    const words = Object.keys(own.words ?? {}).filter(
+    const words = Object.keys(own.strings ?? {}).filter(
       (word) =>
         !['reads', 'changes', 'endangers', 'destroys'].includes(word) && !begun.some((start) => word.startsWith(start)),
     )
@@ -186,7 +186,7 @@ describe.each(commands)('$path', ({ path, command }) => {
 
   test('needs a role for what is more than reading, and a cluster for what can endanger one', () => {
     // Teachers hold no role of the installation, and reach only simulated clusters.
-    if (command.text.en.refusals?.['not-a-teacher']) return expect(command.cluster).toBe(false)
+    if (command.text.en.errors?.['not-a-teacher']) return expect(command.cluster).toBe(false)
     expect(command.cluster === false && ['endangers', 'destroys'].includes(command.risk)).toBe(false)
     if (command.risk !== 'reads') expect(command.role).not.toBe('anyone')
   })

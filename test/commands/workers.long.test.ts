@@ -180,7 +180,9 @@ test('a failback that is cancelled begins no further migration, and the next one
   await clock.advance(20)
   const incident = makeResolvedIncident({ id: 'i-000001', node: 'pve3', atSeconds: clock.now(), recovered })
   const redis = connect(parseRedisUrl(installation.redis.url)!, 'queue', () => {})
-  await new IncidentStore(redis, 'workers', installation.seal).commit('main', [{ before: undefined, after: incident }])
+  await new IncidentStore(redis, 'workers', installation.recordCrypto).commit('main', [
+    { before: undefined, after: incident },
+  ])
   redis.disconnect()
 
   clock.setSpeed(0)

@@ -57,7 +57,7 @@ describe('a whole file', () => {
       pager: { url: 'https://events.pagerduty.com/v2/enqueue' },
     })
     expect(config.oncall.pager?.key?.reveal()).toBe('s3cret-pager')
-    expect(config.heartbeat?.everyMs).toBe(60_000)
+    expect(config.heartbeat?.intervalMs).toBe(60_000)
     expect(config.heartbeat?.url?.reveal()).toBe('https://hc.example/s3cret-heartbeat')
     expect(config.http).toEqual({
       listen: { host: '127.0.0.1', port: 8485 },

@@ -1,15 +1,16 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { type ConfigKey, needsByKey } from '../../src/cluster/guests/config-needs.ts'
-import { everyJob, type Need, privilegesByPath } from '../../src/core/needs.ts'
+import { baseJobPermissions, type Permission, privilegesByPath } from '../../src/core/needs.ts'
 import { checkKeys } from '../../src/simulator/endpoints/qemu/qemu-rights.ts'
 import type { Context } from '../../src/simulator/requests/router.ts'
-import { everyPrivilege, needsOf } from '../../src/syntax/command-needs.ts'
+import { listAllPrivileges, permissionsOf } from '../../src/syntax/command-needs.ts'
 import guestConfig from '../../workers/guests/guest-config.ts'
 import { prepareExamples } from '../commands/fixtures/example-cluster.ts'
 import { CommandHarness, catalogue } from '../commands/fixtures/harness.ts'
 
-const listPrivileges = (needs: readonly Need[]) => privilegesByPath(needs, 9).flatMap(({ privileges }) => privileges)
-const listJobPrivileges = (command: string) => listPrivileges(needsOf(catalogue.get(command)!, catalogue).act)
+const listPrivileges = (permissions: readonly Permission[]) =>
+  privilegesByPath(permissions, 9).flatMap(({ privileges }) => privileges)
+const listJobPrivileges = (command: string) => listPrivileges(permissionsOf(catalogue.get(command)!, catalogue).act)
 
 const disk = ['Datastore.AllocateSpace', 'VM.Config.Disk']
 const network = ['SDN.Use', 'VM.Config.Network']
@@ -25,11 +26,13 @@ const privilegesByCommand = {
 }
 
 test.each(Object.entries(privilegesByCommand))('%s needs only the privileges of its keys', (command, privileges) => {
-  expect(listJobPrivileges(command).sort()).toEqual([...listPrivileges(everyJob), ...privileges].sort())
+  expect(listJobPrivileges(command).sort()).toEqual([...listPrivileges(baseJobPermissions), ...privileges].sort())
 })
 
 test('the role still has every privilege of the worker', () => {
-  expect(everyPrivilege(catalogue, 'act', 9)).toEqual(expect.arrayContaining(listPrivileges(guestConfig.needs!)))
+  expect(listAllPrivileges(catalogue, 'act', 9)).toEqual(
+    expect.arrayContaining(listPrivileges(guestConfig.permissions!)),
+  )
 })
 
 const containerKeys = ['hostname', 'mp']
@@ -63,13 +66,15 @@ describe('a command declares the privileges of the keys that it sends', () => {
     .flatMap(({ path, command }) => command.examples.map((example) => ({ ...example, path })))
     .filter(({ plans }) => plans === 'guest-config')
 
-  test.each(examples)('$say', async ({ say, path }) => {
+  test.each(examples)('$say', async ({ input, path }) => {
     const jobCount = harness.enqueued.length
-    const card = await harness.say(say, 'admin')
+    const card = await harness.say(input, 'admin')
     if (card.state === 'waiting') await harness.click(card.key, 'confirm', 'admin')
 
     const { changes } = guestConfig.payload.parse(harness.enqueued[jobCount]!.payload)
-    const needs = changes.flatMap(({ key }): readonly Need[] => needsByKey[key.replace(/\d+$/, '') as ConfigKey])
-    expect(listJobPrivileges(path)).toEqual(expect.arrayContaining(listPrivileges(needs)))
+    const permissions = changes.flatMap(
+      ({ key }): readonly Permission[] => needsByKey[key.replace(/\d+$/, '') as ConfigKey],
+    )
+    expect(listJobPrivileges(path)).toEqual(expect.arrayContaining(listPrivileges(permissions)))
   })
 })

@@ -2,10 +2,10 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { loadCatalogue } from '../../src/app/runtime.ts'
-import { everyJob, type Need } from '../../src/core/needs.ts'
+import { baseJobPermissions, type Permission } from '../../src/core/needs.ts'
 import { loadSchema } from '../../src/simulator/schema/load.ts'
 import { BUILT_IN_ROLES } from '../../src/simulator/system/roles.ts'
-import { needsOf, workersOf } from '../../src/syntax/command-needs.ts'
+import { permissionsOf, workersOf } from '../../src/syntax/command-needs.ts'
 
 const catalogue = await loadCatalogue()
 const schema = loadSchema('9.2')
@@ -144,11 +144,14 @@ function asked(file: string, beside: string[] = []) {
   )
 }
 
-const declares = (needs: readonly Need[], { path, privileges }: Asked) =>
-  needs.some((need) => 'path' in need && need.path === path && privileges.some((one) => need.privileges.includes(one)))
+const declares = (permissions: readonly Permission[], { path, privileges }: Asked) =>
+  permissions.some(
+    (permission) =>
+      'path' in permission && permission.path === path && privileges.some((one) => permission.privileges.includes(one)),
+  )
 
 describe.each(own)('$path', (entry) => {
-  const { read, act, access } = needsOf(entry, catalogue)
+  const { read, act, access } = permissionsOf(entry, catalogue)
 
   test('declares what its plan asks by the schema', () => {
     const plans = workersOf(entry, catalogue).length > 0 ? ['nodeTime'] : []
@@ -157,16 +160,19 @@ describe.each(own)('$path', (entry) => {
   })
 
   test('names only privileges that there are, and paths as the schema writes them', () => {
-    for (const need of [...read, ...act, ...access]) {
-      if ('rootOnly' in need) {
-        const [verb = '', path = '', parameter] = need.rootOnly.split(' ')
-        expect(schema.endpoints[path]?.[verb], need.rootOnly).toBeDefined()
+    for (const permission of [...read, ...act, ...access]) {
+      if ('rootOnly' in permission) {
+        const [verb = '', path = '', parameter] = permission.rootOnly.split(' ')
+        expect(schema.endpoints[path]?.[verb], permission.rootOnly).toBeDefined()
         // Of other calls, only a parameter is reserved for root.
-        if (parameter === undefined) expect(schema.endpoints[path]![verb]!.permissions, need.rootOnly).toBeUndefined()
+        if (parameter === undefined)
+          expect(schema.endpoints[path]![verb]!.permissions, permission.rootOnly).toBeUndefined()
         continue
       }
-      for (const privilege of need.privileges) expect(BUILT_IN_ROLES.Administrator).toContain(privilege)
-      expect(need.path).toMatch(/^\/$|^\/(vms|nodes|storage|pool|sdn\/zones|access(\/(?:realm|groups))?)(\/\{\w+\})?$/)
+      for (const privilege of permission.privileges) expect(BUILT_IN_ROLES.Administrator).toContain(privilege)
+      expect(permission.path).toMatch(
+        /^\/$|^\/(vms|nodes|storage|pool|sdn\/zones|access(\/(?:realm|groups))?)(\/\{\w+\})?$/,
+      )
     }
   })
 })
@@ -179,11 +185,11 @@ const workerFiles = readdirSync(new URL('../../workers', import.meta.url), { rec
 
 test.each(workers)('worker %s declares what its calls ask by the schema', (name) => {
   const worker = catalogue.worker(name)!
-  expect(worker.needs, 'quorum doctor cannot tell what it needs').toBeDefined()
-  const needs = [...everyJob, ...(worker.needs ?? [])]
+  expect(worker.permissions, 'quorum doctor cannot tell what it needs').toBeDefined()
+  const permissions = [...baseJobPermissions, ...(worker.permissions ?? [])]
   expect(
     asked(`workers/${workerFiles.find((file) => basename(file) === name)}`, ['nodeTime']).filter(
-      (one) => !declares(needs, one),
+      (one) => !declares(permissions, one),
     ),
   ).toEqual([])
 })

@@ -35,7 +35,7 @@ describe.concurrent('a command that endangers something', () => {
     await Promise.all([1, 2, 3].map(() => click('web:ana', card, 'confirm')))
     const job = await jobOf(card)
     await ended(job!.id)
-    expect(await jobService.list({ most: 10 })).toHaveLength(1)
+    expect(await jobService.list({ limit: 10 })).toHaveLength(1)
     expect(cluster.sent('guestPower')).toBe(1)
   })
 
@@ -137,7 +137,7 @@ describe.concurrent('a command that destroys something', () => {
     const card = await confirmed(toy)
     await Promise.all(['web:luis', 'web:rosa'].map((who) => toy.click(who, card, 'approve')))
     expect(await toy.jobOf(card)).toBeDefined()
-    expect(await toy.jobService.list({ most: 10 })).toHaveLength(1)
+    expect(await toy.jobService.list({ limit: 10 })).toHaveLength(1)
   })
 
   test('two accounts of one person are one approval', async () => {

@@ -1,7 +1,7 @@
 import { Queue } from 'bullmq'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { Inbox, startInbox } from '../../src/engine/messaging/inbox.ts'
-import { Seal } from '../../src/engine/store/seal.ts'
+import { RecordCrypto } from '../../src/engine/store/seal.ts'
 import type { TypedLine } from '../../src/orders/events.ts'
 import { gate, TestRedis } from '../fixtures/test-redis.ts'
 import { toyDispatch } from '../fixtures/toy-dispatch.ts'
@@ -18,13 +18,13 @@ afterAll(() => testRedis.close())
 /** An installation whose events come through the inbox. */
 function withInbox() {
   const toy = toyDispatch(testRedis)
-  const { redis, prefix, seal, audit, dispatch } = toy
-  const inbox = new Inbox(redis, prefix, seal)
+  const { redis, prefix, recordCrypto, audit, dispatch } = toy
+  const inbox = new Inbox(redis, prefix, recordCrypto)
   const open = () => {
     const worker = startInbox({
       redis: testRedis.connection(),
       prefix,
-      seal,
+      recordCrypto,
       audit,
       dispatch,
       log: { error: () => {} },
@@ -41,7 +41,7 @@ function withInbox() {
     text,
     locales: [],
   })
-  return { ...toy, inbox, open, queue, line: said, cardOf: (event: string) => `c-${seal.name(event)}` }
+  return { ...toy, inbox, open, queue, line: said, cardOf: (event: string) => `c-${recordCrypto.name(event)}` }
 }
 
 describe.concurrent('an event delivered twice', () => {
@@ -58,11 +58,11 @@ describe.concurrent('an event delivered twice', () => {
   })
 
   test('is given up if every bot that takes it crashes', async () => {
-    const { inbox, open, line, queue, redis, prefix, seal, toys } = withInbox()
+    const { inbox, open, line, queue, redis, prefix, recordCrypto, toys } = withInbox()
     for (const crashes of [4, 5]) {
       const event = `killed ${crashes}`
       await inbox.said(line(event, 'toy act'))
-      await redis.hset(`${prefix}:inbox:i-${seal.name(event)}`, 'stc', crashes)
+      await redis.hset(`${prefix}:inbox:i-${recordCrypto.name(event)}`, 'stc', crashes)
     }
     open()
     await until(async () => (await queue.getJobCounts('completed')).completed === 2, 'both to be dealt with')
@@ -79,7 +79,7 @@ describe.concurrent('an event delivered twice', () => {
     await ended((await jobOf(card))!.id)
     await again()
     expect(await message(card)).toMatchObject({ state: 'ok' })
-    expect(await jobService.list({ most: 10 })).toHaveLength(1)
+    expect(await jobService.list({ limit: 10 })).toHaveLength(1)
     expect(cluster.sent('guestPower')).toBe(1)
   })
 
@@ -169,7 +169,7 @@ describe.concurrent('an attacker who can write to Redis', () => {
   })
 
   test('cannot type for anybody: forged, altered and moved events are ignored', async () => {
-    const { inbox, open, queue, line, seal, toys, message, cardOf } = withInbox()
+    const { inbox, open, queue, line, recordCrypto, toys, message, cardOf } = withInbox()
     await inbox.said(line('real', 'toy read'))
     const real = (await queue.getJobs(['waiting'])).find(({ name }) => name === 'said')!
     const sealed = (real.data as { sealed: string }).sealed
@@ -177,7 +177,7 @@ describe.concurrent('an attacker who can write to Redis', () => {
     await queue.add('said', { sealed: sealed.replace('toy read', 'toy act') }, { jobId: 'i-altered' })
     await queue.add('said', { sealed }, { jobId: 'i-moved' })
     await queue.add('said', { sealed: `x.${JSON.stringify(forged)}` }, { jobId: 'i-forged' })
-    await queue.add('said', { sealed: seal.wrap('record', 'i-other', forged) }, { jobId: 'i-other' })
+    await queue.add('said', { sealed: recordCrypto.wrap('record', 'i-other', forged) }, { jobId: 'i-other' })
     await queue.add('clicked', {}, { jobId: 'i-empty' })
     open()
     await until(async () => message(cardOf('real')), 'the real one')
@@ -208,7 +208,7 @@ describe.concurrent('an attacker who can write to Redis', () => {
     const toy = withInbox()
     const { say, click, redis, prefix, jobOf, jobService, worker, runs, queue, open, line, toys, audit, trail } = toy
     await audit({ kind: 'asked' })
-    const stranger = new Seal(Buffer.alloc(32, 1))
+    const stranger = new RecordCrypto(Buffer.alloc(32, 1))
     const card = await say('web:ana', 'toy destroy 100')
     const entry = `${prefix}:pending:${card}`
     const pending = JSON.parse((await redis.hget(entry, 'sealed'))!.replace(/^[^.]*\./, '')) as object

@@ -53,11 +53,11 @@ describe.concurrent('a typed line', () => {
   })
 
   test('shows that the cluster is being read if that takes long, then the answer', async () => {
-    const { say, message, toys, cards, seal } = toyDispatch(testRedis)
+    const { say, message, toys, cards, recordCrypto } = toyDispatch(testRedis)
     const slow = gate()
     toys.before = slow.pass
     const said = say('web:ana', 'toy read', { event: 'slow' })
-    const card = `c-${seal.name('slow')}`
+    const card = `c-${recordCrypto.name('slow')}`
     await until(async () => (await message(card))?.state === 'running', 'the interim card')
     expect((await message(card))?.text).toContain('main')
     slow.open()

@@ -1,15 +1,15 @@
 // The tests of who may do what. `npm test` runs them for one command of each class, and `test:long` for all commands.
 import { createHash, randomBytes } from 'node:crypto'
 import { describe, expect, test } from 'vitest'
-import { loadCatalogue, words } from '../../src/app/runtime.ts'
+import { loadCatalogue, strings } from '../../src/app/runtime.ts'
 import type { AuditEntry } from '../../src/core/audit.ts'
 import type { Card } from '../../src/core/cards/outbox.ts'
 import { approvalClasses } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import type { ActionId } from '../../src/core/message.ts'
 import type { OrderedJob, PendingOrder } from '../../src/core/order.ts'
 import type { ProxmoxPort } from '../../src/core/ports.ts'
-import { Access, type Grant, holds, type Identity, type Role, roles } from '../../src/core/roles.ts'
+import { Access, type Grant, type Identity, isRoleAtLeast, type Role, roles } from '../../src/core/roles.ts'
 import { Dispatch } from '../../src/dialog/dispatch.ts'
 import { Chain } from '../../src/engine/audit/chain.ts'
 import { Trail } from '../../src/engine/audit/trail.ts'
@@ -48,12 +48,12 @@ const people = [{ name: 'human operator', ids: ['slack:U2', 'discord:14', 'web:s
 /** A line that the command can take. */
 export function exampleLine({ command, path, file }: Entry): string {
   const examples = command.examples.filter(({ refuses }) => refuses === undefined)
-  return (examples.find(({ asks }) => !asks) ?? examples[0])?.say.replace(file, path) ?? path
+  return (examples.find(({ asks }) => !asks) ?? examples[0])?.input.replace(file, path) ?? path
 }
 
 /** The real dispatch over all commands, with a cluster that refuses every call with the code `reached`. */
 export function startDispatch() {
-  const reached = new Refused('reached')
+  const reached = new UserError('reached')
   const touch = () => Promise.reject(reached)
   const proxmox = new Proxy({} as ProxmoxPort, {
     get: (_own, name) => (name === 'nodeReadWithoutQuorum' ? undefined : touch),
@@ -84,7 +84,7 @@ export function startDispatch() {
     team: memoryTeam({ people, roles: grants, oncall: new MemoryOncall().plan }),
     searchAccounts: async () => [],
     access: new Access(grants, people, { groupsOf: async () => [] }),
-    words,
+    strings,
     clusters: { names: ['main'], get: () => proxmox },
     hosts: [],
     channels: { clusterOf: () => 'main', languageOf: () => 'en', taken: () => undefined, posts: () => [] },
@@ -128,7 +128,7 @@ export function startDispatch() {
     hash: (value) => createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 12),
     now: Date.now,
     defaultTz: 'UTC',
-    decideWithinMs: 60_000,
+    decisionTimeoutMs: 60_000,
   }
   // Whatever else the installation has: to have got there is to have passed.
   const rest = new Proxy(touch, { get: () => touch })
@@ -138,7 +138,7 @@ export function startDispatch() {
   async function say(identity: Identity, text: string, more: Partial<TypedLine> = {}) {
     cards.clear()
     const target = targets[identity.split(':')[0] as Platform]
-    await dispatch.say({ event: `e${++events}`, identity, target, text, locales: ['en'], ...more })
+    await dispatch.handleLine({ event: `e${++events}`, identity, target, text, locales: ['en'], ...more })
     return [...cards.values()].at(-1)!
   }
   async function click(identity: Identity, card: string, action: ActionId, more: Partial<Click> = {}) {
@@ -167,7 +167,7 @@ export function testRoles(entries: readonly Entry[]): void {
           const card = await say(account(platform, who), exampleLine(entry))
           const code = card.message.error?.code
           expect(code, mark).not.toBe('internal')
-          if (holds(who === 'none' ? undefined : who, entry.command.role)) {
+          if (isRoleAtLeast(who === 'none' ? undefined : who, entry.command.role)) {
             expect(denied, mark).not.toContain(code)
           } else {
             expect(denied, mark).toContain(code)
@@ -236,7 +236,7 @@ export function testDecisions(entries: readonly Entry[]): void {
     function may({ command }: Entry, kind: PendingOrder['kind'], action: ActionId, who: Identity): boolean {
       const isOwn = ['slack:U2', 'discord:14', 'web:se'].includes(who)
       const role: Role | undefined = isOwn ? 'operator' : roles.find((one) => everywhere(one).includes(who))
-      if (!holds(role, command.role)) return false
+      if (!isRoleAtLeast(role, command.role)) return false
       if (action === 'cancel') return kind !== 'form' && (isOwn || role === 'admin')
       if (action === 'form.cancel') return kind === 'form' && (isOwn || role === 'admin')
       if (action === 'form.submit') return kind === 'form' && isOwn
@@ -245,7 +245,7 @@ export function testDecisions(entries: readonly Entry[]): void {
       // An approval lends no role: who asked for it must hold that one too. Nobody has said whose the accounts of other
       // platforms are.
       const isOther = who.startsWith('slack:') && !isOwn
-      return action === 'approve' && kind === 'approve' && isOther && holds('operator', command.role)
+      return action === 'approve' && kind === 'approve' && isOther && isRoleAtLeast('operator', command.role)
     }
 
     test.each(['form', 'confirm', 'approve'] as const)('(%s) is decided only by people who may', async (kind) => {

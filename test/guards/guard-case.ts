@@ -5,16 +5,16 @@
  * worker's own code must refuse. The engine would plan again first, so this stands for a change after that last plan.
  */
 import { expect, onTestFinished } from 'vitest'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { Secret } from '../../src/core/secret.ts'
-import type { JobRequest, Outcome, RunContext, WorkerWords } from '../../src/core/worker.ts'
+import type { JobRequest, Outcome, RunContext, WorkerStrings } from '../../src/core/worker.ts'
 import { createProxmoxWriter } from '../../src/proxmox/client.ts'
 import { KnownNodes } from '../../src/proxmox/http/known-nodes.ts'
 import { cutPower } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import { addGuest } from '../../src/simulator/odd/add-guest.ts'
 import type { Scenario } from '../../src/simulator/scenarios.ts'
 import type { RunningSim } from '../../src/simulator/sim.ts'
-import { CommandHarness, catalogue, type Enqueued, words } from '../commands/fixtures/harness.ts'
+import { CommandHarness, catalogue, type Enqueued, strings } from '../commands/fixtures/harness.ts'
 
 export type Change = (site: Site) => unknown
 
@@ -149,26 +149,26 @@ async function runToRefusal(site: Site, job: Enqueued, { meanwhile, atStep }: Gu
   }
 
   const { proxmox, drills, drains, power } = harness
-  const context: Partial<RunContext<unknown, WorkerWords>> = {
+  const context: Partial<RunContext<unknown, WorkerStrings>> = {
     job: { ...job, attempt: 1, ordered: { node: job.node, at: job.since }, mayHaveActed: false },
     proxmox,
-    words: words.en,
+    strings: strings.en,
     signal: new AbortController().signal,
-    effect: (_name, { send }) => send(),
-    async change(_name, { isDone, send }) {
+    startTaskOnce: (_name, { send }) => send(),
+    async applyOnce(_name, { isDone, send }) {
       if (await isDone()) return 'there'
       await send()
       return 'made'
     },
-    async follow(_name, upid) {
+    async waitForTask(_name, upid) {
       await site.wait(secondsBetweenReads)
       return { upid, exit: 'OK', log: [], starttime: job.since }
     },
-    async step(name, work) {
+    async runStep(name, work) {
       if (name === atStep) await changeOnce()
       return work()
     },
-    async until(read) {
+    async pollUntil(read) {
       for (let count = 1; count < readsPerWait; count++) {
         const value = await read()
         if (value !== undefined) return value
@@ -176,14 +176,14 @@ async function runToRefusal(site: Site, job: Enqueued, { meanwhile, atStep }: Gu
       }
       return read()
     },
-    part: (_place, request) => run(request),
+    runChild: (_place, request) => run(request),
     secret: async () => new Secret(harness.sim.root.password),
-    say: (key) => key,
-    shows: async () => {},
+    translate: (key) => key,
+    addCardFields: async () => {},
     expectChanges: async () => {},
-    says: async () => {},
+    postInThread: async () => {},
     endExpectation: async () => {},
-    stopAsked: async () => undefined,
+    readStopRequest: async () => undefined,
   }
   const run = ({ worker, payload }: JobRequest): Promise<Outcome> =>
     worker.run({ ...context, drills, drains, power, payload } as never)
@@ -193,7 +193,7 @@ async function runToRefusal(site: Site, job: Enqueued, { meanwhile, atStep }: Gu
     await run({ worker: catalogue.worker(job.worker)!, payload: job.payload })
     return 'the job has finished'
   } catch (error) {
-    const refusal = error instanceof Refused ? error : harness.services.explain(error)
+    const refusal = error instanceof UserError ? error : harness.services.explain(error)
     if (!refusal) throw error
     return refusal.code
   }

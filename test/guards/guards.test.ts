@@ -34,9 +34,9 @@ const changingFolders = [
   'src/features/updates',
 ]
 
-/** Finds the literal codes of `new Refused(…)`, also both of `kind === 'vm' ? 'one' : 'other'`. */
+/** Finds the literal codes of `new UserError(…)`, also both of `kind === 'vm' ? 'one' : 'other'`. */
 function findCodes(source: string): string[] {
-  const firstArguments = source.match(/new Refused\([^,)]*/g) ?? []
+  const firstArguments = source.match(/new UserError\([^,)]*/g) ?? []
   return firstArguments.flatMap((argument) => argument.match(/(?<=[(?:]\s*')[\w-]+/g) ?? [])
 }
 

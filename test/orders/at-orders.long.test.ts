@@ -4,7 +4,7 @@ import { withHintButtons } from '../../src/dialog/buttons/hint-buttons.ts'
 import type { TypedLine } from '../../src/orders/events.ts'
 import { readLine, readOrder } from '../../src/orders/read-order.ts'
 import { prepareExamples } from '../commands/fixtures/example-cluster.ts'
-import { CommandHarness, catalogue, words } from '../commands/fixtures/harness.ts'
+import { CommandHarness, catalogue, strings } from '../commands/fixtures/harness.ts'
 
 let harness: CommandHarness
 
@@ -104,7 +104,7 @@ test('the button that corrects a refused line keeps its time', async () => {
   const error = { code: 'example', says: '', hint: '`ha add 100 anyway:true`, or see `vm show 100`' }
   const read = readLine('ha add web1 at:sat 22:00', catalogue)
   const conversation = { identity: 'web:admin', target: 'web:general' }
-  const refusal = { conversation, read, words: words.en, own: undefined }
+  const refusal = { conversation, read, strings: strings.en, own: undefined }
 
   const { message } = await withHintButtons({ title: '', state: 'refused', error }, refusal, harness.services)
   expect(message.actions?.map(({ line }) => line)).toEqual(['ha add 100 anyway:true at:"sat 22:00"', 'vm show 100'])

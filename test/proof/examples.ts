@@ -31,7 +31,7 @@ export const declaredExamples = (catalogue: Catalogue): Typed[] =>
   catalogue.entries
     .filter(({ path, file }) => path === file)
     .flatMap(({ command }) => command.examples)
-    .flatMap(({ say, plans }) => (plans === undefined ? [] : [{ worker: plans, line: say, situation: 'in order' }]))
+    .flatMap(({ input, plans }) => (plans === undefined ? [] : [{ worker: plans, line: input, situation: 'in order' }]))
 
 /** The last of these examples for each worker. */
 export const oneForEachWorker = (examples: readonly Typed[]): Typed[] => [
@@ -44,7 +44,7 @@ export function examplesOf(catalogue: Catalogue, worker: string): string[] {
   return catalogue.entries
     .flatMap(({ command }) => (command.workers?.some((one) => one === wanted) ? command.examples : []))
     .concat(catalogue.entries.flatMap(({ command }) => command.examples.filter(({ plans }) => plans === worker)))
-    .map(({ say }) => say)
+    .map(({ input }) => input)
 }
 
 /** Types these examples in one situation after the other, until one plans a job of the worker. */

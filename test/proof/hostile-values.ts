@@ -24,7 +24,7 @@ export const argumentName = (random: Random, { command }: Entry): string =>
 /** An example of a command, or one of its names, with up to three changes. */
 export function hostileLine(random: Random, entry: Entry, catalogue: Catalogue): string {
   const words = pick(random, [
-    ...entry.command.examples.map(({ say }) => say),
+    ...entry.command.examples.map(({ input }) => input),
     pick(random, catalogue.namesOf(entry)),
   ]).split(' ')
   for (let changes = random.int(3); changes >= 0; changes--) {

@@ -10,7 +10,7 @@ export interface Task {
 }
 
 /** A case that takes longer hangs. */
-const withinMs = 20 * 60_000
+const timeoutMs = 20 * 60_000
 /** Cases wait for timers half of their time. */
 const processes = availableParallelism() * 2
 
@@ -46,7 +46,7 @@ async function ask(child: ChildProcess, task: Task): Promise<Tried | { crashed: 
       child.removeAllListeners()
       resolve(tried)
     }
-    const timer = setTimeout(() => answer({ crashed: `no end within ${withinMs / 60_000} minutes` }), withinMs)
+    const timer = setTimeout(() => answer({ crashed: `no end within ${timeoutMs / 60_000} minutes` }), timeoutMs)
     child.once('message', (tried) => answer(tried as Tried))
     child.once('exit', (code, signal) => answer({ crashed: `its process ended with ${code ?? signal}` }))
     child.send(task)

@@ -25,9 +25,9 @@ const usualSecondMs = 5
 /** HA looks at its resources every 10 s, and migrates or restarts what is in the wrong place. */
 const settleSeconds = 60
 /** More deaths than any job has points at which it can die: it makes no progress. */
-const mostDeaths = 250
+const maxDeaths = 250
 /** More than any job takes at that speed. */
-const endsWithinMs = 90_000
+const endTimeoutMs = 90_000
 
 /** A change that Proxmox has carried out. */
 export interface Effect {
@@ -76,7 +76,7 @@ export class ProofInstallation {
     this.redis = connect(parseRedisUrl(installation.redis.url)!, 'queue', () => {})
     const { endpoints, token, ca } = installation.sim
     const proxmox = createProxmox({ cluster: 'main', endpoints, auth: { token }, tls: { ca } })
-    const redisAccess = { redis: this.redis, prefix, seal: installation.seal, now: Date.now }
+    const redisAccess = { redis: this.redis, prefix, recordCrypto: installation.recordCrypto, now: Date.now }
     this.#volumeLists = answerVolumeLists(redisAccess, { get: () => proxmox }, () => {})
     this.#rootChecks = answerRootChecks(
       redisAccess,
@@ -99,7 +99,7 @@ export class ProofInstallation {
     installation.sim.cluster.intercept = (call, carryOut) => proof.#intercept(call, carryOut)
     proof.bot = await installation.bot(prefix, proof.#settings)
     // Orders are planned before the first worker starts, which has root's password.
-    await new RightsBoard(proof.redis, prefix, installation.seal).post('main', 'root', true)
+    await new RightsBoard(proof.redis, prefix, installation.recordCrypto).post('main', 'root', true)
     return proof
   }
 
@@ -166,7 +166,7 @@ export class ProofInstallation {
 
   /** Runs the job of a card to its end. When its worker process is killed, another one takes over. */
   async runToEnd({ id }: Listed): Promise<Listed> {
-    for (let deaths = 0; deaths < mostDeaths; deaths++) {
+    for (let deaths = 0; deaths < maxDeaths; deaths++) {
       const death = new Promise<undefined>((resolve) => {
         this.#killed = () => resolve(undefined)
       })
@@ -183,11 +183,11 @@ export class ProofInstallation {
 
   /** Keeps a worker process running until `isDone` holds. When it is killed, another one takes over. */
   async runUntil(what: string, isDone: () => Promise<unknown>): Promise<void> {
-    for (let deaths = 0; deaths < mostDeaths * 4; deaths++) {
+    for (let deaths = 0; deaths < maxDeaths * 4; deaths++) {
       if (!this.#worker) await this.#takeOver()
 
       const look = async () => (this.#worker ? Boolean(await isDone()) && 'done' : 'killed')
-      const result = await until(look, what, endsWithinMs).catch(async (error) => {
+      const result = await until(look, what, endTimeoutMs).catch(async (error) => {
         throw new Error(`${error.message}; the channel: ${JSON.stringify(await this.messages()).slice(-4000)}`)
       })
       if (result === 'done') return
@@ -260,7 +260,7 @@ export class ProofInstallation {
   /** The name of the worker that runs the job of a card; undefined for a card without a job. */
   async workerOf({ message: { job } }: Listed): Promise<string | undefined> {
     if (job === undefined) return undefined
-    const runs = new Runs(this.redis, prefix, this.installation.seal)
+    const runs = new Runs(this.redis, prefix, this.installation.recordCrypto)
     // The card is shown before the job is stored.
     return (await until(() => runs.record(job), `the record of ${job}`)).worker
   }
@@ -285,7 +285,7 @@ export class ProofInstallation {
       // A job that finds another plan than people have confirmed asks them again.
       return !(await this.#decide(card)) && isFinal(card.message) && card
     }
-    return until(look, `the end of ${id}`, endsWithinMs).catch(async (error) => {
+    return until(look, `the end of ${id}`, endTimeoutMs).catch(async (error) => {
       throw new Error(`${error.message}; its card: ${JSON.stringify((await this.card(id)).message)}`)
     })
   }

@@ -24,8 +24,8 @@ export interface RepeatableJob {
 }
 
 const tempo = 100
-const checkEveryMs = 10
-const endsWithinMs = 90_000
+const checkIntervalMs = 10
+const endTimeoutMs = 90_000
 /** The running processes own these. Quorum would take their rollback for a loss of data. */
 const liveKeys = new RegExp(`^${prefix}:(?:audit|card|chan|deliver|inbox|jobs|lane|outbox|run|secret|tasks|web)`)
 
@@ -65,7 +65,7 @@ export async function openRepeatableJob({ line, situation }: Typed): Promise<Rep
     await jobs.enqueue({ ...record, id, card, since: Math.floor(sim.cluster.clock.now()) })
 
     let isCancelled = false
-    for (const deadlineMs = Date.now() + endsWithinMs; Date.now() < deadlineMs; await sleep(checkEveryMs)) {
+    for (const deadlineMs = Date.now() + endTimeoutMs; Date.now() < deadlineMs; await sleep(checkIntervalMs)) {
       const { endedAt, state } = await runtime.runs.view(id)
       if (endedAt !== undefined) return (await readCard())!
 

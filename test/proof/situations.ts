@@ -94,7 +94,9 @@ async function configureLinks(): Promise<object> {
 async function storeIncident({ redis, installation }: ProofInstallation, recovered: Record<string, string>) {
   const atSeconds = installation.sim.cluster.clock.now()
   const incident = makeResolvedIncident({ id: 'i-000001', node: 'pve3', atSeconds, recovered })
-  await new IncidentStore(redis, 'proof', installation.seal).commit('main', [{ before: undefined, after: incident }])
+  await new IncidentStore(redis, 'proof', installation.recordCrypto).commit('main', [
+    { before: undefined, after: incident },
+  ])
 }
 
 async function runLines(proof: ProofInstallation, lines: readonly string[]): Promise<void> {

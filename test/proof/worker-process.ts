@@ -3,7 +3,7 @@ import { readEnds } from '../../src/app/audit.ts'
 import { openWriters } from '../../src/app/clusters.ts'
 import { openDrillSchedules, openDrills } from '../../src/app/drills.ts'
 import { explainer } from '../../src/app/explain-error.ts'
-import { openJobService, openRuntime, openSecrets, type Runtime, words } from '../../src/app/runtime.ts'
+import { openJobService, openRuntime, openSecrets, type Runtime, strings } from '../../src/app/runtime.ts'
 import { openAccess } from '../../src/app/worker/access.ts'
 import { waitForClosing } from '../../src/app/worker/closing.ts'
 import { openPlanning } from '../../src/app/worker/planning.ts'
@@ -65,7 +65,7 @@ export async function startWorkerProcess(options: {
   const desk = openJobService(runtime, writers)
   const boards = new Map(
     writers.names.map((cluster) => {
-      const place = { redis: queueRedis, subscriber, prefix: runtime.prefix, seal: runtime.seal }
+      const place = { redis: queueRedis, subscriber, prefix: runtime.prefix, recordCrypto: runtime.recordCrypto }
       return [cluster, new RedisTaskBoard({ ...place, cluster, holder: randomUUID() })]
     }),
   )
@@ -100,7 +100,7 @@ export async function startWorkerProcess(options: {
         power: planning.services.power,
         expiries: new ExpiryStore({ ...runtime, redis: queueRedis }),
       },
-      words,
+      strings,
       nameOf: (identity) => runtime.access.nameOf(identity),
       isOutcomeUnknown: (error) =>
         error instanceof OutcomeUnknown || (error instanceof PveError && error.mayHaveTakenEffect),

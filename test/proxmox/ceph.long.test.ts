@@ -1,6 +1,6 @@
 /** What a real Proxmox answered about Ceph, given out again by a server to the real client. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { createProxmox } from '../../src/proxmox/client.ts'
 import type { Method } from '../../src/proxmox/errors/errors.ts'
 import { explain, explainLine } from '../../src/proxmox/errors/explain.ts'
@@ -101,7 +101,7 @@ function explanationOf(one: Recording) {
   const exit = (dataOf(one) as { exitstatus?: string } | null)?.exitstatus ?? 'OK'
   if (exit === 'OK') return undefined
   const cause = explainLine(exit)
-  return new Refused(cause?.code ?? 'proxmox-refused', cause?.values)
+  return new UserError(cause?.code ?? 'proxmox-refused', cause?.values)
 }
 
 test('every recorded refusal and failed task has its cause and a next step in both languages', () => {
@@ -111,8 +111,8 @@ test('every recorded refusal and failed task has its cause and a next step in bo
     const error = explanationOf(one)!
     expect(error.code, one.name).not.toMatch(/-refused$/)
     expect(en.errors, one.name).toHaveProperty(error.code)
-    const cards = [en, es].map((words) =>
-      toMessageError(words, undefined, error, { command: 'ceph setup', storage: 'vms' }),
+    const cards = [en, es].map((strings) =>
+      toMessageError(strings, undefined, error, { command: 'ceph setup', storage: 'vms' }),
     )
     expect(cards[0]!.says, one.name).not.toBe(cards[1]!.says)
     for (const { says, hint } of cards) {

@@ -2,8 +2,8 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { loadCatalogue } from '../../src/app/runtime.ts'
 import { closestMatches } from '../../src/core/closest-matches.ts'
-import { plain } from '../../src/core/plain.ts'
-import { Access, holds, roles } from '../../src/core/roles.ts'
+import { normalizeWord } from '../../src/core/plain.ts'
+import { Access, isRoleAtLeast, roles } from '../../src/core/roles.ts'
 import { readLine } from '../../src/orders/read-order.ts'
 import { complete } from '../../src/syntax/complete.ts'
 import { tokenize } from '../../src/syntax/parse.ts'
@@ -64,9 +64,9 @@ describe('find', () => {
   })
 
   test('no word stands for two things', () => {
-    const paths = catalogue.entries.flatMap((entry) => [entry.path, ...catalogue.aliasesOf(entry)].map(plain))
+    const paths = catalogue.entries.flatMap((entry) => [entry.path, ...catalogue.aliasesOf(entry)].map(normalizeWord))
     const groups = [...catalogue.groups].flatMap(([name, { aliases = {} }]) => [name, ...Object.values(aliases).flat()])
-    const words = [...paths, ...groups.map(plain)]
+    const words = [...paths, ...groups.map(normalizeWord)]
     expect(words.filter((word, i) => words.indexOf(word) !== i)).toEqual([])
   })
 
@@ -94,12 +94,15 @@ describe('readLine', () => {
 })
 
 describe('complete', () => {
-  const ask = { language: 'en' as const, proxmox: undefined, most: 20 }
+  const ask = { language: 'en' as const, proxmox: undefined, limit: 20 }
 
   test('offers only what the asker may run', async () => {
     const all = await complete('/pve vm ', catalogue, { ...ask, may: () => true })
     expect(all.map(({ label }) => label)).toContain('vm delete')
-    const few = await complete('/pve vm ', catalogue, { ...ask, may: ({ command }) => holds('viewer', command.role) })
+    const few = await complete('/pve vm ', catalogue, {
+      ...ask,
+      may: ({ command }) => isRoleAtLeast('viewer', command.role),
+    })
     expect(few.map(({ label }) => label)).toEqual(['vm list', 'vm show', 'vm snapshots'])
   })
 
@@ -137,13 +140,13 @@ describe('complete', () => {
 
 describe('roles', () => {
   test('each holds what the ones below it hold; without one, only what asks for none', () => {
-    expect(roles.map((held) => roles.map((needed) => holds(held, needed)))).toEqual([
+    expect(roles.map((held) => roles.map((needed) => isRoleAtLeast(held, needed)))).toEqual([
       [true, false, false],
       [true, true, false],
       [true, true, true],
     ])
-    expect([...roles, undefined].map((held) => holds(held, 'anyone'))).toEqual([true, true, true, true])
-    expect(roles.map((needed) => holds(undefined, needed))).toEqual([false, false, false])
+    expect([...roles, undefined].map((held) => isRoleAtLeast(held, 'anyone'))).toEqual([true, true, true, true])
+    expect(roles.map((needed) => isRoleAtLeast(undefined, needed))).toEqual([false, false, false])
   })
 
   test('a grant reaches as far as it says', async () => {

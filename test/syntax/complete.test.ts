@@ -27,7 +27,7 @@ const lists: OwnLists = {
 const sources = { proxmox: harness.proxmox, cluster: 'main', lists }
 
 async function linesFor(line: string, language: Language = 'en'): Promise<string[]> {
-  const offered = await complete(line, catalogue, { ...sources, language, may: () => true, most: 20 })
+  const offered = await complete(line, catalogue, { ...sources, language, may: () => true, limit: 20 })
   return offered.map(({ value }) => value)
 }
 
@@ -47,7 +47,7 @@ describe('completion of values', () => {
   })
 
   test('hosts are not shown to somebody who may not run the command', async () => {
-    const ask = { ...sources, language: 'en' as const, may: () => false, most: 20 }
+    const ask = { ...sources, language: 'en' as const, may: () => false, limit: 20 }
     expect(await complete('cluster join pv', catalogue, ask)).toEqual([])
   })
 })

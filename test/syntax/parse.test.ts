@@ -2,17 +2,17 @@ import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { z } from 'zod'
 import { type Command, defineCommand } from '../../src/core/command.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { arg } from '../../src/core/values/args.ts'
 import {
   assignArguments,
   convertArguments,
   listMissingArguments,
-  longestLine,
+  maxLineLength,
   tokenize,
 } from '../../src/syntax/parse.ts'
 
-const words = { summary: 's', args: { guest: 'g', storage: 's', memory: 'm', disk: 'd', full: 'f', note: 'n' } }
+const strings = { summary: 's', args: { guest: 'g', storage: 's', memory: 'm', disk: 'd', full: 'f', note: 'n' } }
 
 /** A command with every rule of typing in it. */
 const command = defineCommand({
@@ -27,7 +27,7 @@ const command = defineCommand({
     note: arg.name().optional(),
   }),
   positionals: ['guest', 'note'],
-  text: { en: words, es: words },
+  text: { en: strings, es: strings },
   examples: [],
   plan: () => ({ kind: 'answer', answer: { title: 't' } }),
 })
@@ -53,7 +53,7 @@ function refusal(work: () => unknown): string | undefined {
     work()
     return undefined
   } catch (error) {
-    if (error instanceof Refused) return error.code
+    if (error instanceof UserError) return error.code
     throw error
   }
 }
@@ -87,8 +87,8 @@ describe('tokenize', () => {
   })
 
   test('a line that is too long is refused', () => {
-    expect(refusal(() => tokenize('x'.repeat(longestLine)))).toBeUndefined()
-    expect(refusal(() => tokenize('x'.repeat(longestLine + 1)))).toBe('too-long')
+    expect(refusal(() => tokenize('x'.repeat(maxLineLength)))).toBeUndefined()
+    expect(refusal(() => tokenize('x'.repeat(maxLineLength + 1)))).toBe('too-long')
   })
 
   test('never throws anything but a refusal', () => {
@@ -161,7 +161,7 @@ describe('assignArguments', () => {
       try {
         convertArguments(given(line), command)
       } catch (error) {
-        const { code, values, others } = error as Refused
+        const { code, values, others } = error as UserError
         return [{ code, values }, ...others].map((one) => [one.code, one.values.arg ?? one.values.given])
       }
       return []

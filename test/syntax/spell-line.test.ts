@@ -56,8 +56,8 @@ describe('a line for a Spanish reader', () => {
 
   test('every example is the same order in Spanish', () => {
     for (const entry of catalogue.entries.filter(({ path }) => path !== 'help')) {
-      for (const { say } of entry.command.examples) {
-        const line = say.replace(entry.file, entry.path)
+      for (const { input } of entry.command.examples) {
+        const line = input.replace(entry.file, entry.path)
         if (catalogue.findExact(tokenize(line))) expect(orderOf(spell(line)), line).toEqual(orderOf(line))
       }
     }

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
-import { loadCatalogue, words } from '../../src/app/runtime.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { loadCatalogue, strings } from '../../src/app/runtime.ts'
+import { UserError } from '../../src/core/errors.ts'
 import type { Message } from '../../src/core/message.ts'
 import { toMessageError, withCommands } from '../../src/syntax/refusal.ts'
 import { spellMessage } from '../../src/syntax/spell-message.ts'
@@ -39,7 +39,7 @@ describe('a card for a Spanish reader', () => {
   })
 
   test('no hint of a refusal offers an English command, and each command is found in its hint', () => {
-    const ownRefusals = catalogue.entries.map(({ command }) => command.text.es.refusals ?? {})
+    const ownRefusals = catalogue.entries.map(({ command }) => command.text.es.errors ?? {})
     const values = {
       vmid: 100,
       guest: 100,
@@ -50,9 +50,9 @@ describe('a card for a Spanish reader', () => {
       command: 'vm start',
     }
 
-    for (const refusals of [words.es.errors, ...new Set(ownRefusals)]) {
-      for (const code of Object.keys(refusals)) {
-        const english = withCommands(toMessageError(words.es, refusals, new Refused(code, values)), catalogue)
+    for (const errors of [strings.es.errors, ...new Set(ownRefusals)]) {
+      for (const code of Object.keys(errors)) {
+        const english = withCommands(toMessageError(strings.es, errors, new UserError(code, values)), catalogue)
         const { hint, commands = [] } = spell({ error: english }).error!
         for (const line of commands) {
           expect(hint, code).toContain(line)
@@ -64,7 +64,7 @@ describe('a card for a Spanish reader', () => {
 
   test('a refusal names keys and options in Spanish', () => {
     const tell = (code: string, values: Record<string, string>) =>
-      toMessageError(words.es, undefined, new Refused(code, values)).says
+      toMessageError(strings.es, undefined, new UserError(code, values)).says
 
     expect(tell('unknown-argument-near', { command: 'x', given: 'memria', near: 'memory' })).toContain('decir memoria?')
     expect(tell('bad-argument', { arg: 'type', given: 'x', kind: 'choice', options: 'bridge, bond' })).toMatch(

@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url'
 import { parseSync, type Span, Visitor } from 'oxc-parser'
 import type { z } from 'zod'
 import { createProgram } from '../../src/app/cli/program.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { describeArg } from '../../src/core/values/args.ts'
 import { takesAt } from '../../src/syntax/at-argument.ts'
 import type { Catalogue, Entry } from '../../src/syntax/catalogue.ts'
@@ -154,7 +154,7 @@ function faultOfWhole({ entry, rest }: { entry: Entry; rest: readonly Token[] })
   try {
     return faultOfValues(entry, assignArguments(rest, entry.command).values)
   } catch (error) {
-    if (!(error instanceof Refused)) throw error
+    if (!(error instanceof UserError)) throw error
     // A place that stands for arguments with their names.
     if (error.code === 'left-over' && String(error.values.given).startsWith('{')) return undefined
     return `${entry.path}: ${error.code} ${JSON.stringify(error.values)}`

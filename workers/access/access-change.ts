@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { describeRoles } from '../../src/cluster/access/describe.ts'
 import { accessClient, isApplied, isOurs, privilegesOf, rolesOn } from '../../src/cluster/access/granting.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
@@ -17,44 +17,44 @@ export default defineWorker({
     /** The requester confirmed a change of Quorum's own permissions. */
     ours: z.boolean(),
   }),
-  needs: [{ path: '/', privileges: ['Permissions.Modify', 'Sys.Audit'], token: 'access' }],
+  permissions: [{ path: '/', privileges: ['Permissions.Modify', 'Sys.Audit'], token: 'access' }],
   locks: () => ['access'],
   text: {
     en: {
       steps: { look: 'Check whose permissions they are', change: 'Change them', check: 'Verify the result' },
       done: 'Roles of {who} on {path}: {roles}',
-      words: { privileges: 'Privileges' },
+      strings: { privileges: 'Privileges' },
     },
     es: {
       steps: { look: 'Revisar de quién son', change: 'Cambiarlos', check: 'Verificar el resultado' },
       done: 'Roles de {who} en {path}: {roles}',
-      words: { privileges: 'Privilegios' },
+      strings: { privileges: 'Privilegios' },
     },
   },
-  async run({ payload, job, access, step, change, say }) {
+  async run({ payload, job, access, runStep, applyOnce, translate }) {
     const { type, who, path, roles, propagate, remove } = payload
     const client = accessClient(access, job.cluster)
 
-    await step('look', async () => {
+    await runStep('look', async () => {
       const own = access.own(job.cluster)
       const ours = isOurs(payload, own, await client.accessGroups())
       // The command only knew the tokens that workers had reported; here all are known.
       const line = `access ${remove ? 'revoke' : 'grant'} ${who} path:${path} role:${roles[0]}`
-      if (ours && !payload.ours) throw new Refused('access-ours', { who, own: own.join(', '), line })
+      if (ours && !payload.ours) throw new UserError('access-ours', { who, own: own.join(', '), line })
     })
 
     const entry = { path, [`${type}s`]: who, roles: roles.join(',') }
-    await change('change', {
+    await applyOnce('change', {
       call: 'PUT /access/acl',
       id: `${path} ${who}`,
       isDone: async () => isApplied(await client.accessList(), payload),
       send: () => client.updateAccess(remove ? { ...entry, delete: true } : { ...entry, propagate }),
     })
 
-    return step('check', async () => {
+    return runStep('check', async () => {
       const [acl, groups, all] = await Promise.all([client.accessList(), client.accessGroups(), client.accessRoles()])
       if (!isApplied(acl, payload)) {
-        throw new Refused('not-there-after', { what: `${who} ${path}: ${roles.join(', ')}` })
+        throw new UserError('not-there-after', { what: `${who} ${path}: ${roles.join(', ')}` })
       }
 
       const heldRoles = rolesOn({ acl, groups }, payload, path)
@@ -62,7 +62,7 @@ export default defineWorker({
       return {
         verified: known(privileges),
         values: { who, path, roles: describeRoles(heldRoles, job.language, path) },
-        fields: privileges === '' ? [] : [{ name: say('privileges'), value: privileges }],
+        fields: privileges === '' ? [] : [{ name: translate('privileges'), value: privileges }],
       }
     })
   },

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { accessClient } from '../../src/cluster/access/granting.ts'
 import { directoryErrorCode } from '../../src/cluster/access/realms.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
@@ -15,18 +15,18 @@ export default defineWorker({
     /** Whether Proxmox tests the connection first. Available since 8.0. */
     tries: z.boolean(),
   }),
-  needs: [{ path: '/access/realm', privileges: ['Realm.Allocate', 'Sys.Audit'], token: 'access' }],
+  permissions: [{ path: '/access/realm', privileges: ['Realm.Allocate', 'Sys.Audit'], token: 'access' }],
   needsPerson: ({ params }) => params.bind_dn !== undefined,
   locks: () => ['access'],
   text: {
     en: {
       steps: { secret: 'Wait for the password', add: 'Add it', check: 'Verify the result' },
       done: 'Realm {realm} added. To see which users a sync would add: access realm test {realm}',
-      words: {
+      strings: {
         password: 'the password of {bind} on the directory server {server}',
         untried: 'The connection was not tested: this version of Proxmox VE cannot do it.',
       },
-      refusals: {
+      errors: {
         'realm-other': {
           says: 'Somebody has added another realm called {realm} ({type}) in the meantime. Nothing was changed.',
           hint: 'access realm list',
@@ -36,11 +36,11 @@ export default defineWorker({
     es: {
       steps: { secret: 'Esperar la contraseña', add: 'Agregarlo', check: 'Verificar el resultado' },
       done: 'Dominio {realm} agregado. Para ver qué usuarios agregaría una sincronización: access realm test {realm}',
-      words: {
+      strings: {
         password: 'la contraseña de {bind} en el servidor de directorio {server}',
         untried: 'No se probó la conexión: esta versión de Proxmox VE no puede hacerlo.',
       },
-      refusals: {
+      errors: {
         'realm-other': {
           says: 'Mientras tanto alguien agregó otro dominio llamado {realm} ({type}). No se cambió nada.',
           hint: 'access realm list',
@@ -48,7 +48,7 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload, job, access, step, secret, change, say }) {
+  async run({ payload, job, access, runStep, secret, applyOnce, translate }) {
     const { realm, type, params, node, tries: testsConnection } = payload
     const client = accessClient(access, job.cluster)
     const server = String(params.server1 ?? '')
@@ -61,13 +61,13 @@ export default defineWorker({
 
       const options = await client.realmOptions(realm)
       const isSameRealm = existingRealm.type === type && options.server1 === server
-      if (!isSameRealm) throw new Refused('realm-other', { realm, type: existingRealm.type })
+      if (!isSameRealm) throw new UserError('realm-other', { realm, type: existingRealm.type })
       return true
     }
 
     // This is no step, so it is checked again after a crash and nobody has to enter a password that is no longer needed.
     const needsPassword = bindAccount !== undefined && !(await isAdded())
-    const label = say('password', { bind: String(bindAccount), server })
+    const label = translate('password', { bind: String(bindAccount), server })
     const password = needsPassword ? await secret('secret', { purpose: 'realm-password', label }) : undefined
 
     async function addRealm(): Promise<void> {
@@ -81,17 +81,17 @@ export default defineWorker({
         const message = error instanceof Error ? error.message : String(error)
         const code = testsConnection ? directoryErrorCode(message) : undefined
         if (code === undefined) throw error
-        throw new Refused(code, { realm, server, bind: String(bindAccount ?? '-') }, { raw: message, cause: error })
+        throw new UserError(code, { realm, server, bind: String(bindAccount ?? '-') }, { raw: message, cause: error })
       }
     }
 
-    await change('add', { call: 'POST /access/domains', id: realm, isDone: isAdded, send: addRealm })
+    await applyOnce('add', { call: 'POST /access/domains', id: realm, isDone: isAdded, send: addRealm })
 
-    return step('check', async () => {
+    return runStep('check', async () => {
       const isListed = await isAdded()
-      if (!isListed) throw new Refused('not-there-after', { what: realm })
+      if (!isListed) throw new UserError('not-there-after', { what: realm })
       if (testsConnection) return { verified: known({ isListed }), values: { realm } }
-      return { verified: known({ isListed }), values: { realm }, warnings: [say('untried')] }
+      return { verified: known({ isListed }), values: { realm }, warnings: [translate('untried')] }
     })
   },
 })

@@ -8,7 +8,7 @@ import {
   syncArgs,
   syncParams,
 } from '../../src/cluster/access/realms.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import type { Field } from '../../src/core/message.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
@@ -31,7 +31,7 @@ export default defineWorker({
     /** Id of the changes that were seen. Absent: only test. */
     seen: z.string().optional(),
   }),
-  needs: [
+  permissions: [
     { path: '/access/realm/{realm}', privileges: ['Realm.AllocateUser', 'Sys.Audit'], token: 'access' },
     { path: '/access/groups', privileges: ['Sys.Audit', 'User.Modify'], token: 'access' },
   ],
@@ -45,7 +45,7 @@ export default defineWorker({
         check: 'Verify the result',
       },
       done: 'Realm {realm}: {what}',
-      words: {
+      strings: {
         would: '{adds} would be added, {removes} removed, {keeps} kept. Nothing was changed',
         did: '{adds} added, {removes} removed, {keeps} kept',
         comes: 'Added',
@@ -56,7 +56,7 @@ export default defineWorker({
         next: 'To synchronize',
         disabled: 'New users cannot log in until somebody enables them.',
       },
-      refusals: {
+      errors: {
         'realm-changed': {
           says: 'The directory of {realm} has changed since the test ({adds} would be added, {removes} removed), so nothing was synchronized.',
           hint: 'access realm test {realm}{more}',
@@ -83,7 +83,7 @@ export default defineWorker({
         check: 'Verificar el resultado',
       },
       done: 'Dominio {realm}: {what}',
-      words: {
+      strings: {
         would: 'se agregarían {adds}, se eliminarían {removes}, se conservan {keeps}. No se cambió nada',
         did: '{adds} agregados, {removes} eliminados, {keeps} conservados',
         comes: 'Agregados',
@@ -94,7 +94,7 @@ export default defineWorker({
         next: 'Para sincronizar',
         disabled: 'Los usuarios nuevos no pueden iniciar sesión hasta que alguien los habilite.',
       },
-      refusals: {
+      errors: {
         'realm-changed': {
           says: 'El directorio de {realm} cambió después de la prueba (se agregarían {adds}, se eliminarían {removes}), así que no se sincronizó nada.',
           hint: 'access realm test {realm}{more}',
@@ -114,47 +114,47 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload, job, proxmox, access, step, effect, follow, words, say }) {
+  async run({ payload, job, proxmox, access, runStep, startTaskOnce, waitForTask, strings, translate }) {
     const { realm, node, remove, enable, seen } = payload
     const client = accessClient(access, job.cluster)
     const more = syncArgs(payload)
     const version = await client.version()
 
     const test = await runTask('test')
-    const changes = await step('judge', async () => {
+    const changes = await runStep('judge', async () => {
       const found = changesIn((await proxmox.taskLog(test, { start: 0, limit: 0 })).lines)
       await refuseOwnAccount(found)
       if (seen !== undefined && seen !== changesId(found)) {
-        throw new Refused('realm-changed', { realm, more, ...countChanges(found) })
+        throw new UserError('realm-changed', { realm, more, ...countChanges(found) })
       }
       return found
     })
 
-    const warnings = enable || changes.adds.length === 0 ? [] : [say('disabled')]
+    const warnings = enable || changes.adds.length === 0 ? [] : [translate('disabled')]
     if (seen === undefined) {
       const line = `access realm sync ${realm}${more} seen:${changesId(changes)}`
-      const values = { realm, what: say('would', countChanges(changes)) }
+      const values = { realm, what: translate('would', countChanges(changes)) }
       return {
         verified: known(countChanges(changes)),
         values,
-        fields: [...listChanges(changes), { name: say('next'), value: line }],
+        fields: [...listChanges(changes), { name: translate('next'), value: line }],
         warnings,
       }
     }
 
     await runTask('sync')
-    return step('check', async () => {
+    return runStep('check', async () => {
       const [users, groups] = await Promise.all([client.users(), client.accessGroups()])
       const existing = [...users.map(({ id }) => `user ${id}`), ...groups.map(({ group }) => `group ${group}`)]
       const missing = changes.adds.find((account) => !existing.includes(account))
-      if (missing !== undefined) throw new Refused('realm-not-there', { who: missing })
+      if (missing !== undefined) throw new UserError('realm-not-there', { who: missing })
 
       const remaining = changes.removes.find((account) => existing.includes(account))
-      if (remaining !== undefined) throw new Refused('realm-still-there', { who: remaining })
+      if (remaining !== undefined) throw new UserError('realm-still-there', { who: remaining })
 
       return {
         verified: known({ accountCount: existing.length }),
-        values: { realm, what: say('did', countChanges(changes)) },
+        values: { realm, what: translate('did', countChanges(changes)) },
         fields: listChanges(changes),
         warnings,
       }
@@ -163,41 +163,41 @@ export default defineWorker({
     /** Starts the Proxmox task for a dry run or the sync itself, and waits for it. */
     async function runTask(name: 'test' | 'sync'): Promise<string> {
       const dry = name === 'test'
-      const upid = await effect(name, {
+      const upid = await startTaskOnce(name, {
         node,
         types: [dry ? 'auth-realm-sync-test' : 'auth-realm-sync'],
         by: client,
         isOurs: async ({ id }) => id === realm,
         send: () => client.syncRealm(realm, syncParams({ remove, enable, dry }, version), { prefer: node }),
       })
-      await follow(name, upid).catch(async (error: unknown) => {
+      await waitForTask(name, upid).catch(async (error: unknown) => {
         throw await explainFailure(error, client, realm)
       })
       return upid
     }
 
-    /** @throws Refused `realm-ours` for changes that remove an account of Quorum, or its permissions */
+    /** @throws UserError `realm-ours` for changes that remove an account of Quorum, or its permissions */
     async function refuseOwnAccount({ removes, purges }: RealmChanges): Promise<void> {
       const groups = await client.accessGroups()
       const own = access.own(job.cluster)
       const lost = [...removes, ...purges].map((account) => account.split(' ')[1]!)
       const who = lost.find((name) => isOurs({ type: name.includes('@') ? 'user' : 'group', who: name }, own, groups))
-      if (who !== undefined) throw new Refused('realm-ours', { realm, who })
+      if (who !== undefined) throw new UserError('realm-ours', { realm, who })
     }
 
     function listChanges({ adds, removes, purges, overwrites }: RealmChanges): Field[] {
       const joinNames = (names: readonly string[]) => {
         const first = names.slice(0, maxNameCount).join(', ')
-        if (names.length > maxNameCount) return say('more', { names: first, count: names.length - maxNameCount })
-        return first || words.say.none
+        if (names.length > maxNameCount) return translate('more', { names: first, count: names.length - maxNameCount })
+        return first || strings.common.none
       }
 
       const fields = [
-        { name: say('comes'), value: joinNames(adds) },
-        { name: say('goes'), value: joinNames(removes) },
+        { name: translate('comes'), value: joinNames(adds) },
+        { name: translate('goes'), value: joinNames(removes) },
       ]
-      if (purges.length > 0) fields.push({ name: say('rights'), value: joinNames(purges) })
-      if (overwrites.length > 0) fields.push({ name: say('overwritten'), value: joinNames(overwrites) })
+      if (purges.length > 0) fields.push({ name: translate('rights'), value: joinNames(purges) })
+      if (overwrites.length > 0) fields.push({ name: translate('overwritten'), value: joinNames(overwrites) })
       return fields
     }
   },
@@ -207,8 +207,8 @@ const countChanges = ({ adds, removes, keeps }: RealmChanges) => ({ adds: adds.l
 
 /** The error of the directory server, if it was the cause. */
 async function explainFailure(error: unknown, client: AccessClient, realm: string): Promise<unknown> {
-  const code = error instanceof Refused && error.raw !== undefined ? directoryErrorCode(error.raw) : undefined
+  const code = error instanceof UserError && error.raw !== undefined ? directoryErrorCode(error.raw) : undefined
   if (code === undefined) return error
   const { server1 = '', bind_dn = '-' } = await client.realmOptions(realm)
-  return new Refused(code, { realm, server: server1, bind: bind_dn }, { raw: (error as Refused).raw })
+  return new UserError(code, { realm, server: server1, bind: bind_dn }, { raw: (error as UserError).raw })
 }

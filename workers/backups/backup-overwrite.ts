@@ -2,8 +2,8 @@ import { z } from 'zod'
 import {
   needsRoot,
   RestoreOrder,
-  restoreNeeds,
   restoreParams,
+  restorePermissions,
   warnOfMissingSettings,
   withRestoreRights,
 } from '../../src/cluster/backups/restore.ts'
@@ -12,14 +12,14 @@ import { describeLeftCopies } from '../../src/cluster/guests/disks/left-disks.ts
 import { expiryChange, expiryIn } from '../../src/cluster/guests/expiry/expiry.ts'
 import { findSameGuest, guestTitle } from '../../src/cluster/guests/guest.ts'
 import { describeGuestNow, guestButton, lockGuest, runTask, taskType } from '../../src/cluster/guests/guest-job.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Restores a backup over its stopped guest. Proxmox deletes the old disks first, so a cancelled job lets the restore end. */
 export default defineWorker({
   payload: RestoreOrder.extend({ vmid: z.int().min(100) }),
-  needs: restoreNeeds,
+  permissions: restorePermissions,
   unstoppable: true,
   needsRoot,
   locks: lockGuest,
@@ -32,7 +32,7 @@ export default defineWorker({
         check: 'Check the guest',
       },
       done: '{guest} restored from its backup',
-      words: {
+      strings: {
         incomplete:
           'If the restore has begun, its disks may be incomplete. To choose another backup: `backup list {vmid}`',
       },
@@ -45,17 +45,17 @@ export default defineWorker({
         check: 'Comprobar el guest',
       },
       done: 'Se restauró {guest} desde su respaldo',
-      words: {
+      strings: {
         incomplete:
           'Si la restauración empezó, sus discos pueden estar incompletos. Para elegir otro respaldo: `backup list {vmid}`',
       },
     },
   },
   async run(context) {
-    const { payload, proxmox, step, change, words } = context
+    const { payload, proxmox, runStep, applyOnce, strings } = context
     const { node, kind, vmid } = payload
     const guest = { node, kind, vmid }
-    const before = await step('read', async () => ({
+    const before = await runStep('read', async () => ({
       expiresAt: expiryIn((await proxmox.guestConfig(guest)).description),
     }))
 
@@ -70,24 +70,24 @@ export default defineWorker({
 
     // The backup brings its own description, with a date that people may have changed or removed since.
     const keepExpiry = expiryChange(proxmox, guest, before.expiresAt)
-    await change('expiry', keepExpiry)
+    await applyOnce('expiry', keepExpiry)
 
-    return step('check', async () => {
-      if (!(await keepExpiry.isDone())) throw new Refused('not-there-after', { what: words.guests.expires })
+    return runStep('check', async () => {
+      if (!(await keepExpiry.isDone())) throw new UserError('not-there-after', { what: strings.guests.expires })
 
       const { name, status } = await proxmox.guestState(guest)
       return {
         verified: known({ name, status }),
         values: { guest: guestTitle({ ...guest, name }) },
-        fields: [{ name: words.labels.status, value: describeStatus(status, words) }],
+        fields: [{ name: strings.labels.status, value: describeStatus(status, strings) }],
         warnings: await warnOfMissingSettings(context, guest),
-        actions: [guestButton('vm start', vmid, words)],
+        actions: [guestButton('vm start', vmid, strings)],
       }
     })
   },
   leftovers: async (context) => [
     ...(await describeGuestNow(context)),
     ...(await describeLeftCopies(context)),
-    context.say('incomplete', { vmid: context.payload.vmid }),
+    context.translate('incomplete', { vmid: context.payload.vmid }),
   ],
 })

@@ -3,7 +3,7 @@ import {
   needsRoot,
   RestoreOrder,
   restoreCopy,
-  restoreNeeds,
+  restorePermissions,
   warnOfMissingSettings,
 } from '../../src/cluster/backups/restore.ts'
 import { describeLeftGuests, hasCreatedGuest } from '../../src/cluster/guests/create/create-guest.ts'
@@ -15,7 +15,7 @@ import { defineWorker } from '../../src/core/worker.ts'
 /** Restores a backup as a new guest, which stays stopped. */
 export default defineWorker({
   payload: RestoreOrder.extend({ vmid: z.int().min(100).optional(), keepsMacs: z.boolean().optional() }),
-  needs: restoreNeeds,
+  permissions: restorePermissions,
   needsRoot,
   locks: lockGuest,
   hasActed: hasCreatedGuest,
@@ -23,7 +23,7 @@ export default defineWorker({
     en: {
       steps: { choose: 'Choose a VMID', create: 'Restore the disks' },
       done: 'Backup restored as {guest} on {node}',
-      words: {
+      strings: {
         before: 'Before you start it',
         sameAddress: 'If the original has a fixed IP address, the copy has the same one.',
       },
@@ -31,21 +31,21 @@ export default defineWorker({
     es: {
       steps: { choose: 'Elegir un VMID', create: 'Restaurar los discos' },
       done: 'Respaldo restaurado como {guest} en {node}',
-      words: {
+      strings: {
         before: 'Antes de iniciar',
         sameAddress: 'Si el original tiene una dirección IP fija, la copia tiene la misma.',
       },
     },
   },
   async run(context) {
-    const { payload, say, words } = context
+    const { payload, translate, strings } = context
     const guest = await restoreCopy(context)
     return {
       verified: known(guest),
       values: { guest: guestTitle({ ...guest, name: payload.name }), node: guest.node },
-      fields: [{ name: say('before'), value: say('sameAddress') }],
+      fields: [{ name: translate('before'), value: translate('sameAddress') }],
       warnings: await warnOfMissingSettings(context, guest),
-      actions: [guestButton('vm start', guest.vmid, words), guestButton('vm show', guest.vmid, words)],
+      actions: [guestButton('vm start', guest.vmid, strings), guestButton('vm show', guest.vmid, strings)],
     }
   },
   leftovers: describeLeftGuests,

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { backupId, backupNeeds } from '../../src/cluster/backups/backups.ts'
+import { backupId, backupPermissions } from '../../src/cluster/backups/backups.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import {
   describeGuestNow,
@@ -10,7 +10,7 @@ import {
   runTask,
 } from '../../src/cluster/guests/guest-job.ts'
 import { warnUnlessWorking } from '../../src/cluster/guests/read-condition.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { isWorking } from '../../src/core/evidence/guest-condition.ts'
 import { known } from '../../src/core/observed.ts'
 import { formatSize } from '../../src/core/values/args.ts'
@@ -19,7 +19,7 @@ import { defineWorker } from '../../src/core/worker.ts'
 /** Backs up one guest with vzdump, to a file or to a Proxmox Backup Server. */
 export default defineWorker({
   payload: GuestId.extend({ storage: z.string(), mode: z.enum(['snapshot', 'suspend', 'stop']) }),
-  needs: backupNeeds,
+  permissions: backupPermissions,
   locks: lockGuest,
   text: {
     en: {
@@ -32,13 +32,13 @@ export default defineWorker({
     },
   },
   async run(context) {
-    const { payload, proxmox, step, words } = context
+    const { payload, proxmox, runStep, strings } = context
     const { storage, mode, vmid } = payload
     const guest = await locateGuest(context)
 
     // The other modes stop or pause the guest, and must bring it back.
     const wasInterrupted =
-      mode !== 'snapshot' && (await step('find', async () => isWorking(await proxmox.guestState(guest)), 2))
+      mode !== 'snapshot' && (await runStep('find', async () => isWorking(await proxmox.guestState(guest)), 2))
 
     // By default Proxmox would delete older backups according to the retention of the storage.
     const params = { storage, mode, compress: 'zstd', 'notes-template': '{{guestname}}', remove: false }
@@ -48,20 +48,20 @@ export default defineWorker({
       send: () => proxmox.backUp(guest, params),
     })
 
-    return step('check', async () => {
+    return runStep('check', async () => {
       const volumes = await proxmox.storageContents(guest.node, storage, 'backup')
       const backup = volumes.findLast((volume) => volume.vmid === vmid && (volume.ctime ?? 0) >= starttime)
-      if (!backup) throw new Refused('not-there-after', { what: `${words.guests.backup} (${storage})` })
+      if (!backup) throw new UserError('not-there-after', { what: `${strings.guests.backup} (${storage})` })
 
       return {
         verified: known(backup.volid),
         values: { guest: guestTitle(payload), storage },
         fields: [
-          { name: words.guests.backup, value: backupId(backup) },
-          { name: words.labels.size, value: formatSize(backup.size) },
+          { name: strings.guests.backup, value: backupId(backup) },
+          { name: strings.labels.size, value: formatSize(backup.size) },
         ],
         warnings: wasInterrupted ? await warnUnlessWorking(context, [payload]) : [],
-        actions: [guestButton('backup verify', vmid, words)],
+        actions: [guestButton('backup verify', vmid, strings)],
       }
     })
   },

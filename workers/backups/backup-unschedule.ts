@@ -1,32 +1,37 @@
 import { z } from 'zod'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Removes a backup job of Proxmox. Its backups stay. */
 export default defineWorker({
   payload: z.object({ id: z.string() }),
-  needs: [{ path: '/', privileges: ['Sys.Audit', 'Sys.Modify'] }],
+  permissions: [{ path: '/', privileges: ['Sys.Audit', 'Sys.Modify'] }],
   locks: () => ['backup-jobs'],
   text: {
     en: {
       steps: { remove: 'Remove the backup job', check: 'Check the backup jobs' },
       done: 'Backup job {id} removed',
-      refusals: { 'still-scheduled': { says: 'Proxmox still lists the backup job {id}.', hint: 'backup schedule' } },
+      errors: { 'still-scheduled': { says: 'Proxmox still lists the backup job {id}.', hint: 'backup schedule' } },
     },
     es: {
       steps: { remove: 'Quitar el trabajo de respaldo', check: 'Comprobar los trabajos de respaldo' },
       done: 'Trabajo de respaldo {id} eliminado',
-      refusals: {
+      errors: {
         'still-scheduled': { says: 'Proxmox todavía muestra el trabajo de respaldo {id}.', hint: 'backup schedule' },
       },
     },
   },
-  async run({ payload: { id }, proxmox, step, change }) {
+  async run({ payload: { id }, proxmox, runStep, applyOnce }) {
     const isDone = async () => (await proxmox.backupJobs()).every((job) => job.id !== id)
-    await change('remove', { call: 'DELETE /cluster/backup/{id}', id, isDone, send: () => proxmox.deleteBackupJob(id) })
-    const isRemoved = await step('check', isDone)
-    if (!isRemoved) throw new Refused('still-scheduled', { id })
+    await applyOnce('remove', {
+      call: 'DELETE /cluster/backup/{id}',
+      id,
+      isDone,
+      send: () => proxmox.deleteBackupJob(id),
+    })
+    const isRemoved = await runStep('check', isDone)
+    if (!isRemoved) throw new UserError('still-scheduled', { id })
     return { verified: known({ isRemoved }), values: { id } }
   },
 })

@@ -1,12 +1,12 @@
 import { z } from 'zod'
 import { findSharedDevices, isolationParams } from '../../src/cluster/backups/isolation.ts'
-import { needsRoot, RestoreOrder, restoreCopy, restoreNeeds } from '../../src/cluster/backups/restore.ts'
+import { needsRoot, RestoreOrder, restoreCopy, restorePermissions } from '../../src/cluster/backups/restore.ts'
 import { describeLeftGuests, isCreatedBy } from '../../src/cluster/guests/create/create-guest.ts'
 import { describeStatus } from '../../src/cluster/guests/describe-guest.ts'
 import { hasAgent } from '../../src/cluster/guests/guest.ts'
 import { runTask, taskType, type WithSteps } from '../../src/cluster/guests/guest-job.ts'
 import { asksAgent } from '../../src/cluster/guests/network.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { isWorking } from '../../src/core/evidence/guest-condition.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
@@ -22,7 +22,7 @@ export default defineWorker({
     /** How long the guest agent may take to answer. */
     timeoutSeconds: z.int(),
   }),
-  needs: [...restoreNeeds, asksAgent, { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] }],
+  permissions: [...restorePermissions, asksAgent, { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] }],
   needsRoot,
   locks: () => [],
   text: {
@@ -37,7 +37,7 @@ export default defineWorker({
         delete: 'Delete the copy',
       },
       done: 'Backup of {original}: {result}',
-      words: {
+      strings: {
         booted: 'restored and booted',
         started: 'started, boot not verified',
         restored: 'restored, not started',
@@ -60,7 +60,7 @@ export default defineWorker({
         delete: 'Eliminar la copia',
       },
       done: 'Respaldo de {original}: {result}',
-      words: {
+      strings: {
         booted: 'se restauró y arrancó',
         started: 'se inició, arranque sin verificar',
         restored: 'se restauró, no se inició',
@@ -74,7 +74,7 @@ export default defineWorker({
     },
   },
   async run(context) {
-    const { payload, proxmox, job, step, change, until, say } = context
+    const { payload, proxmox, job, runStep, applyOnce, pollUntil, translate } = context
     const guest = await restoreCopy(context)
     const { vmid } = guest
     const readIsolation = async () => isolationParams(guest, await proxmox.guestConfig(guest))
@@ -83,31 +83,31 @@ export default defineWorker({
     const { result, warnings } = await boot()
     await deleteCopy(context, guest, () => isCreatedBy(proxmox, guest, job.id), 1)
     const isCopyLeft = await isCreatedBy(proxmox, guest, job.id)
-    if (isCopyLeft) throw new Refused('still-set', { what: payload.name, vmid })
+    if (isCopyLeft) throw new UserError('still-set', { what: payload.name, vmid })
 
     return {
       verified: known({ result, isCopyLeft }),
       values: { original: payload.original, result },
-      fields: [{ name: 'VMID', value: say('deleted', { vmid }) }],
+      fields: [{ name: 'VMID', value: translate('deleted', { vmid }) }],
       warnings,
     }
 
     async function boot() {
       const notStarted = (keys: string[]) => ({
-        result: say('restored'),
-        warnings: [say('shared', { keys: keys.join(', ') })],
+        result: translate('restored'),
+        warnings: [translate('shared', { keys: keys.join(', ') })],
       })
       if (payload.rootOnlyKeys) return notStarted(payload.rootOnlyKeys)
 
-      await change('isolate', {
+      await applyOnce('isolate', {
         call: `PUT /nodes/{node}/${guest.kind}/{vmid}/config`,
         id: String(vmid),
         isDone: isIsolated,
         send: async () => proxmox.updateGuest(guest, await readIsolation()),
       })
 
-      const { shared, canAnswer } = await step('start', async () => {
-        if (!(await isIsolated())) throw new Refused('not-there-after', { what: 'link_down=1' })
+      const { shared, canAnswer } = await runStep('start', async () => {
+        if (!(await isIsolated())) throw new UserError('not-there-after', { what: 'link_down=1' })
         const config = await proxmox.guestConfig(guest)
         return {
           shared: await findSharedDevices(proxmox, guest, config),
@@ -121,15 +121,15 @@ export default defineWorker({
         type: taskType(guest, 'start'),
         send: () => proxmox.guestPower(guest, 'start'),
       })
-      return step('boot', canAnswer ? waitForAgent : () => describeSilentCopy(say('noAgent')))
+      return runStep('boot', canAnswer ? waitForAgent : () => describeSilentCopy(translate('noAgent')))
     }
 
     async function describeSilentCopy(whySilent: string): Promise<{ result: string; warnings: string[] }> {
       const state = await proxmox.guestState(guest)
-      if (isWorking(state)) return { result: say('started'), warnings: [whySilent] }
+      if (isWorking(state)) return { result: translate('started'), warnings: [whySilent] }
       return {
-        result: say('broken'),
-        warnings: [say('copyState', { status: describeStatus(state.status, context.words) })],
+        result: translate('broken'),
+        warnings: [translate('copyState', { status: describeStatus(state.status, context.strings) })],
       }
     }
 
@@ -142,9 +142,9 @@ export default defineWorker({
           return undefined
         })
 
-      const addresses = await until(askAgent, { everyMs: 2000, withinMs: seconds * 1000 })
-      if (addresses) return { result: say('booted'), warnings: [] }
-      return describeSilentCopy(say('noAnswer', { seconds, reason }))
+      const addresses = await pollUntil(askAgent, { intervalMs: 2000, timeoutMs: seconds * 1000 })
+      if (addresses) return { result: translate('booted'), warnings: [] }
+      return describeSilentCopy(translate('noAnswer', { seconds, reason }))
     }
   },
   async cleanUp(context, upids) {
@@ -167,18 +167,18 @@ async function deleteCopy(
   context: WithSteps<'stop' | 'delete'>,
   guest: GuestRef,
   isOurs: () => Promise<boolean>,
-  round: number,
+  iteration: number,
 ): Promise<void> {
-  const { proxmox, step } = context
+  const { proxmox, runStep } = context
   const isRunning = async (): Promise<boolean> => {
-    if (!(await isOurs())) throw new Refused('vmid-taken', { vmid: guest.vmid })
+    if (!(await isOurs())) throw new UserError('vmid-taken', { vmid: guest.vmid })
     return (await proxmox.guestState(guest)).status !== 'stopped'
   }
 
-  if (await step('stop', isRunning, round)) {
+  if (await runStep('stop', isRunning, iteration)) {
     await runTask(context, 'stop', {
       guest,
-      round,
+      iteration,
       type: taskType(guest, 'stop'),
       send: () => proxmox.guestPower(guest, 'stop'),
     })
@@ -186,7 +186,7 @@ async function deleteCopy(
 
   await runTask(context, 'delete', {
     guest,
-    round,
+    iteration,
     type: taskType(guest, 'destroy'),
     send: () => proxmox.deleteGuest(guest),
   })

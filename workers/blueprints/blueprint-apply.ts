@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { findVolume } from '../../src/cluster/storage/volumes.ts'
-import { fill } from '../../src/core/language.ts'
+import { interpolate } from '../../src/core/language.ts'
 import { known } from '../../src/core/observed.ts'
 import { leftOfParts } from '../../src/core/parts.ts'
 import { defineWorker, type JobRequest, type Outcome, type Worker } from '../../src/core/worker.ts'
@@ -38,7 +38,7 @@ const toJobRequest = ({ worker, payload }: Part): JobRequest => workers[worker].
  */
 export default defineWorker({
   payload: z.object({ name: z.string(), parts: z.array(part).min(1) }),
-  needs: Object.values(workers).flatMap(({ needs }) => needs ?? []),
+  permissions: Object.values(workers).flatMap(({ permissions }) => permissions ?? []),
   parts: (payload) => payload.parts.map(toJobRequest),
   locks: (payload) => [
     ...new Set(payload.parts.map(toJobRequest).flatMap((request) => request.worker.locks(request.payload))),
@@ -47,34 +47,34 @@ export default defineWorker({
     en: {
       steps: { parts: 'Apply the steps' },
       done: 'Blueprint {name} applied: {count} steps',
-      words: { running: 'running', done: 'done', existed: 'already done' },
+      strings: { running: 'running', done: 'done', existed: 'already done' },
     },
     es: {
       steps: { parts: 'Aplicar los pasos' },
       done: 'Plano {name} aplicado: {count} pasos',
-      words: { running: 'en curso', done: 'hecho', existed: 'ya estaba hecho' },
+      strings: { running: 'en curso', done: 'hecho', existed: 'ya estaba hecho' },
     },
   },
-  async run({ payload, proxmox, job, step, part, shows, say }) {
+  async run({ payload, proxmox, job, runStep, runChild, addCardFields, translate }) {
     const warnings: string[] = []
     const readings: Outcome['verified'][] = []
     for (const [i, current] of payload.parts.entries()) {
       const name = numbered(current.title, i)
-      await shows([{ name, value: say('running') }])
+      await addCardFields([{ name, value: translate('running') }])
 
       // Checked before the step starts and stored: after a crash, the step's own worker finds what it has created.
-      const exists = await step('parts', () => existsAlready(proxmox, current), i + 1)
+      const exists = await runStep('parts', () => existsAlready(proxmox, current), i + 1)
       if (exists) {
         readings.push(known({ exists }))
-        await shows([{ name, value: say('existed') }])
+        await addCardFields([{ name, value: translate('existed') }])
         continue
       }
 
       const request = toJobRequest(current)
-      const outcome = await part({ n: i + 1, of: payload.parts.length }, request)
-      const done = fill(request.worker.text[job.language].done, outcome.values)
+      const outcome = await runChild({ n: i + 1, of: payload.parts.length }, request)
+      const done = interpolate(request.worker.text[job.language].done, outcome.values)
       // A part whose result is unknown has a title that says so.
-      await shows([{ name, value: outcome.title ?? `${say('done')}: ${done}` }])
+      await addCardFields([{ name, value: outcome.title ?? `${translate('done')}: ${done}` }])
       readings.push(outcome.verified)
       warnings.push(...(outcome.warnings ?? []))
     }

@@ -23,14 +23,14 @@ type ExpectedDrill = z.output<typeof expectedDrill>
  */
 export default defineWorker({
   payload: z.object({ name: z.string(), drills: z.array(expectedDrill).min(1) }),
-  needs: drill.needs ?? [],
+  permissions: drill.permissions ?? [],
   parts: ({ drills }) => drills.map((expected) => drill.job(expected.drill)),
   locks: ({ drills }) => [...new Set(drills.flatMap((expected) => drill.locks(expected.drill)))],
   text: {
     en: {
       steps: { drills: 'Drills' },
       done: 'Validation of blueprint {name}: {result}',
-      words: {
+      strings: {
         running: 'running',
         waits: 'not started',
         passed: 'passed',
@@ -46,7 +46,7 @@ export default defineWorker({
     es: {
       steps: { drills: 'Simulacros' },
       done: 'Validación del plano {name}: {result}',
-      words: {
+      strings: {
         running: 'en curso',
         waits: 'sin empezar',
         passed: 'superada',
@@ -60,23 +60,30 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload, job, drills, part, step, shows, say }) {
+  async run({ payload, job, drills, runChild, runStep, addCardFields, translate }) {
     const { name } = payload
-    const fields: Field[] = payload.drills.map(({ title }, i) => ({ name: numbered(title, i), value: say('waits') }))
+    const fields: Field[] = payload.drills.map(({ title }, i) => ({
+      name: numbered(title, i),
+      value: translate('waits'),
+    }))
     const warnings: string[] = []
     let passedCount = 0
 
     for (const [i, expected] of payload.drills.entries()) {
       const field = fields[i]!
-      await shows([{ ...field, value: say('running') }])
-      await part({ n: i + 1, of: payload.drills.length }, drill.job(expected.drill))
+      await addCardFields([{ ...field, value: translate('running') }])
+      await runChild({ n: i + 1, of: payload.drills.length }, drill.job(expected.drill))
 
       const drillId = partJobId(job.id, i + 1)
       const findReport = async () => (await drills.list(job.cluster)).find((report) => report.id === drillId)
-      const { passed, lines } = await step('drills', async () => compare(expected, await findReport(), drillId), i + 1)
+      const { passed, lines } = await runStep(
+        'drills',
+        async () => compare(expected, await findReport(), drillId),
+        i + 1,
+      )
 
-      field.value = [say(passed ? 'passed' : 'failed'), ...lines].join('\n')
-      await shows([field])
+      field.value = [translate(passed ? 'passed' : 'failed'), ...lines].join('\n')
+      await addCardFields([field])
       if (!passed) {
         warnings.push(`${expected.title}: ${lines.join('; ')}`)
         break
@@ -84,7 +91,7 @@ export default defineWorker({
       passedCount++
     }
 
-    const result = say(warnings.length === 0 ? 'passed' : 'failed')
+    const result = translate(warnings.length === 0 ? 'passed' : 'failed')
     return { verified: known({ passedCount }), values: { name, result }, fields, warnings }
 
     /** Compares the report of a drill with what the blueprint expects. */
@@ -96,17 +103,17 @@ export default defineWorker({
         const values = { name, to, within, seconds }
 
         const isInTime = seconds !== undefined && seconds <= within
-        if (node === to && isInTime) return { isMet: true, line: say('met', values) }
+        if (node === to && isInTime) return { isMet: true, line: translate('met', values) }
 
-        const seen = node === undefined ? say('nowhere') : say('ran', { node, seconds: seconds ?? '?' })
-        return { isMet: false, line: say('missed', { ...values, seen }) }
+        const seen = node === undefined ? translate('nowhere') : translate('ran', { node, seconds: seconds ?? '?' })
+        return { isMet: false, line: translate('missed', { ...values, seen }) }
       })
 
       const lines = guests.map(({ line }) => line)
       const areAllMet = guests.every(({ isMet }) => isMet)
       const isAsPredicted = report?.verdict === 'passed'
-      if (report?.stop !== undefined) lines.push(say('stopped', { why: report.stop }))
-      else if (areAllMet && !isAsPredicted) lines.push(say('other', { id }))
+      if (report?.stop !== undefined) lines.push(translate('stopped', { why: report.stop }))
+      else if (areAllMet && !isAsPredicted) lines.push(translate('other', { id }))
       return { passed: areAllMet && isAsPredicted, lines }
     }
   },

@@ -13,7 +13,7 @@ import {
   waitUntilWhole,
 } from '../../src/cluster/ceph/replace/steps.ts'
 import { type ChosenDisk, describeDisk } from '../../src/cluster/ceph/setup/disks.ts'
-import { createOsdNeed } from '../../src/cluster/ceph/setup/osds.ts'
+import { createOsdPermission } from '../../src/cluster/ceph/setup/osds.ts'
 import type { Field } from '../../src/core/message.ts'
 import { known } from '../../src/core/observed.ts'
 import { formatSize } from '../../src/core/values/args.ts'
@@ -22,8 +22,8 @@ import { defineWorker } from '../../src/core/worker.ts'
 /** Replaces the disk of an OSD, and ends when all data has all its copies again. */
 export default defineWorker({
   payload: Replacement.extend({ hasRoot: z.boolean() }),
-  needs: [
-    createOsdNeed,
+  permissions: [
+    createOsdPermission,
     { rootOnly: 'DELETE /nodes/{node}/ceph/osd/{osdid}' },
     { path: '/', privileges: ['Sys.Audit', 'Sys.Modify'] },
   ],
@@ -46,7 +46,7 @@ export default defineWorker({
         recover: 'Wait until all copies are in place',
       },
       done: 'osd.{osdId} on {node} replaced: all data has all its copies',
-      words: {
+      strings: {
         swap: 'Swap the disk of osd.{osdId} in {node} now',
         swapHow: 'Insert an empty disk of at least {size}, without partitions. The job continues by itself.',
         swapClass: 'It must suit the device class {deviceClass}.',
@@ -72,7 +72,7 @@ export default defineWorker({
         recover: 'Esperar a que todas las copias estén en su lugar',
       },
       done: 'osd.{osdId} de {node} reemplazado: todos los datos tienen todas sus copias',
-      words: {
+      strings: {
         swap: 'Cambia ahora el disco de osd.{osdId} en {node}',
         swapHow: 'Inserta un disco vacío de al menos {size}, sin particiones. El trabajo continúa solo.',
         swapClass: 'Debe corresponder a la clase de dispositivo {deviceClass}.',
@@ -87,35 +87,40 @@ export default defineWorker({
     },
   },
   async run(context) {
-    const { payload, step, say, says, shows } = context
+    const { payload, runStep, translate, postInThread, addCardFields } = context
     const { osdId, node, method, oldDisk, newDisk } = payload
     const oldDiskFields: Field[] = []
     if (oldDisk !== 'not-detected')
-      oldDiskFields.push({ name: say('oldDisk'), value: say('takeOut', { disk: describeDisk(oldDisk) }) })
+      oldDiskFields.push({ name: translate('oldDisk'), value: translate('takeOut', { disk: describeDisk(oldDisk) }) })
 
     if (method === 'add-first') await addNewDisk('addFirst')
     await markOut(context)
-    if (method !== 'fewer-copies') await step('drain', () => waitUntilDrained(context))
-    await step('stop', () => stopOsd(context))
+    if (method !== 'fewer-copies') await runStep('drain', () => waitUntilDrained(context))
+    await runStep('stop', () => stopOsd(context))
     await destroyOsd(context)
-    await shows(oldDiskFields)
+    await addCardFields(oldDiskFields)
     if (method !== 'add-first') await addNewDisk('osd')
-    const redundancy = await step('recover', () => waitUntilWhole(context))
+    const redundancy = await runStep('recover', () => waitUntilWhole(context))
     return { verified: known(redundancy), values: { osdId, node } }
 
     async function addNewDisk(stepName: 'addFirst' | 'osd'): Promise<void> {
-      const disk = newDisk === 'to-be-inserted' ? await step('insert', askForDisk) : newDisk
-      await shows([{ name: say('newDisk'), value: describeDisk(disk) }])
+      const disk = newDisk === 'to-be-inserted' ? await runStep('insert', askForDisk) : newDisk
+      await addCardFields([{ name: translate('newDisk'), value: describeDisk(disk) }])
       await addOsd(context, stepName, disk)
     }
 
     async function askForDisk(): Promise<ChosenDisk> {
-      let text = say('swapHow', { size: formatSize(payload.minSizeBytes) })
-      if (payload.deviceClass) text += ` ${say('swapClass', { deviceClass: payload.deviceClass.name })}`
-      await says('swap', { title: say('swap', { osdId, node }), state: 'waiting', text, fields: oldDiskFields })
+      let text = translate('swapHow', { size: formatSize(payload.minSizeBytes) })
+      if (payload.deviceClass) text += ` ${translate('swapClass', { deviceClass: payload.deviceClass.name })}`
+      await postInThread('swap', {
+        title: translate('swap', { osdId, node }),
+        state: 'waiting',
+        text,
+        fields: oldDiskFields,
+      })
 
       const disk = await waitForNewDisk(context)
-      await says('swap', { title: say('found', { node, disk: describeDisk(disk) }), state: 'ok' })
+      await postInThread('swap', { title: translate('found', { node, disk: describeDisk(disk) }), state: 'ok' })
       return disk
     }
   },
@@ -124,16 +129,16 @@ export default defineWorker({
     const isDestroyed = 'destroy' in results || upids.some((upid) => upid.includes(':cephdestroyosd:'))
     if (context.payload.wasWorking && hasBegun && !isDestroyed) await restoreOsd(context)
   },
-  async leftovers({ payload: { node, osdId }, proxmox, job, results, say, words }) {
+  async leftovers({ payload: { node, osdId }, proxmox, job, results, translate, strings }) {
     const facts = await readOsdFacts(proxmox, node)
-    if (!facts) return [words.errors['ceph-not-answering'].says]
+    if (!facts) return [strings.errors['ceph-not-answering'].says]
 
     const redundancy = describeRedundancy(facts.status, job.language)
     const osd = facts.osds.find(({ id }) => id === osdId)
     // Ceph gives the id of a destroyed OSD to the next new one.
-    if (!osd || 'destroy' in results) return [say('destroyed', { osdId }), redundancy]
+    if (!osd || 'destroy' in results) return [translate('destroyed', { osdId }), redundancy]
 
-    const kept = say('kept', { osdId, up: osd.isUp ? 'up' : 'down', in: osd.isIn ? 'in' : 'out' })
-    return 'addFirst' in results ? [kept, say('added'), redundancy] : [kept, redundancy]
+    const kept = translate('kept', { osdId, up: osd.isUp ? 'up' : 'down', in: osd.isIn ? 'in' : 'out' })
+    return 'addFirst' in results ? [kept, translate('added'), redundancy] : [kept, redundancy]
   },
 })

@@ -3,7 +3,7 @@ import { listCountedChecks } from '../../src/cluster/ceph/problems.ts'
 import { setupCommand } from '../../src/cluster/ceph/setup/arguments.ts'
 import { ChosenDisk, describeDisk, isSameDisk } from '../../src/cluster/ceph/setup/disks.ts'
 import { planLayout, SetupRequest } from '../../src/cluster/ceph/setup/layout.ts'
-import { createOsd, createOsdNeed, wipeDisk } from '../../src/cluster/ceph/setup/osds.ts'
+import { createOsd, createOsdPermission, wipeDisk } from '../../src/cluster/ceph/setup/osds.ts'
 import { chooseInstallOptions, installCeph } from '../../src/cluster/ceph/setup/packages.ts'
 import { chooseRelease } from '../../src/cluster/ceph/setup/release.ts'
 import {
@@ -14,11 +14,11 @@ import {
   initCeph,
 } from '../../src/cluster/ceph/setup/services.ts'
 import { readSurvey } from '../../src/cluster/ceph/setup/survey.ts'
-import { readStatus, startsWithinMs, waitFor } from '../../src/cluster/ceph/setup/wait.ts'
-import { terminalNeed } from '../../src/cluster/hosts/packages/install-packages.ts'
-import { installRefusals } from '../../src/cluster/hosts/packages/texts.ts'
+import { readStatus, startTimeoutMs, waitFor } from '../../src/cluster/ceph/setup/wait.ts'
+import { terminalPermission } from '../../src/cluster/hosts/packages/install-packages.ts'
+import { installErrors } from '../../src/cluster/hosts/packages/texts.ts'
 import { checkEveryNode } from '../../src/cluster/storage/storage-reach.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { known, observe } from '../../src/core/observed.ts'
 import { requestEach } from '../../src/core/parallel.ts'
 import { defineWorker } from '../../src/core/worker.ts'
@@ -36,9 +36,9 @@ export default defineWorker({
     confirmedRelease: z.string().optional(),
     hasRoot: z.boolean(),
   }),
-  needs: [
-    terminalNeed,
-    createOsdNeed,
+  permissions: [
+    terminalPermission,
+    createOsdPermission,
     { rootOnly: 'PUT /nodes/{node}/disks/wipedisk' },
     { path: '/', privileges: ['Sys.Audit', 'Sys.Modify'] },
     { path: '/storage', privileges: ['Datastore.Allocate', 'Datastore.Audit'] },
@@ -65,13 +65,13 @@ export default defineWorker({
         verify: 'Check the storage on every node',
       },
       done: 'Ceph storage {storage} set up: {upCount} of {osdCount} OSDs up',
-      words: {
+      strings: {
         reports: 'Ceph reports: {checks}. See `ceph status`.',
         installed: 'Ceph is installed on {nodes}. Repeating the command continues with what is missing.',
         unknown: 'It is unknown whether Ceph is installed on {nodes}: no answer.',
         created: 'Monitors: {monitorCount}. OSDs: {osdCount}.',
       },
-      refusals: installRefusals.en,
+      errors: installErrors.en,
     },
     es: {
       steps: {
@@ -86,23 +86,23 @@ export default defineWorker({
         verify: 'Revisar el almacenamiento en cada nodo',
       },
       done: 'Almacenamiento Ceph {storage} instalado: {upCount} de {osdCount} OSD activos',
-      words: {
+      strings: {
         reports: 'Ceph informa: {checks}. Mira `ceph status`.',
         installed: 'Ceph está instalado en {nodes}. Si repites el comando, continúa con lo que falta.',
         unknown: 'No se sabe si Ceph está instalado en {nodes}: no hay respuesta.',
         created: 'Monitores: {monitorCount}. OSD: {osdCount}.',
       },
-      refusals: installRefusals.es,
+      errors: installErrors.es,
     },
   },
   async run(context) {
-    const { payload, proxmox, job, step, say, signal } = context
+    const { payload, proxmox, job, runStep, translate, signal } = context
     const { request, confirmedDisks, confirmedRelease } = payload
-    const { layout, installOptions } = await step('check', async () => {
+    const { layout, installOptions } = await runStep('check', async () => {
       const survey = await readSurvey(proxmox, job.cluster, request.nodes, signal)
       const layout = planLayout(survey, request)
       const other = layout.disks.find((disk) => !isConfirmed(disk, confirmedDisks))
-      if (other) throw new Refused('ceph-disk-changed', { node: other.node, disk: describeDisk(other) })
+      if (other) throw new UserError('ceph-disk-changed', { node: other.node, disk: describeDisk(other) })
 
       const release = await chooseRelease(proxmox, survey, confirmedRelease ?? request.release)
       return { layout, installOptions: await chooseInstallOptions(proxmox, layout.installNodes, release) }
@@ -125,14 +125,14 @@ export default defineWorker({
     if (layout.storageStep === 'create-pool') await createPool(context, layout)
     if (layout.storageStep === 'add-storage') await addStorage(context, layout)
 
-    return step('verify', async () => {
+    return runStep('verify', async () => {
       const { fields, warnings } = await checkEveryNode(storage, context)
-      const status = await waitFor(context, startsWithinMs, () => readStatus(proxmox, layout.firstNode))
-      if (!status) throw new Refused('ceph-not-answering')
+      const status = await waitFor(context, startTimeoutMs, () => readStatus(proxmox, layout.firstNode))
+      if (!status) throw new UserError('ceph-not-answering')
 
       const checks = listCountedChecks(status).map(({ message }) => message)
 
-      if (checks.length > 0) warnings.push(say('reports', { checks: checks.join('; ') }))
+      if (checks.length > 0) warnings.push(translate('reports', { checks: checks.join('; ') }))
       return {
         verified: known(status.health),
         values: { storage, upCount: status.upOsdCount, osdCount: status.osdCount },
@@ -141,7 +141,7 @@ export default defineWorker({
       }
     })
   },
-  async leftovers({ proxmox, results, say }) {
+  async leftovers({ proxmox, results, translate }) {
     if (!('check' in results)) return []
 
     // The cluster lists the versions of Ceph only once it is initialized, so each node is asked.
@@ -154,13 +154,14 @@ export default defineWorker({
 
     const lines: string[] = []
     const installed = nodes.filter(({ ceph }) => ceph.isKnown && ceph.value.state !== 'not-installed')
-    if (installed.length > 0) lines.push(say('installed', { nodes: installed.map(({ name }) => name).join(', ') }))
+    if (installed.length > 0)
+      lines.push(translate('installed', { nodes: installed.map(({ name }) => name).join(', ') }))
     const unread = nodes.filter(({ ceph }) => !ceph.isKnown)
-    if (unread.length > 0) lines.push(say('unknown', { nodes: unread.map(({ name }) => name).join(', ') }))
+    if (unread.length > 0) lines.push(translate('unknown', { nodes: unread.map(({ name }) => name).join(', ') }))
     const status = nodes
       .flatMap(({ ceph }) => (ceph.isKnown ? [ceph.value] : []))
       .find((ceph) => ceph.state === 'running')?.status
-    if (status) lines.push(say('created', { monitorCount: status.monitors.length, osdCount: status.osdCount }))
+    if (status) lines.push(translate('created', { monitorCount: status.monitors.length, osdCount: status.osdCount }))
     return lines
   },
 })

@@ -2,15 +2,15 @@ import { z } from 'zod'
 import { logInAsRoot, readFailure, readRootPassword } from '../../src/cluster/hosts/root-login.ts'
 import { refuseForeignLinks, wrongHostsEntry } from '../../src/cluster/nodes/membership/join-rules.ts'
 import { completeLinks } from '../../src/cluster/nodes/membership/links.ts'
-import { Refused } from '../../src/core/errors.ts'
-import { membershipChanges, membershipWithinMs } from '../../src/core/expected.ts'
+import { UserError } from '../../src/core/errors.ts'
+import { membershipChanges, membershipTimeoutMs } from '../../src/core/expected.ts'
 import { known, type Observed, observe } from '../../src/core/observed.ts'
 import type { ProxmoxPort } from '../../src/core/ports.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import type { ClusterStatus } from '../../src/proxmox/port.ts'
 
 /** Corosync and pmxcfs restart; until then the API refuses tokens. */
-const quorumWithinMs = 120_000
+const quorumTimeoutMs = 120_000
 
 /** Creates a cluster with one host. It has succeeded when the host has quorum. */
 export default defineWorker({
@@ -22,7 +22,7 @@ export default defineWorker({
     /** More hosts join right after this job, so the warning about a single node is omitted. */
     more: z.boolean().optional(),
   }),
-  needs: [{ rootOnly: 'POST /cluster/config' }, { path: '/', privileges: ['Sys.Audit'] }],
+  permissions: [{ rootOnly: 'POST /cluster/config' }, { path: '/', privileges: ['Sys.Audit'] }],
   locks: () => ['cluster'],
   unstoppable: true,
   text: {
@@ -34,11 +34,11 @@ export default defineWorker({
         quorum: 'Wait for quorum',
       },
       done: 'Cluster {name} created: {first} has quorum',
-      words: {
+      strings: {
         alone: 'The cluster has only one node. To add another: cluster join HOST',
         stands: '{first} is in the cluster {name}',
       },
-      refusals: {
+      errors: {
         'create-failed': {
           says: 'Proxmox reported an error while creating {name}.',
           hint: 'pvecm status; journalctl -u corosync -u pve-cluster   # on {first}',
@@ -57,11 +57,11 @@ export default defineWorker({
         quorum: 'Esperar el quórum',
       },
       done: 'Clúster {name} creado: {first} tiene quórum',
-      words: {
+      strings: {
         alone: 'El clúster tiene un solo nodo. Para agregar otro: cluster join HOST',
         stands: '{first} está en el clúster {name}',
       },
-      refusals: {
+      errors: {
         'create-failed': {
           says: 'Proxmox informó un error al crear {name}.',
           hint: 'pvecm status; journalctl -u corosync -u pve-cluster   # en {first}',
@@ -73,20 +73,32 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload, proxmox, root, words, job, step, effect, secret, until, say, expectChanges }) {
+  async run({
+    payload,
+    proxmox,
+    root,
+    strings,
+    job,
+    runStep,
+    startTaskOnce,
+    secret,
+    pollUntil,
+    translate,
+    expectChanges,
+  }) {
     const { name, first, link0, link1 } = payload
 
-    const hostCheck = await step('look', () => checkHost(proxmox, payload))
+    const hostCheck = await runStep('look', () => checkHost(proxmox, payload))
     // Earlier releases stored `true` as the result of this step.
     const links = hostCheck.links ?? { link0, link1 }
 
     const login = { host: first, cluster: job.cluster }
-    const password = await readRootPassword({ root, words, secret }, 'password', login)
+    const password = await readRootPassword({ root, strings, secret }, 'password', login)
     const host = await logInAsRoot(root, login, password)
 
     try {
-      await expectChanges(membershipChanges(first), { forMs: membershipWithinMs })
-      const upid = await effect('create', {
+      await expectChanges(membershipChanges(first), { forMs: membershipTimeoutMs })
+      const upid = await startTaskOnce('create', {
         node: first,
         types: ['clustercreate'],
         by: host,
@@ -101,30 +113,34 @@ export default defineWorker({
         if (cluster?.quorate && cluster.name === name) return true
 
         const failure = await readFailure(host, upid)
-        if (failure !== undefined) throw new Refused('create-failed', { name, first }, { raw: failure })
+        if (failure !== undefined) throw new UserError('create-failed', { name, first }, { raw: failure })
         return undefined
       }
 
-      return await step('quorum', async () => {
-        const isQuorate = await until(checkQuorum, { everyMs: 1000, withinMs: quorumWithinMs })
+      return await runStep('quorum', async () => {
+        const isQuorate = await pollUntil(checkQuorum, { intervalMs: 1000, timeoutMs: quorumTimeoutMs })
         if (status?.isKnown === false) return { verified: status }
-        if (!isQuorate) throw new Refused('create-no-quorum', { name, first, seconds: quorumWithinMs / 1000 })
+        if (!isQuorate) throw new UserError('create-no-quorum', { name, first, seconds: quorumTimeoutMs / 1000 })
 
-        return { verified: known({ isQuorate }), values: { name, first }, warnings: payload.more ? [] : [say('alone')] }
+        return {
+          verified: known({ isQuorate }),
+          values: { name, first },
+          warnings: payload.more ? [] : [translate('alone')],
+        }
       })
     } finally {
       await host.close()
     }
   },
-  async leftovers({ payload: { first }, proxmox, say }) {
+  async leftovers({ payload: { first }, proxmox, translate }) {
     const { cluster } = await proxmox.clusterStatus()
-    return cluster ? [say('stands', { first, name: cluster.name })] : []
+    return cluster ? [translate('stands', { first, name: cluster.name })] : []
   },
 })
 
 /**
  * Returns the corosync links that the cluster is created with.
- * @throws Refused if another host answers, if it is in another cluster, or if its addresses do not fit
+ * @throws UserError if another host answers, if it is in another cluster, or if its addresses do not fit
  */
 async function checkHost(
   proxmox: ProxmoxPort,
@@ -135,14 +151,14 @@ async function checkHost(
   const { cluster, members } = await proxmox.clusterStatus()
   const localNode = members.find((member) => member.local)
   const localName = localNode?.name ?? ''
-  if (localName !== first) throw new Refused('join-other-host', { host: first, now: localName })
-  if (cluster && cluster.name !== name) throw new Refused('own-cluster', { node: first, cluster: cluster.name })
+  if (localName !== first) throw new UserError('join-other-host', { host: first, now: localName })
+  if (cluster && cluster.name !== name) throw new UserError('own-cluster', { node: first, cluster: cluster.name })
 
   const [addresses, hosts] = await Promise.all([proxmox.addresses(first), proxmox.hostsFile(first)])
   refuseForeignLinks({ name: first, addresses }, { link0, link1 })
 
   const wrongAddress = wrongHostsEntry({ name: first, hosts, addresses })
-  if (wrongAddress !== undefined) throw new Refused('join-hosts-file', { host: first, address: wrongAddress })
+  if (wrongAddress !== undefined) throw new UserError('join-hosts-file', { host: first, address: wrongAddress })
 
   return { links: completeLinks(payload, { name: first, ip: localNode?.ip }) }
 }

@@ -1,10 +1,10 @@
 import { z } from 'zod'
 import { askToPaste } from '../../src/cluster/hosts/paste.ts'
 import { pasteTimes, refuseIfPowered, warnOfUnreadBmcs } from '../../src/cluster/nodes/membership/dead-nodes.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { isUp, listUpNodes } from '../../src/core/evidence/node-liveness.ts'
 import { commandButton } from '../../src/core/message.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import type { ClusterStatus } from '../../src/proxmox/port.ts'
@@ -14,21 +14,21 @@ const maxButtonCount = 4
 /** Gives a person the line that lowers the expected votes, for which Proxmox has no API, and waits for quorum. */
 export default defineWorker({
   payload: z.object({ node: z.string(), voteCount: z.int(), offline: z.array(z.string()) }),
-  needs: [reads.cluster],
+  permissions: [readPermissions.cluster],
   // It must not wait for `cluster`: a drill that has lost its node holds that lock for hours.
   locks: () => ['expected-votes'],
   text: {
     en: {
       steps: { check: 'Check the dead nodes', wait: 'Wait for you to run the line in the thread' },
       done: 'The cluster has quorum again: {online} online',
-      words: {
+      strings: {
         temporary:
           'This lasts until corosync restarts or reloads its configuration. Until most nodes are back, do not add or remove a node or edit corosync.conf: quorum would be lost again, and a node with HA guests would reset itself.',
         returning:
           'A node that returns takes over the lowered number. Power on repaired nodes one at a time, with their network connected.',
         next: 'Next steps for {node}',
       },
-      refusals: {
+      errors: {
         'still-no-quorum': { says: 'The cluster still has no quorum after 15 minutes.', hint: 'cluster expect' },
         'votes-changed': { says: '{node} is back, so the line is outdated. Do not run it.', hint: 'quorum' },
       },
@@ -36,49 +36,49 @@ export default defineWorker({
     es: {
       steps: { check: 'Revisar los nodos caídos', wait: 'Esperar a que ejecutes la línea del hilo' },
       done: 'El clúster tiene quórum otra vez: {online} en línea',
-      words: {
+      strings: {
         temporary:
           'Esto dura hasta que corosync se reinicie o recargue su configuración. Hasta que vuelva la mayoría de los nodos, no agregues ni quites nodos ni edites corosync.conf: se perdería otra vez el quórum, y un nodo con guests en HA se reiniciaría solo.',
         returning:
           'Un nodo que vuelve adopta el número reducido. Enciende los nodos reparados de uno en uno, con su red conectada.',
         next: 'Siguientes pasos para {node}',
       },
-      refusals: {
+      errors: {
         'still-no-quorum': { says: 'El clúster sigue sin quórum después de 15 minutos.', hint: 'cluster expect' },
         'votes-changed': { says: '{node} volvió, así que la línea ya no sirve. No la ejecutes.', hint: 'quorum' },
       },
     },
   },
   async run(context) {
-    const { payload, proxmox, drills, step, until, say } = context
+    const { payload, proxmox, drills, runStep, pollUntil, translate } = context
     const { node, voteCount, offline } = payload
-    const unreadNodes = await step('check', () => refuseIfPowered(drills, offline))
+    const unreadNodes = await runStep('check', () => refuseIfPowered(drills, offline))
 
     const findQuorum = async (): Promise<ClusterStatus | undefined> => {
       const status = await proxmox.clusterStatus({ avoid: offline })
       const returned = status.members.find((member) => isUp(member) && offline.includes(member.name))
-      if (returned) throw new Refused('votes-changed', { node: returned.name })
+      if (returned) throw new UserError('votes-changed', { node: returned.name })
       return status.cluster?.quorate ? status : undefined
     }
 
-    return step('wait', async () => {
+    return runStep('wait', async () => {
       const status = await askToPaste(
         context,
         node,
         [`pvecm expected ${voteCount}`],
-        () => until(findQuorum, pasteTimes),
+        () => pollUntil(findQuorum, pasteTimes),
         warnOfUnreadBmcs(unreadNodes, context.job.language),
       )
-      if (!status) throw new Refused('still-no-quorum')
+      if (!status) throw new UserError('still-no-quorum')
 
       const online = listUpNodes(status.members)
       return {
         verified: known(online),
         values: { online: online.sort().join(', ') },
-        warnings: [say('temporary'), say('returning')],
+        warnings: [translate('temporary'), translate('returning')],
         actions: offline
           .slice(0, maxButtonCount)
-          .map((name) => commandButton(`node recover ${name}`, say('next', { node: name }))),
+          .map((name) => commandButton(`node recover ${name}`, translate('next', { node: name }))),
       }
     })
   },

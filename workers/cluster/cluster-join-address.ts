@@ -4,8 +4,8 @@ import { formatAddress, ipOf, isNodeName, NewHost } from '../../src/cluster/node
 import { forEachLink } from '../../src/cluster/nodes/membership/links.ts'
 import { openNewHostAccess } from '../../src/cluster/nodes/membership/new-host-access.ts'
 import { clusterErrorsEn, clusterErrorsEs } from '../../src/cluster/nodes/membership/texts.ts'
-import type { Sentence } from '../../src/core/errors.ts'
-import { Refused } from '../../src/core/errors.ts'
+import type { ErrorText } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import type { ProxmoxPort } from '../../src/core/ports.ts'
 import type { Secret } from '../../src/core/secret.ts'
 import { defineWorker } from '../../src/core/worker.ts'
@@ -25,33 +25,33 @@ export default defineWorker({
     /** The requester agreed that data which only this host has is lost. */
     lose: z.boolean(),
   }),
-  needs: [{ path: '/', privileges: ['Sys.Audit'] }],
+  permissions: [{ path: '/', privileges: ['Sys.Audit'] }],
   locks: () => ['cluster'],
   unstoppable: true,
   text: {
     en: {
       ...en,
       steps: { identify: 'Log in on the new host', ...en.steps },
-      refusals: {
+      errors: {
         'root-password': { says: clusterErrorsEn['root-password'].says, hint: 'cluster join {address}' },
       },
     },
     es: {
       ...es,
       steps: { identify: 'Iniciar sesión en el equipo nuevo', ...es.steps },
-      refusals: {
+      errors: {
         'root-password': { says: clusterErrorsEs['root-password'].says, hint: 'cluster join {address}' },
       },
     },
   },
   async run(context) {
-    const { payload, proxmox, step } = context
+    const { payload, proxmox, runStep } = context
     const { endpoint, fingerprint } = payload
     const address = formatAddress(endpoint)
     let password: Secret | undefined
 
     try {
-      const name = await step('identify', identify)
+      const name = await runStep('identify', identify)
       const root = openNewHostAccess(payload, proxmox, { name, password })
       return await clusterJoin.run({ ...context, root, payload: { ...payload, host: name } })
     } catch (error) {
@@ -60,7 +60,7 @@ export default defineWorker({
 
     async function identify(): Promise<string> {
       const isProxmox = await isProxmoxVe({ endpoint, tls: { fingerprints: [fingerprint] } })
-      if (!isProxmox) throw new Refused('join-not-proxmox', { address })
+      if (!isProxmox) throw new UserError('join-not-proxmox', { address })
 
       const root = openNewHostAccess(payload, proxmox)
       const place = { host: address }
@@ -79,38 +79,38 @@ export default defineWorker({
 
 /**
  * The node name that the host reports. With the name of a member, it would be taken for that member.
- * @throws Refused `join-bad-name`, `join-name-in-use`, `join-name-reserved`
+ * @throws UserError `join-bad-name`, `join-name-in-use`, `join-name-reserved`
  */
 async function readNewName(host: ProxmoxPort, cluster: ProxmoxPort, newHost: NewHost): Promise<string> {
   const address = formatAddress(newHost.endpoint)
   const { members } = await host.clusterStatus()
   const name = (members.find(({ local }) => local) ?? members[0])?.name
-  if (name === undefined || !isNodeName(name)) throw new Refused('join-bad-name', { address })
+  if (name === undefined || !isNodeName(name)) throw new UserError('join-bad-name', { address })
 
   const isSameName = (other: string): boolean => other.toLowerCase() === name.toLowerCase()
   const status = await cluster.clusterStatus()
   const member = status.members.map((node) => node.name).find(isSameName)
-  if (member) throw new Refused('join-name-in-use', { address, node: member, cluster: status.cluster?.name })
+  if (member) throw new UserError('join-name-in-use', { address, node: member, cluster: status.cluster?.name })
 
   const reserved = newHost.reservedNames.find(isSameName)
-  if (reserved) throw new Refused('join-name-reserved', { address, node: reserved })
+  if (reserved) throw new UserError('join-name-reserved', { address, node: reserved })
   return name
 }
 
 /** The errors of `cluster-join` point to quorum.yaml, and suggest another try by a name that only that file could resolve. */
 function rewordError(error: unknown, endpoint: string): unknown {
   const address = formatAddress(endpoint)
-  const cause = error instanceof Refused ? error.cause : error
+  const cause = error instanceof UserError ? error.cause : error
   const hasOtherCertificate =
     cause instanceof CertificateMismatch && new URL(cause.endpoint).origin === new URL(endpoint).origin
-  if (hasOtherCertificate) return new Refused('join-certificate-changed', { address })
-  if (!(error instanceof Refused)) return error
+  if (hasOtherCertificate) return new UserError('join-certificate-changed', { address })
+  if (!(error instanceof UserError)) return error
 
   const { code, values, raw } = error
-  if (code === 'root-password') return new Refused('root-password', { ...values, address }, { raw })
+  if (code === 'root-password') return new UserError('root-password', { ...values, address }, { raw })
 
-  const hint = (clusterErrorsEn as Record<string, Sentence>)[code]?.hint ?? ''
+  const hint = (clusterErrorsEn as Record<string, ErrorText>)[code]?.hint ?? ''
   const suggestsRemoval = hint.includes('cluster remove {host}')
   if (suggestsRemoval || !hint.includes('cluster join {host}')) return error
-  return new Refused(code, { ...values, host: address }, { raw })
+  return new UserError(code, { ...values, host: address }, { raw })
 }

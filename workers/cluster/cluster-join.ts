@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { isMember, readMembership, readTargetCluster } from '../../src/cluster/nodes/membership/join-facts.ts'
 import {
-  completeWithinMs,
+  completeTimeoutMs,
   createCertificate,
   waitForVote,
   waitUntilComplete,
@@ -24,7 +24,7 @@ export default defineWorker({
     /** Another host joins right after this one, so the warning about two nodes is omitted. */
     more: z.boolean().optional(),
   }),
-  needs: [{ rootOnly: 'POST /cluster/config/join' }, { path: '/', privileges: ['Sys.Audit'] }],
+  permissions: [{ rootOnly: 'POST /cluster/config/join' }, { path: '/', privileges: ['Sys.Audit'] }],
   locks: () => ['cluster'],
   unstoppable: true,
   text: {
@@ -40,7 +40,7 @@ export default defineWorker({
         repaired: 'Wait for its certificate',
       },
       done: '{host} joined cluster {cluster}; {by} confirms its vote',
-      words: {
+      strings: {
         fingerprint: 'Fingerprint of {node}',
         links: 'Links',
         wasThere: 'It was already a member. Nothing was changed.',
@@ -68,7 +68,7 @@ export default defineWorker({
         repaired: 'Esperar su certificado',
       },
       done: '{host} se unió al clúster {cluster}; {by} confirma su voto',
-      words: {
+      strings: {
         fingerprint: 'Huella digital de {node}',
         links: 'Enlaces',
         wasThere: 'Ya era miembro. No se cambió nada.',
@@ -87,7 +87,7 @@ export default defineWorker({
     },
   },
   async run(context) {
-    const { payload, proxmox, root, job, step, shows, say } = context
+    const { payload, proxmox, root, job, runStep, addCardFields, translate } = context
     const { host } = payload
 
     // The result of this step is stored. It has the facts of the cluster, as `look`, only if the host still has to join.
@@ -95,7 +95,7 @@ export default defineWorker({
       name: cluster,
       member,
       look: target,
-    } = await step('cluster', async () => {
+    } = await runStep('cluster', async () => {
       const membership = await readMembership(proxmox, host)
       if (isMember(membership)) return { name: membership.cluster, member: membership.by }
 
@@ -107,27 +107,27 @@ export default defineWorker({
     const task = wasMember ? undefined : await startJoin(context, target, names)
 
     try {
-      const membership = await step('vote', () => waitForVote(context, names, task))
+      const membership = await runStep('vote', () => waitForVote(context, names, task))
 
-      const afterJoin = await step('complete', () => waitUntilComplete(context, wasMember ? 0 : completeWithinMs))
+      const afterJoin = await runStep('complete', () => waitUntilComplete(context, wasMember ? 0 : completeTimeoutMs))
       const { failure } = afterJoin
       const needsCertificate = !afterJoin.answers
       const node = needsCertificate ? await createCertificate(context, names, { task, failure }) : afterJoin
 
       // Without this, the new node could not stand in for the others until the next minute.
       await bestEffort(proxmox.learnNodes(), 'it is repeated every minute')
-      await shows([{ name: say('fingerprint', { node: host }), value: node.fingerprint ?? '' }])
+      await addCardFields([{ name: translate('fingerprint', { node: host }), value: node.fingerprint ?? '' }])
 
       const warnings: string[] = []
-      if (membership.nodes === 2 && !payload.more) warnings.push(say('two'))
+      if (membership.nodes === 2 && !payload.more) warnings.push(translate('two'))
       if (needsCertificate) {
-        warnings.push(say('wasRepaired', { host }))
+        warnings.push(translate('wasRepaired', { host }))
       } else {
-        if (failure) warnings.push(say('taskFailed', { host, failure }))
-        if (wasMember) warnings.push(say('wasThere'))
+        if (failure) warnings.push(translate('taskFailed', { host, failure }))
+        if (wasMember) warnings.push(translate('wasThere'))
       }
-      if (!node.shown) warnings.push(say('unproven', { host }))
-      if (root.isPinned({ host, cluster: job.cluster })) warnings.push(say('pin', { host, by: membership.by }))
+      if (!node.shown) warnings.push(translate('unproven', { host }))
+      if (root.isPinned({ host, cluster: job.cluster })) warnings.push(translate('pin', { host, by: membership.by }))
 
       return {
         verified: known({ membership, node }),
@@ -138,12 +138,12 @@ export default defineWorker({
       await task?.client.close()
     }
   },
-  async leftovers({ payload: { host }, proxmox, say }) {
+  async leftovers({ payload: { host }, proxmox, translate }) {
     const membership = await readMembership(proxmox, host)
     if (!membership) return []
     if (!membership.listed) return [{ undone: 'join' }]
 
-    const state = say(membership.online ? 'on' : 'off')
-    return [say('listed', { host, cluster: membership.cluster, state })]
+    const state = translate(membership.online ? 'on' : 'off')
+    return [translate('listed', { host, cluster: membership.cluster, state })]
   },
 })

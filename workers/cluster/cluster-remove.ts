@@ -1,17 +1,17 @@
 import { z } from 'zod'
 import { logInAsRoot, readRootPassword } from '../../src/cluster/hosts/root-login.ts'
 import { checkRemoval } from '../../src/cluster/nodes/membership/leave-rules.ts'
-import { Refused } from '../../src/core/errors.ts'
-import { membershipChanges, membershipWithinMs } from '../../src/core/expected.ts'
+import { UserError } from '../../src/core/errors.ts'
+import { membershipChanges, membershipTimeoutMs } from '../../src/core/expected.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
-const goneWithinMs = 30_000
+const goneTimeoutMs = 30_000
 
 /** Removes a node from the cluster. It has succeeded when another member no longer lists it. */
 export default defineWorker({
   payload: z.object({ node: z.string(), replication: z.literal('delete').optional() }),
-  needs: [{ rootOnly: 'DELETE /cluster/config/nodes/{node}' }, { path: '/', privileges: ['Sys.Audit'] }],
+  permissions: [{ rootOnly: 'DELETE /cluster/config/nodes/{node}' }, { path: '/', privileges: ['Sys.Audit'] }],
   locks: () => ['cluster'],
   text: {
     en: {
@@ -23,13 +23,13 @@ export default defineWorker({
         check: 'Verify the result',
       },
       done: '{node} removed from {cluster}. Reinstall it before you start it on this network again',
-      words: {
+      strings: {
         alive:
           '{node} still has the keys of the cluster. Wipe its disks or reinstall it before you plug in its network cable.',
         folder: 'Its old files remain. To delete them: rm -r /etc/pve/nodes/{node}',
         left: '{node} is still a member',
       },
-      refusals: {
+      errors: {
         'still-listed': {
           says: 'Proxmox accepted the request, but {by} still lists {node} after {seconds} s.',
           hint: 'cluster info',
@@ -45,13 +45,13 @@ export default defineWorker({
         check: 'Verificar el resultado',
       },
       done: '{node} quitado de {cluster}. Reinstálalo antes de encenderlo otra vez en esta red',
-      words: {
+      strings: {
         alive:
           '{node} todavía tiene las claves del clúster. Borra sus discos o reinstálalo antes de conectar su cable de red.',
         folder: 'Sus archivos viejos quedan. Para borrarlos: rm -r /etc/pve/nodes/{node}',
         left: '{node} todavía es miembro',
       },
-      refusals: {
+      errors: {
         'still-listed': {
           says: 'Proxmox aceptó la solicitud, pero {by} todavía muestra a {node} después de {seconds} s.',
           hint: 'cluster info',
@@ -59,16 +59,16 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload, proxmox, root, words, job, step, change, secret, until, say, expectChanges }) {
+  async run({ payload, proxmox, root, strings, job, runStep, applyOnce, secret, pollUntil, translate, expectChanges }) {
     const { node, replication } = payload
-    const { cluster, witnesses, replicationJobs } = await step('look', () =>
+    const { cluster, witnesses, replicationJobs } = await runStep('look', () =>
       checkRemoval(proxmox, node, { replication }),
     )
 
     // One member removes the node, and another one confirms the result.
     const [actingNode, confirmingNode] = witnesses
     const place = { host: actingNode, cluster: job.cluster }
-    const password = await readRootPassword({ root, words, secret }, 'password', place)
+    const password = await readRootPassword({ root, strings, secret }, 'password', place)
     const member = await logInAsRoot(root, place, password, { host: node })
     const isGone = async (avoid: string[]) => !(await proxmox.votes({ avoid })).some(({ name }) => name === node)
 
@@ -76,11 +76,11 @@ export default defineWorker({
       for (const [i, id] of replicationJobs.entries()) {
         const isDone = async () => !(await proxmox.replicationPlans()).some((plan) => plan.id === id)
         const send = () => member.deleteReplication(id)
-        await change('replication', { call: 'DELETE /cluster/replication/{id}', id, isDone, send }, i + 1)
+        await applyOnce('replication', { call: 'DELETE /cluster/replication/{id}', id, isDone, send }, i + 1)
       }
 
-      await expectChanges(membershipChanges(node), { forMs: membershipWithinMs })
-      await change('remove', {
+      await expectChanges(membershipChanges(node), { forMs: membershipTimeoutMs })
+      await applyOnce('remove', {
         call: 'DELETE /cluster/config/nodes/{node}',
         id: node,
         isDone: () => isGone([node]),
@@ -90,19 +90,19 @@ export default defineWorker({
       await member.close()
     }
 
-    return step('check', async () => {
+    return runStep('check', async () => {
       const checkGone = async () => (await isGone([node, actingNode])) || undefined
-      const isRemoved = await until(checkGone, { everyMs: 1000, withinMs: goneWithinMs })
-      if (!isRemoved) throw new Refused('still-listed', { node, by: confirmingNode, seconds: goneWithinMs / 1000 })
+      const isRemoved = await pollUntil(checkGone, { intervalMs: 1000, timeoutMs: goneTimeoutMs })
+      if (!isRemoved) throw new UserError('still-listed', { node, by: confirmingNode, seconds: goneTimeoutMs / 1000 })
       return {
         verified: known({ isRemoved }),
         values: { node, cluster },
-        warnings: [say('alive', { node }), say('folder', { node })],
+        warnings: [translate('alive', { node }), translate('folder', { node })],
       }
     })
   },
-  async leftovers({ payload: { node }, proxmox, say }) {
+  async leftovers({ payload: { node }, proxmox, translate }) {
     const isListed = (await proxmox.votes({ avoid: [node] })).some(({ name }) => name === node)
-    return isListed ? [say('left', { node })] : []
+    return isListed ? [translate('left', { node })] : []
   },
 })

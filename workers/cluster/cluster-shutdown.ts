@@ -1,4 +1,4 @@
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { listLeftovers, offerNextSteps } from '../../src/features/power/shutdown/outcome.ts'
 import { runShutdown } from '../../src/features/power/shutdown/run-shutdown.ts'
@@ -11,9 +11,9 @@ import { shutdownTexts } from '../../src/features/power/shutdown/texts.ts'
  */
 export default defineWorker({
   payload: ShutdownOrder,
-  needs: [
-    reads.cluster,
-    reads.storages,
+  permissions: [
+    readPermissions.cluster,
+    readPermissions.storages,
     { path: '/', privileges: ['Sys.Console', 'Sys.Modify'] },
     { path: '/nodes/{node}', privileges: ['Sys.Modify', 'Sys.PowerMgmt'] },
     { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] },

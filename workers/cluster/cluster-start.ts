@@ -1,6 +1,6 @@
-import { nooutNeed } from '../../src/cluster/ceph/noout.ts'
+import { nooutPermission } from '../../src/cluster/ceph/noout.ts'
 import { disarmedState } from '../../src/cluster/guests/ha-state.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { known, observe } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { expectClusterToStart, expectClusterToStayOff } from '../../src/features/power/expected-events.ts'
@@ -23,10 +23,10 @@ const leftoversTimeoutMs = 3000
  */
 export default defineWorker({
   payload: StartOrder,
-  needs: [
-    reads.cluster,
-    reads.storages,
-    nooutNeed,
+  permissions: [
+    readPermissions.cluster,
+    readPermissions.storages,
+    nooutPermission,
     { path: '/', privileges: ['Sys.Console'] },
     { path: '/nodes/{node}', privileges: ['Sys.PowerMgmt'] },
     { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] },
@@ -36,27 +36,27 @@ export default defineWorker({
   unstoppable: true,
   text: startTexts,
   async run(context) {
-    const { payload, job, power, step, say } = context
+    const { payload, job, power, runStep, translate } = context
     const { cluster } = job
 
     // The job keeps a copy, because it takes out of the record what it has put back.
-    const record = await step('read', () => power.readShutdown(cluster))
+    const record = await runStep('read', () => power.readShutdown(cluster))
     if (!record || record.phase === 'started')
       return { verified: known(record?.phase), values: { cluster }, isSkipped: true }
     if (payload.orderedBy === 'ups' && record.orderedBy !== 'ups') {
-      return { verified: known(record.orderedBy), title: say('notByUps', { cluster }), isSkipped: true }
+      return { verified: known(record.orderedBy), title: translate('notByUps', { cluster }), isSkipped: true }
     }
 
     await expectClusterToStart(context)
     await requirePower(context)
 
-    const missingNodes = await step('nodes', () => bringNodesBack(context, record))
-    const ceph = await step('ceph', () => restoreCeph(context, record, missingNodes))
-    const obstacles = await step('guests', () => startGuests(context, record, { missingNodes, ceph }))
-    const unwanted = await step('stop', () => stopGuestsStartedAtBoot(context, record))
-    const ha = await step('ha', () => restoreHa(context, record, obstacles))
+    const missingNodes = await runStep('nodes', () => bringNodesBack(context, record))
+    const ceph = await runStep('ceph', () => restoreCeph(context, record, missingNodes))
+    const obstacles = await runStep('guests', () => startGuests(context, record, { missingNodes, ceph }))
+    const unwanted = await runStep('stop', () => stopGuestsStartedAtBoot(context, record))
+    const ha = await runStep('ha', () => restoreHa(context, record, obstacles))
 
-    return step('check', async () => {
+    return runStep('check', async () => {
       const report = await readReport(context, record, { missingNodes, ceph, obstacles, unwanted, ha })
       await updateRecord(context, () => findOwed(record, report))
       return describeReport(report, context)
@@ -64,10 +64,10 @@ export default defineWorker({
   },
   async cleanUp(context, _upids, results) {
     // Somebody who cancels the start before there is quorum wants the cluster to stay off.
-    const isCancelledEarly = !('nodes' in results) && (await context.stopAsked()) !== undefined
+    const isCancelledEarly = !('nodes' in results) && (await context.readStopRequest()) !== undefined
     if (isCancelledEarly) await expectClusterToStayOff(context)
   },
-  async leftovers({ proxmox, say }) {
+  async leftovers({ proxmox, translate }) {
     const options = { timeoutMs: leftoversTimeoutMs }
     const [entries, flags] = await Promise.all([
       observe(proxmox.haStatus(options)),
@@ -75,9 +75,9 @@ export default defineWorker({
     ])
 
     // The first line says that work is left, whatever can be read. A cluster without Ceph fails the read of its flags.
-    const lines = [say('left')]
-    if (entries.isKnown && disarmedState({ entries: entries.value })) lines.push(say('leftDisarmed'))
-    if (flags.isKnown && flags.value.includes('noout')) lines.push(say('flagsKept', { flags: 'noout' }))
+    const lines = [translate('left')]
+    if (entries.isKnown && disarmedState({ entries: entries.value })) lines.push(translate('leftDisarmed'))
+    if (flags.isKnown && flags.value.includes('noout')) lines.push(translate('flagsKept', { flags: 'noout' }))
     return lines
   },
 })

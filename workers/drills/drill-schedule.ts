@@ -7,7 +7,7 @@ import { formatRunTime } from '../../src/features/drills/schedules/schedule-card
 /** Adds a drill schedule as it was approved. It is a job so that it is approved, audited and reported like any other change. */
 export default defineWorker({
   payload: newSchedule,
-  needs: [],
+  permissions: [],
   locks: () => [],
   text: {
     en: {
@@ -19,11 +19,11 @@ export default defineWorker({
       done: 'Simulacros en {node} programados ({when}): {id}, el próximo el {next}',
     },
   },
-  async run({ payload, job, step, drills, words }) {
-    const added = await step('keep', () => drills.addSchedule(job.id, payload))
+  async run({ payload, job, runStep, drills, strings }) {
+    const added = await runStep('keep', () => drills.addSchedule(job.id, payload))
     const { id, when, order } = added
     const at = nextOpenRun(added, Date.now())
-    const next = at === undefined ? words.ha.drill.schedule.none : formatRunTime(added, at, job)
+    const next = at === undefined ? strings.ha.drill.schedule.none : formatRunTime(added, at, job)
     return { verified: known(id), values: { node: nameFaultTarget(order), when, id, next } }
   },
 })

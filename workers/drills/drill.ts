@@ -1,6 +1,6 @@
-import { cleanUpNoout, listNooutLeftovers, nooutNeed, releaseNoout } from '../../src/cluster/ceph/noout.ts'
-import { Refused } from '../../src/core/errors.ts'
-import { reads } from '../../src/core/needs.ts'
+import { cleanUpNoout, listNooutLeftovers, nooutPermission, releaseNoout } from '../../src/cluster/ceph/noout.ts'
+import { UserError } from '../../src/core/errors.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { armDeadManSwitch } from '../../src/features/drills/job/dead-man-switch.ts'
 import { findEarlyStop, injectFault, undoUnrecordedFault } from '../../src/features/drills/job/inject-fault.ts'
@@ -21,10 +21,10 @@ import { reportOutcome } from '../../src/features/drills/report/report-card.ts'
  */
 export default defineWorker({
   payload: drillOrder,
-  needs: [
-    reads.cluster,
-    reads.storages,
-    nooutNeed,
+  permissions: [
+    readPermissions.cluster,
+    readPermissions.storages,
+    nooutPermission,
     { path: '/nodes/{node}', privileges: ['Sys.PowerMgmt'] },
     { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] },
   ],
@@ -34,7 +34,7 @@ export default defineWorker({
 
   async run(context) {
     const drill = await prepareDrill(context).catch(async (error) => {
-      if (error instanceof Refused) await undoUnrecordedFault(context)
+      if (error instanceof UserError) await undoUnrecordedFault(context)
       throw error
     })
 
@@ -44,11 +44,11 @@ export default defineWorker({
 
       if (result.restored?.node === 'still-down') {
         const { node, storage } = context.payload
-        if (storage === undefined) throw new Refused('never-back', { node })
-        throw new Refused('still-cut', { node, storage })
+        if (storage === undefined) throw new UserError('never-back', { node })
+        throw new UserError('still-cut', { node, storage })
       }
 
-      const { fields = [], warnings = [], ...outcome } = reportOutcome(report, context.words)
+      const { fields = [], warnings = [], ...outcome } = reportOutcome(report, context.strings)
       const ceph = await releaseNoout(context, drill.nooutOwner)
       return { ...outcome, fields: [...fields, ...ceph.fields], warnings: [...warnings, ...ceph.warnings] }
     } finally {

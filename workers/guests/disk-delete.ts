@@ -1,17 +1,23 @@
 import { z } from 'zod'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
-import { describeGuestNow, diskNeeds, GuestId, locateGuest, lockGuest } from '../../src/cluster/guests/guest-job.ts'
+import {
+  describeGuestNow,
+  diskPermissions,
+  GuestId,
+  locateGuest,
+  lockGuest,
+} from '../../src/cluster/guests/guest-job.ts'
 import { findVolume } from '../../src/cluster/storage/volumes.ts'
-import { Refused } from '../../src/core/errors.ts'
-import { reads } from '../../src/core/needs.ts'
+import { UserError } from '../../src/core/errors.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Deletes an unused disk. Proxmox reuses keys such as `unused0`; the digest makes sure that it still names the same volume. */
 export default defineWorker({
   payload: GuestId.extend({ disk: z.string(), volid: z.string(), digest: z.string().optional() }),
-  needs: [...diskNeeds, reads.storages],
+  permissions: [...diskPermissions, readPermissions.storages],
   locks: lockGuest,
   text: {
     en: {
@@ -24,11 +30,11 @@ export default defineWorker({
     },
   },
   async run(context) {
-    const { payload, proxmox, step, change } = context
+    const { payload, proxmox, runStep, applyOnce } = context
     const { disk, volid, digest, vmid } = payload
     const guest = await locateGuest(context)
 
-    await change('delete', {
+    await applyOnce('delete', {
       call: `PUT /nodes/{node}/${guest.kind}/{vmid}/config`,
       id: String(vmid),
       isDone: async () =>
@@ -36,9 +42,9 @@ export default defineWorker({
       send: () => proxmox.updateGuest(guest, { delete: disk, digest }),
     })
 
-    return step('check', async () => {
+    return runStep('check', async () => {
       const isListed = (await findVolume(proxmox, guest.node, volid)) !== undefined
-      if (isListed) throw new Refused('still-set', { what: volid, vmid })
+      if (isListed) throw new UserError('still-set', { what: volid, vmid })
       return { verified: known({ isListed }), values: { guest: guestTitle(payload), volid } }
     })
   },

@@ -5,14 +5,14 @@ import { describeLeftCopies } from '../../src/cluster/guests/disks/left-disks.ts
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import {
   describeGuestNow,
-  diskNeeds,
+  diskPermissions,
   GuestId,
   locateGuest,
   lockGuest,
   runTask,
 } from '../../src/cluster/guests/guest-job.ts'
-import { Refused } from '../../src/core/errors.ts'
-import { reads } from '../../src/core/needs.ts'
+import { UserError } from '../../src/core/errors.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
@@ -24,7 +24,7 @@ export default defineWorker({
     format: z.string().optional(),
     digest: z.string().optional(),
   }),
-  needs: [...diskNeeds, reads.storages],
+  permissions: [...diskPermissions, readPermissions.storages],
   locks: lockGuest,
   text: {
     en: {
@@ -37,19 +37,19 @@ export default defineWorker({
     },
   },
   async run(context) {
-    const { payload, proxmox, step } = context
+    const { payload, proxmox, runStep } = context
     const { disk, storage, format, digest } = payload
     const guest = await locateGuest(context)
 
     const send = () => proxmox.moveDisk(guest, disk, { storage, format, digest, delete: true })
     await runTask(context, 'move', { guest, type: guest.kind === 'qemu' ? 'qmmove' : 'move_volume', send })
 
-    return step('check', async () => {
+    return runStep('check', async () => {
       const { drives } = parseConfig(await proxmox.guestConfig(guest))
       const moved = drives.filter((drive) => 'volid' in drive).find(({ key }) => key === disk)
-      if (moved?.storage !== storage) throw new Refused('not-there-after', { what: `${disk}: ${storage}` })
+      if (moved?.storage !== storage) throw new UserError('not-there-after', { what: `${disk}: ${storage}` })
       if (format !== undefined && formatOf(moved) !== format) {
-        throw new Refused('not-there-after', { what: `${disk}: ${format}` })
+        throw new UserError('not-there-after', { what: `${disk}: ${format}` })
       }
 
       return { verified: known(moved.volid), values: { guest: guestTitle(payload), disk, storage } }

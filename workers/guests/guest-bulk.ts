@@ -1,12 +1,12 @@
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { lockGuest } from '../../src/cluster/guests/guest-job.ts'
 import { BulkOrder, listNames } from '../../src/cluster/guests/selection.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { type MessageError, optionalField } from '../../src/core/message.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { known } from '../../src/core/observed.ts'
-import type { Words } from '../../src/core/ports.ts'
-import { defineWorker, inRound, type JobRequest, type Outcome, type PartResult } from '../../src/core/worker.ts'
+import type { Strings } from '../../src/core/ports.ts'
+import { defineWorker, type JobRequest, type Outcome, type PartResult, toStepId } from '../../src/core/worker.ts'
 import backupRun from '../backups/backup-run.ts'
 import guestKeep from './guest-keep.ts'
 import guestPower from './guest-power.ts'
@@ -27,28 +27,32 @@ const listParts = ({ worker, guests, options }: BulkOrder): JobRequest[] =>
 const maxListedReasons = 10
 
 /** Each reason is listed once, with its guests. @param errors one for each guest */
-function explainTotalFailure(guests: BulkOrder['guests'], errors: readonly MessageError[], words: Words): Refused {
+function explainTotalFailure(
+  guests: BulkOrder['guests'],
+  errors: readonly MessageError[],
+  strings: Strings,
+): UserError {
   const reasons = errors.map(({ says, raw = '' }) => `${says} ${raw}`.trim())
   const lines = [...new Set(reasons)].map((reason) => {
     const affected = guests.filter((_, i) => reasons[i] === reason)
-    return `${listNames(affected, words)}: ${reason}`
+    return `${listNames(affected, strings)}: ${reason}`
   })
   if (lines.length > maxListedReasons) lines.splice(maxListedReasons, lines.length, '…')
-  return new Refused('all-failed', { count: guests.length, reasons: lines.join('\n'), nextStep: errors[0]?.hint })
+  return new UserError('all-failed', { count: guests.length, reasons: lines.join('\n'), nextStep: errors[0]?.hint })
 }
 
 /** Runs the same job on many guests, a few at a time. One that fails does not stop the others: the card lists it with the reason. */
 export default defineWorker({
   payload: BulkOrder,
   // Each command also names the worker for a single guest, with its privileges.
-  needs: [reads.guests],
+  permissions: [readPermissions.guests],
   parts: listParts,
   locks: ({ guests }) => guests.flatMap(lockGuest),
   text: {
     en: {
       steps: { each: 'Guests' },
       done: '{title}: {result}',
-      words: {
+      strings: {
         count: '{done} of {count} done',
         nothing: 'nothing to do',
         skipped: 'Nothing to do for',
@@ -59,14 +63,14 @@ export default defineWorker({
         leftBegun: 'Begun, result unknown: {names}',
         leftWaiting: 'Not begun: {names}',
       },
-      refusals: {
+      errors: {
         'all-failed': { says: 'It failed for every guest (0 of {count} done).\n{reasons}', hint: '{nextStep}' },
       },
     },
     es: {
       steps: { each: 'Guests' },
       done: '{title}: {result}',
-      words: {
+      strings: {
         count: '{done} de {count} listos',
         nothing: 'nada que hacer',
         skipped: 'Nada que hacer en',
@@ -77,17 +81,17 @@ export default defineWorker({
         leftBegun: 'Empezados, con resultado desconocido: {names}',
         leftWaiting: 'Sin empezar: {names}',
       },
-      refusals: {
+      errors: {
         'all-failed': { says: 'Falló en todos los guests (0 de {count} listos).\n{reasons}', hint: '{nextStep}' },
       },
     },
   },
-  async run({ payload, parallelParts, say, words }) {
+  async run({ payload, runChildren, translate, strings }) {
     const { guests, title, limit } = payload
-    const results = await parallelParts('each', listParts(payload), limit)
+    const results = await runChildren('each', listParts(payload), limit)
 
     const errors = results.flatMap(({ error }) => error ?? [])
-    if (errors.length === guests.length) throw explainTotalFailure(guests, errors, words)
+    if (errors.length === guests.length) throw explainTotalFailure(guests, errors, strings)
 
     const rows = results.flatMap(({ error, warnings = [] }, i) => {
       const problem = (error ? [error.says, error.raw ?? ''] : warnings).join(' ').trim()
@@ -96,28 +100,28 @@ export default defineWorker({
     const skipped = guests.filter((_, i) => results[i]?.isSkipped)
 
     const counts = { done: guests.length - rows.length, count: guests.length }
-    const result = say(skipped.length === guests.length ? 'nothing' : 'count', counts)
+    const result = translate(skipped.length === guests.length ? 'nothing' : 'count', counts)
     const outcome: Outcome = {
       verified: known(results),
       values: { title, result },
-      fields: optionalField(say('skipped'), listNames(skipped, words)),
+      fields: optionalField(translate('skipped'), listNames(skipped, strings)),
     }
     if (rows.length > 0) {
-      outcome.table = { columns: ['Guest', say('problem'), words.guests.nextStep], rows }
-      outcome.warnings = [say('problems', { count: rows.length })]
+      outcome.table = { columns: ['Guest', translate('problem'), strings.guests.nextStep], rows }
+      outcome.warnings = [translate('problems', { count: rows.length })]
     }
     return outcome
   },
-  async leftovers({ payload, results, say, words }) {
+  async leftovers({ payload, results, translate, strings }) {
     const findPartState = (n: number) => {
-      const stored = results[inRound('each', n)] as { result: PartResult } | undefined
+      const stored = results[toStepId('each', n)] as { result: PartResult } | undefined
       if (stored) return stored.result.error ? 'leftFailed' : 'leftDone'
       return `${n}/find` in results ? 'leftBegun' : 'leftWaiting'
     }
 
     return (['leftDone', 'leftFailed', 'leftBegun', 'leftWaiting'] as const).flatMap((state) => {
       const guests = payload.guests.filter((_, i) => findPartState(i + 1) === state)
-      return guests.length === 0 ? [] : say(state, { names: listNames(guests, words) })
+      return guests.length === 0 ? [] : translate(state, { names: listNames(guests, strings) })
     })
   },
 })

@@ -3,8 +3,14 @@ import { ConfigChange, hasChange, paramsOfChanges } from '../../src/cluster/gues
 import { isCloudInitKey } from '../../src/cluster/guests/create/cloud-init.ts'
 import { describeLeftCopies } from '../../src/cluster/guests/disks/left-disks.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
-import { configNeeds, GuestId, locateGuest, lockGuest, rebootButtons } from '../../src/cluster/guests/guest-job.ts'
-import { Refused } from '../../src/core/errors.ts'
+import {
+  configPermissions,
+  GuestId,
+  locateGuest,
+  lockGuest,
+  rebootButtons,
+} from '../../src/cluster/guests/guest-job.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { findGuest } from '../../src/core/guests/find.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
@@ -17,22 +23,22 @@ const diskKey = /^(?:scsi|virtio|sata|ide|efidisk|tpmstate|mp)\d+$/
  */
 export default defineWorker({
   payload: GuestId.extend({ digest: z.string().optional(), changes: z.array(ConfigChange).min(1) }),
-  needs: [...configNeeds, { path: '/vms/{vmid}', privileges: ['VM.Config.Cloudinit'] }],
+  permissions: [...configPermissions, { path: '/vms/{vmid}', privileges: ['VM.Config.Cloudinit'] }],
   locks: lockGuest,
   text: {
     en: {
       steps: { find: 'Find its node', change: 'Change the configuration', check: 'Check what is in effect' },
       done: '{guest} changed',
-      words: { live: '{change} (in effect now)', pending: '{change} (after a reboot)' },
+      strings: { live: '{change} (in effect now)', pending: '{change} (after a reboot)' },
     },
     es: {
       steps: { find: 'Buscar su nodo', change: 'Cambiar la configuración', check: 'Comprobar qué ya se aplicó' },
       done: 'Se cambió {guest}',
-      words: { live: '{change} (ya se aplicó)', pending: '{change} (después de reiniciar)' },
+      strings: { live: '{change} (ya se aplicó)', pending: '{change} (después de reiniciar)' },
     },
   },
   async run(context) {
-    const { payload, proxmox, step, change, say, words } = context
+    const { payload, proxmox, runStep, applyOnce, translate, strings } = context
     const { changes, digest } = payload
     const guest = await locateGuest(context)
 
@@ -40,20 +46,20 @@ export default defineWorker({
       const config = await proxmox.guestConfig(guest)
       return changes.find((setting) => !hasChange(config, setting))
     }
-    await change('change', {
+    await applyOnce('change', {
       call: `PUT /nodes/{node}/${guest.kind}/{vmid}/config`,
       id: String(guest.vmid),
       isDone: async () => !(await findMissing()),
       send: () => proxmox.updateGuest(guest, { ...paramsOfChanges(changes), digest }),
     })
 
-    return step('check', async () => {
+    return runStep('check', async () => {
       const [missing, pending, { status }] = await Promise.all([
         findMissing(),
         proxmox.pendingChanges(guest),
         proxmox.guestState(guest),
       ])
-      if (missing) throw new Refused('not-there-after', { what: `${missing.label}: ${missing.after}` })
+      if (missing) throw new UserError('not-there-after', { what: `${missing.label}: ${missing.after}` })
 
       const verified = known({ status, pendingKeys: pending.map(({ key }) => key) })
       const values = { guest: guestTitle(payload) }
@@ -65,21 +71,21 @@ export default defineWorker({
         values,
         fields: changes.map((setting) => ({
           name: setting.label,
-          value: say(isPending(setting) ? 'pending' : 'live', { change: `${setting.before} → ${setting.after}` }),
+          value: translate(isPending(setting) ? 'pending' : 'live', { change: `${setting.before} → ${setting.after}` }),
         })),
-        actions: changes.some(isPending) ? rebootButtons(guest.vmid, words) : [],
+        actions: changes.some(isPending) ? rebootButtons(guest.vmid, strings) : [],
       }
     })
   },
   /** Proxmox keeps a change that it could not apply to the running guest. */
-  async leftovers({ payload, proxmox, job, say }) {
+  async leftovers({ payload, proxmox, job, translate }) {
     const guest = findGuest((await proxmox.resources()).guests, String(payload.vmid), job.cluster)
     const [config, pending] = await Promise.all([proxmox.guestConfig(guest), proxmox.pendingChanges(guest)])
 
     const descriptions = payload.changes
       .filter((setting) => hasChange(config, setting))
       .map(({ key, label, after }) =>
-        say(pending.some((entry) => entry.key === key) ? 'pending' : 'live', { change: `${label}: ${after}` }),
+        translate(pending.some((entry) => entry.key === key) ? 'pending' : 'live', { change: `${label}: ${after}` }),
       )
 
     const mayHaveAllocated = payload.changes.some((setting) => diskKey.test(setting.key) && !hasChange(config, setting))

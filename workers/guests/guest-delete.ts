@@ -1,11 +1,11 @@
 import { z } from 'zod'
 import { findSameGuest, guestTitle } from '../../src/cluster/guests/guest.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** How long the cluster may list a guest after it was deleted. */
-const goneWithinMs = 20_000
+const goneTimeoutMs = 20_000
 
 /**
  * Deletes a guest, all its disks (also unreferenced ones), and its entries in backup and replication jobs. Refuses if its
@@ -19,14 +19,14 @@ export default defineWorker({
     /** Digest of the configuration that was confirmed. */
     digest: z.string().optional(),
   }),
-  needs: [{ path: '/vms/{vmid}', privileges: ['VM.Allocate'] }],
+  permissions: [{ path: '/vms/{vmid}', privileges: ['VM.Allocate'] }],
   locks: ({ vmid }) => [`guest:${vmid}`],
   text: {
     en: {
       steps: { find: 'Check it once more', delete: 'Delete it', check: 'Check that it is gone' },
       done: '{guest} deleted',
-      words: { left: '{guest} is still on {node}' },
-      refusals: {
+      strings: { left: '{guest} is still on {node}' },
+      errors: {
         'changed-since': {
           says: '{name} ({vmid}) was changed after this was confirmed, so it was not deleted.',
           hint: 'vm delete {vmid}',
@@ -41,8 +41,8 @@ export default defineWorker({
     es: {
       steps: { find: 'Comprobar el estado', delete: 'Eliminar', check: 'Comprobar que ya no existe' },
       done: 'Se eliminó {guest}',
-      words: { left: '{guest} sigue en {node}' },
-      refusals: {
+      strings: { left: '{guest} sigue en {node}' },
+      errors: {
         'changed-since': {
           says: '{name} ({vmid}) cambió después de la confirmación, así que no se eliminó.',
           hint: 'vm delete {vmid}',
@@ -55,39 +55,39 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload, proxmox, job, step, effect, follow, until }) {
+  async run({ payload, proxmox, job, runStep, startTaskOnce, waitForTask, pollUntil }) {
     const { vmid, kind, name, digest } = payload
-    const { node } = await step('find', async () => {
+    const { node } = await runStep('find', async () => {
       const guest = await findSameGuest(proxmox, payload, job.cluster)
       const [config, state] = await Promise.all([proxmox.guestConfig(guest), proxmox.guestState(guest)])
-      if (config.digest !== digest || state.haManaged) throw new Refused('changed-since', { name, vmid })
-      if (state.status !== 'stopped') throw new Refused('still-running', { name, vmid })
+      if (config.digest !== digest || state.haManaged) throw new UserError('changed-since', { name, vmid })
+      if (state.status !== 'stopped') throw new UserError('still-running', { name, vmid })
       return { node: guest.node }
     })
 
-    const upid = await effect('delete', {
+    const upid = await startTaskOnce('delete', {
       node,
       types: [kind === 'qemu' ? 'qmdestroy' : 'vzdestroy'],
       id: String(vmid),
       send: () => proxmox.deleteGuest({ node, kind, vmid }, { purge: true, 'destroy-unreferenced-disks': true }),
     })
-    await follow('delete', upid)
+    await waitForTask('delete', upid)
 
-    return step('check', async () => {
+    return runStep('check', async () => {
       const isGone = async () => {
         const { guests } = await proxmox.resources()
         // Another job may have given the freed VMID to a new guest already.
         const isListed = guests.some((guest) => guest.vmid === vmid && guest.node === node && guest.name === name)
         return isListed ? undefined : true
       }
-      const isDeleted = await until(isGone, { everyMs: 1000, withinMs: goneWithinMs })
-      if (!isDeleted) throw new Refused('still-there', { name, vmid })
+      const isDeleted = await pollUntil(isGone, { intervalMs: 1000, timeoutMs: goneTimeoutMs })
+      if (!isDeleted) throw new UserError('still-there', { name, vmid })
 
       return { verified: known({ isDeleted }), values: { guest: guestTitle(payload) } }
     })
   },
-  async leftovers({ payload, proxmox, say }) {
+  async leftovers({ payload, proxmox, translate }) {
     const guest = (await proxmox.resources()).guests.find(({ vmid }) => vmid === payload.vmid)
-    return guest ? [say('left', { guest: guestTitle(payload), node: guest.node })] : []
+    return guest ? [translate('left', { guest: guestTitle(payload), node: guest.node })] : []
   },
 })

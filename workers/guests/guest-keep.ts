@@ -3,7 +3,7 @@ import { expiryChange, expiryIn, expiryOf, scheduleExpiry, withExpiry } from '..
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { GuestId, locateGuest, lockGuest } from '../../src/cluster/guests/guest-job.ts'
 import { findSnapshot } from '../../src/cluster/guests/snapshots/snapshots.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { type ChangeEffect, defineWorker } from '../../src/core/worker.ts'
 import type { GuestRef, ProxmoxWriter } from '../../src/proxmox/port.ts'
@@ -15,7 +15,7 @@ export default defineWorker({
     /** Seconds from now. Without a lifetime it never expires. */
     lifetime: z.int().optional(),
   }),
-  needs: [{ path: '/vms/{vmid}', privileges: ['VM.Config.Options', 'VM.Snapshot'] }],
+  permissions: [{ path: '/vms/{vmid}', privileges: ['VM.Config.Options', 'VM.Snapshot'] }],
   locks: lockGuest,
   text: {
     en: {
@@ -28,7 +28,7 @@ export default defineWorker({
     },
   },
   async run(context) {
-    const { payload, proxmox, job, expiries, step, change, words } = context
+    const { payload, proxmox, job, expiries, runStep, applyOnce, strings } = context
     const { snapshot, vmid } = payload
     const expiresAt = expiryOf(context)
     const guest = await locateGuest(context)
@@ -37,11 +37,11 @@ export default defineWorker({
       snapshot === undefined
         ? expiryChange(proxmox, guest, expiresAt)
         : snapshotExpiryChange(proxmox, guest, snapshot, expiresAt)
-    await change('change', effect)
+    await applyOnce('change', effect)
 
-    return step('check', async () => {
+    return runStep('check', async () => {
       const hasDate = await effect.isDone()
-      if (!hasDate) throw new Refused('not-there-after', { what: words.guests.expires })
+      if (!hasDate) throw new UserError('not-there-after', { what: strings.guests.expires })
       // A restore could bring the old date back into the description, and with it the old question.
       await expiries.forget(job.cluster, { vmid, snapshot })
       const what = snapshot === undefined ? guestTitle(payload) : `${guestTitle(payload)}: snapshot ${snapshot}`

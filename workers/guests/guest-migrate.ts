@@ -14,7 +14,7 @@ export default defineWorker({
     localDisks: z.boolean(),
     storage: z.string().optional(),
   }),
-  needs: [
+  permissions: [
     { path: '/vms/{vmid}', privileges: ['VM.Migrate'] },
     { path: '/storage/{storage}', privileges: ['Datastore.AllocateSpace'] },
   ],
@@ -30,19 +30,19 @@ export default defineWorker({
     },
   },
   async run(context) {
-    const { payload, proxmox, step, words } = context
+    const { payload, proxmox, runStep, strings } = context
     const { target, running } = payload
     const guest = await locateGuest(context)
     // It is there already if Redis has lost the steps of an earlier run.
     if (guest.node !== target) await migrateGuest(context, guest, payload)
-    return step('check', async () => {
+    return runStep('check', async () => {
       const { status } = await proxmox.guestState({ ...guest, node: target })
       const hasStopped = running && status === 'stopped'
       return {
         verified: known(status),
         values: { guest: guestTitle(payload), target },
         warnings: running ? await warnUnlessWorking(context, [payload]) : [],
-        actions: hasStopped ? [guestButton('vm start', guest.vmid, words)] : [],
+        actions: hasStopped ? [guestButton('vm start', guest.vmid, strings)] : [],
       }
     })
   },

@@ -9,7 +9,7 @@ import {
   readCondition,
   warnOfCondition,
 } from '../../src/cluster/guests/read-condition.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { type GuestCondition, judgeGuest } from '../../src/core/evidence/guest-condition.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker, type Outcome } from '../../src/core/worker.ts'
@@ -50,13 +50,13 @@ export default defineWorker({
     /** For one of many guests: a running one is not started, and nothing else is done to a stopped one. */
     maySkip: z.boolean().optional(),
   }),
-  needs: [{ path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] }],
+  permissions: [{ path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] }],
   locks: lockGuest,
   text: {
     en: {
       steps: { find: 'Find its node', act: 'Send the request to Proxmox', check: 'Check its state' },
       done: '{guest} {now}',
-      words: {
+      strings: {
         'did-start': 'started on {node}',
         'did-stop': 'stopped',
         'did-shutdown': 'shut down',
@@ -68,7 +68,7 @@ export default defineWorker({
         notWorking: 'is not running normally',
         late: 'HA has accepted the request but not carried it out yet. See: why {vmid}',
       },
-      refusals: {
+      errors: {
         'not-back': { says: '{name} ({vmid}) shut down but did not start again.', hint: 'vm start {vmid}' },
         'frozen-again': {
           says: '{name} ({vmid}) was resumed and froze again: its disk still fails. Make room on its storage, or bring that back.',
@@ -79,7 +79,7 @@ export default defineWorker({
     es: {
       steps: { find: 'Buscar su nodo', act: 'Enviar la solicitud a Proxmox', check: 'Comprobar su estado' },
       done: '{guest} {now}',
-      words: {
+      strings: {
         'did-start': 'se inició en {node}',
         'did-stop': 'se detuvo',
         'did-shutdown': 'se apagó',
@@ -91,7 +91,7 @@ export default defineWorker({
         notWorking: 'no funciona con normalidad',
         late: 'HA aceptó la solicitud, pero todavía no la cumplió. Mira: why {vmid}',
       },
-      refusals: {
+      errors: {
         'not-back': { says: '{name} ({vmid}) se apagó, pero no volvió a iniciarse.', hint: 'vm start {vmid}' },
         'frozen-again': {
           says: '{name} ({vmid}) se reanudó y volvió a congelarse: su disco sigue fallando. Libera espacio en su almacenamiento o recupéralo.',
@@ -100,13 +100,13 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload, proxmox, job, step, effect, follow, until, say, words }) {
+  async run({ payload, proxmox, job, runStep, startTaskOnce, waitForTask, pollUntil, translate, strings }) {
     const { vmid, kind, name, action, timeoutSeconds, force } = payload
 
     const guest = guestTitle(payload)
     const wanted = stateAfter[action]
 
-    const found = await step('find', async () => {
+    const found = await runStep('find', async () => {
       const place = await findSameGuest(proxmox, payload, job.cluster)
       const { node } = place
       const needsState = payload.maySkip || action === 'resume'
@@ -128,18 +128,18 @@ export default defineWorker({
     // Proxmox would answer that it is already running.
     if (action === 'start' && before && unstartable.includes(before.condition)) return describeResult(before, node)
 
-    const upid = await effect('act', {
+    const upid = await startTaskOnce('act', {
       node,
       types: listTaskTypes(kind, action),
       id: String(vmid),
       send: () => proxmox.guestPower({ node, kind, vmid }, action, { timeout: timeoutSeconds, forceStop: force }),
     })
-    const end = await follow('act', upid)
+    const end = await waitForTask('act', upid)
 
     // The task type tells whether HA took it over. The HA configuration may have changed since.
     const isDoneByHa = (upid.split(':')[5] ?? '').startsWith('ha')
 
-    return step('check', async () => {
+    return runStep('check', async () => {
       if (isDoneByHa) return waitForHa()
 
       if (wasFrozen) await checkNotFrozenAgain()
@@ -147,9 +147,9 @@ export default defineWorker({
     })
 
     function describeResult(reading: ConditionReading, finalNode: string): Outcome {
-      const warnings = wanted === 'running' ? warnOfCondition({ job, words }, payload, reading) : []
-      const now = warnings.length > 0 ? say('notWorking') : say(`did-${action}`, { node: finalNode })
-      const fields = finalNode === node ? [] : [{ name: words.labels.node, value: finalNode }]
+      const warnings = wanted === 'running' ? warnOfCondition({ job, strings }, payload, reading) : []
+      const now = warnings.length > 0 ? translate('notWorking') : translate(`did-${action}`, { node: finalNode })
+      const fields = finalNode === node ? [] : [{ name: strings.labels.node, value: finalNode }]
       return { verified: known(reading), values: { guest, now }, fields, warnings }
     }
 
@@ -166,9 +166,16 @@ export default defineWorker({
         return hasEnded ? describeResult(latest, place.node) : undefined
       }
 
-      const result = await until(findResult, { everyMs: 2000, withinMs: haTimeoutMs + (timeoutSeconds ?? 0) * 1000 })
+      const result = await pollUntil(findResult, {
+        intervalMs: 2000,
+        timeoutMs: haTimeoutMs + (timeoutSeconds ?? 0) * 1000,
+      })
       return (
-        result ?? { verified: known(latest), values: { guest, now: say('waiting') }, warnings: [say('late', { vmid })] }
+        result ?? {
+          verified: known(latest),
+          values: { guest, now: translate('waiting') },
+          warnings: [translate('late', { vmid })],
+        }
       )
     }
 
@@ -182,22 +189,22 @@ export default defineWorker({
         return hasStartEnded(reading) ? reading : undefined
       }
 
-      const reading = await until(findRestart, { everyMs: 1000, withinMs: rebootTimeoutMs })
-      if (!reading) throw new Refused('not-back', { name, vmid })
+      const reading = await pollUntil(findRestart, { intervalMs: 1000, timeoutMs: rebootTimeoutMs })
+      if (!reading) throw new UserError('not-back', { name, vmid })
       return reading
     }
 
     async function checkNotFrozenAgain(): Promise<void> {
       const findFreeze = async () =>
         judgeGuest(await proxmox.guestState({ node, kind, vmid })) === 'frozen' || undefined
-      const isFrozen = await until(findFreeze, { everyMs: 1000, withinMs: freezesAgainMs })
-      if (isFrozen) throw new Refused('frozen-again', { name, vmid })
+      const isFrozen = await pollUntil(findFreeze, { intervalMs: 1000, timeoutMs: freezesAgainMs })
+      if (isFrozen) throw new UserError('frozen-again', { name, vmid })
     }
 
     async function checkState(): Promise<ConditionReading> {
       const reading = judgeState(await proxmox.guestState({ node, kind, vmid }))
       if (hasFailed(action, reading))
-        throw new Refused('not-there-after', { what: `${guest}: ${words.guestStates[wanted]}` })
+        throw new UserError('not-there-after', { what: `${guest}: ${strings.guestStates[wanted]}` })
       return reading
     }
   },

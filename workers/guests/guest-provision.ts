@@ -15,9 +15,9 @@ import {
 import { growDisk } from '../../src/cluster/guests/disks/disks.ts'
 import { scheduleExpiry } from '../../src/cluster/guests/expiry/expiry.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
-import { createNeeds, guestButton, lockGuest } from '../../src/cluster/guests/guest-job.ts'
+import { createPermissions, guestButton, lockGuest } from '../../src/cluster/guests/guest-job.ts'
 import { asksAgent } from '../../src/cluster/guests/network.ts'
-import { fill } from '../../src/core/language.ts'
+import { interpolate } from '../../src/core/language.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import storageDownload, { describeLeftFile, downloadEffect } from '../storage/storage-download.ts'
@@ -43,9 +43,9 @@ export default defineWorker({
     /** Seconds, for a temporary guest. */
     lifetime: z.int().optional(),
   }),
-  needs: [
-    ...createNeeds,
-    ...storageDownload.needs!,
+  permissions: [
+    ...createPermissions,
+    ...storageDownload.permissions!,
     asksAgent,
     { path: '/vms/{vmid}', privileges: ['VM.Config.Cloudinit', 'VM.PowerMgmt'] },
   ],
@@ -81,11 +81,11 @@ export default defineWorker({
     },
   },
   async run(context) {
-    const { payload, proxmox, step, effect, follow, words } = context
+    const { payload, proxmox, runStep, startTaskOnce, waitForTask, strings } = context
     const { kind, name, params, download, diskBytes, user } = payload
 
     const guest = await resumeOrCreate(context, async () => {
-      if (download) await follow('download', await effect('download', downloadEffect(proxmox, download)))
+      if (download) await waitForTask('download', await startTaskOnce('download', downloadEffect(proxmox, download)))
       return createGuest(context, { kind, action: 'create', params })
     })
     const { vmid, node } = guest
@@ -94,26 +94,26 @@ export default defineWorker({
     const fields = await scheduleExpiry(context, { ...guest, name })
     if (diskBytes !== undefined) await growDisk(context, guest, { disk: 'scsi0', bytes: diskBytes })
     if (!payload.start)
-      return { verified: known(guest), values, fields, actions: [guestButton('vm start', vmid, words)] }
+      return { verified: known(guest), values, fields, actions: [guestButton('vm start', vmid, strings)] }
 
     await startNewGuest(context, guest)
-    return step('address', async () => {
+    return runStep('address', async () => {
       const address = payload.address ?? (await waitForAddress(context, guest))
       const started = await describeStartedGuest(context, guest, { address, user })
       if (address === undefined && started.warnings.length === 0)
-        started.warnings.push(fill(words.newGuest.noAddress, { name, vmid }))
+        started.warnings.push(interpolate(strings.newGuest.noAddress, { name, vmid }))
 
       return {
         ...started,
         values,
         fields: [...fields, ...started.fields],
-        actions: [guestButton('vm show', vmid, words)],
+        actions: [guestButton('vm show', vmid, strings)],
       }
     })
   },
   async leftovers(context) {
     const { download } = context.payload
     const files = download ? await describeLeftFile(context.proxmox, download, 'download') : []
-    return [...(await describeLeftGuests(context)), ...describeMissingStart(context.results, context.words), ...files]
+    return [...(await describeLeftGuests(context)), ...describeMissingStart(context.results, context.strings), ...files]
   },
 })

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { GuestId, locateGuest } from '../../src/cluster/guests/guest-job.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import type { ReplicationRun } from '../../src/proxmox/replies/health.ts'
@@ -11,7 +11,7 @@ const waitMinutes = 30
 /** Makes a replication job due and waits for its run. Proxmox starts no task for it, so only the state of the job tells. */
 export default defineWorker({
   payload: GuestId.extend({ replication: z.string(), mayEnable: z.boolean() }),
-  needs: [
+  permissions: [
     { path: '/vms/{vmid}', privileges: ['VM.Replicate'], since: 9 },
     { path: '/storage', privileges: ['Datastore.Allocate'] },
   ],
@@ -25,7 +25,7 @@ export default defineWorker({
         wait: 'Wait for the replication',
       },
       done: '{guest} replicated to {target}',
-      refusals: {
+      errors: {
         'replication-slow': {
           says: 'The replication has not ended after {minutes} minutes. It may still be running.',
           hint: 'health replication',
@@ -44,7 +44,7 @@ export default defineWorker({
         wait: 'Esperar la replicación',
       },
       done: 'Réplica de {guest} actualizada en {target}',
-      refusals: {
+      errors: {
         'replication-slow': {
           says: 'La replicación no terminó en {minutes} minutos. Puede que siga en curso.',
           hint: 'health replication',
@@ -57,18 +57,18 @@ export default defineWorker({
     },
   },
   async run(context) {
-    const { payload, proxmox, job, step, change, until } = context
+    const { payload, proxmox, job, runStep, applyOnce, pollUntil } = context
     const { replication: id } = payload
     const { node } = await locateGuest(context)
     const readRun = async (): Promise<ReplicationRun> => {
       const runs = await proxmox.replicationRuns(node)
       const run = runs.find((candidate) => candidate.id === id)
-      if (!run) throw new Refused('not-there-after', { what: id })
+      if (!run) throw new UserError('not-there-after', { what: id })
       return run
     }
 
     if (payload.mayEnable) {
-      await change('enable', {
+      await applyOnce('enable', {
         call: `PUT /cluster/replication/${id}`,
         isDone: async () => !(await readRun()).isDisabled,
         send: () => proxmox.enableReplication(id),
@@ -76,7 +76,7 @@ export default defineWorker({
     }
 
     const hasBegun = ({ lastTrySeconds }: ReplicationRun): boolean => lastTrySeconds >= job.ordered.at
-    await change('schedule', {
+    await applyOnce('schedule', {
       call: `POST /nodes/${node}/replication/${id}/schedule_now`,
       async isDone() {
         const run = await readRun()
@@ -86,14 +86,14 @@ export default defineWorker({
       send: () => proxmox.scheduleReplication(node, id),
     })
 
-    return step('wait', async () => {
+    return runStep('wait', async () => {
       const findEnded = async (): Promise<ReplicationRun | undefined> => {
         const run = await readRun()
         return hasBegun(run) && !run.isRunning ? run : undefined
       }
-      const ended = await until(findEnded, { everyMs: 2000, withinMs: waitMinutes * 60_000 })
-      if (!ended) throw new Refused('replication-slow', { minutes: waitMinutes })
-      if (ended.hasFailed) throw new Refused('replication-failed', { node, id }, { raw: ended.error })
+      const ended = await pollUntil(findEnded, { intervalMs: 2000, timeoutMs: waitMinutes * 60_000 })
+      if (!ended) throw new UserError('replication-slow', { minutes: waitMinutes })
+      if (ended.hasFailed) throw new UserError('replication-failed', { node, id }, { raw: ended.error })
 
       return { verified: known(ended.lastTrySeconds), values: { guest: guestTitle(payload), target: ended.target } }
     })

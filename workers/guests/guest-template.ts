@@ -7,7 +7,7 @@ import {
   lockGuest,
   runTask,
 } from '../../src/cluster/guests/guest-job.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
@@ -16,7 +16,7 @@ const conversionTimeoutMs = 120_000
 /** Converts a stopped guest to a template. Proxmox names no task for containers, so the configuration is watched instead. */
 export default defineWorker({
   payload: GuestId,
-  needs: [{ path: '/vms/{vmid}', privileges: ['VM.Allocate'] }],
+  permissions: [{ path: '/vms/{vmid}', privileges: ['VM.Allocate'] }],
   unstoppable: true,
   locks: lockGuest,
   text: {
@@ -30,7 +30,7 @@ export default defineWorker({
     },
   },
   async run(context) {
-    const { payload, proxmox, step, change, until, words } = context
+    const { payload, proxmox, runStep, applyOnce, pollUntil, strings } = context
     const guest = await locateGuest(context)
 
     const isDone = async () => (await proxmox.guestConfig(guest)).template === '1'
@@ -38,22 +38,27 @@ export default defineWorker({
     if (guest.kind === 'qemu') {
       await runTask(context, 'convert', { guest, type: 'qmtemplate', send: async () => (await send())! })
     } else {
-      await change('convert', { call: 'POST /nodes/{node}/lxc/{vmid}/template', id: String(guest.vmid), isDone, send })
+      await applyOnce('convert', {
+        call: 'POST /nodes/{node}/lxc/{vmid}/template',
+        id: String(guest.vmid),
+        isDone,
+        send,
+      })
     }
 
-    return step('check', async () => {
-      const isConverted = await until(async () => (await isDone()) || undefined, {
-        everyMs: 1000,
-        withinMs: conversionTimeoutMs,
+    return runStep('check', async () => {
+      const isConverted = await pollUntil(async () => (await isDone()) || undefined, {
+        intervalMs: 1000,
+        timeoutMs: conversionTimeoutMs,
       })
       if (!isConverted) {
-        throw new Refused('not-there-after', { what: `${guestTitle(payload)}: ${words.guestStates.template}` })
+        throw new UserError('not-there-after', { what: `${guestTitle(payload)}: ${strings.guestStates.template}` })
       }
 
       return {
         verified: known({ isConverted }),
         values: { guest: guestTitle(payload) },
-        actions: [guestButton('vm clone', guest.vmid, words)],
+        actions: [guestButton('vm clone', guest.vmid, strings)],
       }
     })
   },

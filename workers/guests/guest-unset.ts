@@ -2,14 +2,14 @@ import { z } from 'zod'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { describeGuestNow, GuestId, locateGuest, lockGuest, rebootButtons } from '../../src/cluster/guests/guest-job.ts'
 import { logInAsRoot, readRootPassword } from '../../src/cluster/hosts/root-login.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Removes a key from the configuration of a guest that Proxmox lets only root@pam remove: a lock, or a device of the node. */
 export default defineWorker({
   payload: GuestId.extend({ key: z.string(), digest: z.string().optional() }),
-  needs: [{ rootOnly: 'PUT /nodes/{node}/qemu/{vmid}/config skiplock=1' }],
+  permissions: [{ rootOnly: 'PUT /nodes/{node}/qemu/{vmid}/config skiplock=1' }],
   locks: lockGuest,
   text: {
     en: {
@@ -20,7 +20,7 @@ export default defineWorker({
         check: 'Check the configuration',
       },
       done: '{guest}: {key} removed',
-      words: { pending: 'The running guest keeps {key} until it is rebooted.' },
+      strings: { pending: 'The running guest keeps {key} until it is rebooted.' },
     },
     es: {
       steps: {
@@ -30,11 +30,11 @@ export default defineWorker({
         check: 'Comprobar la configuración',
       },
       done: '{guest}: se quitó {key}',
-      words: { pending: 'El guest en ejecución conserva {key} hasta que se reinicie.' },
+      strings: { pending: 'El guest en ejecución conserva {key} hasta que se reinicie.' },
     },
   },
   async run(context) {
-    const { payload, proxmox, root, job, step, change, say, words } = context
+    const { payload, proxmox, root, job, runStep, applyOnce, translate, strings } = context
     const { key, digest } = payload
     const guest = await locateGuest(context)
     const isDone = async () => (await proxmox.guestConfig(guest))[key] === undefined
@@ -42,7 +42,7 @@ export default defineWorker({
     const place = { host: guest.node, cluster: job.cluster }
     const asRoot = await logInAsRoot(root, place, await readRootPassword(context, 'password', place))
     try {
-      await change('remove', {
+      await applyOnce('remove', {
         call: `PUT /nodes/{node}/${guest.kind}/{vmid}/config`,
         id: String(guest.vmid),
         isDone,
@@ -52,9 +52,9 @@ export default defineWorker({
       await asRoot.close()
     }
 
-    return step('check', async () => {
+    return runStep('check', async () => {
       const isRemoved = await isDone()
-      if (!isRemoved) throw new Refused('still-set', { what: key, vmid: guest.vmid })
+      if (!isRemoved) throw new UserError('still-set', { what: key, vmid: guest.vmid })
 
       const values = { guest: guestTitle(payload), key }
       const pendingChanges = await proxmox.pendingChanges(guest)
@@ -63,8 +63,8 @@ export default defineWorker({
       return {
         verified: known({ isRemoved }),
         values,
-        warnings: [say('pending', values)],
-        actions: rebootButtons(guest.vmid, words),
+        warnings: [translate('pending', values)],
+        actions: rebootButtons(guest.vmid, strings),
       }
     })
   },

@@ -10,7 +10,7 @@ import {
   taskType,
 } from '../../src/cluster/guests/guest-job.ts'
 import { readGuestSnapshot } from '../../src/cluster/guests/snapshots/snapshots.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { commandButton } from '../../src/core/message.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
@@ -24,7 +24,7 @@ export default defineWorker({
     /** Seconds until the channel is asked whether to delete it. */
     lifetime: z.int().optional(),
   }),
-  needs: [{ path: '/vms/{vmid}', privileges: ['VM.Snapshot'] }],
+  permissions: [{ path: '/vms/{vmid}', privileges: ['VM.Snapshot'] }],
   unstoppable: true,
   locks: lockGuest,
   text: {
@@ -38,7 +38,7 @@ export default defineWorker({
     },
   },
   async run(context) {
-    const { payload, proxmox, step, words } = context
+    const { payload, proxmox, runStep, strings } = context
     const { snapshot } = payload
     const guest = await locateGuest(context)
 
@@ -53,14 +53,14 @@ export default defineWorker({
       send: () => proxmox.createSnapshot(guest, params),
     })
 
-    return step('check', async () => {
+    return runStep('check', async () => {
       const taken = await readGuestSnapshot(proxmox, guest, snapshot)
-      if (!taken) throw new Refused('not-there-after', { what: snapshot })
+      if (!taken) throw new UserError('not-there-after', { what: snapshot })
       return {
         verified: known(taken.takenAt),
         values: { guest: guestTitle(payload), snapshot },
         fields: await scheduleExpiry(context, payload, snapshot),
-        actions: [commandButton(`vm rollback ${guest.vmid} ${snapshot}`, words.guests.buttons['vm rollback'])],
+        actions: [commandButton(`vm rollback ${guest.vmid} ${snapshot}`, strings.guests.buttons['vm rollback'])],
       }
     })
   },

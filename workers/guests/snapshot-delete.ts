@@ -9,14 +9,14 @@ import {
   taskType,
 } from '../../src/cluster/guests/guest-job.ts'
 import { readGuestSnapshot } from '../../src/cluster/guests/snapshots/snapshots.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Deletes a snapshot. The present state of the guest does not change. */
 export default defineWorker({
   payload: GuestId.extend({ snapshot: z.string() }),
-  needs: [{ path: '/vms/{vmid}', privileges: ['VM.Snapshot'] }],
+  permissions: [{ path: '/vms/{vmid}', privileges: ['VM.Snapshot'] }],
   unstoppable: true,
   locks: lockGuest,
   text: {
@@ -30,13 +30,13 @@ export default defineWorker({
     },
   },
   async run(context) {
-    const { payload, proxmox, step } = context
+    const { payload, proxmox, runStep } = context
     const { snapshot, vmid } = payload
     const values = { guest: guestTitle(payload), snapshot }
     const guest = await locateGuest(context)
 
     const exists = async () => (await readGuestSnapshot(proxmox, guest, snapshot)) !== undefined
-    const wasListed = await step('delete', exists)
+    const wasListed = await runStep('delete', exists)
     if (!wasListed) return { verified: known({ wasListed }), values, isSkipped: true }
 
     await runTask(context, 'delete', {
@@ -45,8 +45,8 @@ export default defineWorker({
       send: () => proxmox.deleteSnapshot(guest, snapshot),
     })
 
-    const isListed = await step('check', exists)
-    if (isListed) throw new Refused('still-set', { what: snapshot, vmid })
+    const isListed = await runStep('check', exists)
+    if (isListed) throw new UserError('still-set', { what: snapshot, vmid })
     return { verified: known({ isListed }), values }
   },
   leftovers: describeGuestNow,

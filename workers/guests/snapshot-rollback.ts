@@ -12,7 +12,7 @@ import {
 } from '../../src/cluster/guests/guest-job.ts'
 import { warnUnlessWorking } from '../../src/cluster/guests/read-condition.ts'
 import { readGuestSnapshot } from '../../src/cluster/guests/snapshots/snapshots.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
@@ -22,7 +22,7 @@ const startTimeoutMs = 60_000
 /** Rolls a guest back to a snapshot. */
 export default defineWorker({
   payload: GuestId.extend({ snapshot: z.string(), start: z.boolean() }),
-  needs: [{ path: '/vms/{vmid}', privileges: ['VM.Snapshot', 'VM.PowerMgmt'] }],
+  permissions: [{ path: '/vms/{vmid}', privileges: ['VM.Snapshot', 'VM.PowerMgmt'] }],
   unstoppable: true,
   locks: lockGuest,
   text: {
@@ -36,19 +36,19 @@ export default defineWorker({
     },
   },
   async run(context) {
-    const { payload, proxmox, step, until, words } = context
+    const { payload, proxmox, runStep, pollUntil, strings } = context
     const { snapshot, start } = payload
     const guest = await locateGuest(context)
 
     const send = () => proxmox.rollBack(guest, snapshot, { start: start || undefined })
     await runTask(context, 'rollback', { guest, type: taskType(guest, 'rollback'), send })
 
-    return step('check', async () => {
+    return runStep('check', async () => {
       const target = await readGuestSnapshot(proxmox, guest, snapshot)
-      if (!target?.isCurrent) throw new Refused('not-there-after', { what: snapshot })
+      if (!target?.isCurrent) throw new UserError('not-there-after', { what: snapshot })
 
       const hasProcess = async () => (await proxmox.guestState(guest)).status !== 'stopped' || undefined
-      if (start) await until(hasProcess, { everyMs: 1000, withinMs: startTimeoutMs })
+      if (start) await pollUntil(hasProcess, { intervalMs: 1000, timeoutMs: startTimeoutMs })
 
       // A snapshot with memory starts the VM by itself.
       const warnings = start || target.hasMemory ? await warnUnlessWorking(context, [payload]) : []
@@ -57,9 +57,9 @@ export default defineWorker({
       return {
         verified: known(status),
         values: { guest: guestTitle(payload), snapshot },
-        fields: [{ name: words.labels.status, value: describeStatus(status, words) }],
+        fields: [{ name: strings.labels.status, value: describeStatus(status, strings) }],
         warnings,
-        actions: status === 'stopped' ? [guestButton('vm start', guest.vmid, words)] : [],
+        actions: status === 'stopped' ? [guestButton('vm start', guest.vmid, strings)] : [],
       }
     })
   },

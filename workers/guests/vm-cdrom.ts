@@ -2,9 +2,9 @@ import { z } from 'zod'
 import { bootOrderWith, discIn, isMissingFromBootOrder, noDisc } from '../../src/cluster/guests/cdrom.ts'
 import { findSameGuest, guestTitle } from '../../src/cluster/guests/guest.ts'
 import { rebootButtons } from '../../src/cluster/guests/guest-job.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { optionalField } from '../../src/core/message.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import type { GuestConfig } from '../../src/proxmox/port.ts'
@@ -25,8 +25,8 @@ export default defineWorker({
     to: z.string(),
     addsToBootOrder: z.boolean().optional(),
   }),
-  needs: [
-    reads.storages,
+  permissions: [
+    readPermissions.storages,
     { path: '/vms/{vmid}', privileges: ['VM.Config.CDROM', 'VM.Config.Disk', 'VM.Config.Options'] },
   ],
   locks: ({ vmid }) => [`guest:${vmid}`],
@@ -34,7 +34,7 @@ export default defineWorker({
     en: {
       steps: { change: 'Change the drive', check: 'Check the drive' },
       done: '{guest}: CD-ROM {drive} {now}',
-      words: {
+      strings: {
         drive: 'CD-ROM {drive}',
         isEmpty: 'is empty',
         has: 'has {disc}',
@@ -45,7 +45,7 @@ export default defineWorker({
         waits: 'The running VM gets this drive with its next start: vm reboot {vmid}',
         left: '{guest}, drive {drive}: {now}',
       },
-      refusals: {
+      errors: {
         'disc-changed': {
           says: 'Drive {drive} of {name} was changed meanwhile (now: {now}). Nothing was done.',
           hint: 'vm show {vmid}',
@@ -55,7 +55,7 @@ export default defineWorker({
     es: {
       steps: { change: 'Cambiar la unidad', check: 'Comprobar la unidad' },
       done: '{guest}: CD-ROM {drive} {now}',
-      words: {
+      strings: {
         drive: 'CD-ROM {drive}',
         isEmpty: 'sin disco',
         has: 'con {disc}',
@@ -66,7 +66,7 @@ export default defineWorker({
         waits: 'La VM en ejecución verá esta unidad en su próximo inicio: vm reboot {vmid}',
         left: '{guest}, unidad {drive}: {now}',
       },
-      refusals: {
+      errors: {
         'disc-changed': {
           says: 'La unidad {drive} de {name} cambió entretanto (ahora: {now}). No se hizo nada.',
           hint: 'vm show {vmid}',
@@ -74,12 +74,12 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload, proxmox, job, step, change, say, words }) {
+  async run({ payload, proxmox, job, runStep, applyOnce, translate, strings }) {
     const { vmid, name, drive, was: oldDisc, to: newDisc, addsToBootOrder } = payload
 
     const describeDisc = (disc: string | undefined) => {
-      if (disc === undefined) return say('noDrive')
-      return disc === noDisc ? say('empty') : disc
+      if (disc === undefined) return translate('noDrive')
+      return disc === noDisc ? translate('empty') : disc
     }
     const readVm = async () => {
       const guest = await findSameGuest(proxmox, { vmid, name, kind: 'qemu' }, job.cluster)
@@ -90,7 +90,7 @@ export default defineWorker({
       return discIn(config, drive) === newDisc && !lacksBootEntry
     }
 
-    await change('change', {
+    await applyOnce('change', {
       call: 'PUT /nodes/{node}/qemu/{vmid}/config',
       id: String(vmid),
       isDone: async () => isAsWanted((await readVm()).config),
@@ -100,7 +100,7 @@ export default defineWorker({
         const holdsOtherDevice = currentDisc === undefined && config[drive] !== undefined
         if (currentDisc !== oldDisc || holdsOtherDevice) {
           const now = holdsOtherDevice ? config[drive]! : describeDisc(currentDisc)
-          throw new Refused('disc-changed', { vmid, name, drive, now })
+          throw new UserError('disc-changed', { vmid, name, drive, now })
         }
 
         const boot = addsToBootOrder ? bootOrderWith(config, drive) : undefined
@@ -108,10 +108,10 @@ export default defineWorker({
       },
     })
 
-    return step('check', async () => {
+    return runStep('check', async () => {
       const { guest, config } = await readVm()
       if (!isAsWanted(config)) {
-        throw new Refused('not-there-after', { what: `${name} (${vmid}) ${drive}: ${describeDisc(newDisc)}` })
+        throw new UserError('not-there-after', { what: `${name} (${vmid}) ${drive}: ${describeDisc(newDisc)}` })
       }
 
       const pendingKeys = (await proxmox.pendingChanges(guest)).map(({ key }) => key)
@@ -121,23 +121,23 @@ export default defineWorker({
         values: {
           guest: guestTitle({ vmid, name, kind: 'qemu' }),
           drive,
-          now: newDisc === noDisc ? say('isEmpty') : say('has', { disc: newDisc }),
+          now: newDisc === noDisc ? translate('isEmpty') : translate('has', { disc: newDisc }),
         },
         fields: [
-          { name: say('drive', { drive }), value: `${describeDisc(oldDisc)} → ${describeDisc(newDisc)}` },
-          ...optionalField(say('bootOrder'), isBootOrderPending && say('afterStart')),
+          { name: translate('drive', { drive }), value: `${describeDisc(oldDisc)} → ${describeDisc(newDisc)}` },
+          ...optionalField(translate('bootOrder'), isBootOrderPending && translate('afterStart')),
         ],
-        warnings: pendingKeys.includes(drive) ? [say('waits', { vmid })] : [],
-        actions: pendingKeys.includes(drive) ? rebootButtons(vmid, words) : [],
+        warnings: pendingKeys.includes(drive) ? [translate('waits', { vmid })] : [],
+        actions: pendingKeys.includes(drive) ? rebootButtons(vmid, strings) : [],
       }
     })
   },
-  async leftovers({ payload: { vmid, name, drive }, proxmox, say }) {
+  async leftovers({ payload: { vmid, name, drive }, proxmox, translate }) {
     const guest = (await proxmox.resources()).guests.find((candidate) => candidate.vmid === vmid)
     if (!guest) return []
 
-    const disc = discIn(await proxmox.guestConfig(guest), drive) ?? say('noDrive')
-    const now = disc === noDisc ? say('empty') : disc
-    return [say('left', { guest: guestTitle({ vmid, name, kind: 'qemu' }), drive, now })]
+    const disc = discIn(await proxmox.guestConfig(guest), drive) ?? translate('noDrive')
+    const now = disc === noDisc ? translate('empty') : disc
+    return [translate('left', { guest: guestTitle({ vmid, name, kind: 'qemu' }), drive, now })]
   },
 })

@@ -3,7 +3,7 @@ import { createGuest, describeLeftGuests, hasCreatedGuest } from '../../src/clus
 import { describeMissingStart, readStartedState, startNewGuest } from '../../src/cluster/guests/create/first-start.ts'
 import { driversUrl, presets, vmOptions, wantsDrivers } from '../../src/cluster/guests/create/presets.ts'
 import { scheduleExpiry } from '../../src/cluster/guests/expiry/expiry.ts'
-import { createNeeds, guestButton, lockGuest } from '../../src/cluster/guests/guest-job.ts'
+import { createPermissions, guestButton, lockGuest } from '../../src/cluster/guests/guest-job.ts'
 import { chooseBridge } from '../../src/cluster/guests/network.ts'
 import { findStorage } from '../../src/cluster/storage/find-storage.ts'
 import { findDrivers } from '../../src/cluster/storage/iso.ts'
@@ -40,7 +40,7 @@ export default defineWorker({
     /** Default: it stays stopped. */
     start: z.boolean().optional(),
   }),
-  needs: [...createNeeds, { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] }],
+  permissions: [...createPermissions, { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] }],
   locks: lockGuest,
   hasActed: hasCreatedGuest,
   text: {
@@ -53,7 +53,7 @@ export default defineWorker({
         check: 'Check the new VM',
       },
       done: 'VM {vmid} ({name}) created on {node}',
-      words: {
+      strings: {
         after: 'After the installation',
         noDrivers:
           '{node} has no image virtio-win*.iso, and Windows finds no disk without it. First `/pve storage download {url}`, then `/pve vm cdrom {vmid} virtio-win.iso drive:ide0`',
@@ -68,7 +68,7 @@ export default defineWorker({
         check: 'Comprobar la VM nueva',
       },
       done: 'VM {vmid} ({name}) creada en {node}',
-      words: {
+      strings: {
         after: 'Después de la instalación',
         noDrivers:
           '{node} no tiene ninguna imagen virtio-win*.iso, y sin ella Windows no encuentra ningún disco. Primero `/pve storage download {url}`, luego `/pve vm cdrom {vmid} virtio-win.iso drive:ide0`',
@@ -76,10 +76,10 @@ export default defineWorker({
     },
   },
   async run(context) {
-    const { payload, proxmox, step, say, words } = context
+    const { payload, proxmox, runStep, translate, strings } = context
     const { name } = payload
 
-    const drivers = payload.drivers ?? (payload.findDrivers ? await step('drivers', findDriversNow) : undefined)
+    const drivers = payload.drivers ?? (payload.findDrivers ? await runStep('drivers', findDriversNow) : undefined)
     const params = vmOptions({
       ...payload,
       drivers: drivers ?? undefined,
@@ -90,7 +90,7 @@ export default defineWorker({
 
     const guest = await createGuest(context, { kind: 'qemu', action: 'create', params })
     if (payload.start) await startNewGuest(context, guest)
-    return step('check', () => check(guest))
+    return runStep('check', () => check(guest))
 
     async function readStorageType(): Promise<string> {
       return findStorage(await proxmox.storageConfig(), payload.storage, context.job.cluster).type
@@ -112,22 +112,22 @@ export default defineWorker({
       // `createGuest` has read the configuration back.
       const started = payload.start ? await readStartedState(context, guest) : undefined
       const { verified = known(guest), fields = [], warnings = [] } = started ?? {}
-      fields.push(...optionalField(say('after'), ejectCommands.join(', ')))
+      fields.push(...optionalField(translate('after'), ejectCommands.join(', ')))
       fields.push(...(await scheduleExpiry(context, { ...guest, name })))
 
       const lacksDrivers = wantsDrivers(payload.preset) && !drivers
-      if (lacksDrivers) warnings.push(say('noDrivers', { node, vmid, url: driversUrl }))
+      if (lacksDrivers) warnings.push(translate('noDrivers', { node, vmid, url: driversUrl }))
 
       return {
         verified,
         values: { name, vmid, node },
         fields,
-        actions: [guestButton(payload.start ? 'vm show' : 'vm start', vmid, words)],
+        actions: [guestButton(payload.start ? 'vm show' : 'vm start', vmid, strings)],
         warnings,
       }
     }
   },
   async leftovers(context) {
-    return [...(await describeLeftGuests(context)), ...describeMissingStart(context.results, context.words)]
+    return [...(await describeLeftGuests(context)), ...describeMissingStart(context.results, context.strings)]
   },
 })

@@ -1,5 +1,5 @@
 import { parseList, parseOptions, printOptions } from '../../src/cluster/guests/config/grammar.ts'
-import { cloneGuest, cloneNeeds } from '../../src/cluster/guests/create/clone-guest.ts'
+import { cloneGuest, clonePermissions } from '../../src/cluster/guests/create/clone-guest.ts'
 import {
   describeLeftGuests,
   hasCreatedGuest,
@@ -16,9 +16,9 @@ import { TemplateOrder } from '../../src/cluster/guests/create/from-template.ts'
 import { growDisk } from '../../src/cluster/guests/disks/disks.ts'
 import { scheduleExpiry } from '../../src/cluster/guests/expiry/expiry.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
-import { configNeeds, guestButton, lockGuest } from '../../src/cluster/guests/guest-job.ts'
+import { configPermissions, guestButton, lockGuest } from '../../src/cluster/guests/guest-job.ts'
 import { asksAgent } from '../../src/cluster/guests/network.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import type { GuestConfig } from '../../src/proxmox/port.ts'
@@ -26,9 +26,9 @@ import type { GuestConfig } from '../../src/proxmox/port.ts'
 /** Clones a VM template, gives the clone its own settings and starts it. */
 export default defineWorker({
   payload: TemplateOrder,
-  needs: [
-    ...cloneNeeds,
-    ...configNeeds,
+  permissions: [
+    ...clonePermissions,
+    ...configPermissions,
     asksAgent,
     { path: '/vms/{vmid}', privileges: ['VM.Config.Cloudinit', 'VM.PowerMgmt'] },
   ],
@@ -64,7 +64,7 @@ export default defineWorker({
     },
   },
   async run(context) {
-    const { payload, proxmox, step, change, words } = context
+    const { payload, proxmox, runStep, applyOnce, strings } = context
     const { name, user } = payload
 
     const guest = await resumeOrCreate(context, () => cloneGuest(context))
@@ -75,10 +75,10 @@ export default defineWorker({
     await configure()
     if (payload.resize) await growDisk(context, guest, payload.resize)
     if (!payload.start)
-      return { verified: known(guest), values, fields, actions: [guestButton('vm start', vmid, words)] }
+      return { verified: known(guest), values, fields, actions: [guestButton('vm start', vmid, strings)] }
 
     await startNewGuest(context, guest)
-    return step('address', async () => {
+    return runStep('address', async () => {
       let { address } = payload
       if (payload.hasAgent) address ??= await waitForAddress(context, guest)
       const started = await describeStartedGuest(context, guest, { address, user })
@@ -86,7 +86,7 @@ export default defineWorker({
         ...started,
         values,
         fields: [...fields, ...started.fields],
-        actions: [guestButton('vm show', vmid, words)],
+        actions: [guestButton('vm show', vmid, strings)],
       }
     })
 
@@ -94,20 +94,20 @@ export default defineWorker({
       const readMissing = async (): Promise<Record<string, string>> =>
         findMissingSettings(payload, await proxmox.guestConfig(guest))
 
-      await change('configure', {
+      await applyOnce('configure', {
         call: 'PUT /nodes/{node}/qemu/{vmid}/config',
         id: String(vmid),
         isDone: async () => Object.keys(await readMissing()).length === 0,
         send: async () => proxmox.updateGuest(guest, await readMissing()),
       })
 
-      const missingKeys = await step('configure', async () => Object.keys(await readMissing()), 2)
-      if (missingKeys.length > 0) throw new Refused('not-there-after', { what: missingKeys.join(', ') })
+      const missingKeys = await runStep('configure', async () => Object.keys(await readMissing()), 2)
+      if (missingKeys.length > 0) throw new UserError('not-there-after', { what: missingKeys.join(', ') })
     }
   },
   leftovers: async (context) => [
     ...(await describeLeftGuests(context)),
-    ...describeMissingStart(context.results, context.words),
+    ...describeMissingStart(context.results, context.strings),
   ],
 })
 

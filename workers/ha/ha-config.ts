@@ -13,16 +13,16 @@ import {
   ruleSettings,
   toResourceSettings,
 } from '../../src/cluster/ha/changes.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { confirmChange } from '../../src/core/evidence/confirm-change.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { observe } from '../../src/core/observed.ts'
 import { requestEach } from '../../src/core/parallel.ts'
 import type { ProxmoxWriterPort } from '../../src/core/ports.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** The HA manager works in rounds of 10 s, and a guest may take a minute to stop. */
-const appliedWithinMs = 180_000
+const applyTimeoutMs = 180_000
 
 const payloadSchema = z.object({
   changes: z.array(HaChange),
@@ -46,13 +46,13 @@ export type HaConfigPayload = z.infer<typeof payloadSchema>
  */
 export default defineWorker({
   payload: payloadSchema,
-  needs: [reads.cluster, { path: '/', privileges: ['Sys.Console'] }],
+  permissions: [readPermissions.cluster, { path: '/', privileges: ['Sys.Console'] }],
   locks: () => ['ha'],
   text: {
     en: {
       steps: { change: 'Change the configuration', taken: 'Wait until HA applies it' },
       done: '{what}: {now}',
-      words: {
+      strings: {
         written: 'saved in the HA configuration',
         deleted: 'deleted from the HA configuration',
         started: 'running, managed by HA',
@@ -65,7 +65,7 @@ export default defineWorker({
         notYet: 'HA has not applied it yet (state: {state}). See: why {guest}',
         left: '{what} {id} is changed',
       },
-      refusals: {
+      errors: {
         'ha-not-saved': {
           says: 'Proxmox accepted the change of {what}, but the HA configuration does not show it.',
           hint: 'ha status',
@@ -76,7 +76,7 @@ export default defineWorker({
     es: {
       steps: { change: 'Cambiar la configuración', taken: 'Esperar a que HA la aplique' },
       done: '{what}: {now}',
-      words: {
+      strings: {
         written: 'guardado en la configuración de HA',
         deleted: 'se eliminó de la configuración de HA',
         started: 'en ejecución, con HA',
@@ -89,7 +89,7 @@ export default defineWorker({
         notYet: 'HA todavía no lo aplicó (estado: {state}). Mira: why {guest}',
         left: '{what} {id} cambió',
       },
-      refusals: {
+      errors: {
         'ha-not-saved': {
           says: 'Proxmox aceptó el cambio de {what}, pero la configuración de HA no lo muestra.',
           hint: 'ha status',
@@ -98,7 +98,7 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload, job, proxmox, drafts, change, step, until, say, words }) {
+  async run({ payload, job, proxmox, drafts, applyOnce, runStep, pollUntil, translate, strings }) {
     const { changes, awaits, savedDrafts = [], deletedDrafts = [] } = payload
 
     for (const [index, haChange] of changes.entries()) {
@@ -108,51 +108,57 @@ export default defineWorker({
         isDone: () => isWritten(proxmox, haChange),
         send: () => writeSection(proxmox, haChange),
       }
-      await change('change', request, index + 1)
+      await applyOnce('change', request, index + 1)
     }
 
-    const missing = new Refused('ha-not-saved', { what: changes.map(({ id }) => id).join(', ') })
-    const verified = await confirmChange({ step, until }, 'change', () => areAllWritten(proxmox, changes), missing)
+    const missing = new UserError('ha-not-saved', { what: changes.map(({ id }) => id).join(', ') })
+    const verified = await confirmChange(
+      { runStep, pollUntil },
+      'change',
+      () => areAllWritten(proxmox, changes),
+      missing,
+    )
 
     for (const draft of savedDrafts) await drafts.keep(job.cluster, draft)
     for (const name of deletedDrafts) await drafts.forget(job.cluster, name)
-    if (deletedDrafts.length > 0) return { verified, values: { what: deletedDrafts.join(', '), now: say('deleted') } }
+    if (deletedDrafts.length > 0)
+      return { verified, values: { what: deletedDrafts.join(', '), now: translate('deleted') } }
 
     const changedIds =
       changes.length > 0 ? [...new Set(changes.map(({ id }) => id))] : savedDrafts.map(({ name }) => name)
-    const writtenValues = { what: changedIds.join(', '), now: say('written') }
+    const writtenValues = { what: changedIds.join(', '), now: translate('written') }
     if (!awaits || !verified.isKnown) return { verified, values: writtenValues }
 
-    return step('taken', async () => {
+    return runStep('taken', async () => {
       const { sid, name, state: requestedState } = awaits
       const wasInError = (await readService(proxmox, sid))?.state === 'error'
 
       const findOutcome = () => readOutcome(proxmox, { sid, requestedState, wasInError })
-      const applied = await observe(until(findOutcome, { everyMs: 1000, withinMs: appliedWithinMs }))
+      const applied = await observe(pollUntil(findOutcome, { intervalMs: 1000, timeoutMs: applyTimeoutMs }))
       if (!applied.isKnown) return { verified: applied }
 
       const outcome = applied.value
       if (!outcome) {
         const service = await readService(proxmox, sid)
-        const warning = say('notYet', { state: service?.state ?? '?', guest: vmidOfSid(sid) })
+        const warning = translate('notYet', { state: service?.state ?? '?', guest: vmidOfSid(sid) })
         return { verified, values: writtenValues, warnings: [warning] }
       }
-      if (outcome.state === 'error') throw new Refused('in-error', { name, guest: vmidOfSid(sid) })
+      if (outcome.state === 'error') throw new UserError('in-error', { name, guest: vmidOfSid(sid) })
 
       // To HA every guest with a process is started.
       const startedGuests = outcome.state === 'started' ? [{ name, vmid: vmidOfSid(sid) }] : []
-      const warnings = await warnUnlessWorking({ proxmox, job, until, words }, startedGuests)
+      const warnings = await warnUnlessWorking({ proxmox, job, pollUntil, strings }, startedGuests)
       return {
         verified: applied,
-        values: { what: titleOfSid(sid, name), now: say(warnings.length > 0 ? 'written' : requestedState) },
+        values: { what: titleOfSid(sid, name), now: translate(warnings.length > 0 ? 'written' : requestedState) },
         warnings,
-        fields: outcome.node ? [{ name: say('node'), value: outcome.node }] : [],
+        fields: outcome.node ? [{ name: translate('node'), value: outcome.node }] : [],
       }
     })
   },
-  async leftovers({ payload: { changes }, proxmox, say }) {
+  async leftovers({ payload: { changes }, proxmox, translate }) {
     const areWritten = await Promise.all(changes.map((change) => isWritten(proxmox, change)))
-    return changes.filter((_, index) => areWritten[index]).map(({ what, id }) => say('left', { what, id }))
+    return changes.filter((_, index) => areWritten[index]).map(({ what, id }) => translate('left', { what, id }))
   },
 })
 
@@ -212,10 +218,10 @@ async function readSection(
   return { settings: group ? groupSettings(group) : null, digest: group?.digest }
 }
 
-/** @throws Refused `ha-changed-meanwhile` if the section has changed since the plan */
+/** @throws UserError `ha-changed-meanwhile` if the section has changed since the plan */
 async function writeSection(proxmox: ProxmoxWriterPort, change: HaChange): Promise<void> {
   const { settings, digest } = await readSection(proxmox, change)
-  if (!areEqual(settings, change.was)) throw new Refused('ha-changed-meanwhile', { what: change.id })
+  if (!areEqual(settings, change.was)) throw new UserError('ha-changed-meanwhile', { what: change.id })
 
   if (change.what === 'resource') return writeResource(proxmox, change, digest)
   if (change.what === 'rule') return writeRule(proxmox, change, digest)

@@ -1,9 +1,9 @@
 import { z } from 'zod'
 import { sidOf, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { type MoveFromNode, moveSchema } from '../../src/cluster/ha/planned-move.ts'
-import { movedWithinMs, moveGuests, warnOfMovedGuests } from '../../src/cluster/nodes/maintenance/move-guests.ts'
-import { Refused } from '../../src/core/errors.ts'
-import { reads } from '../../src/core/needs.ts'
+import { moveGuests, moveTimeoutMs, warnOfMovedGuests } from '../../src/cluster/nodes/maintenance/move-guests.ts'
+import { UserError } from '../../src/core/errors.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { known } from '../../src/core/observed.ts'
 import type { ProxmoxPort } from '../../src/core/ports.ts'
 import { defineWorker } from '../../src/core/worker.ts'
@@ -12,8 +12,8 @@ import { expectMoves } from '../../src/features/incidents/separate-expected.ts'
 /** Migrates guests back to the nodes where they ran before an incident, one after the other. */
 export default defineWorker({
   payload: z.object({ moves: z.array(moveSchema.extend({ source: z.string() })).min(1) }),
-  needs: [
-    reads.cluster,
+  permissions: [
+    readPermissions.cluster,
     { path: '/', privileges: ['Sys.Console'] },
     { path: '/vms/{vmid}', privileges: ['VM.Migrate'] },
   ],
@@ -31,14 +31,14 @@ export default defineWorker({
         check: 'Check what has returned',
       },
       done: 'Moved back: {count} of {total} guests',
-      words: {
+      strings: {
         backOn: 'Back on {node}',
         away: '{name} ({sid}) was not migrated back: {why}. To try again: vm migrate {guest} {node}',
         elsewhere: 'it is not on the node',
         leftBack: 'Back on their nodes: {names}',
         leftAway: 'Not back: {names}. A migration that HA has begun goes on.',
       },
-      refusals: {
+      errors: {
         'none-returned': { says: 'No guest was moved back.\n{reasons}', hint: 'ha status' },
       },
     },
@@ -50,37 +50,37 @@ export default defineWorker({
         check: 'Revisar qué volvió',
       },
       done: 'De vuelta: {count} de {total} guests',
-      words: {
+      strings: {
         backOn: 'De vuelta en {node}',
         away: '{name} ({sid}) no volvió: {why}. Para reintentar: vm migrate {guest} {node}',
         elsewhere: 'no está en el nodo',
         leftBack: 'De vuelta en sus nodos: {names}',
         leftAway: 'Sin volver: {names}. Una migración que HA ya empezó continúa.',
       },
-      refusals: {
+      errors: {
         'none-returned': { says: 'Ningún guest volvió.\n{reasons}', hint: 'ha status' },
       },
     },
   },
   async run(context) {
-    const { proxmox, step, say, expectChanges } = context
+    const { proxmox, runStep, translate, expectChanges } = context
     const { moves } = context.payload
-    await expectChanges(expectMoves(moves.map(({ sid }) => sid)), { forMs: movedWithinMs })
+    await expectChanges(expectMoves(moves.map(({ sid }) => sid)), { forMs: moveTimeoutMs })
 
     const failures = await moveGuests(context, moves)
 
-    return step('check', async () => {
+    return runStep('check', async () => {
       const { returned, away } = await readResult(proxmox, moves)
       const valuesOf = ({ name, sid, target }: MoveFromNode) => ({ name, sid, node: target, guest: vmidOfSid(sid) })
       const warnings = away.map((move) =>
-        say('away', { ...valuesOf(move), why: failures.get(move.sid) ?? say('elsewhere') }),
+        translate('away', { ...valuesOf(move), why: failures.get(move.sid) ?? translate('elsewhere') }),
       )
-      if (returned.length === 0) throw new Refused('none-returned', { reasons: warnings.join('\n') })
+      if (returned.length === 0) throw new UserError('none-returned', { reasons: warnings.join('\n') })
 
       warnings.push(...(await warnOfMovedGuests(context, returned)))
 
       const fields = [...new Set(returned.map(({ target }) => target))].map((node) => ({
-        name: say('backOn', { node }),
+        name: translate('backOn', { node }),
         value: listNames(returned.filter(({ target }) => target === node)),
       }))
       return {
@@ -91,12 +91,12 @@ export default defineWorker({
       }
     })
   },
-  async leftovers({ payload, proxmox, say }) {
+  async leftovers({ payload, proxmox, translate }) {
     const { returned, away } = await readResult(proxmox, payload.moves)
 
     const lines: string[] = []
-    if (returned.length > 0) lines.push(say('leftBack', { names: listNames(returned) }))
-    if (away.length > 0) lines.push(say('leftAway', { names: listNames(away) }))
+    if (returned.length > 0) lines.push(translate('leftBack', { names: listNames(returned) }))
+    if (away.length > 0) lines.push(translate('leftAway', { names: listNames(away) }))
     return lines
   },
 })

@@ -2,18 +2,18 @@ import { z } from 'zod'
 import { titleOfSid, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { warnUnlessWorking } from '../../src/cluster/guests/read-condition.ts'
 import { readHaPlace } from '../../src/cluster/ha/place.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { hasFailed } from '../../src/core/evidence/task-exit.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { bestEffort, known } from '../../src/core/observed.ts'
 import type { ProxmoxWriterPort } from '../../src/core/ports.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { expectMoves } from '../../src/features/incidents/separate-expected.ts'
 
 /** HA reads requests in its rounds, every ten seconds; one that it drops leaves no trace. */
-const beginsWithinMs = 60_000
+const beginTimeoutMs = 60_000
 /** A VM with much memory under load migrates for long. */
-const endsWithinMs = 6 * 3600_000
+const endTimeoutMs = 6 * 3600_000
 
 /**
  * Migrates a guest under HA to another node. The call is only a request, which HA may drop silently; the job ends when HA
@@ -31,20 +31,20 @@ export default defineWorker({
     /** Its affinity rule prefers another node, so that HA migrates it away from the target at once. */
     failsBack: z.boolean().optional(),
   }),
-  needs: [reads.cluster, { path: '/', privileges: ['Sys.Console'] }],
+  permissions: [readPermissions.cluster, { path: '/', privileges: ['Sys.Console'] }],
   locks: ({ sid }) => ['ha', `guest:${vmidOfSid(sid)}`],
   text: {
     en: {
       steps: { ask: 'Send the request to HA', taken: 'Wait until HA begins', moved: 'Wait until it has ended' },
       done: '{title} is on {node}',
-      words: {
+      strings: {
         wasOn: 'Before',
         along: 'Migrated with it',
         failedBack:
           '{name} was migrated to {target}, and HA failed it back to {node}, which its affinity rule prefers. To keep it on {target}: ha set {guest} failback:false',
         left: '{name} is on {node} ({state})',
       },
-      refusals: {
+      errors: {
         'was-blocked': {
           says: 'HA does not migrate {name} to {target}: {blocking} is there, and a rule keeps them apart.',
           hint: 'ha rules',
@@ -64,14 +64,14 @@ export default defineWorker({
     es: {
       steps: { ask: 'Enviar la solicitud a HA', taken: 'Esperar a que HA empiece', moved: 'Esperar a que termine' },
       done: '{title} está en {node}',
-      words: {
+      strings: {
         wasOn: 'Antes',
         along: 'Migraron también',
         failedBack:
           '{name} se migró a {target} y HA la devolvió a {node} (failback), el nodo que prefiere su regla de afinidad. Para dejarla en {target}: ha set {guest} failback:false',
         left: '{name} está en {node} ({state})',
       },
-      refusals: {
+      errors: {
         'was-blocked': {
           says: 'HA no migra {name} a {target}: ahí está {blocking}, y una regla las mantiene separadas.',
           hint: 'ha rules',
@@ -89,77 +89,88 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload, proxmox, job, change, step, until, shows, say, words, expectChanges }) {
+  async run({
+    payload,
+    proxmox,
+    job,
+    applyOnce,
+    runStep,
+    pollUntil,
+    addCardFields,
+    translate,
+    strings,
+    expectChanges,
+  }) {
     const { sid, name, how, from, target, along, failsBack } = payload
     const guest = vmidOfSid(sid)
     const values = { name, target, guest }
     const readPlace = () => readHaPlace(proxmox, sid)
 
-    await expectChanges(expectMoves([sid, ...along]), { forMs: endsWithinMs })
-    await change('ask', {
+    await expectChanges(expectMoves([sid, ...along]), { forMs: endTimeoutMs })
+    await applyOnce('ask', {
       call: `POST /cluster/ha/resources/${sid}/${how}`,
       id: sid,
       isDone: async () => (await readHaPlace(proxmox, sid))?.heading === target,
       send: async () => {
         const { comigrated, blocking } = await proxmox.moveHaResource(sid, how, target)
         const blockingSids = blocking.map((resource) => resource.sid).join(', ')
-        if (blocking.length > 0) throw new Refused('was-blocked', { ...values, blocking: blockingSids })
-        if (comigrated.length > 0) await shows([{ name: say('along'), value: comigrated.join(', ') }])
+        if (blocking.length > 0) throw new UserError('was-blocked', { ...values, blocking: blockingSids })
+        if (comigrated.length > 0) await addCardFields([{ name: translate('along'), value: comigrated.join(', ') }])
       },
-      showsWithinMs: beginsWithinMs,
+      appearTimeoutMs: beginTimeoutMs,
     })
 
-    await step('taken', async () => {
+    await runStep('taken', async () => {
       const hasBegun = async () => ((await readPlace())?.heading === target ? true : undefined)
-      if (await until(hasBegun, { everyMs: 1000, withinMs: beginsWithinMs })) return true
+      if (await pollUntil(hasBegun, { intervalMs: 1000, timeoutMs: beginTimeoutMs })) return true
 
       const migrations = await bestEffort(readMigrations(proxmox, guest, job.ordered.at), 'it only adds a quote')
       const raw = findTaskError(migrations?.at(-1))
-      throw new Refused('not-taken', values, { raw })
+      throw new UserError('not-taken', values, { raw })
     })
 
-    return step('moved', async () => {
+    return runStep('moved', async () => {
       const findEnd = async () => {
         const place = await readPlace()
         return place?.settled || place?.state === 'error' ? place : undefined
       }
-      const waitForEnd = () => until(findEnd, { everyMs: 1000, withinMs: endsWithinMs })
+      const waitForEnd = () => pollUntil(findEnd, { intervalMs: 1000, timeoutMs: endTimeoutMs })
 
       let end = await waitForEnd()
       if (end?.node === target && failsBack) {
         const isLeaving = async () => ((await readPlace())?.heading === target ? undefined : true)
-        if (await until(isLeaving, { everyMs: 1000, withinMs: beginsWithinMs })) end = await waitForEnd()
+        if (await pollUntil(isLeaving, { intervalMs: 1000, timeoutMs: beginTimeoutMs })) end = await waitForEnd()
       }
-      if (!end) throw new Refused('still-moving', values)
+      if (!end) throw new UserError('still-moving', values)
 
       const { node } = end
       const hasArrived = node === target && end.state !== 'error'
       const migrations = hasArrived ? [] : await readMigrations(proxmox, guest, job.ordered.at)
       const raw = findTaskError(migrations.at(-1))
-      if (end.state === 'error') throw new Refused('in-error', values, { raw })
+      if (end.state === 'error') throw new UserError('in-error', values, { raw })
 
       const hasLeftSource = migrations.some(
         (task) => task.node === from && task.exit !== undefined && !findTaskError(task),
       )
       const reachedTarget = node === target || hasLeftSource
-      if (!reachedTarget) throw new Refused('move-failed', { ...values, node }, { raw })
+      if (!reachedTarget) throw new UserError('move-failed', { ...values, node }, { raw })
 
       // To HA every guest with a process is started.
       const startedGuests = end.state === 'started' ? [{ name, vmid: guest }] : []
-      const warnings = await warnUnlessWorking({ proxmox, job, until, words }, startedGuests)
-      if (node !== target) warnings.push(say('failedBack', { ...values, node }))
+      const warnings = await warnUnlessWorking({ proxmox, job, pollUntil, strings }, startedGuests)
+      if (node !== target) warnings.push(translate('failedBack', { ...values, node }))
 
       return {
         verified: known(end),
         values: { ...values, title: titleOfSid(sid, name), node },
-        fields: [{ name: say('wasOn'), value: from }],
+        fields: [{ name: translate('wasOn'), value: from }],
         warnings,
       }
     })
   },
-  async leftovers({ payload, proxmox, say }) {
+  async leftovers({ payload, proxmox, translate }) {
     const place = await readHaPlace(proxmox, payload.sid)
-    return place ? [say('left', { name: payload.name, node: place.node, state: place.state })] : []
+    return place ? [translate('left', { name: payload.name, node: place.node, state: place.state })] : []
   },
 })
 

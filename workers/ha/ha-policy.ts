@@ -1,7 +1,7 @@
 import { z } from 'zod'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { confirmChange } from '../../src/core/evidence/confirm-change.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 const policy = z.enum(['conditional', 'freeze', 'failover', 'migrate'])
@@ -9,13 +9,13 @@ const policy = z.enum(['conditional', 'freeze', 'failover', 'migrate'])
 /** Sets what HA does with guests when their node is shut down or rebooted. */
 export default defineWorker({
   payload: z.object({ was: policy, to: policy }),
-  needs: [reads.cluster, { path: '/', privileges: ['Sys.Modify'] }],
+  permissions: [readPermissions.cluster, { path: '/', privileges: ['Sys.Modify'] }],
   locks: () => ['ha'],
   text: {
     en: {
       steps: { set: 'Change the datacenter options' },
       done: 'Shutdown policy set to {to}',
-      refusals: {
+      errors: {
         'policy-not-saved': {
           says: 'Proxmox accepted the change, but the shutdown policy is not {to}.',
           hint: 'ha status',
@@ -25,7 +25,7 @@ export default defineWorker({
     es: {
       steps: { set: 'Cambiar las opciones del datacenter' },
       done: 'Política de apagado fijada en {to}',
-      refusals: {
+      errors: {
         'policy-not-saved': {
           says: 'Proxmox aceptó el cambio, pero la política de apagado no es {to}.',
           hint: 'ha status',
@@ -33,21 +33,26 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload, proxmox, change, step, until }) {
+  async run({ payload, proxmox, applyOnce, runStep, pollUntil }) {
     const { was, to } = payload
     const readPolicy = async () => (await proxmox.clusterOptions()).shutdownPolicy ?? 'conditional'
     const isDone = async () => (await readPolicy()) === to
 
-    await change('set', {
+    await applyOnce('set', {
       call: 'PUT /cluster/options',
       isDone,
       send: async () => {
-        if ((await readPolicy()) !== was) throw new Refused('ha-changed-meanwhile', { what: 'shutdown_policy' })
+        if ((await readPolicy()) !== was) throw new UserError('ha-changed-meanwhile', { what: 'shutdown_policy' })
         await proxmox.updateClusterOptions({ ha: `shutdown_policy=${to}` })
       },
     })
 
-    const verified = await confirmChange({ step, until }, 'set', isDone, new Refused('policy-not-saved', { to }))
+    const verified = await confirmChange(
+      { runStep, pollUntil },
+      'set',
+      isDone,
+      new UserError('policy-not-saved', { to }),
+    )
     return { verified, values: { to } }
   },
 })

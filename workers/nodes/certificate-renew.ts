@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { formatDay } from '../../src/core/time.ts'
 import { defineWorker } from '../../src/core/worker.ts'
@@ -14,32 +14,36 @@ export const readProxyCertificateEnd = async (proxmox: Proxmox, node: string): P
 /** Renews the ACME certificate of a node and reads its new date. */
 export default defineWorker({
   payload: z.object({ node: z.string(), oldEndSeconds: z.number() }),
-  needs: [{ path: '/nodes/{node}', privileges: ['Sys.Modify'] }],
+  permissions: [{ path: '/nodes/{node}', privileges: ['Sys.Modify'] }],
   locks: ({ node }) => [`node:${node}`],
   text: {
     en: {
       steps: { renew: 'Renew the certificate', check: 'Check its date' },
       done: 'Certificate of {node} renewed',
-      words: { validUntil: 'Valid until' },
+      strings: { validUntil: 'Valid until' },
     },
     es: {
       steps: { renew: 'Renovar el certificado', check: 'Comprobar su fecha' },
       done: 'Certificado de {node} renovado',
-      words: { validUntil: 'Válido hasta' },
+      strings: { validUntil: 'Válido hasta' },
     },
   },
-  async run({ payload: { node, oldEndSeconds }, proxmox, job, step, effect, follow, say }) {
-    const task = await effect('renew', { node, types: ['acmerenew'], send: () => proxmox.renewCertificate(node) })
-    await follow('renew', task)
+  async run({ payload: { node, oldEndSeconds }, proxmox, job, runStep, startTaskOnce, waitForTask, translate }) {
+    const task = await startTaskOnce('renew', {
+      node,
+      types: ['acmerenew'],
+      send: () => proxmox.renewCertificate(node),
+    })
+    await waitForTask('renew', task)
 
-    return step('check', async () => {
+    return runStep('check', async () => {
       const endSeconds = await readProxyCertificateEnd(proxmox, node)
       if (endSeconds === undefined || endSeconds === oldEndSeconds)
-        throw new Refused('not-there-after', { what: proxyCertificate })
+        throw new UserError('not-there-after', { what: proxyCertificate })
       return {
         verified: known(endSeconds),
         values: { node },
-        fields: [{ name: say('validUntil'), value: formatDay(endSeconds * 1000, job) }],
+        fields: [{ name: translate('validUntil'), value: formatDay(endSeconds * 1000, job) }],
       }
     })
   },

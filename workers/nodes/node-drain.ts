@@ -3,9 +3,9 @@ import { sidOf, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { marked } from '../../src/cluster/ha/drain.ts'
 import { moveSchema } from '../../src/cluster/ha/planned-move.ts'
 import { failbackPlace, isDrained, readFailback, setFailback } from '../../src/cluster/nodes/maintenance/failback.ts'
-import { movedWithinMs, moveGuests, warnOfMovedGuests } from '../../src/cluster/nodes/maintenance/move-guests.ts'
-import { fill } from '../../src/core/language.ts'
-import { reads } from '../../src/core/needs.ts'
+import { moveGuests, moveTimeoutMs, warnOfMovedGuests } from '../../src/cluster/nodes/maintenance/move-guests.ts'
+import { interpolate } from '../../src/core/language.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { expectMoves } from '../../src/features/incidents/separate-expected.ts'
@@ -21,8 +21,8 @@ export default defineWorker({
     /** For guests that HA would migrate back at once. */
     failbacks: z.array(failbackPlace),
   }),
-  needs: [
-    reads.cluster,
+  permissions: [
+    readPermissions.cluster,
     { path: '/', privileges: ['Sys.Console'] },
     { path: '/vms/{vmid}', privileges: ['VM.Migrate'] },
   ],
@@ -38,7 +38,7 @@ export default defineWorker({
         check: 'Check what is left',
       },
       done: 'Node {node}: {moved} guests migrated, {left} left',
-      words: {
+      strings: {
         left: '{name} ({sid}) was not migrated: {why}',
         still: 'it is still on the node',
         failbackLeft: 'Failback is disabled for {id}. To enable it again: node undrain {node}',
@@ -54,7 +54,7 @@ export default defineWorker({
         check: 'Revisar qué queda',
       },
       done: 'Nodo {node}: {moved} guests migrados, quedan {left}',
-      words: {
+      strings: {
         left: '{name} ({sid}) no se migró: {why}',
         still: 'sigue en el nodo',
         failbackLeft: 'El failback está desactivado para {id}. Para activarlo otra vez: node undrain {node}',
@@ -62,18 +62,18 @@ export default defineWorker({
     },
   },
   async run(context) {
-    const { proxmox, job, drains, step, change, say, expectChanges } = context
+    const { proxmox, job, drains, runStep, applyOnce, translate, expectChanges } = context
     const { node, moves, failbacks } = context.payload
 
     // This comes first, so that no new guest arrives meanwhile and a drain that ends halfway can be reversed.
-    await step('mark', async () => {
+    await runStep('mark', async () => {
       const earlierDrain = (await drains.list(job.cluster)).find((drain) => drain.node === node)
       const seenAtSeconds = await proxmox.nodeTime(node)
       const earlierGuests = (earlierDrain?.guests ?? []).filter(({ sid }) => !moves.some((move) => move.sid === sid))
       const guests = [...earlierGuests, ...moves.map(({ sid, name }) => ({ sid, name, seenAtSeconds }))]
       await drains.save(job.cluster, { node, drainedAtMs: earlierDrain?.drainedAtMs ?? Date.now(), guests })
     })
-    await expectChanges(expectMoves(moves.map(({ sid }) => sid)), { forMs: movedWithinMs })
+    await expectChanges(expectMoves(moves.map(({ sid }) => sid)), { forMs: moveTimeoutMs })
 
     for (const [i, place] of failbacks.entries()) {
       const disable = {
@@ -85,28 +85,28 @@ export default defineWorker({
           await setFailback(proxmox, place, { isOn: false, comment: marked(comment, node) })
         },
       }
-      await change('failbacks', disable, i + 1)
+      await applyOnce('failbacks', disable, i + 1)
     }
 
     const movesFromNode = moves.map((move) => ({ ...move, source: node }))
     const failures = await moveGuests(context, movesFromNode)
 
-    return step('check', async () => {
+    return runStep('check', async () => {
       const left = (await proxmox.resources()).guests.filter((guest) => guest.node === node)
       const leftSids = left.map(sidOf)
       const moved = moves.filter(({ sid }) => !leftSids.includes(sid))
       const warnings = left.map((guest) => {
         const sid = sidOf(guest)
-        return say('left', { name: guest.name, sid, why: failures.get(sid) ?? say('still') })
+        return translate('left', { name: guest.name, sid, why: failures.get(sid) ?? translate('still') })
       })
       warnings.push(...(await warnOfMovedGuests(context, moved)))
 
       return { verified: known(leftSids), values: { node, moved: moved.length, left: left.length }, warnings }
     })
   },
-  async leftovers({ payload: { node, failbacks }, proxmox, say, words, results }) {
+  async leftovers({ payload: { node, failbacks }, proxmox, translate, strings, results }) {
     const areDrained = await Promise.all(failbacks.map((place) => isDrained(proxmox, place, node)))
-    const lines = failbacks.filter((_, i) => areDrained[i]).map(({ id }) => say('failbackLeft', { id, node }))
-    return 'mark' in results ? [fill(words.hosts.drained, { node }), ...lines] : lines
+    const lines = failbacks.filter((_, i) => areDrained[i]).map(({ id }) => translate('failbackLeft', { id, node }))
+    return 'mark' in results ? [interpolate(strings.hosts.drained, { node }), ...lines] : lines
   },
 })

@@ -8,16 +8,16 @@ import {
   noInterface,
   toApiParams,
 } from '../../src/cluster/nodes/network/network.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { hasFailed } from '../../src/core/evidence/task-exit.ts'
 import { membershipChanges } from '../../src/core/expected.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { bestEffort, describeReason, known, observe } from '../../src/core/observed.ts'
 import type { ProxmoxWriterPort } from '../../src/core/ports.ts'
-import { defineWorker, inRound } from '../../src/core/worker.ts'
+import { defineWorker, toStepId } from '../../src/core/worker.ts'
 import { readTaskError } from '../../src/proxmox/tasks/task-error.ts'
 
-const backWithinMs = 180_000
+const returnTimeoutMs = 180_000
 
 /** The change of the interface on one node. */
 interface NodeChange {
@@ -39,7 +39,7 @@ export default defineWorker({
     remove: z.boolean(),
     change: interfaceChange,
   }),
-  needs: [reads.cluster, { path: '/nodes/{node}', privileges: ['Sys.Modify'] }],
+  permissions: [readPermissions.cluster, { path: '/nodes/{node}', privileges: ['Sys.Modify'] }],
   locks: ({ nodes }) => ['ha', ...nodes.map(({ node }) => `node:${node}`)],
   text: {
     en: {
@@ -51,7 +51,7 @@ export default defineWorker({
         back: 'Wait until the node is back in the cluster',
       },
       done: '{iface} changed on {nodes}',
-      words: {
+      strings: {
         diff: '{node}: difference in /etc/network/interfaces',
         pending: 'Node {node} has a pending network change. To discard it: node revert-network {node}',
         saved: 'The change of {iface} is saved on {node} and may be active. It stays after a reboot.',
@@ -69,7 +69,7 @@ export default defineWorker({
         back: 'Esperar a que el nodo vuelva al clúster',
       },
       done: '{iface} cambiada en {nodes}',
-      words: {
+      strings: {
         diff: '{node}: diferencia en /etc/network/interfaces',
         pending: 'El nodo {node} tiene un cambio de red pendiente. Para descartarlo: node revert-network {node}',
         saved: 'El cambio de {iface} está guardado en {node} y puede estar activo. Se mantiene tras un reinicio.',
@@ -79,14 +79,24 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload, proxmox, step, change, effect, until, shows, say, expectChanges }) {
+  async run({
+    payload,
+    proxmox,
+    runStep,
+    applyOnce,
+    startTaskOnce,
+    pollUntil,
+    addCardFields,
+    translate,
+    expectChanges,
+  }) {
     const { nodes, remove, change: settings } = payload
     const { iface } = settings
 
     for (const [index, { node, was: plannedFrom }] of nodes.entries()) {
-      const round = index + 1
+      const iteration = index + 1
       const nodeChange: NodeChange = { node, plannedFrom, settings, remove }
-      const stateBefore = await step('before', () => readNodeState(proxmox, node, { isAlone: true }), round)
+      const stateBefore = await runStep('before', () => readNodeState(proxmox, node, { isAlone: true }), iteration)
 
       const request = {
         call: `${chooseHttpMethod(nodeChange)} /nodes/${node}/network`,
@@ -94,42 +104,46 @@ export default defineWorker({
         isDone: () => isChanged(proxmox, nodeChange),
         send: () => writePendingChange(proxmox, nodeChange),
       }
-      await change('note', request, round)
+      await applyOnce('note', request, iteration)
 
-      const difference = await step('show', async () => (await proxmox.hostNetwork(node)).changes ?? '', round)
+      const difference = await runStep('show', async () => (await proxmox.hostNetwork(node)).changes ?? '', iteration)
       if (difference === '') continue
-      await shows([{ name: say('diff', { node }), value: difference }])
+      await addCardFields([{ name: translate('diff', { node }), value: difference }])
 
-      await expectChanges(membershipChanges(node), { forMs: backWithinMs })
-      const upid = await effect('apply', { node, types: ['srvreload'], send: () => proxmox.applyNetwork(node) }, round)
+      await expectChanges(membershipChanges(node), { forMs: returnTimeoutMs })
+      const upid = await startTaskOnce(
+        'apply',
+        { node, types: ['srvreload'], send: () => proxmox.applyNetwork(node) },
+        iteration,
+      )
 
       // If the node has lost its network, nobody can say how the task ended, so there is one time limit for both.
       const waitUntilBack = async () => {
         const check = () => checkBackInCluster(proxmox, { node, upid, votesBefore: stateBefore.votes })
-        const isBack = await until(check, { everyMs: 2000, withinMs: backWithinMs })
-        if (!isBack) throw new Refused('network-not-back', { node, iface })
+        const isBack = await pollUntil(check, { intervalMs: 2000, timeoutMs: returnTimeoutMs })
+        if (!isBack) throw new UserError('network-not-back', { node, iface })
 
         await verifyChange(proxmox, nodeChange)
         return true
       }
-      await step('back', waitUntilBack, round)
+      await runStep('back', waitUntilBack, iteration)
     }
 
     return { verified: known(settings), values: { iface, nodes: nodes.map(({ node }) => node).join(', ') } }
   },
-  async leftovers({ payload: { nodes, change }, proxmox, job, results, say }) {
-    const begunNodes = nodes.filter((_, index) => inRound('before', index + 1) in results)
+  async leftovers({ payload: { nodes, change }, proxmox, job, results, translate }) {
+    const begunNodes = nodes.filter((_, index) => toStepId('before', index + 1) in results)
     const lines = begunNodes.map(async ({ node, was }, index) => {
       const network = await observe(readInterface(proxmox, { node, settings: change }))
-      if (!network.isKnown) return [say('unread', { node, reason: describeReason(network.reason, job.language) })]
-      if (network.value.hasPendingChanges) return [say('pending', { node })]
+      if (!network.isKnown) return [translate('unread', { node, reason: describeReason(network.reason, job.language) })]
+      if (network.value.hasPendingChanges) return [translate('pending', { node })]
 
       // Proxmox saves the file before it reloads, so the change stays also if the reload fails.
-      const isSaved = inRound('show', index + 1) in results && describeInterface(network.value.current) !== was
+      const isSaved = toStepId('show', index + 1) in results && describeInterface(network.value.current) !== was
       if (!isSaved) return []
 
       const values = { node, iface: change.iface, was }
-      return [`${say('saved', values)} ${say(was === noInterface ? 'undoNew' : 'undo', values)}`]
+      return [`${translate('saved', values)} ${translate(was === noInterface ? 'undoNew' : 'undo', values)}`]
     })
     return (await Promise.all(lines)).flat()
   },
@@ -158,7 +172,7 @@ async function writePendingChange(proxmox: ProxmoxWriterPort, nodeChange: NodeCh
   // Proxmox would apply the pending changes of other people together with this one.
   const { current, hasPendingChanges } = await readInterface(proxmox, nodeChange)
   if (hasPendingChanges || describeInterface(current) !== plannedFrom) {
-    throw new Refused('network-changed', { iface, node, was: plannedFrom })
+    throw new UserError('network-changed', { iface, node, was: plannedFrom })
   }
 
   if (remove) return proxmox.deleteInterface(node, iface)
@@ -176,7 +190,7 @@ async function checkBackInCluster(
   const task = await bestEffort(proxmox.task(upid), 'a silent node is not back')
   if (task?.exit === undefined) return undefined
   if (hasFailed(task)) {
-    throw new Refused('task-failed', { type: 'srvreload' }, { raw: await readTaskError(proxmox, upid, task.exit) })
+    throw new UserError('task-failed', { type: 'srvreload' }, { raw: await readTaskError(proxmox, upid, task.exit) })
   }
 
   const state = await bestEffort(readNodeState(proxmox, node, { isAlone: true }), 'a silent node is not back')
@@ -189,5 +203,5 @@ async function verifyChange(proxmox: ProxmoxWriterPort, nodeChange: NodeChange):
 
   const { node, settings } = nodeChange
   const { current } = await readInterface(proxmox, nodeChange)
-  throw new Refused('network-not-so', { node, iface: settings.iface, now: describeInterface(current) })
+  throw new UserError('network-not-so', { node, iface: settings.iface, now: describeInterface(current) })
 }

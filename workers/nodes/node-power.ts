@@ -3,12 +3,12 @@ import { reducesCopies } from '../../src/cluster/ceph/loss.ts'
 import {
   cleanUpNoout,
   listNooutLeftovers,
-  nooutNeed,
+  nooutPermission,
   nooutTexts,
   releaseNoout,
   setNoout,
 } from '../../src/cluster/ceph/noout.ts'
-import { lossRefusals } from '../../src/cluster/ceph/texts.ts'
+import { lossErrors } from '../../src/cluster/ceph/texts.ts'
 import { readConditions } from '../../src/cluster/guests/guest-states.ts'
 import { vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { readNodeStop, requireCephAllowsStop } from '../../src/cluster/ha/node-stop.ts'
@@ -21,28 +21,28 @@ import {
 } from '../../src/cluster/hosts/node-presence.ts'
 import { askNode, probeTimeoutMs, waitForPowerOff } from '../../src/cluster/hosts/node-probe.ts'
 import { lacksApi, readNodeState } from '../../src/cluster/hosts/node-state.ts'
-import { Refused, Unavailable } from '../../src/core/errors.ts'
+import { Unavailable, UserError } from '../../src/core/errors.ts'
 import { isAlive, judgeLiveness, type Liveness } from '../../src/core/evidence/node-liveness.ts'
-import { fill } from '../../src/core/language.ts'
-import { reads } from '../../src/core/needs.ts'
+import { interpolate } from '../../src/core/language.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { describeReason, known, observe, type Reason, unobserved } from '../../src/core/observed.ts'
 import type { ProxmoxWriterPort } from '../../src/core/ports.ts'
-import { defineWorker, type RunContext, type WorkerWords } from '../../src/core/worker.ts'
+import { defineWorker, type RunContext, type WorkerStrings } from '../../src/core/worker.ts'
 import { isOnlyWayIn } from '../../src/features/drills/predict.ts'
 import { expectNodeLoss } from '../../src/features/incidents/separate-expected.ts'
 
 /** Guests have time to shut down, and with the policy `migrate` all of them migrate first. */
-const downWithinMs = 3600_000
+const downTimeoutMs = 3600_000
 /** Servers need minutes to boot. */
-const backWithinMs = 1800_000
+const returnTimeoutMs = 1800_000
 /** A longer boot sends an alert, although the job keeps waiting. */
-const bootsWithinMs = 900_000
+const bootTimeoutMs = 900_000
 /** After a crash the command is not repeated while guests are still shutting down. */
-const showsWithinMs = 300_000
+const appearTimeoutMs = 300_000
 /** HA may take this much longer than predicted. */
 const slackSeconds = 60
 /** Corosync is among the last services that a node stops. */
-const silentWithinMs = 120_000
+const silentTimeoutMs = 120_000
 
 /**
  * Shuts a node down or reboots it. Proxmox starts no task for this, so another member shows the result: the node is
@@ -55,7 +55,12 @@ export default defineWorker({
     /** There is no other node to ask. */
     lone: z.boolean(),
   }),
-  needs: [reads.cluster, reads.storages, { path: '/nodes/{node}', privileges: ['Sys.PowerMgmt'] }, nooutNeed],
+  permissions: [
+    readPermissions.cluster,
+    readPermissions.storages,
+    { path: '/nodes/{node}', privileges: ['Sys.PowerMgmt'] },
+    nooutPermission,
+  ],
   locks: ({ node }) => ['ha', `node:${node}`],
   sharesLocksWith: listWorkersForAbsentNode,
   text: {
@@ -70,7 +75,7 @@ export default defineWorker({
         redundancy: nooutTexts.en.redundancy,
       },
       done: 'Node {node}: {now}',
-      words: {
+      strings: {
         off: 'off, confirmed by its BMC',
         left: 'has left the cluster and no longer answers',
         stillOn: 'has left the cluster, but is still on',
@@ -81,12 +86,12 @@ export default defineWorker({
         wake: 'To power it on: node wake {node}',
         notRecovered: 'HA has not recovered {name} on another node. See: why {guest}',
       },
-      refusals: {
+      errors: {
         'booted-since': {
           says: 'Node {node} has booted again since this shutdown was ordered. No other command was sent.',
           hint: 'node shutdown {node}',
         },
-        ...lossRefusals.en,
+        ...lossErrors.en,
         'still-up': { says: 'Node {node} is still running one hour after the command.', hint: 'node list' },
         'not-back': { says: 'Node {node} went down and has not come back.', hint: 'node wake {node}' },
       },
@@ -102,7 +107,7 @@ export default defineWorker({
         redundancy: nooutTexts.es.redundancy,
       },
       done: 'Nodo {node}: {now}',
-      words: {
+      strings: {
         off: 'apagado, confirmado por su BMC',
         left: 'salió del clúster y ya no responde',
         stillOn: 'salió del clúster, pero sigue encendido',
@@ -113,56 +118,56 @@ export default defineWorker({
         wake: 'Para encenderlo: node wake {node}',
         notRecovered: 'HA no ha recuperado {name} en otro nodo. Mira: why {guest}',
       },
-      refusals: {
+      errors: {
         'booted-since': {
           says: 'El nodo {node} arrancó otra vez desde que se pidió apagarlo. No se envió otra orden.',
           hint: 'node shutdown {node}',
         },
-        ...lossRefusals.es,
+        ...lossErrors.es,
         'still-up': { says: 'El nodo {node} sigue encendido una hora después de la orden.', hint: 'node list' },
         'not-back': { says: 'El nodo {node} se apagó y no ha vuelto.', hint: 'node wake {node}' },
       },
     },
   },
   async run(context) {
-    const { payload, job, proxmox, step, change, until, say, expectChanges, signal } = context
+    const { payload, job, proxmox, runStep, applyOnce, pollUntil, translate, expectChanges, signal } = context
     const { node, action } = payload
 
-    const expected = await step('predict', () => predictImpact(proxmox, payload, signal))
+    const expected = await runStep('predict', () => predictImpact(proxmox, payload, signal))
     // After a crash this shows whether the node has rebooted. If Redis has lost it, the signed time of the order counts.
     const readStartTime = async () => (job.mayHaveActed ? job.ordered.at : await proxmox.nodeTime(job.ordered.node))
-    const startTime = await step('predict', readStartTime, 2)
+    const startTime = await runStep('predict', readStartTime, 2)
     const command = { node, action, since: { node: job.ordered.node, at: startTime } }
 
     const readState = async () => {
       const state = await readNodeState(proxmox, node, { isAlone: payload.lone || expected.isOnlyWayIn })
       const hasRebooted = state.uptime !== undefined && (await hasBootedSince(proxmox, command, state.uptime))
-      if (hasRebooted && action === 'shutdown') throw new Refused('booted-since', { node })
+      if (hasRebooted && action === 'shutdown') throw new UserError('booted-since', { node })
 
       return { ...state, hasRebooted, isDown: hasRebooted || !isAlive(state.liveness) }
     }
 
-    const waitFor = (isReached: (state: Awaited<ReturnType<typeof readState>>) => boolean, withinMs: number) => {
+    const waitFor = (isReached: (state: Awaited<ReturnType<typeof readState>>) => boolean, timeoutMs: number) => {
       const checkState = async () => {
         const state = await readState()
         return isReached(state) ? state : undefined
       }
-      return until(checkState, { everyMs: 2000, withinMs })
+      return pollUntil(checkState, { intervalMs: 2000, timeoutMs })
     }
 
     const nooutOwner = action === 'reboot' && expected.stopsOsds ? await setNoout(context) : 'nobody'
-    const expectOutage = (forMs: number) => expectChanges(expected.changes, { forMs, afterFailureMs: bootsWithinMs })
+    const expectOutage = (forMs: number) => expectChanges(expected.changes, { forMs, afterFailureMs: bootTimeoutMs })
     const expectWhileRunning = (forMs: number) => expectChanges(expected.changes, { forMs })
-    await expectWhileRunning(downWithinMs)
+    await expectWhileRunning(downTimeoutMs)
 
     let isSent = job.mayHaveActed
-    const delivery = await change('act', {
+    const delivery = await applyOnce('act', {
       call: `POST /nodes/${node}/status`,
       id: `${action} ${node}`,
       async isDone() {
         // A node that an earlier attempt has told to go down fails some reads until it is off.
         const awaitedState = isSent
-          ? await waitFor(({ isDown, seenBy }) => isDown || seenBy !== undefined, downWithinMs)
+          ? await waitFor(({ isDown, seenBy }) => isDown || seenBy !== undefined, downTimeoutMs)
           : undefined
         const state = awaitedState ?? (await readState())
 
@@ -176,60 +181,65 @@ export default defineWorker({
         if (expected.needsCephCheck) await requireCephAllowsStop(proxmox, node, job.language, { signal })
 
         isSent = true
-        await expectOutage(downWithinMs)
+        await expectOutage(downTimeoutMs)
         await sendPowerCommand(context, command, () => proxmox.hostPower(node, action)).catch(async (error) => {
-          if (!mayHaveArrived(error)) await expectWhileRunning(downWithinMs)
+          if (!mayHaveArrived(error)) await expectWhileRunning(downTimeoutMs)
           throw error
         })
       },
-      showsWithinMs,
+      appearTimeoutMs,
     })
 
-    await expectOutage(downWithinMs)
-    const { seenBy } = await step('down', async () => {
-      const state = await waitFor(({ isDown }) => isDown, downWithinMs)
-      if (!state) throw new Refused('still-up', { node })
+    await expectOutage(downTimeoutMs)
+    const { seenBy } = await runStep('down', async () => {
+      const state = await waitFor(({ isDown }) => isDown, downTimeoutMs)
+      if (!state) throw new UserError('still-up', { node })
       return { seenBy: state.seenBy }
     })
 
     if (action === 'shutdown') {
-      const power = await step('down', () => waitUntilOff(context, node), 2)
-      const unrecovered = await step('recovered', () => waitForRecovery(context, node, expected))
+      const power = await runStep('down', () => waitUntilOff(context, node), 2)
+      const unrecovered = await runStep('recovered', () => waitForRecovery(context, node, expected))
 
       const warnings = unrecovered.map(({ name, sid, unread }) =>
         unread
-          ? say('recoveryUnknown', { name, reason: describeReason(unread, job.language) })
-          : say('notRecovered', { name, guest: vmidOfSid(sid) }),
+          ? translate('recoveryUnknown', { name, reason: describeReason(unread, job.language) })
+          : translate('notRecovered', { name, guest: vmidOfSid(sid) }),
       )
       const verified = known(power)
       if (power === 'has-power') {
         return {
           verified,
-          values: { node, now: say('stillOn') },
-          warnings: [say('checkConsole', { node }), ...warnings],
+          values: { node, now: translate('stillOn') },
+          warnings: [translate('checkConsole', { node }), ...warnings],
         }
       }
 
       const gotNoCommand = delivery !== 'made' && !isSent
-      if (gotNoCommand && power !== 'powered-off') warnings.push(say('checkConsole', { node }))
+      if (gotNoCommand && power !== 'powered-off') warnings.push(translate('checkConsole', { node }))
 
       const silence = seenBy === undefined ? 'offAlone' : 'left'
-      const now = say(power === 'powered-off' ? 'off' : silence)
+      const now = translate(power === 'powered-off' ? 'off' : silence)
       const needsPerson = (await context.drills.listManualPowerNodes(job.cluster)).includes(node)
-      const powerOnHint = needsPerson ? fill(context.words.ha.outlook.powerOnByHand, { node }) : say('wake', { node })
+      const powerOnHint = needsPerson
+        ? interpolate(context.strings.ha.outlook.powerOnByHand, { node })
+        : translate('wake', { node })
       return { verified, values: { node, now }, fields: [{ name: node, value: powerOnHint }], warnings }
     }
 
-    await expectOutage(bootsWithinMs)
-    const back = await step('back', async () => {
-      const state = await waitFor(({ online, quorate, hasRebooted }) => online && quorate && hasRebooted, backWithinMs)
-      if (state) return { values: { node, now: say('back', { votes: state.votes, expected: state.expected }) } }
+    await expectOutage(bootTimeoutMs)
+    const back = await runStep('back', async () => {
+      const state = await waitFor(
+        ({ online, quorate, hasRebooted }) => online && quorate && hasRebooted,
+        returnTimeoutMs,
+      )
+      if (state) return { values: { node, now: translate('back', { votes: state.votes, expected: state.expected }) } }
 
-      if (lacksApi(await readState())) throw new Refused('node-without-api', { node })
-      throw new Refused('not-back', { node })
+      if (lacksApi(await readState())) throw new UserError('node-without-api', { node })
+      throw new UserError('not-back', { node })
     })
 
-    await expectWhileRunning(bootsWithinMs)
+    await expectWhileRunning(bootTimeoutMs)
     return { verified: known(back), ...back, ...(await releaseNoout(context, nooutOwner)) }
   },
   cleanUp: cleanUpNoout,
@@ -238,7 +248,7 @@ export default defineWorker({
     if (uptime === undefined) return !isAlive(liveness)
     return hasBootedSince(proxmox, { node: payload.node, since: job.ordered }, uptime)
   },
-  showsWithinMs,
+  appearTimeoutMs,
   async leftovers({ payload, job, proxmox, results }) {
     return [
       await describePresence(proxmox, payload.node, results, job.language),
@@ -253,7 +263,7 @@ async function predictImpact(
   { node, action }: { node: string; action: 'shutdown' | 'reboot' },
   signal: AbortSignal,
 ) {
-  const [{ site, impact, cephLoss }, isOnlyWay] = await Promise.all([
+  const [{ snapshot, impact, cephLoss }, isOnlyWay] = await Promise.all([
     readNodeStop(proxmox, { node, kind: action }, signal),
     isOnlyWayIn(proxmox, node, signal),
   ])
@@ -263,14 +273,14 @@ async function predictImpact(
   return {
     changes: expectNodeLoss(impact, { staysOff, isOnlyWayIn: isOnlyWay }),
     isOnlyWayIn: isOnlyWay,
-    needsCephCheck: cephLoss.verdict !== 'no-ceph' && site.status.members.length > 1,
+    needsCephCheck: cephLoss.verdict !== 'no-ceph' && snapshot.status.members.length > 1,
     stopsOsds: reducesCopies(cephLoss),
     recovering: isOnlyWay || !staysOff ? [] : recovering.map(({ sid, name }) => ({ sid, name })),
     recoveryMs: (impact.down.to + slackSeconds) * 1000,
   }
 }
 
-type WaitContext = Pick<RunContext<unknown, WorkerWords>, 'proxmox' | 'drills' | 'until'>
+type WaitContext = Pick<RunContext<unknown, WorkerStrings>, 'proxmox' | 'drills' | 'pollUntil'>
 
 /** A node that has left the cluster may have lost only its cluster network, so the node and its BMC are asked. */
 async function waitUntilOff(context: WaitContext, node: string): Promise<Liveness | 'has-power'> {
@@ -281,7 +291,7 @@ async function waitUntilOff(context: WaitContext, node: string): Promise<Livenes
     const answer = await askNode(context.proxmox, node, { onlyNode: node, timeoutMs: probeTimeoutMs })
     return isAlive(judgeLiveness(answer)) ? undefined : 'silent'
   }
-  const silence = await context.until(checkSilence, { everyMs: 1000, withinMs: silentWithinMs })
+  const silence = await context.pollUntil(checkSilence, { intervalMs: 1000, timeoutMs: silentTimeoutMs })
   return silence ? waitForPowerOff(context, node) : 'has-power'
 }
 
@@ -294,7 +304,7 @@ interface RecoveringGuest {
 
 /** Returns the guests that were not confirmed as working on another node in time. HA calls a guest `started` before it has tried. */
 async function waitForRecovery(
-  { proxmox, until }: WaitContext,
+  { proxmox, pollUntil }: WaitContext,
   node: string,
   { recovering, recoveryMs }: { recovering: RecoveringGuest[]; recoveryMs: number },
 ): Promise<RecoveringGuest[]> {
@@ -314,6 +324,6 @@ async function waitForRecovery(
     })
     return pending.length === 0 ? 'recovered' : undefined
   }
-  await until(checkRecovered, { everyMs: 2000, withinMs: recoveryMs })
+  await pollUntil(checkRecovered, { intervalMs: 2000, timeoutMs: recoveryMs })
   return pending
 }

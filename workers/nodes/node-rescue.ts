@@ -10,10 +10,10 @@ import {
   refuseIfPowered,
   warnOfUnreadBmcs,
 } from '../../src/cluster/nodes/membership/dead-nodes.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { listRemainingNodes } from '../../src/core/evidence/node-liveness.ts'
 import { commandButton } from '../../src/core/message.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { known } from '../../src/core/observed.ts'
 import { requestEach } from '../../src/core/parallel.ts'
 import type { ProxmoxPort } from '../../src/core/ports.ts'
@@ -21,7 +21,7 @@ import { defineWorker, type Outcome } from '../../src/core/worker.ts'
 
 const maxButtonCount = 4
 /** The HA manager has a round every 10 s, unless HA is disarmed. */
-const haRoundsWithinMs = 30_000
+const haRoundsTimeoutMs = 30_000
 
 /**
  * Gives a person the lines that move guests off a dead node, for which Proxmox has no API, and checks which of them can start
@@ -33,7 +33,7 @@ export default defineWorker({
     target: z.string(),
     guests: z.array(z.object({ vmid: z.int(), kind: z.enum(['qemu', 'lxc']) })),
   }),
-  needs: [reads.cluster, reads.storages],
+  permissions: [readPermissions.cluster, readPermissions.storages],
   locks: ({ guests }) => guests.map(({ vmid }) => `guest:${vmid}`),
   text: {
     en: {
@@ -43,7 +43,7 @@ export default defineWorker({
         verify: 'Check the guests',
       },
       done: 'Guests moved from {node} to {target}: {movedCount} of {count}',
-      words: {
+      strings: {
         ready: 'To start it: {line}',
         readyForHa: 'To start it and have HA manage it again: {line}',
         template: 'template',
@@ -53,7 +53,7 @@ export default defineWorker({
         moved: '{guest} now belongs to {target}.',
         left: 'Not moved: {vmids}. To try again: node rescue {node}',
       },
-      refusals: {
+      errors: {
         'not-rescued': { says: 'No guest has arrived on {target} within 15 minutes.', hint: 'node rescue {node}' },
         'node-returned': { says: 'Node {node} is online again. Do not run the lines.', hint: 'node status {node}' },
       },
@@ -65,7 +65,7 @@ export default defineWorker({
         verify: 'Revisar los guests',
       },
       done: 'Guests que pasaron de {node} a {target}: {movedCount} de {count}',
-      words: {
+      strings: {
         ready: 'Para iniciar: {line}',
         readyForHa: 'Para iniciar y que HA vuelva a encargarse: {line}',
         template: 'plantilla',
@@ -75,7 +75,7 @@ export default defineWorker({
         moved: '{guest} ahora pertenece a {target}.',
         left: 'Sin mover: {vmids}. Para reintentar: node rescue {node}',
       },
-      refusals: {
+      errors: {
         'not-rescued': { says: 'Ningún guest llegó a {target} en 15 minutos.', hint: 'node rescue {node}' },
         'node-returned': {
           says: 'El nodo {node} está otra vez en línea. No ejecutes las líneas.',
@@ -85,7 +85,7 @@ export default defineWorker({
     },
   },
   async run(context) {
-    const { payload, proxmox, drills, step, until, say, signal } = context
+    const { payload, proxmox, drills, runStep, pollUntil, translate, signal } = context
     const { node, target, guests } = payload
 
     // A guest that HA is told to ignore stays in its manager's state until the next round, and would stay frozen there.
@@ -93,8 +93,8 @@ export default defineWorker({
       const { services } = await proxmox.managerStatus({ avoid: [node] })
       return guests.every((guest) => !(sidOf(guest) in services)) || undefined
     }
-    const unreadNodes = await step('check', async () => {
-      await until(hasHaReleasedGuests, { everyMs: 1000, withinMs: haRoundsWithinMs })
+    const unreadNodes = await runStep('check', async () => {
+      await pollUntil(hasHaReleasedGuests, { intervalMs: 1000, timeoutMs: haRoundsTimeoutMs })
       return refuseIfPowered(drills, [node])
     })
 
@@ -103,23 +103,23 @@ export default defineWorker({
       const current = await proxmox.resources({ avoid: [node] })
       moved = guests.filter(({ vmid }) => current.guests.some((guest) => guest.vmid === vmid && guest.node === target))
       if (moved.length === guests.length) return true
-      if (listRemainingNodes(current.nodes).includes(node)) throw new Refused('node-returned', { node })
+      if (listRemainingNodes(current.nodes).includes(node)) throw new UserError('node-returned', { node })
       return undefined
     }
-    const arrived = await step('wait', async () => {
+    const arrived = await runStep('wait', async () => {
       const lines = guests.map((guest) => moveConfigLine(guest, node, target))
       await askToPaste(
         context,
         target,
         lines,
-        () => until(haveAllMoved, pasteTimes),
+        () => pollUntil(haveAllMoved, pasteTimes),
         warnOfUnreadBmcs(unreadNodes, context.job.language),
       )
       return moved
     })
-    if (arrived.length === 0) throw new Refused('not-rescued', { node, target })
+    if (arrived.length === 0) throw new UserError('not-rescued', { node, target })
 
-    return step('verify', async () => {
+    return runStep('verify', async () => {
       const configuredGuests = await requestEach(arrived, async (guest) => ({
         guest,
         config: await proxmox.guestConfig({ ...guest, node: target }),
@@ -139,18 +139,20 @@ export default defineWorker({
           .join(', ')
 
         if (keys !== '') {
-          card.warnings.push(say('blocked', { guest: title, target, keys, line: moveConfigLine(guest, target, node) }))
+          card.warnings.push(
+            translate('blocked', { guest: title, target, keys, line: moveConfigLine(guest, target, node) }),
+          )
         } else if (blockers.length > 0) {
-          card.fields.push({ name: title, value: say('template') })
+          card.fields.push({ name: title, value: translate('template') })
         } else {
           const { text, line } = chooseStart(guest, ignoredSids)
-          card.fields.push({ name: title, value: say(text, { line }) })
-          if (card.actions.length < maxButtonCount) card.actions.push(commandButton(line, say('start', { name })))
+          card.fields.push({ name: title, value: translate(text, { line }) })
+          if (card.actions.length < maxButtonCount) card.actions.push(commandButton(line, translate('start', { name })))
         }
       }
 
       const leftVmids = guests.map(({ vmid }) => vmid).filter((vmid) => !arrived.some((guest) => guest.vmid === vmid))
-      if (leftVmids.length > 0) card.warnings.push(say('left', { node, vmids: leftVmids.join(', ') }))
+      if (leftVmids.length > 0) card.warnings.push(translate('left', { node, vmids: leftVmids.join(', ') }))
       return {
         ...card,
         verified: known(arrived),
@@ -158,7 +160,7 @@ export default defineWorker({
       }
     })
   },
-  async leftovers({ payload: { node, guests }, proxmox, say }) {
+  async leftovers({ payload: { node, guests }, proxmox, translate }) {
     const listed = (await proxmox.resources({ avoid: [node] })).guests
     const current = listed.filter((guest) => guests.some(({ vmid }) => vmid === guest.vmid))
     const moved = current.filter((guest) => guest.node !== node)
@@ -166,11 +168,11 @@ export default defineWorker({
 
     const ignoredSids = await readIgnoredSids(proxmox)
     return moved.map((guest) => {
-      const place = say('moved', { guest: guestTitle(guest), target: guest.node })
+      const place = translate('moved', { guest: guestTitle(guest), target: guest.node })
       if (guest.template) return place
 
       const { text, line } = chooseStart(guest, ignoredSids)
-      return `${place} ${say(text, { line })}`
+      return `${place} ${translate(text, { line })}`
     })
   },
 })

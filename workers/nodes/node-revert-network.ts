@@ -1,18 +1,18 @@
 import { z } from 'zod'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { confirmChange } from '../../src/core/evidence/confirm-change.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Discards the network changes of a node that are not applied yet. */
 export default defineWorker({
   payload: z.object({ node: z.string() }),
-  needs: [{ path: '/nodes/{node}', privileges: ['Sys.Modify'] }],
+  permissions: [{ path: '/nodes/{node}', privileges: ['Sys.Modify'] }],
   locks: ({ node }) => [`node:${node}`],
   text: {
     en: {
       steps: { revert: 'Discard the changes' },
       done: 'Pending network changes of {node} discarded',
-      refusals: {
+      errors: {
         'network-still-pending': {
           says: 'Proxmox accepted the request, but {node} still has pending network changes.',
           hint: 'node network {node}',
@@ -22,7 +22,7 @@ export default defineWorker({
     es: {
       steps: { revert: 'Descartar los cambios' },
       done: 'Cambios de red pendientes de {node} descartados',
-      refusals: {
+      errors: {
         'network-still-pending': {
           says: 'Proxmox aceptó la solicitud, pero {node} aún tiene cambios de red pendientes.',
           hint: 'node network {node}',
@@ -30,19 +30,19 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload: { node }, proxmox, change, step, until }) {
+  async run({ payload: { node }, proxmox, applyOnce, runStep, pollUntil }) {
     const isDone = async () => (await proxmox.hostNetwork(node)).changes === undefined
-    await change('revert', {
+    await applyOnce('revert', {
       call: `DELETE /nodes/${node}/network`,
       isDone,
       send: () => proxmox.revertNetwork(node),
     })
 
     const verified = await confirmChange(
-      { step, until },
+      { runStep, pollUntil },
       'revert',
       isDone,
-      new Refused('network-still-pending', { node }),
+      new UserError('network-still-pending', { node }),
     )
     return { verified, values: { node } }
   },

@@ -1,6 +1,6 @@
 import { z } from 'zod'
-import { Refused } from '../../src/core/errors.ts'
-import { reads } from '../../src/core/needs.ts'
+import { UserError } from '../../src/core/errors.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
@@ -15,8 +15,8 @@ export default defineWorker({
     /** Enterprise repositories, by their file and their position in it. */
     disable: z.array(z.object({ path: z.string(), index: z.number() })),
   }),
-  needs: [
-    reads.cluster,
+  permissions: [
+    readPermissions.cluster,
     { path: '/', privileges: ['Sys.Modify'] },
     { path: '/nodes/{node}', privileges: ['Sys.Modify'] },
   ],
@@ -30,7 +30,7 @@ export default defineWorker({
         check: 'Check the settings',
       },
       done: 'Settings of node {node} changed',
-      refusals: {
+      errors: {
         'node-not-saved': {
           says: 'Proxmox accepted the change of {what}, but {node} does not show it.',
           hint: 'node check {node}',
@@ -45,7 +45,7 @@ export default defineWorker({
         check: 'Comprobar los ajustes',
       },
       done: 'Ajustes del nodo {node} cambiados',
-      refusals: {
+      errors: {
         'node-not-saved': {
           says: 'Proxmox aceptó el cambio de {what}, pero {node} no lo muestra.',
           hint: 'node check {node}',
@@ -53,7 +53,7 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload, proxmox, change, step, drills, job }) {
+  async run({ payload, proxmox, applyOnce, runStep, drills, job }) {
     const { node, wakeonlan, repository, cephRepositories = [], disable } = payload
 
     const checks: { what: string; isDone(): Promise<boolean> }[] = []
@@ -61,7 +61,7 @@ export default defineWorker({
     if (wakeonlan) {
       const isDone = async () => (await proxmox.wakeAddress(node)) === wakeonlan
       checks.push({ what: 'wakeonlan', isDone })
-      await change('wake', {
+      await applyOnce('wake', {
         call: `PUT /nodes/${node}/config`,
         isDone,
         send: () => proxmox.setWakeAddress(node, wakeonlan),
@@ -74,7 +74,7 @@ export default defineWorker({
       const isDone = async () => (await proxmox.repositories(node)).some((entry) => entry.handle === handle && entry.on)
       const send = () => proxmox.addRepository(node, handle)
       checks.push({ what: handle, isDone })
-      await change('enable', { call: `PUT /nodes/${node}/apt/repositories`, isDone, send }, i + 1)
+      await applyOnce('enable', { call: `PUT /nodes/${node}/apt/repositories`, isDone, send }, i + 1)
     }
 
     for (const [i, { path, index }] of disable.entries()) {
@@ -82,12 +82,12 @@ export default defineWorker({
         !(await proxmox.enterpriseRepositories(node)).some((entry) => entry.path === path && entry.index === index)
       const send = () => proxmox.disableRepository(node, path, index)
       checks.push({ what: path, isDone })
-      await change('disable', { call: `POST /nodes/${node}/apt/repositories`, id: path, isDone, send }, i + 1)
+      await applyOnce('disable', { call: `POST /nodes/${node}/apt/repositories`, id: path, isDone, send }, i + 1)
     }
 
-    return step('check', async () => {
+    return runStep('check', async () => {
       for (const { what, isDone } of checks) {
-        if (!(await isDone())) throw new Refused('node-not-saved', { node, what })
+        if (!(await isDone())) throw new UserError('node-not-saved', { node, what })
       }
       return { verified: known(checks.map(({ what }) => what)), values: { node } }
     })

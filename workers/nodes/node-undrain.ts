@@ -3,10 +3,10 @@ import { sidOf, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { unmarked } from '../../src/cluster/ha/drain.ts'
 import { moveSchema } from '../../src/cluster/ha/planned-move.ts'
 import { failbackPlace, isDrained, readFailback, setFailback } from '../../src/cluster/nodes/maintenance/failback.ts'
-import { movedWithinMs, moveGuests, warnOfMovedGuests } from '../../src/cluster/nodes/maintenance/move-guests.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { moveGuests, moveTimeoutMs, warnOfMovedGuests } from '../../src/cluster/nodes/maintenance/move-guests.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { optionalField } from '../../src/core/message.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { expectMoves } from '../../src/features/incidents/separate-expected.ts'
@@ -18,8 +18,8 @@ export default defineWorker({
     failbacks: z.array(failbackPlace),
     moves: z.array(moveSchema.extend({ source: z.string() })).optional(),
   }),
-  needs: [
-    reads.cluster,
+  permissions: [
+    readPermissions.cluster,
     { path: '/', privileges: ['Sys.Console'] },
     { path: '/vms/{vmid}', privileges: ['VM.Migrate'] },
   ],
@@ -34,13 +34,13 @@ export default defineWorker({
         check: 'Check what has returned',
       },
       done: 'Node {node} is no longer drained',
-      words: {
+      strings: {
         returned: 'Migrated back',
         away: '{name} ({sid}) was not migrated back: {why}. To try again: vm migrate {guest} {node}',
         elsewhere: 'it is not on the node',
         left: 'Failback is still disabled for {id}',
       },
-      refusals: {
+      errors: {
         'comment-gone': {
           says: 'Somebody has changed the comment of {id} since the node was drained, so its failback was not changed.',
           hint: 'ha status',
@@ -56,13 +56,13 @@ export default defineWorker({
         check: 'Revisar qué volvió',
       },
       done: 'El nodo {node} ya no está vaciado',
-      words: {
+      strings: {
         returned: 'De vuelta',
         away: '{name} ({sid}) no volvió: {why}. Para reintentar: vm migrate {guest} {node}',
         elsewhere: 'no está en el nodo',
         left: 'El failback sigue desactivado para {id}',
       },
-      refusals: {
+      errors: {
         'comment-gone': {
           says: 'Alguien cambió el comentario de {id} después de vaciar el nodo, así que no se cambió su failback.',
           hint: 'ha status',
@@ -71,9 +71,9 @@ export default defineWorker({
     },
   },
   async run(context) {
-    const { proxmox, job, drains, change, step, say, expectChanges } = context
+    const { proxmox, job, drains, applyOnce, runStep, translate, expectChanges } = context
     const { node, failbacks, moves = [] } = context.payload
-    await expectChanges(expectMoves(moves.map(({ sid }) => sid)), { forMs: movedWithinMs })
+    await expectChanges(expectMoves(moves.map(({ sid }) => sid)), { forMs: moveTimeoutMs })
 
     for (const [i, place] of failbacks.entries()) {
       const { what, id } = place
@@ -86,16 +86,16 @@ export default defineWorker({
         },
         async send() {
           const comment = unmarked((await readFailback(proxmox, place)).comment, node)
-          if (comment === undefined) throw new Refused('comment-gone', { id })
+          if (comment === undefined) throw new UserError('comment-gone', { id })
           await setFailback(proxmox, place, { isOn: true, comment })
         },
       }
-      await change('restore', enable, i + 1)
+      await applyOnce('restore', enable, i + 1)
     }
 
     const failures = await moveGuests(context, moves)
 
-    return step('check', async () => {
+    return runStep('check', async () => {
       const presentSids = (await proxmox.resources()).guests.filter((guest) => guest.node === node).map(sidOf)
       await drains.delete(job.cluster, node)
 
@@ -103,23 +103,29 @@ export default defineWorker({
       const warnings = moves
         .filter(({ sid }) => !presentSids.includes(sid))
         .map(({ name, sid }) =>
-          say('away', { name, sid, node, guest: vmidOfSid(sid), why: failures.get(sid) ?? say('elsewhere') }),
+          translate('away', {
+            name,
+            sid,
+            node,
+            guest: vmidOfSid(sid),
+            why: failures.get(sid) ?? translate('elsewhere'),
+          }),
         )
       warnings.push(...(await warnOfMovedGuests(context, returned)))
       for (const place of failbacks) {
-        if (!(await readFailback(proxmox, place)).isOn) warnings.push(say('left', { id: place.id }))
+        if (!(await readFailback(proxmox, place)).isOn) warnings.push(translate('left', { id: place.id }))
       }
 
       return {
         verified: known(returned.map(({ sid }) => sid)),
         values: { node },
-        fields: optionalField(say('returned'), returned.map(({ name }) => name).join(', ')),
+        fields: optionalField(translate('returned'), returned.map(({ name }) => name).join(', ')),
         warnings,
       }
     })
   },
-  async leftovers({ payload: { node, failbacks }, proxmox, say }) {
+  async leftovers({ payload: { node, failbacks }, proxmox, translate }) {
     const areDrained = await Promise.all(failbacks.map((place) => isDrained(proxmox, place, node)))
-    return failbacks.filter((_, i) => areDrained[i]).map(({ id }) => say('left', { id }))
+    return failbacks.filter((_, i) => areDrained[i]).map(({ id }) => translate('left', { id }))
   },
 })

@@ -1,7 +1,7 @@
 import { cleanUpNoout, listNooutLeftovers } from '../../src/cluster/ceph/noout.ts'
 import { sidOf } from '../../src/cluster/guests/ha-state.ts'
 import { describePresence, findOpenCommand, listWorkersForAbsentNode } from '../../src/cluster/hosts/node-presence.ts'
-import { terminalNeed } from '../../src/cluster/hosts/packages/install-packages.ts'
+import { terminalPermission } from '../../src/cluster/hosts/packages/install-packages.ts'
 import { asDetail } from '../../src/core/cards/marks.ts'
 import { isWorking } from '../../src/core/evidence/guest-condition.ts'
 import { hasLeftCluster } from '../../src/core/evidence/node-liveness.ts'
@@ -25,11 +25,11 @@ const maxTableRows = 20
  */
 const update: Worker<typeof updateOrder, typeof updateTexts.en> = defineWorker({
   payload: updateOrder,
-  needs: [
-    ...[drain, power, undrain].flatMap(({ needs = [] }) => needs),
+  permissions: [
+    ...[drain, power, undrain].flatMap(({ permissions = [] }) => permissions),
     { path: '/nodes/{node}', privileges: ['Sys.Modify'] },
     { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] },
-    terminalNeed,
+    terminalPermission,
   ],
   needsRoot: ({ usesRoot }) => usesRoot,
   needsPerson: ({ usesRoot }) => !usesRoot,
@@ -38,7 +38,7 @@ const update: Worker<typeof updateOrder, typeof updateTexts.en> = defineWorker({
   sharesLocksWith: listWorkersForAbsentNode,
   text: updateTexts,
   async run(context) {
-    const { payload, shows, say } = context
+    const { payload, addCardFields, translate } = context
 
     // All nodes are read first, so that a broken repository does not leave the cluster with mixed versions.
     const pending: NodeWork[] = []
@@ -46,16 +46,18 @@ const update: Worker<typeof updateOrder, typeof updateTexts.en> = defineWorker({
       const work = await findWork(context, node, i + 1)
       const hasWork = work.packages.length > 0 || work.needsReboot || work.wasDrained
       if (hasWork) pending.push(work)
-      const value = say(hasWork ? 'notStarted' : 'upToDate', { count: work.packages.length })
-      await shows([{ name: node, value, tone: hasWork ? 'off' : 'good' }])
+      const value = translate(hasWork ? 'notStarted' : 'upToDate', { count: work.packages.length })
+      await addCardFields([{ name: node, value, tone: hasWork ? 'off' : 'good' }])
     }
 
     const results: NodeResult[] = []
     // This takes the place of the plan's list of steps: each node's own line now says where it stands.
     const showProgress = (): Promise<void> => {
       const value =
-        pending.length === 0 ? say('upToDate') : say('nodesDone', { done: results.length, count: pending.length })
-      return shows([asDetail({ name: say('nodeByNode'), value })])
+        pending.length === 0
+          ? translate('upToDate')
+          : translate('nodesDone', { done: results.length, count: pending.length })
+      return addCardFields([asDetail({ name: translate('nodeByNode'), value })])
     }
 
     await showProgress()
@@ -66,7 +68,7 @@ const update: Worker<typeof updateOrder, typeof updateTexts.en> = defineWorker({
     return { ...summarize(context, results), verified: known({ pending, results }) }
   },
   cleanUp: cleanUpNoout,
-  async leftovers({ payload, job, proxmox, results, say }) {
+  async leftovers({ payload, job, proxmox, results, translate }) {
     const rebootingNode = findOpenCommand(results)?.node
     const { nodes, guests } = await withCurrentGuests(proxmox)
       .resources()
@@ -77,7 +79,7 @@ const update: Worker<typeof updateOrder, typeof updateTexts.en> = defineWorker({
       })
 
     const offline = nodes.filter((member) => hasLeftCluster(member) && member.name !== rebootingNode)
-    const nodeLines = offline.map(({ name }) => say('leftOffline', { node: name }))
+    const nodeLines = offline.map(({ name }) => translate('leftOffline', { node: name }))
     if (rebootingNode !== undefined)
       nodeLines.unshift(await describePresence(proxmox, rebootingNode, results, job.language))
 
@@ -88,10 +90,10 @@ const update: Worker<typeof updateOrder, typeof updateTexts.en> = defineWorker({
     const stopped = guests.filter((guest) => payload.stayingSids.includes(sidOf(guest)) && !isWorking(guest))
     return [
       ...nodeLines,
-      ...drained.map((node) => say('leftDrained', { node })),
-      ...stopped.map(({ name, vmid }) => say('leftStopped', { name, vmid })),
+      ...drained.map((node) => translate('leftDrained', { node })),
+      ...stopped.map(({ name, vmid }) => translate('leftStopped', { name, vmid })),
       ...(await listNooutLeftovers(proxmox, results, job.language)),
-      say('leftToDo', { retryLine: payload.retryLine }),
+      translate('leftToDo', { retryLine: payload.retryLine }),
     ]
   },
 })
@@ -101,22 +103,22 @@ export default update
 async function updateNode(context: UpdateContext, work: NodeWork): Promise<NodeResult> {
   try {
     const nodeUpdate = new NodeUpdate(context, { update, drain, power, undrain }, work)
-    const result = await context.step('verify', () => nodeUpdate.run(), context.payload.nodes.indexOf(work.node) + 1)
-    await context.shows([
+    const result = await context.runStep('verify', () => nodeUpdate.run(), context.payload.nodes.indexOf(work.node) + 1)
+    await context.addCardFields([
       { name: work.node, value: result.summary, tone: result.warnings.length > 0 ? 'warning' : 'good' },
     ])
     return result
   } catch (error) {
-    await context.shows([{ name: work.node, value: context.say('stopped'), tone: 'bad' }])
+    await context.addCardFields([{ name: work.node, value: context.translate('stopped'), tone: 'bad' }])
     throw error
   }
 }
 
-function summarize({ say }: UpdateContext, results: readonly NodeResult[]): Omit<Outcome, 'verified'> {
-  if (results.length === 0) return { values: { result: say('nothingToDo') } }
+function summarize({ translate }: UpdateContext, results: readonly NodeResult[]): Omit<Outcome, 'verified'> {
+  if (results.length === 0) return { values: { result: translate('nothingToDo') } }
 
   const outcome = {
-    values: { result: say('updated', { count: results.length }) },
+    values: { result: translate('updated', { count: results.length }) },
     warnings: results.flatMap(({ warnings }) => warnings),
   }
 
@@ -128,9 +130,9 @@ function summarize({ say }: UpdateContext, results: readonly NodeResult[]): Omit
     .slice(0, maxTableRows)
     .map(({ name, sid, downtimeMs }) => [
       `${name} (${sid})`,
-      downtimeMs === 'unknown' ? say('unknown') : formatDowntime(downtimeMs),
+      downtimeMs === 'unknown' ? translate('unknown') : formatDowntime(downtimeMs),
     ])
   if (downtimes.length > rows.length)
-    rows.push([say('moreGuests', { count: downtimes.length - rows.length }), say('notLonger')])
-  return { ...outcome, table: { columns: [say('guest'), say('downtime')], rows } }
+    rows.push([translate('moreGuests', { count: downtimes.length - rows.length }), translate('notLonger')])
+  return { ...outcome, table: { columns: [translate('guest'), translate('downtime')], rows } }
 }

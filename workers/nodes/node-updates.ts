@@ -12,13 +12,13 @@ export default defineWorker({
     /** Nodes that were offline. */
     skipped: z.array(z.string()).optional(),
   }),
-  needs: [{ path: '/nodes/{node}', privileges: ['Sys.Modify'] }],
+  permissions: [{ path: '/nodes/{node}', privileges: ['Sys.Modify'] }],
   locks: ({ nodes }) => nodes.map((node) => `apt:${node}`),
   text: {
     en: {
       steps: { refresh: 'Refresh the package lists', list: 'List the updates' },
       done: 'Updates available: {count}',
-      words: {
+      strings: {
         unknown: 'unknown',
         atLeast: 'at least {updates}',
         skipped: '{node} is not online and was not checked.',
@@ -33,7 +33,7 @@ export default defineWorker({
     es: {
       steps: { refresh: 'Actualizar las listas de paquetes', list: 'Listar las actualizaciones' },
       done: 'Actualizaciones disponibles: {count}',
-      words: {
+      strings: {
         unknown: 'no se sabe',
         atLeast: 'al menos {updates}',
         skipped: '{node} no está en línea y no se revisó.',
@@ -48,40 +48,43 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload: { nodes, skipped = [] }, proxmox, step, effect, follow, say }) {
+  async run({ payload: { nodes, skipped = [] }, proxmox, runStep, startTaskOnce, waitForTask, translate }) {
     const failures = new Map<string, string>()
     for (const [i, node] of nodes.entries()) {
-      const aptError = await refreshPackageLists({ proxmox, effect, follow }, node, i + 1)
+      const aptError = await refreshPackageLists({ proxmox, startTaskOnce, waitForTask }, node, i + 1)
       if (aptError !== undefined) failures.set(node, aptError)
     }
 
-    return step('list', async () => {
+    return runStep('list', async () => {
       const lists = await Promise.all(nodes.map((node) => proxmox.updates(node)))
       const fields = nodes.map((name, i) => {
         const list = lists[i] ?? []
-        if (!failures.has(name)) return { name, value: describeUpdates(list, say) }
+        if (!failures.has(name)) return { name, value: describeUpdates(list, translate) }
         return {
           name,
-          value: list.length === 0 ? say('unknown') : say('atLeast', { updates: describeUpdates(list, say) }),
+          value:
+            list.length === 0
+              ? translate('unknown')
+              : translate('atLeast', { updates: describeUpdates(list, translate) }),
         }
       })
 
       const warnings = [
-        ...[...failures].map(([node, reason]) => say('failed', { node, reason })),
-        ...skipped.map((node) => say('skipped', { node })),
+        ...[...failures].map(([node, reason]) => translate('failed', { node, reason })),
+        ...skipped.map((node) => translate('skipped', { node })),
       ]
       for (const [i, node] of nodes.entries()) {
         const kernel = lists[i]?.some(({ name }) => /^(?:proxmox|pve)-kernel-\d/.test(name))
-        if (kernel) warnings.push(say('kernel', { node }))
+        if (kernel) warnings.push(translate('kernel', { node }))
       }
       const managers = new Set(lists.map((list) => list.find(({ name }) => name === 'pve-manager')?.to ?? ''))
-      if (managers.size > 1 && failures.size === 0) warnings.push(say('unequal'))
+      if (managers.size > 1 && failures.size === 0) warnings.push(translate('unequal'))
 
       const count = lists.reduce((sum, { length }) => sum + length, 0)
       if (failures.size + skipped.length === 0) return { verified: known(count), values: { count }, fields, warnings }
       return {
         verified: known(count),
-        values: { count: count === 0 ? say('unknown') : say('atLeast', { updates: count }) },
+        values: { count: count === 0 ? translate('unknown') : translate('atLeast', { updates: count }) },
         fields,
         warnings,
       }
@@ -92,13 +95,13 @@ export default defineWorker({
 /** Proxmox packages first, then the others. */
 function describeUpdates(
   list: readonly { name: string; from?: string; to: string; origin?: string }[],
-  say: (key: 'none' | 'some' | 'more', values?: Record<string, string | number>) => string,
+  translate: (key: 'none' | 'some' | 'more', values?: Record<string, string | number>) => string,
 ): string {
-  if (list.length === 0) return say('none')
+  if (list.length === 0) return translate('none')
   const sorted = [...list].sort((a, b) => Number(b.origin === 'Proxmox') - Number(a.origin === 'Proxmox'))
   const names = sorted.slice(0, shownAtMost).map(({ name, from, to }) => `${name} ${from ?? ''} → ${to}`)
 
   const hiddenCount = list.length - names.length
-  if (hiddenCount > 0) names.push(say('more', { count: hiddenCount }))
-  return say('some', { count: list.length, names: names.join(', ') })
+  if (hiddenCount > 0) names.push(translate('more', { count: hiddenCount }))
+  return translate('some', { count: list.length, names: names.join(', ') })
 }

@@ -1,13 +1,13 @@
 import { z } from 'zod'
 import { lacksApi, readNodeState } from '../../src/cluster/hosts/node-state.ts'
 import { hasPowerDevice, switchOnByDevice } from '../../src/cluster/nodes/power-device.ts'
-import { Refused } from '../../src/core/errors.ts'
-import { reads } from '../../src/core/needs.ts'
+import { UserError } from '../../src/core/errors.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Servers need minutes to boot. */
-const backWithinMs = 900_000
+const returnTimeoutMs = 900_000
 
 /**
  * Powers on a node by its power device or by Wake-on-LAN, and waits until it is back in the cluster. Sending the
@@ -19,19 +19,19 @@ export default defineWorker({
     /** No node answered when it was ordered, so this one may be the first. */
     isClusterSilent: z.boolean().optional(),
   }),
-  needs: [reads.cluster, { path: '/nodes/{node}', privileges: ['Sys.PowerMgmt'] }],
+  permissions: [readPermissions.cluster, { path: '/nodes/{node}', privileges: ['Sys.PowerMgmt'] }],
   locks: ({ node }) => [`node:${node}`],
   text: {
     en: {
       steps: { send: 'Power it on', back: 'Wait until it is back in the cluster' },
       done: '{node} is online: {votes} of {expected} votes',
-      words: {
+      strings: {
         byLab: '{node} has no address for it, so the simulator switched it on.',
         wasOn: '{node} already had power. Unless it is booting, check its network and its console.',
         noQuorum: 'The cluster has no quorum yet. See: quorum',
         left: '{node} is still offline',
       },
-      refusals: {
+      errors: {
         'no-wake-address': {
           says: 'Proxmox has no Wake-on-LAN address for {node}. Power it on with its power button or its BMC.',
           hint: 'When it is back, add the address for next time: node set {node} wakeonlan:MAC',
@@ -49,13 +49,13 @@ export default defineWorker({
     es: {
       steps: { send: 'Encenderlo', back: 'Esperar a que vuelva al clúster' },
       done: '{node} está en línea: {votes} de {expected} votos',
-      words: {
+      strings: {
         byLab: '{node} no tiene una dirección configurada, así que lo encendió el simulador.',
         wasOn: '{node} ya tenía energía. Si no está arrancando, revisa su red y su consola.',
         noQuorum: 'El clúster todavía no tiene quórum. Mira: quorum',
         left: '{node} sigue fuera de línea',
       },
-      refusals: {
+      errors: {
         'no-wake-address': {
           says: 'Proxmox no tiene la dirección de Wake-on-LAN de {node}. Enciéndelo con su botón o su BMC.',
           hint: 'Cuando vuelva, agrega la dirección para la próxima vez: node set {node} wakeonlan:MAC',
@@ -71,52 +71,62 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload: { node, isClusterSilent = false }, proxmox, drills, change, step, until, shows, say, words }) {
-    const means = drills.means(node)
-    const hasDevice = hasPowerDevice(means)
+  async run({
+    payload: { node, isClusterSilent = false },
+    proxmox,
+    drills,
+    applyOnce,
+    runStep,
+    pollUntil,
+    addCardFields,
+    translate,
+    strings,
+  }) {
+    const powerControl = drills.powerControl(node)
+    const hasDevice = hasPowerDevice(powerControl)
     const readState = () => readNodeState(proxmox, node, { isAlone: isClusterSilent })
 
-    if (means.restore === 'redfish') {
-      const powerState = await step('send', () => drills.readPower(node), 2)
-      if (powerState === 'on') await shows([{ name: 'BMC', value: say('wasOn', { node }) }])
+    if (powerControl.restore === 'redfish') {
+      const powerState = await runStep('send', () => drills.readPower(node), 2)
+      if (powerState === 'on') await addCardFields([{ name: 'BMC', value: translate('wasOn', { node }) }])
     }
 
-    await change('send', {
+    await applyOnce('send', {
       call: hasDevice ? `power ${node} on` : `POST /nodes/${node}/wakeonlan`,
       id: node,
       isDone: async () => (await readState()).online,
       async send() {
-        if (hasDevice) return switchOnByDevice({ drills, words }, node)
+        if (hasDevice) return switchOnByDevice({ drills, strings }, node)
 
         await proxmox.wakeHost(node, { avoid: [node] }).catch(async (error: unknown) => {
           if (!/no wake on lan mac/i.test(String(error))) throw error
-          if (means.restore !== 'lab') throw new Refused('no-wake-address', { node })
+          if (powerControl.restore !== 'lab') throw new UserError('no-wake-address', { node })
           // A simulated node has no shell in which a student could add the address.
           await drills.power(node, 'on')
-          await shows([{ name: 'Wake-on-LAN', value: say('byLab', { node }) }])
+          await addCardFields([{ name: 'Wake-on-LAN', value: translate('byLab', { node }) }])
         })
       },
-      showsWithinMs: 1000,
+      appearTimeoutMs: 1000,
     })
 
-    return step('back', async () => {
+    return runStep('back', async () => {
       const findOnlineState = async () => {
         const state = await readState()
         // One node may be too few for quorum. Then it is back once another member sees it, if there is one.
         return state.online && (state.quorate || state.seenBy !== node || isClusterSilent) ? state : undefined
       }
 
-      const onlineState = await until(findOnlineState, { everyMs: 2000, withinMs: backWithinMs })
-      if (!onlineState && lacksApi(await readState())) throw new Refused('node-without-api', { node })
-      if (!onlineState) throw new Refused('not-woken', { node })
+      const onlineState = await pollUntil(findOnlineState, { intervalMs: 2000, timeoutMs: returnTimeoutMs })
+      if (!onlineState && lacksApi(await readState())) throw new UserError('node-without-api', { node })
+      if (!onlineState) throw new UserError('not-woken', { node })
       return {
         verified: known(onlineState.liveness),
         values: { node, votes: onlineState.votes, expected: onlineState.expected },
-        warnings: onlineState.quorate ? [] : [say('noQuorum')],
+        warnings: onlineState.quorate ? [] : [translate('noQuorum')],
       }
     })
   },
-  async leftovers({ payload: { node }, proxmox, say }) {
-    return (await readNodeState(proxmox, node)).online ? [] : [say('left', { node })]
+  async leftovers({ payload: { node }, proxmox, translate }) {
+    return (await readNodeState(proxmox, node)).online ? [] : [translate('left', { node })]
   },
 })

@@ -4,8 +4,8 @@ import { inspectLun } from '../../src/cluster/storage/lun.ts'
 import { storageTypes } from '../../src/cluster/storage/storage-params.ts'
 import { checkEveryNode } from '../../src/cluster/storage/storage-reach.ts'
 import { findMissingShare, refuseMissing } from '../../src/cluster/storage/storage-scans.ts'
-import { Refused } from '../../src/core/errors.ts'
-import { reads } from '../../src/core/needs.ts'
+import { UserError } from '../../src/core/errors.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { known } from '../../src/core/observed.ts'
 import type { ProxmoxWriterPort } from '../../src/core/ports.ts'
 import type { Secret } from '../../src/core/secret.ts'
@@ -26,7 +26,11 @@ export default defineWorker({
     lun: z.object({ volid: z.string(), size: z.number().optional(), holds: z.enum(['ours', 'unproved']) }).optional(),
     node: z.string(),
   }),
-  needs: [reads.storages, reads.cluster, { path: '/storage', privileges: ['Datastore.Allocate'] }],
+  permissions: [
+    readPermissions.storages,
+    readPermissions.cluster,
+    { path: '/storage', privileges: ['Datastore.Allocate'] },
+  ],
   needsPerson: ({ secret }) => secret !== undefined,
   locks: () => ['storage'],
   text: {
@@ -38,11 +42,11 @@ export default defineWorker({
         reach: 'Check every node',
       },
       done: 'Storage {id} added: {nodes}',
-      words: {
+      strings: {
         password: 'the password of {who} for storage {id}',
         keyring: 'the Ceph key of {who} for storage {id} (only the key)',
       },
-      refusals: {
+      errors: {
         'lun-changed': {
           says: 'The LUN {base} ({size}) has changed since this job was planned. Nothing was changed.',
           hint: 'storage contents',
@@ -57,11 +61,11 @@ export default defineWorker({
         reach: 'Revisar todos los nodos',
       },
       done: 'Almacenamiento {id} agregado: {nodes}',
-      words: {
+      strings: {
         password: 'la contraseña de {who} para el almacenamiento {id}',
         keyring: 'la clave de Ceph de {who} para el almacenamiento {id} (solo la clave)',
       },
-      refusals: {
+      errors: {
         'lun-changed': {
           says: 'La LUN {base} ({size}) cambió después de planificar este trabajo. No se cambió nada.',
           hint: 'storage contents',
@@ -69,19 +73,19 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload, proxmox, step, secret, change, until, words, say }) {
+  async run({ payload, proxmox, runStep, secret, applyOnce, pollUntil, strings, translate }) {
     const { id, params, lun, node, secret: purpose } = payload
     const isThere = () => isStorageThere(proxmox, payload)
     const wasThere = await isThere()
-    if (!wasThere) await step('look', () => refuseMissing(proxmox, payload))
+    if (!wasThere) await runStep('look', () => refuseMissing(proxmox, payload))
 
     const user = String(params.username ?? params['fs-name'] ?? 'admin')
     const secretValue =
       purpose === undefined || wasThere
         ? undefined
-        : await secret('secret', { purpose: `storage-${purpose}`, label: say(purpose, { who: user, id }) })
+        : await secret('secret', { purpose: `storage-${purpose}`, label: translate(purpose, { who: user, id }) })
 
-    await change('add', {
+    await applyOnce('add', {
       call: 'POST /storage',
       id,
       isDone: isThere,
@@ -94,8 +98,8 @@ export default defineWorker({
       },
     })
 
-    return step('reach', async () => {
-      const { summary, fields, warnings } = await checkEveryNode(id, { proxmox, words, until })
+    return runStep('reach', async () => {
+      const { summary, fields, warnings } = await checkEveryNode(id, { proxmox, strings, pollUntil })
       return { verified: known(summary), values: { id, nodes: summary }, fields, warnings }
     })
   },
@@ -115,13 +119,13 @@ async function refuseChangedLun(proxmox: ProxmoxWriterPort, { id, lun, vg, node 
 
   const wasVisible = lun.size !== undefined
   if (wasVisible) {
-    if (current.holds !== lun.holds || current.size !== lun.size) throw new Refused('lun-changed', values)
+    if (current.holds !== lun.holds || current.size !== lun.size) throw new UserError('lun-changed', values)
     return
   }
 
   const wipesWithoutConsent = current.holds === 'unproved' && lun.holds !== 'unproved'
   if (wipesWithoutConsent) {
-    throw new Refused('lun-not-proved', { ...values, line: `storage add ${id} type:lvm vg:${vg} base:${lun.volid}` })
+    throw new UserError('lun-not-proved', { ...values, line: `storage add ${id} type:lvm vg:${vg} base:${lun.volid}` })
   }
 }
 

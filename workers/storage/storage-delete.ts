@@ -2,8 +2,8 @@ import { z } from 'zod'
 import { lockGuest } from '../../src/cluster/guests/guest-job.ts'
 import { refuseUsedVolume } from '../../src/cluster/guests/storage-users.ts'
 import { findVolume } from '../../src/cluster/storage/volumes.ts'
-import { Refused } from '../../src/core/errors.ts'
-import { reads } from '../../src/core/needs.ts'
+import { UserError } from '../../src/core/errors.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
@@ -18,7 +18,7 @@ export default defineWorker({
     isDisk: z.boolean(),
     unprotect: z.boolean().optional(),
   }),
-  needs: [reads.storages, { path: '/storage/{storage}', privileges: ['Datastore.Allocate'] }],
+  permissions: [readPermissions.storages, { path: '/storage/{storage}', privileges: ['Datastore.Allocate'] }],
   // One at a time: the Proxmox task names only the storage and the guest, not the volume.
   locks: ({ storage, vmid }) => [`volumes:${storage}`, ...lockGuest({ vmid })],
   text: {
@@ -30,8 +30,8 @@ export default defineWorker({
         check: 'Verify the result',
       },
       done: '{volid} deleted',
-      words: { left: '{volid} still exists' },
-      refusals: {
+      strings: { left: '{volid} still exists' },
+      errors: {
         'volume-still-there': {
           says: 'Proxmox reported no error, but {volid} still exists.',
           hint: 'storage contents {storage}',
@@ -46,8 +46,8 @@ export default defineWorker({
         check: 'Verificar el resultado',
       },
       done: '{volid} borrado',
-      words: { left: '{volid} todavía existe' },
-      refusals: {
+      strings: { left: '{volid} todavía existe' },
+      errors: {
         'volume-still-there': {
           says: 'Proxmox no informó ningún error, pero {volid} todavía existe.',
           hint: 'storage contents {storage}',
@@ -55,12 +55,12 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload, proxmox, step, change, effect, follow }) {
+  async run({ payload, proxmox, runStep, applyOnce, startTaskOnce, waitForTask }) {
     const { node, storage, volid, vmid, isDisk } = payload
-    await step('users', () => refuseUsedVolume(proxmox, { volid, vmid: isDisk ? vmid : undefined }))
+    await runStep('users', () => refuseUsedVolume(proxmox, { volid, vmid: isDisk ? vmid : undefined }))
 
     if (payload.unprotect) {
-      await change('unprotect', {
+      await applyOnce('unprotect', {
         call: `PUT /nodes/${node}/storage/${storage}/content`,
         id: volid,
         isDone: async () => !(await findVolume(proxmox, node, volid))?.protected,
@@ -68,20 +68,20 @@ export default defineWorker({
       })
     }
 
-    const upid = await effect('delete', {
+    const upid = await startTaskOnce('delete', {
       node,
       types: ['imgdel'],
       id: vmid === undefined ? storage : `${vmid}@${storage}`,
       send: () => proxmox.deleteVolume(node, volid),
     })
-    await follow('delete', upid)
+    await waitForTask('delete', upid)
 
-    return step('check', async () => {
+    return runStep('check', async () => {
       const isListed = (await findVolume(proxmox, node, volid)) !== undefined
-      if (isListed) throw new Refused('volume-still-there', { volid, storage })
+      if (isListed) throw new UserError('volume-still-there', { volid, storage })
       return { verified: known({ isListed }), values: { volid } }
     })
   },
-  leftovers: async ({ payload: { node, volid }, proxmox, say }) =>
-    (await findVolume(proxmox, node, volid)) ? [say('left', { volid })] : [],
+  leftovers: async ({ payload: { node, volid }, proxmox, translate }) =>
+    (await findVolume(proxmox, node, volid)) ? [translate('left', { volid })] : [],
 })

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { findVolume } from '../../src/cluster/storage/volumes.ts'
-import { Refused } from '../../src/core/errors.ts'
-import { reads } from '../../src/core/needs.ts'
+import { UserError } from '../../src/core/errors.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { known } from '../../src/core/observed.ts'
 import { formatSize } from '../../src/core/values/args.ts'
 import { defineWorker, type Leftover, type Outcome, type TaskEffect } from '../../src/core/worker.ts'
@@ -50,8 +50,8 @@ export async function describeLeftFile(
 /** Lets a node download a file. The URL is checked first, since Proxmox would save a web page as an ISO image. */
 export default defineWorker({
   payload: Download,
-  needs: [
-    reads.storages,
+  permissions: [
+    readPermissions.storages,
     { path: '/storage/{storage}', privileges: ['Datastore.AllocateTemplate'] },
     { path: '/nodes/{node}', privileges: ['Sys.AccessNetwork'], since: 8 },
   ],
@@ -60,11 +60,11 @@ export default defineWorker({
     en: {
       steps: { look: 'Check the URL', fetch: 'Download', check: 'Verify the file' },
       done: '{volid} downloaded ({size})',
-      words: {
+      strings: {
         verified: 'Checksum verified',
         unverified: 'The file was not verified: no checksum was given.',
       },
-      refusals: {
+      errors: {
         'is-html': {
           says: 'The URL is a web page ({mime}), not a file.',
           hint: 'Copy the URL of the download link on that page, then: storage download URL',
@@ -78,11 +78,11 @@ export default defineWorker({
     es: {
       steps: { look: 'Revisar la URL', fetch: 'Descargar', check: 'Verificar el archivo' },
       done: '{volid} descargado ({size})',
-      words: {
+      strings: {
         verified: 'Suma de verificación correcta',
         unverified: 'El archivo no se verificó: no se dio una suma de verificación.',
       },
-      refusals: {
+      errors: {
         'is-html': {
           says: 'La URL es una página web ({mime}), no un archivo.',
           hint: 'Copia la URL del enlace de descarga de esa página, y luego: storage download URL',
@@ -94,37 +94,37 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload, proxmox, step, effect, follow, shows, words, say }) {
+  async run({ payload, proxmox, runStep, startTaskOnce, waitForTask, addCardFields, strings, translate }) {
     const { node, storage, content, name, checksum, from } = payload
     const volid = `${storage}:${content}/${name}`
 
-    await step('look', async () => {
+    await runStep('look', async () => {
       if (!('url' in from)) return
       const { mime, size } = await proxmox.urlFacts(node, from.url)
-      if (mime !== undefined && /^(text\/html|application\/xhtml)/i.test(mime)) throw new Refused('is-html', { mime })
+      if (mime !== undefined && /^(text\/html|application\/xhtml)/i.test(mime)) throw new UserError('is-html', { mime })
       if (size === undefined) return
-      await shows([{ name: words.labels.size, value: formatSize(size) }])
+      await addCardFields([{ name: strings.labels.size, value: formatSize(size) }])
 
       const { storages } = await proxmox.resources()
       const target = storages.find((entry) => entry.storage === storage && entry.node === node)
       const freeBytes = target?.total === undefined ? undefined : target.total - (target.used ?? 0)
       if (freeBytes !== undefined && freeBytes < size) {
-        throw new Refused('too-big', { size: formatSize(size), free: formatSize(freeBytes), storage })
+        throw new UserError('too-big', { size: formatSize(size), free: formatSize(freeBytes), storage })
       }
     })
 
-    const upid = await effect('fetch', downloadEffect(proxmox, payload))
-    await follow('fetch', upid)
+    const upid = await startTaskOnce('fetch', downloadEffect(proxmox, payload))
+    await waitForTask('fetch', upid)
 
-    return step('check', async () => {
+    return runStep('check', async () => {
       const found = await findVolume(proxmox, node, volid)
-      if (!found) throw new Refused('not-there-after', { what: volid })
+      if (!found) throw new UserError('not-there-after', { what: volid })
 
       const outcome: Outcome = { verified: known(found.size), values: { volid, size: formatSize(found.size) } }
-      if (checksum) outcome.fields = [{ name: say('verified'), value: checksum.algorithm }]
+      if (checksum) outcome.fields = [{ name: translate('verified'), value: checksum.algorithm }]
       // Proxmox verifies a template by the checksum in its own list.
       const isVerified = checksum !== undefined || 'template' in from
-      outcome.warnings = isVerified ? [] : [say('unverified')]
+      outcome.warnings = isVerified ? [] : [translate('unverified')]
       return outcome
     })
   },

@@ -1,9 +1,9 @@
 import { z } from 'zod'
 import { refuseUsedStorage } from '../../src/cluster/guests/storage-users.ts'
 import { isStorageThere } from '../../src/cluster/storage/find-storage.ts'
-import { Refused } from '../../src/core/errors.ts'
+import { UserError } from '../../src/core/errors.ts'
 import { confirmChange } from '../../src/core/evidence/confirm-change.ts'
-import { reads } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Removes a storage, if it is still as it was when the job was planned and no guest uses it. */
@@ -14,45 +14,45 @@ export default defineWorker({
     /** Its settings when the job was planned. A job of format 1 knows only the type. */
     params: z.record(z.string(), z.union([z.string(), z.boolean()])).optional(),
   }),
-  needs: [reads.storages, { path: '/storage', privileges: ['Datastore.Allocate'] }],
+  permissions: [readPermissions.storages, { path: '/storage', privileges: ['Datastore.Allocate'] }],
   locks: () => ['storage'],
   text: {
     en: {
       steps: { remove: 'Remove it' },
       done: 'Storage {id} removed from the cluster',
-      refusals: {
+      errors: {
         'storage-still-there': {
           says: 'Proxmox accepted the request, but still lists the storage {id}.',
           hint: 'storage list',
         },
       },
-      words: { left: 'Storage {id} still exists in storage.cfg' },
+      strings: { left: 'Storage {id} still exists in storage.cfg' },
     },
     es: {
       steps: { remove: 'Quitarlo' },
       done: 'Almacenamiento {id} quitado del clúster',
-      refusals: {
+      errors: {
         'storage-still-there': {
           says: 'Proxmox aceptó la solicitud, pero aún muestra el almacenamiento {id}.',
           hint: 'storage list',
         },
       },
-      words: { left: 'El almacenamiento {id} todavía existe en storage.cfg' },
+      strings: { left: 'El almacenamiento {id} todavía existe en storage.cfg' },
     },
   },
-  async run({ payload, proxmox, change, step, until }) {
+  async run({ payload, proxmox, applyOnce, runStep, pollUntil }) {
     const { id, type, params } = payload
     const isRemoved = async (): Promise<boolean> => {
       if (params) return !(await isStorageThere(proxmox, { id, type, params }))
       const found = (await proxmox.storageConfig()).find(({ storage }) => storage === id)
-      if (found && found.type !== type) throw new Refused('storage-other', { id, type: found.type })
+      if (found && found.type !== type) throw new UserError('storage-other', { id, type: found.type })
       return found === undefined
     }
 
     // This is not a step, so that it is checked again after a crash.
     if (!(await isRemoved())) await refuseUsedStorage(proxmox, id)
 
-    await change('remove', {
+    await applyOnce('remove', {
       call: 'DELETE /storage/{storage}',
       id,
       isDone: isRemoved,
@@ -60,15 +60,15 @@ export default defineWorker({
     })
 
     const verified = await confirmChange(
-      { step, until },
+      { runStep, pollUntil },
       'remove',
       isRemoved,
-      new Refused('storage-still-there', { id }),
+      new UserError('storage-still-there', { id }),
     )
     return { verified, values: { id } }
   },
-  async leftovers({ payload: { id }, proxmox, say }) {
+  async leftovers({ payload: { id }, proxmox, translate }) {
     const isThere = (await proxmox.storageConfig()).some(({ storage }) => storage === id)
-    return isThere ? [say('left', { id }), { undone: 'remove' }] : []
+    return isThere ? [translate('left', { id }), { undone: 'remove' }] : []
   },
 })

@@ -3,8 +3,8 @@ import { refuseUsedStorage } from '../../src/cluster/guests/storage-users.ts'
 import { readStorage } from '../../src/cluster/storage/find-storage.ts'
 import { changedSettings } from '../../src/cluster/storage/storage-compare.ts'
 import { checkEveryNode } from '../../src/cluster/storage/storage-reach.ts'
-import { Refused } from '../../src/core/errors.ts'
-import { reads } from '../../src/core/needs.ts'
+import { UserError } from '../../src/core/errors.ts'
+import { readPermissions } from '../../src/core/needs.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
@@ -25,13 +25,17 @@ export default defineWorker({
     digest: z.string().optional(),
     node: z.string(),
   }),
-  needs: [reads.storages, reads.cluster, { path: '/storage', privileges: ['Datastore.Allocate'] }],
+  permissions: [
+    readPermissions.storages,
+    readPermissions.cluster,
+    { path: '/storage', privileges: ['Datastore.Allocate'] },
+  ],
   locks: () => ['storage'],
   text: {
     en: {
       steps: { update: 'Change the settings', reach: 'Check every node' },
       done: 'Storage {storage} changed: {nodes}',
-      refusals: {
+      errors: {
         'storage-not-saved': {
           says: 'Proxmox accepted the change, but the storage {storage} does not have the new settings.',
           hint: 'storage show {storage}',
@@ -41,7 +45,7 @@ export default defineWorker({
     es: {
       steps: { update: 'Cambiar los ajustes', reach: 'Revisar todos los nodos' },
       done: 'Almacenamiento {storage} cambiado: {nodes}',
-      refusals: {
+      errors: {
         'storage-not-saved': {
           says: 'Proxmox aceptó el cambio, pero el almacenamiento {storage} no tiene los nuevos ajustes.',
           hint: 'storage show {storage}',
@@ -49,7 +53,7 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload, proxmox, step, change, until, words }) {
+  async run({ payload, proxmox, runStep, applyOnce, pollUntil, strings }) {
     const { storage, set, digest, node } = payload
     const params = {
       content: set.content?.join(','),
@@ -64,16 +68,16 @@ export default defineWorker({
     // This is not a step, so that it is checked again after a crash.
     if (!(await isChanged())) await refuseUsedStorage(proxmox, storage, { changes: set })
 
-    await change('update', {
+    await applyOnce('update', {
       call: 'PUT /storage/{storage}',
       id: storage,
       isDone: isChanged,
       send: () => proxmox.updateStorage(storage, params, { prefer: node }),
     })
-    return step('reach', async () => {
-      if (!(await isChanged())) throw new Refused('storage-not-saved', { storage })
+    return runStep('reach', async () => {
+      if (!(await isChanged())) throw new UserError('storage-not-saved', { storage })
 
-      const { summary, fields, warnings } = await checkEveryNode(storage, { proxmox, words, until })
+      const { summary, fields, warnings } = await checkEveryNode(storage, { proxmox, strings, pollUntil })
       return { verified: known(summary), values: { storage, nodes: summary }, fields, warnings }
     })
   },

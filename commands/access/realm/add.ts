@@ -1,9 +1,9 @@
 import { z } from 'zod'
 import { tokenWarnings } from '../../../src/cluster/access/describe.ts'
-import { defineCommand, run } from '../../../src/core/command.ts'
-import { Refused } from '../../../src/core/errors.ts'
-import { someNode } from '../../../src/core/evidence/node-liveness.ts'
-import { reads } from '../../../src/core/needs.ts'
+import { defineCommand, planJob } from '../../../src/core/command.ts'
+import { UserError } from '../../../src/core/errors.ts'
+import { pickClockNode } from '../../../src/core/evidence/node-liveness.ts'
+import { readPermissions } from '../../../src/core/needs.ts'
 import { shellOptions } from '../../../src/core/shell.ts'
 import { arg } from '../../../src/core/values/args.ts'
 import { present } from '../../../src/proxmox/replies/parse.ts'
@@ -23,7 +23,7 @@ export default defineCommand({
   role: 'admin',
   risk: 'endangers',
   approval: 'access',
-  needs: [reads.nodes, { path: '/access', privileges: ['Sys.Audit'] }],
+  permissions: [readPermissions.nodes, { path: '/access', privileges: ['Sys.Audit'] }],
   args: z.object({
     realm: arg.text({ longest: 32 }),
     type: arg.choice(['ad', 'ldap']),
@@ -65,7 +65,7 @@ export default defineCommand({
         default: 'Select this realm by default at login',
         comment: 'Comment, shown at login',
       },
-      words: {
+      strings: {
         title: 'Add realm {realm} ({type}, {server})',
         secret: 'entered outside of the chat',
         password: 'Password',
@@ -76,7 +76,7 @@ export default defineCommand({
         untried: 'This version of Proxmox VE cannot test the connection first.',
         clickFill: 'Fill in: {fields}; then Add',
       },
-      refusals: {
+      errors: {
         'realm-taken': { says: 'Realm {realm} already exists ({type}).', hint: 'access realm list' },
         'realm-name': {
           says: '"{given}" is not a valid realm name. It starts with a letter, has letters, digits, . _ - and at most 32 characters; pam and pve are reserved.',
@@ -102,7 +102,7 @@ export default defineCommand({
         default: 'Seleccionar este dominio por defecto al iniciar sesión',
         comment: 'Comentario, visible al iniciar sesión',
       },
-      words: {
+      strings: {
         title: 'Agregar el dominio {realm} ({type}, {server})',
         secret: 'se ingresa fuera del chat',
         password: 'Contraseña',
@@ -114,7 +114,7 @@ export default defineCommand({
         untried: 'Esta versión de Proxmox VE no puede probar antes la conexión.',
         clickFill: 'Completa: {fields}; después Add',
       },
-      refusals: {
+      errors: {
         'realm-taken': { says: 'El dominio {realm} ya existe ({type}).', hint: 'access realm list' },
         'realm-name': {
           says: '«{given}» no es un nombre válido para un dominio. Empieza con una letra, tiene letras, dígitos, . _ - y hasta 32 caracteres; pam y pve están reservados.',
@@ -132,20 +132,20 @@ export default defineCommand({
   },
   examples: [
     {
-      say: 'access realm add school type:ad server:dc1.lab.test domain:lab.test bind:cn=reader,dc=lab,dc=test',
+      input: 'access realm add school type:ad server:dc1.lab.test domain:lab.test bind:cn=reader,dc=lab,dc=test',
       plans: 'realm-add',
     },
     {
-      say: 'access realm add staff type:ldap server:10.0.0.5 base:dc=example,dc=org attribute:uid mode:ldap',
+      input: 'access realm add staff type:ldap server:10.0.0.5 base:dc=example,dc=org attribute:uid mode:ldap',
       plans: 'realm-add',
     },
-    { say: 'access realm add pve type:ad server:dc1.lab.test domain:lab.test', refuses: 'realm-name' },
-    { say: 'access realm add school type:ldap server:10.0.0.5', asks: true },
+    { input: 'access realm add pve type:ad server:dc1.lab.test domain:lab.test', refuses: 'realm-name' },
+    { input: 'access realm add school type:ldap server:10.0.0.5', asks: true },
   ],
-  async plan({ args, proxmox, cluster, say, services, asker, signal }) {
+  async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
     const { realm, type, server } = args
     const isValidName = /^[a-z][\w.-]{1,31}$/i.test(realm) && !builtInRealms.includes(realm)
-    if (!isValidName) throw new Refused('realm-name', { given: realm })
+    if (!isValidName) throw new UserError('realm-name', { given: realm })
 
     const [realms, quorumTokens, { nodes }, version] = await Promise.all([
       proxmox.accessRealms({ signal }),
@@ -154,7 +154,7 @@ export default defineCommand({
       proxmox.version({ signal }),
     ])
     const existingRealm = realms.find((candidate) => candidate.realm === realm)
-    if (existingRealm) throw new Refused('realm-taken', { realm, type: existingRealm.type })
+    if (existingRealm) throw new UserError('realm-taken', { realm, type: existingRealm.type })
 
     const isEncrypted = args.mode !== 'ldap'
     const needsPassword = args.bind !== undefined
@@ -175,30 +175,30 @@ export default defineCommand({
     })
 
     const paramFields = Object.entries(params).map(([name, value]) => ({ name, value: String(value) }))
-    const shows = [...paramFields]
-    if (needsPassword) shows.push({ name: say('password'), value: say('secret') })
+    const fields = [...paramFields]
+    if (needsPassword) fields.push({ name: translate('password'), value: translate('secret') })
 
     const warnings: string[] = []
-    if (!isEncrypted) warnings.push(say('open'))
-    else if (!args.verify) warnings.push(say('unverified'))
-    if (!needsPassword) warnings.push(say('anonymous'))
-    warnings.push(say('rightless'))
-    if (!canTestConnection) warnings.push(say('untried'))
-    warnings.push(...tokenWarnings(quorumTokens.access, asker.language))
+    if (!isEncrypted) warnings.push(translate('open'))
+    else if (!args.verify) warnings.push(translate('unverified'))
+    if (!needsPassword) warnings.push(translate('anonymous'))
+    warnings.push(translate('rightless'))
+    if (!canTestConnection) warnings.push(translate('untried'))
+    warnings.push(...tokenWarnings(quorumTokens.access, caller.language))
 
     let shellCommand = `pveum realm add ${realm} --type ${type} ${shellOptions(params)}`
     if (needsPassword) shellCommand += ' --password …'
 
     const clicks = [
       `Datacenter → Permissions → Realms → Add → ${dialogs[type]}`,
-      say('clickFill', { fields: paramFields.map(({ name, value }) => `${name} ${value}`).join(', ') }),
+      translate('clickFill', { fields: paramFields.map(({ name, value }) => `${name} ${value}`).join(', ') }),
     ]
 
-    const node = someNode({ nodes })
-    return run(realmAdd.job({ realm, type, params, node, tries: canTestConnection }), {
-      title: say('title', { realm, type, server }),
+    const node = pickClockNode({ nodes })
+    return planJob(realmAdd.job({ realm, type, params, node, tries: canTestConnection }), {
+      title: translate('title', { realm, type, server }),
       node,
-      shows,
+      fields,
       warnings,
       explain: { shell: [shellCommand], clicks },
     })

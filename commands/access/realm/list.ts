@@ -5,13 +5,13 @@ export default defineCommand({
   aliases: { es: ['listar'] },
   role: 'admin',
   risk: 'reads',
-  needs: [{ path: '/access', privileges: ['Sys.Audit'] }],
+  permissions: [{ path: '/access', privileges: ['Sys.Audit'] }],
   args: z.object({}),
   text: {
     en: {
       summary: 'List the authentication realms',
       args: {},
-      words: {
+      strings: {
         title: 'Realms: {count}',
         realm: 'Realm',
         server: 'Server',
@@ -26,7 +26,7 @@ export default defineCommand({
     es: {
       summary: 'Listar los dominios de autenticación',
       args: {},
-      words: {
+      strings: {
         title: 'Dominios de autenticación: {count}',
         realm: 'Dominio',
         server: 'Servidor',
@@ -43,15 +43,15 @@ export default defineCommand({
     en: ['realms', 'ldap'],
     es: ['dominios de autenticación'],
   },
-  examples: [{ say: 'access realm list', answers: true }],
-  async plan({ proxmox, say, services, asker, signal }) {
-    const { labels } = services.words[asker.language]
+  examples: [{ input: 'access realm list', answers: true }],
+  async plan({ proxmox, translate, services, caller, signal }) {
+    const { labels } = services.strings[caller.language]
     const [realms, users] = await Promise.all([proxmox.accessRealms({ signal }), proxmox.users({ signal })])
 
     function describeConnection({ mode, secure, verify }: Awaited<ReturnType<typeof proxmox.realmOptions>>): string {
       const protocol = mode ?? (secure === '1' ? 'ldaps' : 'ldap')
-      if (protocol === 'ldap') return say('open', { way: protocol })
-      return verify === '1' ? protocol : say('unverified', { way: protocol })
+      if (protocol === 'ldap') return translate('open', { way: protocol })
+      return verify === '1' ? protocol : translate('unverified', { way: protocol })
     }
 
     const rows = await Promise.all(
@@ -60,7 +60,7 @@ export default defineCommand({
         const count = users.filter(({ id }) => id.endsWith(`@${realm}`)).length
         const servers = [options.server1, options.server2].filter(Boolean).join(', ')
         return [
-          isDefault ? say('standard', { realm }) : realm,
+          isDefault ? translate('standard', { realm }) : realm,
           type,
           servers || '–',
           type === 'ad' || type === 'ldap' ? describeConnection(options) : '–',
@@ -70,8 +70,15 @@ export default defineCommand({
       }),
     )
 
-    const columns = [say('realm'), labels.type, say('server'), say('way'), say('users'), say('comment')]
+    const columns = [
+      translate('realm'),
+      labels.type,
+      translate('server'),
+      translate('way'),
+      translate('users'),
+      translate('comment'),
+    ]
     rows.sort(([a], [b]) => a!.localeCompare(b!))
-    return answer({ title: say('title', { count: rows.length }), table: { columns, rows } })
+    return answer({ title: translate('title', { count: rows.length }), table: { columns, rows } })
   },
 })

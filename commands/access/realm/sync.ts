@@ -2,9 +2,9 @@ import { z } from 'zod'
 import { tokenWarnings } from '../../../src/cluster/access/describe.ts'
 import { syncArgs } from '../../../src/cluster/access/realms.ts'
 import { planSync, syncText } from '../../../src/cluster/access/sync-plan.ts'
-import { defineCommand, run } from '../../../src/core/command.ts'
-import { Refused } from '../../../src/core/errors.ts'
-import { reads } from '../../../src/core/needs.ts'
+import { defineCommand, planJob } from '../../../src/core/command.ts'
+import { UserError } from '../../../src/core/errors.ts'
+import { readPermissions } from '../../../src/core/needs.ts'
 import { arg } from '../../../src/core/values/args.ts'
 import realmSync from '../../../workers/access/realm-sync.ts'
 
@@ -16,7 +16,7 @@ export default defineCommand({
   role: 'admin',
   risk: 'endangers',
   approval: 'access',
-  needs: [reads.nodes, { path: '/access', privileges: ['Sys.Audit'] }],
+  permissions: [readPermissions.nodes, { path: '/access', privileges: ['Sys.Audit'] }],
   args: z.object({
     realm: arg.text(),
     seen: arg.text().optional(),
@@ -28,7 +28,7 @@ export default defineCommand({
     en: {
       summary: 'Synchronize the accounts of a realm, as shown by `access realm test`',
       args: { ...syncText.en.args, seen: 'Id of the changes, from `access realm test`' },
-      words: {
+      strings: {
         title: 'Synchronize realm {realm} (changes {seen})',
         seen: 'Changes',
         seenText: '{seen}, as shown by `access realm test`. Nothing else is changed',
@@ -36,7 +36,7 @@ export default defineCommand({
           'Users that are no longer in the directory lose their account and all permissions. This cannot be undone.',
         rightless: 'New users have no permissions until somebody gives them or their group a role: access grant.',
       },
-      refusals: {
+      errors: {
         'realm-look-first': {
           says: 'The id of the changes is missing. Check first which users would be added and removed.',
           hint: 'access realm test {realm}{more}',
@@ -46,7 +46,7 @@ export default defineCommand({
     es: {
       summary: 'Sincronizar las cuentas de un dominio, como las mostró `access realm test`',
       args: { ...syncText.es.args, seen: 'Id de los cambios, de `access realm test`' },
-      words: {
+      strings: {
         title: 'Sincronizar el dominio {realm} (cambios {seen})',
         seen: 'Cambios',
         seenText: '{seen}, como los mostró `access realm test`. No se cambia nada más',
@@ -55,7 +55,7 @@ export default defineCommand({
         rightless:
           'Los usuarios nuevos no tienen permisos hasta que alguien les dé un rol, a ellos o a su grupo: access grant.',
       },
-      refusals: {
+      errors: {
         'realm-look-first': {
           says: 'Falta el id de los cambios. Revisa primero qué usuarios se agregarían y se eliminarían.',
           hint: 'access realm test {realm}{more}',
@@ -68,25 +68,25 @@ export default defineCommand({
     es: ['sincronizar usuarios'],
   },
   examples: [
-    { say: 'access realm sync campus', refuses: 'realm-look-first' },
-    { say: 'access realm sync campus seen:1k2j3h4g5f', plans: 'realm-sync' },
+    { input: 'access realm sync campus', refuses: 'realm-look-first' },
+    { input: 'access realm sync campus seen:1k2j3h4g5f', plans: 'realm-sync' },
   ],
-  async plan({ say, ...context }) {
-    const { args, cluster, services, asker } = context
+  async plan({ translate, ...context }) {
+    const { args, cluster, services, caller } = context
     const { remove, enable, seen } = args
     const [{ realm, ...plan }, quorumTokens] = await Promise.all([
       planSync(context, { dry: false }),
       services.ownTokens(cluster),
     ])
-    if (seen === undefined) throw new Refused('realm-look-first', { realm, more: syncArgs(args) })
+    if (seen === undefined) throw new UserError('realm-look-first', { realm, more: syncArgs(args) })
 
-    const warnings = [say('rightless'), ...tokenWarnings(quorumTokens.access, asker.language)]
-    if (remove) warnings.unshift(say('removes'))
+    const warnings = [translate('rightless'), ...tokenWarnings(quorumTokens.access, caller.language)]
+    if (remove) warnings.unshift(translate('removes'))
 
-    return run(realmSync.job({ realm, node: plan.node, remove, enable, seen }), {
+    return planJob(realmSync.job({ realm, node: plan.node, remove, enable, seen }), {
       ...plan,
-      title: say('title', { realm, seen }),
-      shows: [...plan.shows, { name: say('seen'), value: say('seenText', { seen }) }],
+      title: translate('title', { realm, seen }),
+      fields: [...plan.fields, { name: translate('seen'), value: translate('seenText', { seen }) }],
       warnings,
     })
   },

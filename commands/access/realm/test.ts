@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { planSync, syncText } from '../../../src/cluster/access/sync-plan.ts'
-import { defineCommand, run } from '../../../src/core/command.ts'
-import { reads } from '../../../src/core/needs.ts'
+import { defineCommand, planJob } from '../../../src/core/command.ts'
+import { readPermissions } from '../../../src/core/needs.ts'
 import { arg } from '../../../src/core/values/args.ts'
 import realmSync from '../../../workers/access/realm-sync.ts'
 
@@ -10,7 +10,7 @@ export default defineCommand({
   aliases: { es: ['probar'] },
   role: 'admin',
   risk: 'changes',
-  needs: [reads.nodes, { path: '/access', privileges: ['Sys.Audit'] }],
+  permissions: [readPermissions.nodes, { path: '/access', privileges: ['Sys.Audit'] }],
   args: z.object({
     realm: arg.text(),
     remove: arg.boolean().default(false),
@@ -21,22 +21,25 @@ export default defineCommand({
     en: {
       summary: 'Show which users a sync of a realm would add and remove; nothing is changed',
       args: syncText.en.args,
-      words: { title: 'Test the sync of realm {realm}; nothing is changed' },
+      strings: { title: 'Test the sync of realm {realm}; nothing is changed' },
     },
     es: {
       summary: 'Mostrar qué usuarios agregaría y eliminaría una sincronización; no se cambia nada',
       args: syncText.es.args,
-      words: { title: 'Probar la sincronización del dominio {realm}; no se cambia nada' },
+      strings: { title: 'Probar la sincronización del dominio {realm}; no se cambia nada' },
     },
   },
   examples: [
-    { say: 'access realm test campus', plans: 'realm-sync' },
-    { say: 'access realm test pam', refuses: 'realm-kind' },
-    { say: 'access realm test nowhere', refuses: 'unknown-realm' },
+    { input: 'access realm test campus', plans: 'realm-sync' },
+    { input: 'access realm test pam', refuses: 'realm-kind' },
+    { input: 'access realm test nowhere', refuses: 'unknown-realm' },
   ],
-  async plan({ say, ...context }) {
+  async plan({ translate, ...context }) {
     const { remove, enable } = context.args
     const { realm, ...plan } = await planSync(context, { dry: true })
-    return run(realmSync.job({ realm, node: plan.node, remove, enable }), { title: say('title', { realm }), ...plan })
+    return planJob(realmSync.job({ realm, node: plan.node, remove, enable }), {
+      title: translate('title', { realm }),
+      ...plan,
+    })
   },
 })

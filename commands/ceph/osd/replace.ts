@@ -4,8 +4,8 @@ import { destroyOsdLine, placeOsdLine } from '../../../src/cluster/ceph/replace/
 import { describeDisk } from '../../../src/cluster/ceph/setup/disks.ts'
 import { createOsdLine } from '../../../src/cluster/ceph/setup/osds.ts'
 import { requireRootAccess } from '../../../src/cluster/nodes/root-access.ts'
-import { defineCommand, run } from '../../../src/core/command.ts'
-import { reads } from '../../../src/core/needs.ts'
+import { defineCommand, planJob } from '../../../src/core/command.ts'
+import { readPermissions } from '../../../src/core/needs.ts'
 import { arg, formatSize } from '../../../src/core/values/args.ts'
 import cephOsdReplace from '../../../workers/ceph/ceph-osd-replace.ts'
 
@@ -14,7 +14,7 @@ export default defineCommand({
   aliases: { es: ['reemplazar'] },
   role: 'admin',
   risk: 'destroys',
-  needs: [reads.cluster, reads.nodes],
+  permissions: [readPermissions.cluster, readPermissions.nodes],
   workers: [cephOsdReplace],
   args: z.object({ osd: arg.word(), disk: arg.text().optional() }),
   positionals: ['osd', 'disk'],
@@ -25,7 +25,7 @@ export default defineCommand({
         osd: 'The OSD: 2 or osd.2',
         disk: 'New disk in the same node: sdc. Default: an empty one, or the next one that you insert',
       },
-      words: {
+      strings: {
         title: 'Replace osd.{osdId} on {node}',
         running: 'Replacing osd.{osdId} on {node}',
         oldDisk: 'Old disk',
@@ -53,7 +53,7 @@ export default defineCommand({
         osd: 'El OSD: 2 u osd.2',
         disk: 'Disco nuevo del mismo nodo: sdc. Por defecto: uno vacío, o el próximo que insertes',
       },
-      words: {
+      strings: {
         title: 'Reemplazar osd.{osdId} de {node}',
         running: 'Reemplazando osd.{osdId} de {node}',
         oldDisk: 'Disco anterior',
@@ -87,33 +87,35 @@ export default defineCommand({
     es: ['cambiar un disco dañado de ceph'],
   },
   examples: [
-    { say: 'ceph osd replace 2', refuses: 'ceph-no-osds' },
-    { say: 'ceph osd replace osd.2 disk:sdc', refuses: 'ceph-no-osds' },
+    { input: 'ceph osd replace 2', refuses: 'ceph-no-osds' },
+    { input: 'ceph osd replace osd.2 disk:sdc', refuses: 'ceph-no-osds' },
   ],
-  async plan({ args, proxmox, cluster, asker, services, say, signal }) {
+  async plan({ args, proxmox, cluster, caller, services, translate, signal }) {
     const [replacement, hasRoot] = await Promise.all([
-      planReplacement(proxmox, args, asker.language, { signal }),
+      planReplacement(proxmox, args, caller.language, { signal }),
       services.hasRootWorker(cluster),
     ])
     const { osdId, node, method, oldDisk, newDisk, minSizeBytes, deviceClass, customBucket } = replacement
     if (hasRoot) await requireRootAccess(services, cluster, [node], signal)
 
-    const warnings = [say(method, { node }), say('overwrites')]
-    if (deviceClass) warnings.push(say('keepsClass', { deviceClass: deviceClass.name }))
-    if (customBucket) warnings.push(say('customBucket', { osdId, bucket: customBucket.name }))
-    if (!hasRoot) warnings.push(services.words[asker.language].cephSetup.byPaste)
+    const warnings = [translate(method, { node }), translate('overwrites')]
+    if (deviceClass) warnings.push(translate('keepsClass', { deviceClass: deviceClass.name }))
+    if (customBucket) warnings.push(translate('customBucket', { osdId, bucket: customBucket.name }))
+    if (!hasRoot) warnings.push(services.strings[caller.language].cephSetup.byPaste)
 
-    const oldDiskText = oldDisk === 'not-detected' ? say('notDetected') : describeDisk(oldDisk)
+    const oldDiskText = oldDisk === 'not-detected' ? translate('notDetected') : describeDisk(oldDisk)
     const newDiskText =
-      newDisk === 'to-be-inserted' ? say('toBeInserted', { size: formatSize(minSizeBytes) }) : describeDisk(newDisk)
-    const clicks = [say('clickRemove', { node, osdId }), say('clickCreate', { node })]
-    return run(cephOsdReplace.job({ ...replacement, hasRoot }), {
-      title: say('title', { osdId, node }),
-      running: say('running', { osdId, node }),
+      newDisk === 'to-be-inserted'
+        ? translate('toBeInserted', { size: formatSize(minSizeBytes) })
+        : describeDisk(newDisk)
+    const clicks = [translate('clickRemove', { node, osdId }), translate('clickCreate', { node })]
+    return planJob(cephOsdReplace.job({ ...replacement, hasRoot }), {
+      title: translate('title', { osdId, node }),
+      running: translate('running', { osdId, node }),
       node,
-      shows: [
-        { name: say('oldDisk'), value: oldDiskText },
-        { name: say('newDisk'), value: newDiskText },
+      fields: [
+        { name: translate('oldDisk'), value: oldDiskText },
+        { name: translate('newDisk'), value: newDiskText },
       ],
       warnings,
       explain: { shell: shellLines(replacement), clicks: method === 'add-first' ? clicks.toReversed() : clicks },

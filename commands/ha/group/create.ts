@@ -3,8 +3,8 @@ import { ruleName } from '../../../src/cluster/guests/ha-state.ts'
 import { planSavingGroup, readGroupFacts } from '../../../src/cluster/ha/group-plans.ts'
 import { findGroup } from '../../../src/cluster/ha/groups.ts'
 import { defineCommand } from '../../../src/core/command.ts'
-import { Refused } from '../../../src/core/errors.ts'
-import { reads } from '../../../src/core/needs.ts'
+import { UserError } from '../../../src/core/errors.ts'
+import { readPermissions } from '../../../src/core/needs.ts'
 import { arg } from '../../../src/core/values/args.ts'
 import haConfig from '../../../workers/ha/ha-config.ts'
 
@@ -13,7 +13,7 @@ export default defineCommand({
   aliases: { en: ['add'], es: ['crear'] },
   role: 'operator',
   risk: 'changes',
-  needs: [reads.cluster, reads.guests, reads.nodes],
+  permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({
     name: arg.text(),
     nodes: arg.text(),
@@ -32,7 +32,7 @@ export default defineCommand({
         restricted: 'true: its guests never run on other nodes',
         nofailback: 'true: guests do not migrate back when a preferred node returns',
       },
-      refusals: {
+      errors: {
         'ha-group-exists': {
           says: 'HA group {group} already exists.',
           hint: 'See `ha groups`. To change it: `help ha group set`',
@@ -52,7 +52,7 @@ export default defineCommand({
         restricted: 'true: sus guests nunca se ejecutan en otros nodos',
         nofailback: 'true: los guests no regresan cuando vuelve un nodo preferido',
       },
-      refusals: {
+      errors: {
         'ha-group-exists': {
           says: 'El grupo de HA {group} ya existe.',
           hint: 'Mira `ha groups`. Para cambiarlo: `help ha group set`',
@@ -69,18 +69,18 @@ export default defineCommand({
     es: ['crear un grupo de ha'],
   },
   examples: [
-    { say: 'ha group create web nodes:pve1:2,pve2:1 guests:ha1 nofailback:true', plans: 'ha-config' },
-    { say: 'ha group create databases pve2 pve3 restricted:true', answers: true },
-    { say: 'ha group create ha-rule pve1', refuses: 'ha-group-exists' },
-    { say: 'ha group create web pve9', refuses: 'unknown-node' },
+    { input: 'ha group create web nodes:pve1:2,pve2:1 guests:ha1 nofailback:true', plans: 'ha-config' },
+    { input: 'ha group create databases pve2 pve3 restricted:true', answers: true },
+    { input: 'ha group create ha-rule pve1', refuses: 'ha-group-exists' },
+    { input: 'ha group create web pve9', refuses: 'unknown-node' },
   ],
   async plan(context) {
     const name = ruleName(context.args.name)
-    if (name.toLowerCase() === 'none') throw new Refused('ha-group-reserved')
+    if (name.toLowerCase() === 'none') throw new UserError('ha-group-reserved')
 
     const facts = await readGroupFacts(context)
-    if (findGroup(facts.groups, name)) throw new Refused('ha-group-exists', { group: name })
-    if (facts.site.rules?.some(({ rule }) => rule === name)) throw new Refused('ha-name-taken', { rule: name })
+    if (findGroup(facts.groups, name)) throw new UserError('ha-group-exists', { group: name })
+    if (facts.snapshot.rules?.some(({ rule }) => rule === name)) throw new UserError('ha-name-taken', { rule: name })
 
     const emptyGroup = { name, nodes: [], strict: false, nofailback: false, sids: [] }
     return planSavingGroup(haConfig, facts, emptyGroup, context.args)

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { planDeletingGroup, readGroupFacts } from '../../../src/cluster/ha/group-plans.ts'
 import { requireGroup } from '../../../src/cluster/ha/groups.ts'
 import { defineCommand } from '../../../src/core/command.ts'
-import { reads } from '../../../src/core/needs.ts'
+import { readPermissions } from '../../../src/core/needs.ts'
 import { arg } from '../../../src/core/values/args.ts'
 import haConfig from '../../../workers/ha/ha-config.ts'
 
@@ -11,7 +11,7 @@ export default defineCommand({
   aliases: { en: ['remove'], es: ['eliminar'] },
   role: 'operator',
   risk: 'changes',
-  needs: [reads.cluster, reads.guests, reads.nodes],
+  permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({ name: arg.text() }),
   positionals: ['name'],
   text: {
@@ -19,8 +19,8 @@ export default defineCommand({
     es: { summary: 'Eliminar un grupo de HA; sus guests siguen en HA', args: { name: 'Nombre del grupo' } },
   },
   examples: [
-    { say: 'ha group delete ha-rule', plans: 'ha-config' },
-    { say: 'ha group delete nothing', refuses: 'ha-no-group' },
+    { input: 'ha group delete ha-rule', plans: 'ha-config' },
+    { input: 'ha group delete nothing', refuses: 'ha-no-group' },
   ],
   async plan(context) {
     const facts = await readGroupFacts(context)

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { planSavingGroup, readGroupFacts } from '../../../src/cluster/ha/group-plans.ts'
 import { requireGroup } from '../../../src/cluster/ha/groups.ts'
 import { defineCommand } from '../../../src/core/command.ts'
-import { reads } from '../../../src/core/needs.ts'
+import { readPermissions } from '../../../src/core/needs.ts'
 import { arg } from '../../../src/core/values/args.ts'
 import haConfig from '../../../workers/ha/ha-config.ts'
 
@@ -11,7 +11,7 @@ export default defineCommand({
   aliases: { es: ['ajustar'] },
   role: 'operator',
   risk: 'changes',
-  needs: [reads.cluster, reads.guests, reads.nodes],
+  permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({
     name: arg.text(),
     nodes: arg.text().optional(),
@@ -43,9 +43,9 @@ export default defineCommand({
     },
   },
   examples: [
-    { say: 'ha group set ha-rule nodes:pve2:2,pve3:1 restricted:true', plans: 'ha-config' },
-    { say: 'ha group set ha-rule nofailback:true', plans: 'ha-config' },
-    { say: 'ha group set nothing pve1', refuses: 'ha-no-group' },
+    { input: 'ha group set ha-rule nodes:pve2:2,pve3:1 restricted:true', plans: 'ha-config' },
+    { input: 'ha group set ha-rule nofailback:true', plans: 'ha-config' },
+    { input: 'ha group set nothing pve1', refuses: 'ha-no-group' },
   ],
   async plan(context) {
     const facts = await readGroupFacts(context)

@@ -3,7 +3,7 @@ import { parseConfig } from '../../../src/cluster/guests/config/parse.ts'
 import { changesGuest, readUnlockedGuest, runOnGuest } from '../../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../../src/cluster/guests/guest-job.ts'
 import { defineCommand } from '../../../src/core/command.ts'
-import { Refused } from '../../../src/core/errors.ts'
+import { UserError } from '../../../src/core/errors.ts'
 import { arg } from '../../../src/core/values/args.ts'
 import guestUnset from '../../../workers/guests/guest-unset.ts'
 
@@ -19,39 +19,39 @@ export default defineCommand({
     en: {
       summary: 'Remove a passed-through device',
       args: { guest: 'Name or VMID', device: 'Such as hostpci0 or usb0' },
-      words: {
+      strings: {
         title: 'Remove {key} from {guest}',
         running: 'Removing {key} from {guest}',
         click: 'As root@pam, under "Hardware" select {key}, then "Remove"',
       },
-      refusals: { 'unknown-device': { says: 'The guest has no passed-through device {key}.', hint: 'vm show {vmid}' } },
+      errors: { 'unknown-device': { says: 'The guest has no passed-through device {key}.', hint: 'vm show {vmid}' } },
     },
     es: {
       summary: 'Quitar un dispositivo con passthrough',
       args: { guest: 'Nombre o VMID', device: 'Como hostpci0 o usb0' },
-      words: {
+      strings: {
         title: 'Quitar {key} de {guest}',
         running: 'Quitando {key} de {guest}',
         click: 'Como root@pam, en «Hardware» selecciona {key}, luego «Remove»',
       },
-      refusals: {
+      errors: {
         'unknown-device': { says: 'El guest no tiene un dispositivo {key} con passthrough.', hint: 'vm show {vmid}' },
       },
     },
   },
   examples: [
-    { say: 'vm device remove app1 serial0', plans: 'guest-unset' },
-    { say: 'vm device remove web1 scsi0', refuses: 'unknown-device' },
+    { input: 'vm device remove app1 serial0', plans: 'guest-unset' },
+    { input: 'vm device remove web1 scsi0', refuses: 'unknown-device' },
   ],
   async plan(context) {
     const facts = await readUnlockedGuest(context, context.args.guest)
     const { guest, config, tool } = facts
     const key = context.args.device
     if (!parseConfig(config).devices.some((device) => device.key === key))
-      throw new Refused('unknown-device', { key, vmid: guest.vmid })
+      throw new UserError('unknown-device', { key, vmid: guest.vmid })
     return runOnGuest(context, facts, guestUnset.job({ ...toGuestId(guest), key, digest: config.digest }), {
       values: { key },
-      shows: [{ name: key, value: `${config[key]} → -` }],
+      fields: [{ name: key, value: `${config[key]} → -` }],
       shell: `${tool} set ${guest.vmid} --delete ${key}`,
     })
   },

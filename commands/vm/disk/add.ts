@@ -33,7 +33,7 @@ export default defineCommand({
         storage: 'Default: that of its boot disk',
         path: 'Mount point in a container',
       },
-      words: {
+      strings: {
         title: 'Add a disk to {guest}',
         running: 'Adding a disk to {guest}',
         click: 'Under "Hardware" or "Resources": "Add", then "Hard Disk" or "Mount Point"',
@@ -47,7 +47,7 @@ export default defineCommand({
         storage: 'Por defecto: el de su disco de arranque',
         path: 'Punto de montaje en un contenedor',
       },
-      words: {
+      strings: {
         title: 'Agregar un disco a {guest}',
         running: 'Agregando un disco a {guest}',
         click: 'En «Hardware» o «Resources»: «Add», luego «Hard Disk» o «Mount Point»',
@@ -63,10 +63,10 @@ export default defineCommand({
     es: ['agregar un disco de {size} a {guest}'],
   },
   examples: [
-    { say: 'vm disk add web1 50G', plans: 'guest-config' },
-    { say: 'ct disk add dns1 8G path:/srv/data', plans: 'guest-config' },
-    { say: 'vm disk add web1 900T', refuses: 'too-little-space' },
-    { say: 'vm disk add web1 0', refuses: 'bad-argument' },
+    { input: 'vm disk add web1 50G', plans: 'guest-config' },
+    { input: 'ct disk add dns1 8G path:/srv/data', plans: 'guest-config' },
+    { input: 'vm disk add web1 900T', refuses: 'too-little-space' },
+    { input: 'vm disk add web1 0', refuses: 'bad-argument' },
   ],
   async plan(context) {
     const { args, proxmox, signal } = context

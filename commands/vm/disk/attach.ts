@@ -32,7 +32,7 @@ export default defineCommand({
         bus: 'Default: that of its boot disk',
         path: 'Mount point in a container',
       },
-      words: {
+      strings: {
         title: 'Attach disk {disk} to {guest}',
         running: 'Attaching disk {disk} to {guest}',
         click: 'Under "Hardware" or "Resources" select the unused disk, then "Edit" and "Add"',
@@ -48,7 +48,7 @@ export default defineCommand({
         bus: 'Por defecto: el de su disco de arranque',
         path: 'Punto de montaje en un contenedor',
       },
-      words: {
+      strings: {
         title: 'Conectar el disco {disk} a {guest}',
         running: 'Conectando el disco {disk} a {guest}',
         click: 'En «Hardware» o «Resources» selecciona el disco sin usar, luego «Edit» y «Add»',
@@ -58,11 +58,11 @@ export default defineCommand({
     },
   },
   examples: [
-    { say: 'vm disk attach db1 unused0', plans: 'guest-config' },
-    { say: 'vm disk attach web1', refuses: 'no-unused-disk' },
+    { input: 'vm disk attach db1 unused0', plans: 'guest-config' },
+    { input: 'vm disk attach web1', refuses: 'no-unused-disk' },
   ],
   async plan(context) {
-    const { args, say } = context
+    const { args, translate } = context
     const facts = await readUnlockedGuest(context, args.guest)
     const disk = findUnusedDisk(facts, args.disk)
     const { key, options } = chooseDiskSlot(facts, args)
@@ -73,9 +73,9 @@ export default defineCommand({
       values: { disk: disk.key },
       changes: [
         { key, value, isNewDevice: true, label: key, before: '-', after },
-        ...bootChanges(facts, key, say('boot')),
+        ...bootChanges(facts, key, translate('boot')),
       ],
-      warnings: [...warnings, say('options')],
+      warnings: [...warnings, translate('options')],
       risk,
     })
   },

@@ -7,7 +7,7 @@ import { changesGuest, readUnlockedGuest, runOnGuest } from '../../../src/cluste
 import { toGuestId } from '../../../src/cluster/guests/guest-job.ts'
 import { readConfigs, withoutOfflineNodes } from '../../../src/cluster/guests/storage-users.ts'
 import { defineCommand } from '../../../src/core/command.ts'
-import { Refused } from '../../../src/core/errors.ts'
+import { UserError } from '../../../src/core/errors.ts'
 import { arg } from '../../../src/core/values/args.ts'
 import diskDelete from '../../../workers/guests/disk-delete.ts'
 
@@ -22,14 +22,14 @@ export default defineCommand({
     en: {
       summary: 'Delete an unused disk',
       args: { guest: 'Name or VMID', disk: 'Such as unused0' },
-      words: {
+      strings: {
         title: 'Delete disk {disk} of {guest}',
         running: 'Deleting disk {disk} of {guest}',
         click: 'Under "Hardware" or "Resources" select the unused disk, then "Remove"',
         forGood: 'This cannot be undone. Backups that were made while the disk was unused do not have it.',
         unread: 'Guests that cannot be read: {count}. One of them may use this disk too.',
       },
-      refusals: {
+      errors: {
         'disk-attached': {
           says: '{disk} is attached. Only an unused disk can be deleted.',
           hint: 'vm disk detach {vmid} {disk}',
@@ -41,14 +41,14 @@ export default defineCommand({
     es: {
       summary: 'Eliminar un disco sin usar',
       args: { guest: 'Nombre o VMID', disk: 'Como unused0' },
-      words: {
+      strings: {
         title: 'Eliminar el disco {disk} de {guest}',
         running: 'Eliminando el disco {disk} de {guest}',
         click: 'En «Hardware» o «Resources» selecciona el disco sin usar, luego «Remove»',
         forGood: 'No se puede deshacer. Los respaldos hechos mientras el disco estaba sin usar no lo incluyen.',
         unread: 'Guests que no se pueden leer: {count}. Alguno también podría usar este disco.',
       },
-      refusals: {
+      errors: {
         'disk-attached': {
           says: '{disk} está conectado. Solo se puede eliminar un disco sin usar.',
           hint: 'vm disk detach {vmid} {disk}',
@@ -63,22 +63,22 @@ export default defineCommand({
     es: ['borrar el disco de {guest}'],
   },
   examples: [
-    { say: 'vm disk delete db1 unused0', plans: 'disk-delete' },
-    { say: 'vm disk delete db1 scsi0', refuses: 'disk-attached' },
+    { input: 'vm disk delete db1 unused0', plans: 'disk-delete' },
+    { input: 'vm disk delete db1 scsi0', refuses: 'disk-attached' },
   ],
   async plan(context) {
-    const { args, proxmox, say, signal } = context
+    const { args, proxmox, translate, signal } = context
     const facts = await readUnlockedGuest(context, args.guest)
     const { guest, config, tool } = facts
     const { vmid } = guest
     const { disks, isProtected } = parseConfig(config)
 
     const isAttached = disks.some(({ key }) => key === args.disk && key !== 'rootfs')
-    if (isAttached) throw new Refused('disk-attached', { vmid, disk: args.disk })
+    if (isAttached) throw new UserError('disk-attached', { vmid, disk: args.disk })
 
     const disk = findUnusedDisk(facts, args.disk)
     const { key, volid } = disk
-    if (isProtected) throw new Refused('guest-protected', { vmid })
+    if (isProtected) throw new UserError('guest-protected', { vmid })
     await refuseDiskInSnapshot(context, guest, disk)
 
     // People hand a disk to another guest by detaching it here and attaching it there. Proxmox would delete it all the same.
@@ -88,17 +88,17 @@ export default defineCommand({
       const used = parseConfig(other.config).drives.find(
         (drive) => drive.kind !== 'unused' && sourceOf(drive) === volid,
       )
-      if (used) throw new Refused('disk-used-elsewhere', { volid, other: other.guest.vmid, disk: used.key })
+      if (used) throw new UserError('disk-used-elsewhere', { volid, other: other.guest.vmid, disk: used.key })
     }
 
-    const warnings = [say('forGood')]
+    const warnings = [translate('forGood')]
     const unreadCount = others.length - configs.length
-    if (unreadCount > 0) warnings.push(say('unread', { count: unreadCount }))
+    if (unreadCount > 0) warnings.push(translate('unread', { count: unreadCount }))
 
     const job = diskDelete.job({ ...toGuestId(guest), disk: key, volid, digest: config.digest })
     return runOnGuest(context, facts, job, {
       values: { disk: key },
-      shows: [{ name: key, value: volid }],
+      fields: [{ name: key, value: volid }],
       warnings,
       shell: `${tool} set ${vmid} --delete ${key}`,
     })

@@ -7,7 +7,7 @@ import { readOwnership } from '../../../src/cluster/guests/disks/disk-facts.ts'
 import { findDisk } from '../../../src/cluster/guests/disks/disks.ts'
 import { changesGuest, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
 import { defineCommand } from '../../../src/core/command.ts'
-import { Refused } from '../../../src/core/errors.ts'
+import { UserError } from '../../../src/core/errors.ts'
 import { shellOptions } from '../../../src/core/shell.ts'
 import { arg } from '../../../src/core/values/args.ts'
 import guestConfig from '../../../workers/guests/guest-config.ts'
@@ -24,7 +24,7 @@ export default defineCommand({
     en: {
       summary: 'Detach a disk and keep its data',
       args: { guest: 'Name or VMID', disk: 'Such as scsi1' },
-      words: {
+      strings: {
         title: 'Detach disk {disk} of {guest}',
         running: 'Detaching disk {disk} of {guest}',
         click: 'Under "Hardware" or "Resources" select {disk}, then "Detach"',
@@ -35,7 +35,7 @@ export default defineCommand({
         inUse: 'Unmount it in the guest first, or its files can be damaged.',
         boots: 'The VM boots from this disk.',
       },
-      refusals: {
+      errors: {
         'not-detachable': {
           says: '{disk} is an unused disk or a cloud-init drive, so there is no disk to detach.',
           hint: 'vm show {vmid}',
@@ -46,7 +46,7 @@ export default defineCommand({
     es: {
       summary: 'Desconectar un disco y conservar sus datos',
       args: { guest: 'Nombre o VMID', disk: 'Como scsi1' },
-      words: {
+      strings: {
         title: 'Desconectar el disco {disk} de {guest}',
         running: 'Desconectando el disco {disk} de {guest}',
         click: 'En «Hardware» o «Resources» selecciona {disk}, luego «Detach»',
@@ -57,7 +57,7 @@ export default defineCommand({
         inUse: 'Desmóntalo primero en el guest, o sus archivos pueden dañarse.',
         boots: 'La VM arranca desde este disco.',
       },
-      refusals: {
+      errors: {
         'not-detachable': {
           says: '{disk} es un disco sin usar o una unidad de cloud-init: no hay un disco que desconectar.',
           hint: 'vm show {vmid}',
@@ -71,12 +71,12 @@ export default defineCommand({
     es: ['desconectar el disco de {guest}'],
   },
   examples: [
-    { say: 'vm disk detach db1 scsi0', plans: 'guest-config' },
-    { say: 'vm disk detach db1 scsi7', refuses: 'which-disk' },
-    { say: 'ct disk detach dns1 rootfs', refuses: 'is-root-disk' },
+    { input: 'vm disk detach db1 scsi0', plans: 'guest-config' },
+    { input: 'vm disk detach db1 scsi7', refuses: 'which-disk' },
+    { input: 'ct disk detach dns1 rootfs', refuses: 'is-root-disk' },
   ],
   async plan(context) {
-    const { args, say } = context
+    const { args, translate } = context
     const facts = await readUnlockedGuest(context, args.guest)
     const { guest, config, state, tool } = facts
     const { vmid } = guest
@@ -84,23 +84,23 @@ export default defineCommand({
 
     const drive = findDisk(facts, args.disk)
     const { key, kind } = drive
-    if (key === 'rootfs') throw new Refused('is-root-disk', { vmid })
-    if (kind === 'unused' || kind === 'cloud-init') throw new Refused('not-detachable', { vmid, disk: key })
-    if (isProtected) throw new Refused('guest-protected', { vmid })
+    if (key === 'rootfs') throw new UserError('is-root-disk', { vmid })
+    if (kind === 'unused' || kind === 'cloud-init') throw new UserError('not-detachable', { vmid, disk: key })
+    if (isProtected) throw new UserError('guest-protected', { vmid })
 
     const becomesUnused = 'volid' in drive && (await readOwnership(context, guest, drive)) === 'own'
     const warnings: string[] = []
-    if (kind === 'efi' || kind === 'tpm') warnings.push(say('firmware'))
-    else if (state.status !== 'stopped') warnings.push(say('inUse'))
-    if (bootOrder.includes(key)) warnings.push(say('boots'))
+    if (kind === 'efi' || kind === 'tpm') warnings.push(translate('firmware'))
+    else if (state.status !== 'stopped') warnings.push(translate('inUse'))
+    if (bootOrder.includes(key)) warnings.push(translate('boots'))
     if ('path' in drive) {
       const attachAgainLine = `${tool} set ${vmid} ${shellOptions({ [key]: config[key] })}`
-      warnings.push(say('rootOnly', { line: attachAgainLine }))
+      warnings.push(translate('rootOnly', { line: attachAgainLine }))
     }
 
     return planConfigChanges(context, facts, guestConfig, {
       values: { disk: key },
-      changes: [{ key, label: key, before: sourceOf(drive), after: say(becomesUnused ? 'unused' : 'removed') }],
+      changes: [{ key, label: key, before: sourceOf(drive), after: translate(becomesUnused ? 'unused' : 'removed') }],
       warnings,
     })
   },

@@ -10,12 +10,12 @@ import {
   changesGuest,
   readUnlockedGuest,
   runOnGuest,
-  type WithWords,
+  type WithStrings,
 } from '../../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../../src/cluster/guests/guest-job.ts'
 import { prefersQcow2 } from '../../../src/cluster/storage/storage-features.ts'
 import { defineCommand } from '../../../src/core/command.ts'
-import { Refused } from '../../../src/core/errors.ts'
+import { UserError } from '../../../src/core/errors.ts'
 import { optionalField } from '../../../src/core/message.ts'
 import { shellOptions } from '../../../src/core/shell.ts'
 import { arg, formatSize } from '../../../src/core/values/args.ts'
@@ -42,14 +42,14 @@ export default defineCommand({
         storage: 'Target storage',
         format: 'Default: qcow2 on file storage',
       },
-      words: {
+      strings: {
         format: 'Format',
         title: 'Move disk {disk} of {guest} to {storage}',
         running: 'Moving disk {disk} of {guest} to {storage}',
         click:
           'Under "Hardware" or "Resources" select {disk}, then "Disk Action", "Move Storage"; choose {storage}, tick "Delete source"',
       },
-      refusals: {
+      errors: {
         'same-storage': { says: 'Disk {disk} is on {storage} already.', hint: 'storage list' },
         'no-qcow2': {
           says: 'Disk {disk} cannot be qcow2 on {storage}. That needs a file storage, and for a TPM Proxmox VE 9.1.',
@@ -69,14 +69,14 @@ export default defineCommand({
         storage: 'Almacenamiento de destino',
         format: 'Por defecto: qcow2 si guarda archivos',
       },
-      words: {
+      strings: {
         format: 'Formato',
         title: 'Mover el disco {disk} de {guest} a {storage}',
         running: 'Moviendo el disco {disk} de {guest} a {storage}',
         click:
           'En «Hardware» o «Resources» selecciona {disk}, luego «Disk Action», «Move Storage»; elige {storage}, marca «Delete source»',
       },
-      refusals: {
+      errors: {
         'same-storage': { says: 'El disco {disk} ya está en {storage}.', hint: 'storage list' },
         'no-qcow2': {
           says: 'El disco {disk} no puede ser qcow2 en {storage}. Requiere un almacenamiento de archivos y, para un TPM, Proxmox VE 9.1.',
@@ -98,21 +98,21 @@ export default defineCommand({
     es: ['mover el disco de {guest} a {storage}'],
   },
   examples: [
-    { say: 'vm disk move web1 scsi0 storage:Storage', plans: 'disk-move' },
-    { say: 'vm disk move web1 storage:local-lvm', refuses: 'same-storage' },
-    { say: 'vm disk move app1 storage:Storage', refuses: 'has-snapshots' },
+    { input: 'vm disk move web1 scsi0 storage:Storage', plans: 'disk-move' },
+    { input: 'vm disk move web1 storage:local-lvm', refuses: 'same-storage' },
+    { input: 'vm disk move app1 storage:Storage', refuses: 'has-snapshots' },
   ],
   async plan(context) {
-    const { args, say, services, asker } = context
-    const { labels } = services.words[asker.language]
+    const { args, translate, services, caller } = context
+    const { labels } = services.strings[caller.language]
     const facts = await readUnlockedGuest(context, args.guest)
     const { guest, config, storages } = facts
     const { vmid, kind, node } = guest
 
     const drive = findVolumeDrive(facts, args.disk)
     const { key: disk, storage: oldStorage, volid } = drive
-    if (kind === 'lxc' && args.format !== undefined) throw new Refused('not-for-containers', { arg: 'format' })
-    if (kind === 'lxc' && drive.kind === 'unused') throw new Refused('disk-unused', { vmid, disk })
+    if (kind === 'lxc' && args.format !== undefined) throw new UserError('not-for-containers', { arg: 'format' })
+    if (kind === 'lxc' && drive.kind === 'unused') throw new UserError('disk-unused', { vmid, disk })
 
     const bytes = await readDiskBytes(context, guest, drive)
     const target = chooseStorage(storages, node, { kind, storage: args.storage, disk: { bytes } })
@@ -121,7 +121,7 @@ export default defineCommand({
     const isCloudInit = drive.kind === 'cloud-init'
     const oldFormat = formatOf(drive)
     const keepsFormat = isCloudInit || (args.format ?? oldFormat) === oldFormat
-    if (storage === oldStorage && keepsFormat) throw new Refused('same-storage', { disk, storage })
+    if (storage === oldStorage && keepsFormat) throw new UserError('same-storage', { disk, storage })
     const hasFormatChoice = kind === 'qemu' && !isCloudInit
     const format = hasFormatChoice ? await chooseFormat(context, disk, target, args.format) : undefined
 
@@ -141,10 +141,10 @@ export default defineCommand({
       diskMove.job({ ...toGuestId(guest), disk, storage, format, digest: config.digest }),
       {
         values: { disk, storage },
-        shows: [
+        fields: [
           { name: labels.storage, value: `${oldStorage} → ${storage}` },
           { name: labels.size, value: formatSize(bytes) },
-          ...optionalField(say('format'), changesFormat && `${oldFormat} → ${format}`),
+          ...optionalField(translate('format'), changesFormat && `${oldFormat} → ${format}`),
         ],
         shell: `${shellCommand} ${vmid} ${disk} ${storage} ${shellOptions({ delete: true, format })}`,
         warnings,
@@ -158,16 +158,16 @@ export default defineCommand({
 function refuseForeignDisk({ guest, guests }: GuestFacts, { volid, storage }: VolumeDrive): void {
   const ownerVmid = ownerInName(volid)
   const belongsToOtherGuest = ownerVmid !== guest.vmid && guests.some(({ vmid }) => vmid === ownerVmid)
-  if (belongsToOtherGuest) throw new Refused('foreign-disk', { volid, storage })
+  if (belongsToOtherGuest) throw new UserError('foreign-disk', { volid, storage })
 }
 
 /**
  * The format to ask for, if any. By itself Proxmox keeps a disk raw on a file storage, where it then has no snapshots, and
  * ignores a format that the storage lacks.
- * @throws Refused `no-qcow2`
+ * @throws UserError `no-qcow2`
  */
 async function chooseFormat(
-  { proxmox, signal }: WithWords<never>,
+  { proxmox, signal }: WithStrings<never>,
   disk: string,
   { storage, type }: StorageOnNode,
   typed: string | undefined,
@@ -178,5 +178,5 @@ async function chooseFormat(
 
   const section = (await proxmox.storageConfig({ signal })).find((candidate) => candidate.storage === storage)
   if (type === 'lvm' && isOn(section?.options['snapshot-as-volume-chain'])) return typed
-  throw new Refused('no-qcow2', { disk, storage })
+  throw new UserError('no-qcow2', { disk, storage })
 }

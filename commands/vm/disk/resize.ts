@@ -5,7 +5,7 @@ import { findVolumeDrive } from '../../../src/cluster/guests/disks/disks.ts'
 import { changesGuest, readUnlockedGuest, runOnGuest } from '../../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../../src/cluster/guests/guest-job.ts'
 import { defineCommand } from '../../../src/core/command.ts'
-import { Refused } from '../../../src/core/errors.ts'
+import { UserError } from '../../../src/core/errors.ts'
 import { arg, formatSize, MiB } from '../../../src/core/values/args.ts'
 import diskResize from '../../../workers/guests/disk-resize.ts'
 
@@ -19,12 +19,12 @@ export default defineCommand({
     en: {
       summary: 'Grow a disk',
       args: { guest: 'Name or VMID', disk: 'Such as scsi0. Default: its only disk', size: '64G, or +10G' },
-      words: {
+      strings: {
         title: 'Grow disk {disk} of {guest}',
         running: 'Growing disk {disk} of {guest}',
         click: 'Under "Hardware" or "Resources" select {disk}, then "Disk Action", "Resize"',
       },
-      refusals: {
+      errors: {
         'fixed-size': {
           says: '{disk} has a fixed size, like every EFI, TPM and cloud-init drive.',
           hint: 'vm show {vmid}',
@@ -42,12 +42,12 @@ export default defineCommand({
     es: {
       summary: 'Ampliar un disco',
       args: { guest: 'Nombre o VMID', disk: 'Como scsi0. Por defecto: su único disco', size: '64G, o +10G' },
-      words: {
+      strings: {
         title: 'Ampliar el disco {disk} de {guest}',
         running: 'Ampliando el disco {disk} de {guest}',
         click: 'En «Hardware» o «Resources» selecciona {disk}, luego «Disk Action», «Resize»',
       },
-      refusals: {
+      errors: {
         'fixed-size': {
           says: '{disk} tiene un tamaño fijo, como toda unidad EFI, TPM o de cloud-init.',
           hint: 'vm show {vmid}',
@@ -78,9 +78,9 @@ export default defineCommand({
     es: ['agrandar el disco de {guest}', '{guest} necesita más espacio'],
   },
   examples: [
-    { say: 'vm disk resize web1 scsi0 64G', plans: 'disk-resize' },
-    { say: 'vm disk resize web1 +10G', plans: 'disk-resize' },
-    { say: 'vm disk resize web1 512M', refuses: 'not-larger' },
+    { input: 'vm disk resize web1 scsi0 64G', plans: 'disk-resize' },
+    { input: 'vm disk resize web1 +10G', plans: 'disk-resize' },
+    { input: 'vm disk resize web1 512M', refuses: 'not-larger' },
   ],
   async plan(context) {
     const { args } = context
@@ -89,14 +89,14 @@ export default defineCommand({
 
     const drive = findVolumeDrive(facts, args.disk)
     const { key: disk, storage } = drive
-    if (drive.kind === 'unused') throw new Refused('disk-unused', { vmid: guest.vmid, disk })
-    if (drive.kind !== 'disk') throw new Refused('fixed-size', { vmid: guest.vmid, disk })
+    if (drive.kind === 'unused') throw new UserError('disk-unused', { vmid: guest.vmid, disk })
+    if (drive.kind !== 'disk') throw new UserError('fixed-size', { vmid: guest.vmid, disk })
 
     const oldBytes = await readDiskBytes(context, guest, drive)
-    if (oldBytes === 0 && guest.kind === 'lxc') throw new Refused('no-size-limit', { disk, storage })
+    if (oldBytes === 0 && guest.kind === 'lxc') throw new UserError('no-size-limit', { disk, storage })
     const typedBytes = args.size.isRelative ? oldBytes + args.size.bytes : args.size.bytes
     const bytes = Math.ceil(typedBytes / MiB) * MiB
-    if (bytes <= oldBytes) throw new Refused('not-larger', { vmid: guest.vmid, disk, size: formatSize(oldBytes) })
+    if (bytes <= oldBytes) throw new UserError('not-larger', { vmid: guest.vmid, disk, size: formatSize(oldBytes) })
 
     const onNode = findStorage(storages, guest.node, storage)
     if (onNode) refuseUnfitStorage(onNode, bytes - oldBytes, guest.kind)
@@ -104,7 +104,7 @@ export default defineCommand({
     return runOnGuest(context, facts, diskResize.job({ ...toGuestId(guest), disk, bytes, digest: config.digest }), {
       values: { disk },
       isCumulative: args.size.isRelative,
-      shows: [{ name: disk, value: `${formatSize(oldBytes)} → ${formatSize(bytes)}` }],
+      fields: [{ name: disk, value: `${formatSize(oldBytes)} → ${formatSize(bytes)}` }],
       shell: `${tool} resize ${guest.vmid} ${disk} ${bytes / MiB}M`,
     })
   },

@@ -19,7 +19,7 @@ export default defineCommand({
     en: {
       summary: 'Add a network card',
       args: { guest: 'Name or VMID', ...guestsEn.nicArgs },
-      words: {
+      strings: {
         title: 'Add a network card to {guest}',
         running: 'Adding a network card to {guest}',
         click: 'Under "Hardware" or "Network": "Add", "Network Device": {newValues}',
@@ -28,7 +28,7 @@ export default defineCommand({
     es: {
       summary: 'Agregar una tarjeta de red',
       args: { guest: 'Nombre o VMID', ...guestsEs.nicArgs },
-      words: {
+      strings: {
         title: 'Agregar una tarjeta de red a {guest}',
         running: 'Agregando una tarjeta de red a {guest}',
         click: 'En «Hardware» o «Network»: «Add», «Network Device»: {newValues}',
@@ -40,14 +40,14 @@ export default defineCommand({
     es: ['agregar una tarjeta de red a {guest}'],
   },
   examples: [
-    { say: 'vm nic add web1 vmbr0 vlan:20', plans: 'guest-config' },
-    { say: 'vm nic add web1 vmbr9', refuses: 'unknown-bridge' },
+    { input: 'vm nic add web1 vmbr0 vlan:20', plans: 'guest-config' },
+    { input: 'vm nic add web1 vmbr9', refuses: 'unknown-bridge' },
   ],
   async plan(context) {
-    const { args, proxmox, services, asker } = context
+    const { args, proxmox, services, caller } = context
     const facts = await readUnlockedGuest(context, args.guest)
     await requireBridge(proxmox, facts.guest.node, args.bridge ?? defaultBridge)
-    const changes = nicChanges(facts, freeSlot(facts, 'net'), args, services.words[asker.language])
+    const changes = nicChanges(facts, freeSlot(facts, 'net'), args, services.strings[caller.language])
     return planConfigChanges(context, facts, guestConfig, { changes })
   },
 })

@@ -19,7 +19,7 @@ export default defineCommand({
     en: {
       summary: 'Remove a network card',
       args: { guest: 'Name or VMID', nic: 'Such as net0. Default: its only one' },
-      words: {
+      strings: {
         title: 'Remove {nic} from {guest}',
         running: 'Removing {nic} from {guest}',
         click: 'Under "Hardware" or "Network" select {nic}, then "Remove"',
@@ -29,7 +29,7 @@ export default defineCommand({
     es: {
       summary: 'Quitar una tarjeta de red',
       args: { guest: 'Nombre o VMID', nic: 'Como net0. Por defecto: la única' },
-      words: {
+      strings: {
         title: 'Quitar {nic} de {guest}',
         running: 'Quitando {nic} de {guest}',
         click: 'En «Hardware» o «Network» selecciona {nic}, luego «Remove»',
@@ -42,19 +42,19 @@ export default defineCommand({
     es: ['quitar la tarjeta de red de {guest}'],
   },
   examples: [
-    { say: 'vm nic remove db1 net0', plans: 'guest-config' },
-    { say: 'vm nic remove db1 net5', refuses: 'which-nic' },
+    { input: 'vm nic remove db1 net0', plans: 'guest-config' },
+    { input: 'vm nic remove db1 net5', refuses: 'which-nic' },
   ],
   async plan(context) {
-    const { args, say, services, asker } = context
+    const { args, translate, services, caller } = context
     const facts = await readUnlockedGuest(context, args.guest)
     const nic = findNic(facts, args.nic)
     return planConfigChanges(context, facts, guestConfig, {
       values: { nic },
       changes: [
-        { key: nic, label: nic, before: describeNic(facts.config[nic], services.words[asker.language]), after: '-' },
+        { key: nic, label: nic, before: describeNic(facts.config[nic], services.strings[caller.language]), after: '-' },
       ],
-      warnings: nicsOf(facts.config).length === 1 ? [say('last')] : [],
+      warnings: nicsOf(facts.config).length === 1 ? [translate('last')] : [],
     })
   },
 })

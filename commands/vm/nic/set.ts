@@ -5,7 +5,7 @@ import { changesGuest, readUnlockedGuest } from '../../../src/cluster/guests/gue
 import { findNic, nicArgs, nicChanges, requireBridge } from '../../../src/cluster/guests/network.ts'
 import { guestsEn, guestsEs } from '../../../src/cluster/guests/texts.ts'
 import { defineCommand } from '../../../src/core/command.ts'
-import { Refused } from '../../../src/core/errors.ts'
+import { UserError } from '../../../src/core/errors.ts'
 import { arg } from '../../../src/core/values/args.ts'
 import guestConfig from '../../../workers/guests/guest-config.ts'
 
@@ -25,7 +25,7 @@ export default defineCommand({
         ...guestsEn.nicArgs,
         connected: 'false: disconnect it',
       },
-      words: {
+      strings: {
         title: 'Change {nic} of {guest}',
         running: 'Changing {nic} of {guest}',
         click: 'Under "Hardware" or "Network" double-click {nic}: {newValues}',
@@ -40,7 +40,7 @@ export default defineCommand({
         ...guestsEs.nicArgs,
         connected: 'false: desconectarla',
       },
-      words: {
+      strings: {
         title: 'Cambiar {nic} de {guest}',
         running: 'Cambiando {nic} de {guest}',
         click: 'En «Hardware» o «Network», doble clic en {nic}: {newValues}',
@@ -57,14 +57,14 @@ export default defineCommand({
     es: ['cambiar la vlan de {guest}'],
   },
   examples: [
-    { say: 'vm nic set web1 net0 vlan:30', plans: 'guest-config' },
-    { say: 'ct nic set dns1 ip:10.0.0.53/24 gateway:10.0.0.1', plans: 'guest-config' },
-    { say: 'vm nic set web1 ip:dhcp', refuses: 'no-cloud-init' },
+    { input: 'vm nic set web1 net0 vlan:30', plans: 'guest-config' },
+    { input: 'ct nic set dns1 ip:10.0.0.53/24 gateway:10.0.0.1', plans: 'guest-config' },
+    { input: 'vm nic set web1 ip:dhcp', refuses: 'no-cloud-init' },
   ],
   async plan(context) {
-    const { args, proxmox, say, services, asker } = context
+    const { args, proxmox, translate, services, caller } = context
     const { guest, nic: given, ...settings } = args
-    if (Object.keys(settings).length === 0) throw new Refused('nothing-to-change')
+    if (Object.keys(settings).length === 0) throw new UserError('nothing-to-change')
 
     const facts = await readUnlockedGuest(context, guest)
     const nic = findNic(facts, given)
@@ -73,8 +73,8 @@ export default defineCommand({
     const mayLoseConnection = facts.state.status !== 'stopped'
     return planConfigChanges(context, facts, guestConfig, {
       values: { nic },
-      changes: nicChanges(facts, nic, settings, services.words[asker.language]),
-      warnings: mayLoseConnection ? [say('interrupts')] : [],
+      changes: nicChanges(facts, nic, settings, services.strings[caller.language]),
+      warnings: mayLoseConnection ? [translate('interrupts')] : [],
       risk: mayLoseConnection ? 'endangers' : undefined,
     })
   },

@@ -1,6 +1,6 @@
 import * as discord from '../../chat/discord/place.ts'
 import * as slack from '../../chat/slack/place.ts'
-import type { Carrier } from '../../engine/messaging/delivery.ts'
+import type { ChatSender } from '../../engine/messaging/delivery.ts'
 import { platformOf, type StoredCard } from '../../engine/messaging/outbox.ts'
 import { AlertThreads } from '../../features/incidents/cards/alert-threads.ts'
 import { ChangeTraces } from '../../features/incidents/change-traces.ts'
@@ -12,15 +12,15 @@ import type { Runtime } from '../runtime.ts'
 interface OpenAlerts {
   alerts: Alerts
   /** Makes a carrier update the traces of a card before it delivers the card. */
-  withTraces(carrier: Carrier): Carrier
+  withTraces(sender: ChatSender): ChatSender
 }
 
 /** Connects the conversations about alerts to their incidents. */
 export function openAlerts(runtime: Runtime, services: DispatchServices): OpenAlerts {
-  const { cards, queueRedis: redis, prefix, seal, now } = runtime
+  const { cards, queueRedis: redis, prefix, recordCrypto, now } = runtime
   const threads = new AlertThreads({
     incidents: services.incidents,
-    pageCards: (incident) => readPageCards(incident, { redis, prefix, seal }),
+    pageCards: (incident) => readPageCards(incident, { redis, prefix, recordCrypto }),
     threadBelow: async (key) => threadBelow(await cards.get(key)),
     now,
   })
@@ -35,10 +35,10 @@ export function openAlerts(runtime: Runtime, services: DispatchServices): OpenAl
       ],
       traceChange: (order) => traces.begin(order),
     },
-    withTraces(carrier: Carrier): Carrier {
-      const post = carrier.post.bind(carrier)
-      const edit = carrier.edit.bind(carrier)
-      return Object.assign(carrier, {
+    withTraces(sender: ChatSender): ChatSender {
+      const post = sender.post.bind(sender)
+      const edit = sender.edit.bind(sender)
+      return Object.assign(sender, {
         post: (...call: Parameters<typeof post>) => traces.follow(call[0]).then(() => post(...call)),
         edit: (...call: Parameters<typeof edit>) => traces.follow(call[0]).then((): unknown => edit(...call)),
       })

@@ -7,14 +7,14 @@ import type { Config, Environment } from '../../config.ts'
 import { forPeople, type Message } from '../../core/message.ts'
 import type { Membership } from '../../core/roles.ts'
 import { Forms } from '../../dialog/forms.ts'
-import { type Carrier, startDelivery } from '../../engine/messaging/delivery.ts'
+import { type ChatSender, startDelivery } from '../../engine/messaging/delivery.ts'
 import { HeldMessages } from '../../engine/messaging/held-messages.ts'
 import { Inbox, startInbox } from '../../engine/messaging/inbox.ts'
 import type { StoredCard } from '../../engine/messaging/outbox.ts'
 import { RedisPreferences } from '../../engine/messaging/preferences.ts'
 import type { Lesson } from '../../features/course/lesson.ts'
 import { RightsBoard } from '../../features/doctor/rights-board.ts'
-import { probeCarrier } from '../../features/incidents/oncall/heartbeat.ts'
+import { probeSender } from '../../features/incidents/oncall/heartbeat.ts'
 import { ShutdownStore } from '../../features/power/shutdown-store.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { spellMessage } from '../../syntax/spell-message.ts'
@@ -85,7 +85,7 @@ export async function startBot(options: BotOptions): Promise<Running> {
 
   const membership = createMembership(options.membership)
   const runtime = await connectRuntime({ ...options, membership, name: 'bot' })
-  const { queueRedis, requestRedis, prefix, seal, access, catalogue, log } = runtime
+  const { queueRedis, requestRedis, prefix, recordCrypto, access, catalogue, log } = runtime
   closers.push(() => runtime.close())
 
   const held = new HeldMessages()
@@ -110,7 +110,7 @@ export async function startBot(options: BotOptions): Promise<Running> {
   const rootChecks = openRootChecks(requests)
   const volumeLists = openVolumeLists(requests)
 
-  const rights = new RightsBoard(requestRedis, prefix, seal)
+  const rights = new RightsBoard(requestRedis, prefix, recordCrypto)
   const schedules = openDrillSchedules(runtime)
   const { incidents, posts } = openIncidents(runtime, lab)
   const doctor = openDoctor({
@@ -120,7 +120,7 @@ export async function startBot(options: BotOptions): Promise<Running> {
     catalogue,
     redis: requestRedis,
     board: rights,
-    shutdowns: new ShutdownStore(requestRedis, prefix, seal),
+    shutdowns: new ShutdownStore(requestRedis, prefix, recordCrypto),
     chat: {
       slack: slackClients ? () => slackScopes(slackClients.interactive) : 'off',
       discord: discordAccess ? () => discordPermissions(discordAccess.access) : 'off',
@@ -170,24 +170,24 @@ export async function startBot(options: BotOptions): Promise<Running> {
 
   const queues = { redis: queueRedis, prefix, takeoverMs: environment.takeoverMs }
   const dispatch = runtime.labLanguage?.observe(router, services) ?? router
-  const inboxWorker = startInbox({ ...queues, seal, audit: runtime.audit.log.append, dispatch, log })
+  const inboxWorker = startInbox({ ...queues, recordCrypto, audit: runtime.audit.log.append, dispatch, log })
   const membershipWorker = answerMembership({ ...runtime, redis: queueRedis, membership, now: Date.now })
-  const inbox = new Inbox(requestRedis, prefix, seal)
+  const inbox = new Inbox(requestRedis, prefix, recordCrypto)
   closers.push(
     () => inboxWorker.close(true),
     () => membershipWorker.close(),
     () => inbox.close(),
   )
 
-  const deliver = (carrier: Carrier): void => {
+  const deliver = (sender: ChatSender): void => {
     const { cards, outbox } = runtime
-    const present = (card: StoredCard): Message => presentCard(card, carrier.platform, services)
-    const followed = withTraces(registry?.chats.follow(carrier) ?? carrier)
-    const worker = startDelivery({ ...queues, cards, outbox, carrier: followed, present, tempo, log })
+    const present = (card: StoredCard): Message => presentCard(card, sender.platform, services)
+    const followed = withTraces(registry?.chats.follow(sender) ?? sender)
+    const worker = startDelivery({ ...queues, cards, outbox, sender: followed, present, tempo, log })
     closers.push(() => worker.close(true))
   }
 
-  if (config.heartbeat) deliver(probeCarrier)
+  if (config.heartbeat) deliver(probeSender)
   const web = await openWeb({
     config,
     environment,

@@ -3,7 +3,7 @@ import { repeat } from '../../core/repeat.ts'
 import { DeliveryMonitor } from '../../engine/messaging/delivery-monitor.ts'
 import type { Runtime } from '../runtime.ts'
 
-const checkEveryMs = 5000
+const checkIntervalMs = 5000
 
 export interface DeliveryHealth {
   /** Empty while all is well, otherwise such as `{ 'delivery:slack': false, undelivered: ['slack:C0123'] }`. */
@@ -16,7 +16,7 @@ export function monitorDelivery({ cards, log }: Runtime, platforms: readonly str
   const monitors = platforms.map((platform) => new DeliveryMonitor(platform, cards))
 
   void repeat(() => Promise.all(monitors.map((monitor) => monitor.check())), {
-    everyMs: checkEveryMs,
+    intervalMs: checkIntervalMs,
     signal: stop.signal,
     onError: (error) => log.warn({ error: error.message }, 'the outbox could not be checked'),
   })

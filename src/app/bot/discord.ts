@@ -2,15 +2,15 @@
 import { argumentHelp } from '../../chat/discord/argument-help.ts'
 import type { DiscordConnection } from '../../chat/discord/discord.ts'
 import type { Config } from '../../config.ts'
-import { spoken } from '../../core/language.ts'
+import { pickLanguage } from '../../core/language.ts'
 import { pause } from '../../core/pause.ts'
 import { steadyNow } from '../../core/time.ts'
-import { type Carrier, deliveryErrors } from '../../engine/messaging/delivery.ts'
+import { type ChatSender, deliveryErrors } from '../../engine/messaging/delivery.ts'
 import type { Inbox } from '../../engine/messaging/inbox.ts'
 import type { RedisPreferences } from '../../engine/messaging/preferences.ts'
 import type { NoteForm } from '../../features/incidents/cards/incident-clicks.ts'
 import type { DispatchServices } from '../../orders/events.ts'
-import { cardLookOf, type Readers, withCompletionCache } from '../channels.ts'
+import { cardStyleOf, type Readers, withCompletionCache } from '../channels.ts'
 import { routeArgumentHelp } from '../classroom/dialogs.ts'
 import type { Router } from '../classroom/router.ts'
 import type { Runtime } from '../runtime.ts'
@@ -37,7 +37,7 @@ export const discordPermissions = async (access: Discord['access']) =>
 const firstWaitMs = 1000
 const maxWaitMs = 300_000
 /** The bot starts without Discord if it does not connect within this time, and keeps trying. */
-const startWithinMs = 10_000
+const startTimeoutMs = 10_000
 
 interface Parts {
   config: Config
@@ -46,7 +46,7 @@ interface Parts {
   readers: Readers
   preferences: RedisPreferences
   services: DispatchServices
-  deliver: (carrier: Carrier) => void
+  deliver: (sender: ChatSender) => void
   note: NoteForm
   lab: boolean
   known: Discord
@@ -77,7 +77,7 @@ export async function openDiscord(
         discord = await connect(parts)
         if (closing.signal.aborted) return discord.close()
 
-        parts.deliver(reportingUndelivered(discord.carrier(deliveryErrors, cardLookOf(config, lab)), runtime))
+        parts.deliver(reportingUndelivered(discord.sender(deliveryErrors, cardStyleOf(config, lab)), runtime))
         // Registration comes second, since Discord can refuse or delay it for hours and alerts must not wait.
         return await keepRegistering(discord, onFirstTry)
       } catch (error) {
@@ -89,7 +89,7 @@ export async function openDiscord(
   }
 
   const firstTry = new Promise<void>((resolve) => void keepConnecting(resolve))
-  await Promise.race([firstTry, pause(startWithinMs, closing.signal)])
+  await Promise.race([firstTry, pause(startTimeoutMs, closing.signal)])
 
   return {
     connected: () => discord?.connected() ?? false,
@@ -104,7 +104,7 @@ export async function openDiscord(
 async function connect(parts: Parts): Promise<DiscordConnection> {
   const { inbox, runtime, readers, preferences, known, note } = parts
   const { connectDiscord } = await import('../../chat/discord/discord.ts')
-  const { catalogue, access, seal, cards, log } = runtime
+  const { catalogue, access, recordCrypto, cards, log } = runtime
 
   const cached = withCompletionCache(readers)
   const clusters = readers.names
@@ -112,7 +112,7 @@ async function connect(parts: Parts): Promise<DiscordConnection> {
     ...parts.services,
     proxmox: (cluster) => cached.get(cluster),
     languageOf: async (identity, locales) =>
-      (await preferences.language(identity)) ?? access.person(identity)?.language ?? spoken(...locales) ?? 'en',
+      (await preferences.language(identity)) ?? access.person(identity)?.language ?? pickLanguage(...locales) ?? 'en',
   })
 
   return connectDiscord({
@@ -125,7 +125,7 @@ async function connect(parts: Parts): Promise<DiscordConnection> {
     card: (key) => cards.get(key),
     findRequester: async (job) => (await runtime.runs.record(job))?.requester,
     note,
-    cardOf: { said: (event) => `c-${seal.name(event)}`, clicked: (event) => `r-${seal.name(event)}` },
+    cardOf: { said: (event) => `c-${recordCrypto.name(event)}`, clicked: (event) => `r-${recordCrypto.name(event)}` },
     now: steadyNow,
     log,
   })

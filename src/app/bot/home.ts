@@ -1,21 +1,21 @@
 /** What a person sees in Slack's Home tab. They have the rights that they have in a direct message. */
 import { AnswerCache } from '../../chat/answer-cache.ts'
-import type { LookOf } from '../../chat/cards.ts'
+import type { GetCardStyle } from '../../chat/cards.ts'
 import type { HomeContent, HomeEntry, ReadHome } from '../../chat/slack/home.ts'
-import { say } from '../../chat/texts.ts'
+import { translate } from '../../chat/texts.ts'
 import { withTimeLimit } from '../../chat/time-limit.ts'
 import { isDirectMessage } from '../../core/direct-messages.ts'
-import { Refused, Unavailable } from '../../core/errors.ts'
-import { fill, type Locale } from '../../core/language.ts'
+import { Unavailable, UserError } from '../../core/errors.ts'
+import { interpolate, type Locale } from '../../core/language.ts'
 import type { Message, Target } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { Order, PendingOrder } from '../../core/order.ts'
 import { redact } from '../../core/redact.ts'
-import { holds, type Identity } from '../../core/roles.ts'
-import { moment } from '../../core/time.ts'
+import { type Identity, isRoleAtLeast } from '../../core/roles.ts'
+import { timestampMarkup } from '../../core/time.ts'
 import { scanKeys } from '../../engine/store/scan.ts'
 import { describeState, incidentTitle } from '../../features/incidents/cards/incident-card.ts'
-import { createReader } from '../../features/incidents/cards/incident-lines.ts'
+import { createRenderContext } from '../../features/incidents/cards/incident-lines.ts'
 import { cardKey } from '../../features/incidents/cards/post-incident.ts'
 import { buildOutageMessage, isSilence } from '../../features/power/planned-outage.ts'
 import { listCopies } from '../../orders/approvals.ts'
@@ -28,7 +28,7 @@ import { planOrder } from '../../orders/planning.ts'
 import { readLocale, readOrder } from '../../orders/read-order.ts'
 import { requesterRights } from '../../orders/rights.ts'
 import { withCache } from '../../proxmox/cache.ts'
-import { refusalMessage } from '../../syntax/refusal.ts'
+import { errorMessage } from '../../syntax/refusal.ts'
 import type { Runtime } from '../runtime.ts'
 
 /** However many people open the tab, a cluster is read this often for each language and role. */
@@ -53,7 +53,7 @@ async function unlessRefused<T>(work: Promise<T>): Promise<T | undefined> {
   try {
     return await work
   } catch (error) {
-    if (error instanceof Refused) return undefined
+    if (error instanceof UserError) return undefined
     throw error
   }
 }
@@ -63,10 +63,10 @@ export class HomeReader {
   /** For roles that are limited to pools, which are checked against the cluster. */
   readonly #cachedServices: DispatchServices
   readonly #runtime: Runtime
-  readonly #lookOf: LookOf
+  readonly #lookOf: GetCardStyle
   readonly #statuses: AnswerCache<Status>
 
-  constructor(services: DispatchServices, runtime: Runtime, lookOf: LookOf) {
+  constructor(services: DispatchServices, runtime: Runtime, lookOf: GetCardStyle) {
     const { clusters, now, report } = services
     const caching = { maxAgeMs: statusFreshMs, staleAfterMs: statusTimeoutMs, now }
     const cached = new Map(clusters.names.map((name) => [name, withCache(clusters.get(name), caching)]))
@@ -86,14 +86,14 @@ export class HomeReader {
     const services = this.#services
     const locale = await readLocale({ identity, target: identity, locales }, services)
     const look = this.#lookOf({ target: identity, language: locale.language })
-    const updated = moment(services.now(), locale)
+    const updated = timestampMarkup(services.now(), locale)
 
     try {
       const clusters = await knownClusters({ identity, target: identity }, services)
       if (clusters.length === 0) return { look, updated, content: 'no-role' }
 
       const { content, readAt } = await this.#readContent(clusters, { identity, ...locale })
-      return { look, updated: moment(readAt, locale), content }
+      return { look, updated: timestampMarkup(readAt, locale), content }
     } catch (error) {
       services.report(error, { view: 'home' })
       return { look, updated, content: 'unreadable' }
@@ -137,7 +137,7 @@ export class HomeReader {
     const outage = await buildOutageMessage(services.power, cluster, locale)
     if (outage) return { message: outage, readAt: services.now() }
 
-    const title = fill(say('clusterSilent', [locale.language]), { name: cluster })
+    const title = interpolate(translate('clusterSilent', [locale.language]), { name: cluster })
     return status ?? { message: { title, state: 'stale' }, readAt: services.now() }
   }
 
@@ -150,30 +150,30 @@ export class HomeReader {
       if (plan.kind !== 'answer') throw new Error(`${order.path} has planned a change`)
       return { message: { state: 'info', ...plan.answer }, readAt }
     } catch (thrown) {
-      const isExpected = thrown instanceof Refused || thrown instanceof Unavailable
+      const isExpected = thrown instanceof UserError || thrown instanceof Unavailable
       const known = isExpected ? thrown : services.explain(thrown)
-      const error = known ?? new Refused('internal', { incident: services.report(thrown, { view: 'home' }) })
-      const title = fill(say('clusterUnreadable', [order.language]), { name: order.cluster })
+      const error = known ?? new UserError('internal', { incident: services.report(thrown, { view: 'home' }) })
+      const title = interpolate(translate('clusterUnreadable', [order.language]), { name: order.cluster })
       const context = { title, command: order.path, line: order.line }
-      return { message: refusalMessage(services.words[order.language], undefined, error, context), readAt }
+      return { message: errorMessage(services.strings[order.language], undefined, error, context), readAt }
     }
   }
 
   async #readIncidents(clusters: HomeContent['clusters'], person: Person): Promise<HomeEntry[]> {
-    const { incidents, words, access, channels } = this.#services
-    const reader = createReader(words, access, person)
+    const { incidents, strings, access, channels } = this.#services
+    const context = createRenderContext(strings, access, person)
     const entries: HomeEntry[] = []
 
     for (const { name: cluster } of clusters) {
       const channel = await findAsync(channels.posts(cluster).filter(isInSlack), async (channel) =>
-        holds(await access.roleOf(person.identity, { cluster, channel }), 'viewer'),
+        isRoleAtLeast(await access.roleOf(person.identity, { cluster, channel }), 'viewer'),
       )
-      for (const incident of await incidents.list({ cluster, live: true, most: maxIncidents })) {
+      for (const incident of await incidents.list({ cluster, live: true, limit: maxIncidents })) {
         const card = channel === undefined ? undefined : await this.#runtime.cards.get(cardKey(incident.id, channel))
-        const text = [cluster, describeState(incident, reader), moment(Date.parse(incident.openedAt), person)]
+        const text = [cluster, describeState(incident, context), timestampMarkup(Date.parse(incident.openedAt), person)]
         const state = card?.message.state ?? 'warning'
         entries.push({
-          message: { title: incidentTitle(incident, reader), state, text: text.join(' · ') },
+          message: { title: incidentTitle(incident, context), state, text: text.join(' · ') },
           posted: card?.posted,
         })
       }
@@ -221,9 +221,14 @@ export class HomeReader {
     const card = await this.#runtime.cards.get((inSlack ?? order).card)
     // A plan has its title in one language only.
     const title = card?.language === language ? card.message.title : redact(shortTitle(order.line))
-    const values = { who: card?.message.request?.by ?? access.nameOf(order.requester), time: moment(expiresAt, person) }
-    const sentences = [fill(say(action === 'approve' ? 'awaitsApproval' : 'awaitsConfirmation', [language]), values)]
-    if (!inSlack) sentences.push(say('cardElsewhere', [language]))
+    const values = {
+      who: card?.message.request?.by ?? access.nameOf(order.requester),
+      time: timestampMarkup(expiresAt, person),
+    }
+    const sentences = [
+      interpolate(translate(action === 'approve' ? 'awaitsApproval' : 'awaitsConfirmation', [language]), values),
+    ]
+    if (!inSlack) sentences.push(translate('cardElsewhere', [language]))
     return { message: { title, state: 'waiting', text: sentences.join(' ') }, posted: inSlack && card?.posted }
   }
 }

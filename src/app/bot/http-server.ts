@@ -7,7 +7,7 @@ import { forLocalRequests, monitoring } from '../../chat/http/monitoring.ts'
 import { secretPages } from '../../chat/http/secrets.ts'
 import { serveHttp } from '../../chat/http/serve.ts'
 import { hostOf, isLoopback } from '../../config/address.ts'
-import { longestSecret } from '../../engine/jobs/secret-box.ts'
+import { maxSecretLength } from '../../engine/jobs/secret-box.ts'
 import { applyPagerAction } from '../../features/incidents/oncall/pager-sync.ts'
 import { pagerHook } from '../../features/incidents/oncall/pagerduty.ts'
 import { openSecrets, type Runtime } from '../runtime.ts'
@@ -103,7 +103,7 @@ function publicApp({ runtime, incidents, slack, logs }: Parts): Hono {
 
   if (http.publicUrl !== undefined) {
     const box = openSecrets(runtime, runtime.requestRedis)
-    app.route('/', secretPages({ box, publicUrl: http.publicUrl, longest: longestSecret, log: runtime.log }))
+    app.route('/', secretPages({ box, publicUrl: http.publicUrl, longest: maxSecretLength, log: runtime.log }))
   }
 
   const secret = http.hooks?.proxmox?.secret

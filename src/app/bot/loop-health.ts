@@ -6,7 +6,7 @@ import type { Runtime } from '../runtime.ts'
 import type { StoreAlarm } from '../store-alarm/store-alarm.ts'
 import { openEventLog } from '../watch.ts'
 
-const checkEveryMs = 2000
+const checkIntervalMs = 2000
 
 export interface LoopHealth {
   /** For `/readyz`: `{ 'watcher:main': false }` for each loop that fails, and `store` while nothing can be stored. */
@@ -26,7 +26,7 @@ export function monitorLoops(runtime: Runtime, postsOf: (cluster: string) => Pos
       cluster,
       pollMs,
       outbox,
-      checkEveryMs,
+      checkIntervalMs,
       posts: postsOf(cluster),
       lastPolledAt: () => events.lastPolledAt(),
     })
@@ -36,7 +36,7 @@ export function monitorLoops(runtime: Runtime, postsOf: (cluster: string) => Pos
       if (alarm.outageState === 'none') await monitor.check()
     }
     void repeat(check, {
-      everyMs: checkEveryMs,
+      intervalMs: checkIntervalMs,
       signal: stop.signal,
       onError: (error) => log.warn({ cluster, error: error.message }, 'the health of the watcher could not be checked'),
     })

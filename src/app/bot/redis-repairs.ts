@@ -1,6 +1,6 @@
 /** Tells the channels that the file of the private Redis was repaired, at the start or when the server was started again. */
 import { resolve } from 'node:path'
-import { fill } from '../../core/language.ts'
+import { interpolate } from '../../core/language.ts'
 import { repeat } from '../../core/repeat.ts'
 import { announceRepairs } from '../../engine/store/aof-repair.ts'
 import { hasPrivateRedisData } from '../../engine/store/private-redis.ts'
@@ -18,20 +18,20 @@ const texts = {
   },
 }
 
-const checkEveryMs = 5000
+const checkIntervalMs = 5000
 
 /** Returns the function that stops it. */
 export function watchForRedisRepairs(runtime: Runtime, dataDir: string): () => void {
   const stop = new AbortController()
   const post = (copyPath: string): Promise<void> =>
-    postWarning(runtime, `redis-repair-${runtime.seal.name(copyPath)}`, (language) => ({
+    postWarning(runtime, `redis-repair-${runtime.recordCrypto.name(copyPath)}`, (language) => ({
       title: texts[language].title,
-      text: fill(texts[language].text, { copyPath }),
+      text: interpolate(texts[language].text, { copyPath }),
     }))
 
   if (hasPrivateRedisData(dataDir)) {
     void repeat(() => announceRepairs(resolve(dataDir, 'redis'), post), {
-      everyMs: checkEveryMs,
+      intervalMs: checkIntervalMs,
       signal: stop.signal,
       onError: (error) => runtime.log.warn({ error: error.message }, 'a repair of Redis could not be announced'),
     })

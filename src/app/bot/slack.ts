@@ -1,11 +1,11 @@
 import type { Config } from '../../config.ts'
 import { steadyNow } from '../../core/time.ts'
-import { type Carrier, deliveryErrors } from '../../engine/messaging/delivery.ts'
+import { type ChatSender, deliveryErrors } from '../../engine/messaging/delivery.ts'
 import type { Inbox } from '../../engine/messaging/inbox.ts'
 import type { NoteForm } from '../../features/incidents/cards/incident-clicks.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { refuseUnseenApproval } from '../../orders/unseen-approval.ts'
-import { cardLookOf } from '../channels.ts'
+import { cardStyleOf } from '../channels.ts'
 import type { DialogForms } from '../classroom/dialogs.ts'
 import type { Runtime } from '../runtime.ts'
 import { HomeReader } from './home.ts'
@@ -25,15 +25,15 @@ export async function openSlackClients({ chat, roles, classroom }: Config, { log
   return openClients({ botToken, apiUrl, log, names: { members: who.includes('slack:*'), groups } })
 }
 
-export const slackScopes = async (client: Parameters<typeof import('../../chat/slack/scopes.ts').lookAtScopes>[0]) =>
-  (await import('../../chat/slack/scopes.ts')).lookAtScopes(client)
+export const slackScopes = async (client: Parameters<typeof import('../../chat/slack/scopes.ts').inspectScopes>[0]) =>
+  (await import('../../chat/slack/scopes.ts')).inspectScopes(client)
 
 /** Receives messages from Slack and delivers cards there. */
 export async function openSlack(parts: {
   config: Config
   inbox: Inbox
   runtime: Runtime
-  deliver: (carrier: Carrier) => void
+  deliver: (sender: ChatSender) => void
   forms: DialogForms
   services: DispatchServices
   note: NoteForm
@@ -43,16 +43,16 @@ export async function openSlack(parts: {
 }) {
   const { config, inbox, runtime, forms, note, clients, lab, tempo } = parts
   const { connectSlack } = await import('../../chat/slack/slack.ts')
-  const { SlackCarrier } = await import('../../chat/slack/carrier.ts')
+  const { SlackSender } = await import('../../chat/slack/carrier.ts')
   const { Pace } = await import('../../chat/slack/pace.ts')
 
-  const { log, seal } = runtime
+  const { log, recordCrypto } = runtime
   const { botToken, ...access } = config.chat.slack!
   const cardOf = {
-    said: (event: string) => `c-${seal.name(event)}`,
-    clicked: (event: string) => `r-${seal.name(event)}`,
+    said: (event: string) => `c-${recordCrypto.name(event)}`,
+    clicked: (event: string) => `r-${recordCrypto.name(event)}`,
   }
-  const lookOf = cardLookOf(config, lab)
+  const lookOf = cardStyleOf(config, lab)
   const readHome = new HomeReader(parts.services, runtime, lookOf).read
 
   const slack = await connectSlack({
@@ -68,7 +68,7 @@ export async function openSlack(parts: {
   })
 
   const pace = new Pace(() => steadyNow() * tempo)
-  const carrier = new SlackCarrier({
+  const sender = new SlackSender({
     clients,
     pace,
     errors: deliveryErrors,
@@ -76,6 +76,6 @@ export async function openSlack(parts: {
     findRequester: async (job) => (await runtime.runs.record(job))?.requester,
     refuseUnseenApproval: (card) => refuseUnseenApproval(card, parts.services),
   })
-  parts.deliver(reportingUndelivered(carrier, runtime))
+  parts.deliver(reportingUndelivered(sender, runtime))
   return slack
 }

@@ -6,7 +6,7 @@ import { steadyNow } from '../../core/time.ts'
 import { deliveryErrors, Gone } from '../../engine/messaging/delivery.ts'
 import type { HeldMessages } from '../../engine/messaging/held-messages.ts'
 import { platformOf } from '../../engine/messaging/outbox.ts'
-import { cardLookOf, describeChannels } from '../channels.ts'
+import { cardStyleOf, describeChannels } from '../channels.ts'
 import { listClusterChannels } from '../cluster-channels.ts'
 import type { Runtime } from '../runtime.ts'
 import type { Announcement, Delivery, ListDeliveries } from '../store-alarm/announcer.ts'
@@ -25,7 +25,7 @@ export function deliverToChats(runtime: Runtime, held: HeldMessages): ListDelive
 
   return (announcement) =>
     [...listReaders(runtime, announcement)].map(([target, language]): Delivery => {
-      const key = `store-${runtime.seal.name([announcement.id, target])}`
+      const key = `store-${runtime.recordCrypto.name([announcement.id, target])}`
       const message = announcement.messageIn(language)
       const platform = platformOf(target)
 
@@ -62,18 +62,18 @@ function listReaders({ config }: Runtime, { cluster, contacts }: Announcement): 
 /** The SDKs take long to load, so each is imported only where its platform is configured. */
 async function openPoster(platform: string, runtime: Runtime): Promise<Poster> {
   const { config, catalogue, labTime } = runtime
-  const shared = { errors: deliveryErrors, lookOf: cardLookOf(config, labTime !== undefined) }
+  const shared = { errors: deliveryErrors, lookOf: cardStyleOf(config, labTime !== undefined) }
 
   const { token, apiUrl } = config.chat.discord ?? {}
   if (platform === 'discord' && token) {
-    const { openCarrierWithoutGateway } = await import('../../chat/discord/discord.ts')
-    return openCarrierWithoutGateway({ ...shared, token, apiUrl, catalogue })
+    const { openSenderWithoutGateway } = await import('../../chat/discord/discord.ts')
+    return openSenderWithoutGateway({ ...shared, token, apiUrl, catalogue })
   }
 
   const clients = platform === 'slack' ? await openSlackClients(config, runtime) : undefined
   if (!clients) throw new Gone(`${platform} has no token`)
 
-  const { SlackCarrier } = await import('../../chat/slack/carrier.ts')
+  const { SlackSender } = await import('../../chat/slack/carrier.ts')
   const { Pace } = await import('../../chat/slack/pace.ts')
-  return new SlackCarrier({ ...shared, clients, pace: new Pace(steadyNow) })
+  return new SlackSender({ ...shared, clients, pace: new Pace(steadyNow) })
 }

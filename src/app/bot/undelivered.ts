@@ -1,9 +1,9 @@
 import { isAnswer } from '../../chat/cards.ts'
 import { type Card, CardStage } from '../../core/cards/outbox.ts'
-import { type Bilingual, fill, type Language } from '../../core/language.ts'
+import { type Bilingual, interpolate, type Language } from '../../core/language.ts'
 import type { Message, Target } from '../../core/message.ts'
 import type { Identity } from '../../core/roles.ts'
-import type { Carrier } from '../../engine/messaging/delivery.ts'
+import type { ChatSender } from '../../engine/messaging/delivery.ts'
 import { platformOf } from '../../engine/messaging/outbox.ts'
 import { describeChannels } from '../channels.ts'
 import type { Runtime } from '../runtime.ts'
@@ -22,7 +22,7 @@ const en = {
     'This person misses their alerts. They must allow direct messages from Quorum; also check their id in quorum.yaml.',
 }
 
-const words: Bilingual<typeof en> = {
+const strings: Bilingual<typeof en> = {
   en,
   es: {
     title: 'Los mensajes para {target} no se entregan',
@@ -38,15 +38,15 @@ const words: Bilingual<typeof en> = {
 }
 
 /** Makes a carrier report the alerts that their channel or recipient refuses. */
-export const reportingUndelivered = (carrier: Carrier, runtime: Runtime): Carrier =>
-  Object.assign(carrier, { onRefused: (card: Card, reason: string) => reportUndelivered(card, reason, runtime) })
+export const reportingUndelivered = (sender: ChatSender, runtime: Runtime): ChatSender =>
+  Object.assign(sender, { onRefused: (card: Card, reason: string) => reportUndelivered(card, reason, runtime) })
 
 /** Admins get the title of each alert. Other channels get one warning a day without it, since they have other readers. */
 async function reportUndelivered(card: Card, reason: string, runtime: Runtime): Promise<void> {
   const isAlert = !isAnswer(card) && !card.thread && !card.onlyTo && !card.origin && !card.key.startsWith(keyPrefix)
   if (!isAlert || card.student) return
 
-  const { config, access, outbox, seal, log } = runtime
+  const { config, access, outbox, recordCrypto, log } = runtime
   const { taken, languageOf } = describeChannels(config)
   log.error({ target: card.target, reason }, 'an alert was not delivered')
 
@@ -58,14 +58,20 @@ async function reportUndelivered(card: Card, reason: string, runtime: Runtime): 
     title: 'title' | 'forwarded',
     cause: string,
   ): Promise<void> => {
-    const say = words[language]
+    const texts = strings[language]
     const message: Message = {
-      title: fill(say[title], values),
+      title: interpolate(texts[title], values),
       state: 'warning',
-      text: say[remedy],
-      fields: [{ name: say.reason, value: reason }],
+      text: texts[remedy],
+      fields: [{ name: texts.reason, value: reason }],
     }
-    await outbox.put({ key: keyPrefix + seal.name([cause, target]), target, language, message, order: CardStage.final })
+    await outbox.put({
+      key: keyPrefix + recordCrypto.name([cause, target]),
+      target,
+      language,
+      message,
+      order: CardStage.final,
+    })
   }
 
   const isOther = (target: Target): boolean => target !== card.target

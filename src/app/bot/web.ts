@@ -1,16 +1,16 @@
 import { randomBytes, randomUUID } from 'node:crypto'
 import { type HttpServer, serveHttp } from '../../chat/http/serve.ts'
-import { webCarrier } from '../../chat/web/carrier.ts'
+import { webSender } from '../../chat/web/carrier.ts'
 import { type WebPorts, webChat } from '../../chat/web/server.ts'
 import { WebSignIn } from '../../cluster/access/web-sign-in.ts'
 import type { Config, Environment } from '../../config.ts'
-import { spoken } from '../../core/language.ts'
+import { pickLanguage } from '../../core/language.ts'
 import { repeat } from '../../core/repeat.ts'
-import { holds } from '../../core/roles.ts'
+import { isRoleAtLeast } from '../../core/roles.ts'
 import { steadyNow } from '../../core/time.ts'
 import type { AuditedJobEnds } from '../../engine/jobs/audited-job-ends.ts'
 import { ChannelLog } from '../../engine/messaging/channel-log.ts'
-import type { Carrier } from '../../engine/messaging/delivery.ts'
+import type { ChatSender } from '../../engine/messaging/delivery.ts'
 import type { HeldMessages } from '../../engine/messaging/held-messages.ts'
 import type { Inbox } from '../../engine/messaging/inbox.ts'
 import { CardStore } from '../../engine/messaging/outbox.ts'
@@ -25,10 +25,10 @@ import type { Registry } from '../classroom/registry.ts'
 import { withCourse, withJoining } from '../classroom/web-ports.ts'
 import { explainer } from '../explain-error.ts'
 import { openPower } from '../power.ts'
-import { type Runtime, words } from '../runtime.ts'
+import { type Runtime, strings } from '../runtime.ts'
 import { ClusterOverviews } from './cluster-overviews.ts'
 
-const storeHeldEveryMs = 1000
+const storeHeldIntervalMs = 1000
 
 /** Serves the web chat and delivers cards there. Undefined if it is not configured. */
 export async function openWeb(parts: {
@@ -41,7 +41,7 @@ export async function openWeb(parts: {
   inbox: Inbox
   incidents: Incidents
   ends: AuditedJobEnds
-  deliver: (carrier: Carrier) => void
+  deliver: (sender: ChatSender) => void
   held: HeldMessages
   lab: boolean
   registry: Registry | undefined
@@ -50,16 +50,20 @@ export async function openWeb(parts: {
   const { config, runtime } = parts
   const at = config.chat.web?.listen
   if (!at) return undefined
-  const { queueRedis, subscriber, prefix, seal, now } = runtime
-  const channels = new ChannelLog(queueRedis, subscriber, prefix, seal, now, parts.held)
-  parts.deliver(webCarrier(channels))
+  const { queueRedis, subscriber, prefix, recordCrypto, now } = runtime
+  const channels = new ChannelLog(queueRedis, subscriber, prefix, recordCrypto, now, parts.held)
+  parts.deliver(webSender(channels))
   const server = await listenFrom(openChat(parts), at, { tryNext: parts.lab })
   const url = `http://${at.host}:${server.port}`
   runtime.log.info({ url }, 'web chat')
 
   // The held messages themselves report that Redis refuses them.
   const closing = new AbortController()
-  void repeat(() => channels.storeHeld(), { everyMs: storeHeldEveryMs, signal: closing.signal, onError: () => {} })
+  void repeat(() => channels.storeHeld(), {
+    intervalMs: storeHeldIntervalMs,
+    signal: closing.signal,
+    onError: () => {},
+  })
 
   return {
     url,
@@ -71,11 +75,14 @@ export async function openWeb(parts: {
 }
 
 /** Other hosts learn of used links and ended sessions from the audit trail, through `ends`. */
-export const openSignIn = ({ requestRedis, prefix, seal, ended, audit }: Runtime, ends: AuditedJobEnds): WebSignIn =>
+export const openSignIn = (
+  { requestRedis, prefix, recordCrypto, ended, audit }: Runtime,
+  ends: AuditedJobEnds,
+): WebSignIn =>
   new WebSignIn({
     redis: requestRedis,
     prefix,
-    seal,
+    recordCrypto,
     now: Date.now,
     random: randomBytes,
     history: {
@@ -105,10 +112,10 @@ function portsOf({
   ends,
   held,
 }: Parameters<typeof openWeb>[0]): WebPorts {
-  const { requestRedis, subscriber, prefix, seal, access } = runtime
+  const { requestRedis, subscriber, prefix, recordCrypto, access } = runtime
   // HTTP requests must fail at once while Redis does not answer, so they use `requestRedis`.
-  const channels = new ChannelLog(requestRedis, subscriber, prefix, seal, runtime.now, held)
-  const cards = new CardStore(requestRedis, prefix, seal)
+  const channels = new ChannelLog(requestRedis, subscriber, prefix, recordCrypto, runtime.now, held)
+  const cards = new CardStore(requestRedis, prefix, recordCrypto)
   const { clusterOf } = describeChannels(config)
   const overviews = new ClusterOverviews({ clusters: readers, access, clusterOf, now: steadyNow })
   return {
@@ -122,7 +129,7 @@ function portsOf({
       const role = await access.roleOf(identity, place)
       return role !== undefined || (await access.poolsOf(identity, place, 'viewer')).length > 0
     },
-    cardOf: (message) => `c-${seal.name(message)}`,
+    cardOf: (message) => `c-${recordCrypto.name(message)}`,
     nameOf: (identity) => access.person(identity)?.name,
     channelOf: async (card) => {
       const stored = await cards.get(card)
@@ -134,7 +141,7 @@ function portsOf({
     labIsChanging: (locales) => runtime.labLanguage?.noteBrowser(locales),
     async labWasReset(locales) {
       await closeShutdowns(runtime)
-      await closeAll(incidents, words[spoken(...locales) ?? 'en'].say.labReset)
+      await closeAll(incidents, strings[pickLanguage(...locales) ?? 'en'].common.labReset)
     },
     signIn: config.chat.web!.signIn,
     sessions: openSignIn(runtime, ends),
@@ -156,7 +163,7 @@ async function closeShutdowns(runtime: Runtime): Promise<void> {
 
 /** Resolves every open incident in the name of the lab. */
 async function closeAll(incidents: Incidents, text: string): Promise<void> {
-  const open = await incidents.list({ live: true, most: 500 })
+  const open = await incidents.list({ live: true, limit: 500 })
   await Promise.all(open.map(({ id }) => incidents.act(id, { kind: 'resolve', by: 'web:lab', text }, {})))
 }
 
@@ -203,22 +210,22 @@ function completer({
     const cluster = channels.clusterOf(ask.channel) ?? (readers.names.length === 1 ? readers.names[0] : undefined)
     const place = { cluster, channel: ask.channel }
     const role = await runtime.access.roleOf(ask.identity, place)
-    const pools = holds(role, 'viewer') ? [] : await runtime.access.poolsOf(ask.identity, place, 'viewer')
+    const pools = isRoleAtLeast(role, 'viewer') ? [] : await runtime.access.poolsOf(ask.identity, place, 'viewer')
     const poolRole = await runtime.access.roleOf(ask.identity, { ...place, pools })
     const proxmox = cluster === undefined ? undefined : cached.get(cluster)
     const language =
       (await preferences.language(ask.identity)) ??
       runtime.access.person(ask.identity)?.language ??
-      spoken(...ask.locales) ??
+      pickLanguage(...ask.locales) ??
       channels.languageOf(ask.channel) ??
       'en'
     return complete(ask.text, runtime.catalogue, {
       language,
       cluster,
-      lists: holds(role, 'viewer') ? services : undefined,
+      lists: isRoleAtLeast(role, 'viewer') ? services : undefined,
       proxmox: proxmox && (pools.length > 0 ? limitToPools(proxmox, pools) : proxmox),
-      may: ({ command }) => holds(command.pools === undefined ? role : poolRole, command.role),
-      most: 20,
+      may: ({ command }) => isRoleAtLeast(command.pools === undefined ? role : poolRole, command.role),
+      limit: 20,
     })
   }
 }

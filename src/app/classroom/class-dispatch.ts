@@ -34,12 +34,12 @@ export class ClassDispatch {
     this.#teachers = new Dispatch({ ...services, channels, countdowns, teaching: registry })
   }
 
-  async say(typed: TypedLine): Promise<void> {
+  async handleLine(typed: TypedLine): Promise<void> {
     const { identity } = typed
     const services = this.#services
 
     const group = groupOf(typed.text, services)
-    if (group === 'class') return this.#teachers.say(typed)
+    if (group === 'class') return this.#teachers.handleLine(typed)
 
     if (!(await this.#registry.mayStudy(identity))) return refuse(typed, services, 'not-a-student', { identity })
     if (group === 'doctor') return refuse(typed, services, 'no-doctor')
@@ -60,7 +60,7 @@ export class ClassDispatch {
     }
     await this.#runInLab(seat, line, (dispatch, lab) => {
       lab.offeredLines.addTypedLine(line.text, answerCardKey(line, services))
-      return dispatch.say(line)
+      return dispatch.handleLine(line)
     })
   }
 

@@ -1,14 +1,14 @@
 /** Keeps what happens to the guests of a student, for checks that judge how a state came about. */
-import type { ClusterHappening } from '../../features/course/classroom/student.ts'
+import type { StudentClusterEvent } from '../../features/course/classroom/student.ts'
 import { isRunning, type SimCluster, type SimEvent } from '../../simulator/model/model.ts'
 
 /** The history is a field of the cluster, so that both are saved and restored together. */
-type ClusterWithHistory = SimCluster & { history?: ClusterHappening[] }
+type ClusterWithHistory = SimCluster & { history?: StudentClusterEvent[] }
 
 /** The oldest entries stay, so that a stop cannot be pushed out by many others. */
 const maxEntries = 2000
 
-export const readHistory = ({ history = [] }: ClusterWithHistory): readonly ClusterHappening[] => history
+export const readHistory = ({ history = [] }: ClusterWithHistory): readonly StudentClusterEvent[] => history
 
 export function recordHistory(cluster: ClusterWithHistory): void {
   const history = cluster.history ?? []
@@ -19,7 +19,7 @@ export function recordHistory(cluster: ClusterWithHistory): void {
   })
 }
 
-function describeEvent(event: Extract<SimEvent, { kind: 'guest' }>, { nodes }: SimCluster): ClusterHappening {
+function describeEvent(event: Extract<SimEvent, { kind: 'guest' }>, { nodes }: SimCluster): StudentClusterEvent {
   const { vmid, change } = event
   const node = event.node.name
   if (change !== 'started') return { kind: `guest-${change}`, vmid, node }

@@ -9,7 +9,7 @@ import type { Router } from './router.ts'
 
 export type DialogForms = Pick<Forms, keyof Forms>
 
-const inConversation = <T extends Speaker>(asker: T): T => ({ ...asker, target: conversationOf(asker.identity) })
+const inConversation = <T extends Speaker>(caller: T): T => ({ ...caller, target: conversationOf(caller.identity) })
 
 export function routeForms(forms: Forms, services: DispatchServices, router: Router): DialogForms {
   async function findStudentForms(student: string): Promise<Forms | undefined> {
@@ -31,9 +31,9 @@ export function routeForms(forms: Forms, services: DispatchServices, router: Rou
       if (!(await router.isPractice(typedLine))) return forms.prepare(typedLine)
       return (await findStudentForms(typedLine.identity))?.prepare(inConversation(typedLine))
     },
-    reopen: async (asker) => (await findCardForms(asker.card))?.reopen(asker),
+    reopen: async (caller) => (await findCardForms(caller.card))?.reopen(caller),
     check: async (card, sent) => (await findCardForms(card))?.check(card, sent) ?? {},
-    choices: async (asker, field, typed) => (await findCardForms(asker.card))?.choices(asker, field, typed) ?? [],
+    choices: async (caller, field, typed) => (await findCardForms(caller.card))?.choices(caller, field, typed) ?? [],
     waits: async (card) => (await findCardForms(card))?.waits(card) ?? false,
   }
 }

@@ -15,7 +15,7 @@ if (redis.call('GET', KEYS[1]) or ARGV[1]) ~= ARGV[1] then return 0 end
 redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])
 return 1`
 
-const saveEveryMs = 10_000
+const saveIntervalMs = 10_000
 
 /** The class has an inbox of its own, so that no number of students delays a command for a real cluster. */
 export const classPrefixOf = ({ runtime }: Host): string => `${runtime.prefix}:classroom`
@@ -26,11 +26,11 @@ export async function hostClass(
   registry: Registry,
   classInbox: Inbox,
 ): Promise<{ close(): Promise<void> }> {
-  const { queueRedis: redis, requestRedis, seal, log, audit, process: holder } = host.runtime
+  const { queueRedis: redis, requestRedis, recordCrypto, log, audit, process: holder } = host.runtime
   const { takeoverMs = takeover.lockDuration } = host.environment
   const prefix = classPrefixOf(host)
   const leaseKey = `${prefix}:host`
-  const inboxOptions = { redis, prefix, takeoverMs, seal, log, audit: audit.log.append }
+  const inboxOptions = { redis, prefix, takeoverMs, recordCrypto, log, audit: audit.log.append }
   const stopping = new AbortController()
   let inbox: ReturnType<typeof startInbox> | undefined
 
@@ -52,8 +52,8 @@ export async function hostClass(
   const onError = ({ message }: Error): void => log.warn({ error: message }, 'classroom')
   await followLease().catch(onError)
 
-  const leasing = repeat(followLease, { everyMs: takeoverMs / 4, signal, onError })
-  void repeat(() => registry.maintain(steadyNow()), { everyMs: saveEveryMs, signal, onError })
+  const leasing = repeat(followLease, { intervalMs: takeoverMs / 4, signal, onError })
+  void repeat(() => registry.maintain(steadyNow()), { intervalMs: saveIntervalMs, signal, onError })
 
   return {
     async close(): Promise<void> {

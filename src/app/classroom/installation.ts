@@ -117,7 +117,7 @@ function createStudentRuntime(
 /** A whole class runs its drills at once, so each reads its cluster only every five simulated seconds, within these bounds. */
 function paceDrills({ polling }: DrillServices, { cluster: { clock } }: RunningSim): void {
   const followSpeed = (): void => {
-    polling.everyMs = Math.max(150, Math.min(1000, 5000 / clock.speed))
+    polling.intervalMs = Math.max(150, Math.min(1000, 5000 / clock.speed))
   }
   followSpeed()
   clock.follow(followSpeed)
@@ -196,11 +196,11 @@ async function endCards(
   { identity }: StudentRecord,
   text: string,
 ): Promise<void> {
-  for (const { id } of await incidents.list({ live: true, most: 500 })) {
+  for (const { id } of await incidents.list({ live: true, limit: 500 })) {
     await incidents.act(id, { kind: 'resolve', by: identity, text }, {})
   }
 
-  const lists = await Promise.all([jobs.list({ live: true, most: 500 }), jobs.list({ scheduled: true, most: 500 })])
+  const lists = await Promise.all([jobs.list({ live: true, limit: 500 }), jobs.list({ scheduled: true, limit: 500 })])
   for (const { id, title } of lists.flat()) {
     const job = await runs.record(id)
     if (!job) continue

@@ -3,7 +3,7 @@ import type { Config } from '../../config.ts'
 import { CardStage } from '../../core/cards/outbox.ts'
 import type { ListedMessage } from '../../core/message.ts'
 import { requestEach } from '../../core/parallel.ts'
-import { Access, holds, type Identity, type Membership } from '../../core/roles.ts'
+import { Access, type Identity, isRoleAtLeast, type Membership } from '../../core/roles.ts'
 import { addCutNode, isBeingGraded, judgeRecovery } from '../../features/course/classroom/class-cut.ts'
 import { conversationOf } from '../../features/course/classroom/conversation.ts'
 import { notice } from '../../features/course/classroom/notices.ts'
@@ -94,8 +94,8 @@ export class Registry implements Teaching {
 
   async isTeacher(identity: Identity): Promise<boolean> {
     const place = { channel: identity, everything: true }
-    if (holds(await this.#courseAccess.roleOf(identity, place), 'admin')) return true
-    return holds(await this.#host.runtime.access.roleOf(identity, place), 'admin')
+    if (isRoleAtLeast(await this.#courseAccess.roleOf(identity, place), 'admin')) return true
+    return isRoleAtLeast(await this.#host.runtime.access.roleOf(identity, place), 'admin')
   }
 
   async mayStudy(identity: Identity): Promise<boolean> {
@@ -103,7 +103,7 @@ export class Registry implements Teaching {
     if (hasJoinedByPin) return true
 
     const courseRole = await this.#courseAccess.roleOf(identity, { channel: identity })
-    return holds(courseRole, 'viewer') || this.isTeacher(identity)
+    return isRoleAtLeast(courseRole, 'viewer') || this.isTeacher(identity)
   }
 
   /** The seat is taken before anything is awaited, so that students who join at the same moment cannot overfill the class. */

@@ -21,7 +21,7 @@ import { Registry } from './registry.ts'
 export interface Router {
   /** Absent while the course is switched off. */
   registry?: Registry
-  say(typed: TypedLine): Promise<void>
+  handleLine(typed: TypedLine): Promise<void>
   click(clicked: Click): Promise<void>
   /** Whether what this person types in this place must stay away from the installation's clusters. */
   isPractice(speaker: Speaker): Promise<boolean>
@@ -38,7 +38,7 @@ export async function openRouter(host: Host, membership: Membership): Promise<Ro
 
   const dispatch = new Dispatch({ ...services, hasCourse: true })
   const registry = new Registry(host, runtime.config.classroom, membership)
-  const classInbox = new Inbox(runtime.queueRedis, classPrefixOf(host), runtime.seal)
+  const classInbox = new Inbox(runtime.queueRedis, classPrefixOf(host), runtime.recordCrypto)
   const hosting = await hostClass(host, registry, classInbox)
 
   async function isPractice(speaker: Speaker): Promise<boolean> {
@@ -79,12 +79,12 @@ export async function openRouter(host: Host, membership: Membership): Promise<Ro
     registry,
     isPractice,
     servicesOf: async (student) => (await registry.seatOf(student)?.open())?.services,
-    async say(typed): Promise<void> {
+    async handleLine(typed): Promise<void> {
       if (isClassLine(typed.text) || (await isPractice(typed))) return classInbox.said(typed)
 
       const decision = await findClassDecision(typed)
       if (decision) await classInbox.clicked(decision)
-      else await dispatch.say(typed)
+      else await dispatch.handleLine(typed)
     },
     /** The card decides, not the place: a real alert in a student's direct messages keeps its real buttons. */
     async click(clicked): Promise<void> {
@@ -114,7 +114,7 @@ function withoutCourse(services: DispatchServices): Router {
   return {
     isPractice: async (speaker) => isOwnChannel(speaker),
     servicesOf: async () => undefined,
-    say: (typed) => (isOwnChannel(typed) ? refuse(typed, services, 'course-off') : dispatch.say(typed)),
+    handleLine: (typed) => (isOwnChannel(typed) ? refuse(typed, services, 'course-off') : dispatch.handleLine(typed)),
     async click(clicked): Promise<void> {
       const card = await services.outbox.find(clicked.card)
       if (card?.student === undefined) await dispatch.click(clicked)

@@ -3,7 +3,7 @@ import type { ListedMessage } from '../../core/message.ts'
 import { redact } from '../../core/redact.ts'
 import type { Identity } from '../../core/roles.ts'
 import { ChannelLog } from '../../engine/messaging/channel-log.ts'
-import type { Carrier } from '../../engine/messaging/delivery.ts'
+import type { ChatSender } from '../../engine/messaging/delivery.ts'
 import { courseChannelOf, studentIdOf } from '../../features/course/classroom/conversation.ts'
 import { notice } from '../../features/course/classroom/notices.ts'
 import { languageOf, type StudentRecord } from '../../features/course/classroom/student-files.ts'
@@ -20,9 +20,9 @@ export class StudentChats {
   readonly #log: ChannelLog
 
   constructor(runtime: Runtime) {
-    const { requestRedis, subscriber, prefix, seal, now } = runtime
+    const { requestRedis, subscriber, prefix, recordCrypto, now } = runtime
     this.#runtime = runtime
-    this.#log = new ChannelLog(requestRedis, subscriber, prefix, seal, now)
+    this.#log = new ChannelLog(requestRedis, subscriber, prefix, recordCrypto, now)
   }
 
   /** Buttons and forms are left out, so that nothing in the result acts for the student. */
@@ -39,7 +39,7 @@ export class StudentChats {
     const { identity } = student
     if (identity.startsWith('web:')) return
 
-    const { outbox, seal } = this.#runtime
+    const { outbox, recordCrypto } = this.#runtime
     const channel = courseChannelOf(identity)
     const key = `readers-${studentIdOf(identity)}`
     if (!(await this.#log.has(channel, key))) {
@@ -49,16 +49,16 @@ export class StudentChats {
     }
 
     const message = { title: redact(shortTitle(text)), state: 'info' } as const
-    await this.#log.write(channel, { id: `m-${seal.name(event)}`, author: identity, message })
+    await this.#log.write(channel, { id: `m-${recordCrypto.name(event)}`, author: identity, message })
   }
 
   /** Copies the cards of the course as the carrier shows them. */
-  follow(carrier: Carrier): Carrier {
-    if (carrier.platform === 'web') return carrier
+  follow(sender: ChatSender): ChatSender {
+    if (sender.platform === 'web') return sender
 
-    const post = carrier.post.bind(carrier)
-    const edit = carrier.edit.bind(carrier)
-    return Object.assign(carrier, {
+    const post = sender.post.bind(sender)
+    const edit = sender.edit.bind(sender)
+    return Object.assign(sender, {
       post: (...call: Parameters<typeof post>) => this.#copyCard(call[0]).then(() => post(...call)),
       edit: (...call: Parameters<typeof edit>) => this.#copyCard(call[0]).then((): unknown => edit(...call)),
     })

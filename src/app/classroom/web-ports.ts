@@ -8,7 +8,7 @@ import {
   abbreviateEntry,
   type Entry,
   explainSigns,
-  gradebookWords,
+  gradebookStrings,
   gradeStudent,
 } from '../../features/course/classroom/gradebook.ts'
 import { countPassed, countRequired, numberTitles, progressTable } from '../../features/course/classroom/results.ts'
@@ -51,7 +51,7 @@ export function withCourse(ports: WebPorts, registry: Registry): WebPorts & { cl
         proxmox,
         lists: lab.services,
         may: () => true,
-        most: 20,
+        limit: 20,
       })
     },
   }
@@ -123,7 +123,7 @@ function describeGradebook(registry: Registry, language: Language): Gradebook {
   const describeEntry = (entry: Entry): GradebookEntry => ({
     ...entry,
     sign: abbreviateEntry(entry),
-    stageText: gradebookWords[language].stages[entry.stage],
+    stageText: gradebookStrings[language].stages[entry.stage],
   })
 
   const students = registry.students().map((student) => {

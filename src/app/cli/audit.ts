@@ -1,11 +1,11 @@
 import type { Command } from 'commander'
-import { type EntryFilter, matchesEntry, type ReadEntry, tellVerdict } from '../../core/audit.ts'
-import { Refused } from '../../core/errors.ts'
-import { fill } from '../../core/language.ts'
+import { type EntryFilter, matchesEntry, postVerdict, type ReadEntry } from '../../core/audit.ts'
+import { UserError } from '../../core/errors.ts'
+import { interpolate } from '../../core/language.ts'
 import { describeEntry, toJson } from '../../engine/audit/entry-text.ts'
 import { en } from '../../text/en.ts'
 import type { Audit } from '../audit.ts'
-import { UserError } from '../user-error.ts'
+import { CliError } from '../user-error.ts'
 import { numberBetween } from './simulator-options.ts'
 
 /** Anyone who can read the key may read the whole trail here, without a role. */
@@ -53,9 +53,9 @@ async function withAudit(work: (audit: Audit) => Promise<void>): Promise<void> {
 
 async function verify({ trail }: Audit, heads: string[]): Promise<void> {
   const verdict = await trail.verify(heads).catch((error) => {
-    throw error instanceof Refused ? new UserError(fill(en.errors['bad-head'].says, error.values)) : error
+    throw error instanceof UserError ? new CliError(interpolate(en.errors['bad-head'].says, error.values)) : error
   })
-  const { title, lines } = tellVerdict(verdict, en)
+  const { title, lines } = postVerdict(verdict, en)
   console.log([title, ...lines].join('\n'))
   if (verdict.head !== undefined) console.log(`Head: ${verdict.head}`)
   if (verdict.faults.length > 0) process.exitCode = 1

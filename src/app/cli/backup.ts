@@ -2,13 +2,13 @@ import { existsSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Command } from 'commander'
 import { loadKey, lookAtKey } from '../../config.ts'
-import { fill, type Language } from '../../core/language.ts'
+import { interpolate, type Language } from '../../core/language.ts'
 import { quoteForShell } from '../../core/shell.ts'
 import { type StoreLocation, takeBackup } from '../../engine/store/backup.ts'
 import { writeBackupFile } from '../../engine/store/backup-file.ts'
 import { refuseNewerFormat } from '../../engine/store/format.ts'
 import { checkKeyFit } from '../../engine/store/key-fit.ts'
-import { UserError } from '../user-error.ts'
+import { CliError } from '../user-error.ts'
 import { datedFileName, withStore } from '../with-store.ts'
 import { languageOption } from './terminal-language.ts'
 
@@ -57,34 +57,35 @@ export function configure(command: Command): void {
 }
 
 async function backUp(store: StoreLocation, fileOrFolder: string, { withKey, language }: Options): Promise<void> {
-  const say = texts[language]
+  const strings = texts[language]
   const { redis, prefix, dataDir } = store
 
   const isFolder = existsSync(fileOrFolder) && statSync(fileOrFolder).isDirectory()
   const path = isFolder ? join(fileOrFolder, datedFileName('quorum-backup')) : fileOrFolder
-  if (existsSync(path)) throw new UserError(fill(say.exists, { path }))
+  if (existsSync(path)) throw new CliError(interpolate(strings.exists, { path }))
 
   await refuseNewerFormat(redis, prefix)
   const keyPlace = lookAtKey({ dataDir })
-  if (keyPlace.kind === 'none') throw new UserError(fill(say.otherKey, { dataDir }))
+  if (keyPlace.kind === 'none') throw new CliError(interpolate(strings.otherKey, { dataDir }))
   const key = loadKey({ dataDir })
-  if ((await checkKeyFit({ redis, prefix, key })) === 'other-key') throw new UserError(fill(say.otherKey, { dataDir }))
+  if ((await checkKeyFit({ redis, prefix, key })) === 'other-key')
+    throw new CliError(interpolate(strings.otherKey, { dataDir }))
 
   const backup = await takeBackup(store)
-  if (backup.keys.length === 0) throw new UserError(fill(say.empty, { prefix }))
+  if (backup.keys.length === 0) throw new CliError(interpolate(strings.empty, { prefix }))
   if (withKey) backup.keyHex = key.toString('hex')
   await writeBackupFile(path, backup, key).catch(({ code }: NodeJS.ErrnoException) => {
-    throw new UserError(fill(say.unwritable, { path, code }))
+    throw new CliError(interpolate(strings.unwritable, { path, code }))
   })
 
   console.log(
-    fill(say.done, {
+    interpolate(strings.done, {
       path,
       quotedPath: quoteForShell(path),
       keyCount: backup.keys.length,
       fileCount: backup.files.length,
     }),
   )
-  console.log(withKey ? say.withKey : fill(say.withoutKey, { place: keyPlace.file ?? 'QUORUM_KEY' }))
-  console.log(say.settings)
+  console.log(withKey ? strings.withKey : interpolate(strings.withoutKey, { place: keyPlace.file ?? 'QUORUM_KEY' }))
+  console.log(strings.settings)
 }

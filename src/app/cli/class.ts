@@ -5,10 +5,10 @@ import { type Command, InvalidArgumentError } from 'commander'
 import { isLinkLocal, isLoopback } from '../../config/address.ts'
 import { classSizes } from '../../config/schema.ts'
 import { parseRedisUrl, readEnvironment } from '../../config.ts'
-import { fill, type Language } from '../../core/language.ts'
+import { interpolate, type Language } from '../../core/language.ts'
 import type { LoadedLessons } from '../classroom/load-lessons.ts'
 import { superviseRedis } from '../supervise-redis.ts'
-import { UserError } from '../user-error.ts'
+import { CliError } from '../user-error.ts'
 import { runUntilSignal } from './run-until-signal.ts'
 import { languageOption } from './terminal-language.ts'
 
@@ -82,26 +82,27 @@ async function loadAndReport({ lessons: folder, language }: Options): Promise<Lo
   for (const fault of faults) console.error(describeFileFault(fault, language))
 
   const titles = lessons.flatMap(({ isBuiltIn, title }, index) => (isBuiltIn ? [] : `${index + 1}. ${title[language]}`))
-  if (titles.length > 0) console.log(fill(texts[language].lessons, { titles: titles.join(' · ') }))
+  if (titles.length > 0) console.log(interpolate(texts[language].lessons, { titles: titles.join(' · ') }))
   return { lessons, faults }
 }
 
 async function checkLessons(options: Options): Promise<void> {
-  const say = texts[options.language]
-  if (options.lessons === undefined) throw new UserError(say.noFolder)
+  const strings = texts[options.language]
+  if (options.lessons === undefined) throw new CliError(strings.noFolder)
 
   const { faults } = await loadAndReport(options)
-  if (faults.length > 0) throw new UserError(say.faulty)
+  if (faults.length > 0) throw new CliError(strings.faulty)
 }
 
 async function runClass(options: Options): Promise<void> {
   const { address, port, size, language } = options
-  const say = texts[language]
+  const strings = texts[language]
   const addresses = ownAddresses()
-  if (!addresses.includes(address)) throw new UserError(fill(say.address, { address, addresses: addresses.join(', ') }))
+  if (!addresses.includes(address))
+    throw new CliError(interpolate(strings.address, { address, addresses: addresses.join(', ') }))
 
   const { lessons, faults } = await loadAndReport(options)
-  if (faults.length > 0) console.error(say.leftOut)
+  if (faults.length > 0) console.error(strings.leftOut)
 
   const shell = readEnvironment()
   const dataDir = join(shell.dataDir, 'class')
@@ -119,14 +120,14 @@ async function runClass(options: Options): Promise<void> {
     lessons,
   }).catch((error: NodeJS.ErrnoException) => {
     if (error.syscall !== 'listen') throw error
-    throw new UserError(fill(error.code === 'EACCES' ? say.EACCES : say.EADDRINUSE, { port }))
+    throw new CliError(interpolate(error.code === 'EACCES' ? strings.EACCES : strings.EADDRINUSE, { port }))
   })
   runUntilSignal({ close: () => running.close().finally(redis.stop) })
 
-  console.log(fill(say.ready, { size, url, dataDir, pin: running.pin, teacherKey: running.teacherKey }))
+  console.log(interpolate(strings.ready, { size, url, dataDir, pin: running.pin, teacherKey: running.teacherKey }))
   const others = addresses.filter((other) => other !== address && !isLoopback(other))
-  if (others.length > 0) console.log(fill(say.others, { addresses: others.join(', ') }))
-  else if (isLoopback(address)) console.log(say.local)
+  if (others.length > 0) console.log(interpolate(strings.others, { addresses: others.join(', ') }))
+  else if (isLoopback(address)) console.log(strings.local)
 }
 
 /** The likeliest first: Wi-Fi and Ethernet, then bridges of containers, VPNs and self-assigned addresses, then loopback. */

@@ -6,21 +6,21 @@ import { type Config, ConfigFaults, type Env, loadConfig, loadKey, lookAtKey, re
 import type { Language } from '../../core/language.ts'
 import { checkKeyFit } from '../../engine/store/key-fit.ts'
 import { connect, type Redis } from '../../engine/store/redis.ts'
-import { lookAtRedis } from '../../engine/store/redis-look.ts'
-import { Seal } from '../../engine/store/seal.ts'
-import type { ChatLooks } from '../../features/doctor/chat-checks.ts'
+import { inspectRedis } from '../../engine/store/redis-look.ts'
+import { RecordCrypto } from '../../engine/store/seal.ts'
+import type { ChatInspectors } from '../../features/doctor/chat-checks.ts'
 import { createDoctor } from '../../features/doctor/doctor.ts'
 import { type Check, type Doctor, problemsFirst, worstOf } from '../../features/doctor/port.ts'
 import { countLines, marks, nameOf, problemLines, summaryLines } from '../../features/doctor/report.ts'
 import { RightsBoard } from '../../features/doctor/rights-board.ts'
 import { ShutdownStore } from '../../features/power/shutdown-store.ts'
 import { discordPermissions } from '../bot/discord.ts'
-import { connectTimeoutMs, lookAtInstallation, network, slackCardValidator, watchCluster } from '../doctor.ts'
-import { loadCatalogue, words } from '../runtime.ts'
+import { connectTimeoutMs, inspectInstallation, network, slackCardValidator, watchCluster } from '../doctor.ts'
+import { loadCatalogue, strings } from '../runtime.ts'
 import { openTeamStore, withTeam } from '../team.ts'
 import { languageOption } from './terminal-language.ts'
 
-const examineWithinMs = 30_000
+const examineTimeoutMs = 30_000
 const columnsOfPipe = 120
 
 interface Options {
@@ -34,7 +34,7 @@ export function configure(command: Command): void {
   command.action(async ({ language, all }: Options) => {
     const { examine, close } = await openToolDoctor()
     try {
-      const checks = await examine({ language, signal: AbortSignal.timeout(examineWithinMs) })
+      const checks = await examine({ language, signal: AbortSignal.timeout(examineTimeoutMs) })
       console.log(reportLines(checks, { language, all }).join('\n'))
       process.exitCode = worstOf(checks) === 'fail' ? 1 : 0
     } finally {
@@ -75,9 +75,9 @@ export async function openToolDoctor(env?: Env): Promise<Doctor & { close(): Pro
       if (!settings) return { faults: config instanceof ConfigFaults ? config.faults : [] }
 
       const fullConfig = stored ? withTeam(settings.config, stored.team) : settings.config
-      return lookAtInstallation(fullConfig, settings.environment, { isBot: false, env })
+      return inspectInstallation(fullConfig, settings.environment, { isBot: false, env })
     },
-    redis: { at: redisAddress, look: () => (redisError ? Promise.reject(redisError) : lookAtRedis(redis!)) },
+    redis: { at: redisAddress, look: () => (redisError ? Promise.reject(redisError) : inspectRedis(redis!)) },
     clusters,
     shutdowns: stored?.shutdowns,
     entries: settings?.config,
@@ -110,11 +110,15 @@ async function openStoredData(
   config: Config,
 ): Promise<{ board: RightsBoard; shutdowns: ShutdownStore; team: Team }> {
   const { prefix } = config.redis
-  const seal = new Seal(key)
-  const team = new Team(config, openTeamStore({ redis, prefix, seal }))
+  const recordCrypto = new RecordCrypto(key)
+  const team = new Team(config, openTeamStore({ redis, prefix, recordCrypto }))
   await team.refresh()
 
-  return { board: new RightsBoard(redis, prefix, seal), shutdowns: new ShutdownStore(redis, prefix, seal), team }
+  return {
+    board: new RightsBoard(redis, prefix, recordCrypto),
+    shutdowns: new ShutdownStore(redis, prefix, recordCrypto),
+    team,
+  }
 }
 
 function attempt<T>(read: () => T): T | ConfigFaults {
@@ -137,12 +141,12 @@ async function requireReady(redis: Redis): Promise<void> {
 }
 
 /** Asks Slack and Discord directly, so that a wrong token is found before the bot starts. */
-function chatLooks({ slack, discord }: Partial<Config['chat']>): ChatLooks {
+function chatLooks({ slack, discord }: Partial<Config['chat']>): ChatInspectors {
   const { botToken } = slack ?? {}
   const { token } = discord ?? {}
   return {
     slack: botToken
-      ? async () => (await import('../../chat/slack/scopes.ts')).lookAtTokens({ ...slack, botToken })
+      ? async () => (await import('../../chat/slack/scopes.ts')).inspectTokens({ ...slack, botToken })
       : 'off',
     discord: discord && token ? () => discordPermissions({ apiUrl: undefined, ...discord, token }) : 'off',
   }
@@ -151,7 +155,7 @@ function chatLooks({ slack, discord }: Partial<Config['chat']>): ChatLooks {
 /** A line for each check, followed by the commands that fix it. */
 export function tableLines(checks: readonly Check[], language: Language): string[] {
   const names = checks.map(nameOf)
-  const { verdicts } = words[language]
+  const { verdicts } = strings[language]
   const nameWidth = Math.min(44, Math.max(...names.map((name) => name.length)))
   const verdictWidth = Math.max(...Object.values(verdicts).map((word) => word.length))
 

@@ -1,13 +1,13 @@
 import type { Command } from 'commander'
 import { loadConfig, loadKey, lookAtKey, type ProcessRole, readDataDir, readEnvironment } from '../../config.ts'
 import { localMembership } from '../membership.ts'
-import { UserError } from '../user-error.ts'
+import { CliError } from '../user-error.ts'
 
 /** Configuration, environment and key of a bot or a worker. @throws UserError without REDIS_URL */
 export function loadSettings(role: ProcessRole) {
   const environment = readEnvironment()
   if (!environment.redis) {
-    throw new UserError(
+    throw new CliError(
       'REDIS_URL is not set: give the address of a Redis, such as redis://127.0.0.1:6379, or run quorum start, which brings its own.',
     )
   }
@@ -20,6 +20,6 @@ export function loadSettings(role: ProcessRole) {
 export function addRequireKeyOption(command: Command): Command {
   return command.option('--require-key', 'refuse to start without QUORUM_KEY').hook('preAction', () => {
     if (!command.opts().requireKey || lookAtKey({ dataDir: readDataDir() }).kind === 'given') return
-    throw new UserError('QUORUM_KEY is not set: give every process the same one. Make it with: openssl rand -hex 32')
+    throw new CliError('QUORUM_KEY is not set: give every process the same one. Make it with: openssl rand -hex 32')
   })
 }

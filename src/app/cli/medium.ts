@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
 import { loadConfig, loadKey, readEnvironment } from '../../config.ts'
-import { UserError } from '../user-error.ts'
+import { CliError } from '../user-error.ts'
 
 /** The printed command contains the node's installation token, which is a secret. */
 export function configure(command: Command): void {
@@ -9,15 +9,15 @@ export function configure(command: Command): void {
     const names = config.hosts.filter(({ install }) => install).map((host) => host.name)
     if (!names.includes(name)) {
       const known = names.length > 0 ? `Known: ${names.join(', ')}.` : 'No node under hosts: has install:.'
-      throw new UserError(`There is no unattended installation for ${name}. ${known}`)
+      throw new CliError(`There is no unattended installation for ${name}. ${known}`)
     }
 
     const { installUrl, mediumCommand } = await import('../install.ts')
-    const { Seal } = await import('../../engine/store/seal.ts')
+    const { RecordCrypto } = await import('../../engine/store/seal.ts')
     const url = installUrl(config)
-    if (url === undefined) throw new UserError('http.install has no address that a node can reach: add url: https://…')
+    if (url === undefined) throw new CliError('http.install has no address that a node can reach: add url: https://…')
 
     const { dataDir } = readEnvironment()
-    console.log(mediumCommand(config, url, name, new Seal(loadKey({ dataDir }))))
+    console.log(mediumCommand(config, url, name, new RecordCrypto(loadKey({ dataDir }))))
   })
 }

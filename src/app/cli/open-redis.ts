@@ -2,10 +2,10 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { loadConfig, loadKey, readEnvironment } from '../../config.ts'
 import { refuseNewerFormat } from '../../engine/store/format.ts'
 import { connect, ready } from '../../engine/store/redis.ts'
-import { Seal } from '../../engine/store/seal.ts'
-import { UserError } from '../user-error.ts'
+import { RecordCrypto } from '../../engine/store/seal.ts'
+import { CliError } from '../user-error.ts'
 
-const answerWithinMs = 3000
+const answerTimeoutMs = 3000
 
 /**
  * Connects to Redis for a command that does one thing and ends. The caller disconnects.
@@ -13,18 +13,18 @@ const answerWithinMs = 3000
  */
 export async function openRedis() {
   const { redis: address, dataDir } = readEnvironment()
-  if (!address) throw new UserError('REDIS_URL is not set: give the address of the Redis that the bot uses.')
+  if (!address) throw new CliError('REDIS_URL is not set: give the address of the Redis that the bot uses.')
 
   const config = loadConfig({ role: 'tool' })
   const key = loadKey({ dataDir })
   const redis = connect(address, 'request', () => {})
 
-  const timeout = delay(answerWithinMs, 'timed-out', { ref: false })
+  const timeout = delay(answerTimeoutMs, 'timed-out', { ref: false })
   if ((await Promise.race([ready(redis), timeout])) === 'timed-out') {
     redis.disconnect()
-    throw new UserError('Redis does not answer at REDIS_URL. Nothing was changed.')
+    throw new CliError('Redis does not answer at REDIS_URL. Nothing was changed.')
   }
 
   await refuseNewerFormat(redis, config.redis.prefix)
-  return { config, redis, seal: new Seal(key), key, dataDir }
+  return { config, redis, recordCrypto: new RecordCrypto(key), key, dataDir }
 }

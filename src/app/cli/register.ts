@@ -2,7 +2,7 @@
 import { Argument, type Command } from 'commander'
 import { newAppLink, manifest as slackManifest } from '../../chat/slack/manifest.ts'
 import { type Config, ConfigFaults, loadConfig } from '../../config.ts'
-import { type Bilingual, fill, type Language } from '../../core/language.ts'
+import { type Bilingual, interpolate, type Language } from '../../core/language.ts'
 import { languageOption } from './terminal-language.ts'
 
 /** Links go to stdout, so that they can be piped; instructions go to stderr. */
@@ -89,10 +89,10 @@ function printSlackManifest(): void {
   console.log(JSON.stringify(slackManifest(readSlackDelivery()), null, 2))
 }
 
-function printSlackLink(say: Texts): void {
+function printSlackLink(texts: Texts): void {
   const delivery = readSlackDelivery()
   console.log(newAppLink(slackManifest(delivery)))
-  console.error(fill(say.slackNext, { first: delivery.socketMode ? createAppToken : copySigningSecret }))
+  console.error(interpolate(texts.slackNext, { first: delivery.socketMode ? createAppToken : copySigningSecret }))
 }
 
 function tryLoadConfig(): Config | undefined {
@@ -108,11 +108,11 @@ function tryLoadConfig(): Config | undefined {
  * Prints the link that adds the bot to a server, and updates the registered commands. Returns whether that has succeeded.
  * With `isOptional` a missing token is no error, because a release phase runs this on every deployment.
  */
-async function registerDiscord(say: Texts, { isOptional }: { isOptional: boolean }): Promise<boolean> {
+async function registerDiscord(texts: Texts, { isOptional }: { isOptional: boolean }): Promise<boolean> {
   const { chat, clusters } = loadConfig({ role: 'tool' })
   const { token, guilds = [], apiUrl } = chat.discord ?? {}
   if (!token) {
-    if (!isOptional) console.error(say.noToken)
+    if (!isOptional) console.error(texts.noToken)
     return isOptional
   }
 
@@ -122,20 +122,20 @@ async function registerDiscord(say: Texts, { isOptional }: { isOptional: boolean
     console.log(await inviteLink({ token, apiUrl }))
     joinedIds = await joinedServers({ token, apiUrl })
   } catch (error) {
-    console.error(fill(say.refused, { why: (error as Error).message }))
+    console.error(interpolate(texts.refused, { why: (error as Error).message }))
     return false
   }
 
-  console.error(say.discordNext)
+  console.error(texts.discordNext)
 
   const absentIds = guilds.filter((id) => !joinedIds.includes(id))
-  if (absentIds.length > 0) console.error(fill(say.absent, { places: absentIds.join(', ') }))
+  if (absentIds.length > 0) console.error(interpolate(texts.absent, { places: absentIds.join(', ') }))
 
   const presentIds = guilds.filter((id) => joinedIds.includes(id))
   // An empty list would register the commands in every server.
   if (guilds.length > 0 && presentIds.length === 0) return true
 
-  return registerCommands(say, {
+  return registerCommands(texts, {
     token,
     guilds: presentIds,
     apiUrl,
@@ -148,19 +148,20 @@ type DiscordAccess = Omit<
   'catalogue' | 'log'
 >
 
-async function registerCommands(say: Texts, access: DiscordAccess): Promise<boolean> {
+async function registerCommands(texts: Texts, access: DiscordAccess): Promise<boolean> {
   const { registerDiscord: register } = await import('../../chat/discord/discord.ts')
   const { loadCatalogue } = await import('../runtime.ts')
 
-  const describeServer = (id = 'everywhere') => (id === 'everywhere' ? say.everywhere : id)
+  const describeServer = (id = 'everywhere') => (id === 'everywhere' ? texts.everywhere : id)
   const log = {
     info: () => {},
     error: ({ server, error }: { server?: string; error?: string }) =>
-      console.error(fill(say.failed, { place: describeServer(server), why: error })),
+      console.error(interpolate(texts.failed, { place: describeServer(server), why: error })),
   }
 
   const { changed, failed } = await register({ ...access, catalogue: await loadCatalogue(), log })
-  if (changed.length > 0) console.error(fill(say.registered, { places: changed.map(describeServer).join(', ') }))
-  else if (failed.length === 0) console.error(say.unchanged)
+  if (changed.length > 0)
+    console.error(interpolate(texts.registered, { places: changed.map(describeServer).join(', ') }))
+  else if (failed.length === 0) console.error(texts.unchanged)
   return failed.length === 0
 }

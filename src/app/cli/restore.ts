@@ -2,13 +2,13 @@ import { mkdir, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Command } from 'commander'
 import { loadKey, lookAtKey } from '../../config.ts'
-import { fill, type Language } from '../../core/language.ts'
+import { interpolate, type Language } from '../../core/language.ts'
 import { quoteForShell } from '../../core/shell.ts'
 import { restoreBackup, type StoreLocation, takeBackup } from '../../engine/store/backup.ts'
 import { NewerBackup, readBackupFile, type SignedBackup, writeBackupFile } from '../../engine/store/backup-file.ts'
 import { isInUse } from '../../engine/store/presence.ts'
 import { openAudit } from '../audit.ts'
-import { UserError } from '../user-error.ts'
+import { CliError } from '../user-error.ts'
 import { datedFileName, withStore } from '../with-store.ts'
 import { languageOption } from './terminal-language.ts'
 
@@ -58,32 +58,33 @@ export function configure(command: Command): void {
 
 /** Everything that can be refused is checked before the first change. */
 async function restore(store: StoreLocation, path: string, { replace, language }: Options): Promise<void> {
-  const say = texts[language]
+  const strings = texts[language]
   const { redis, prefix, dataDir } = store
 
-  const backup = await readBackup(path, say)
-  if (backup.prefix !== prefix) throw new UserError(fill(say.otherPrefix, { prefix: backup.prefix }))
+  const backup = await readBackup(path, strings)
+  if (backup.prefix !== prefix) throw new CliError(interpolate(strings.otherPrefix, { prefix: backup.prefix }))
 
   const keyPlace = lookAtKey({ dataDir }).kind
   const presentKey = keyPlace === 'none' ? undefined : loadKey({ dataDir })
   // QUORUM_KEY wins over the key file at every start, so a key from the backup would not be used.
   const key = backup.keyHex && keyPlace !== 'given' ? Buffer.from(backup.keyHex, 'hex') : presentKey
-  if (!key || !backup.isSignedWith(key)) throw new UserError(fill(say.otherKey, { dataDir }))
+  if (!key || !backup.isSignedWith(key)) throw new CliError(interpolate(strings.otherKey, { dataDir }))
 
-  if (await isInUse(redis, prefix)) throw new UserError(say.running)
+  if (await isInUse(redis, prefix)) throw new CliError(strings.running)
   const presentData = await takeBackup(store)
-  if (presentData.keys.length > 0 && !replace) throw new UserError(fill(say.hasData, { path: quoteForShell(path) }))
+  if (presentData.keys.length > 0 && !replace)
+    throw new CliError(interpolate(strings.hasData, { path: quoteForShell(path) }))
 
   await mkdir(dataDir, { recursive: true, mode: 0o700 })
   const copyPath = join(dataDir, datedFileName('before-restore'))
   if (presentData.keys.length + presentData.files.length > 0) {
     await writeBackupFile(copyPath, presentData, presentKey ?? key)
-    console.log(fill(say.saved, { path: copyPath }))
+    console.log(interpolate(strings.saved, { path: copyPath }))
   }
 
   if (presentKey && !presentKey.equals(key)) {
     await rename(join(dataDir, 'key'), `${copyPath}.key`)
-    console.log(fill(say.keySaved, { path: `${copyPath}.key` }))
+    console.log(interpolate(strings.keySaved, { path: `${copyPath}.key` }))
   }
   if (!presentKey?.equals(key)) {
     await writeFile(join(dataDir, 'key'), `${key.toString('hex')}\n`, { mode: 0o600, flush: true })
@@ -91,12 +92,12 @@ async function restore(store: StoreLocation, path: string, { replace, language }
 
   await restoreBackup(store, backup)
   await openAudit({ ...store, key }).log.append({ kind: 'restored', result: backup.createdAt })
-  console.log(fill(say.done, { createdAt: `${backup.createdAt.slice(0, 16).replace('T', ' ')} UTC` }))
+  console.log(interpolate(strings.done, { createdAt: `${backup.createdAt.slice(0, 16).replace('T', ' ')} UTC` }))
 }
 
-function readBackup(path: string, say: Texts): Promise<SignedBackup> {
+function readBackup(path: string, texts: Texts): Promise<SignedBackup> {
   return readBackupFile(path).catch((error: NodeJS.ErrnoException) => {
-    if (error.syscall) throw new UserError(fill(say.unreadable, { path, code: error.code }))
-    throw new UserError(fill(error instanceof NewerBackup ? say.newer : say.damaged, { path }))
+    if (error.syscall) throw new CliError(interpolate(texts.unreadable, { path, code: error.code }))
+    throw new CliError(interpolate(error instanceof NewerBackup ? texts.newer : texts.damaged, { path }))
   })
 }

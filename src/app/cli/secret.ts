@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import type { Command } from 'commander'
-import { UserError } from '../user-error.ts'
+import { CliError } from '../user-error.ts'
 import { readSecret } from './read-secret.ts'
 
 export function configure(command: Command): void {
@@ -17,28 +17,37 @@ const expiredText =
 async function setSecret(handle: string): Promise<void> {
   const { openRedis } = await import('./open-redis.ts')
   const { BullOutbox } = await import('../../engine/messaging/outbox.ts')
-  const { longestSecret, SecretBox } = await import('../../engine/jobs/secret-box.ts')
-  const { words } = await import('../runtime.ts')
+  const { maxSecretLength, SecretBox } = await import('../../engine/jobs/secret-box.ts')
+  const { strings: sharedStrings } = await import('../runtime.ts')
 
-  const { config, redis, seal } = await openRedis()
+  const { config, redis, recordCrypto } = await openRedis()
   const { prefix } = config.redis
-  const outbox = new BullOutbox(redis, prefix, seal)
+  const outbox = new BullOutbox(redis, prefix, recordCrypto)
 
   try {
     const { publicUrl } = config.http
-    const box = new SecretBox({ redis, prefix, seal, outbox, words, publicUrl, now: Date.now, random: randomBytes })
+    const box = new SecretBox({
+      redis,
+      prefix,
+      recordCrypto,
+      outbox,
+      strings: sharedStrings,
+      publicUrl,
+      now: Date.now,
+      random: randomBytes,
+    })
 
     const request = await box.look(handle)
-    if (!request) throw new UserError(expiredText)
+    if (!request) throw new CliError(expiredText)
 
     console.error(`Quorum needs: ${request.label}${request.job === undefined ? '' : ` (job ${request.job})`}`)
     const secret = await readSecret(process.stdin, (line) => process.stderr.write(line))
-    if (secret === undefined) throw new UserError('No secret was entered.')
+    if (secret === undefined) throw new CliError('No secret was entered.')
 
     const result = await box.put(handle, secret)
-    if (result === 'gone') throw new UserError(expiredText)
+    if (result === 'gone') throw new CliError(expiredText)
     if (result === 'unfit') {
-      throw new UserError(`A secret has 1 to ${longestSecret} characters, without line breaks or control characters.`)
+      throw new CliError(`A secret has 1 to ${maxSecretLength} characters, without line breaks or control characters.`)
     }
     console.error('The secret was received.')
   } finally {

@@ -38,10 +38,12 @@ export function configure(command: Command): void {
     .option('--discord-api-url <url>', 'a stand-in for Discord; ends in /api')
     .addHelpText('after', help)
     .action((flags: SetupFlags & { yes?: boolean }) => {
-      const say = textsIn(flags.language)
+      const translate = textsIn(flags.language)
       const { stdin: input, stdout: output } = process
       const canAsk = input.isTTY && output.isTTY && !flags.yes
-      const dialog = canAsk ? openTerminalDialog(say, { input, output }) : createFlagDialog(say, console.log)
+      const dialog = canAsk
+        ? openTerminalDialog(translate, { input, output })
+        : createFlagDialog(translate, console.log)
       return runSetup(flags, dialog, readVariables())
     })
 }

@@ -1,7 +1,7 @@
 /** `quorum start` runs the bot and a worker, and a private Redis unless REDIS_URL names one. */
 import type { Command } from 'commander'
 import { hasRedisUrl, loadConfig, readDataDir, setRedisUrl } from '../../config.ts'
-import { fill, type Language } from '../../core/language.ts'
+import { interpolate, type Language } from '../../core/language.ts'
 import { superviseRedis } from '../supervise-redis.ts'
 import { loadSettings } from './load-settings.ts'
 import { runUntilSignal } from './run-until-signal.ts'
@@ -51,8 +51,8 @@ async function start({ root, language }: { root: boolean; language: Language }):
     },
   })
 
-  if (bot.web) console.log(fill(texts[language].web, { url: bot.web }))
-  console.log(fill(texts[language].ready, { dataDir: readDataDir() }))
+  if (bot.web) console.log(interpolate(texts[language].web, { url: bot.web }))
+  console.log(interpolate(texts[language].ready, { dataDir: readDataDir() }))
 }
 
 /** Returns a function that stops the private server. A server at REDIS_URL is left running. */

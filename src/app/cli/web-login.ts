@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import type { Command } from 'commander'
 import type { Person } from '../../core/roles.ts'
-import { UserError } from '../user-error.ts'
+import { CliError } from '../user-error.ts'
 
 /** Prints the link on stdout, so that it can be piped, and everything else on stderr. */
 export function configure(command: Command): void {
@@ -11,14 +11,14 @@ export function configure(command: Command): void {
     const { buildRoster } = await import('../../cluster/access/team-record.ts')
     const { openTeamStore } = await import('../team.ts')
 
-    const { config, redis, seal } = await openRedis()
+    const { config, redis, recordCrypto } = await openRedis()
     try {
       const { prefix } = config.redis
-      const team = await openTeamStore({ redis, prefix, seal }).read()
+      const team = await openTeamStore({ redis, prefix, recordCrypto }).read()
       const identity = webIdentity(name.normalize('NFC'), buildRoster(config.people, team?.members ?? []).people)
       const [address, ...others] = chatAddresses(config.chat.web, config.http.publicUrl)
 
-      const signIn = new WebSignIn({ redis, prefix, seal, now: Date.now, random: randomBytes })
+      const signIn = new WebSignIn({ redis, prefix, recordCrypto, now: Date.now, random: randomBytes })
       const path = `/sign-in?link=${await signIn.issue(identity)}`
 
       console.log(`${address}${path}`)
@@ -41,14 +41,14 @@ function webIdentity(name: string, people: readonly Person[]): string {
     if (webId) return webId
 
     const account = `web:${name.replaceAll(' ', '.')}`
-    throw new UserError(
+    throw new CliError(
       `${name} has no web identity: add "${account}" to the ids under people:. Or type in the chat: team add ${account} name:"${name}"`,
     )
   }
 
   const bare = name.replace(/^web:/, '')
   if (/^[\p{L}\p{N}._@-]{1,64}$/u.test(bare)) return `web:${bare}`
-  throw new UserError(`"${name}" is neither a person in the configuration nor a name of letters, digits and ._@-`)
+  throw new CliError(`"${name}" is neither a person in the configuration nor a name of letters, digits and ._@-`)
 }
 
 /**
@@ -59,12 +59,12 @@ function chatAddresses(
   web: { listen: { host: string; port: number }; signIn: 'link' | 'none' } | undefined,
   publicUrl: string | undefined,
 ): [string, ...string[]] {
-  if (!web) throw new UserError('The web chat is off: there is no chat.web in the configuration.')
-  if (web.signIn === 'none') throw new UserError('The web chat has signIn: none, so nobody needs to sign in.')
+  if (!web) throw new CliError('The web chat is off: there is no chat.web in the configuration.')
+  if (web.signIn === 'none') throw new CliError('The web chat has signIn: none, so nobody needs to sign in.')
 
   const [first, ...rest] = [publicUrl, findLocalAddress(web.listen)].filter((address) => address !== undefined)
   if (first !== undefined) return [first, ...rest]
-  throw new UserError(
+  throw new CliError(
     'The web chat has no address that a browser can reach: set http.publicUrl, or listen on 127.0.0.1:8484.',
   )
 }

@@ -4,7 +4,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
 import { join } from 'node:path'
 import { loadConfig, readEnvironment } from '../../config.ts'
-import { fill, type Language } from '../../core/language.ts'
+import { interpolate, type Language } from '../../core/language.ts'
 import { startPrivateRedis } from '../../engine/store/private-redis.ts'
 import { nextUpdates } from '../../simulator/model/packages.ts'
 import type { UpsSettings } from '../../simulator/model/ups.ts'
@@ -153,7 +153,7 @@ function suggestFirstLine(sim: RunningSim, { simulator, language }: LabOptions):
 }
 
 function printWelcome(options: LabOptions, sim: RunningSim, chatUrl: string | undefined, logFile: string): void {
-  const welcome = fill(texts[options.language].welcome, {
+  const welcome = interpolate(texts[options.language].welcome, {
     version: sim.cluster.pve.full,
     chatUrl,
     firstLine: suggestFirstLine(sim, options),

@@ -72,10 +72,10 @@ export class Announcer {
   }
 
   #address(notice: Notice): Announcement {
-    const { seal, nodes } = this.#runtime
+    const { recordCrypto, nodes } = this.#runtime
     const { outageId, alerts, turn } = this.#memory
     const { cluster, cut } = 'cluster' in notice ? notice : { cluster: undefined, cut: 0 }
-    const idOf = (kind: Notice['kind']): string => seal.name([outageId, kind, cluster ?? '', cut])
+    const idOf = (kind: Notice['kind']): string => recordCrypto.name([outageId, kind, cluster ?? '', cut])
 
     let ended: OpenAlert[] = []
     if (notice.kind === 'stores-again') ended = alerts

@@ -106,7 +106,7 @@ export class AlarmMemory {
 
     const readContact = async (person: string): Promise<Contact> => {
       const { accounts } = this.#recipients.reachOf(person)
-      const { language } = await this.#recipients.readerOf(person, accounts[0])
+      const { language } = await this.#recipients.renderContextOf(person, accounts[0])
       return { person, accounts: [...accounts], language }
     }
     this.#update({ swaps, rotation, contacts: await Promise.all((rotation?.everyone ?? []).map(readContact)) })

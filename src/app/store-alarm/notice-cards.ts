@@ -1,5 +1,5 @@
 /** The words of the alarm. They have no buttons, because a click could not be stored. */
-import { type Bilingual, fill, type Language } from '../../core/language.ts'
+import { type Bilingual, interpolate, type Language } from '../../core/language.ts'
 import type { Field, Message } from '../../core/message.ts'
 import { describeBattery } from '../../features/power/nut/texts.ts'
 import type { Notice } from './store-outage.ts'
@@ -117,24 +117,28 @@ const shellLines: Record<keyof typeof en.steps, string> = {
 }
 
 export function describeNotice(notice: Notice, language: Language, nodeNames: readonly string[]): Message {
-  const say = texts[language]
+  const strings = texts[language]
 
   switch (notice.kind) {
     case 'cannot-store': {
-      const fault = say.faults[notice.fault]
-      return { state: 'failed', title: fill(say.title, fault), text: fill(say.text, fault) }
+      const fault = strings.faults[notice.fault]
+      return { state: 'failed', title: interpolate(strings.title, fault), text: interpolate(strings.text, fault) }
     }
     case 'on-battery':
       return {
         state: 'failed',
-        title: fill(say.battery.title, { cluster: notice.cluster }),
-        text: fill(say.battery.text, { battery: describeBattery(notice.status, language) }),
+        title: interpolate(strings.battery.title, { cluster: notice.cluster }),
+        text: interpolate(strings.battery.text, { battery: describeBattery(notice.status, language) }),
         fields: listSteps(language, nodeNames),
       }
     case 'on-mains':
-      return { state: 'warning', title: fill(say.mains.title, { cluster: notice.cluster }), text: say.mains.text }
+      return {
+        state: 'warning',
+        title: interpolate(strings.mains.title, { cluster: notice.cluster }),
+        text: strings.mains.text,
+      }
     case 'stores-again':
-      return { state: 'ok', ...say.recovered }
+      return { state: 'ok', ...strings.recovered }
   }
 }
 

@@ -17,7 +17,7 @@ import { Announcer, type ListDeliveries } from './announcer.ts'
 import { AlarmMemory } from './memory.ts'
 import { StoreOutage } from './store-outage.ts'
 
-const probeEveryMs = 2000
+const probeIntervalMs = 2000
 
 interface AlarmOptions extends RuntimeOptions {
   role: 'bot' | 'worker'
@@ -61,7 +61,9 @@ export class StoreAlarm {
     const { signal } = this.#stopping
     const onError = (err: Error): void => this.#runtime.log.error({ err }, 'Redis could not be probed')
     // The first probe waits, since the connection is still being opened.
-    void pause(probeEveryMs, signal).then(() => repeat(() => this.#check(), { everyMs: probeEveryMs, signal, onError }))
+    void pause(probeIntervalMs, signal).then(() =>
+      repeat(() => this.#check(), { intervalMs: probeIntervalMs, signal, onError }),
+    )
 
     while (!this.#isStoreLoaded) {
       try {
@@ -73,7 +75,7 @@ export class StoreAlarm {
           await this.#runtime.close()
           throw error
         }
-        await pause(probeEveryMs, signal)
+        await pause(probeIntervalMs, signal)
       }
     }
 
@@ -83,7 +85,7 @@ export class StoreAlarm {
 
   async waitUntilWritable(): Promise<void> {
     const { requestRedis, prefix } = this.#runtime
-    while ((await probeWrite(requestRedis, prefix)) !== 'writable') await pause(probeEveryMs, this.#stopping.signal)
+    while ((await probeWrite(requestRedis, prefix)) !== 'writable') await pause(probeIntervalMs, this.#stopping.signal)
   }
 
   stop(): void {

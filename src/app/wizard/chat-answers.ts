@@ -5,10 +5,10 @@ import type { Config } from '../../config.ts'
 import { closestMatches } from '../../core/closest-matches.ts'
 import type { Role } from '../../core/roles.ts'
 import type { ChatRights } from '../../features/doctor/chat-checks.ts'
-import { UserError } from '../user-error.ts'
+import { CliError } from '../user-error.ts'
 import type { Platform, SetupContext } from './context.ts'
 import type { Question } from './dialog.ts'
-import type { Say, TextName } from './texts.ts'
+import type { TextName, Translate } from './texts.ts'
 
 /** A person, channel or server of a chat. The first name is the one to show. */
 export interface Named {
@@ -35,16 +35,16 @@ export interface ChatAnswers {
 const describeNamed = ({ id, names }: Named): string => `${names[0]} (${id})`
 
 /** Only a whole name counts, and only if nobody else has it: the answer decides who becomes admin. */
-export function findByNameOrId(typed: string, candidates: Named[], say: Say): Named {
+export function findByNameOrId(typed: string, candidates: Named[], translate: Translate): Named {
   const matches = candidates.filter(({ id, names }) => id === typed || names.some((name) => isSameName(name, typed)))
 
   const [match, another] = matches
   if (another)
-    throw new UserError(say('ambiguous', { typed, matches: matches.slice(0, 10).map(describeNamed).join(', ') }))
+    throw new CliError(translate('ambiguous', { typed, matches: matches.slice(0, 10).map(describeNamed).join(', ') }))
   if (match) return match
 
   const similar = closestMatches(typed, [...new Set(candidates.flatMap(({ names }) => names))], 3).join(', ')
-  throw new UserError(say(similar ? 'notFoundButSimilar' : 'notFound', { typed, similar }))
+  throw new CliError(translate(similar ? 'notFoundButSimilar' : 'notFound', { typed, similar }))
 }
 
 /** Reads the name or ID in `@ana`, `#ops`, `slack:U123` or the link to a channel. */
@@ -53,23 +53,23 @@ export function readNameOrId(typed: string): string {
   return linked ?? typed.replace(/^(?:[@#]|(?:slack|discord|web):)/, '')
 }
 
-export function adminQuestion(platform: Platform, { flags, say, installation }: SetupContext): Question {
+export function adminQuestion(platform: Platform, { flags, translate, installation }: SetupContext): Question {
   const { people, roles } = installation.config
   const admins = roles.filter(isFullAdminGrant).flatMap(({ who }) => who)
   const accounts = admins.flatMap((who) => people.find(({ name }) => name === who)?.ids ?? who)
 
   return {
-    message: say(`${platform}Admin`),
+    message: translate(`${platform}Admin`),
     flag: '--admin',
     answer: flags.admin,
     suggestion: findFirstId(platform, accounts),
   }
 }
 
-export function channelQuestion(platform: Platform, { flags, say, installation }: SetupContext): Question {
+export function channelQuestion(platform: Platform, { flags, translate, installation }: SetupContext): Question {
   const targets = installation.config.channels.flatMap(({ post }) => post)
   return {
-    message: say('channel'),
+    message: translate('channel'),
     flag: '--channel',
     answer: flags.channel,
     suggestion: findFirstId(platform, targets),
@@ -84,13 +84,13 @@ const findFirstId = (platform: Platform, identities: string[]): string | undefin
   identities.find((identity) => new RegExp(`^${platform}:[^:*]+$`).test(identity))?.split(':')[1]
 
 /** Applies the rule of the configuration before a token is sent there: https, or http on this machine. */
-export function readApiUrl(url: string, ending: '/api/' | '/api', say: Say): string {
+export function readApiUrl(url: string, ending: '/api/' | '/api', translate: Translate): string {
   const parsed = apiUrl(ending).safeParse(url)
-  if (!parsed.success) throw new UserError(say('apiUrlMalformed', { ending }))
+  if (!parsed.success) throw new CliError(translate('apiUrlMalformed', { ending }))
   return parsed.data
 }
 
-export function requireAllGranted({ held, wanted }: ChatRights, refusal: TextName, say: Say): void {
+export function requireAllGranted({ held, wanted }: ChatRights, refusal: TextName, translate: Translate): void {
   const missing = wanted.filter((right) => !held.includes(right)).join(', ')
-  if (missing) throw new UserError(say(refusal, { missing }))
+  if (missing) throw new CliError(translate(refusal, { missing }))
 }

@@ -1,5 +1,5 @@
 import { identity } from '../../config/people-kinds.ts'
-import { UserError } from '../user-error.ts'
+import { CliError } from '../user-error.ts'
 import type { ChatAnswers } from './chat-answers.ts'
 import { askForPeople } from './colleagues.ts'
 import { type Platform, platforms, type SetupContext } from './context.ts'
@@ -18,7 +18,7 @@ export async function askForChat(context: SetupContext): Promise<ChatAnswers | '
   }
 }
 
-async function choosePlatform({ flags, dialog, say, installation }: SetupContext): Promise<Platform | 'keep'> {
+async function choosePlatform({ flags, dialog, translate, installation }: SetupContext): Promise<Platform | 'keep'> {
   if (flags.chat) return flags.chat
   if (flags.slackBotToken || flags.slackAppToken) return 'slack'
   if (flags.discordToken) return 'discord'
@@ -28,15 +28,15 @@ async function choosePlatform({ flags, dialog, say, installation }: SetupContext
   const isComplete = configured && channels.length > 0 && !flags.admin && !flags.colleague && !flags.channel
   const first = isComplete ? 'keep' : (configured ?? 'slack')
 
-  const labels = { keep: say('chatKeep'), slack: 'Slack', discord: 'Discord', web: say('chatWeb') }
+  const labels = { keep: translate('chatKeep'), slack: 'Slack', discord: 'Discord', web: translate('chatWeb') }
   const others = platforms.filter((platform) => platform !== first).map((value) => ({ value, label: labels[value] }))
-  return dialog.choose(say('chat'), [{ value: first, label: labels[first] }, ...others])
+  return dialog.choose(translate('chat'), [{ value: first, label: labels[first] }, ...others])
 }
 
 async function askForWebChat(context: SetupContext): Promise<ChatAnswers> {
-  const { say } = context
+  const { translate } = context
   const people = await askForPeople('web', context, async (name) => {
-    if (!identity.safeParse(`web:${name}`).success) throw new UserError(say('nameMalformed'))
+    if (!identity.safeParse(`web:${name}`).success) throw new CliError(translate('nameMalformed'))
     return { id: name, names: [name] }
   })
   return { platform: 'web', settings: { signIn: 'link' }, secrets: [], ...people, channelId: 'general' }

@@ -1,9 +1,9 @@
 import { type Role, roles } from '../../core/roles.ts'
 import { parseChoice } from '../../core/values/choice.ts'
-import { UserError } from '../user-error.ts'
+import { CliError } from '../user-error.ts'
 import { adminQuestion, type ChatAnswers, type Colleague, type Named, readNameOrId } from './chat-answers.ts'
 import type { Platform, SetupContext } from './context.ts'
-import type { Say } from './texts.ts'
+import type { Translate } from './texts.ts'
 
 /** Finds the one account with this name or ID. @throws UserError */
 type FindAccount = (nameOrId: string) => Promise<Named>
@@ -15,14 +15,16 @@ type People = Pick<ChatAnswers, 'admin' | 'colleagues'>
  * release would wait forever at a new one.
  */
 export async function askForPeople(platform: Platform, context: SetupContext, find: FindAccount): Promise<People> {
-  const { dialog, flags, say } = context
+  const { dialog, flags, translate } = context
   const question = adminQuestion(platform, context)
-  const message = `${question.message}\n${say('colleaguesToo')}`
-  const { admin, colleagues } = await dialog.ask({ ...question, message }, (typed) => readPeople(typed, find, say))
+  const message = `${question.message}\n${translate('colleaguesToo')}`
+  const { admin, colleagues } = await dialog.ask({ ...question, message }, (typed) =>
+    readPeople(typed, find, translate),
+  )
 
   for (const answer of flags.colleague ?? []) {
-    const question = { message: say('colleague'), flag: '--colleague', answer }
-    colleagues.push(...(await dialog.ask(question, (typed) => readColleagues(splitList(typed), find, say))))
+    const question = { message: translate('colleague'), flag: '--colleague', answer }
+    colleagues.push(...(await dialog.ask(question, (typed) => readColleagues(splitList(typed), find, translate))))
   }
 
   const isFirstMention = ({ id }: Colleague, index: number): boolean =>
@@ -30,25 +32,29 @@ export async function askForPeople(platform: Platform, context: SetupContext, fi
   return { admin, colleagues: colleagues.filter(isFirstMention) }
 }
 
-async function readPeople(typed: string, find: FindAccount, say: Say): Promise<People> {
+async function readPeople(typed: string, find: FindAccount, translate: Translate): Promise<People> {
   try {
     // A full name can have a comma in it.
     return { admin: await find(readNameOrId(typed)), colleagues: [] }
   } catch (error) {
     const [admin, ...others] = splitList(typed)
-    if (!(error instanceof UserError) || admin === undefined || !typed.includes(',')) throw error
-    return { admin: await find(readNameOrId(admin)), colleagues: await readColleagues(others, find, say) }
+    if (!(error instanceof CliError) || admin === undefined || !typed.includes(',')) throw error
+    return { admin: await find(readNameOrId(admin)), colleagues: await readColleagues(others, find, translate) }
   }
 }
 
 const splitList = (typed: string): string[] => typed.split(',').flatMap((entry) => entry.trim() || [])
 
-async function readColleagues(entries: readonly string[], find: FindAccount, say: Say): Promise<Colleague[]> {
+async function readColleagues(
+  entries: readonly string[],
+  find: FindAccount,
+  translate: Translate,
+): Promise<Colleague[]> {
   const colleagues: Colleague[] = []
   for (const entry of entries) {
     const [nameOrId = '', typedRole = 'operator'] = readNameOrId(entry).split(':')
     const role: Role | undefined = parseChoice(roles, typedRole)
-    if (!role) throw new UserError(say('roleUnknown', { typed: typedRole }))
+    if (!role) throw new CliError(translate('roleUnknown', { typed: typedRole }))
 
     colleagues.push({ ...(await find(nameOrId.trim())), role })
   }

@@ -1,9 +1,9 @@
 import type { Language } from '../../core/language.ts'
 import { reason } from '../../features/doctor/say.ts'
-import { UserError } from '../user-error.ts'
+import { CliError } from '../user-error.ts'
 import type { Dialog } from './dialog.ts'
 import type { Installation } from './installation.ts'
-import type { Say, TextName } from './texts.ts'
+import type { TextName, Translate } from './texts.ts'
 
 export const platforms = ['slack', 'discord', 'web'] as const
 export type Platform = (typeof platforms)[number]
@@ -36,21 +36,21 @@ export interface SetupFlags {
 export interface SetupContext {
   flags: SetupFlags
   dialog: Dialog
-  say: Say
+  translate: Translate
   installation: Installation
 }
 
 /** For `catch`: turns the failure of a request into a text, whose `{why}` is the service's own reason. */
 export const refuseWith =
-  (say: Say, text: TextName) =>
+  (translate: Translate, text: TextName) =>
   (error: unknown): never => {
-    throw new UserError(say(text, { why: reason(error) }))
+    throw new CliError(translate(text, { why: reason(error) }))
   }
 
 /** A pasted token without the spaces and quotes around it. @throws UserError if no request could carry it */
-export function readToken(pasted: string, say: Say): string {
+export function readToken(pasted: string, translate: Translate): string {
   const token = pasted.trim().replace(/^(['"])(.*)\1$/, '$2')
-  if (!/^[\w.~+/=-]+$/.test(token)) throw new UserError(say('tokenMalformed'))
+  if (!/^[\w.~+/=-]+$/.test(token)) throw new CliError(translate('tokenMalformed'))
   return token
 }
 

@@ -1,5 +1,5 @@
-import { UserError } from '../user-error.ts'
-import type { Say } from './texts.ts'
+import { CliError } from '../user-error.ts'
+import type { Translate } from './texts.ts'
 
 export interface Question {
   message: string
@@ -40,15 +40,15 @@ export interface Dialog {
 }
 
 /** Never asks: a missing or wrong answer ends the setup and names its flag. */
-export function createFlagDialog(say: Say, print: (text: string) => void): Dialog {
+export function createFlagDialog(translate: Translate, print: (text: string) => void): Dialog {
   async function ask<T>({ message, flag, answer, suggestion }: Question, accept: Accept<T>): Promise<T> {
     const value = answer || suggestion
-    if (!value) throw new UserError(say('flagMissing', { flag, message }))
+    if (!value) throw new CliError(translate('flagMissing', { flag, message }))
 
     try {
       return await accept(value)
     } catch (error) {
-      throw error instanceof UserError ? new UserError(`${flag}: ${error.message}`) : error
+      throw error instanceof CliError ? new CliError(`${flag}: ${error.message}`) : error
     }
   }
 
@@ -57,8 +57,8 @@ export function createFlagDialog(say: Say, print: (text: string) => void): Dialo
     askSecret: ask,
     choose: async (_message, [first]) => first.value,
     confirmChanges: async () => {},
-    confirmTrust: (_message, refusal) => Promise.reject(new UserError(refusal)),
-    waitForPerson: (_message, refusal) => Promise.reject(new UserError(refusal)),
+    confirmTrust: (_message, refusal) => Promise.reject(new CliError(refusal)),
+    waitForPerson: (_message, refusal) => Promise.reject(new CliError(refusal)),
     info: print,
     link: print,
     success: (text) => print(`✓ ${text}`),

@@ -15,23 +15,23 @@ import { askForPeople } from './colleagues.ts'
 import { readToken, refuseWith, type SetupContext } from './context.ts'
 
 export async function askForDiscord(context: SetupContext): Promise<ChatAnswers> {
-  const { dialog, say, installation } = context
+  const { dialog, translate, installation } = context
   const access = await askForToken(context)
   const server = await askForServer(access, context)
-  dialog.success(say('discordConnected', { server: server.names[0] }))
+  dialog.success(translate('discordConnected', { server: server.names[0] }))
 
   const people = await askForPeople('discord', context, async (nameOrId) => {
-    const members = await searchMembers(access, server.id, nameOrId).catch(refuseWith(say, 'memberUnread'))
-    return findByNameOrId(nameOrId, members, say)
+    const members = await searchMembers(access, server.id, nameOrId).catch(refuseWith(translate, 'memberUnread'))
+    return findByNameOrId(nameOrId, members, translate)
   })
 
   const channelId = await dialog.ask(channelQuestion('discord', context), async (typed) => {
-    const channels = await listTextChannels(access, server.id).catch(refuseWith(say, 'discordPostFailed'))
-    const { id } = findByNameOrId(readNameOrId(typed), channels, say)
-    await postText(access, id, say('testMessage')).catch(refuseWith(say, 'discordPostFailed'))
+    const channels = await listTextChannels(access, server.id).catch(refuseWith(translate, 'discordPostFailed'))
+    const { id } = findByNameOrId(readNameOrId(typed), channels, translate)
+    await postText(access, id, translate('testMessage')).catch(refuseWith(translate, 'discordPostFailed'))
     return id
   })
-  dialog.success(say('testMessageSent'))
+  dialog.success(translate('testMessageSent'))
 
   const saved = installation.config.chat.discord
   const servesEveryServer = saved?.token && saved.guilds.length === 0
@@ -41,41 +41,45 @@ export async function askForDiscord(context: SetupContext): Promise<ChatAnswers>
   return { platform: 'discord', settings: { guilds, apiUrl: access.apiUrl }, secrets, ...people, channelId }
 }
 
-function askForToken({ flags, dialog, say, installation }: SetupContext): Promise<Access> {
+function askForToken({ flags, dialog, translate, installation }: SetupContext): Promise<Access> {
   const saved = installation.config.chat.discord
-  const apiUrl = flags.discordApiUrl ? readApiUrl(flags.discordApiUrl, '/api', say) : saved?.apiUrl
+  const apiUrl = flags.discordApiUrl ? readApiUrl(flags.discordApiUrl, '/api', translate) : saved?.apiUrl
   const answer = flags.discordToken || saved?.token?.reveal() || installation.env.DISCORD_TOKEN
   if (!answer) {
-    dialog.info(say('discordCreate'))
+    dialog.info(translate('discordCreate'))
     dialog.link('https://discord.com/developers/applications')
   }
 
   return dialog.askSecret(
-    { message: say('discordToken'), flag: '--discord-token (DISCORD_TOKEN)', answer },
+    { message: translate('discordToken'), flag: '--discord-token (DISCORD_TOKEN)', answer },
     async (pasted) => {
-      const access = { token: new Secret(readToken(pasted, say)), apiUrl }
-      await listServers(access).catch(refuseWith(say, 'chatTokenFailed'))
+      const access = { token: new Secret(readToken(pasted, translate)), apiUrl }
+      await listServers(access).catch(refuseWith(translate, 'chatTokenFailed'))
       return access
     },
   )
 }
 
-async function askForServer(access: Access, { flags, dialog, say, installation }: SetupContext): Promise<Named> {
-  dialog.info(say('discordInvite'))
+async function askForServer(access: Access, { flags, dialog, translate, installation }: SetupContext): Promise<Named> {
+  dialog.info(translate('discordInvite'))
   dialog.link(await inviteLink(access))
 
   let servers = await listServers(access)
   while (servers.length === 0) {
-    await dialog.waitForPerson(say('discordInvited'), say('discordNoServer'))
+    await dialog.waitForPerson(translate('discordInvited'), translate('discordNoServer'))
     servers = await listServers(access)
   }
 
   const names = servers.map((server) => server.names[0])
   const suggestion = servers.length === 1 ? names[0] : installation.config.chat.discord?.guilds[0]
-  const message = say('discordServer', { names: names.join(', ') })
+  const message = translate('discordServer', { names: names.join(', ') })
   return dialog.ask({ message, flag: '--discord-server', answer: flags.discordServer, suggestion }, async (typed) => {
-    const server = findByNameOrId(typed, await listServers(access), say)
-    requireAllGranted(await lookAtPermissions({ ...access, guilds: [server.id] }), 'discordPermissionsMissing', say)
+    const server = findByNameOrId(typed, await listServers(access), translate)
+    requireAllGranted(
+      await lookAtPermissions({ ...access, guilds: [server.id] }),
+      'discordPermissionsMissing',
+      translate,
+    )
     return server
   })
 }

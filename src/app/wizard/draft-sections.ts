@@ -75,17 +75,17 @@ export function draftChat(draft: Draft, chat: ChatAnswers, clusterName: string, 
 }
 
 /** Writes the settings that only a new quorum.yaml gets. Without `solo`, its only admin could never delete a VM. */
-export function draftFirstSettings(draft: Draft, { say }: SetupContext): void {
+export function draftFirstSettings(draft: Draft, { translate }: SetupContext): void {
   draft.set(['oncall', 'tz'], Intl.DateTimeFormat().resolvedOptions().timeZone ?? 'UTC')
   draft.set(['approvals', 'solo'], '5m')
 
   for (const section of ['clusters', 'channels', 'roles', 'oncall', 'approvals'] as const) {
-    draft.explain(section, say(`${section}Comment`))
+    draft.explain(section, translate(`${section}Comment`))
   }
 }
 
 /** Stored data opens only with the key that signed it, so a key that exists is never replaced. */
-export function draftKey(draft: Draft, { installation, dialog, say }: SetupContext): void {
+export function draftKey(draft: Draft, { installation, dialog, translate }: SetupContext): void {
   const { env, config, configPath } = installation
   if (readEnvFile({ QUORUM_CONFIG: configPath }).QUORUM_KEY) return
 
@@ -94,7 +94,7 @@ export function draftKey(draft: Draft, { installation, dialog, say }: SetupConte
     draft.variables.QUORUM_KEY = loadKey(place).toString('hex')
   } else if (config.clusters.length > 0) {
     // A container or a service may have run with this configuration and a key in its own data folder.
-    dialog.warn(say('keyElsewhere', { dataDir: place.dataDir }))
+    dialog.warn(translate('keyElsewhere', { dataDir: place.dataDir }))
   } else {
     draft.variables.QUORUM_KEY = randomBytes(32).toString('hex')
   }

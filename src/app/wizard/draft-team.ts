@@ -1,11 +1,11 @@
-import { holds, isUnlimited, type Role } from '../../core/roles.ts'
+import { isRoleAtLeast, isUnlimited, type Role } from '../../core/roles.ts'
 import type { ChatAnswers, Colleague } from './chat-answers.ts'
 import { findFreeName, type Platform, type SetupContext } from './context.ts'
 import type { Draft } from './draft.ts'
 
 /** Writes the admin and the colleagues into `people`, `roles` and the rotation. */
 export function draftTeam(draft: Draft, { platform, admin, colleagues }: ChatAnswers, context: SetupContext): void {
-  const { dialog, say, installation } = context
+  const { dialog, translate, installation } = context
   const takenNames = installation.config.people.map(({ name }) => name)
   const responders: string[] = []
 
@@ -13,17 +13,17 @@ export function draftTeam(draft: Draft, { platform, admin, colleagues }: ChatAns
     const name = draftPerson(draft, { platform, member, takenNames }, context)
     const hasRole = listHolders(member.role, context).some((who) => who === name || who === `${platform}:${member.id}`)
     if (!hasRole) draft.append(['roles'], { role: member.role, who: [name] })
-    if (holds(member.role, 'operator')) responders.push(name)
+    if (isRoleAtLeast(member.role, 'operator')) responders.push(name)
 
     const values = { name: member.names[0], id: member.id, role: member.role }
-    dialog.info(say(member.id === admin.id ? 'planAdmin' : 'planColleague', values))
+    dialog.info(translate(member.id === admin.id ? 'planAdmin' : 'planColleague', values))
   }
 
   draftRotation(draft, responders, context)
 }
 
 /** Everybody who can acknowledge an incident is on call in turn, so that a failure reaches a person and not only a channel. */
-function draftRotation(draft: Draft, responders: string[], { dialog, say, installation }: SetupContext): void {
+function draftRotation(draft: Draft, responders: string[], { dialog, translate, installation }: SetupContext): void {
   const current = installation.config.oncall.rotation?.everyone ?? []
   const hasColleagues = responders.length > 1
   if (current.length > 0 && !hasColleagues) return
@@ -33,16 +33,18 @@ function draftRotation(draft: Draft, responders: string[], { dialog, say, instal
 
   // Another person would shift every turn of a rotation that people already rely on.
   if (current.length > 1) {
-    dialog.info(say('rotationKept'))
+    dialog.info(translate('rotationKept'))
     return
   }
 
   draft.set(['oncall', 'rotation', 'everyone'], everyone)
-  if (hasColleagues) dialog.info(say('planRotation', { names: everyone.join(', ') }))
+  if (hasColleagues) dialog.info(translate('planRotation', { names: everyone.join(', ') }))
 }
 
 const listHolders = (role: Role, { installation }: SetupContext): string[] =>
-  installation.config.roles.filter((grant) => holds(grant.role, role) && isUnlimited(grant)).flatMap(({ who }) => who)
+  installation.config.roles
+    .filter((grant) => isRoleAtLeast(grant.role, role) && isUnlimited(grant))
+    .flatMap(({ who }) => who)
 
 /** Returns the name under `people`, and adds a new one to `takenNames`. */
 function draftPerson(
@@ -50,7 +52,7 @@ function draftPerson(
   { platform, member, takenNames }: { platform: Platform; member: Colleague; takenNames: string[] },
   context: SetupContext,
 ): string {
-  const { installation, flags, dialog, say } = context
+  const { installation, flags, dialog, translate } = context
   const { people, roles } = installation.config
   const account = `${platform}:${member.id}`
   const listed = people.find(({ ids }) => ids.includes(account))
@@ -66,7 +68,8 @@ function draftPerson(
   const namesakeRoles = roles
     .filter((grant) => isUnlimited(grant) && grant.who.includes(wantedName))
     .map(({ role }) => role)
-  const hasSameRole = namesakeRoles.includes(member.role) && namesakeRoles.every((role) => holds(member.role, role))
+  const hasSameRole =
+    namesakeRoles.includes(member.role) && namesakeRoles.every((role) => isRoleAtLeast(member.role, role))
 
   // As two people, somebody with accounts in two chats could approve their own requests.
   if (namesake && hasSameRole) {
@@ -75,7 +78,7 @@ function draftPerson(
   }
 
   const name = findFreeName(wantedName, takenNames)
-  if (namesake) dialog.warn(say('namesake', { name, other: namesake.name }))
+  if (namesake) dialog.warn(translate('namesake', { name, other: namesake.name }))
   takenNames.push(name)
   draft.append(['people'], { name, ids: [account], language: flags.language })
   return name

@@ -5,8 +5,8 @@ import { readSource } from '../../config/source.ts'
 import { describeFileProblem, readTextFile } from '../../config/text-file.ts'
 import { type Config, type Env, loadConfig } from '../../config.ts'
 import { reason } from '../../features/doctor/say.ts'
-import { UserError } from '../user-error.ts'
-import type { Say } from './texts.ts'
+import { CliError } from '../user-error.ts'
+import type { Translate } from './texts.ts'
 
 /** What is there before the setup. A file that does not exist has the empty text. */
 export interface Installation {
@@ -27,13 +27,13 @@ export interface Installation {
 const maxFileBytes = 1024 * 1024
 
 /** Fails before the first question if the files have faults or could not be written. */
-export function readInstallation(shellEnv: Env, say: Say): Installation {
+export function readInstallation(shellEnv: Env, translate: Translate): Installation {
   const configPath = resolve(shellEnv.QUORUM_CONFIG || 'quorum.yaml')
   const folder = dirname(configPath)
   try {
     accessSync(folder, constants.W_OK)
   } catch (error) {
-    throw new UserError(say('folderUnwritable', { folder, why: reason(error) }))
+    throw new CliError(translate('folderUnwritable', { folder, why: reason(error) }))
   }
 
   const envPath = join(folder, 'quorum.env')
@@ -45,7 +45,7 @@ export function readInstallation(shellEnv: Env, say: Say): Installation {
 
 export function readText(path: string): string {
   const read = readTextFile(path, maxFileBytes)
-  if ('cause' in read) throw new UserError(`${path}: ${describeFileProblem(read, maxFileBytes)}`)
+  if ('cause' in read) throw new CliError(`${path}: ${describeFileProblem(read, maxFileBytes)}`)
   return read.text
 }
 

@@ -3,9 +3,9 @@ import { isIPv6 } from 'node:net'
 import type { Config } from '../../config.ts'
 import { type Certificate, readCertificate } from '../../proxmox/http/certificate.ts'
 import { endpointOrigin } from '../../proxmox/http/endpoints.ts'
-import { UserError } from '../user-error.ts'
+import { CliError } from '../user-error.ts'
 import type { SetupContext } from './context.ts'
-import type { Say } from './texts.ts'
+import type { Translate } from './texts.ts'
 
 export interface OnlineNode {
   endpoint: string
@@ -24,12 +24,17 @@ export const connectTimeoutMs = 5000
 
 /** Asks where the cluster is. One address is enough, since a running Quorum learns the others from the cluster. */
 export async function askForNodes(context: SetupContext): Promise<ClusterNodes> {
-  const { flags, dialog, say, installation } = context
+  const { flags, dialog, translate, installation } = context
   const { clusters } = installation.config
 
   const suggested = flags.cluster ? clusters.find(({ name }) => name === flags.cluster) : clusters[0]
   const { endpoints, online } = await dialog.ask(
-    { message: say('node'), flag: '--node', answer: flags.node?.join(' '), suggestion: suggested?.endpoints.join(' ') },
+    {
+      message: translate('node'),
+      flag: '--node',
+      answer: flags.node?.join(' '),
+      suggestion: suggested?.endpoints.join(' '),
+    },
     (addresses) => reachNodes(addresses, context),
   )
 
@@ -49,10 +54,10 @@ export async function askForNodes(context: SetupContext): Promise<ClusterNodes> 
 
 async function reachNodes(
   addresses: string,
-  { dialog, say, installation }: SetupContext,
+  { dialog, translate, installation }: SetupContext,
 ): Promise<Pick<ClusterNodes, 'endpoints' | 'online'>> {
   const typedAddresses = addresses.trim().split(/[\s,]+/)
-  const endpoints = [...new Set(typedAddresses.map((address) => readAddress(address, say)))]
+  const endpoints = [...new Set(typedAddresses.map((address) => readAddress(address, translate)))]
   const configuredEndpoints = installation.config.clusters.flatMap((cluster) => cluster.endpoints)
 
   const online: OnlineNode[] = []
@@ -63,36 +68,39 @@ async function reachNodes(
       continue
     }
 
-    const problem = say('nodeSilent', { endpoint, why: certificate.why })
+    const problem = translate('nodeSilent', { endpoint, why: certificate.why })
     // A configured node may be off for now, while a new address that does not answer is probably mistyped.
-    if (!configuredEndpoints.includes(endpoint)) throw new UserError(problem)
+    if (!configuredEndpoints.includes(endpoint)) throw new CliError(problem)
     dialog.warn(problem)
   }
 
   const [first, ...others] = online
-  if (!first) throw new UserError(say('noNodeAnswers'))
+  if (!first) throw new CliError(translate('noNodeAnswers'))
   return { endpoints, online: [first, ...others] }
 }
 
 /** Also reads what people copy from the browser, such as `https://pve1:8006/#v1:0:18`, and an IPv6 address without brackets. */
-function readAddress(address: string, say: Say): string {
+function readAddress(address: string, translate: Translate): string {
   try {
     return endpointOrigin(isIPv6(address) ? `[${address}]` : address.replace(/\/(?:[#?].*|api2\/json\/?)$/, ''))
   } catch {
-    throw new UserError(say('nodeMalformed'))
+    throw new CliError(translate('nodeMalformed'))
   }
 }
 
 /** An unknown address can be a new cluster or a moved one, and only the person knows which. */
-function askForClusterName(endpoints: string[], { flags, dialog, say, installation }: SetupContext): Promise<string> {
+function askForClusterName(
+  endpoints: string[],
+  { flags, dialog, translate, installation }: SetupContext,
+): Promise<string> {
   const { clusters } = installation.config
   const owner = clusters.find((cluster) => cluster.endpoints.some((endpoint) => endpoints.includes(endpoint)))
   const answer = flags.cluster ?? (clusters.length === 0 ? 'main' : owner?.name)
 
-  const message = say('clusterName', { names: clusters.map(({ name }) => name).join(', ') || '-' })
+  const message = translate('clusterName', { names: clusters.map(({ name }) => name).join(', ') || '-' })
   return dialog.ask({ message, flag: '--cluster', answer }, async (name) => {
-    if (!/^[A-Za-z0-9][\w.-]{0,62}$/.test(name)) throw new UserError(say('nameMalformed'))
-    if (owner && owner.name !== name) throw new UserError(say('nodeOfOtherCluster', { name: owner.name }))
+    if (!/^[A-Za-z0-9][\w.-]{0,62}$/.test(name)) throw new CliError(translate('nameMalformed'))
+    if (owner && owner.name !== name) throw new CliError(translate('nodeOfOtherCluster', { name: owner.name }))
     return name
   })
 }

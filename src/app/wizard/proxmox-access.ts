@@ -6,10 +6,10 @@ import { PveError } from '../../proxmox/errors/errors.ts'
 import type { Auth } from '../../proxmox/http/credentials.ts'
 import { sendPassword, sendSecondFactor, type TrustedNode } from '../../proxmox/http/login.ts'
 import { type ApiToken, withSetupClient } from '../../proxmox/setup-client.ts'
-import { UserError } from '../user-error.ts'
+import { CliError } from '../user-error.ts'
 import { readToken, refuseWith, type SetupContext } from './context.ts'
 import type { ClusterNodes } from './nodes.ts'
-import type { Say, TextName } from './texts.ts'
+import type { TextName, Translate } from './texts.ts'
 
 export interface Tokens {
   read: ApiToken
@@ -27,18 +27,18 @@ export async function askForAccess(
   cluster: ClusterNodes,
   context: SetupContext,
 ): Promise<ProxmoxAccess> {
-  const { flags, dialog, say } = context
+  const { flags, dialog, translate } = context
   if (flags.tokenId) return askForToken(node, context)
 
   const validTokens = await findValidTokens(node, cluster, context)
   if (flags.password) return { method: 'login', auth: await logIn(node, context), validTokens }
 
-  const login = { value: 'login', label: say('methodLogin', { user: readLoginUser(context) }) } as const
-  const token = { value: 'token', label: say('methodToken') } as const
-  const keep = { value: 'keep', label: say('methodKeep') } as const
+  const login = { value: 'login', label: translate('methodLogin', { user: readLoginUser(context) }) } as const
+  const token = { value: 'token', label: translate('methodToken') } as const
+  const keep = { value: 'keep', label: translate('methodKeep') } as const
   const { read, act } = validTokens
   const method = await dialog.choose<ProxmoxAccess['method']>(
-    say('method'),
+    translate('method'),
     read && act ? [keep, login, token] : [login, token],
   )
 
@@ -50,7 +50,7 @@ export async function askForAccess(
 async function findValidTokens(
   node: TrustedNode,
   { configured }: ClusterNodes,
-  { dialog, say }: SetupContext,
+  { dialog, translate }: SetupContext,
 ): Promise<Partial<Tokens>> {
   const valid: Partial<Tokens> = {}
   for (const kind of ['read', 'act'] as const) {
@@ -62,7 +62,7 @@ async function findValidTokens(
       valid[kind] = token
     } catch (error) {
       if (!isUnauthorized(error)) throw error
-      dialog.warn(say('savedTokenRefused', { token: token.id }))
+      dialog.warn(translate('savedTokenRefused', { token: token.id }))
     }
   }
   return valid
@@ -73,61 +73,69 @@ function readLoginUser({ flags: { user = 'root' } }: SetupContext): string {
 }
 
 async function logIn(node: TrustedNode, context: SetupContext): Promise<Auth> {
-  const { flags, dialog, say } = context
+  const { flags, dialog, translate } = context
   const user = readLoginUser(context)
   const question = {
-    message: say('password', { user }),
+    message: translate('password', { user }),
     flag: '--password (PVE_ROOT_PASSWORD)',
     answer: flags.password,
   }
 
   const { password, needsSecondFactor } = await dialog.askSecret(question, async (typed) => {
-    const login = await sendPassword(node, user, typed).catch(explainRefusal(say, 'passwordRefused'))
+    const login = await sendPassword(node, user, typed).catch(explainRefusal(translate, 'passwordRefused'))
     return { password: typed, needsSecondFactor: login.needsSecondFactor }
   })
   if (!needsSecondFactor) return { root: { user, password: new Secret(password) } }
 
-  return dialog.askSecret({ message: say('secondFactor'), flag: '--tfa', answer: flags.tfa }, async (code) => {
+  return dialog.askSecret({ message: translate('secondFactor'), flag: '--tfa', answer: flags.tfa }, async (code) => {
     // Each attempt gets a new challenge, because one can expire while the person looks for the code.
     const challenge = await sendPassword(node, user, password)
     const { ticket } = await sendSecondFactor(node, user, challenge.ticket, code).catch(
-      explainRefusal(say, 'secondFactorRefused'),
+      explainRefusal(translate, 'secondFactorRefused'),
     )
     return { root: { user, password: ticket } }
   })
 }
 
-async function askForToken(node: TrustedNode, { flags, dialog, say }: SetupContext): Promise<ProxmoxAccess> {
-  const id = await dialog.ask({ message: say('tokenId'), flag: '--token-id', answer: flags.tokenId }, async (typed) => {
-    if (!/^[^\s:/!=$]+@[A-Za-z][\w.-]*![A-Za-z][\w.-]+$/.test(typed)) throw new UserError(say('tokenIdMalformed'))
-    return typed
-  })
+async function askForToken(node: TrustedNode, { flags, dialog, translate }: SetupContext): Promise<ProxmoxAccess> {
+  const id = await dialog.ask(
+    { message: translate('tokenId'), flag: '--token-id', answer: flags.tokenId },
+    async (typed) => {
+      if (!/^[^\s:/!=$]+@[A-Za-z][\w.-]*![A-Za-z][\w.-]+$/.test(typed))
+        throw new CliError(translate('tokenIdMalformed'))
+      return typed
+    },
+  )
 
-  const question = { message: say('tokenSecret'), flag: '--token-secret (PVE_TOKEN_SECRET)', answer: flags.tokenSecret }
+  const question = {
+    message: translate('tokenSecret'),
+    flag: '--token-secret (PVE_TOKEN_SECRET)',
+    answer: flags.tokenSecret,
+  }
   return dialog.askSecret(question, async (pasted) => {
     // People also paste the whole header, `PVEAPIToken=ID=SECRET`.
-    const secret = readToken(pasted.replace('PVEAPIToken=', '').replace(`${id}=`, ''), say)
+    const secret = readToken(pasted.replace('PVEAPIToken=', '').replace(`${id}=`, ''), translate)
     const token = { id, secret: new Secret(secret) }
-    await requireReadAccess(node, token, say)
+    await requireReadAccess(node, token, translate)
     return { method: 'token', auth: { token }, tokens: { read: token, act: token } }
   })
 }
 
 /** Proxmox answers a token without permissions with empty lists, so a request that succeeds proves too little. */
-export async function requireReadAccess(node: TrustedNode, token: ApiToken, say: Say): Promise<void> {
+export async function requireReadAccess(node: TrustedNode, token: ApiToken, translate: Translate): Promise<void> {
   const permissions = await withSetupClient(node, { token }, (client) => client.permissions()).catch(
-    explainRefusal(say, 'tokenRefused'),
+    explainRefusal(translate, 'tokenRefused'),
   )
   if (missingAudits(permissions).length === 0) return
 
   const [user = ''] = token.id.split('!')
   const line = `pveum acl modify / ${shellOptions({ users: user, tokens: token.id, roles: 'PVEAuditor' })}`
-  throw new UserError(say('tokenCannotRead', { token: token.id, line }))
+  throw new CliError(translate('tokenCannotRead', { token: token.id, line }))
 }
 
 const isUnauthorized = (error: unknown): boolean => error instanceof PveError && error.status === 401
 
 const explainRefusal =
-  (say: Say, unauthorized: TextName) =>
+  (translate: Translate, unauthorized: TextName) =>
   (error: unknown): never =>
-    refuseWith(say, isUnauthorized(error) ? unauthorized : 'proxmoxFailed')(error)
+    refuseWith(translate, isUnauthorized(error) ? unauthorized : 'proxmoxFailed')(error)

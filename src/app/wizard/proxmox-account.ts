@@ -3,7 +3,7 @@ import { keepKnownPrivileges } from '../../cluster/access/rights.ts'
 import { shellOptions } from '../../core/shell.ts'
 import { roleFor } from '../../features/doctor/grant.ts'
 import type { ApiToken, SetupClient } from '../../proxmox/setup-client.ts'
-import { everyPrivilege } from '../../syntax/command-needs.ts'
+import { listAllPrivileges } from '../../syntax/command-needs.ts'
 import { loadCatalogue } from '../runtime.ts'
 import { findFreeName } from './context.ts'
 import type { Tokens } from './proxmox-access.ts'
@@ -14,7 +14,7 @@ const user = 'quorum@pve'
 /** Lists the privileges that the commands need on the token `act` on this version of Proxmox VE. */
 export async function readNeededPrivileges(client: SetupClient): Promise<string[]> {
   const [catalogue, { major }, roles] = await Promise.all([loadCatalogue(), client.version(), client.accessRoles()])
-  return keepKnownPrivileges(everyPrivilege(catalogue, 'act', major), roles)
+  return keepKnownPrivileges(listAllPrivileges(catalogue, 'act', major), roles)
 }
 
 /** Creates what is missing of the roles, the user and the tokens in docs/reference/least-privilege.md. It takes nothing away. */

@@ -5,7 +5,7 @@ import { isOld } from '../../features/doctor/cluster-checks.ts'
 import type { Auth } from '../../proxmox/http/credentials.ts'
 import type { TrustedNode } from '../../proxmox/http/login.ts'
 import { type ApiToken, withSetupClient } from '../../proxmox/setup-client.ts'
-import { UserError } from '../user-error.ts'
+import { CliError } from '../user-error.ts'
 import { askForChat } from './chat.ts'
 import type { ChatAnswers } from './chat-answers.ts'
 import type { SetupContext, SetupFlags } from './context.ts'
@@ -18,7 +18,7 @@ import { askForAccess, type ProxmoxAccess, requireReadAccess } from './proxmox-a
 import { provideAccount, readNeededPrivileges } from './proxmox-account.ts'
 import { Rollback } from './rollback.ts'
 import { saveDraft } from './save.ts'
-import { type Say, textsIn } from './texts.ts'
+import { type Translate, textsIn } from './texts.ts'
 import { chooseTrust, confirmCertificate } from './trust.ts'
 
 /** Holds every answer, each of them tested. Apart from the test message, nothing has been changed for it yet. */
@@ -35,12 +35,12 @@ const stopSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
 /** Asks and tests everything first, then changes Proxmox and the files. @throws UserError that says what is left changed */
 export async function runSetup(flags: SetupFlags, dialog: Dialog, shellEnv: Env): Promise<void> {
-  const say = textsIn(flags.language)
-  const context = { flags, dialog, say, installation: readInstallation(shellEnv, say) }
-  const plan = await askForPlan(context).catch((error) => Promise.reject(describeFailure(error, [], say)))
+  const translate = textsIn(flags.language)
+  const context = { flags, dialog, translate, installation: readInstallation(shellEnv, translate) }
+  const plan = await askForPlan(context).catch((error) => Promise.reject(describeFailure(error, [], translate)))
 
   // Stopping now would leave tokens whose secrets are saved nowhere.
-  const refuseToStop = (): void => dialog.warn(say('finishing'))
+  const refuseToStop = (): void => dialog.warn(translate('finishing'))
   for (const signal of stopSignals) process.on(signal, refuseToStop)
   try {
     await applyPlan(plan)
@@ -52,7 +52,7 @@ export async function runSetup(flags: SetupFlags, dialog: Dialog, shellEnv: Env)
 }
 
 async function askForPlan(context: SetupContext): Promise<Plan> {
-  const { dialog, say, installation } = context
+  const { dialog, translate, installation } = context
   const draft = new Draft(installation)
   draftKey(draft, context)
 
@@ -66,32 +66,36 @@ async function askForPlan(context: SetupContext): Promise<Plan> {
   if (chat !== 'keep') draftChat(draft, chat, cluster.name, context)
   if (installation.configText.trim() === '') draftFirstSettings(draft, context)
 
-  await dialog.confirmChanges(say(access.method === 'login' ? 'confirmAccountAndFiles' : 'confirmFiles'))
+  await dialog.confirmChanges(translate(access.method === 'login' ? 'confirmAccountAndFiles' : 'confirmFiles'))
   return { context, cluster, node, access, chat, draft }
 }
 
-async function requireSupportedVersion(node: TrustedNode, auth: Auth, { dialog, say }: SetupContext): Promise<void> {
+async function requireSupportedVersion(
+  node: TrustedNode,
+  auth: Auth,
+  { dialog, translate }: SetupContext,
+): Promise<void> {
   const version = await withSetupClient(node, auth, (client) => client.version())
-  if (isOld(version)) throw new UserError(say('versionOld', { version: version.version }))
-  dialog.success(say('proxmoxConnected', { version: version.version }))
+  if (isOld(version)) throw new CliError(translate('versionOld', { version: version.version }))
+  dialog.success(translate('proxmoxConnected', { version: version.version }))
 }
 
 function applyPlan({ context, cluster, node, access, draft }: Plan): Promise<void> {
-  const { dialog, say, installation } = context
+  const { dialog, translate, installation } = context
   return withSetupClient(node, access.auth, async (client) => {
     const rollback = new Rollback()
     try {
       const tokens =
         access.method === 'login' ? await provideAccount(client, access.validTokens, rollback) : access.tokens
-      await requireReadAccess(node, tokens.read, say)
+      await requireReadAccess(node, tokens.read, translate)
       await warnOfMissingPrivileges(node, tokens.act, context)
       await warnOfUnreadableLogs(node, tokens.read, context)
 
       draftTokens(draft, cluster, tokens, context)
       saveDraft(draft, installation)
-      dialog.success(say('tokensTested', { tokens: [...new Set([tokens.read.id, tokens.act.id])].join(', ') }))
+      dialog.success(translate('tokensTested', { tokens: [...new Set([tokens.read.id, tokens.act.id])].join(', ') }))
     } catch (error) {
-      throw describeFailure(error, await rollback.undoAll(), say)
+      throw describeFailure(error, await rollback.undoAll(), translate)
     }
   })
 }
@@ -100,7 +104,7 @@ function applyPlan({ context, cluster, node, access, draft }: Plan): Promise<voi
 async function warnOfMissingPrivileges(
   node: TrustedNode,
   token: ApiToken,
-  { dialog, say }: SetupContext,
+  { dialog, translate }: SetupContext,
 ): Promise<void> {
   const [needed, permissions] = await withSetupClient(node, { token }, (client) =>
     Promise.all([readNeededPrivileges(client), client.permissions()]),
@@ -108,40 +112,44 @@ async function warnOfMissingPrivileges(
 
   const granted = new Set(Object.values(permissions).flatMap(Object.keys))
   const missing = needed.filter((privilege) => !granted.has(privilege)).join(', ')
-  if (missing) dialog.warn(say('privilegesMissing', { token: token.id, missing }))
+  if (missing) dialog.warn(translate('privilegesMissing', { token: token.id, missing }))
 }
 
 /** Only a login can add the privilege. A saved or pasted token works without it. */
-async function warnOfUnreadableLogs(node: TrustedNode, token: ApiToken, { dialog, say }: SetupContext): Promise<void> {
+async function warnOfUnreadableLogs(
+  node: TrustedNode,
+  token: ApiToken,
+  { dialog, translate }: SetupContext,
+): Promise<void> {
   const [permissions, roles] = await withSetupClient(node, { token }, (client) =>
     Promise.all([client.permissions(), client.accessRoles()]),
   )
   if (held(permissions, '/nodes/{node}', logPrivilege) === 'everywhere') return
 
-  dialog.warn(say('logsMissing', { token: token.id, lines: listLogGrantLines(token.id, roles).join('\n') }))
+  dialog.warn(translate('logsMissing', { token: token.id, lines: listLogGrantLines(token.id, roles).join('\n') }))
 }
 
-function describeFailure(error: unknown, remainingLines: string[], say: Say): UserError {
+function describeFailure(error: unknown, remainingLines: string[], translate: Translate): CliError {
   const cause = error instanceof Error ? error.message : String(error)
-  const state = remainingLines.length === 0 ? say('nothingChanged') : say('notUndone')
-  return new UserError([cause, state, ...remainingLines].join('\n'), { cause: error })
+  const state = remainingLines.length === 0 ? translate('nothingChanged') : translate('notUndone')
+  return new CliError([cause, state, ...remainingLines].join('\n'), { cause: error })
 }
 
-function reportResult({ context: { dialog, say, installation }, chat, draft }: Plan): void {
+function reportResult({ context: { dialog, translate, installation }, chat, draft }: Plan): void {
   const { configPath, envPath, shellEnv } = installation
-  dialog.success(say('saved', { configPath, envPath }))
+  dialog.success(translate('saved', { configPath, envPath }))
 
   for (const [name, value] of Object.entries(draft.variables)) {
     // The key of the shell is the one that was saved, though perhaps in another encoding.
     const isShadowed = name !== 'QUORUM_KEY' && (shellEnv[name] ?? value) !== value
-    if (isShadowed) dialog.warn(say('shadowed', { name }))
+    if (isShadowed) dialog.warn(translate('shadowed', { name }))
   }
 
   if (chat !== 'keep') {
     const signInLines = chat.colleagues.map(({ id }) => `quorum web-login ${id}`).join('\n')
-    if (chat.platform === 'web' && signInLines) dialog.info(say('colleaguesSignIn', { lines: signInLines }))
-    dialog.info(say('teamLater'))
+    if (chat.platform === 'web' && signInLines) dialog.info(translate('colleaguesSignIn', { lines: signInLines }))
+    dialog.info(translate('teamLater'))
   }
 
-  dialog.finish(chat === 'keep' ? say('keepNext') : say(`${chat.platform}Next`, { name: chat.admin.id }))
+  dialog.finish(chat === 'keep' ? translate('keepNext') : translate(`${chat.platform}Next`, { name: chat.admin.id }))
 }

@@ -1,8 +1,8 @@
 import type { Readable, Writable } from 'node:stream'
 import { confirm, intro, log, outro, password, select, text } from '@clack/prompts'
-import { UserError } from '../user-error.ts'
+import { CliError } from '../user-error.ts'
 import type { Accept, Choice, Dialog, Question } from './dialog.ts'
-import type { Say } from './texts.ts'
+import type { Translate } from './texts.ts'
 
 /** The person has ended the setup. Unlike a wrong answer, this is not followed by the same question. */
 class Cancelled extends Error {}
@@ -11,7 +11,7 @@ const marginColumns = 4
 
 /** Asks for what the flags leave open, and again after a wrong answer. */
 export function openTerminalDialog(
-  say: Say,
+  translate: Translate,
   streams: { input: Readable; output: Writable & { columns?: number } },
 ): Dialog {
   /** The library wraps questions but not messages, which the terminal would then break inside a word. */
@@ -24,7 +24,7 @@ export function openTerminalDialog(
 
   async function awaitAnswer<T>(prompt: Promise<T | symbol>): Promise<T> {
     const answer = await prompt
-    if (typeof answer === 'symbol') throw new Cancelled(say('cancelled'))
+    if (typeof answer === 'symbol') throw new Cancelled(translate('cancelled'))
     return answer
   }
 
@@ -39,7 +39,7 @@ export function openTerminalDialog(
       try {
         return await accept(answer)
       } catch (error) {
-        if (!(error instanceof UserError)) throw error
+        if (!(error instanceof CliError)) throw error
         log.error(wrap(error.message), streams)
         answer = ''
       }
@@ -47,11 +47,11 @@ export function openTerminalDialog(
   }
 
   async function requireYes(options: { message: string; initialValue: boolean }): Promise<void> {
-    const isYes = await awaitAnswer(confirm({ ...streams, ...options, active: say('yes'), inactive: 'No' }))
-    if (!isYes) throw new Cancelled(say('cancelled'))
+    const isYes = await awaitAnswer(confirm({ ...streams, ...options, active: translate('yes'), inactive: 'No' }))
+    if (!isYes) throw new Cancelled(translate('cancelled'))
   }
 
-  intro(say('intro'), streams)
+  intro(translate('intro'), streams)
   return {
     ask(question, accept) {
       const { message, suggestion = '' } = question

@@ -1,4 +1,4 @@
-import { fill, type Language, type Same, type Values } from '../../core/language.ts'
+import { interpolate, type Language, type Translation, type Values } from '../../core/language.ts'
 
 const en = {
   intro: 'Quorum setup. Nothing is saved before the last question.',
@@ -128,7 +128,7 @@ const en = {
   approvalsComment: 'While nobody else could approve a deletion or a drill, you confirm it twice, this far apart.',
 }
 
-const es: Same<typeof en> = {
+const es: Translation<typeof en> = {
   intro: 'Configuración de Quorum. No se guarda nada antes de la última pregunta.',
   yes: 'Sí',
   cancelled: 'Cancelado.',
@@ -262,9 +262,9 @@ const es: Same<typeof en> = {
 }
 
 export type TextName = keyof typeof en
-export type Say = (name: TextName, values?: Values) => string
+export type Translate = (name: TextName, values?: Values) => string
 
 export const textsIn =
-  (language: Language): Say =>
+  (language: Language): Translate =>
   (name, values) =>
-    fill({ en, es }[language][name], values)
+    interpolate({ en, es }[language][name], values)

@@ -1,12 +1,12 @@
 /** The step of `quorum setup` that decides how the certificates of a cluster's nodes are verified. */
 import { existsSync } from 'node:fs'
-import { lookAtCertificate } from '../../proxmox/http/certificate.ts'
+import { inspectCertificate } from '../../proxmox/http/certificate.ts'
 import type { Auth } from '../../proxmox/http/credentials.ts'
 import type { TrustedNode } from '../../proxmox/http/login.ts'
 import type { TlsTrust } from '../../proxmox/http/tls.ts'
 import { withSetupClient } from '../../proxmox/setup-client.ts'
 import { readTlsTrust } from '../clusters.ts'
-import { UserError } from '../user-error.ts'
+import { CliError } from '../user-error.ts'
 import type { SetupContext } from './context.ts'
 import { readText } from './installation.ts'
 import { type ClusterNodes, connectTimeoutMs, type OnlineNode } from './nodes.ts'
@@ -26,21 +26,21 @@ export async function confirmCertificate(
   cluster: ClusterNodes,
   context: SetupContext,
 ): Promise<TrustedNode> {
-  const { flags, dialog, say } = context
+  const { flags, dialog, translate } = context
   const { endpoint } = node
 
   const { fingerprint, subject, issuer, validUntil } = node.certificate
   const date = new Date(validUntil).toISOString().slice(0, 10)
-  dialog.info(say('certificate', { endpoint, subject, issuer, date, fingerprint }))
+  dialog.info(translate('certificate', { endpoint, subject, issuer, date, fingerprint }))
 
   if (flags.fingerprint) {
     const expected = flags.fingerprint.flatMap((list) => list.split(',')).map(toHexDigits)
-    if (!expected.includes(toHexDigits(fingerprint))) throw new UserError(say('fingerprintDiffers', { endpoint }))
+    if (!expected.includes(toHexDigits(fingerprint))) throw new CliError(translate('fingerprintDiffers', { endpoint }))
   } else if (flags.ca) {
     await readGivenAuthority(flags.ca, [node], context)
   } else if (!(await verifiesAll(readConfiguredTrust(cluster), [node]))) {
-    dialog.info(say('compareCertificate'))
-    await dialog.confirmTrust(say('sameFingerprint'), say('fingerprintMissing', { fingerprint }))
+    dialog.info(translate('compareCertificate'))
+    await dialog.confirmTrust(translate('sameFingerprint'), translate('fingerprintMissing', { fingerprint }))
   }
 
   return { endpoint, tls: { fingerprints: [fingerprint] } }
@@ -53,7 +53,7 @@ export async function chooseTrust(
   auth: Auth,
   context: SetupContext,
 ): Promise<Trust> {
-  const { flags, dialog, say } = context
+  const { flags, dialog, translate } = context
   const { online, configured } = cluster
   if (flags.ca) return { kind: 'authority', pem: await readGivenAuthority(flags.ca, online, context) }
 
@@ -69,7 +69,7 @@ export async function chooseTrust(
 
   // No authority covers all nodes, so each is pinned. The first one was confirmed before the login.
   for (const node of online.slice(1)) await confirmCertificate(node, cluster, context)
-  dialog.warn(say('pinned'))
+  dialog.warn(translate('pinned'))
 
   const fingerprints = online.map(({ certificate }) => certificate.fingerprint)
   if (hasOfflineNodes) fingerprints.push(...(configured?.tls.fingerprints ?? []))
@@ -84,15 +84,15 @@ function readConfiguredTrust({ configured }: ClusterNodes): TlsTrust {
   return readTlsTrust(configured)
 }
 
-async function readGivenAuthority(path: string, nodes: OnlineNode[], { say }: SetupContext): Promise<string> {
+async function readGivenAuthority(path: string, nodes: OnlineNode[], { translate }: SetupContext): Promise<string> {
   // The copy is readable by everybody, so a private key in the same file is left out.
   const certificates = readText(path).match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []
   const pem = `${certificates.join('\n')}\n`
-  if (!(await verifiesAll({ ca: pem }, nodes))) throw new UserError(say('authorityDiffers', { path }))
+  if (!(await verifiesAll({ ca: pem }, nodes))) throw new CliError(translate('authorityDiffers', { path }))
   return pem
 }
 
 async function verifiesAll(trust: TlsTrust, nodes: OnlineNode[]): Promise<boolean> {
-  const results = await Promise.all(nodes.map(({ endpoint }) => lookAtCertificate(endpoint, trust, connectTimeoutMs)))
+  const results = await Promise.all(nodes.map(({ endpoint }) => inspectCertificate(endpoint, trust, connectTimeoutMs)))
   return results.every(({ kind }) => kind === 'trusted')
 }

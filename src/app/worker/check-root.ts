@@ -1,5 +1,5 @@
 import { type RootProblem, rootCheckTimeoutMs } from '../../cluster/nodes/root-access.ts'
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import { redact } from '../../core/redact.ts'
 import { CertificateMismatch, CertificateUntrusted } from '../../proxmox/errors/errors.ts'
 import type { RootAccess } from '../../proxmox/port.ts'
@@ -17,7 +17,7 @@ export function createRootChecker(root: RootAccess) {
       await client.nodeVersion(node, { signal })
       return undefined
     } catch (error) {
-      if (error instanceof Refused && error.code === 'root-other-host') return { node, code: error.code }
+      if (error instanceof UserError && error.code === 'root-other-host') return { node, code: error.code }
 
       const isUntrusted = error instanceof CertificateMismatch || error instanceof CertificateUntrusted
       return { node, code: isUntrusted ? 'root-untrusted' : 'root-unreachable', raw: redact((error as Error).message) }

@@ -1,6 +1,6 @@
 import { pause } from '../../core/pause.ts'
 
-const mostIdleSeconds = 10
+const maxIdleSeconds = 10
 
 /**
  * Waits for a worker to close, but only briefly once it runs no job. BullMQ never finishes closing while Redis is down. A job
@@ -10,7 +10,7 @@ export async function waitForClosing(closing: Promise<void>, hasRunningJobs: () 
   const finished = new AbortController()
   const waitUntilIdle = async (): Promise<void> => {
     let idleSeconds = 0
-    while (idleSeconds < mostIdleSeconds && !finished.signal.aborted) {
+    while (idleSeconds < maxIdleSeconds && !finished.signal.aborted) {
       await pause(1000, finished.signal)
       idleSeconds = hasRunningJobs() ? 0 : idleSeconds + 1
     }

@@ -9,7 +9,7 @@ import type { Runtime } from '../runtime.ts'
 
 const mondayMorning = '0 9 * * 1'
 const dayMs = 24 * 3600_000
-const checkEveryMs = 10 * 60_000
+const checkIntervalMs = 10 * 60_000
 const readTimeoutMs = 20_000
 
 /**
@@ -21,7 +21,7 @@ export function startDrillReminder(
   drills: DrillServices,
   { lab, now }: { lab: boolean; now(): number },
 ) {
-  const { config, log, outbox, seal } = runtime
+  const { config, log, outbox, recordCrypto } = runtime
   const { posts } = openIncidents(runtime, lab)
   const views = openViews(runtime)
 
@@ -29,10 +29,10 @@ export function startDrillReminder(
     const signal = AbortSignal.timeout(readTimeoutMs)
     const groups = await readProvenGroups(views.get(cluster), drills, { cluster, signal, now: now() })
     if (!groups.some(({ overdue }) => overdue)) return
-    for (const { target, reader } of posts(cluster)) {
-      const message = overdueCard(groups, drills.provenWithinMs, reader)
-      const key = `overdue-${seal.name([cluster, monday, target]).slice(0, 12)}`
-      await outbox.put({ key, target, message, language: reader.language, order: CardStage.final })
+    for (const { target, renderContext } of posts(cluster)) {
+      const message = overdueCard(groups, drills.proofMaxAgeMs, renderContext)
+      const key = `overdue-${recordCrypto.name([cluster, monday, target]).slice(0, 12)}`
+      await outbox.put({ key, target, message, language: renderContext.language, order: CardStage.final })
     }
   }
 
@@ -46,6 +46,6 @@ export function startDrillReminder(
 
   const closing = new AbortController()
   const onError = (err: Error) => log.error({ err }, 'no reminder of drills was posted')
-  void repeat(check, { everyMs: checkEveryMs, signal: closing.signal, onError })
+  void repeat(check, { intervalMs: checkIntervalMs, signal: closing.signal, onError })
   return { check, close: () => closing.abort() }
 }

@@ -1,7 +1,7 @@
 import type { Config, Environment } from '../../config.ts'
 import { CardStage } from '../../core/cards/outbox.ts'
 import { findNode } from '../../core/guests/find.ts'
-import { fill } from '../../core/language.ts'
+import { interpolate } from '../../core/language.ts'
 import type { OrderedJob } from '../../core/order.ts'
 import type { JobService } from '../../engine/jobs/job-service.ts'
 import type { DrillServices } from '../../features/drills/drills.ts'
@@ -14,7 +14,7 @@ import { type DrillSchedule, isTooLate, type RunOutcome, skipped } from '../../f
 import { findOpenWindows, reasonsAgainst } from '../../features/drills/schedules/schedule-approval.ts'
 import { type ScheduleActions, ScheduleManager } from '../../features/drills/schedules/schedule-manager.ts'
 import type { ScheduleStore } from '../../features/drills/schedules/schedule-store.ts'
-import { createReader } from '../../features/incidents/cards/incident-lines.ts'
+import { createRenderContext } from '../../features/incidents/cards/incident-lines.ts'
 import type { Incidents } from '../../features/incidents/incidents.ts'
 import { nameClusterInFields } from '../../orders/name-cluster.ts'
 import { stillAllowed } from '../../orders/rights.ts'
@@ -25,7 +25,7 @@ import { openHomes } from '../doctor.ts'
 import { explainer } from '../explain-error.ts'
 import { openIncidents } from '../incidents.ts'
 import { openOncall } from '../oncall.ts'
-import { type Runtime, words } from '../runtime.ts'
+import { type Runtime, strings } from '../runtime.ts'
 import { startDrillReminder } from './drill-reminder.ts'
 
 const readTimeoutMs = 20_000
@@ -46,14 +46,14 @@ interface Parts {
 /** Starts the schedule manager of this worker, and the weekly reminder of drills if it is configured. */
 export function startScheduleManager(runtime: Runtime, parts: Parts): Pick<ScheduleManager, 'check' | 'close'> {
   const { config, schedules: store, lab = false, now = Date.now } = parts
-  const { access, log, outbox, seal } = runtime
+  const { access, log, outbox, recordCrypto } = runtime
   const { posts, incidents } = openIncidents(runtime, lab)
 
   const posting = postSchedules({
     outbox,
     posts,
-    readerOf: (schedule) => createReader(words, access, schedule),
-    makeId: (value) => seal.name(value),
+    renderContextOf: (schedule) => createRenderContext(strings, access, schedule),
+    makeId: (value) => recordCrypto.name(value),
     now,
   })
   const clusters = config.clusters.map(({ name }) => name)
@@ -77,7 +77,7 @@ function openScheduledRuns(
   runtime: Runtime,
   { config, environment, drills, jobs, incidents, now }: Parts & { incidents: Incidents; now(): number },
 ): Pick<ScheduleActions, 'checkConditions' | 'start'> {
-  const { audit, outbox, report, runs, seal } = runtime
+  const { audit, outbox, report, runs, recordCrypto } = runtime
   const views = openViews(runtime)
   const oncall = openOncall(runtime)
   const factSources = { jobs, incidents, doctor: openHomes(environment) }
@@ -103,11 +103,11 @@ function openScheduledRuns(
       const wasOrdered = orderEntries.some(({ record }) => record?.job === id)
       if (isTooLate(schedule, at, now()) || wasOrdered) return false
 
-      const { title, shows } = job
-      const plan = { title, hash: seal.name(job.payload), fields: shows }
+      const { title, shows: fields } = job
+      const plan = { title, hash: recordCrypto.name(job.payload), fields }
       await audit.log.append({ kind: 'ordered', who, target, cluster, card, path, line, plan, approvals, job: id })
 
-      const message = describeQueuedJob(job, words[language], now())
+      const message = describeQueuedJob(job, strings[language], now())
       await outbox.put({ key: card, target, language, message, order: CardStage.queued })
       await jobs.enqueue(job)
       return true
@@ -133,14 +133,14 @@ function openScheduledRuns(
     findNode(nodes, order.node, cluster)
 
     const plan = planDrill(facts, order)
-    const reasons = reasonsAgainst(plan, approved, words[language])
+    const reasons = reasonsAgainst(plan, approved, strings[language])
     if (reasons.length > 0) return { type: 'skipped', reasons }
 
     // The id is the same for every attempt, so that a run is never started twice.
-    const id = seal.name(['drill', cluster, schedule.id, at])
+    const id = recordCrypto.name(['drill', cluster, schedule.id, at])
     const node = findOtherNode(nodes, order.node)
     const job = createDrillJob(schedule, plan, { id, at, node, since: await proxmox.nodeTime(node) })
-    job.shows = nameClusterInFields(job.shows, job, { clusterNames: views.names, words })
+    job.shows = nameClusterInFields(job.shows, job, { clusterNames: views.names, strings })
 
     const refusal = await stillAllowed({ ...runtime, proxmox: views }, job)
     return refusal ? skipped('rights-removed') : { type: 'started', job }
@@ -154,7 +154,7 @@ function createDrillJob(
   { id, at, node, since }: { id: string; at: number; node: string; since: number },
 ): OrderedJob {
   const { cluster, requester, approvedBy, approvedIn, target, language, tz, line, order } = schedule
-  const { drill, impact } = words[language].ha
+  const { drill, impact } = strings[language].ha
   const scheduleField = { name: drill.schedule.id, value: `${schedule.id}: ${schedule.when}` }
 
   const job: OrderedJob = {
@@ -172,8 +172,8 @@ function createDrillJob(
     payload: order,
     path: 'drill schedule',
     values: {},
-    title: fill(drillJobTexts[language].title, { node: nameFaultTarget(order), kind: impact.kinds[order.kind] }),
-    shows: [scheduleField, ...planFields(plan, order, words[language])],
+    title: interpolate(drillJobTexts[language].title, { node: nameFaultTarget(order), kind: impact.kinds[order.kind] }),
+    shows: [scheduleField, ...planFields(plan, order, strings[language])],
     askedAt: at,
     since,
     startBy: at + schedule.withinMs + waitsForLocksMs,

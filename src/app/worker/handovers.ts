@@ -5,7 +5,7 @@ import type { DispatchServices } from '../../orders/events.ts'
 import { openRecipients } from '../contacts.ts'
 import type { Runtime } from '../runtime.ts'
 
-const lookEveryMs = 3000
+const lookIntervalMs = 3000
 
 /** Posts a recap whenever the person on call changes. Returns a function that stops it. */
 export function startHandovers(
@@ -13,21 +13,21 @@ export function startHandovers(
   services: DispatchServices,
   posts: (cluster: string) => readonly Post[],
 ): () => void {
-  const { queueRedis, prefix, seal, log } = runtime
-  const { reachOf, readerOf } = openRecipients(runtime)
+  const { queueRedis, prefix, recordCrypto, log } = runtime
+  const { reachOf, renderContextOf } = openRecipients(runtime)
   const handovers = new Handovers({
     redis: queueRedis,
     prefix,
-    seal,
+    recordCrypto,
     services,
     posts,
     accountsOf: (person) => reachOf(person).accounts,
-    readerOf,
+    renderContextOf,
   })
 
   const stopping = new AbortController()
   const onError = (error: Error): void => log.warn({ error: error.message }, 'the handover could not be posted')
-  void repeat(() => handovers.postIfDue(), { everyMs: lookEveryMs, signal: stopping.signal, onError })
+  void repeat(() => handovers.postIfDue(), { intervalMs: lookIntervalMs, signal: stopping.signal, onError })
 
   return () => stopping.abort()
 }

@@ -18,7 +18,7 @@ const turnMs = 90_000
 /** Checks each cluster again and again, first after one interval. Returns a function that stops it. */
 export function startHealthChecks(runtime: Runtime, services: DispatchServices, lab: boolean): () => void {
   const { config, queueRedis: redis, prefix, log } = runtime
-  const { isInBackground, everyMs } = config.health
+  const { isInBackground, intervalMs } = config.health
   const stopping = new AbortController()
   const { signal } = stopping
   const { posts } = openIncidents(runtime, lab)
@@ -26,7 +26,7 @@ export function startHealthChecks(runtime: Runtime, services: DispatchServices, 
   // The key exists during a round and for one interval after it, so more workers send no more requests.
   const checkIfDue = async (cluster: string): Promise<void> => {
     const key = `${prefix}:health-turn:${cluster}`
-    await capExpiry(redis, key, Math.max(turnMs, everyMs))
+    await capExpiry(redis, key, Math.max(turnMs, intervalMs))
     const hasTurn = await redis.set(key, '1', 'PX', turnMs, 'NX')
     if (!hasTurn) return
 
@@ -36,16 +36,16 @@ export function startHealthChecks(runtime: Runtime, services: DispatchServices, 
       await redis.pexpire(key, turnMs)
     }
 
-    const channels = posts(cluster).map(({ target, reader: { language, tz } }) => ({ target, language, tz }))
+    const channels = posts(cluster).map(({ target, renderContext: { language, tz } }) => ({ target, language, tz }))
     await checkInBackground(services, { cluster, channels, signal, wait })
-    await redis.pexpire(key, everyMs)
+    await redis.pexpire(key, intervalMs)
   }
 
   const clustersToCheck = isInBackground ? services.clusterNames : []
   for (const cluster of clustersToCheck) {
     const onError = (error: Error): void => log.warn({ cluster, error: error.message }, 'health checks')
-    void pause(everyMs, signal).then(() =>
-      repeat(() => checkIfDue(cluster), { everyMs: everyMs / 10, signal, onError }),
+    void pause(intervalMs, signal).then(() =>
+      repeat(() => checkIfDue(cluster), { intervalMs: intervalMs / 10, signal, onError }),
     )
   }
 
@@ -72,7 +72,7 @@ export function startBriefs(runtime: Runtime, services: DispatchServices): { clo
       onError,
     })
   }
-  void repeat(startIfNeeded, { everyMs: briefPollIntervalMs, signal: polling.signal, onError })
+  void repeat(startIfNeeded, { intervalMs: briefPollIntervalMs, signal: polling.signal, onError })
 
   return {
     async close() {

@@ -4,7 +4,7 @@ import { CardStage } from '../../core/cards/outbox.ts'
 import { steadyNow } from '../../core/time.ts'
 import { listManualPowerNodes, openDevices } from '../../features/drills/devices.ts'
 import { expectedEventCard } from '../../features/incidents/cards/incident-card.ts'
-import { createReader } from '../../features/incidents/cards/incident-lines.ts'
+import { createRenderContext } from '../../features/incidents/cards/incident-lines.ts'
 import type { ReadCluster } from '../../features/incidents/cluster-observer.ts'
 import { diagnoseFaults } from '../../features/incidents/faults/diagnose.ts'
 import { IncidentUpdater } from '../../features/incidents/incident-updater.ts'
@@ -17,7 +17,7 @@ import { openIncidents } from '../incidents.ts'
 import { countLoopError } from '../loop-health.ts'
 import { openOncall } from '../oncall.ts'
 import { openPower } from '../power.ts'
-import { type Runtime, words } from '../runtime.ts'
+import { type Runtime, strings } from '../runtime.ts'
 import { openEventLog } from '../watch.ts'
 import { startOutageReporter } from './ups.ts'
 
@@ -29,9 +29,9 @@ export function startIncidentUpdaters(
   { labControl, restMs }: { labControl?: string | undefined; restMs?: number | undefined } = {},
 ): { stop(): Promise<void> }[] {
   const { store, posts } = openIncidents(runtime, lab)
-  const { config, seal, outbox, log, expectations, access } = runtime
+  const { config, recordCrypto, outbox, log, expectations, access } = runtime
   const oncall = openOncall(runtime)
-  const makeId = (value: unknown) => seal.name(value)
+  const makeId = (value: unknown) => recordCrypto.name(value)
   const wakeAddresses = new WakeAddresses(runtime.queueRedis, runtime.prefix)
   const power = openPower(runtime)
 
@@ -50,7 +50,10 @@ export function startIncidentUpdaters(
       posts: posts(cluster),
       expectations: () => expectations.list(cluster),
       async showExpected({ job, shown: { card, ...place } }, event) {
-        const message = expectedEventCard(event, createReader(words, access, { ...place, tz: config.oncall.tz }))
+        const message = expectedEventCard(
+          event,
+          createRenderContext(strings, access, { ...place, tz: config.oncall.tz }),
+        )
         const key = `${card}.${job}.${makeId(event.key)}`
         await outbox.put({ ...place, key, order: CardStage.final, message: { ...message, job, thread: place.thread } })
       },

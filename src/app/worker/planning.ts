@@ -30,13 +30,13 @@ export function openPlanning(
   },
 ): { services: DispatchServices; close(): Promise<void> } {
   const { config, environment, jobs, schedules, ends, lab = false } = parts
-  const { queueRedis, prefix, seal, access, catalogue, nodes } = runtime
+  const { queueRedis, prefix, recordCrypto, access, catalogue, nodes } = runtime
 
   const hostLooks = new HostMeasurer({ ...runtime, redis: queueRedis, now: Date.now })
   const rootChecks = openRootChecks({ ...runtime, redis: queueRedis, now: Date.now })
-  const rights = new RightsBoard(queueRedis, prefix, seal)
+  const rights = new RightsBoard(queueRedis, prefix, recordCrypto)
   const chat = { slack: 'off', discord: 'off' } as const
-  const shutdowns = new ShutdownStore(queueRedis, prefix, seal)
+  const shutdowns = new ShutdownStore(queueRedis, prefix, recordCrypto)
   const doctor = openDoctor({
     config,
     nodes,

@@ -4,7 +4,7 @@ import type { DispatchServices } from '../../orders/events.ts'
 import type { Runtime } from '../runtime.ts'
 import { openEventLog } from '../watch.ts'
 
-const checkEveryMs = 3000
+const checkIntervalMs = 3000
 
 /** Offers `cluster start` when the nodes of a cluster come back from a shutdown. Returns a function that stops it. */
 export function watchForReturnedNodes(runtime: Runtime, services: DispatchServices): () => void {
@@ -13,7 +13,7 @@ export function watchForReturnedNodes(runtime: Runtime, services: DispatchServic
   for (const { name: cluster } of runtime.config.clusters) {
     const watch = openEventLog(runtime, cluster)
     void repeat(() => offerStart(cluster, watch, services), {
-      everyMs: checkEveryMs,
+      intervalMs: checkIntervalMs,
       signal: stopping.signal,
       onError: (error) => runtime.log.warn({ cluster, error: error.message }, 'the offer to start the cluster'),
     })

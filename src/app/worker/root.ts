@@ -1,11 +1,11 @@
 import { findEntry, listOwnHosts, toAmbiguityError } from '../../cluster/nodes/ownership.ts'
 import type { Config } from '../../config.ts'
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { Secret } from '../../core/secret.ts'
 import { createProxmoxRoot, type ProxmoxOptions } from '../../proxmox/client.ts'
 import { withClusterProof } from '../../proxmox/cluster-identity.ts'
-import { lookAtCertificate } from '../../proxmox/http/certificate.ts'
+import { inspectCertificate } from '../../proxmox/http/certificate.ts'
 import type { Clusters, RootAccess, RootPlace } from '../../proxmox/port.ts'
 import { scopeOfNodes } from '../cluster-entries.ts'
 import { readTlsTrust } from '../clusters.ts'
@@ -29,7 +29,7 @@ export function openRoot(
   const findCluster = (name: string | undefined) => clusters.find((cluster) => cluster.name === name)
   const findOwnHost = (name: string) => listOwnHosts(hosts, scope).find((host) => host.name === name)
 
-  /** @throws Refused `ambiguous-entry`, unless the cluster's own password makes the entry needless */
+  /** @throws UserError `ambiguous-entry`, unless the cluster's own password makes the entry needless */
   function findHost({ host, cluster }: RootPlace) {
     const lookup = findEntry('hosts', hosts, host, scope)
     const hasOwnPassword = findCluster(cluster)?.root?.password !== undefined
@@ -40,13 +40,13 @@ export function openRoot(
   const password = (place: RootPlace): Secret | undefined =>
     findHost(place)?.password ?? findCluster(place.cluster)?.root?.password
 
-  /** @throws Refused `unknown-host`, `ambiguous-entry` */
+  /** @throws UserError `unknown-host`, `ambiguous-entry` */
   function requireHost(name: string) {
     const host = findHost({ host: name })
     if (host) return host
 
     const names = listOwnHosts(hosts, scope).map((known) => known.name)
-    throw new Refused('unknown-host', { given: name, hosts: names.join(', ') || '-' })
+    throw new UserError('unknown-host', { given: name, hosts: names.join(', ') || '-' })
   }
 
   /** Read again each time, because the join may have ended a moment ago, in another process. */
@@ -94,7 +94,7 @@ export function openRoot(
     },
     async shows(host, fingerprint) {
       const { endpoint } = requireHost(host)
-      const certificate = await lookAtCertificate(endpoint, { fingerprints: [fingerprint] }, connectTimeoutMs)
+      const certificate = await inspectCertificate(endpoint, { fingerprints: [fingerprint] }, connectTimeoutMs)
       return certificate.kind === 'trusted'
     },
   }

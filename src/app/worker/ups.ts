@@ -1,6 +1,6 @@
 import type { Enqueue } from '../../core/order.ts'
 import { repeat } from '../../core/repeat.ts'
-import { createReader } from '../../features/incidents/cards/incident-lines.ts'
+import { createRenderContext } from '../../features/incidents/cards/incident-lines.ts'
 import { pagerClient } from '../../features/incidents/oncall/pagerduty.ts'
 import { UpsObserver } from '../../features/power/nut/observer.ts'
 import { resolveFormerPagerAlert } from '../../features/power/ups/former-pager-alert.ts'
@@ -10,12 +10,12 @@ import { UpsMonitor } from '../../features/power/ups/ups-monitor.ts'
 import { UpsStore } from '../../features/power/ups/ups-store.ts'
 import { openIncidents } from '../incidents.ts'
 import { openPower } from '../power.ts'
-import { type Runtime, words } from '../runtime.ts'
+import { type Runtime, strings } from '../runtime.ts'
 import { openEventLog } from '../watch.ts'
 
-const pollEveryMs = 2000
-const reportEveryMs = 500
-const pagerEveryMs = 5000
+const pollIntervalMs = 2000
+const reportIntervalMs = 500
+const pagerIntervalMs = 5000
 
 /** A job needs a place for its card, also if nobody can read it there. */
 const placeWithoutChannels = { target: 'web:general', language: 'en' } as const
@@ -27,17 +27,17 @@ interface Options {
 
 /** Starts to follow the UPS of each cluster that has one. Every worker process does. */
 export function startUpsMonitors(runtime: Runtime, options: Options): { close(): Promise<unknown> } {
-  const { config, log, queueRedis, prefix, seal } = runtime
+  const { config, log, queueRedis, prefix, recordCrypto } = runtime
   const clusters = config.clusters.filter(({ ups }) => ups !== undefined)
   const stop = new AbortController()
   const { signal } = stop
   const loops: Promise<void>[] = []
 
   for (const { name: cluster } of clusters) {
-    const store = new UpsStore(queueRedis, prefix, seal)
+    const store = new UpsStore(queueRedis, prefix, recordCrypto)
     const monitor = openMonitor(runtime, { ...options, cluster, store })
     const onError = (err: Error) => log.error({ cluster, err }, 'the UPS could not be followed')
-    loops.push(repeat(() => monitor.poll(), { everyMs: pollEveryMs, signal, onError }))
+    loops.push(repeat(() => monitor.poll(), { intervalMs: pollIntervalMs, signal, onError }))
 
     // The pager has a loop of its own, because it is often out of reach in a power failure.
     const send = openPagerClient(runtime)
@@ -45,7 +45,7 @@ export function startUpsMonitors(runtime: Runtime, options: Options): { close():
 
     const warn = ({ message }: Error) => log.warn({ cluster, error: message }, 'the pager was not told of the outage')
     const sync = () => resolveFormerPagerAlert({ cluster, store, send, onRefused: warn })
-    loops.push(repeat(sync, { everyMs: pagerEveryMs, signal, onError: warn }))
+    loops.push(repeat(sync, { intervalMs: pagerIntervalMs, signal, onError: warn }))
   }
 
   return {
@@ -60,14 +60,14 @@ function openMonitor(
   runtime: Runtime,
   { cluster, store, enqueue, lab }: Options & { cluster: string; store: UpsStore },
 ) {
-  const { config, audit, outbox, runs, locks, seal } = runtime
-  const hash = (value: unknown) => seal.name(value)
+  const { config, audit, outbox, runs, locks, recordCrypto } = runtime
+  const hash = (value: unknown) => recordCrypto.name(value)
   const posts = openIncidents(runtime, lab).posts(cluster)
   const events = openEventLog(runtime, cluster)
 
   const findPlace = () => {
     const [post] = posts
-    const place = post ? { target: post.target, language: post.reader.language } : placeWithoutChannels
+    const place = post ? { target: post.target, language: post.renderContext.language } : placeWithoutChannels
     return { ...place, tz: config.oncall.tz }
   }
 
@@ -109,25 +109,25 @@ export function startOutageReporter(
   runtime: Runtime,
   { cluster, lab }: { cluster: string; lab: boolean },
 ): { stop(): Promise<void> } {
-  const { config, access, outbox, log, queueRedis, prefix, seal, now } = runtime
+  const { config, access, outbox, log, queueRedis, prefix, recordCrypto, now } = runtime
   const { store, posts } = openIncidents(runtime, lab)
   const reporter = new OutageReporter({
     cluster,
-    ups: new UpsStore(queueRedis, prefix, seal),
+    ups: new UpsStore(queueRedis, prefix, recordCrypto),
     incidents: store,
     power: openPower(runtime),
     severities: config.oncall.severity,
     outbox,
     posts: posts(cluster),
-    readerIn: (language) => createReader(words, access, { language, tz: config.oncall.tz }),
+    readerIn: (language) => createRenderContext(strings, access, { language, tz: config.oncall.tz }),
     toCardTime: openCardClock(runtime),
-    hash: (value) => seal.name(value),
+    hash: (value) => recordCrypto.name(value),
     now,
   })
 
   const stop = new AbortController()
   const onError = (err: Error) => log.error({ cluster, err }, 'the incident of a power cut could not be updated')
-  const loop = repeat(() => reporter.report(), { everyMs: reportEveryMs, signal: stop.signal, onError })
+  const loop = repeat(() => reporter.report(), { intervalMs: reportIntervalMs, signal: stop.signal, onError })
   return {
     stop() {
       stop.abort()

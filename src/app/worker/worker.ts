@@ -25,7 +25,7 @@ import { openIncidents } from '../incidents.ts'
 import { watchForLostRecords } from '../lost-records.ts'
 import { createMembership } from '../membership.ts'
 import { startOncall } from '../oncall.ts'
-import { connectRuntime, openJobService, openSecrets, type Runtime, words } from '../runtime.ts'
+import { connectRuntime, openJobService, openSecrets, type Runtime, strings } from '../runtime.ts'
 import { StoreAlarm } from '../store-alarm/store-alarm.ts'
 import { deliverToPhones } from '../store-alarm/to-phones.ts'
 import { openTokenTest } from '../tokens.ts'
@@ -173,7 +173,7 @@ export async function runWorker(runtime: Runtime, options: WorkerOptions & Worke
       access,
       services: jobServices,
       forCluster: (cluster) => ({ root: rootOf?.(cluster), services: { ...jobServices, drills: drillsOf(cluster) } }),
-      words,
+      strings,
       nameOf: (identity) => runtime.access.nameOf(identity),
       isOutcomeUnknown: (error) =>
         error instanceof OutcomeUnknown || (error instanceof PveError && error.mayHaveTakenEffect),
@@ -206,7 +206,7 @@ export async function runWorker(runtime: Runtime, options: WorkerOptions & Worke
     testTokens: options.isAlone ? undefined : openTokenTest(runtime, planning.services, { writers, lab }),
     config,
     nodes: runtime.nodes,
-    board: new RightsBoard(runtime.queueRedis, runtime.prefix, runtime.seal),
+    board: new RightsBoard(runtime.queueRedis, runtime.prefix, runtime.recordCrypto),
     writers,
     access,
     onError: (error) => runtime.log.warn({ error: String(error) }, 'the report on the acting token'),
@@ -248,12 +248,12 @@ function startTaskPollers(
   writers: Writers,
   pace: Pick<TaskPollerOptions, 'tempo' | 'restMs'>,
 ): { boards: Map<string, RedisTaskBoard>; stop(): Promise<unknown> } {
-  const { queueRedis: redis, subscriber, prefix, seal } = runtime
+  const { queueRedis: redis, subscriber, prefix, recordCrypto } = runtime
   const boards = new Map<string, RedisTaskBoard>()
   const pollers: TaskPoller[] = []
 
   for (const cluster of writers.names) {
-    const board = new RedisTaskBoard({ redis, subscriber, prefix, seal, cluster, holder: runtime.process })
+    const board = new RedisTaskBoard({ redis, subscriber, prefix, recordCrypto, cluster, holder: runtime.process })
     boards.set(cluster, board)
 
     const poller = new TaskPoller({

@@ -2,7 +2,7 @@ import type { Choice } from '../../core/cards/choices.ts'
 import type { Language } from '../../core/language.ts'
 import type { FormField, Target } from '../../core/message.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
-import { holds, type Identity } from '../../core/roles.ts'
+import { type Identity, isRoleAtLeast } from '../../core/roles.ts'
 import { describeArg, findArg } from '../../core/values/args.ts'
 import { type Addressing, chooseCluster, takesCommands } from '../../orders/choose-cluster.ts'
 import { buildFormFields } from '../../orders/form.ts'
@@ -42,7 +42,7 @@ interface Typing {
 /** Helps people to fill in the options of a command, with names from the cluster. */
 export interface ArgumentHelp {
   /** The values of `argument` that contain what is typed so far; none for people who may not run the command there. */
-  complete(question: Question & Typing & { most: number }): Promise<Choice[]>
+  complete(question: Question & Typing & { limit: number }): Promise<Choice[]>
   /** The fields of a form for the other arguments. A command that would be refused has no form: its answer says why. */
   missingFields(question: Question): Promise<FormField[] | undefined>
 }
@@ -61,7 +61,7 @@ export function argumentHelp(ports: Options): ArgumentHelp {
 
     const cluster = await chooseCluster(values.cluster, { identity, target }, ports)
     const { role, pools } = await rightsFor(ports.access, entry.command, identity, { cluster, channel: target })
-    return holds(role, entry.command.role) ? { entry, cluster, pools } : undefined
+    return isRoleAtLeast(role, entry.command.role) ? { entry, cluster, pools } : undefined
   }
 
   function findVisibleCluster({ entry, cluster, pools }: Allowed): ProxmoxPort | undefined {
@@ -113,7 +113,7 @@ export function argumentHelp(ports: Options): ArgumentHelp {
   }
 
   return {
-    complete: async (question) => (await listAllowedValues(question)).slice(0, question.most),
+    complete: async (question) => (await listAllowedValues(question)).slice(0, question.limit),
     async missingFields(question) {
       const found = await checkAllowed(question)
       if (!found) return undefined

@@ -5,13 +5,13 @@ import {
   type DeliveryErrors,
   type FindRequester,
   findWaitingPerson,
+  type GetCardStyle,
   isAnswer,
   isPassing,
-  type LookOf,
   type ShownCard,
   withNote,
 } from '../cards.ts'
-import { describeUnsentAnswer, say } from '../texts.ts'
+import { describeUnsentAnswer, translate } from '../texts.ts'
 import { asEdit, type Drawing, drawingsOf, send } from './drawings.ts'
 import { Code, forDelivery, isCode, isGone, isPlaceClosed } from './errors.ts'
 import type { InteractionTokens, OpenInteraction } from './interaction-tokens.ts'
@@ -26,7 +26,7 @@ interface Options extends PosterOptions {
   applicationId: string
   tokens: InteractionTokens
   errors: DeliveryErrors
-  lookOf: LookOf
+  lookOf: GetCardStyle
   syntax: SlashSyntax
   findRequester?: FindRequester | undefined
 }
@@ -45,7 +45,7 @@ interface PostAttempt {
  * or answer it where no thread is possible. A refusal is shown to its asker alone while the token of their interaction is
  * valid. What a thread refuses goes to its channel, and what a channel refuses to the person who ordered the job.
  */
-export class DiscordCarrier {
+export class DiscordSender {
   readonly platform = 'discord'
   readonly passing = isPassing
   readonly #options: Options
@@ -239,7 +239,7 @@ export class DiscordCarrier {
     if (!isPlaceClosed(refusal) || card.origin) throw refusal
 
     const look = this.#options.lookOf(card)
-    const moved = { ...card, message: withNote(card.message, say('movedHere', [look.language])) }
+    const moved = { ...card, message: withNote(card.message, translate('movedHere', [look.language])) }
     const person = await findWaitingPerson(card, 'discord', this.#options.findRequester)
     const toPerson =
       person === undefined

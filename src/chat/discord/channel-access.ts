@@ -1,6 +1,6 @@
 import { ChannelType, type Interaction } from 'discord.js'
-import { fill } from '../../core/language.ts'
-import { say } from '../texts.ts'
+import { interpolate } from '../../core/language.ts'
+import { translate } from '../texts.ts'
 import { withTimeLimit } from '../time-limit.ts'
 import { Code, isCode } from './errors.ts'
 import { localesOf } from './interaction.ts'
@@ -14,11 +14,13 @@ export async function findObstacle(interaction: Interaction): Promise<string | u
 
   const locales = localesOf(interaction)
   const access = await loadChannel(interaction)
-  if (access === 'denied' && interaction.appPermissions.has('ViewChannel')) return say('notInThread', locales)
+  if (access === 'denied' && interaction.appPermissions.has('ViewChannel')) return translate('notInThread', locales)
 
   const missing = neededPermissions(interaction).filter((name) => !interaction.appPermissions.has(name))
   if (missing.length === 0) return undefined
-  return fill(say('lacksPermissions', locales), { permissions: missing.map((name) => say(name, locales)).join(', ') })
+  return interpolate(translate('lacksPermissions', locales), {
+    permissions: missing.map((name) => translate(name, locales)).join(', '),
+  })
 }
 
 function neededPermissions(interaction: Interaction): ('ViewChannel' | 'SendMessages' | 'SendMessagesInThreads')[] {

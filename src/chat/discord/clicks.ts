@@ -1,13 +1,13 @@
 /** Takes the clicks on buttons and the submitted forms that Discord delivers. */
 import { type ButtonInteraction, MessageFlags, type ModalSubmitInteraction } from 'discord.js'
-import { spoken } from '../../core/language.ts'
+import { pickLanguage } from '../../core/language.ts'
 import { type FormField, readButtonId } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { Click } from '../../orders/events.ts'
-import { say } from '../texts.ts'
+import { translate } from '../texts.ts'
 import { withTimeLimit } from '../time-limit.ts'
 import { lineForm } from './commands.ts'
-import { acknowledgeAndStore, askerOf, eventOf, localesOf, lookUpMs, typedLineOf } from './interaction.ts'
+import { acknowledgeAndStore, callerOf, eventOf, localesOf, lookUpMs, typedLineOf } from './interaction.ts'
 import { completedLine } from './line.ts'
 import type { ListenPorts } from './listen.ts'
 import { modal, submittedValues } from './modal.ts'
@@ -37,12 +37,12 @@ async function revealDirectMessage(interaction: ButtonInteraction, ports: Listen
   const locales = localesOf(interaction)
 
   const card = await withTimeLimit(lookUpMs, ports.card(key))
-  if (!card || card.target !== askerOf(interaction).identity) {
-    await interaction.reply({ content: `⛔ ${say('notYours', locales)}`, flags: MessageFlags.Ephemeral })
+  if (!card || card.target !== callerOf(interaction).identity) {
+    await interaction.reply({ content: `⛔ ${translate('notYours', locales)}`, flags: MessageFlags.Ephemeral })
     return
   }
 
-  const { components, flags } = render(card.message, key, { language: spoken(...locales) ?? 'en' })
+  const { components, flags } = render(card.message, key, { language: pickLanguage(...locales) ?? 'en' })
   await interaction.reply({ components, flags: flags | MessageFlags.Ephemeral })
 }
 
@@ -51,7 +51,7 @@ async function findForm(
   ports: ListenPorts,
   { action, card }: Pick<Click, 'action' | 'card'>,
 ): Promise<{ title: string; fields: readonly FormField[] } | undefined> {
-  if (action === 'note') return ports.note({ ...askerOf(interaction), card })
+  if (action === 'note') return ports.note({ ...callerOf(interaction), card })
   if (action !== 'form.submit') return undefined
 
   const message = (await ports.card(card))?.message
@@ -85,6 +85,6 @@ async function storeClick(
   // A button that runs a command is answered as if the command had been typed.
   const cards = [ports.cardOf.clicked(event), ports.cardOf.said(event)]
   await acknowledgeAndStore(interaction, cards, ports, () =>
-    ports.inbox.clicked({ event, ...askerOf(interaction), ...click }),
+    ports.inbox.clicked({ event, ...callerOf(interaction), ...click }),
   )
 }

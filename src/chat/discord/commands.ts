@@ -3,7 +3,7 @@ import type { AutocompleteInteraction, ChatInputCommandInteraction } from 'disco
 import { bestEffort } from '../../core/observed.ts'
 import { listMissingArguments } from '../../syntax/parse.ts'
 import { withTimeLimit } from '../time-limit.ts'
-import { acknowledgeAndStore, askerOf, eventOf, isAnswered, lookUpMs, typedLineOf } from './interaction.ts'
+import { acknowledgeAndStore, callerOf, eventOf, isAnswered, lookUpMs, typedLineOf } from './interaction.ts'
 import { formatLine, freeText, pathOf } from './line.ts'
 import type { ListenPorts } from './listen.ts'
 import { modal } from './modal.ts'
@@ -35,7 +35,7 @@ export async function completeOption(interaction: AutocompleteInteraction, ports
   const { [name]: _, ...values } = readOptionValues(interaction)
   const path = readCommandPath(interaction)
 
-  const request = { ...askerOf(interaction), path, values, argument: name, typed: String(value), most: maxChoices }
+  const request = { ...callerOf(interaction), path, values, argument: name, typed: String(value), limit: maxChoices }
   const completing = withTimeLimit(completionTimeoutMs, ports.argumentHelp.complete(request))
   const found = (await bestEffort(completing, 'these are only suggestions')) ?? []
 
@@ -72,7 +72,7 @@ async function openForm(
   const customId = lineForm + formatLine(path, values)
   if (customId.length > maxCustomIdLength) return 'no-form'
 
-  const lookup = argumentHelp.missingFields({ ...askerOf(interaction), path, values })
+  const lookup = argumentHelp.missingFields({ ...callerOf(interaction), path, values })
   const fields = await bestEffort(withTimeLimit(lookUpMs, lookup), 'the card then asks for what is missing')
   if (!fields?.some(({ required, type }) => required && type !== 'secret')) return 'no-form'
 

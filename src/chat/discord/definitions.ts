@@ -9,7 +9,7 @@ import {
 import type { z } from 'zod'
 import type { Language } from '../../core/language.ts'
 import { type ArgFacts, describeArg } from '../../core/values/args.ts'
-import { longestTime } from '../../core/values/later-time.ts'
+import { maxTimeLength } from '../../core/values/later-time.ts'
 import type { Catalogue, Entry } from '../../syntax/catalogue.ts'
 import { isCompleted } from '../../syntax/completion-values.ts'
 import {
@@ -26,9 +26,9 @@ import { cut } from './texts.ts'
 
 export type Definition = RESTPostAPIChatInputApplicationCommandsJSONBody
 
-const mostChoices = 25
+const maxChoices = 25
 /** Discord's limit for all names, descriptions and values of a command together. */
-export const mostCharacters = 8000
+export const maxCharacters = 8000
 const longestDescription = 100
 /** Descriptions of options are shortened to the first of these lengths with which a command is within that limit. */
 const descriptionLengths = [longestDescription, 80, 70, 60, 50, 45, 40, 35, 30, 25, 20, 15, 10, 5]
@@ -41,14 +41,14 @@ const common = {
 }
 
 /** The options that select several guests are repeated in many subcommands, so long texts would crowd out all others. */
-const selectorWords: Readonly<Record<string, Words>> = {
+const selectorStrings: Readonly<Record<string, Strings>> = {
   tag: { en: 'All with a tag', es: 'Toda una etiqueta' },
   node: { en: 'All on a node', es: 'Todo un nodo' },
   pool: { en: 'All in a pool', es: 'Todo un pool' },
   vmids: { en: 'As 100,101', es: 'Como 100,101' },
 }
 
-type Words = Readonly<Record<Language, string>>
+type Strings = Readonly<Record<Language, string>>
 
 /**
  * Every command of the catalogue as a slash command: `vm create` is the subcommand `create` of `/vm`. Discord asks for
@@ -57,7 +57,7 @@ type Words = Readonly<Record<Language, string>>
  */
 export function definitions(catalogue: Catalogue, clusters: readonly string[] = []): Definition[] {
   const commands = slashCommands(catalogue)
-  return commands.map((command) => fitted((most) => definitionOf(command, most, { catalogue, clusters, commands })))
+  return commands.map((command) => fitted((limit) => definitionOf(command, limit, { catalogue, clusters, commands })))
 }
 
 export function freeTextDefinition(): Definition {
@@ -73,57 +73,57 @@ interface Context {
   commands: readonly SlashCommand[]
 }
 
-function definitionOf({ name, word, entries, isFormer }: SlashCommand, most: number, context: Context): Definition {
+function definitionOf({ name, word, entries, isFormer }: SlashCommand, limit: number, context: Context): Definition {
   const [only] = entries
   if (entries.length === 1 && only?.path === word)
-    return definition(name, summaryOf(only), optionsOf(only, most, context))
+    return definition(name, summaryOf(only), optionsOf(only, limit, context))
 
   const depth = word.split(' ').length
   const makeSubcommand = isFormer ? formerNameOf : subcommand
   const options = groupByWord(entries, depth).map(([child, inside]) => {
-    if (wordAt(inside[0]!, depth + 1) === '') return makeSubcommand(child, inside[0]!, most, context)
+    if (wordAt(inside[0]!, depth + 1) === '') return makeSubcommand(child, inside[0]!, limit, context)
 
-    const below = inside.map((entry) => makeSubcommand(wordAt(entry, depth + 1), entry, most, context))
+    const below = inside.map((entry) => makeSubcommand(wordAt(entry, depth + 1), entry, limit, context))
     return subcommandGroup(child, below)
   })
   for (const entry of entries) {
     const formerName = formerSubcommand(entry.path)
-    if (formerName) options.push(formerNameOf(formerName, entry, most, context))
+    if (formerName) options.push(formerNameOf(formerName, entry, limit, context))
   }
-  return definition(name, groupWords(word, context.catalogue), options)
+  return definition(name, groupStrings(word, context.catalogue), options)
 }
 
-const summaryOf = ({ command }: Entry): Words => ({ en: command.text.en.summary, es: command.text.es.summary })
+const summaryOf = ({ command }: Entry): Strings => ({ en: command.text.en.summary, es: command.text.es.summary })
 
-function groupWords(name: string, { groups }: Catalogue): Words {
+function groupStrings(name: string, { groups }: Catalogue): Strings {
   const group = groups.get(name)
   return group ? { en: group.text.en.summary, es: group.text.es.summary } : { en: name, es: name }
 }
 
-function fitted(make: (most: number) => Definition): Definition {
-  for (const most of descriptionLengths) {
-    const made = make(most)
-    if (characters(made) <= mostCharacters) return made
+function fitted(make: (limit: number) => Definition): Definition {
+  for (const limit of descriptionLengths) {
+    const made = make(limit)
+    if (characters(made) <= maxCharacters) return made
   }
   return make(1)
 }
 
 /** Leaves out the last sentences or clauses, and cuts within one only if the first is too long. */
-function shorten(text: string, most: number): string {
-  if (text.length <= most) return text
-  return /^(.+)[.;] /.exec(text.slice(0, most + 2))?.[1] ?? cut(text, most)
+function shorten(text: string, limit: number): string {
+  if (text.length <= limit) return text
+  return /^(.+)[.;] /.exec(text.slice(0, limit + 2))?.[1] ?? cut(text, limit)
 }
 
 /** A name with its description in English and Spanish. */
-function described(name: string, { en, es }: Words, most = longestDescription) {
-  const description = shorten(en, most) || name
-  const spanish = shorten(es, most) || name
+function described(name: string, { en, es }: Strings, limit = longestDescription) {
+  const description = shorten(en, limit) || name
+  const spanish = shorten(es, limit) || name
   if (spanish === description) return { name, description }
   return { name, description, description_localizations: { 'es-ES': spanish, 'es-419': spanish } }
 }
 
-const definition = (name: string, words: Words, options: NonNullable<Definition['options']>): Definition => ({
-  ...described(name, words),
+const definition = (name: string, strings: Strings, options: NonNullable<Definition['options']>): Definition => ({
+  ...described(name, strings),
   default_member_permissions: String(PermissionFlagsBits.UseApplicationCommands),
   options,
 })
@@ -134,8 +134,13 @@ function subcommandGroup(name: string, options: APIApplicationCommandSubcommandO
   return { type: OptionType.SubcommandGroup as const, name, description: name, options }
 }
 
-function subcommand(name: string, entry: Entry, most: number, context: Context): APIApplicationCommandSubcommandOption {
-  const options = optionsOf(entry, most, context)
+function subcommand(
+  name: string,
+  entry: Entry,
+  limit: number,
+  context: Context,
+): APIApplicationCommandSubcommandOption {
+  const options = optionsOf(entry, limit, context)
   return { type: OptionType.Subcommand, ...described(name, summaryOf(entry)), options }
 }
 
@@ -143,46 +148,46 @@ function subcommand(name: string, entry: Entry, most: number, context: Context):
 function formerNameOf(
   name: string,
   entry: Entry,
-  most: number,
+  limit: number,
   context: Context,
 ): APIApplicationCommandSubcommandOption {
   const current = slashNameOf(entry, context.commands)
-  const words = { en: `${common.formerName.en} ${current}`, es: `${common.formerName.es} ${current}` }
-  return { type: OptionType.Subcommand, ...described(name, words), options: optionsOf(entry, most, context) }
+  const strings = { en: `${common.formerName.en} ${current}`, es: `${common.formerName.es} ${current}` }
+  return { type: OptionType.Subcommand, ...described(name, strings), options: optionsOf(entry, limit, context) }
 }
 
-function optionsOf(entry: Entry, most: number, { clusters }: Context): APIApplicationCommandBasicOption[] {
+function optionsOf(entry: Entry, limit: number, { clusters }: Context): APIApplicationCommandBasicOption[] {
   const { own, shared } = splitArguments(entry)
-  const options = own.map((name) => argumentOption(entry, name, most))
+  const options = own.map((name) => argumentOption(entry, name, limit))
   if (shared.length > 0) {
     const usage = shared.map((name) => `${name}:…`).join(' ')
     options.push({ type: OptionType.String, ...described('more', { en: usage, es: usage }) })
   }
   if (entry.command.cluster !== false && clusters.length > 1) {
     // As choices, the names would count towards the limit once in every subcommand.
-    options.push({ type: OptionType.String, ...described('cluster', common.cluster, most), autocomplete: true })
+    options.push({ type: OptionType.String, ...described('cluster', common.cluster, limit), autocomplete: true })
   }
   if (entry.command.risk !== 'reads')
-    options.push({ type: OptionType.Boolean, ...described('explain', common.explain, most) })
+    options.push({ type: OptionType.Boolean, ...described('explain', common.explain, limit) })
   if (hasAtOption(entry)) {
     options.push({
       type: OptionType.String,
-      ...described('at', common.at, most),
-      max_length: longestTime,
+      ...described('at', common.at, limit),
+      max_length: maxTimeLength,
       autocomplete: true,
     })
   }
   return options
 }
 
-function argumentOption(entry: Entry, name: string, most: number): APIApplicationCommandBasicOption {
+function argumentOption(entry: Entry, name: string, limit: number): APIApplicationCommandBasicOption {
   const facts = describeArg(entry.command.args.shape[name] as z.ZodType)
-  const made = option(facts, described(name, argumentWords(entry, name), most))
+  const made = option(facts, described(name, argumentStrings(entry, name), limit))
   return facts.required ? { ...made, required: true } : made
 }
 
-function argumentWords({ command: { args, text } }: Entry, name: string): Words {
-  const selector = selectorWords[name]
+function argumentStrings({ command: { args, text } }: Entry, name: string): Strings {
+  const selector = selectorStrings[name]
   if (selector && 'vmids' in args.shape) return selector
   return { en: text.en.args[name] ?? name, es: text.es.args[name] ?? name }
 }
@@ -198,7 +203,7 @@ function option(facts: ArgFacts, about: ReturnType<typeof described>): APIApplic
   }
 
   const text = { type: OptionType.String as const, ...about, max_length: longest }
-  if (isCompleted(about.name, facts) || options.length > mostChoices) return { ...text, autocomplete: true }
+  if (isCompleted(about.name, facts) || options.length > maxChoices) return { ...text, autocomplete: true }
   if (kind !== 'choice') return text
   return { type: OptionType.String, ...about, choices: options.map((value) => ({ name: value, value })) }
 }

@@ -2,8 +2,8 @@
 import { Client, Events, GatewayIntentBits, Options, type RESTOptions, Status } from 'discord.js'
 import type { Secret } from '../../core/secret.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
-import type { DeliveryErrors, FindRequester, Log, LookOf } from '../cards.ts'
-import { DiscordCarrier } from './carrier.ts'
+import type { DeliveryErrors, FindRequester, GetCardStyle, Log } from '../cards.ts'
+import { DiscordSender } from './carrier.ts'
 import { definitions, freeTextDefinition } from './definitions.ts'
 import { InteractionTokens } from './interaction-tokens.ts'
 import { type ListenPorts, takeInteraction } from './listen.ts'
@@ -29,7 +29,7 @@ export interface DiscordOptions extends Access, Omit<ListenPorts, 'tokens' | 'lo
 
 export interface DiscordConnection {
   /** Shows cards in Discord, for `startDelivery`. */
-  carrier(errors: DeliveryErrors, lookOf: LookOf): DiscordCarrier
+  sender(errors: DeliveryErrors, lookOf: GetCardStyle): DiscordSender
   /** Registers the commands if they have changed. Never rejects: `failed` names the servers that did not take them. */
   register(): Promise<{ failed: string[] }>
   /** False while no events arrive, and forever once Discord has ended the session for good. */
@@ -55,10 +55,10 @@ const createCardClient = (access: Omit<Access, 'guilds'>): SteadyRest =>
   )
 
 /** Posts cards that answer no interaction and belong to no thread. Only those would need the application's id or a stored card. */
-export function openCarrierWithoutGateway(
-  options: Omit<Access, 'guilds'> & { catalogue: Catalogue; errors: DeliveryErrors; lookOf: LookOf },
-): DiscordCarrier {
-  return new DiscordCarrier({
+export function openSenderWithoutGateway(
+  options: Omit<Access, 'guilds'> & { catalogue: Catalogue; errors: DeliveryErrors; lookOf: GetCardStyle },
+): DiscordSender {
+  return new DiscordSender({
     ...options,
     rest: createCardClient(options),
     syntax: new SlashSyntax(options.catalogue),
@@ -102,8 +102,8 @@ export async function connectDiscord(options: DiscordOptions): Promise<DiscordCo
 
   const rest = createCardClient(options)
   return {
-    carrier: (errors, lookOf) =>
-      new DiscordCarrier({ rest, applicationId, tokens, errors, card, lookOf, syntax, findRequester }),
+    sender: (errors, lookOf) =>
+      new DiscordSender({ rest, applicationId, tokens, errors, card, lookOf, syntax, findRequester }),
     register: () => registerDiscord(options),
     connected: () => client.isReady() && client.ws.shards.every(({ status }) => status === Status.Ready),
     close: () => client.destroy(),

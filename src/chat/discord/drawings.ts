@@ -1,7 +1,7 @@
 import type { RawFile } from 'discord.js'
 import type { Message } from '../../core/message.ts'
-import { type CardLook, withNote } from '../cards.ts'
-import { say } from '../texts.ts'
+import { type CardStyle, withNote } from '../cards.ts'
+import { translate } from '../texts.ts'
 import { Code, isCode } from './errors.ts'
 import { filesOf, type Rendered, render, renderShort, withOverflowFiles, withoutFiles } from './render.ts'
 
@@ -12,12 +12,12 @@ export interface Drawing<Body = Rendered> {
 }
 
 /** The card as it should look, then simpler ones for when Discord refuses it. */
-export function drawingsOf(message: Message, key: string, look: CardLook): Drawing[] {
+export function drawingsOf(message: Message, key: string, look: CardStyle): Drawing[] {
   const short = { body: renderShort(message, key, undefined, look) }
   const complete = withOverflowFiles(message, look.language)
   const files = filesOf(complete)
   if (files.length === 0) return [{ body: render(message, key, look) }, short]
-  const textOnly = withNote(withoutFiles(message), say('noFilesInDiscord', [look.language]))
+  const textOnly = withNote(withoutFiles(message), translate('noFilesInDiscord', [look.language]))
   return [{ body: render(complete, key, look), files }, { body: render(textOnly, key, look) }, short]
 }
 

@@ -6,7 +6,7 @@ import {
   type ModalSubmitInteraction,
 } from 'discord.js'
 import type { TypedLine } from '../../orders/events.ts'
-import { say } from '../texts.ts'
+import { translate } from '../texts.ts'
 import { Code, isCode } from './errors.ts'
 import type { OpenInteraction } from './interaction-tokens.ts'
 import type { ListenPorts } from './listen.ts'
@@ -21,7 +21,7 @@ export const localesOf = ({ locale, guildLocale }: Interaction): string[] =>
 export const eventOf = ({ id }: Interaction): string => `discord:${id}`
 
 /** Who and where. A thread counts as its channel, whose roles and settings apply. The target of a direct message is its person. */
-export function askerOf(interaction: Interaction): Pick<TypedLine, 'identity' | 'target' | 'locales'> {
+export function callerOf(interaction: Interaction): Pick<TypedLine, 'identity' | 'target' | 'locales'> {
   const { channel, channelId, guildId, user } = interaction
   const identity = `discord:${user.id}`
   const place = channel?.isThread() ? (channel.parentId ?? channelId) : channelId
@@ -30,7 +30,7 @@ export function askerOf(interaction: Interaction): Pick<TypedLine, 'identity' | 
 
 /** A command as the inbox stores it. One from a thread is answered in that thread. */
 export function typedLineOf(interaction: Interaction, text: string): TypedLine {
-  const line = { event: eventOf(interaction), ...askerOf(interaction), text }
+  const line = { event: eventOf(interaction), ...callerOf(interaction), text }
   return interaction.channel?.isThread() ? { ...line, thread: threadKey(interaction.channel.id) } : line
 }
 
@@ -70,7 +70,7 @@ export async function acknowledgeAndStore(
   } catch (error) {
     log.error({ error: (error as Error).message }, 'an interaction from Discord could not be stored')
     if (!(await acknowledged)) return
-    const content = `⛔ ${say('notStored', localesOf(interaction))}`
+    const content = `⛔ ${translate('notStored', localesOf(interaction))}`
     if (interaction.isChatInputCommand()) await interaction.editReply({ content })
     else await interaction.followUp({ content, flags: MessageFlags.Ephemeral })
   }

@@ -4,7 +4,7 @@ import type { OpenForm } from '../../dialog/forms.ts'
 import type { Click, TypedLine } from '../../orders/events.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
 import type { Log } from '../cards.ts'
-import { say } from '../texts.ts'
+import { translate } from '../texts.ts'
 import type { ArgumentHelp } from './argument-help.ts'
 import { findObstacle } from './channel-access.ts'
 import { takeButton, takeModal } from './clicks.ts'
@@ -34,7 +34,8 @@ export interface ListenPorts {
 export async function takeInteraction(interaction: Interaction, ports: ListenPorts): Promise<void> {
   try {
     rememberMember(interaction, ports)
-    if (!isServed(interaction, ports)) return await refuse(interaction, say('otherServer', localesOf(interaction)))
+    if (!isServed(interaction, ports))
+      return await refuse(interaction, translate('otherServer', localesOf(interaction)))
 
     const obstacle = await findObstacle(interaction)
     if (obstacle) await refuse(interaction, obstacle)

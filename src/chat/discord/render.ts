@@ -20,7 +20,7 @@ import {
 } from '../../core/message.ts'
 import {
   andMore,
-  type CardLook,
+  type CardStyle,
   excerptFor,
   firstLines,
   isLinkable,
@@ -30,7 +30,7 @@ import {
   readFileBytes,
 } from '../cards.ts'
 import { fieldText, forInlineCode, isDetail, markPrefix, plainValues } from '../marks.ts'
-import { say } from '../texts.ts'
+import { translate } from '../texts.ts'
 import { alignedLines, tableText } from './table.ts'
 import { code, codeOverhead, cut, escaped, plain } from './texts.ts'
 
@@ -81,7 +81,7 @@ export const markerId = (card: string): number =>
   (createHash('sha256').update(card).digest().readUInt32BE() & 0x3fff_ffff) | 0x4000_0000
 
 /** A card as Discord's components v2, within all limits. It notifies nobody. */
-export function render(message: Message, card: string, { language, simulated }: CardLook): Rendered {
+export function render(message: Message, card: string, { language, simulated }: CardStyle): Rendered {
   const components: APIComponentInContainer[] = [
     ...layOutTexts(message, language).parts.map(textDisplay),
     ...imageGallery(message),
@@ -96,7 +96,12 @@ export function render(message: Message, card: string, { language, simulated }: 
 }
 
 /** The most important texts of a card. `to`: the id of the person whom they concern; they see a mention, which notifies nobody. */
-export function renderShort(message: Message, card: string, to: string | undefined, { simulated }: CardLook): Rendered {
+export function renderShort(
+  message: Message,
+  card: string,
+  to: string | undefined,
+  { simulated }: CardStyle,
+): Rendered {
   const { title, error, text } = message
   const mention = to === undefined ? '' : `<@${to}> `
   const lines = [`${mention}${iconOf(message)} ${escaped(title, 200)}`]
@@ -120,7 +125,7 @@ export function renderShort(message: Message, card: string, to: string | undefin
  * The title as an ordinary message, to be edited into the card: a push notification shows nothing of components v2. The row
  * is there to carry the mark, by which the message is found if the edit fails.
  */
-export function renderPush(message: Message, card: string, { simulated }: CardLook): object {
+export function renderPush(message: Message, card: string, { simulated }: CardStyle): object {
   const placeholder = {
     type: ComponentType.Button,
     style: ButtonStyle.Secondary,
@@ -141,10 +146,13 @@ export function renderPush(message: Message, card: string, { simulated }: CardLo
 export const revealButton = 'reveal:'
 
 /** Stands in a channel for a direct message that Discord has refused. It says nothing of what the message contains. */
-export function renderNotice(card: string, person: string, { language }: CardLook): Rendered {
-  const label = say('show', [language])
+export function renderNotice(card: string, person: string, { language }: CardStyle): Rendered {
+  const label = translate('show', [language])
   return asMessage([
-    { ...textDisplay(`<@${person}> ${stateIcons.waiting} ${say('noDirectMessage', [language])}`), id: markerId(card) },
+    {
+      ...textDisplay(`<@${person}> ${stateIcons.waiting} ${translate('noDirectMessage', [language])}`),
+      id: markerId(card),
+    },
     {
       type: ComponentType.ActionRow,
       components: [{ type: ComponentType.Button, style: ButtonStyle.Primary, custom_id: revealButton + card, label }],

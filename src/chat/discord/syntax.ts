@@ -1,4 +1,4 @@
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import type { Message } from '../../core/message.ts'
 import { describeArg, findArg } from '../../core/values/args.ts'
 import { tryReadLine } from '../../orders/read-order.ts'
@@ -80,7 +80,7 @@ export class SlashSyntax {
 
       return [slashCommand, ...writeOptions(entry, given)].join(' ')
     } catch (error) {
-      if (error instanceof Refused) return line
+      if (error instanceof UserError) return line
       throw error
     }
   }

@@ -1,4 +1,4 @@
-import { type MomentStyle, plainMoments, splitMoments } from '../../core/time.ts'
+import { splitTimestamps, type TimestampStyle, timestampsAsText } from '../../core/time.ts'
 import { protectFromEmoji } from '../cards.ts'
 
 const terminalColours = /(?![\n\t])\p{Cc}\[[\d;?]*[A-Za-z]/gu
@@ -8,14 +8,14 @@ const invisible = /(?![\n\t])[\p{Cc}\p{Cs}\u202a-\u202e\u2066-\u2069]/gu
 const clean = (text: string): string => text.replace(/\r\n?/g, '\n').replace(terminalColours, '').replace(invisible, '')
 
 /** A text for places where Discord reads no markdown. Times are written out. */
-export const plain = (text: string): string => plainMoments(clean(text))
+export const plain = (text: string): string => timestampsAsText(clean(text))
 
-/** Cuts a text to at most `most` UTF-16 units, never within a character. Discord counts characters, which are fewer. */
-export function cut(text: string, most: number): string {
-  if (text.length <= most) return text
+/** Cuts a text to at most `limit` UTF-16 units, never within a character. Discord counts characters, which are fewer. */
+export function cut(text: string, limit: number): string {
+  if (text.length <= limit) return text
   let kept = ''
   for (const character of text) {
-    if (kept.length + character.length > most - 1) break
+    if (kept.length + character.length > limit - 1) break
     kept += character
   }
   return `${kept}…`
@@ -49,21 +49,21 @@ export function escapeText(text: string): string {
 const withoutPve = (text: string): string => text.replace(/(^|[\s`«“"(])\/pve (?=[a-z])/g, '$1/')
 
 /** Discord shows these in the reader's zone. None of its styles has both the day and seconds. */
-const timeMarks: Record<MomentStyle, (seconds: number) => string> = {
+const timeMarks: Record<TimestampStyle, (seconds: number) => string> = {
   time: (seconds) => `<t:${seconds}:t>`,
   minute: (seconds) => `<t:${seconds}:f>`,
   second: (seconds) => `<t:${seconds}:d> <t:${seconds}:T>`,
 }
 
-/** Escapes a text and cuts it to `most` characters, backslashes and times included. */
-export function escaped(text: string, most: number): string {
-  const parts = splitMoments(withoutPve(clean(text))).map((part) =>
+/** Escapes a text and cuts it to `limit` characters, backslashes and times included. */
+export function escaped(text: string, limit: number): string {
+  const parts = splitTimestamps(withoutPve(clean(text))).map((part) =>
     typeof part === 'string' ? protectFromEmoji(part) : part,
   )
   let kept = ''
   for (const [i, part] of parts.entries()) {
     // Before the last part one character stays free for the `…` of a cut.
-    const room = most - kept.length - (i < parts.length - 1 ? 1 : 0)
+    const room = limit - kept.length - (i < parts.length - 1 ? 1 : 0)
     // Escaped text is never shorter, so what lies beyond `room` cannot fit.
     const whole = typeof part === 'string' ? escapeText(part.slice(0, room + 1)) : timeMarks[part.style](part.seconds)
     if (whole.length > room) return kept + (typeof part === 'string' ? escapedCut(part, room) : '…')
@@ -72,14 +72,14 @@ export function escaped(text: string, most: number): string {
   return kept
 }
 
-function escapedCut(text: string, most: number): string {
-  let kept = cut(text, most)
+function escapedCut(text: string, limit: number): string {
+  let kept = cut(text, limit)
   let whole = escapeText(kept)
-  while (whole.length > most && kept.length > 1) {
-    kept = cut(kept, Math.max(1, kept.length - Math.ceil((whole.length - most) / 2) - 1))
+  while (whole.length > limit && kept.length > 1) {
+    kept = cut(kept, Math.max(1, kept.length - Math.ceil((whole.length - limit) / 2) - 1))
     whole = escapeText(kept)
   }
-  return whole.length > most ? '' : whole
+  return whole.length > limit ? '' : whole
 }
 
 const fence = '```'

@@ -1,6 +1,6 @@
 import { type Context, Hono } from 'hono'
 import { bodyLimit } from 'hono/body-limit'
-import { acceptLanguage, fill, type Language, spoken } from '../../core/language.ts'
+import { acceptLanguage, interpolate, type Language, pickLanguage } from '../../core/language.ts'
 import { en } from '../../text/en.ts'
 import { es } from '../../text/es.ts'
 import { isOurHost, isOurOrigin } from './origin.ts'
@@ -48,15 +48,20 @@ export function secretPages(ports: SecretPorts): Hono {
     const { code, secret } = await c.req.parseBody()
     const result = await ports.box.give(handle, asText(code).replaceAll(/\s/g, ''), asText(secret))
 
-    const say = texts[request.language]
+    const strings = texts[request.language]
     if (result === 'gone') return sendGonePage(c)
     if (result === 'given') {
-      return sendPage(c, 200, request.language, { title: say.given, body: `<p>${escaped(say.givenText)}</p>` })
+      return sendPage(c, 200, request.language, { title: strings.given, body: `<p>${escaped(strings.givenText)}</p>` })
     }
 
     if (result === 'unfit')
-      return sendPage(c, 422, request.language, formPage(request, fill(say.unfit, { most: ports.longest })))
-    return sendPage(c, 403, request.language, formPage(request, fill(say.wrongCode, { left: result.triesLeft })))
+      return sendPage(c, 422, request.language, formPage(request, interpolate(strings.unfit, { most: ports.longest })))
+    return sendPage(
+      c,
+      403,
+      request.language,
+      formPage(request, interpolate(strings.wrongCode, { left: result.triesLeft })),
+    )
   })
 
   app.onError((error, c) => {
@@ -99,28 +104,28 @@ function sendPage(c: Context, status: 200 | 403 | 404 | 422, language: Language,
 }
 
 function sendGonePage(c: Context): Response {
-  const language = spoken(...acceptLanguage(c.req.header('accept-language'))) ?? 'en'
-  const say = texts[language]
-  return sendPage(c, 404, language, { title: say.requestGone, body: `<p>${escaped(say.requestGoneHint)}</p>` })
+  const language = pickLanguage(...acceptLanguage(c.req.header('accept-language'))) ?? 'en'
+  const strings = texts[language]
+  return sendPage(c, 404, language, { title: strings.requestGone, body: `<p>${escaped(strings.requestGoneHint)}</p>` })
 }
 
 function formPage(request: SecretRequest, fault?: string): Page {
-  const say = texts[request.language]
+  const strings = texts[request.language]
   const { job, step = '' } = request
 
   const lines = [
     fault === undefined ? '' : `<p role="alert">${escaped(fault)}</p>`,
-    `<p>${escaped(fill(say.handOverAsk, { label: request.label }))}</p>`,
-    job === undefined ? '' : `<p>${escaped(fill(say.handOverJob, { job, step }))}</p>`,
-    `<p>${escaped(say.handOverNote)}</p>`,
+    `<p>${escaped(interpolate(strings.handOverAsk, { label: request.label }))}</p>`,
+    job === undefined ? '' : `<p>${escaped(interpolate(strings.handOverJob, { job, step }))}</p>`,
+    `<p>${escaped(strings.handOverNote)}</p>`,
     '<form method="post" autocomplete="off">',
-    `<label for="code">${escaped(say.code)}</label>`,
+    `<label for="code">${escaped(strings.code)}</label>`,
     '<input id="code" name="code" required inputmode="numeric" autocomplete="off" maxlength="12" aria-describedby="code-note">',
-    `<p class="note" id="code-note">${escaped(say.codeNote)}</p>`,
-    `<label for="secret">${escaped(say.secret)}</label>`,
+    `<p class="note" id="code-note">${escaped(strings.codeNote)}</p>`,
+    `<label for="secret">${escaped(strings.secret)}</label>`,
     '<input id="secret" name="secret" type="password" required autocomplete="off" spellcheck="false">',
-    `<button type="submit">${escaped(say.send)}</button>`,
+    `<button type="submit">${escaped(strings.send)}</button>`,
     '</form>',
   ]
-  return { title: say.handOver, body: lines.filter((line) => line !== '').join('\n') }
+  return { title: strings.handOver, body: lines.filter((line) => line !== '').join('\n') }
 }

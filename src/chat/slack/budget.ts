@@ -1,5 +1,5 @@
 import type { KnownBlock, MrkdwnElement } from '@slack/types'
-import { plainMoments } from '../../core/time.ts'
+import { timestampsAsText } from '../../core/time.ts'
 import { cutCode, cutEscaped, escapeText, unescapeText } from './texts.ts'
 
 const longestLinkLabel = 200
@@ -23,7 +23,7 @@ export class TextBudget {
 
   /** A code block of the lines that `choose` keeps. It gets them escaped, so that it counts what Slack counts. */
   codeLines(lines: readonly string[], maxLength: number, choose: (lines: string[], room: number) => string): string {
-    const escaped = lines.map((line) => escapeText(plainMoments(line)))
+    const escaped = lines.map((line) => escapeText(timestampsAsText(line)))
     return this.codeBlock(unescapeText(choose(escaped, Math.min(maxLength, this.left))), maxLength)
   }
 

@@ -1,7 +1,7 @@
 import type { App, BlockAction } from '@slack/bolt'
 import { readButtonId } from '../../core/message.ts'
 import type { Click } from '../../orders/events.ts'
-import { say } from '../texts.ts'
+import { translate } from '../texts.ts'
 import { openDialog } from './dialogs.ts'
 import type { ListenPorts } from './listen.ts'
 import { identityOf, targetOf } from './place.ts'
@@ -28,7 +28,7 @@ export function listenToButtons(app: App, ports: ListenPorts): void {
     keepResponseUrl(click, body, ports)
 
     const replyPrivately = async (text: 'tooLate' | 'notStored'): Promise<void> => {
-      await respond({ text: say(text, click.locales), response_type: 'ephemeral', replace_original: false })
+      await respond({ text: translate(text, click.locales), response_type: 'ephemeral', replace_original: false })
     }
 
     if (opensDialog) {

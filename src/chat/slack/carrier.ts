@@ -5,12 +5,12 @@ import {
   type DeliveryErrors,
   type FindRequester,
   findWaitingPerson,
+  type GetCardStyle,
   isPassing,
-  type LookOf,
   type ShownCard,
   withNote,
 } from '../cards.ts'
-import { describeUnsentAnswer, say } from '../texts.ts'
+import { describeUnsentAnswer, translate } from '../texts.ts'
 import type { SlackClients } from './clients.ts'
 import { classifyFailure, isThreadClosed } from './failure.ts'
 import { filesAsText, uploadFiles, uploadsOf } from './files.ts'
@@ -24,7 +24,7 @@ interface Options {
   clients: Pick<SlackClients, 'final' | 'edits' | 'health' | 'responses'>
   pace: Pace
   errors: DeliveryErrors
-  lookOf: LookOf
+  lookOf: GetCardStyle
   findRequester?: FindRequester
   /** Refuses the order of a card that only its asker sees, if others must approve it. True: the refusal is its next state. */
   refuseUnseenApproval?(card: string): Promise<boolean>
@@ -49,7 +49,7 @@ interface ListedMessage {
  * Shows cards in Slack with the bot token. A card is one message, which is edited; a refusal is shown to its asker alone;
  * files follow in the card's thread. What a thread refuses goes to its channel, and what a channel refuses to the asker.
  */
-export class SlackCarrier {
+export class SlackSender {
   readonly platform = 'slack'
   readonly passing = isPassing
   readonly #options: Options
@@ -70,7 +70,7 @@ export class SlackCarrier {
 
     try {
       const place = await (person === undefined
-        ? this.#postToAll(addressed, { thread, isRetry }).catch((error) => this.#postToAsker(card, error, { isRetry }))
+        ? this.#postToAll(addressed, { thread, isRetry }).catch((error) => this.#postToCaller(card, error, { isRetry }))
         : this.#postPrivately(card, person, { isRetry }))
       await this.#deleteReplaced(card)
       return formatPlace(place)
@@ -85,8 +85,8 @@ export class SlackCarrier {
     if (place.isPrivate) return person === undefined ? this.#post(card, rootPosted, { isRetry: false }) : posted
 
     try {
-      const isMovedToAsker = place.channel.startsWith('D') && place.channel !== channelOf(card)
-      if (person === undefined || isMovedToAsker) {
+      const isMovedToCaller = place.channel.startsWith('D') && place.channel !== channelOf(card)
+      if (person === undefined || isMovedToCaller) {
         await this.#update(card, place)
         if (!isPassing(card) && this.#options.clients.responses.wasUsed(card.key))
           await this.#respond(card, 'notInChannel')
@@ -124,7 +124,7 @@ export class SlackCarrier {
       const reply = { channel, thread_ts: thread, ...filesAsText(message) }
       const isOutsideChannel = code === 'not_in_channel' || code === 'channel_not_found'
       if (isOutsideChannel)
-        reply.text = `${say('noFilesInSlack', [this.#options.lookOf(card).language])}\n${reply.text}`
+        reply.text = `${translate('noFilesInSlack', [this.#options.lookOf(card).language])}\n${reply.text}`
 
       await this.#call('post', 'chat.postMessage', channel, () => final.chat.postMessage(reply)).catch((refused) => {
         throw this.#toDeliveryError(refused)
@@ -135,12 +135,12 @@ export class SlackCarrier {
   /** Slack shares a file with everybody in its channel, so a private card with files becomes a direct message. */
   async #postPrivately(card: ShownCard, person: string, attempt: Attempt): Promise<Place> {
     if (uploadsOf(card.message).length === 0)
-      return this.#postToOne(card, person).catch((error) => this.#postToAsker(card, error, attempt))
+      return this.#postToOne(card, person).catch((error) => this.#postToCaller(card, error, attempt))
 
     const { language } = this.#options.lookOf(card)
     try {
       const place = await this.#postToAll({ ...card, target: targetOf(person) }, attempt)
-      const pointer: Message = { title: card.message.title, state: 'info', text: say('sentDirectly', [language]) }
+      const pointer: Message = { title: card.message.title, state: 'info', text: translate('sentDirectly', [language]) }
       await bestEffort(this.#postNote({ ...card, message: pointer }, person), 'the direct message notifies its reader')
       return place
     } catch (error) {
@@ -162,17 +162,17 @@ export class SlackCarrier {
    * files, so jobs and files go to the asker's direct messages, where they can be edited for as long as it takes.
    * @throws `refusal` unless the card is now a message that can be edited
    */
-  async #postToAsker(card: ShownCard, refusal: unknown, { isRetry }: Attempt): Promise<Place> {
+  async #postToCaller(card: ShownCard, refusal: unknown, { isRetry }: Attempt): Promise<Place> {
     const { message, key } = card
     if (classifyFailure(refusal).kind !== 'gone') throw refusal
 
-    const asker =
+    const caller =
       personOf(card) ??
-      this.#options.clients.responses.askerOf(key) ??
+      this.#options.clients.responses.callerOf(key) ??
       (await findWaitingPerson(card, 'slack', this.#options.findRequester))
-    if (asker === undefined) throw refusal
+    if (caller === undefined) throw refusal
     if (message.state === 'waiting' && (await this.#options.refuseUnseenApproval?.(key))) throw refusal
-    if (card.replaced) return this.#postToAll({ ...this.#withMovedNote(card), target: targetOf(asker) }, { isRetry })
+    if (card.replaced) return this.#postToAll({ ...this.#withMovedNote(card), target: targetOf(caller) }, { isRetry })
 
     const needsMessage = message.job !== undefined || uploadsOf(message).length > 0
     if (!needsMessage) {
@@ -180,13 +180,13 @@ export class SlackCarrier {
       if (isInterim || (await this.#respond(card, 'notInChannel'))) throw refusal
     }
 
-    const place = await this.#postToAll({ ...card, target: targetOf(asker) }, { isRetry })
+    const place = await this.#postToAll({ ...card, target: targetOf(caller) }, { isRetry })
     await this.#respond(card, 'notInChannel', 'seeDirectMessages')
     return place
   }
 
   #respond(card: ShownCard, ...notes: ('notInChannel' | 'seeDirectMessages')[]): Promise<boolean> {
-    const note = notes.map((key) => say(key, [this.#options.lookOf(card).language])).join(' ')
+    const note = notes.map((key) => translate(key, [this.#options.lookOf(card).language])).join(' ')
     return this.#options.clients.responses.send(
       card.key,
       this.#render({ ...card, message: withNote(card.message, note) }),
@@ -209,7 +209,7 @@ export class SlackCarrier {
   }
 
   #withMovedNote(card: ShownCard): ShownCard {
-    return { ...card, message: withNote(card.message, say('movedHere', [this.#options.lookOf(card).language])) }
+    return { ...card, message: withNote(card.message, translate('movedHere', [this.#options.lookOf(card).language])) }
   }
 
   async #postMessage(card: ShownCard, thread: string | undefined): Promise<Place> {

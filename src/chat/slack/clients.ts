@@ -14,9 +14,9 @@ export interface SlackAccess {
 }
 
 /** A call that gets no answer must not hold up the messages behind it. */
-export const callWithinMs = 10_000
+export const callTimeoutMs = 10_000
 /** A dialog must open within 3 s of the click. */
-const interactiveWithinMs = 2500
+const interactiveTimeoutMs = 2500
 
 /** Everything that calls Slack with the bot token. */
 export interface SlackClients {
@@ -43,10 +43,10 @@ export function openClients(options: SlackAccess & { names: { members: boolean; 
   const client = (timeout: number) =>
     new webApi.WebClient(botToken.reveal(), { ...clientOptions(apiUrl, timeout), logger: sdkLogger(log) })
   const health = new SlackHealth(log)
-  const interactive = client(interactiveWithinMs)
+  const interactive = client(interactiveTimeoutMs)
   return {
-    final: client(callWithinMs),
-    edits: client(callWithinMs),
+    final: client(callTimeoutMs),
+    edits: client(callTimeoutMs),
     interactive,
     health,
     responses: new ResponseUrls(steadyNow),

@@ -2,7 +2,7 @@ import type { App, BlockAction } from '@slack/bolt'
 import type { ModalView } from '@slack/types'
 import { bestEffort } from '../../core/observed.ts'
 import type { OpenForm } from '../../dialog/forms.ts'
-import { say } from '../texts.ts'
+import { translate } from '../texts.ts'
 import { withTimeLimit } from '../time-limit.ts'
 import { classifyFailure } from './failure.ts'
 import type { ListenPorts } from './listen.ts'
@@ -56,10 +56,10 @@ async function expandDialog(view: OpenView, user: string, ports: ListenPorts): P
   try {
     const form = metadata && (await ports.forms.reopen({ ...metadata, identity: identityOf(user) }))
     if (form) return withAllFields(view, form)
-    return withNote(view, say('formClosed', await ports.membership.localesOf(user)))
+    return withNote(view, translate('formClosed', await ports.membership.localesOf(user)))
   } catch (error) {
     ports.log.warn({ error: (error as Error).message }, 'the advanced fields of a form could not be read')
-    return withNote(view, say('noMoreOptions', await ports.membership.localesOf(user)))
+    return withNote(view, translate('noMoreOptions', await ports.membership.localesOf(user)))
   }
 }
 
@@ -114,7 +114,7 @@ function listenToSubmissions(app: App, { inbox, forms, membership, log }: Listen
     } catch (error) {
       log.error({ error: (error as Error).message }, 'a form from Slack could not be stored')
       const [firstField = ''] = Object.keys(values)
-      return ack({ response_action: 'errors', errors: { [firstField]: say('notStored', locales) } })
+      return ack({ response_action: 'errors', errors: { [firstField]: translate('notStored', locales) } })
     }
     await ack()
   })
@@ -137,9 +137,9 @@ function listenToSuggestions(app: App, { forms }: ListenPorts): void {
     const metadata = readMetadata(options.view?.private_metadata ?? '')
     if (!metadata || !options.action_id.startsWith(fieldAction)) return ack({ options: [] })
 
-    const asker = { ...metadata, identity: identityOf(body.user.id) }
+    const caller = { ...metadata, identity: identityOf(body.user.id) }
     const field = options.action_id.slice(fieldAction.length)
-    const completing = withTimeLimit(completeTimeoutMs, forms.choices(asker, field, options.value))
+    const completing = withTimeLimit(completeTimeoutMs, forms.choices(caller, field, options.value))
     const found = (await bestEffort(completing, 'these are only suggestions')) ?? []
     await ack({ options: selectOptions(found, options.value) })
   })

@@ -1,7 +1,7 @@
 import type { KnownBlock, MrkdwnElement } from '@slack/types'
 import type { Language } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
-import { plainMoments } from '../../core/time.ts'
+import { timestampsAsText } from '../../core/time.ts'
 import { andMore, firstLines, isLinkable } from '../cards.ts'
 import { fieldText, markPrefix } from '../marks.ts'
 import { mrkdwn, section, smallText, type TextBudget } from './budget.ts'
@@ -68,7 +68,7 @@ function writeValue(field: Field, budget: TextBudget): string {
 }
 
 function fitsColumn({ name, value, short }: Field): boolean {
-  const shown = plainMoments(short ?? value)
+  const shown = timestampsAsText(short ?? value)
   const isSentence = shown.includes(' ') && /[.!?]$/.test(shown)
   return Math.max(shown.length, name.length) <= maxColumnLength && !shown.includes('\n') && !isSentence
 }

@@ -1,14 +1,14 @@
 import type { App, BlockAction } from '@slack/bolt'
 import type { HomeView, KnownBlock, SectionBlock } from '@slack/types'
-import { fill, type Language } from '../../core/language.ts'
+import { interpolate, type Language } from '../../core/language.ts'
 import { type Message, stateIcons, type Table } from '../../core/message.ts'
 import type { Identity } from '../../core/roles.ts'
 import { arrangeTable, type Cell } from '../../core/table.ts'
 import { steadyNow } from '../../core/time.ts'
 import { AnswerCache } from '../answer-cache.ts'
-import { andMore, type CardLook, isShellField, type Log } from '../cards.ts'
+import { andMore, type CardStyle, isShellField, type Log } from '../cards.ts'
 import { cellText, isDetail, labelledCells, writeFirst } from '../marks.ts'
-import { say } from '../texts.ts'
+import { translate } from '../texts.ts'
 import { mrkdwn, section, smallText, TextBudget } from './budget.ts'
 import type { SlackClients } from './clients.ts'
 import { detailBlocks, fieldBlocks } from './fields.ts'
@@ -32,8 +32,8 @@ export interface HomeContent {
 }
 
 export interface HomePage {
-  look: CardLook
-  /** When its oldest part was read, as a `moment`. */
+  look: CardStyle
+  /** When its oldest part was read, as a `timestampMarkup`. */
   updated: string
   content: HomeContent | 'no-role' | 'unreadable'
 }
@@ -57,15 +57,15 @@ const linkFreshMs = 60 * 60_000
 /** @param links the addresses of cards, by where they are posted */
 export function homeView({ look, updated, content }: HomePage, links: ReadonlyMap<string, string>): HomeView {
   const { language, simulated } = look
-  const refresh = plainText(say('refresh', [language]), limits.button)
+  const refresh = plainText(translate('refresh', [language]), limits.button)
   const foot: KnownBlock[] = [
-    smallText(cutEscaped(fill(say('updated', [language]), { time: updated }), limits.text)),
+    smallText(cutEscaped(interpolate(translate('updated', [language]), { time: updated }), limits.text)),
     { type: 'actions', elements: [{ type: 'button', action_id: refreshAction, text: refresh }] },
   ]
   if (simulated !== undefined) foot.push(smallText(`*${simulated}*`))
 
   if (typeof content === 'string') {
-    const reason = say(content === 'no-role' ? 'homeNoRole' : 'homeUnreadable', [language])
+    const reason = translate(content === 'no-role' ? 'homeNoRole' : 'homeUnreadable', [language])
     return { type: 'home', blocks: [section(reason), ...foot] }
   }
 
@@ -75,9 +75,9 @@ export function homeView({ look, updated, content }: HomePage, links: ReadonlyMa
     blocks.push(section(andMore(content.clusters.length - clusters.length, language)))
   }
 
-  blocks.push(header(say('waitsForYou', [language])), ...entryBlocks(content.waiting, links, language))
+  blocks.push(header(translate('waitsForYou', [language])), ...entryBlocks(content.waiting, links, language))
   if (content.incidents) {
-    blocks.push(header(say('openIncidents', [language])), ...entryBlocks(content.incidents, links, language))
+    blocks.push(header(translate('openIncidents', [language])), ...entryBlocks(content.incidents, links, language))
   }
 
   const budget = new TextBudget()
@@ -108,12 +108,12 @@ function verdictBlock(name: string, { title, state, text, error, actions }: Mess
 }
 
 function entryBlocks(entries: HomeEntry[], links: ReadonlyMap<string, string>, language: Language): KnownBlock[] {
-  if (entries.length === 0) return [section(say('none', [language]))]
+  if (entries.length === 0) return [section(translate('none', [language]))]
 
   const blocks: KnownBlock[] = entries.slice(0, limits.entries).map(({ message, posted = '' }, index) => {
     const block = summaryBlock(message)
     const url = links.get(posted)
-    const text = plainText(say('open', [language]), limits.button)
+    const text = plainText(translate('open', [language]), limits.button)
     if (url !== undefined) block.accessory = { type: 'button', action_id: `home-open-${index}`, text, url }
     return block
   })
@@ -129,7 +129,7 @@ function clusterBlocks(name: string, status: Message, language: Language, budget
   if (status.table?.rows.length) blocks.push(rowsBlock(status.table, language))
   blocks.push(...detailBlocks(fields.filter(isDetail), language, budget))
 
-  return blocks.length === 0 ? [] : [header(fill(say('clusterNamed', [language]), { name })), ...blocks]
+  return blocks.length === 0 ? [] : [header(interpolate(translate('clusterNamed', [language]), { name })), ...blocks]
 }
 
 /** A table as lines, which wrap on a phone. */

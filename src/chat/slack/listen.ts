@@ -2,7 +2,7 @@ import type { App, webApi } from '@slack/bolt'
 import type { Forms, OpenForm } from '../../dialog/forms.ts'
 import type { Click, TypedLine } from '../../orders/events.ts'
 import type { Log } from '../cards.ts'
-import { say } from '../texts.ts'
+import { translate } from '../texts.ts'
 import { listenToButtons } from './buttons.ts'
 import { listenToDialogs, openDialog } from './dialogs.ts'
 import type { SlackHealth } from './health.ts'
@@ -84,7 +84,7 @@ function listenToCommands(app: App, ports: ListenPorts): void {
       await inbox.said(typedLine)
     } catch (error) {
       log.error({ error: (error as Error).message }, 'a command from Slack could not be stored')
-      return ack({ response_type: 'ephemeral', text: say('notStored', locales) })
+      return ack({ response_type: 'ephemeral', text: translate('notStored', locales) })
     }
 
     await ack()

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import type { App } from '@slack/bolt'
 import type { MessageEvent } from '@slack/types'
 import type { TypedLine } from '../../orders/events.ts'
-import { say } from '../texts.ts'
+import { translate } from '../texts.ts'
 import type { ListenPorts } from './listen.ts'
 import { identityOf, targetOf, threadKey } from './place.ts'
 import { readDirectMessage, readMention } from './texts.ts'
@@ -82,7 +82,7 @@ async function tellAuthor(
   why: 'editIgnored' | 'notStored',
   ports: ListenPorts,
 ): Promise<void> {
-  const note = { channel, user, text: say(why, await ports.membership.localesOf(user)) }
+  const note = { channel, user, text: translate(why, await ports.membership.localesOf(user)) }
   await ports.interactive.chat
     .postEphemeral(thread_ts === undefined ? note : { ...note, thread_ts })
     .catch((error: Error) => ports.log.warn({ error: error.message }, 'the author of an ignored message was not told'))

@@ -9,10 +9,10 @@ import type {
   RadioButtons,
   StaticSelect,
 } from '@slack/types'
-import { fill } from '../../core/language.ts'
+import { interpolate } from '../../core/language.ts'
 import type { FormField } from '../../core/message.ts'
 import type { OpenForm } from '../../dialog/forms.ts'
-import { say } from '../texts.ts'
+import { translate } from '../texts.ts'
 import { section } from './budget.ts'
 import { cutEscaped, plainText } from './texts.ts'
 
@@ -65,7 +65,7 @@ export function modal(form: OpenForm, target: string): ModalView {
 }
 
 function moreButton(count: number, { language = 'en' }: OpenForm): KnownBlock {
-  const text = plainText(fill(say('moreOptions', [language]), { count }), limits.option)
+  const text = plainText(interpolate(translate('moreOptions', [language]), { count }), limits.option)
   return { type: 'actions', block_id: moreOptions, elements: [{ type: 'button', action_id: moreOptions, text }] }
 }
 

@@ -1,7 +1,7 @@
 /** Rate limiting for posting and editing cards, which are the bot's messages in Slack. */
 
 interface Rate {
-  everyMs: number
+  intervalMs: number
   /** How many calls can follow each other at once after a pause. */
   burst: number
 }
@@ -10,8 +10,8 @@ interface Rate {
  * Slack's limits (docs.slack.dev/apis/web-api/rate-limits): chat.update 50 a minute and workspace (Tier 3), one message a
  * second and channel. With 48 a minute and two at once there are never more than 50 edits in any minute.
  */
-const editRate: Rate = { everyMs: 1250, burst: 2 }
-const postRate: Rate = { everyMs: 1000, burst: 2 }
+const editRate: Rate = { intervalMs: 1250, burst: 2 }
+const postRate: Rate = { intervalMs: 1000, burst: 2 }
 const longestWaitMs = 30_000
 
 /** Spreads calls that share a limit. A caller that has to wait gets a time of its own, so that nobody overtakes it. */
@@ -27,7 +27,7 @@ class Schedule {
 
   /** How much earlier than `dueAt` a call may come. */
   get #leewayMs(): number {
-    return (this.#rate.burst - 1) * this.#rate.everyMs
+    return (this.#rate.burst - 1) * this.#rate.intervalMs
   }
 
   /** Returns the milliseconds that the caller has to wait. With 0 it may call now, and the call is counted. */
@@ -41,7 +41,7 @@ class Schedule {
     }
 
     const allowedAt = this.dueAt - this.#leewayMs
-    this.dueAt = Math.max(this.dueAt, now) + this.#rate.everyMs
+    this.dueAt = Math.max(this.dueAt, now) + this.#rate.intervalMs
     if (allowedAt <= now) return 0
 
     this.#reserved.set(caller, allowedAt)
@@ -100,7 +100,7 @@ export class Pace {
 
     const nextTurnAt = Math.max(this.#edits.dueAt, this.#passingDueAt)
     this.#passing.set(card, nextTurnAt)
-    this.#passingDueAt = Math.min(nextTurnAt + editRate.everyMs, now + longestWaitMs)
+    this.#passingDueAt = Math.min(nextTurnAt + editRate.intervalMs, now + longestWaitMs)
     return Math.max(1, nextTurnAt - now)
   }
 

@@ -1,7 +1,7 @@
 import type { ActionsBlock, Button, KnownBlock } from '@slack/types'
 import type { Language } from '../../core/language.ts'
 import { type Action, buttonId, iconOf, type Message, type Requested } from '../../core/message.ts'
-import { type CardLook, excerptFor, isShellField, linkChannels, progressText } from '../cards.ts'
+import { type CardStyle, excerptFor, isShellField, linkChannels, progressText } from '../cards.ts'
 import { forInlineCode, isDetail, plainValues } from '../marks.ts'
 import { mrkdwn, section, smallText, TextBudget } from './budget.ts'
 import { detailBlocks, fieldBlocks, shellBlock } from './fields.ts'
@@ -31,7 +31,7 @@ export interface Rendered {
 }
 
 /** A card as Block Kit, within all limits. Every text is escaped, since people and guests can write anything. */
-export function render(message: Message, card: string, { language, simulated }: CardLook): Rendered {
+export function render(message: Message, card: string, { language, simulated }: CardStyle): Rendered {
   const budget = new TextBudget()
   const title = `${iconOf(message)} ${message.title}`
 

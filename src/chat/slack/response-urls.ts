@@ -31,7 +31,7 @@ export class ResponseUrls {
   }
 
   /** The Slack id of the person whom the card answers. */
-  askerOf(card: string): string | undefined {
+  callerOf(card: string): string | undefined {
     return this.#urls.get(card)?.user
   }
 

@@ -11,7 +11,7 @@ interface Scopes {
 }
 
 /** The scopes that the bot token has, and those that the bot uses. */
-export async function lookAtScopes(client: webApi.WebClient): Promise<Scopes> {
+export async function inspectScopes(client: webApi.WebClient): Promise<Scopes> {
   const answer = await client.auth.test()
   // The scopes come from the header x-oauth-scopes, which every answer carries.
   const held = answer.response_metadata?.scopes
@@ -23,7 +23,7 @@ export async function lookAtScopes(client: webApi.WebClient): Promise<Scopes> {
  * Reads the scopes without a running bot. Also tries the app-level token, whose scope is `connections:write`.
  * @throws Error with the name of the token that Slack refuses
  */
-export async function lookAtTokens(tokens: {
+export async function inspectTokens(tokens: {
   botToken: Secret
   appToken?: Secret | undefined
   apiUrl?: string | undefined
@@ -32,7 +32,7 @@ export async function lookAtTokens(tokens: {
   const options = { ...clientOptions(apiUrl, 5000), logLevel: webApi.LogLevel.ERROR }
 
   const botClient = new webApi.WebClient(botToken.reveal(), options)
-  const scopes = await lookAtScopes(botClient).catch(rejectForToken('botToken'))
+  const scopes = await inspectScopes(botClient).catch(rejectForToken('botToken'))
   if (!appToken) return scopes
 
   const appClient = new webApi.WebClient(appToken.reveal(), options)

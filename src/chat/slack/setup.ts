@@ -1,6 +1,6 @@
 import { webApi } from '@slack/bolt'
 import type { Secret } from '../../core/secret.ts'
-import { callWithinMs, clientOptions } from './clients.ts'
+import { callTimeoutMs, clientOptions } from './clients.ts'
 
 export interface SlackWorkspace {
   botToken: Secret
@@ -16,7 +16,7 @@ interface Member {
 type SlackUser = NonNullable<webApi.UsersListResponse['members']>[number]
 
 const createClient = ({ botToken, apiUrl }: SlackWorkspace): webApi.WebClient =>
-  new webApi.WebClient(botToken.reveal(), { ...clientOptions(apiUrl, callWithinMs), logLevel: webApi.LogLevel.ERROR })
+  new webApi.WebClient(botToken.reveal(), { ...clientOptions(apiUrl, callTimeoutMs), logLevel: webApi.LogLevel.ERROR })
 
 const toActiveMembers = (users: SlackUser[]): Member[] =>
   users

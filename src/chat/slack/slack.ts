@@ -2,13 +2,13 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { App, HTTPReceiver, type Receiver } from '@slack/bolt'
 import type { Secret } from '../../core/secret.ts'
 import { withTimeLimit } from '../time-limit.ts'
-import { callWithinMs, clientOptions, type SlackAccess, type SlackClients, sdkLogger } from './clients.ts'
+import { callTimeoutMs, clientOptions, type SlackAccess, type SlackClients, sdkLogger } from './clients.ts'
 import { listenToHome, type ReadHome } from './home.ts'
 import { type ListenPorts, listen } from './listen.ts'
 import { openSocket, type Socket } from './sockets.ts'
 
 /** The bot starts without Slack if it does not connect within this time, and keeps trying. */
-const startWithinMs = 10_000
+const startTimeoutMs = 10_000
 
 export interface SlackConnection {
   connected(): boolean
@@ -43,7 +43,7 @@ export async function connectSlack(options: SlackOptions): Promise<SlackConnecti
   app.error(async (error) => log.error({ error: error.message }, 'Slack'))
 
   const connecting = [membership.askSelf(), ...sockets.map((socket) => socket.keepConnected())]
-  await withTimeLimit(startWithinMs, Promise.allSettled(connecting)).catch(() => {})
+  await withTimeLimit(startTimeoutMs, Promise.allSettled(connecting)).catch(() => {})
 
   const canReceive = () => http !== undefined || sockets.some((socket) => socket.isConnected())
   const connection: SlackConnection = {
@@ -82,5 +82,5 @@ function createApp(receiver: Receiver, options: SlackOptions): App {
     return self ? { botToken, botUserId: self.user, teamId: self.team } : { botToken }
   }
 
-  return new App({ receiver, authorize, clientOptions: clientOptions(apiUrl, callWithinMs), logger: sdkLogger(log) })
+  return new App({ receiver, authorize, clientOptions: clientOptions(apiUrl, callTimeoutMs), logger: sdkLogger(log) })
 }

@@ -2,7 +2,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { type Logger, SocketModeReceiver } from '@slack/bolt'
 import type { Secret } from '../../core/secret.ts'
 import type { Log } from '../cards.ts'
-import { callWithinMs, clientOptions } from './clients.ts'
+import { callTimeoutMs, clientOptions } from './clients.ts'
 
 const firstWaitMs = 500
 const longestWaitMs = 30_000
@@ -32,7 +32,7 @@ export function openSocket({ appToken, apiUrl, logger, log }: SocketOptions): So
     appToken: appToken.reveal(),
     logger,
     autoReconnectEnabled: false,
-    installerOptions: { clientOptions: clientOptions(apiUrl, callWithinMs) },
+    installerOptions: { clientOptions: clientOptions(apiUrl, callTimeoutMs) },
   })
   const { client } = receiver
   const ended = new AbortController()

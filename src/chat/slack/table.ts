@@ -2,10 +2,10 @@ import type { KnownBlock, TableBlock } from '@slack/types'
 import type { Language } from '../../core/language.ts'
 import type { Table } from '../../core/message.ts'
 import { arrangeTable } from '../../core/table.ts'
-import { splitMoments } from '../../core/time.ts'
+import { splitTimestamps } from '../../core/time.ts'
 import { andMore } from '../cards.ts'
 import { cellText } from '../marks.ts'
-import { say } from '../texts.ts'
+import { translate } from '../texts.ts'
 import { smallText } from './budget.ts'
 import { cut, cutEscaped, dateFormats } from './texts.ts'
 
@@ -21,7 +21,7 @@ export function tableBlocks(table: Table, language: Language): KnownBlock[] {
 
   const hidden = columns.slice(limits.columns)
   if (hidden.length > 0) {
-    blocks.push(smallText(cutEscaped(`${say('hiddenColumns', [language])} ${hidden.join(', ')}`, limits.note)))
+    blocks.push(smallText(cutEscaped(`${translate('hiddenColumns', [language])} ${hidden.join(', ')}`, limits.note)))
   }
   return blocks
 }
@@ -60,7 +60,7 @@ function tableBlock(columns: string[], rows: string[][], language: Language): Ta
 
 /** Only rich text shows times in the reader's zone. */
 function toCell(text: string, maxLength: number) {
-  const parts = splitMoments(text)
+  const parts = splitTimestamps(text)
   if (parts.every((part) => typeof part === 'string')) return rawText(text, maxLength)
 
   const elements = parts.map((part) => {

@@ -1,4 +1,4 @@
-import { type Moment, type MomentStyle, plainMoments, splitMoments } from '../../core/time.ts'
+import { splitTimestamps, type TimestampPart, type TimestampStyle, timestampsAsText } from '../../core/time.ts'
 import { hasEmojiCode, protectFromEmoji } from '../cards.ts'
 
 const marks: Record<string, string> = { '&': '&amp;', '<': '&lt;', '>': '&gt;' }
@@ -17,57 +17,57 @@ const withoutControls = (text: string): string =>
 const segmenter = new Intl.Segmenter()
 
 /**
- * Cuts a text for Slack's `plain_text` to at most `most` UTF-16 units, between characters as people see them, with `…` at the
+ * Cuts a text for Slack's `plain_text` to at most `limit` UTF-16 units, between characters as people see them, with `…` at the
  * end. Times are written out.
  */
-export const cut = (text: string, most: number): string =>
-  cutParts([plainMoments(withoutControls(text))], most, (part) => part)
+export const cut = (text: string, limit: number): string =>
+  cutParts([timestampsAsText(withoutControls(text))], limit, (part) => part)
 
 /** A text object of Slack, which must not be empty. */
-export function plainText(text: string, most: number): { type: 'plain_text'; text: string; emoji?: false } {
-  const object = { type: 'plain_text' as const, text: cut(text, most) || '–' }
+export function plainText(text: string, limit: number): { type: 'plain_text'; text: string; emoji?: false } {
+  const object = { type: 'plain_text' as const, text: cut(text, limit) || '–' }
   return hasEmojiCode(object.text) ? { ...object, emoji: false } : object
 }
 
 /** The same for `mrkdwn`: escaped, and Slack shows the times in the reader's zone. */
-export const cutEscaped = (text: string, most: number): string =>
+export const cutEscaped = (text: string, limit: number): string =>
   cutParts(
-    splitMoments(withoutControls(text)).map((part) => (typeof part === 'string' ? protectFromEmoji(part) : part)),
-    most,
+    splitTimestamps(withoutControls(text)).map((part) => (typeof part === 'string' ? protectFromEmoji(part) : part)),
+    limit,
     escapeText,
   )
 
 /** The same for code blocks of `mrkdwn`, in which times are written out. */
-export const cutCode = (text: string, most: number): string =>
-  cutParts([plainMoments(withoutControls(text))], most, escapeText)
+export const cutCode = (text: string, limit: number): string =>
+  cutParts([timestampsAsText(withoutControls(text))], limit, escapeText)
 
-function cutParts(parts: readonly (string | Moment)[], most: number, write: (part: string) => string): string {
+function cutParts(parts: readonly (string | TimestampPart)[], limit: number, write: (part: string) => string): string {
   const whole = parts.map((part) => (typeof part === 'string' ? write(part) : dateMark(part))).join('')
-  if (whole.length <= most) return whole
+  if (whole.length <= limit) return whole
   let kept = ''
-  for (const next of charactersOf(parts, most, write)) {
-    if (kept.length + next.length > most - 1) break
+  for (const next of charactersOf(parts, limit, write)) {
+    if (kept.length + next.length > limit - 1) break
     kept += next
   }
   return `${kept}…`
 }
 
 /** The characters and times of a text, each as it is written in Slack. A text can be cut between any two of them. */
-function* charactersOf(parts: readonly (string | Moment)[], most: number, write: (part: string) => string) {
+function* charactersOf(parts: readonly (string | TimestampPart)[], limit: number, write: (part: string) => string) {
   for (const part of parts) {
     if (typeof part !== 'string') yield dateMark(part)
-    else for (const { segment } of segmenter.segment(part.slice(0, most))) yield write(segment)
+    else for (const { segment } of segmenter.segment(part.slice(0, limit))) yield write(segment)
   }
 }
 
 /** docs.slack.dev/messaging/formatting-message-text#date-formatting; rich text has the same formats. */
-export const dateFormats: Record<MomentStyle, string> = {
+export const dateFormats: Record<TimestampStyle, string> = {
   time: '{time}',
   minute: '{date_short_pretty} {time}',
   second: '{date_short_pretty} {time_secs}',
 }
 
-const dateMark = ({ seconds, style, text }: Moment): string =>
+const dateMark = ({ seconds, style, text }: TimestampPart): string =>
   `<!date^${seconds}^${dateFormats[style]}|${escapeText(text)}>`
 
 /**

@@ -3,7 +3,7 @@ import { webApi } from '@slack/bolt'
 import type { Message } from '../../core/message.ts'
 import type { Secret } from '../../core/secret.ts'
 import { tableOf } from '../../core/table.ts'
-import { moment } from '../../core/time.ts'
+import { timestampMarkup } from '../../core/time.ts'
 import type { OpenForm } from '../../dialog/forms.ts'
 import { clientOptions } from './clients.ts'
 import { homeView } from './home.ts'
@@ -27,7 +27,7 @@ interface Validation {
 /** One of each kind of card and view. Together they have every block and element that Quorum uses. */
 function drawSamples() {
   const look = { language: 'en', simulated: 'SAMPLE' } as const
-  const time = moment(Date.now(), { language: 'en', tz: 'UTC' })
+  const time = timestampMarkup(Date.now(), { language: 'en', tz: 'UTC' })
   const card = (parts: Partial<Message>) => ({
     message: { blocks: render({ title: 'Sample', state: 'info', ...parts }, 'c-sample', look).blocks },
   })

@@ -1,10 +1,10 @@
 import type { Context } from 'hono'
-import type { Refused, Unavailable } from '../../core/errors.ts'
-import { acceptLanguage, fill, spoken, type Values } from '../../core/language.ts'
+import type { Unavailable, UserError } from '../../core/errors.ts'
+import { acceptLanguage, interpolate, pickLanguage, type Values } from '../../core/language.ts'
 import { en } from '../../text/en.ts'
 import { es } from '../../text/es.ts'
 
-const words = { en, es }
+const strings = { en, es }
 
 /** Errors of the API: HTTP status, then what happened and the next step. */
 const faults = {
@@ -109,7 +109,7 @@ export class ApiFault extends Error {
 
 export interface FaultPorts {
   /** Says what an error means to a person. An error that it does not know is a bug in Quorum. */
-  explain(error: unknown): Refused | Unavailable | undefined
+  explain(error: unknown): UserError | Unavailable | undefined
   /** Logs a bug, and returns the id to find it in the log. */
   report(error: unknown, about: Record<string, unknown>): string
 }
@@ -118,9 +118,9 @@ export const localesOf = (c: Context): string[] => acceptLanguage(c.req.header('
 
 /** Answers a request with what went wrong, in the language of the person. */
 export function answerError(error: unknown, c: Context, { explain, report }: FaultPorts): Response {
-  const language = spoken(...localesOf(c)) ?? 'en'
+  const language = pickLanguage(...localesOf(c)) ?? 'en'
   const answer = (code: string, texts: readonly [string, string], values: Values, status: number) => {
-    const [says, hint] = texts.map((text) => fill(text, values))
+    const [says, hint] = texts.map((text) => interpolate(text, values))
     return c.json({ error: { code, says, hint } }, status as 400)
   }
 
@@ -130,7 +130,7 @@ export function answerError(error: unknown, c: Context, { explain, report }: Fau
   }
 
   const code = explain(error)?.code === 'redis-gone' ? 'redis-gone' : 'internal'
-  const { says, hint } = words[language].errors[code]
+  const { says, hint } = strings[language].errors[code]
   const incident = code === 'internal' ? report(error, { path: c.req.path }) : ''
   return answer(code, [says, hint], { incident }, code === 'internal' ? 500 : 503)
 }

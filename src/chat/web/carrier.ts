@@ -2,7 +2,7 @@ import type { Message } from '../../core/message.ts'
 import type { ShownCard } from '../cards.ts'
 
 /** Shows cards in the web chat. The key of a card is the id of its message, so that showing it twice changes nothing. */
-export function webCarrier(channels: {
+export function webSender(channels: {
   write(
     channel: string,
     entry: { id: string; author: string; threadId?: string; onlyTo?: string; message: Message },

@@ -1,6 +1,6 @@
 import type { Context, Hono } from 'hono'
 import { z } from 'zod'
-import { type Language, spoken } from '../../core/language.ts'
+import { type Language, pickLanguage } from '../../core/language.ts'
 import type { ListedMessage } from '../../core/message.ts'
 import { ApiFault, localesOf } from './api-fault.ts'
 import type { CourseState, Gradebook, Invitation, Member, Roster } from './page/wire.ts'
@@ -36,7 +36,7 @@ const changeKinds = { off: 'cut-power', on: 'restore-power', cut: 'cut-network',
 const clockChange = z.object({ speed: z.number().min(1).max(50) })
 
 const readIdentity = (c: Context<Signed>): string => readQuery(c, person).user
-const chooseLanguage = (c: Context): Language => spoken(...localesOf(c)) ?? 'en'
+const chooseLanguage = (c: Context): Language => pickLanguage(...localesOf(c)) ?? 'en'
 
 /** What the page shows of the course. A student's routes name no student: each one is about the person who asks. */
 export function classroomRoutes(app: Hono<Signed>, classroom: ClassroomPorts): void {

@@ -1,6 +1,6 @@
 import { getConnInfo } from '@hono/node-server/conninfo'
 import { type Context, Hono } from 'hono'
-import { type Bilingual, fill, type Language, spoken } from '../../core/language.ts'
+import { type Bilingual, interpolate, type Language, pickLanguage } from '../../core/language.ts'
 import { steadyNow } from '../../core/time.ts'
 import { escaped, plainPage } from '../http/plain-page.ts'
 import { localesOf } from './api-fault.ts'
@@ -12,7 +12,7 @@ export interface Applicant {
   language: Language
 }
 
-export type Admission = { identity: string } | { refused: keyof typeof en.refusals; limit?: number }
+export type Admission = { identity: string } | { refused: keyof typeof en.errors; limit?: number }
 
 export type Admit = (applicant: Applicant) => Promise<Admission>
 
@@ -24,7 +24,7 @@ const en = {
   join: 'Join',
   teach: 'Open the class as its teacher',
   otherLanguage: '<a href="?language=es" lang="es">Español</a>',
-  refusals: {
+  errors: {
     'wrong-pin':
       'This is neither the PIN of the class nor the personal PIN of a student with this name. Check the PIN, and write the name with which you joined. Your teacher has both.',
     'bad-name': 'Write a name of 1 to {limit} characters.',
@@ -46,7 +46,7 @@ const texts: Bilingual<typeof en> = {
     join: 'Entrar',
     teach: 'Abrir la clase como docente',
     otherLanguage: '<a href="?language=en" lang="en">English</a>',
-    refusals: {
+    errors: {
       'wrong-pin':
         'Este no es el PIN de la clase ni el PIN personal de un estudiante con este nombre. Revisa el PIN y escribe el nombre con el que entraste. Tu docente tiene ambos.',
       'bad-name': 'Escribe un nombre de 1 a {limit} caracteres.',
@@ -89,7 +89,7 @@ export function joinPages(admit: Admit, sessions: Sessions, publicUrl: string | 
 
     const admission = await admitFrom(getConnInfo(c).remote.address ?? '', applicant)
     if ('refused' in admission) {
-      const alert = `<p role="alert">${fill(texts[language].refusals[admission.refused], admission)}</p>`
+      const alert = `<p role="alert">${interpolate(texts[language].errors[admission.refused], admission)}</p>`
       return c.body(joinPage(language, applicant.name, alert), statusByRefusal[admission.refused], formHeaders)
     }
 
@@ -120,28 +120,28 @@ function limitWrongPins(admit: Admit): (address: string, applicant: Applicant) =
   }
 }
 
-const chooseLanguage = (c: Context): Language => spoken(c.req.query('language'), ...localesOf(c)) ?? 'en'
+const chooseLanguage = (c: Context): Language => pickLanguage(c.req.query('language'), ...localesOf(c)) ?? 'en'
 
 function joinPage(language: Language, name: string, alertHtml: string): string {
-  const say = texts[language]
+  const strings = texts[language]
   const body = `${alertHtml}
 <form method="post" action="join?language=${language}">
-<label for="name">${say.name}</label>
+<label for="name">${strings.name}</label>
 <input id="name" name="name" value="${escaped(name)}" autocomplete="name" required>
-<label for="pin">${say.pin}</label>
+<label for="pin">${strings.pin}</label>
 <input id="pin" name="pin" inputmode="numeric" autocomplete="off" aria-describedby="note" required>
-<p class="note" id="note">${say.note}</p>
-<button type="submit">${say.join}</button>
+<p class="note" id="note">${strings.note}</p>
+<button type="submit">${strings.join}</button>
 </form>
-<p>${say.otherLanguage}</p>`
-  return plainPage({ language, title: say.title, body })
+<p>${strings.otherLanguage}</p>`
+  return plainPage({ language, title: strings.title, body })
 }
 
 function teachPage(language: Language, key: string): string {
-  const say = texts[language]
+  const strings = texts[language]
   const body = `<form method="post" action="join?language=${language}">
 <input type="hidden" name="pin" value="${escaped(key)}">
-<button type="submit">${say.join}</button>
+<button type="submit">${strings.join}</button>
 </form>`
-  return plainPage({ language, title: say.teach, body })
+  return plainPage({ language, title: strings.teach, body })
 }

@@ -1,19 +1,19 @@
 import type { ListedMessage, ListedTime } from '../../core/message.ts'
-import { hasMoments, plainMoments, splitMoments } from '../../core/time.ts'
+import { hasTimestamps, splitTimestamps, timestampsAsText } from '../../core/time.ts'
 
 /** Writes out the times of a message with their zone. `times` has them as ISO 8601, for clients that show them in another zone. */
 export function withPlainTimes<T extends Pick<ListedMessage, 'message'>>(listed: T): T & Pick<ListedMessage, 'times'> {
   const json = JSON.stringify(listed.message)
-  if (!hasMoments(json)) return listed
+  if (!hasTimestamps(json)) return listed
   const times = new Map<string, ListedTime>()
   const read = (_: string, value: unknown) => {
     if (typeof value !== 'string') return value
-    for (const part of splitMoments(value)) {
+    for (const part of splitTimestamps(value)) {
       if (typeof part === 'string') continue
       const { text, seconds, style } = part
       times.set(text, { text, at: new Date(seconds * 1000).toISOString(), style })
     }
-    return plainMoments(value)
+    return timestampsAsText(value)
   }
   const message = JSON.parse(json, read)
   // Clients replace them in this order: `03:12 GMT-5` is also the end of `17 Dec, 03:12 GMT-5`.

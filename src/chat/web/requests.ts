@@ -1,7 +1,7 @@
 import type { Context } from 'hono'
 import { z } from 'zod'
 import { isActionId } from '../../core/message.ts'
-import { replaceMomentMarks } from '../../core/time.ts'
+import { replaceTimestampMarks } from '../../core/time.ts'
 import { ApiFault } from './api-fault.ts'
 import { type Signed, webIdentity, withoutWeb } from './session.ts'
 
@@ -42,7 +42,7 @@ export const requests = {
 export async function readBody<T>(c: Context<Signed>, schema: z.ZodType<T>): Promise<T> {
   if (!/^application\/json\s*(?:;|$)/i.test(c.req.header('content-type') ?? '')) throw new ApiFault('not-json')
 
-  const text = replaceMomentMarks(await c.req.text())
+  const text = replaceTimestampMarks(await c.req.text())
   let body: unknown
   try {
     body = JSON.parse(text)

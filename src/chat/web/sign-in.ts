@@ -1,6 +1,6 @@
 import { type Context, Hono } from 'hono'
 import { deleteCookie, getCookie, setCookie } from 'hono/cookie'
-import { acceptLanguage, fill, type Language, spoken } from '../../core/language.ts'
+import { acceptLanguage, interpolate, type Language, pickLanguage } from '../../core/language.ts'
 import { en } from '../../text/en.ts'
 import { es } from '../../text/es.ts'
 import { isPublicHost } from '../http/origin.ts'
@@ -95,27 +95,28 @@ export function setSessionCookie(
   })
 }
 
-const chooseLanguage = (c: Context): Language => spoken(...acceptLanguage(c.req.header('accept-language'))) ?? 'en'
+const chooseLanguage = (c: Context): Language =>
+  pickLanguage(...acceptLanguage(c.req.header('accept-language'))) ?? 'en'
 
 /** With `no-referrer` the POST of our own form would have `Origin: null`. */
 export const formHeaders = { ...plainPageHeaders, 'referrer-policy': 'same-origin' }
 
 function sendSignInPage(c: Context, link: string, identity: string): Response {
   const language = chooseLanguage(c)
-  const say = texts[language]
+  const strings = texts[language]
   const who = identity.replace(/^web:/, '')
-  const body = `<p>${escaped(fill(say.signInAsk, { who }))}</p>
+  const body = `<p>${escaped(interpolate(strings.signInAsk, { who }))}</p>
 <form method="post" action="sign-in">
 <input type="hidden" name="link" value="${escaped(link)}">
-<button type="submit">${escaped(fill(say.signInButton, { who }))}</button>
+<button type="submit">${escaped(interpolate(strings.signInButton, { who }))}</button>
 </form>`
-  return c.body(plainPage({ language, title: say.signIn, body }), 200, formHeaders)
+  return c.body(plainPage({ language, title: strings.signIn, body }), 200, formHeaders)
 }
 
 function sendLinkFailure(c: Context, why: LinkFailure): Response {
   const language = chooseLanguage(c)
-  const say = texts[language]
-  const hint = why === 'slow' ? say.slow : fill(say.linkGoneHint, { command: 'quorum web-login NAME' })
-  const page = plainPage({ language, title: say.linkGone, body: `<p>${escaped(hint)}</p>` })
+  const strings = texts[language]
+  const hint = why === 'slow' ? strings.slow : interpolate(strings.linkGoneHint, { command: 'quorum web-login NAME' })
+  const page = plainPage({ language, title: strings.linkGone, body: `<p>${escaped(hint)}</p>` })
   return why === 'slow' ? c.body(page, 429, { ...formHeaders, 'retry-after': '60' }) : c.body(page, 404, formHeaders)
 }

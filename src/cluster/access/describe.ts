@@ -1,4 +1,4 @@
-import { type Bilingual, fill, type Language } from '../../core/language.ts'
+import { type Bilingual, interpolate, type Language } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
 import type { Difference, EntryChange, HeldRole } from './granting.ts'
 
@@ -51,12 +51,12 @@ const texts = {
  * @param path roles from entries on this path are shown without it
  */
 export function describeRoles(roles: readonly HeldRole[], language: Language, path?: string): string {
-  const say = texts[language]
+  const strings = texts[language]
   const describe = ({ role, from, group }: HeldRole) => {
-    if (group !== undefined) return fill(say.throughGroup, { role, from, group })
-    return from === path ? role : fill(say.own, { role, from })
+    if (group !== undefined) return interpolate(strings.throughGroup, { role, from, group })
+    return from === path ? role : interpolate(strings.own, { role, from })
   }
-  return roles.map(describe).join(', ') || say.none
+  return roles.map(describe).join(', ') || strings.none
 }
 
 /** The fields of a plan that changes permissions: the roles before and after, and what that means. */
@@ -65,15 +65,15 @@ export function changeFields(
   { before, after, gains, loses }: Difference,
   language: Language,
 ): Field[] {
-  const say = texts[language]
+  const strings = texts[language]
   const fields: Field[] = [
-    { name: say.who, value: who },
-    { name: say.path, value: propagate && !remove ? fill(say.below, { path }) : path },
-    { name: say.roles, value: `${describeRoles(before, language)} → ${describeRoles(after, language)}` },
+    { name: strings.who, value: who },
+    { name: strings.path, value: propagate && !remove ? interpolate(strings.below, { path }) : path },
+    { name: strings.roles, value: `${describeRoles(before, language)} → ${describeRoles(after, language)}` },
   ]
 
-  if (gains.length > 0) fields.push({ name: say.gains, value: gains.join(', ') })
-  if (loses.length > 0) fields.push({ name: say.loses, value: loses.join(', ') })
+  if (gains.length > 0) fields.push({ name: strings.gains, value: gains.join(', ') })
+  if (loses.length > 0) fields.push({ name: strings.loses, value: loses.join(', ') })
   return fields
 }
 

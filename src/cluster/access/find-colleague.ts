@@ -1,5 +1,5 @@
 import { identity, name as personName } from '../../config/people-kinds.ts'
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import type { Target } from '../../core/message.ts'
 import { type Grant, type Identity, type Person, type Role, roles } from '../../core/roles.ts'
 import type { Services } from '../../core/services.ts'
@@ -29,12 +29,12 @@ const groupMention = /^(?:<@&|<!|@(?:everyone|here|channel)$|(?:slack|discord|we
 /**
  * Reads a mention, an identity such as `web:ana`, or a name. A name is a person of the team, else an account on the platform
  * where it was typed.
- * @throws Refused `is-a-group`, `unknown-person`, `ambiguous-person`
+ * @throws UserError `is-a-group`, `unknown-person`, `ambiguous-person`
  */
 export async function findColleague(typed: string, channel: Target, directory: Directory): Promise<Colleague> {
   const { access } = directory
   const given = typed.slice(0, 80)
-  if (groupMention.test(typed)) throw new Refused('is-a-group', { given })
+  if (groupMention.test(typed)) throw new UserError('is-a-group', { given })
 
   const mentioned = readAccount(typed)
   if (mentioned) return { ...mentioned, person: access.person(mentioned.account) }
@@ -52,10 +52,10 @@ export async function findColleague(typed: string, channel: Target, directory: D
   if (teamMatch && !isMention) return teamMatch
 
   const [account, ...others] = await findAccountsNamed(name, platform, directory)
-  if (others.length > 0) throw new Refused('ambiguous-person', { given, accounts: [account, ...others].join(', ') })
+  if (others.length > 0) throw new UserError('ambiguous-person', { given, accounts: [account, ...others].join(', ') })
   if (account) return { account, person: access.person(account), label: name }
   if (teamMatch) return teamMatch
-  throw new Refused('unknown-person', { given })
+  throw new UserError('unknown-person', { given })
 }
 
 function readAccount(typed: string): Omit<Colleague, 'person'> | undefined {

@@ -1,5 +1,5 @@
 import { closestMatches } from '../../core/closest-matches.ts'
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import type { ProxmoxAccessPort } from '../../core/ports.ts'
 import type { AccessRole, AclEntry, Proxmox, ProxmoxUser } from '../../proxmox/port.ts'
 
@@ -7,11 +7,11 @@ export type AccessClient = NonNullable<ReturnType<ProxmoxAccessPort['get']>>
 
 /**
  * The client with the token for access management.
- * @throws Refused `no-access-token`
+ * @throws UserError `no-access-token`
  */
 export function accessClient(access: ProxmoxAccessPort, cluster: string): AccessClient {
   const client = access.get(cluster)
-  if (!client) throw new Refused('no-access-token', { cluster })
+  if (!client) throw new UserError('no-access-token', { cluster })
   return client
 }
 
@@ -43,7 +43,7 @@ export async function readAccess(proxmox: Proxmox, signal: AbortSignal): Promise
 
 /**
  * The user (`ana@pve`), token (`ana@pve!x`) or group (`helpdesk`) with this name.
- * @throws Refused `access-who`
+ * @throws UserError `access-who`
  */
 export function findSubject(given: string, { users, groups }: Pick<AccessFacts, 'users' | 'groups'>): Subject {
   const who = given.trim()
@@ -58,7 +58,7 @@ export function findSubject(given: string, { users, groups }: Pick<AccessFacts, 
   const allNames = [...known.user, ...known.group, ...known.token]
   const similarNames = closestMatches(who, allNames)
   const suggestions = similarNames.length > 0 ? similarNames : allNames
-  throw new Refused('access-who', { given: who, near: suggestions.slice(0, 8).join(', ') })
+  throw new UserError('access-who', { given: who, near: suggestions.slice(0, 8).join(', ') })
 }
 
 function inferSubjectType(name: string): Subject['type'] {
@@ -79,20 +79,20 @@ const validPaths = [
 
 /**
  * The path of Proxmox's access control that was typed; `vm:100` and `pool/web` are accepted too.
- * @throws Refused `access-path`
+ * @throws UserError `access-path`
  */
 export function accessPath(given: string): string {
   const guest = /^(?:vm|ct):(\d+)$/i.exec(given.trim())?.[1]
   const path = guest === undefined ? `/${given.trim()}`.replace(/\/+/g, '/').replace(/(?<=.)\/$/, '') : `/vms/${guest}`
   if (validPaths.some((pattern) => pattern.test(path))) return path
-  throw new Refused('access-path', { given })
+  throw new UserError('access-path', { given })
 }
 
-/** @throws Refused `access-role` */
+/** @throws UserError `access-role` */
 export function findRole(given: string, roles: readonly AccessRole[]): AccessRole {
   const role = roles.find(({ name }) => name.toLowerCase() === given.trim().toLowerCase())
   if (role) return role
-  throw new Refused('access-role', { given, roles: roles.map(({ name }) => name).join(', ') })
+  throw new UserError('access-role', { given, roles: roles.map(({ name }) => name).join(', ') })
 }
 
 /** A role that somebody has on a path. */
@@ -210,7 +210,7 @@ export function difference(facts: AccessFacts, change: EntryChange): Difference 
 /**
  * Two changes must be confirmed by an argument: of Quorum's own permissions (`ours:yes`), and full control of the cluster
  * for somebody (`everything:yes`).
- * @throws Refused `access-ours`, `access-everything`
+ * @throws UserError `access-ours`, `access-everything`
  */
 export function refuseUnconfirmed(
   facts: AccessFacts,
@@ -219,17 +219,17 @@ export function refuseUnconfirmed(
 ): void {
   const { who, path, roles, remove } = change
   if (isOurs(change, confirmed.own, facts.groups) && !confirmed.ours) {
-    throw new Refused('access-ours', { who, own: confirmed.own.join(', '), line: confirmed.line })
+    throw new UserError('access-ours', { who, own: confirmed.own.join(', '), line: confirmed.line })
   }
   const fullControl = facts.roles.find((role) => roles.includes(role.name) && givesRights(role))
   if (!remove && path === '/' && fullControl && !confirmed.everything) {
-    throw new Refused('access-everything', { who, path, role: fullControl.name, line: confirmed.line })
+    throw new UserError('access-everything', { who, path, role: fullControl.name, line: confirmed.line })
   }
 }
 
 /**
  * Refuses a path whose guest, node or storage does not exist; Proxmox itself accepts any name.
- * @throws Refused `access-absent`
+ * @throws UserError `access-absent`
  */
 export function refuseAbsent(
   path: string,
@@ -242,5 +242,5 @@ export function refuseAbsent(
     nodes: there.nodes.map((node) => node.name),
     storage: there.storages,
   }[kind ?? '']
-  if (known && !known.includes(name)) throw new Refused('access-absent', { what: path })
+  if (known && !known.includes(name)) throw new UserError('access-absent', { what: path })
 }

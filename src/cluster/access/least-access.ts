@@ -1,10 +1,10 @@
 /** Finds the privileges that an activity needs, and the smallest Proxmox role that has them. */
 
-import { Refused } from '../../core/errors.ts'
-import { type Need, privilegesByPath } from '../../core/needs.ts'
+import { UserError } from '../../core/errors.ts'
+import { type Permission, privilegesByPath } from '../../core/needs.ts'
 import type { AccessRole } from '../../proxmox/port.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
-import { needsOf } from '../../syntax/command-needs.ts'
+import { permissionsOf } from '../../syntax/command-needs.ts'
 
 const configParts = ['CDROM', 'CPU', 'Cloudinit', 'Disk', 'HWType', 'Memory', 'Network', 'Options']
 
@@ -29,7 +29,7 @@ export interface WantedAccess {
 
 /**
  * The privileges that `may:` stands for: an activity from the list above, a command of Quorum (`vm start`), or a group (`vm`).
- * @throws Refused `access-wish`, `access-wish-elsewhere`
+ * @throws UserError `access-wish`, `access-wish-elsewhere`
  */
 export function findWantedAccess(given: string, path: string, catalogue: Catalogue, major: number): WantedAccess {
   const word = given.trim().toLowerCase()
@@ -39,22 +39,24 @@ export function findWantedAccess(given: string, path: string, catalogue: Catalog
   const group = catalogue.groupNamed(word)?.name
   const command = catalogue.get(word)
   const entries = command ? [command] : catalogue.entries.filter((entry) => entry.group === group)
-  if (entries.length === 0) throw new Refused('access-wish', { given, wishes: Object.keys(activities).join(', ') })
+  if (entries.length === 0) throw new UserError('access-wish', { given, wishes: Object.keys(activities).join(', ') })
 
-  const needs = entries.flatMap((entry): readonly Need[] => {
-    const { read, act } = needsOf(entry, catalogue)
+  const permissions = entries.flatMap((entry): readonly Permission[] => {
+    const { read, act } = permissionsOf(entry, catalogue)
     return [...read, ...act]
   })
-  const allNeeds = privilegesByPath(needs, major)
-  const needsOnPath = allNeeds.filter((need) => reaches(path, need.path))
+  const allPermissions = privilegesByPath(permissions, major)
+  const needsOnPath = allPermissions.filter((permission) => reaches(path, permission.path))
   if (needsOnPath.length === 0) {
-    const wanted = allNeeds.map((need) => `${need.privileges.join(', ')} (${need.path})`).join('; ')
-    throw new Refused('access-wish-elsewhere', { given, path, wanted: wanted || '-' })
+    const wanted = allPermissions
+      .map((permission) => `${permission.privileges.join(', ')} (${permission.path})`)
+      .join('; ')
+    throw new UserError('access-wish-elsewhere', { given, path, wanted: wanted || '-' })
   }
 
   return {
     privileges: [...new Set(needsOnPath.flatMap(({ privileges }) => privileges))].sort(),
-    elsewhere: allNeeds.filter((need) => !reaches(path, need.path)),
+    elsewhere: allPermissions.filter((permission) => !reaches(path, permission.path)),
   }
 }
 

@@ -2,7 +2,7 @@
 
 import { privilegesByPath } from '../../core/needs.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
-import { everyPrivilege, needsOf } from '../../syntax/command-needs.ts'
+import { listAllPrivileges, permissionsOf } from '../../syntax/command-needs.ts'
 import { addLogRoleLine, logRole } from './log-access.ts'
 
 /** The newest major version of Proxmox VE. */
@@ -12,19 +12,19 @@ const roleLine = (privileges: readonly string[]): string => `pveum role add Quor
 
 /** The first line of the script for older versions, which refuse a role with a privilege that they do not know. */
 export function olderRoleLines(catalogue: Catalogue): Record<string, string> {
-  const ofVersion8 = everyPrivilege(catalogue, 'act', 8)
+  const ofVersion8 = listAllPrivileges(catalogue, 'act', 8)
   return {
     'Proxmox VE 8.2, 8.3, 8.4': roleLine(ofVersion8),
     // Sys.AccessNetwork came with an update of 8.1 (libpve-access-control 8.1.2).
     'Proxmox VE 8.0, 8.1': roleLine(ofVersion8.filter((privilege) => privilege !== 'Sys.AccessNetwork')),
-    'Proxmox VE 7': roleLine(everyPrivilege(catalogue, 'act', 7)),
+    'Proxmox VE 7': roleLine(listAllPrivileges(catalogue, 'act', 7)),
   }
 }
 
 /** The `pveum` commands that create the user, the roles and the two tokens, with only the privileges that commands need. */
 export function privilegeScript(catalogue: Catalogue, major = newestMajor): string[] {
   return [
-    roleLine(everyPrivilege(catalogue, 'act', major)),
+    roleLine(listAllPrivileges(catalogue, 'act', major)),
     addLogRoleLine,
     'pveum user add quorum@pve --comment "Quorum"',
     `pveum acl modify / --users 'quorum@pve' --roles Quorum,PVEAuditor,${logRole}`,
@@ -37,7 +37,7 @@ export function privilegeScript(catalogue: Catalogue, major = newestMajor): stri
 /** The same for the account that manages access. It is separate, since it can give itself every permission. */
 export function accessScript(catalogue: Catalogue, major = newestMajor): string[] {
   return [
-    `pveum role add QuorumAccess --privs "${everyPrivilege(catalogue, 'access', major).join(',')}"`,
+    `pveum role add QuorumAccess --privs "${listAllPrivileges(catalogue, 'access', major).join(',')}"`,
     'pveum user add quorum-access@pve --comment "Quorum, access alone"',
     "pveum acl modify / --users 'quorum-access@pve' --roles QuorumAccess",
     'pveum user token add quorum-access@pve access --privsep 0',
@@ -54,7 +54,7 @@ clusters:
       act: { id: quorum@pve!act, secret: \${PVE_ACT_SECRET} }
 \`\`\``
 
-const words = {
+const strings = {
   en: {
     title: '# Least privilege',
     intro:
@@ -100,22 +100,22 @@ export function leastPrivilege(catalogue: Catalogue): string {
   const calls = listRootCalls(catalogue)
 
   const parts = (['en', 'es'] as const).flatMap((language) => {
-    const say = words[language]
-    const root = calls.length === 0 ? [] : [`${say.root}\n\n${calls.map((line) => `- ${line}`).join('\n')}`]
+    const texts = strings[language]
+    const root = calls.length === 0 ? [] : [`${texts.root}\n\n${calls.map((line) => `- ${line}`).join('\n')}`]
     return [
-      say.title,
-      say.intro,
+      texts.title,
+      texts.intro,
       script(newestMajor),
-      say.older,
+      texts.older,
       ...olderRoles,
-      say.after,
+      texts.after,
       configExample,
-      say.check,
-      say.narrow,
-      say.access,
+      texts.check,
+      texts.narrow,
+      texts.access,
       ['```sh', ...accessScript(catalogue), '```'].join('\n'),
-      say.why,
-      formatTable(say.columns, listPrivilegeRows(catalogue)),
+      texts.why,
+      formatTable(texts.columns, listPrivilegeRows(catalogue)),
       ...root,
     ]
   })
@@ -128,7 +128,7 @@ const listCommands = (catalogue: Catalogue) => catalogue.entries.filter(({ path,
 function listPrivilegeRows(catalogue: Catalogue): string[][] {
   const commandsByPrivilege = new Map<string, string[]>()
   for (const entry of listCommands(catalogue)) {
-    for (const { path, privileges } of privilegesByPath(needsOf(entry, catalogue).act, newestMajor)) {
+    for (const { path, privileges } of privilegesByPath(permissionsOf(entry, catalogue).act, newestMajor)) {
       for (const privilege of privileges) {
         const key = `${privilege} ${path}`
         commandsByPrivilege.set(key, [...(commandsByPrivilege.get(key) ?? []), entry.path])
@@ -146,8 +146,8 @@ function listPrivilegeRows(catalogue: Catalogue): string[][] {
 
 const listRootCalls = (catalogue: Catalogue): string[] =>
   listCommands(catalogue).flatMap((entry) =>
-    needsOf(entry, catalogue).act.flatMap((need) =>
-      'rootOnly' in need ? [`\`${need.rootOnly}\`: ${entry.path}`] : [],
+    permissionsOf(entry, catalogue).act.flatMap((permission) =>
+      'rootOnly' in permission ? [`\`${permission.rootOnly}\`: ${entry.path}`] : [],
     ),
   )
 

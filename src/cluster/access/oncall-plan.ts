@@ -12,7 +12,7 @@ export interface OncallPlan {
   tz: string
   rotation?: Turns | undefined
   quiet?: { fromMinute: number; toMinute: number } | undefined
-  policy: Record<Severity, readonly { afterMs: number; notify: readonly Means[] }[]>
+  policy: Record<Severity, readonly { afterMs: number; notify: readonly NotifyMethod[] }[]>
 }
 
-export type Means = 'channel' | 'person' | 'pager' | 'next'
+export type NotifyMethod = 'channel' | 'person' | 'pager' | 'next'

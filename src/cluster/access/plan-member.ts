@@ -1,5 +1,5 @@
-import { Refused } from '../../core/errors.ts'
-import { type Grant, holds, type Identity, isUnlimited, type Person, type Role } from '../../core/roles.ts'
+import { UserError } from '../../core/errors.ts'
+import { type Grant, type Identity, isRoleAtLeast, isUnlimited, type Person, type Role } from '../../core/roles.ts'
 import type { Services } from '../../core/services.ts'
 import { type Colleague, grantsOfAccounts, highestRole, isPersonName, suggestName } from './find-colleague.ts'
 import { isSameName, type Member } from './team-record.ts'
@@ -29,7 +29,7 @@ interface Request {
 /**
  * Works out what `team add` stores. Nobody can approve their own promotion: only an admin without limits approves, and a
  * person with such an account is given no role here.
- * @throws Refused `bad-name`, `has-name`, `name-taken`, `granted-in-file`, `last-admin`
+ * @throws UserError `bad-name`, `has-name`, `name-taken`, `granted-in-file`, `last-admin`
  */
 export async function planMember(request: Request, services: Services): Promise<MemberPlan> {
   const { team } = services
@@ -46,19 +46,19 @@ export async function planMember(request: Request, services: Services): Promise<
 
   let chatRole = grants.length === 0 ? 'viewer' : chatRoleBefore
   if (request.role) {
-    if (fileRole && !holds(request.role, fileRole)) throw grantedInFile(name, fileGrants)
+    if (fileRole && !isRoleAtLeast(request.role, fileRole)) throw grantedInFile(name, fileGrants)
     const isGivenByFile = fileRole === 'admin' || namesPerson(fileGrants, request.role, [name, ...accounts])
     chatRole = isGivenByFile ? undefined : request.role
   }
   const losesAdmin = chatRoleBefore === 'admin' && chatRole !== 'admin'
-  if (person && losesAdmin && !team.hasAdminBesides(person)) throw new Refused('last-admin', { name })
+  if (person && losesAdmin && !team.hasAdminBesides(person)) throw new UserError('last-admin', { name })
 
   let kind: MemberPlan['kind'] = chatRole === chatRoleBefore ? 'unchanged' : 'role'
   if (!colleague.person && person) kind = 'second-account'
   else if (!colleague.person && kind === 'unchanged' && request.name !== undefined) kind = 'name'
 
   // A second account shares the person's role, and a name decides whether two accounts count as two approvers.
-  const needsApproval = kind !== 'role' || holds(chatRole, 'operator')
+  const needsApproval = kind !== 'role' || isRoleAtLeast(chatRole, 'operator')
   const configuredAccounts = team.configuredAccountsOf(person)
   const member: Member = {
     name,
@@ -68,7 +68,7 @@ export async function planMember(request: Request, services: Services): Promise<
     isApproved: needsApproval,
     by,
   }
-  const roleAfter = fileRole && !holds(chatRole, fileRole) ? fileRole : chatRole
+  const roleAfter = fileRole && !isRoleAtLeast(chatRole, fileRole) ? fileRole : chatRole
   return { member, before, accounts, roleBefore, roleAfter, kind, needsApproval }
 }
 
@@ -80,17 +80,17 @@ async function choosePerson(
   const { account, person } = colleague
   if (person) {
     const isRenamed = typedName !== undefined && !isSameName(typedName, person.name)
-    if (isRenamed) throw new Refused('has-name', { account, name: person.name })
+    if (isRenamed) throw new UserError('has-name', { account, name: person.name })
     return { name: person.name, person }
   }
 
-  if (typedName !== undefined && !isPersonName(typedName)) throw new Refused('bad-name', { arg: 'name' })
+  if (typedName !== undefined && !isPersonName(typedName)) throw new UserError('bad-name', { arg: 'name' })
   const name = typedName ?? (await suggestName(colleague, services))
   const namesake = services.access.people.find((other) => isSameName(other.name, name))
   if (namesake && typedName === undefined) {
     const line = ['team add', account, role].filter(Boolean).join(' ')
     const quoted = namesake.name.includes(' ') ? `"${namesake.name}"` : namesake.name
-    throw new Refused('name-taken', { account, name: namesake.name, add: line, quoted })
+    throw new UserError('name-taken', { account, name: namesake.name, add: line, quoted })
   }
   return { name: namesake?.name ?? name, person: namesake }
 }

@@ -1,4 +1,4 @@
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
 
 /** What a sync would change, read from the log of its dry run. */
@@ -53,13 +53,13 @@ type Realm = Awaited<ReturnType<Proxmox['accessRealms']>>[number]
 
 /**
  * A realm of type ad or ldap; only these can be synchronized.
- * @throws Refused `unknown-realm`, `realm-kind`
+ * @throws UserError `unknown-realm`, `realm-kind`
  */
 export function findDirectory(given: string, realms: readonly Realm[]): Realm {
   const found = realms.find(({ realm }) => realm === given.trim())
-  if (!found) throw new Refused('unknown-realm', { given, realms: realms.map(({ realm }) => realm).join(', ') })
+  if (!found) throw new UserError('unknown-realm', { given, realms: realms.map(({ realm }) => realm).join(', ') })
   if (found.type !== 'ad' && found.type !== 'ldap') {
-    throw new Refused('realm-kind', { realm: found.realm, type: found.type })
+    throw new UserError('realm-kind', { realm: found.realm, type: found.type })
   }
   return found
 }

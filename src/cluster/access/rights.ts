@@ -16,13 +16,13 @@ export interface TokenRights {
 }
 
 /** A token whose permissions could not be read, because Proxmox refused it or did not answer. */
-export interface TokenTrouble {
+export interface TokenFailure {
   token: string
   trouble: 'unauthorized' | 'unreachable'
   raw: string
 }
 
-export type TokenLook = TokenRights | TokenTrouble
+export type TokenInspection = TokenRights | TokenFailure
 
 export const tokenIdOf = ({ identity: { user, tokenid } }: Pick<Proxmox, 'identity'>): string =>
   tokenid === undefined ? user : `${user}!${tokenid}`
@@ -32,7 +32,7 @@ export async function readTokenRights(
   proxmox: Proxmox,
   getErrorCode: (error: unknown) => string | undefined,
   signal?: AbortSignal,
-): Promise<TokenLook> {
+): Promise<TokenInspection> {
   const token = tokenIdOf(proxmox)
   const options = signal ? { signal } : {}
 
@@ -62,10 +62,10 @@ const alwaysReportedPaths = new Set(['/', '/access', '/access/groups', '/nodes',
 
 type Permissions = TokenRights['permissions']
 
-export type Held = 'everywhere' | 'nowhere' | { only: string[] }
+export type PrivilegeCoverage = 'everywhere' | 'nowhere' | { only: string[] }
 
 /** Tells whether a token has a privilege on all objects of a path such as `/vms/{vmid}`, on only some, or on none. */
-export function held(permissions: Permissions, path: string, privilege: string): Held {
+export function held(permissions: Permissions, path: string, privilege: string): PrivilegeCoverage {
   const collection = collectionOf(path)
   const hasPlaceholder = collection !== path
   if (!hasPlaceholder) return hasPrivilegeOn(permissions, path, privilege) ? 'everywhere' : 'nowhere'

@@ -1,6 +1,6 @@
-import type { CommandWords, PlanContext } from '../../core/command.ts'
-import { someNode } from '../../core/evidence/node-liveness.ts'
-import { type Bilingual, fill } from '../../core/language.ts'
+import type { CommandStrings, PlanContext } from '../../core/command.ts'
+import { pickClockNode } from '../../core/evidence/node-liveness.ts'
+import { type Bilingual, interpolate } from '../../core/language.ts'
 import { shellOptions } from '../../core/shell.ts'
 import { findDirectory, syncParams } from './realms.ts'
 
@@ -35,14 +35,17 @@ export const syncText = {
   },
 } satisfies Bilingual<typeof en>
 
-type Context = PlanContext<{ realm: string; remove: boolean; enable: boolean }, CommandWords>
+type Context = PlanContext<{ realm: string; remove: boolean; enable: boolean }, CommandStrings>
 
 /**
  * The plan of a realm sync. `dry`: it is only tested, and nothing is changed.
- * @throws Refused as `findDirectory`
+ * @throws UserError as `findDirectory`
  */
-export async function planSync({ args, proxmox, asker, signal }: Omit<Context, 'say'>, { dry }: { dry: boolean }) {
-  const say = syncText[asker.language]
+export async function planSync(
+  { args, proxmox, caller, signal }: Omit<Context, 'translate'>,
+  { dry }: { dry: boolean },
+) {
+  const texts = syncText[caller.language]
   const [realms, { nodes }, version] = await Promise.all([
     proxmox.accessRealms({ signal }),
     proxmox.resources({ signal }),
@@ -52,14 +55,14 @@ export async function planSync({ args, proxmox, asker, signal }: Omit<Context, '
   const options = shellOptions(syncParams({ ...args, dry }, version))
   return {
     realm,
-    node: someNode({ nodes }),
-    shows: [
-      { name: say.realm, value: realm },
-      { name: say.gone, value: args.remove ? say.removed : say.kept },
+    node: pickClockNode({ nodes }),
+    fields: [
+      { name: texts.realm, value: realm },
+      { name: texts.gone, value: args.remove ? texts.removed : texts.kept },
     ],
     explain: {
       shell: [`pveum realm sync ${realm} ${options}`],
-      clicks: [fill(say.click, { realm, button: dry ? 'Preview' : 'Sync' })],
+      clicks: [interpolate(texts.click, { realm, button: dry ? 'Preview' : 'Sync' })],
     },
   }
 }

@@ -1,4 +1,4 @@
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import type { Bilingual } from '../../core/language.ts'
 import type { Grant } from '../../core/roles.ts'
 import { highestRole } from './find-colleague.ts'
@@ -19,7 +19,7 @@ const personEn = {
 }
 
 /** For the commands that call `findColleague`. */
-export const personRefusals: Bilingual<typeof personEn> = {
+export const personErrors: Bilingual<typeof personEn> = {
   en: personEn,
   es: {
     'is-a-group': {
@@ -51,10 +51,10 @@ const memberEn = {
 }
 
 /** For `team add` and `team remove`. */
-export const memberRefusals: Bilingual<typeof memberEn> = {
+export const memberErrors: Bilingual<typeof memberEn> = {
   en: memberEn,
   es: {
-    ...personRefusals.es,
+    ...personErrors.es,
     'granted-in-file': {
       says: '{name} tiene el rol {role} por quorum.yaml, y el chat no puede quitarlo ni bajarlo.',
       hint: 'Cambia la entrada con {who} en `roles:` de quorum.yaml y reinicia Quorum.',
@@ -68,8 +68,8 @@ export const memberRefusals: Bilingual<typeof memberEn> = {
 }
 
 /** The refusal that names the entry of quorum.yaml with the highest of these roles. */
-export function grantedInFile(name: string, fileGrants: readonly Grant[]): Refused {
+export function grantedInFile(name: string, fileGrants: readonly Grant[]): UserError {
   const role = highestRole(fileGrants)!
   const who = fileGrants.filter((grant) => grant.role === role).flatMap((grant) => grant.who)
-  return new Refused('granted-in-file', { name, role, who: who.join(', ') })
+  return new UserError('granted-in-file', { name, role, who: who.join(', ') })
 }

@@ -1,5 +1,5 @@
 import { canonical } from '../../core/canonical.ts'
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import { type ChatTeam, type Grant, type Identity, isUnlimited, type Person } from '../../core/roles.ts'
 import type { OncallPlan, Turns } from './oncall-plan.ts'
 import {
@@ -103,7 +103,7 @@ export class Team implements ChatTeam {
 
   /**
    * Stores `member` in place of `before`.
-   * @throws Refused `team-changed` if the plan that led here no longer holds
+   * @throws UserError `team-changed` if the plan that led here no longer holds
    */
   async saveMember(member: Member, before: readonly Member[]): Promise<void> {
     await this.#update((record) => {
@@ -111,14 +111,14 @@ export class Team implements ChatTeam {
       const isTaken = others.some(
         ({ name, accounts }) => isSameName(name, member.name) || accounts.some((id) => member.accounts.includes(id)),
       )
-      if (isTaken) throw new Refused('team-changed')
+      if (isTaken) throw new UserError('team-changed')
       return { ...record, members: [...others, member] }
     })
   }
 
   /**
    * Forgets what the chat has stored about a person. Somebody whom quorum.yaml does not list also leaves the rotation.
-   * @throws Refused `team-changed` if the plan that led here no longer holds
+   * @throws UserError `team-changed` if the plan that led here no longer holds
    */
   async removePerson(person: Person, before: readonly Member[]): Promise<void> {
     const staysInRotation = this.configuredAccountsOf(person).length > 0
@@ -145,7 +145,7 @@ export class Team implements ChatTeam {
   #membersWithout(before: readonly Member[], name: string, record: TeamRecord): Member[] {
     const roster = buildRoster(this.#configured.people, record.members)
     const current = membersNamed(name, roster)
-    if (canonical(current) !== canonical(before)) throw new Refused('team-changed')
+    if (canonical(current) !== canonical(before)) throw new UserError('team-changed')
     return [...roster.names.keys()].filter((member) => !current.includes(member))
   }
 
@@ -154,7 +154,7 @@ export class Team implements ChatTeam {
     const stored = await this.#store.update((current) => {
       const next = change(current ?? emptyRecord)
       const { grants } = buildRoster(this.#configured.people, next.members)
-      if (!this.#hasAdmin(grants)) throw new Refused('team-changed')
+      if (!this.#hasAdmin(grants)) throw new UserError('team-changed')
       return next
     })
     this.use(stored)

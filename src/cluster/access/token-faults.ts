@@ -4,7 +4,7 @@
  * Proxmox gives the same 401 for a token that has expired or was deleted, and for one whose user is disabled or has expired. So
  * the repair has a line for each.
  */
-import { type Bilingual, fill, type Language } from '../../core/language.ts'
+import { type Bilingual, interpolate, type Language } from '../../core/language.ts'
 import { shellLine } from '../../core/shell.ts'
 import type { ProxmoxUser } from '../../proxmox/port.ts'
 
@@ -57,17 +57,17 @@ export const tokenTexts: Bilingual<typeof en> = {
 
 /** What is wrong, what that stops, and the lines that repair it. */
 export function describeTokenFault({ kind, token, lacks }: TokenFault, language: Language): string {
-  const say = tokenTexts[language]
+  const texts = tokenTexts[language]
   if (!lacks)
-    return `${fill(say.refused, { token })} ${say.refusedStops[kind]}\n${describeTokenRepair(token, language)}`
+    return `${interpolate(texts.refused, { token })} ${texts.refusedStops[kind]}\n${describeTokenRepair(token, language)}`
 
-  const problem = fill(say.lacks, { token, privileges: lacks.privileges.join(', ') })
+  const problem = interpolate(texts.lacks, { token, privileges: lacks.privileges.join(', ') })
   const lines = lacks.grantLines.map((line) => `\`${line}\``).join('\n')
-  return `${problem} ${say.lacksStops[kind]}\n${fill(say.grant, { lines })}`
+  return `${problem} ${texts.lacksStops[kind]}\n${interpolate(texts.grant, { lines })}`
 }
 
 export function describeTokenRepair(token: string, language: Language): string {
-  return fill(tokenTexts[language].repair, { extend: extendTokenLine(token), enable: enableUserLine(token) })
+  return interpolate(tokenTexts[language].repair, { extend: extendTokenLine(token), enable: enableUserLine(token) })
 }
 
 export function extendTokenLine(token: string): string {

@@ -1,6 +1,6 @@
 import type { Identity } from '../../core/roles.ts'
 import type { Redis } from '../../engine/store/redis.ts'
-import type { Seal } from '../../engine/store/seal.ts'
+import type { RecordCrypto } from '../../engine/store/seal.ts'
 
 export interface Session {
   identity: Identity
@@ -38,8 +38,9 @@ export class WebSignIn {
 
   #linkKey = (id: string) => `${this.#options.prefix}:web-link:${id}`
   #triesKey = (id: string) => `${this.#options.prefix}:web-link-tries:${id}`
-  #sessionKey = (id: string) => `${this.#options.prefix}:web-session:${this.#options.seal.name(['web-session', id])}`
-  #hashSecret = (id: string, secret: string) => this.#options.seal.name(['web-link', id, secret])
+  #sessionKey = (id: string) =>
+    `${this.#options.prefix}:web-session:${this.#options.recordCrypto.name(['web-session', id])}`
+  #hashSecret = (id: string, secret: string) => this.#options.recordCrypto.name(['web-link', id, secret])
 
   /** The token of a new link, valid once and for ten minutes. */
   async issue(identity: Identity): Promise<string> {
@@ -48,7 +49,7 @@ export class WebSignIn {
     const link: Link = { identity, hash: this.#hashSecret(id, secret), until: this.#options.now() + linkLifetimeMs }
     await this.#options.redis.set(
       this.#linkKey(id),
-      this.#options.seal.wrap('web-link', id, link),
+      this.#options.recordCrypto.wrap('web-link', id, link),
       'PX',
       linkLifetimeMs,
     )
@@ -60,7 +61,11 @@ export class WebSignIn {
     const [id = '', secret = ''] = token.split('.')
     if (!/^[\da-f]{16}\.[\da-f]{64}$/.test(token)) return this.#countInvalidLink()
 
-    const link = this.#options.seal.unwrap<Link>('web-link', id, await this.#options.redis.get(this.#linkKey(id)))
+    const link = this.#options.recordCrypto.unwrap<Link>(
+      'web-link',
+      id,
+      await this.#options.redis.get(this.#linkKey(id)),
+    )
     if (!link || link.until <= this.#options.now() || (await this.#options.history?.has(id)))
       return this.#countInvalidLink()
     if (link.hash === this.#hashSecret(id, secret)) return { identity: link.identity }
@@ -104,7 +109,7 @@ export class WebSignIn {
     }
     await this.#options.redis.set(this.#sessionKey(ticket.id), '1', 'PX', sessionLifetimeMs)
 
-    const [mac, body] = splitAtFirstDot(this.#options.seal.wrap('web-session', '', ticket))
+    const [mac, body] = splitAtFirstDot(this.#options.recordCrypto.wrap('web-session', '', ticket))
     return { identity, until: ticket.until, cookie: `${mac}.${Buffer.from(body).toString('base64url')}` }
   }
 
@@ -131,7 +136,7 @@ export class WebSignIn {
     const body = Buffer.from(encoded, 'base64url')
     if (body.toString('base64url') !== encoded) return undefined
 
-    const ticket = this.#options.seal.unwrap<Ticket>('web-session', '', `${mac}.${body}`)
+    const ticket = this.#options.recordCrypto.unwrap<Ticket>('web-session', '', `${mac}.${body}`)
     return ticket && ticket.until > this.#options.now() ? ticket : undefined
   }
 }
@@ -139,7 +144,7 @@ export class WebSignIn {
 interface Options {
   redis: Redis
   prefix: string
-  seal: Seal
+  recordCrypto: RecordCrypto
   /** Links that were used and sessions that were ended, in case somebody puts them back into Redis. */
   history?: {
     has(id: string): Promise<boolean>

@@ -1,14 +1,14 @@
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import { findGuest, seenNow } from '../../core/guests/find.ts'
 import type { Locale } from '../../core/language.ts'
 import { redact } from '../../core/redact.ts'
-import { moment } from '../../core/time.ts'
+import { timestampMarkup } from '../../core/time.ts'
 import { formatSize } from '../../core/values/args.ts'
 import type { GuestConfig, GuestRef, Resources, StorageOnNode } from '../../proxmox/port.ts'
 import type { StorageConfig } from '../../proxmox/replies/storage.ts'
 import { configOfFile } from '../guests/config/file.ts'
 import { findStorage, storagesFor } from '../guests/create/choose-storage.ts'
-import type { WithWords } from '../guests/guest-command.ts'
+import type { WithStrings } from '../guests/guest-command.ts'
 import { readVolumes, storageLabel } from '../storage/volumes.ts'
 
 /** An archive of vzdump, or a snapshot on a Proxmox Backup Server. */
@@ -35,7 +35,7 @@ export interface BackupList {
 }
 
 /** What a worker's token needs to see backups and to make them. */
-export const backupNeeds = [
+export const backupPermissions = [
   { path: '/vms/{vmid}', privileges: ['VM.Backup'] },
   { path: '/storage/{storage}', privileges: ['Datastore.AllocateSpace'] },
 ]
@@ -45,7 +45,7 @@ const unfinishedBytes = 1
 
 /** The finished backups of a cluster, with one request for each storage that holds backups. */
 export async function readBackups(
-  { proxmox, services, cluster, signal }: Pick<WithWords<never>, 'proxmox' | 'services' | 'cluster' | 'signal'>,
+  { proxmox, services, cluster, signal }: Pick<WithStrings<never>, 'proxmox' | 'services' | 'cluster' | 'signal'>,
   { storages, nodes }: Resources,
 ): Promise<BackupList> {
   const backupStorages = seenNow(storages, nodes).filter(({ content }) => content.includes('backup'))
@@ -69,7 +69,7 @@ export async function readBackups(
   return { backups: backups.sort((a, b) => b.madeAt - a.madeAt), unread: [...unread.keys()], disabled }
 }
 
-/** The VMID that a person means. A deleted guest has no name any more, but may have backups. @throws Refused as `findGuest` */
+/** The VMID that a person means. A deleted guest has no name any more, but may have backups. @throws UserError as `findGuest` */
 export const vmidOf = ({ guests }: Resources, given: string, cluster: string): number =>
   /^\d{3,9}$/.test(given) ? Number(given) : findGuest(guests, given, cluster).vmid
 
@@ -79,7 +79,7 @@ export const backupId = ({ volid }: Pick<Backup, 'volid'>): string =>
 
 /** The configuration of the guest in a backup, if it can be read. */
 export async function readBackupConfig(
-  { services, cluster, signal }: Pick<WithWords<never>, 'services' | 'cluster' | 'signal'>,
+  { services, cluster, signal }: Pick<WithStrings<never>, 'services' | 'cluster' | 'signal'>,
   { storage, volid }: Backup,
 ): Promise<GuestConfig | undefined> {
   try {
@@ -92,9 +92,9 @@ export async function readBackupConfig(
 
 /** `17 Dec, 03:12, 4 GiB, NASAccess` */
 export const describeBackup = ({ madeAt, bytes, storage }: Backup, reader: Locale): string =>
-  `${moment(madeAt * 1000, reader)}, ${formatSize(bytes)}, ${storageLabel(storage)}`
+  `${timestampMarkup(madeAt * 1000, reader)}, ${formatSize(bytes)}, ${storageLabel(storage)}`
 
-/** The given storage for backups; by default a Proxmox Backup Server, else a shared one. @throws Refused `no-storage-for` */
+/** The given storage for backups; by default a Proxmox Backup Server, else a shared one. @throws UserError `no-storage-for` */
 export function chooseBackupStorage(
   storages: readonly StorageOnNode[],
   node: string,
@@ -104,14 +104,14 @@ export function chooseBackupStorage(
 
   if (given === undefined) {
     const preferred = candidates.find(({ type }) => type === 'pbs') ?? candidates[0]
-    if (!preferred) throw new Refused('no-storage-for', { node, content: 'backup' })
+    if (!preferred) throw new UserError('no-storage-for', { node, content: 'backup' })
     return preferred
   }
 
   const chosen = findStorage(candidates, node, given)
   if (chosen) return chosen
 
-  throw new Refused('not-for-backups', {
+  throw new UserError('not-for-backups', {
     given,
     node,
     storages: candidates.map(({ storage }) => storage).join(', ') || '-',

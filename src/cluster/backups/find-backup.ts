@@ -1,4 +1,4 @@
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import { type Backup, backupId } from './backups.ts'
 import type { OwnedBackups } from './ownership.ts'
 
@@ -9,24 +9,24 @@ const preferSound = (backups: readonly Backup[]): Backup | undefined =>
 
 /** A backup that is not found may be on a storage that does not answer. */
 function refuseUnread({ unread }: OwnedBackups): void {
-  if (unread.length > 0) throw new Refused('storages-unread', { storages: unread.join(', ') })
+  if (unread.length > 0) throw new UserError('storages-unread', { storages: unread.join(', ') })
 }
 
 /**
  * The newest backup of a guest. One that failed its verification is taken only if there is no other.
- * @throws Refused `no-backup`, `backup-of-earlier-guest`, `storages-unread`
+ * @throws UserError `no-backup`, `backup-of-earlier-guest`, `storages-unread`
  */
 export function findNewestBackup(list: OwnedBackups, vmid: number, kind: Backup['kind'] | undefined): Backup {
   const found = preferSound(list.backups)
   if (found) return found
   refuseUnread(list)
   const hasEarlier = list.ofEarlierGuests.some((backup) => backup.kind === kind)
-  throw new Refused(hasEarlier ? 'backup-of-earlier-guest' : 'no-backup', { vmid })
+  throw new UserError(hasEarlier ? 'backup-of-earlier-guest' : 'no-backup', { vmid })
 }
 
 /**
  * The backup with this id or volume id, or the only one that has `given` in its name. It may be of an earlier guest.
- * @throws Refused `unknown-backup`, `ambiguous-backup`, `storages-unread`
+ * @throws UserError `unknown-backup`, `ambiguous-backup`, `storages-unread`
  */
 export function findNamedBackup(list: OwnedBackups, vmid: number, given: string): Backup {
   const all = [...list.backups, ...list.ofEarlierGuests]
@@ -39,12 +39,12 @@ export function findNamedBackup(list: OwnedBackups, vmid: number, given: string)
   const ids = [...new Set(matches.map(backupId))]
   if (ids.length > 1) {
     const suggestedIds = ids.slice(0, suggestedIdCount).join(', ')
-    throw new Refused('ambiguous-backup', { vmid, given, count: ids.length, ids: suggestedIds })
+    throw new UserError('ambiguous-backup', { vmid, given, count: ids.length, ids: suggestedIds })
   }
 
   const match = preferSound(matches)
   if (match) return match
 
   refuseUnread(list)
-  throw new Refused('unknown-backup', { vmid, given })
+  throw new UserError('unknown-backup', { vmid, given })
 }

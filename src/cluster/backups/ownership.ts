@@ -6,10 +6,10 @@ import { requestEach } from '../../core/parallel.ts'
 import type { Guest, GuestConfig, Resources } from '../../proxmox/port.ts'
 import { parseOptions } from '../guests/config/grammar.ts'
 import { parseConfig } from '../guests/config/parse.ts'
-import type { WithWords } from '../guests/guest-command.ts'
+import type { WithStrings } from '../guests/guest-command.ts'
 import { type Backup, type BackupList, readBackupConfig, readBackups } from './backups.ts'
 
-type Context = Pick<WithWords<never>, 'proxmox' | 'services' | 'cluster' | 'signal'>
+type Context = Pick<WithStrings<never>, 'proxmox' | 'services' | 'cluster' | 'signal'>
 
 export interface OwnedBackups extends BackupList {
   /** The backups of deleted guests whose VMID is in use again. They are not among `backups`. */

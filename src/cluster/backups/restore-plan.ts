@@ -1,10 +1,10 @@
 /** What `backup restore` and `backup verify` find out before anything is restored. */
 import type { z } from 'zod'
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import { findNode, readResources, seenNow } from '../../core/guests/find.ts'
-import { fill } from '../../core/language.ts'
+import { interpolate } from '../../core/language.ts'
 import { type Field, optionalField } from '../../core/message.ts'
-import type { Words } from '../../core/ports.ts'
+import type { Strings } from '../../core/ports.ts'
 import { arg } from '../../core/values/args.ts'
 import type { Guest, GuestConfig, Resources, StorageOnNode } from '../../proxmox/port.ts'
 import { parseConfig } from '../guests/config/parse.ts'
@@ -16,7 +16,7 @@ import {
   warnOfClosedNode,
 } from '../guests/create/closed-nodes.ts'
 import { guestTitle, nameKey } from '../guests/guest.ts'
-import type { WithWords } from '../guests/guest-command.ts'
+import type { WithStrings } from '../guests/guest-command.ts'
 import { isSameStorage, storageLabel } from '../storage/volumes.ts'
 import { type Backup, backupId, describeBackup, readBackupConfig, vmidOf } from './backups.ts'
 import { findNamedBackup, findNewestBackup } from './find-backup.ts'
@@ -36,7 +36,7 @@ export const restoreArgs = {
   node: arg.node().optional(),
   storage: arg.storage('images', 'rootdir').optional(),
 }
-type Context = WithWords<never, z.output<z.ZodObject<typeof restoreArgs>> & { overwrite?: boolean }>
+type Context = WithStrings<never, z.output<z.ZodObject<typeof restoreArgs>> & { overwrite?: boolean }>
 
 interface ChosenBackup {
   backup: Backup
@@ -58,16 +58,16 @@ export interface RestorePlan extends ChosenBackup {
   title: string
   /** Such as `web1-restored`. */
   nameWith(suffix: string): string
-  shows: Field[]
+  fields: Field[]
 }
 
 /**
  * Finds the backup that a person means, and a node and storages for its disks: by default those of the original.
- * @throws Refused `backup-elsewhere`, `only-closed-node`, and as `findNewestBackup`, `findNamedBackup` and `placeDisks`
+ * @throws UserError `backup-elsewhere`, `only-closed-node`, and as `findNewestBackup`, `findNamedBackup` and `placeDisks`
  */
 export async function planRestore(context: Context): Promise<RestorePlan> {
-  const { args, proxmox, services, asker, signal } = context
-  const words = services.words[asker.language]
+  const { args, proxmox, services, caller, signal } = context
+  const strings = services.strings[caller.language]
   const resources = await readResources(proxmox, signal)
 
   const chosen = await chooseBackup(context, resources)
@@ -81,24 +81,24 @@ export async function planRestore(context: Context): Promise<RestorePlan> {
   const name = original?.name ?? archived[nameKey(kind)] ?? ''
   return {
     ...chosen,
-    warnings: [...chosen.warnings, ...warnOfClosedNode(node, closed, words)],
+    warnings: [...chosen.warnings, ...warnOfClosedNode(node, closed, strings)],
     resources,
     node,
     placement: placeDisks({ kind, node, storages, given: args.storage, archived, current }),
     rootOnlyKeys: findRootOnlyKeys(kind, Object.keys(archived).length > 0 ? archived : current),
     title: guestTitle({ kind, vmid, name }),
     nameWith: (suffix) => `${(name || `guest-${vmid}`).replaceAll(' ', '-').slice(0, 50)}-${suffix}`,
-    shows: [
-      { name: words.guests.backup, value: describeBackup(backup, asker) },
-      ...optionalField(words.guests.notes, backup.notes),
-      { name: words.labels.node, value: node },
+    fields: [
+      { name: strings.guests.backup, value: describeBackup(backup, caller) },
+      ...optionalField(strings.guests.notes, backup.notes),
+      { name: strings.labels.node, value: node },
     ],
   }
 }
 
 async function chooseBackup(context: Context, resources: Resources): Promise<ChosenBackup> {
-  const { args, proxmox, cluster, services, asker, signal } = context
-  const { backups: texts } = services.words[asker.language]
+  const { args, proxmox, cluster, services, caller, signal } = context
+  const { backups: texts } = services.strings[caller.language]
   const vmid = vmidOf(resources, args.guest, cluster)
   const guest = resources.guests.find((candidate) => candidate.vmid === vmid)
 
@@ -113,28 +113,28 @@ async function chooseBackup(context: Context, resources: Resources): Promise<Cho
   const isOfEarlierGuest =
     list.ofEarlierGuests.includes(backup) || (!list.hasHistory && looksLikeOtherGuest(archived, current))
   if (guest && isOfEarlierGuest) {
-    warnings.push(fill(texts.ofEarlierGuest, { vmid, guest: guestTitle(guest) }))
+    warnings.push(interpolate(texts.ofEarlierGuest, { vmid, guest: guestTitle(guest) }))
     return { backup, original: undefined, archived, current: {}, warnings }
   }
 
-  if (!list.hasHistory && hasOtherHardware(archived, current)) warnings.push(fill(texts.otherHardware, { vmid }))
+  if (!list.hasHistory && hasOtherHardware(archived, current)) warnings.push(interpolate(texts.otherHardware, { vmid }))
   return { backup, original: guest, archived, current, warnings }
 }
 
 function warnOfDoubtfulBackup(
-  { args, services, asker }: Context,
+  { args, services, caller }: Context,
   { backups, unread }: GuestBackups,
   { backup, archived }: Pick<ChosenBackup, 'backup' | 'archived'>,
 ): string[] {
-  const words = services.words[asker.language]
+  const strings = services.strings[caller.language]
   const warnings: string[] = []
-  if (unread.length > 0) warnings.push(fill(words.guests.backupsUnread, { storages: unread.join(', ') }))
-  if (Object.keys(archived).length === 0) warnings.push(words.backups.configUnread)
-  if (backup.isDamaged) warnings.push(words.backups.isDamaged)
+  if (unread.length > 0) warnings.push(interpolate(strings.guests.backupsUnread, { storages: unread.join(', ') }))
+  if (Object.keys(archived).length === 0) warnings.push(strings.backups.configUnread)
+  if (backup.isDamaged) warnings.push(strings.backups.isDamaged)
 
   const [newest = backup] = backups
   const hasSkippedNewest = args.backup === undefined && newest !== backup
-  if (hasSkippedNewest) warnings.push(fill(words.backups.skippedDamaged, { id: backupId(newest) }))
+  if (hasSkippedNewest) warnings.push(interpolate(strings.backups.skippedDamaged, { id: backupId(newest) }))
   return warnings
 }
 
@@ -158,7 +158,7 @@ function chooseRestoreNode(
   }
 
   if (nodesWithBackup.includes(node)) return node
-  throw new Refused('backup-elsewhere', { storage: storageLabel(backup.storage), node, vmid: backup.vmid })
+  throw new UserError('backup-elsewhere', { storage: storageLabel(backup.storage), node, vmid: backup.vmid })
 }
 
 /** A restore before its guest has a name, with what people should know about the way it is done. */
@@ -173,7 +173,7 @@ function createBaseOrder({ backup: { volid, kind }, node, placement }: RestorePl
 }
 
 /** Restores everything in the backup, as root@pam where that is needed. */
-export function restoreCompletely(plan: RestorePlan, words: Words): RestoreMethod {
+export function restoreCompletely(plan: RestorePlan, strings: Strings): RestoreMethod {
   const { rootOnlyKeys, archived } = plan
   const order = createBaseOrder(plan)
   if (rootOnlyKeys.length === 0) return { order, warnings: [] }
@@ -184,35 +184,35 @@ export function restoreCompletely(plan: RestorePlan, words: Words): RestoreMetho
     order.hostMounts = Object.fromEntries(hostPaths.map(({ key }) => [key, archived[key]!]))
   }
 
-  const warnings = [fill(words.backups.needsRoot, { keys: rootOnlyKeys.join(', ') })]
-  if (order.kind === 'lxc') warnings.push(words.backups.withoutRoot)
+  const warnings = [interpolate(strings.backups.needsRoot, { keys: rootOnlyKeys.join(', ') })]
+  if (order.kind === 'lxc') warnings.push(strings.backups.withoutRoot)
   return { order, warnings }
 }
 
 /**
  * Restores what a token can. A mapped device works if the token has `Mapping.Use`.
- * @throws Refused `restore-needs-root` for a VM with a device of its node, which cannot be left out
+ * @throws UserError `restore-needs-root` for a VM with a device of its node, which cannot be left out
  */
-export function restoreByToken(plan: RestorePlan, words: Words): RestoreMethod {
+export function restoreByToken(plan: RestorePlan, strings: Strings): RestoreMethod {
   const { rootOnlyKeys, archived, placement, backup } = plan
   const order = createBaseOrder(plan)
   const { devices, hostPaths } = parseConfig(archived)
   const keys = rootOnlyKeys.join(', ')
 
   const hasNodeDevice = devices.some(({ key, kind }) => kind === 'host' && rootOnlyKeys.includes(key))
-  if (hasNodeDevice) throw new Refused('restore-needs-root', { keys, vmid: backup.vmid, id: backupId(backup) })
+  if (hasNodeDevice) throw new UserError('restore-needs-root', { keys, vmid: backup.vmid, id: backupId(backup) })
   if (rootOnlyKeys.length === 0 || order.kind === 'qemu') return { order, warnings: [] }
 
   // Given its volumes one by one, Proxmox ignores the mount points in the backup.
   if (hostPaths.length > 0) order.mounts = mountParams(placement)
-  return { order, warnings: [fill(words.backups.leftOut, { keys })] }
+  return { order, warnings: [interpolate(strings.backups.leftOut, { keys })] }
 }
 
 /** Where the disks will be. */
 export function storageField(
   order: RestoreMethod['order'],
   { placement, archived }: RestorePlan,
-  { labels }: Words,
+  { labels }: Strings,
 ): Field[] {
   if (order.mounts) return optionalField(labels.storage, describeDisks(placement.disks))
   return optionalField(labels.storage, order.storage ?? describeDisks(parseConfig(archived).disks))

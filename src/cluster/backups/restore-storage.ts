@@ -24,7 +24,7 @@ export interface Placement {
 
 /**
  * A disk goes where the original has it now, else where it was at the backup, else to the storage of the system disk.
- * @throws Refused as `chooseStorage`
+ * @throws UserError as `chooseStorage`
  */
 export function placeDisks({ kind, node, storages, given, archived, current }: Target): Placement {
   const usable = storagesFor(storages, node, diskContent(kind)).map(({ storage }) => storage)

@@ -1,8 +1,8 @@
 /** What the workers that restore a backup share. */
 
 import { z } from 'zod'
-import { Refused } from '../../core/errors.ts'
-import { fill } from '../../core/language.ts'
+import { UserError } from '../../core/errors.ts'
+import { interpolate } from '../../core/language.ts'
 import { quoteForShell, shellOptions } from '../../core/shell.ts'
 import type { RunContext } from '../../core/worker.ts'
 import type { Params } from '../../proxmox/http/params.ts'
@@ -10,9 +10,9 @@ import type { GuestConfig, GuestRef } from '../../proxmox/port.ts'
 import { parseConfig } from '../guests/config/parse.ts'
 import { createGuest, nextVmid } from '../guests/create/create-guest.ts'
 import { nameKey } from '../guests/guest.ts'
-import { createNeeds } from '../guests/guest-job.ts'
+import { createPermissions } from '../guests/guest-job.ts'
 import { logInAsRoot, readRootPassword } from '../hosts/root-login.ts'
-import { backupId, backupNeeds } from './backups.ts'
+import { backupId, backupPermissions } from './backups.ts'
 
 /** What to restore, and where. */
 export const RestoreOrder = z.object({
@@ -33,10 +33,10 @@ export type RestoreOrder = z.output<typeof RestoreOrder>
 
 type Context<Step extends string, Payload = RestoreOrder> = Omit<
   RunContext<Payload, { steps: Record<Step, string>; done: string }>,
-  'say'
+  'translate'
 >
 
-export const restoreNeeds = [...backupNeeds, ...createNeeds]
+export const restorePermissions = [...backupPermissions, ...createPermissions]
 
 /** Stands for all raw LXC lines of a container. */
 export const lxcLinesKey = 'lxc.*'
@@ -72,29 +72,29 @@ export function restoreLine(order: RestoreOrder, vmid: number | undefined, optio
 
 /**
  * Calls `restore` with the rights that the backup needs: those of the token, or those of root@pam.
- * @throws Refused as `logInAsRoot`
+ * @throws UserError as `logInAsRoot`
  */
 export async function withRestoreRights<Step extends string, Payload extends RestoreOrder>(
   context: Context<Step, Payload>,
   step: Step,
   restore: (context: Context<Step, Payload>) => Promise<GuestRef>,
 ): Promise<GuestRef> {
-  const { payload, job, root, effect, change } = context
+  const { payload, job, root, startTaskOnce, applyOnce } = context
   if (!needsRoot(payload)) return restore(context)
 
   const place = { host: payload.node, cluster: job.cluster }
   const proxmox = await logInAsRoot(root, place, await readRootPassword(context, step, place)).catch((error) => {
     // The text of this error is about joining a cluster.
-    const hasSecondFactor = error instanceof Refused && error.code === 'root-second-factor'
+    const hasSecondFactor = error instanceof UserError && error.code === 'root-second-factor'
     const vmid = /(?:vzdump-\w+-|\/(?:vm|ct)\/)(\d+)/.exec(payload.volid)?.[1]
-    throw hasSecondFactor ? new Refused('restore-second-factor', { vmid, id: backupId(payload) }) : error
+    throw hasSecondFactor ? new UserError('restore-second-factor', { vmid, id: backupId(payload) }) : error
   })
 
   try {
     const guest = await restore({
       ...context,
       proxmox,
-      effect: (name, options, round) => effect(name, { ...options, by: proxmox }, round),
+      startTaskOnce: (name, options, iteration) => startTaskOnce(name, { ...options, by: proxmox }, iteration),
     })
 
     const { hostMounts = {} } = payload
@@ -104,7 +104,7 @@ export async function withRestoreRights<Step extends string, Payload extends Res
     }
     const send = (): Promise<unknown> => proxmox.updateGuest(guest, hostMounts)
     // The restore itself counts the rounds of this step from 1.
-    await change(step, { call: 'PUT /nodes/{node}/lxc/{vmid}/config', id: String(guest.vmid), isDone, send }, 0)
+    await applyOnce(step, { call: 'PUT /nodes/{node}/lxc/{vmid}/config', id: String(guest.vmid), isDone, send }, 0)
     return guest
   } finally {
     await proxmox.close()
@@ -128,7 +128,7 @@ export function restoreCopy(
 
 /** Reads the restored guest back, and warns of the settings for root that it lacks. */
 export async function warnOfMissingSettings(
-  { payload, proxmox, words }: Pick<Context<never>, 'payload' | 'proxmox' | 'words'>,
+  { payload, proxmox, strings }: Pick<Context<never>, 'payload' | 'proxmox' | 'strings'>,
   guest: GuestRef,
 ): Promise<string[]> {
   const { rootOnlyKeys = [] } = payload
@@ -136,5 +136,5 @@ export async function warnOfMissingSettings(
 
   const restored = findRootOnlyKeys(guest.kind, await proxmox.guestConfig(guest))
   const missing = rootOnlyKeys.filter((key) => !restored.includes(key))
-  return missing.length === 0 ? [] : [fill(words.backups.notRestored, { keys: missing.join(', ') })]
+  return missing.length === 0 ? [] : [interpolate(strings.backups.notRestored, { keys: missing.join(', ') })]
 }

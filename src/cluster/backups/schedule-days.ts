@@ -37,16 +37,16 @@ const examinedYearCount = 29
 
 /** Thousands of guests share a few schedules, and each result takes a pass over 10,000 days. */
 const pauseCache = new Map<string, number | undefined>()
-const mostCachedPauses = 1000
+const maxCachedPauses = 1000
 
 /**
  * The most days from one run to the next, if all of these schedules run, from `firstYear` on: 1 for `02:30`, 3 for
  * `mon..fri`. Undefined if they run on fewer than two days. A text that is no calendar event never runs.
  */
-export function longestPauseDays(schedules: readonly string[], firstYear: number): number | undefined {
+export function maxPauseDays(schedules: readonly string[], firstYear: number): number | undefined {
   const key = JSON.stringify([schedules, firstYear])
   if (!pauseCache.has(key)) {
-    if (pauseCache.size >= mostCachedPauses) pauseCache.clear()
+    if (pauseCache.size >= maxCachedPauses) pauseCache.clear()
     const parsed = schedules.flatMap((schedule) => parseRunDays(schedule) ?? [])
     pauseCache.set(key, measureLongestPause(parsed, firstYear))
   }

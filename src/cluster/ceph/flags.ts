@@ -2,7 +2,7 @@ import type { ChangeEffect } from '../../core/worker.ts'
 import type { CallOptions } from '../../proxmox/http/call-options.ts'
 import type { ProxmoxWriter } from '../../proxmox/port.ts'
 
-/** The change that sets or clears one flag of Ceph, for `change` of a worker. */
+/** The change that sets or clears one flag of Ceph, for `applyOnce` of a worker. */
 export function buildFlagChange(
   proxmox: ProxmoxWriter,
   flag: string,

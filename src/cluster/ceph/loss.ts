@@ -1,7 +1,7 @@
 /** Predicts what happens to the data in Ceph if a node or an OSD stops. */
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import { listAbsentNodes } from '../../core/evidence/node-liveness.ts'
-import { fill, type Language } from '../../core/language.ts'
+import { interpolate, type Language } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
 import type { CallOptions } from '../../proxmox/http/call-options.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
@@ -197,10 +197,10 @@ const unsettledStates = [
 export function lossFields({ verdict, isErasureCoded, values }: CephLoss, language: Language): Field[] {
   if (verdict === 'no-ceph') return []
   const texts = isErasureCoded ? { ...lossTexts[language], ...erasureTexts[language] } : lossTexts[language]
-  return [{ name: 'Ceph', value: fill(texts[verdict], values) }]
+  return [{ name: 'Ceph', value: interpolate(texts[verdict], values) }]
 }
 
-/** @throws Refused `ceph-unsafe` unless all data stays available and would survive one more failed disk */
+/** @throws UserError `ceph-unsafe` unless all data stays available and would survive one more failed disk */
 export function requireSafeLoss(loss: CephLoss, language: Language): void {
-  if (!isSafeLoss(loss)) throw new Refused('ceph-unsafe', { reason: lossFields(loss, language)[0]?.value })
+  if (!isSafeLoss(loss)) throw new UserError('ceph-unsafe', { reason: lossFields(loss, language)[0]?.value })
 }

@@ -3,18 +3,18 @@
  * so a job stores whether it found it set, and removes only its own. Jobs that use it hold the lock `ha`, so they never overlap.
  */
 import { isUp } from '../../core/evidence/node-liveness.ts'
-import { fill, type Language } from '../../core/language.ts'
-import type { Need } from '../../core/needs.ts'
+import { interpolate, type Language } from '../../core/language.ts'
+import type { Permission } from '../../core/needs.ts'
 import { bestEffort, observe } from '../../core/observed.ts'
 import type { ProxmoxWriterPort } from '../../core/ports.ts'
-import type { Leftover, Outcome, Results, RunContext, WorkerWords } from '../../core/worker.ts'
+import type { Leftover, Outcome, Results, RunContext, WorkerStrings } from '../../core/worker.ts'
 import { readPresence } from '../hosts/node-presence.ts'
 import { buildFlagChange } from './flags.ts'
 import { readCeph } from './read.ts'
 import { describeRedundancy, judgeRedundancy } from './redundancy.ts'
 import { statusTexts } from './status/texts.ts'
 
-export const nooutNeed: Need = { path: '/', privileges: ['Sys.Modify'] }
+export const nooutPermission: Permission = { path: '/', privileges: ['Sys.Modify'] }
 
 /** `noout` and `redundancy` are the labels of the two steps that a worker lists. */
 export const nooutTexts = {
@@ -38,16 +38,16 @@ export const nooutTexts = {
 
 type Context = Pick<
   RunContext<{ node: string }, { steps: { noout: string; redundancy: string }; done: string }>,
-  'payload' | 'proxmox' | 'job' | 'step' | 'change' | 'until' | 'stopAsked'
+  'payload' | 'proxmox' | 'job' | 'runStep' | 'applyOnce' | 'pollUntil' | 'readStopRequest'
 >
 
 /** Who has set the flag. `nobody`: the job stops no OSD. */
 export type NooutOwner = 'job' | 'person' | 'nobody'
 
 /** OSDs start within minutes after their node, and then fetch only what was written meanwhile. */
-const catchUp = { everyMs: 2000, withinMs: 10 * 60_000 }
+const catchUp = { intervalMs: 2000, timeoutMs: 10 * 60_000 }
 /** The monitors hold an election when a node leaves or returns, and answer nothing meanwhile. */
-const election = { everyMs: 2000, withinMs: 60_000 }
+const election = { intervalMs: 2000, timeoutMs: 60_000 }
 
 const isSet = async (proxmox: ProxmoxWriterPort): Promise<boolean> => (await proxmox.cephFlags()).includes('noout')
 
@@ -57,12 +57,12 @@ async function mayBeSet(proxmox: ProxmoxWriterPort): Promise<boolean> {
 }
 
 /** Sets the flag, once for a job or a part. Its worker needs `cleanUpNoout` and `listNooutLeftovers`. */
-export async function setNoout({ payload, proxmox, step, change }: Context): Promise<NooutOwner> {
-  const owner = await step<NooutOwner>('noout', async () => ((await isSet(proxmox)) ? 'person' : 'job'))
+export async function setNoout({ payload, proxmox, runStep, applyOnce }: Context): Promise<NooutOwner> {
+  const owner = await runStep<NooutOwner>('noout', async () => ((await isSet(proxmox)) ? 'person' : 'job'))
   if (owner === 'person') return owner
 
-  await step('noout', async () => payload.node, 3)
-  await change('noout', buildFlagChange(proxmox, 'noout', 'set'), 2)
+  await runStep('noout', async () => payload.node, 3)
+  await applyOnce('noout', buildFlagChange(proxmox, 'noout', 'set'), 2)
   return owner
 }
 
@@ -73,10 +73,10 @@ export async function releaseNoout(
 ): Promise<Required<Pick<Outcome, 'fields' | 'warnings'>>> {
   if (owner === 'nobody') return { fields: [], warnings: [] }
 
-  const { isWhole, text } = await context.step('redundancy', () => waitForRedundancy(context))
-  if (owner === 'job') await context.change('redundancy', buildFlagChange(context.proxmox, 'noout', 'unset'), 2)
+  const { isWhole, text } = await context.runStep('redundancy', () => waitForRedundancy(context))
+  if (owner === 'job') await context.applyOnce('redundancy', buildFlagChange(context.proxmox, 'noout', 'unset'), 2)
 
-  const mayRemain = owner === 'job' && (await context.step('redundancy', () => mayBeSet(context.proxmox), 0))
+  const mayRemain = owner === 'job' && (await context.runStep('redundancy', () => mayBeSet(context.proxmox), 0))
   if (mayRemain) return { fields: [], warnings: [`Ceph: ${text} ${nooutTexts[context.job.language].left}`] }
 
   const value = `${text} ${nooutTexts[context.job.language][owner]}`
@@ -87,18 +87,18 @@ export async function releaseNoout(
 async function waitForRedundancy({
   proxmox,
   job,
-  until,
-  stopAsked,
+  pollUntil,
+  readStopRequest,
 }: Context): Promise<{ isWhole: boolean; text: string }> {
   let latest = { isWhole: false, text: statusTexts[job.language].redundancy.unknown }
-  await until(async () => {
+  await pollUntil(async () => {
     const reading = await readCeph(proxmox)
     if (reading.state !== 'running') return undefined
     latest = {
       isWhole: judgeRedundancy(reading.status) === 'whole',
       text: describeRedundancy(reading.status, job.language),
     }
-    return latest.isWhole || (await stopAsked())
+    return latest.isWhole || (await readStopRequest())
   }, catchUp)
   return latest
 }
@@ -124,15 +124,15 @@ async function findAbsentNode(proxmox: ProxmoxWriterPort, results: Results, part
 
 /** The `cleanUp` of a worker that sets the flag, itself or in its parts. The flag stays while its node is away. */
 export async function cleanUpNoout(
-  { proxmox, change, until }: Pick<RunContext<unknown, WorkerWords>, 'proxmox' | 'change' | 'until'>,
+  { proxmox, applyOnce, pollUntil }: Pick<RunContext<unknown, WorkerStrings>, 'proxmox' | 'applyOnce' | 'pollUntil'>,
   _upids: readonly string[],
   results: Results,
 ): Promise<void> {
   const part = findHoldingPart(results)
   if (part === undefined || (await findAbsentNode(proxmox, results, part)) !== undefined) return
 
-  await until(() => isSet(proxmox), election)
-  await change('redundancy', buildFlagChange(proxmox, 'noout', 'unset'), 3)
+  await pollUntil(() => isSet(proxmox), election)
+  await applyOnce('redundancy', buildFlagChange(proxmox, 'noout', 'unset'), 3)
 }
 
 /** A line for the card if the job has left its flag, on purpose or not. */
@@ -147,5 +147,5 @@ export async function listNooutLeftovers(
     return [`${part}noout`, `${part}redundancy`, 'redundancy'].map((undone) => ({ undone }))
 
   const node = await bestEffort(findAbsentNode(proxmox, results, part), 'the flag is named in any case')
-  return [node === undefined ? nooutTexts[language].left : fill(nooutTexts[language].kept, { node })]
+  return [node === undefined ? nooutTexts[language].left : interpolate(nooutTexts[language].kept, { node })]
 }

@@ -26,7 +26,7 @@ export interface Placement {
 }
 
 /** Why nothing can be promised about a layout. `lossTexts` explains each reason. */
-export interface LayoutDoubt {
+export interface LayoutUncertainty {
   reason: 'unknown-rule' | 'unknown-machine' | 'shared-machine'
   values: Record<string, string>
 }
@@ -59,14 +59,14 @@ export const countFailureDomains = (osds: readonly PlacedOsd[]): number =>
 export const acceptsData = ({ isUp, isIn, crushWeight }: CephOsd): boolean => isUp && isIn && crushWeight > 0
 
 /**
- * The pools that lose a copy or chunk when these OSDs stop. The result is a `LayoutDoubt` if a pool's rule is not understood, or
+ * The pools that lose a copy or chunk when these OSDs stop. The result is a `LayoutUncertainty` if a pool's rule is not understood, or
  * if one node can hold several of its copies.
  */
 export function findAffectedPools(
   layout: CephLayout,
   status: CephStatus,
   stopping: readonly CephOsd[],
-): Placement[] | LayoutDoubt {
+): Placement[] | LayoutUncertainty {
   const placements: Placement[] = []
   for (const pool of layout.pools) {
     const placement = placePool(layout, pool)
@@ -87,7 +87,7 @@ export function findAffectedPools(
 }
 
 /** An OSD that runs on an unknown machine may stop with any node. */
-export function findUnlocatedOsd({ osds }: CephLayout): LayoutDoubt | undefined {
+export function findUnlocatedOsd({ osds }: CephLayout): LayoutUncertainty | undefined {
   const osd = osds.find(({ node, isUp }) => isUp && node === undefined)
   return osd && { reason: 'unknown-machine', values: { osd: `osd.${osd.id}` } }
 }

@@ -1,4 +1,4 @@
-import { fill, type Language } from '../../core/language.ts'
+import { interpolate, type Language } from '../../core/language.ts'
 import type { Field, State } from '../../core/message.ts'
 import { quote } from '../../core/observed.ts'
 import type { CephCheck, CephStatus } from '../../proxmox/replies/ceph-status.ts'
@@ -52,7 +52,7 @@ function inferProblems(status: CephStatus, language: Language): CephProblem[] {
 
   if (status.upOsdCount < status.osdCount) {
     const { downAndOut } = statusTexts[language]
-    const cause = fill(downAndOut.cause, { up: status.upOsdCount, count: status.osdCount })
+    const cause = interpolate(downAndOut.cause, { up: status.upOsdCount, count: status.osdCount })
     problems.push({ code: 'OSD_DOWN', severity: 'warning', cause, next: downAndOut.next })
   }
 
@@ -66,7 +66,7 @@ function inferProblems(status: CephStatus, language: Language): CephProblem[] {
   const word = findUnfamiliarPgState(status)
   if (word !== undefined) {
     const { cause, next } = statusTexts[language].unfamiliar
-    problems.push({ code: 'UNKNOWN', severity: 'warning', cause: fill(cause, { word: quote(word) }), next })
+    problems.push({ code: 'UNKNOWN', severity: 'warning', cause: interpolate(cause, { word: quote(word) }), next })
   }
 
   if (!status.hasActiveManager) problems.push({ code: 'MGR_DOWN', severity: 'warning', ...texts.MGR_DOWN })
@@ -79,7 +79,7 @@ function describeCheck(check: CephCheck, language: Language): CephProblem {
   const text = texts[code as keyof typeof texts] ?? texts.other
 
   const names = joinNames(extractNames(check)) || statusTexts[language].unnamed
-  let cause = fill(text.cause, { names, summary: message })
+  let cause = interpolate(text.cause, { names, summary: message })
   if (check.isMuted) cause += ` ${statusTexts[language].mutedButShown}`
 
   const isCritical = check.severity === 'HEALTH_ERR' || criticalCodes.includes(code) || isPaused(check)
@@ -123,7 +123,7 @@ export function summarizeCeph(reading: CephReading, language: Language): (Field 
 
   const parts = [texts.health[state]]
   if (reading.state === 'running') {
-    parts.push(fill(texts.osdsUp, { up: reading.status.upOsdCount, count: reading.status.osdCount }))
+    parts.push(interpolate(texts.osdsUp, { up: reading.status.upOsdCount, count: reading.status.osdCount }))
   }
 
   const seriousProblem = problems.find(({ severity, code }) => severity === 'critical' || code === 'PG_DEGRADED')

@@ -1,4 +1,4 @@
-import { fill, type Language } from '../../core/language.ts'
+import { interpolate, type Language } from '../../core/language.ts'
 import { formatDuration } from '../../core/time.ts'
 import { formatSize } from '../../core/values/args.ts'
 import type { CephStatus } from '../../proxmox/replies/ceph-status.ts'
@@ -59,9 +59,9 @@ function describeRecovery(status: CephStatus, pendingCopyCount: number, language
   if (status.recoveryObjectsPerSecond === 0) {
     // Ceph rounds a slow recovery down to no objects a second.
     const isCopying = status.recoveryBytesPerSecond > 0 || hasPgState(status, 'recovering', 'backfilling')
-    return fill(isCopying ? texts.recoveringSlowly : texts.notRecovering, { percent })
+    return interpolate(isCopying ? texts.recoveringSlowly : texts.notRecovering, { percent })
   }
 
   const time = formatDuration(Math.ceil(pendingCopyCount / status.recoveryObjectsPerSecond))
-  return fill(texts.recovering, { percent, time, speed: formatSize(status.recoveryBytesPerSecond) })
+  return interpolate(texts.recovering, { percent, time, speed: formatSize(status.recoveryBytesPerSecond) })
 }

@@ -3,7 +3,7 @@
  * cluster's list does not say which guests those are, so a card about many guests names the storage.
  */
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
-import { type Bilingual, fill, type Language } from '../../core/language.ts'
+import { type Bilingual, interpolate, type Language } from '../../core/language.ts'
 import type { CallOptions } from '../../proxmox/http/call-options.ts'
 import type { Resources } from '../../proxmox/port.ts'
 import { listProblems } from './problems.ts'
@@ -84,8 +84,8 @@ export function findStorageOutage(
   const values = { storages: list('storage'), nodes: list('node') }
   return {
     state: 'warning',
-    summary: fill(texts[language].storage, values),
-    cause: fill(texts[language].cause, values),
+    summary: interpolate(texts[language].storage, values),
+    cause: interpolate(texts[language].cause, values),
     action: `\`/pve storage show ${first.storage}\``,
   }
 }

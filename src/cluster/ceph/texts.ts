@@ -1,7 +1,7 @@
-import type { Language, Same } from '../../core/language.ts'
+import type { Language, Translation } from '../../core/language.ts'
 
 /** Explanations of what Proxmox refuses about Ceph. */
-export const cephRefusalsEn = {
+export const cephErrorsEn = {
   'pve-ceph-not-installed': { says: 'Ceph is not installed on that node.', hint: 'ceph plan' },
   'pve-ceph-not-initialized': { says: 'Ceph is installed, but not set up yet.', hint: 'ceph setup' },
   'pve-ceph-no-monitor': { says: 'Ceph has no monitor yet.', hint: 'ceph setup' },
@@ -132,7 +132,7 @@ export const cephRefusalsEn = {
 } as const
 
 /** Explanations of what Proxmox refuses about Ceph. */
-export const cephRefusalsEs = {
+export const cephErrorsEs = {
   'pve-ceph-not-installed': { says: 'Ceph no está instalado en ese nodo.', hint: 'ceph plan' },
   'pve-ceph-not-initialized': { says: 'Ceph está instalado, pero aún no está configurado.', hint: 'ceph setup' },
   'pve-ceph-no-monitor': { says: 'Ceph aún no tiene ningún monitor.', hint: 'ceph setup' },
@@ -283,7 +283,7 @@ const en = {
   'unknown-coding': `The Ceph pool {pool} is erasure-coded, and Proxmox does not report its k and m. Without {target}, {left} of {size} chunks remain, which may leave no redundancy. ${byHand.en}`,
 }
 
-const es: Same<typeof en> = {
+const es: Translation<typeof en> = {
   'no-data': 'Con {target} no se detiene ningún OSD activo con datos.',
   recovers:
     'Sin {target} quedan {left} de {size} copias y los discos siguen funcionando. A los 10 minutos Ceph reconstruye las copias que faltan en otros OSD, si tienen espacio y noout no está activo.',
@@ -318,7 +318,7 @@ const erasureEn = {
     'Without {target}, the erasure-coded Ceph pool {pool} has {left} of {size} chunks and no redundancy: one failed disk would then lose data.',
 }
 
-const erasureEs: Same<typeof erasureEn> = {
+const erasureEs: Translation<typeof erasureEn> = {
   recovers:
     'Sin {target}, el pool {pool} (erasure coding) tiene {left} de {size} fragmentos, {spare} más de lo que necesitan sus datos, y los discos siguen funcionando. A los 10 minutos Ceph reconstruye los fragmentos que faltan en otros OSD, si tienen espacio y noout no está activo.',
   'stays-degraded':
@@ -332,8 +332,8 @@ const erasureEs: Same<typeof erasureEn> = {
 /** They replace the texts of the same verdicts for an erasure-coded pool. */
 export const erasureTexts: Record<Language, typeof erasureEn> = { en: erasureEn, es: erasureEs }
 
-/** For the `refusals` of each command and worker that calls `requireSafeLoss`. */
-export const lossRefusals = {
+/** For the `errors` of each command and worker that calls `requireSafeLoss`. */
+export const lossErrors = {
   en: { 'ceph-unsafe': { says: '{reason}', hint: 'ceph status', button: 'Ceph status' } },
   es: { 'ceph-unsafe': { says: '{reason}', hint: 'ceph status', button: 'Estado de Ceph' } },
 }

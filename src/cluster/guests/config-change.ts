@@ -1,13 +1,13 @@
 import { z } from 'zod'
 import { answer, type Plan } from '../../core/command.ts'
-import { Refused } from '../../core/errors.ts'
-import { fill } from '../../core/language.ts'
+import { UserError } from '../../core/errors.ts'
+import { interpolate } from '../../core/language.ts'
 import { shellOptions } from '../../core/shell.ts'
 import type { JobRequest } from '../../core/worker.ts'
 import type { Params } from '../../proxmox/http/params.ts'
 import type { GuestConfig } from '../../proxmox/port.ts'
 import { type GuestFacts, guestTitle } from './guest.ts'
-import { type GuestPlan, runOnGuest, type WithWords } from './guest-command.ts'
+import { type GuestPlan, runOnGuest, type WithStrings } from './guest-command.ts'
 import { type GuestId, rebootButtons, toGuestId } from './guest-job.ts'
 
 /** The change of one key in the configuration of a guest. */
@@ -46,20 +46,20 @@ export function paramsOfChanges(changes: readonly ConfigChange[]): Params {
  * @param worker `guest-config`
  */
 export async function planConfigChanges(
-  context: WithWords<'title' | 'running' | 'click'>,
+  context: WithStrings<'title' | 'running' | 'click'>,
   facts: GuestFacts,
   worker: { job(payload: GuestId & { digest: string | undefined; changes: ConfigChange[] }): JobRequest },
-  { changes: wanted, ...plan }: Omit<GuestPlan, 'shell' | 'shows'> & { changes: ConfigChange[] },
+  { changes: wanted, ...plan }: Omit<GuestPlan, 'shell' | 'fields'> & { changes: ConfigChange[] },
 ): Promise<Plan> {
   const { guest, config, tool } = facts
   const changes = wanted.filter((change) => !hasChange(config, change))
 
   if (changes.length === 0) {
-    const words = context.services.words[context.asker.language]
+    const strings = context.services.strings[context.caller.language]
     const pending = await context.proxmox.pendingChanges(guest, { signal: context.signal })
     const isPending = pending.some(({ key }) => wanted.some((change) => change.key === key))
-    const title = fill(words.guests[isPending ? 'alreadyPending' : 'alreadySet'], { guest: guestTitle(guest) })
-    return answer({ title, state: 'ok', actions: isPending ? rebootButtons(guest.vmid, words) : [] })
+    const title = interpolate(strings.guests[isPending ? 'alreadyPending' : 'alreadySet'], { guest: guestTitle(guest) })
+    return answer({ title, state: 'ok', actions: isPending ? rebootButtons(guest.vmid, strings) : [] })
   }
 
   const job = worker.job({ ...toGuestId(guest), digest: config.digest, changes })
@@ -67,16 +67,16 @@ export async function planConfigChanges(
     ...plan,
     values: { newValues: changes.map(({ after }) => after).join('; '), ...plan.values },
     isCumulative: changes.some(({ isNewDevice }) => isNewDevice),
-    shows: changes.map(({ label, before, after }) => ({ name: label, value: `${before} → ${after}` })),
+    fields: changes.map(({ label, before, after }) => ({ name: label, value: `${before} → ${after}` })),
     shell: `${tool} set ${guest.vmid} ${shellOptions(paramsOfChanges(changes))}`,
   })
 }
 
 const slotCounts = { scsi: 31, virtio: 16, sata: 6, ide: 4, mp: 256, net: 32 }
 
-/** The first unused key of a kind, such as `scsi1`. @throws Refused `no-free-slot` */
+/** The first unused key of a kind, such as `scsi1`. @throws UserError `no-free-slot` */
 export function freeSlot({ config, guest }: GuestFacts, bus: keyof typeof slotCounts): string {
   const slot = Array.from({ length: slotCounts[bus] }, (_, i) => `${bus}${i}`).find((key) => config[key] === undefined)
-  if (slot === undefined) throw new Refused('no-free-slot', { bus, vmid: guest.vmid })
+  if (slot === undefined) throw new UserError('no-free-slot', { bus, vmid: guest.vmid })
   return slot
 }

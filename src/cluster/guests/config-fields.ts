@@ -1,7 +1,7 @@
 /** A guest's configuration as fields of the card of `vm show`. Their texts are those of the command. */
 
 import { type Field, optionalField } from '../../core/message.ts'
-import type { Words } from '../../core/ports.ts'
+import type { Strings } from '../../core/ports.ts'
 import { formatSize, MiB } from '../../core/values/args.ts'
 import type { Drive } from './config/drives.ts'
 import type { Nic } from './config/nics.ts'
@@ -10,68 +10,75 @@ import { describeStartup } from './config/start-order.ts'
 import { nameOsType } from './create/os-types.ts'
 import { describeDrive } from './disks/disks.ts'
 import { type GuestFacts, hasAgent } from './guest.ts'
-import type { WithWords } from './guest-command.ts'
+import type { WithStrings } from './guest-command.ts'
 
-type Context = WithWords<string>
-type Say = Context['say']
+type Context = WithStrings<string>
+type Translate = Context['translate']
 
-export function describeConfig({ say, services, asker }: Context, facts: GuestFacts): Field[] {
-  const words = services.words[asker.language]
-  const { yes, no } = words.say
+export function describeConfig({ translate, services, caller }: Context, facts: GuestFacts): Field[] {
+  const strings = services.strings[caller.language]
+  const { yes, no } = strings.common
   const { guest, config } = facts
   const { nics, drives, devices, startsOnBoot, isProtected, tags } = parseConfig(config)
 
   return [
-    ...describeHardware(facts, say, words),
-    ...nics.map((nic) => nicField(nic, say)),
-    ...drives.map((drive) => driveField(drive, guest.vmid, say)),
+    ...describeHardware(facts, translate, strings),
+    ...nics.map((nic) => nicField(nic, translate)),
+    ...drives.map((drive) => driveField(drive, guest.vmid, translate)),
     ...devices.map(({ key }) => ({ name: key, value: config[key]! })),
-    ...optionalField(say('agent'), guest.kind === 'qemu' && say(hasAgent(facts) ? 'agentOn' : 'agentOff')),
-    { name: say('start'), value: startsOnBoot ? yes : no },
-    ...optionalField(say('startup'), describeStartup(config.startup, asker.language)),
-    ...optionalField(say('protection'), isProtected && yes),
-    ...optionalField(say('tags'), tags.join(', ')),
-    ...optionalField(say('pool'), guest.pool),
+    ...optionalField(translate('agent'), guest.kind === 'qemu' && translate(hasAgent(facts) ? 'agentOn' : 'agentOff')),
+    { name: translate('start'), value: startsOnBoot ? yes : no },
+    ...optionalField(translate('startup'), describeStartup(config.startup, caller.language)),
+    ...optionalField(translate('protection'), isProtected && yes),
+    ...optionalField(translate('tags'), tags.join(', ')),
+    ...optionalField(translate('pool'), guest.pool),
   ]
 }
 
-function describeHardware(facts: GuestFacts, say: Say, { labels }: Words): Field[] {
+function describeHardware(facts: GuestFacts, translate: Translate, { labels }: Strings): Field[] {
   const { config, guest } = facts
   const { memoryMiB, minMemoryMiB } = parseConfig(config)
   const memory = formatSize(memoryMiB * MiB)
   const least = formatSize(minMemoryMiB * MiB)
   const ostype = config.ostype ?? (guest.kind === 'qemu' ? 'other' : 'unmanaged')
   return [
-    { name: labels.cpu, value: describeCores(facts, say) },
-    { name: labels.memory, value: least === memory ? memory : say('memory', { memory, least }) },
-    { name: say('system'), value: ostype, short: nameOsType(ostype) },
+    { name: labels.cpu, value: describeCores(facts, translate) },
+    { name: labels.memory, value: least === memory ? memory : translate('memory', { memory, least }) },
+    { name: translate('system'), value: ostype, short: nameOsType(ostype) },
   ]
 }
 
-function describeCores({ config, guest, nodes }: GuestFacts, say: Say): string {
+function describeCores({ config, guest, nodes }: GuestFacts, translate: Translate): string {
   const { cores, sockets } = parseConfig(config)
-  if (cores === 'all') return say('allCores', { cores: nodes.find(({ name }) => name === guest.node)?.cpus || '?' })
-  return sockets === 1 ? say('cores', { cores }) : say('sockets', { sockets, cores })
+  if (cores === 'all')
+    return translate('allCores', { cores: nodes.find(({ name }) => name === guest.node)?.cpus || '?' })
+  return sockets === 1 ? translate('cores', { cores }) : translate('sockets', { sockets, cores })
 }
 
-function nicField({ key, model, mac = '', bridge = '-', vlan, isConnected, options }: Nic, say: Say): Field {
-  let value = say('nic', { model: options.name ?? model, mac, bridge })
-  if (vlan !== undefined) value += say('tag', { tag: vlan })
-  if (!isConnected) value += say('linkDown')
-  return { name: say('network', { key }), value }
+function nicField(
+  { key, model, mac = '', bridge = '-', vlan, isConnected, options }: Nic,
+  translate: Translate,
+): Field {
+  let value = translate('nic', { model: options.name ?? model, mac, bridge })
+  if (vlan !== undefined) value += translate('tag', { tag: vlan })
+  if (!isConnected) value += translate('linkDown')
+  return { name: translate('network', { key }), value }
 }
 
-function driveField(drive: Drive, vmid: number, say: Say): Field {
+function driveField(drive: Drive, vmid: number, translate: Translate): Field {
   const { key, options } = drive
-  if (drive.kind === 'unused') return { name: key, value: say('unused', { volid: drive.volid, vmid, key }) }
+  if (drive.kind === 'unused') return { name: key, value: translate('unused', { volid: drive.volid, vmid, key }) }
   if (drive.kind === 'cloud-init') return { name: `Cloud-init ${key}`, value: drive.volid }
   if (drive.kind === 'cdrom') {
-    const disc = drive.disc === 'cdrom' ? say('hostDrive') : drive.disc
-    return { name: say('drive', { key }), value: disc === 'none' ? say('empty') : say('toEject', { disc, vmid, key }) }
+    const disc = drive.disc === 'cdrom' ? translate('hostDrive') : drive.disc
+    return {
+      name: translate('drive', { key }),
+      value: disc === 'none' ? translate('empty') : translate('toEject', { disc, vmid, key }),
+    }
   }
   const source = describeDrive(drive)
   return {
-    name: say(drive.kind === 'bind-mount' ? 'bindMount' : 'disk', { key }),
-    value: options.mp === undefined ? source : say('mounted', { source, path: options.mp }),
+    name: translate(drive.kind === 'bind-mount' ? 'bindMount' : 'disk', { key }),
+    value: options.mp === undefined ? source : translate('mounted', { source, path: options.mp }),
   }
 }

@@ -1,9 +1,9 @@
 /** The privileges that Proxmox requires to set or remove each key of a guest's configuration. */
-import { type Need, narrowWorker } from '../../core/needs.ts'
+import { narrowWorker, type Permission } from '../../core/needs.ts'
 import type { Worker } from '../../core/worker.ts'
-import { diskNeeds } from './guest-job.ts'
+import { diskPermissions } from './guest-job.ts'
 
-const onGuest = (privilege: string): Need => ({ path: '/vms/{vmid}', privileges: [privilege] })
+const onGuest = (privilege: string): Permission => ({ path: '/vms/{vmid}', privileges: [privilege] })
 
 /** Numbered keys are listed without their number: `net` stands for `net0`, `net1` and so on. */
 export const needsByKey = {
@@ -31,14 +31,14 @@ export const needsByKey = {
   // Proxmox also checks the bridge of a card that is removed.
   net: [onGuest('VM.Config.Network'), { path: '/sdn/zones/{zone}', privileges: ['SDN.Use'], since: 8 }],
 
-  scsi: diskNeeds,
-  virtio: diskNeeds,
-  sata: diskNeeds,
-  ide: diskNeeds,
-  mp: diskNeeds,
-  efidisk: diskNeeds,
-  tpmstate: diskNeeds,
-} satisfies Record<string, readonly Need[]>
+  scsi: diskPermissions,
+  virtio: diskPermissions,
+  sata: diskPermissions,
+  ide: diskPermissions,
+  mp: diskPermissions,
+  efidisk: diskPermissions,
+  tpmstate: diskPermissions,
+} satisfies Record<string, readonly Permission[]>
 
 export type ConfigKey = keyof typeof needsByKey
 
@@ -50,7 +50,10 @@ export const dataDiskKeys: readonly ConfigKey[] = ['scsi', 'virtio', 'sata', 'id
  * privileges for all keys.
  * @param worker `guest-config`
  */
-export function limitToKeys(worker: Pick<Worker, 'needs'>, keys: readonly ConfigKey[]): Pick<Worker, 'needs'> {
-  const needs = keys.flatMap((key): readonly Need[] => needsByKey[key])
-  return narrowWorker(worker, needs)
+export function limitToKeys(
+  worker: Pick<Worker, 'permissions'>,
+  keys: readonly ConfigKey[],
+): Pick<Worker, 'permissions'> {
+  const permissions = keys.flatMap((key): readonly Permission[] => needsByKey[key])
+  return narrowWorker(worker, permissions)
 }

@@ -4,7 +4,7 @@ import { percentOf, usageCell } from '../../core/cards/marks.ts'
 import { type GuestCondition, type GuestFacts, isWorking, judgeGuest } from '../../core/evidence/guest-condition.ts'
 import { isFamiliarHaState } from '../../core/evidence/ha-protection.ts'
 import type { Tone } from '../../core/message.ts'
-import type { Words } from '../../core/ports.ts'
+import type { Strings } from '../../core/ports.ts'
 import type { Cell } from '../../core/table.ts'
 import { formatSize } from '../../core/values/args.ts'
 import type { Guest } from '../../proxmox/port.ts'
@@ -24,21 +24,21 @@ const conditionTones: Record<GuestCondition, Tone> = {
 }
 
 /** Translates the status of a guest. A word without a translation is shown as Proxmox has sent it. */
-export function describeStatus(status: string, { guestStates }: Pick<Words, 'guestStates'>): string {
+export function describeStatus(status: string, { guestStates }: Pick<Strings, 'guestStates'>): string {
   return Object.hasOwn(guestStates, status) ? guestStates[status as keyof typeof guestStates] : status
 }
 
 /** Like its status, but a process whose start has not succeeded is not called running. */
-export function describeCondition(guest: GuestFacts, words: Words): string {
+export function describeCondition(guest: GuestFacts, strings: Strings): string {
   const condition = judgeGuest(guest)
-  if (condition === 'start-failed') return words.ha.outlook.startFailed
-  if (condition === 'storage-unavailable') return words.ha.outlook.storageUnavailable
-  return condition === 'starting' ? words.guestStates.prelaunch : describeStatus(guest.status, words)
+  if (condition === 'start-failed') return strings.ha.outlook.startFailed
+  if (condition === 'storage-unavailable') return strings.ha.outlook.storageUnavailable
+  return condition === 'starting' ? strings.guestStates.prelaunch : describeStatus(guest.status, strings)
 }
 
-export function guestStateCell(guest: Pick<Guest, 'status' | 'template' | 'openStart'>, words: Words): Cell {
-  if (guest.template) return { text: words.guestStates.template, tone: 'off' }
-  return { text: describeCondition(guest, words), tone: conditionTones[judgeGuest(guest)] }
+export function guestStateCell(guest: Pick<Guest, 'status' | 'template' | 'openStart'>, strings: Strings): Cell {
+  if (guest.template) return { text: strings.guestStates.template, tone: 'off' }
+  return { text: describeCondition(guest, strings), tone: conditionTones[judgeGuest(guest)] }
 }
 
 /** The tone for the HA state of a guest, as Proxmox names it. */

@@ -1,9 +1,16 @@
-import { type CommandWords, type Plan, type PlanContext, type Risk, type RunPlan, run } from '../../core/command.ts'
+import {
+  type CommandStrings,
+  type Plan,
+  type PlanContext,
+  planJob,
+  type Risk,
+  type RunPlan,
+} from '../../core/command.ts'
 import { guestsCalled } from '../../core/guests/find.ts'
-import { fill, type Values } from '../../core/language.ts'
+import { interpolate, type Values } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
-import { reads } from '../../core/needs.ts'
-import type { Words } from '../../core/ports.ts'
+import { readPermissions } from '../../core/needs.ts'
+import type { Strings } from '../../core/ports.ts'
 import type { JobRequest } from '../../core/worker.ts'
 import type { Guest } from '../../proxmox/port.ts'
 import { decidedOn, essentialsOf, type GuestFacts, guestTitle, readGuest, refuseLocked } from './guest.ts'
@@ -14,20 +21,20 @@ export const changesGuest = {
   role: 'operator',
   risk: 'changes',
   pools: ['guest'],
-  needs: [reads.guests, reads.nodes, reads.storages],
+  permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
 } as const
 
 /** The context of any command that has these words. */
-export type WithWords<Word extends string, Args = unknown> = Omit<PlanContext<Args, CommandWords>, 'say'> & {
-  say: (key: Word, values?: Values) => string
+export type WithStrings<Word extends string, Args = unknown> = Omit<PlanContext<Args, CommandStrings>, 'translate'> & {
+  translate: (key: Word, values?: Values) => string
 }
 
 /** What a plan says about its job: the card, the same by hand, and its risk. */
-export type PlanDetails = Parameters<typeof run>[1]
+export type PlanDetails = Parameters<typeof planJob>[1]
 
-/** Reads the guest that a command is about to change. @throws Refused if it is locked, and as `readGuest` */
+/** Reads the guest that a command is about to change. @throws UserError if it is locked, and as `readGuest` */
 export async function readUnlockedGuest(
-  { proxmox, cluster, signal }: WithWords<never>,
+  { proxmox, cluster, signal }: WithStrings<never>,
   given: string,
 ): Promise<GuestFacts> {
   const facts = await readGuest(proxmox, given, cluster, signal)
@@ -38,7 +45,7 @@ export async function readUnlockedGuest(
 export interface GuestPlan extends Pick<RunPlan, 'isCumulative'> {
   /** For the words `title`, `running` and `click` of the command, in addition to `{guest}`. */
   values?: Values
-  shows?: Field[]
+  fields?: Field[]
   warnings?: string[]
   /** The same by hand, on the node of the guest. */
   shell: string
@@ -47,32 +54,32 @@ export interface GuestPlan extends Pick<RunPlan, 'isCumulative'> {
 
 /** The plan of a job on one guest. A confirmation holds as long as the guest's state and configuration stay the same. */
 export function runOnGuest(
-  { say, services, asker }: WithWords<'title' | 'running' | 'click'>,
+  { translate, services, caller }: WithStrings<'title' | 'running' | 'click'>,
   facts: GuestFacts,
   job: JobRequest,
-  { values, shows = [], warnings = [], shell, risk, isCumulative }: GuestPlan,
+  { values, fields = [], warnings = [], shell, risk, isCumulative }: GuestPlan,
 ): Plan {
   const { vmid, name, node } = facts.guest
   const placeholders = { guest: guestTitle(facts.guest), ...values }
-  const clickSelect = fill(services.words[asker.language].guests.clickSelect, { vmid, name, node })
+  const clickSelect = interpolate(services.strings[caller.language].guests.clickSelect, { vmid, name, node })
 
   const plan: PlanDetails = {
-    title: say('title', placeholders),
-    running: say('running', placeholders),
+    title: translate('title', placeholders),
+    running: translate('running', placeholders),
     node,
-    shows,
+    fields,
     warnings,
-    explain: { shell: [`${shell}   # ${node}`], clicks: [clickSelect, say('click', placeholders)] },
+    explain: { shell: [`${shell}   # ${node}`], clicks: [clickSelect, translate('click', placeholders)] },
     state: decidedOn(facts),
     essentials: essentialsOf(facts, job),
     isCumulative,
   }
   if (risk) plan.risk = risk
-  return run(job, plan)
+  return planJob(job, plan)
 }
 
 /** Proxmox allows two guests with one name, but it is rarely intended: a plan with this warning needs a confirmation. */
-export function warnOfNamesakes(guests: readonly Guest[], name: string, { say }: Words): string[] {
+export function warnOfNamesakes(guests: readonly Guest[], name: string, { common }: Strings): string[] {
   const vmids = guestsCalled(guests, name).join(', ')
-  return vmids === '' ? [] : [fill(say.nameInUse, { name, vmids })]
+  return vmids === '' ? [] : [interpolate(common.nameInUse, { name, vmids })]
 }

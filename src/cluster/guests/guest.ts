@@ -1,4 +1,4 @@
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import { findGuest, findNode, guestsCalled, readResources } from '../../core/guests/find.ts'
 import { refuseOldName } from '../../core/guests/renamed-guests.ts'
 import type { JobRequest } from '../../core/worker.ts'
@@ -37,7 +37,7 @@ export const nameKey = (kind: Guest['kind']) => (kind === 'qemu' ? 'name' : 'hos
  * Finds the guest that a person named and reads it from its own node, in three requests. `vm start` also finds containers,
  * and `ct start` VMs.
  * @param cloneNode the node for a clone. Without shared storage, people keep a template of the same name on each node.
- * @throws Refused `unknown-guest`, `unknown-guest-near`, `ambiguous-guest`, `node-offline`
+ * @throws UserError `unknown-guest`, `unknown-guest-near`, `ambiguous-guest`, `node-offline`
  */
 export async function readGuest(
   proxmox: Proxmox,
@@ -77,7 +77,7 @@ function findTemplateOn(guests: readonly Guest[], name: string, node: string | u
 
 /**
  * Finds the guest of a job again; it may have migrated since the plan.
- * @throws Refused `another-guest` if its VMID now belongs to another guest, and as `findGuest`
+ * @throws UserError `another-guest` if its VMID now belongs to another guest, and as `findGuest`
  */
 export async function findSameGuest(
   proxmox: Proxmox,
@@ -88,7 +88,7 @@ export async function findSameGuest(
   // For up to 10 s the list has no name for a new guest, and the old one for a renamed guest.
   const hasName = guest.name === name || isUnnamed({ name }) || (await proxmox.guestState(guest)).name === name
   if (hasName && guest.kind === kind) return guest
-  throw new Refused('another-guest', { vmid, name, now: guest.name })
+  throw new UserError('another-guest', { vmid, name, now: guest.name })
 }
 
 /** What a person confirms with a plan about a guest: if any of it has changed since, they are asked again. */
@@ -109,14 +109,14 @@ export function essentialsOf(facts: GuestFacts, { payload }: JobRequest): unknow
   return { ...decidedOn(facts), digest: null, config, work }
 }
 
-/** @throws Refused `guest-locked` */
+/** @throws UserError `guest-locked` */
 export function refuseLocked({ guest, config }: GuestFacts): void {
-  if (config.lock !== undefined) throw new Refused('guest-locked', { lock: config.lock, vmid: guest.vmid })
+  if (config.lock !== undefined) throw new UserError('guest-locked', { lock: config.lock, vmid: guest.vmid })
 }
 
-/** @throws Refused `must-be-stopped` */
+/** @throws UserError `must-be-stopped` */
 export function refuseRunning({ guest, state }: GuestFacts): void {
-  if (state.status !== 'stopped') throw new Refused('must-be-stopped', { guest: guestTitle(guest), vmid: guest.vmid })
+  if (state.status !== 'stopped') throw new UserError('must-be-stopped', { guest: guestTitle(guest), vmid: guest.vmid })
 }
 
 /** Whether a shutdown can ask the guest agent. Containers need none. */

@@ -1,4 +1,4 @@
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import { type HaVerdict, isFamiliarHaState, judgeHa } from '../../core/evidence/ha-protection.ts'
 import { listAbsentNodes } from '../../core/evidence/node-liveness.ts'
 import { findGuest, readResources } from '../../core/guests/find.ts'
@@ -16,7 +16,7 @@ import type {
 import { guestTitle } from './guest.ts'
 
 /** The HA state and configuration of a cluster, with its nodes, guests and storages. */
-export interface HaSite extends Resources {
+export interface HaSnapshot extends Resources {
   entries: HaEntry[]
   /** Missing if it cannot be read. */
   manager?: ManagerStatus
@@ -30,7 +30,7 @@ export interface HaSite extends Resources {
 }
 
 /** Sends five requests at once, and one more for each guest that was created seconds ago. */
-export async function readHa(proxmox: Proxmox, signal: AbortSignal): Promise<HaSite> {
+export async function readHa(proxmox: Proxmox, signal: AbortSignal): Promise<HaSnapshot> {
   const { haRules } = await proxmox.capabilities({ signal })
   const [resources, entries, manager, managed, affinities] = await Promise.all([
     readResources(proxmox, signal),
@@ -42,24 +42,24 @@ export async function readHa(proxmox: Proxmox, signal: AbortSignal): Promise<HaS
       : proxmox.haGroups({ signal }).then((groups) => ({ groups })),
   ])
 
-  const site: HaSite = { ...resources, entries, managed, ...affinities }
-  if (manager.isKnown) site.manager = manager.value
-  else site.managerUnread = manager.reason
-  return site
+  const snapshot: HaSnapshot = { ...resources, entries, managed, ...affinities }
+  if (manager.isKnown) snapshot.manager = manager.value
+  else snapshot.managerUnread = manager.reason
+  return snapshot
 }
 
 /** Judges HA by its status list. The manager's own status has further states, so nothing is protected while that is in doubt. */
-export function judgeSite(site: HaSite): HaVerdict {
-  const ha = judgeHa(site.entries, listAbsentNodes(site.nodes))
+export function judgeHaSnapshot(snapshot: HaSnapshot): HaVerdict {
+  const ha = judgeHa(snapshot.entries, listAbsentNodes(snapshot.nodes))
   const guests = new Map(ha.guests)
-  const oddNodeState = Object.values(site.manager?.nodes ?? {}).find((state) => !haNodeStates.includes(state))
+  const oddNodeState = Object.values(snapshot.manager?.nodes ?? {}).find((state) => !haNodeStates.includes(state))
 
   for (const [sid, { verdict }] of ha.guests) {
     if (verdict !== 'protected') continue
 
-    const state = site.manager?.services[sid]?.state
+    const state = snapshot.manager?.services[sid]?.state
     const oddState = state === undefined || isFamiliarHaState(state) ? oddNodeState : state
-    const reason = oddState === undefined ? site.managerUnread : unobserved('unfamiliar', oddState).reason
+    const reason = oddState === undefined ? snapshot.managerUnread : unobserved('unfamiliar', oddState).reason
     if (reason) guests.set(sid, { verdict: 'unknown', reason })
   }
   return { ...ha, guests }
@@ -88,23 +88,23 @@ interface ManagedGuest {
 
 /**
  * The guest managed by HA that a person named.
- * @throws Refused `ha-not-under`, and as `findGuest`
+ * @throws UserError `ha-not-under`, and as `findGuest`
  */
-export function findManaged(site: HaSite, given: string, cluster: string): ManagedGuest {
+export function findManaged(snapshot: HaSnapshot, given: string, cluster: string): ManagedGuest {
   const typed = given.trim().toLowerCase()
-  const namedById = site.managed.find(({ sid }) => sid === typed || String(vmidOfSid(sid)) === typed)
+  const namedById = snapshot.managed.find(({ sid }) => sid === typed || String(vmidOfSid(sid)) === typed)
   const guest = namedById
-    ? site.guests.find(({ vmid }) => vmid === vmidOfSid(namedById.sid))
-    : findGuest(site.guests, given, cluster)
+    ? snapshot.guests.find(({ vmid }) => vmid === vmidOfSid(namedById.sid))
+    : findGuest(snapshot.guests, given, cluster)
 
   const sid = namedById?.sid ?? sidOf(guest!)
   const vmid = vmidOfSid(sid)
   const name = guest?.name || String(vmid)
 
-  const resource = namedById ?? site.managed.find((candidate) => candidate.sid === sid)
+  const resource = namedById ?? snapshot.managed.find((candidate) => candidate.sid === sid)
   if (!resource) {
-    if (guest?.template) throw new Refused('ha-template', { name, guest: guest.vmid })
-    throw new Refused('ha-not-under', { name, guest: vmid })
+    if (guest?.template) throw new UserError('ha-template', { name, guest: guest.vmid })
+    throw new UserError('ha-not-under', { name, guest: vmid })
   }
 
   const managed: ManagedGuest = { sid, name, vmid, title: titleOfSid(sid, name), resource }
@@ -116,44 +116,44 @@ export function findManaged(site: HaSite, given: string, cluster: string): Manag
 export const titleOfSid = (sid: string, name: string): string =>
   guestTitle({ kind: kindOfSid(sid), vmid: vmidOfSid(sid), name })
 
-/** @throws Refused `no-quorum`: a cluster without quorum accepts no changes */
-export function refuseWithoutQuorum({ entries }: Pick<HaSite, 'entries'>, cluster: string): void {
+/** @throws UserError `no-quorum`: a cluster without quorum accepts no changes */
+export function refuseWithoutQuorum({ entries }: Pick<HaSnapshot, 'entries'>, cluster: string): void {
   const quorum = entries.find(({ type }) => type === 'quorum')
-  if (quorum && !quorum.quorate) throw new Refused('no-quorum', { cluster })
+  if (quorum && !quorum.quorate) throw new UserError('no-quorum', { cluster })
 }
 
-/** The name of an affinity rule, if Proxmox accepts it. @throws Refused `ha-bad-name` */
+/** The name of an affinity rule, if Proxmox accepts it. @throws UserError `ha-bad-name` */
 export function ruleName(given: string): string {
   const name = given.trim()
-  if (!/^[a-z][\w-]{1,63}$/i.test(name)) throw new Refused('ha-bad-name', { given: name })
+  if (!/^[a-z][\w-]{1,63}$/i.test(name)) throw new UserError('ha-bad-name', { given: name })
   return name
 }
 
-/** @throws Refused with the first conflict, if there is one */
+/** @throws UserError with the first conflict, if there is one */
 export function refuseFirst(conflicts: readonly { code: string; values: Record<string, string | number> }[]): void {
   const [first] = conflicts
-  if (first) throw new Refused(first.code, first.values)
+  if (first) throw new UserError(first.code, first.values)
 }
 
-/** The guests in a list of names and VMIDs, each once. HA need not manage them. @throws Refused as `findGuest` */
-export function guestsNamed(site: Pick<HaSite, 'guests'>, text: string, cluster: string): Guest[] {
+/** The guests in a list of names and VMIDs, each once. HA need not manage them. @throws UserError as `findGuest` */
+export function guestsNamed(snapshot: Pick<HaSnapshot, 'guests'>, text: string, cluster: string): Guest[] {
   const guestsByVmid = new Map<number, Guest>()
   for (const given of text.split(/[\s,;]+/).filter(Boolean)) {
-    const guest = findGuest(site.guests, given, cluster)
+    const guest = findGuest(snapshot.guests, given, cluster)
     guestsByVmid.set(guest.vmid, guest)
   }
   return [...guestsByVmid.values()]
 }
 
 /** What a person confirms with a plan about HA: if any of it has changed since, they are asked again. */
-export const haDecidedOn = ({ managed, rules, groups }: HaSite) => ({
+export const haDecidedOn = ({ managed, rules, groups }: HaSnapshot) => ({
   managed: managed.map(({ digest, ...resource }) => resource),
   rules: (rules ?? []).map(({ digest, ...rule }) => rule),
   groups: (groups ?? []).map(({ digest, ...group }) => group),
 })
 
 /** The state of HA if it is not armed, and therefore carries out no request. */
-export function disarmedState({ entries }: Pick<HaSite, 'entries'>): 'disarmed' | 'disarming' | undefined {
+export function disarmedState({ entries }: Pick<HaSnapshot, 'entries'>): 'disarmed' | 'disarming' | undefined {
   const state = entries.find(({ type }) => type === 'fencing')?.armedState
   return state === 'disarmed' || state === 'disarming' ? state : undefined
 }

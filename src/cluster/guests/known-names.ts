@@ -4,7 +4,7 @@ import type { Guest } from '../../proxmox/port.ts'
 import { isUnnamed } from './guest.ts'
 import { sidOf } from './ha-state.ts'
 
-const mostIncidents = 50
+const maxIncidents = 50
 
 const lacksName = (guest: Guest): boolean => guest.status === 'unknown' && isUnnamed(guest)
 
@@ -19,7 +19,7 @@ export async function withKnownNames(
 ): Promise<readonly Guest[]> {
   if (!guests.some(lacksName)) return guests
 
-  const reading = services.incidents.list({ cluster, live: true, most: mostIncidents })
+  const reading = services.incidents.list({ cluster, live: true, limit: maxIncidents })
   const incidents = (await bestEffort(reading, 'The guests are then shown by their VMIDs.')) ?? []
   const names = new Map<string, string>()
   for (const { guest, name } of incidents.flatMap(({ affected }) => affected)) {

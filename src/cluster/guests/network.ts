@@ -1,7 +1,7 @@
 import type { z } from 'zod'
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import { bestEffort } from '../../core/observed.ts'
-import type { Words } from '../../core/ports.ts'
+import type { Strings } from '../../core/ports.ts'
 import { arg } from '../../core/values/args.ts'
 import type { CallOptions } from '../../proxmox/http/call-options.ts'
 import type { GuestConfig, GuestRef, Proxmox } from '../../proxmox/port.ts'
@@ -25,22 +25,23 @@ export const defaultBridge = 'vmbr0'
 /** `net0`, `net1`, … */
 export const nicsOf = (config: GuestConfig): string[] => parseConfig(config).nics.map(({ key }) => key)
 
-/** The key of the named network card, or of the only one. @throws Refused `which-nic` */
+/** The key of the named network card, or of the only one. @throws UserError `which-nic` */
 export function findNic({ config, guest }: GuestFacts, given: string | undefined): string {
   const [nic, other] = nicsOf(config).filter((key) => given === undefined || key === given)
   if (nic && !other) return nic
-  throw new Refused('which-nic', { vmid: guest.vmid, nics: nicsOf(config).join(', ') || '-' })
+  throw new UserError('which-nic', { vmid: guest.vmid, nics: nicsOf(config).join(', ') || '-' })
 }
 
-/** Proxmox accepts any bridge for a stopped guest, which then cannot start. @throws Refused `unknown-bridge` */
+/** Proxmox accepts any bridge for a stopped guest, which then cannot start. @throws UserError `unknown-bridge` */
 export async function requireBridge(proxmox: Proxmox, node: string, given: string | undefined): Promise<void> {
   if (given === undefined) return
   refuseUnknownBridge(await proxmox.bridges(node), node, given)
 }
 
-/** @throws Refused `unknown-bridge` */
+/** @throws UserError `unknown-bridge` */
 export function refuseUnknownBridge(bridges: readonly string[], node: string, given: string): void {
-  if (!bridges.includes(given)) throw new Refused('unknown-bridge', { given, node, bridges: bridges.join(', ') || '-' })
+  if (!bridges.includes(given))
+    throw new UserError('unknown-bridge', { given, node, bridges: bridges.join(', ') || '-' })
 }
 
 /**
@@ -52,22 +53,22 @@ export function chooseBridge(bridges: readonly string[]): string {
   return sorted.find((name) => /^vmbr\d+$/.test(name)) ?? sorted[0] ?? defaultBridge
 }
 
-/** The options `ip` and `gw`, with those that are set already. @throws Refused `gateway-without-address` */
+/** The options `ip` and `gw`, with those that are set already. @throws UserError `gateway-without-address` */
 export function addressOptions({ ip, gateway }: NicArgs, before: Record<string, string> = {}) {
   const address = ip ?? before.ip ?? 'dhcp'
-  if (address === 'dhcp' && gateway !== undefined) throw new Refused('gateway-without-address')
+  if (address === 'dhcp' && gateway !== undefined) throw new UserError('gateway-without-address')
   return { ip: address, gw: address === 'dhcp' ? undefined : (gateway ?? before.gw) }
 }
 
 /**
  * The changes that add a network card or change an existing one. Options that were not named stay, such as its MAC address.
- * @throws Refused `no-cloud-init`: only cloud-init can give an address to a VM
+ * @throws UserError `no-cloud-init`: only cloud-init can give an address to a VM
  */
 export function nicChanges(
   facts: GuestFacts,
   key: string,
   args: NicArgs & { connected?: boolean | undefined },
-  words: Words,
+  strings: Strings,
 ): ConfigChange[] {
   const { config, guest } = facts
   const index = key.slice('net'.length)
@@ -82,7 +83,7 @@ export function nicChanges(
   if (setsAddress && !isVm) Object.assign(after, addressOptions(args, before))
 
   const changes: ConfigChange[] = [
-    { ...createChange(config, key, after, words), isNewDevice: config[key] === undefined },
+    { ...createChange(config, key, after, strings), isNewDevice: config[key] === undefined },
   ]
 
   // A container has its address in the card, and a VM in a key of cloud-init.
@@ -90,20 +91,20 @@ export function nicChanges(
     requireCloudInit(facts, 'network')
     const addressKey = `ipconfig${index}`
     const address = parseOptions(config[addressKey])
-    changes.push(createChange(config, addressKey, { ...address, ...addressOptions(args, address) }, words))
+    changes.push(createChange(config, addressKey, { ...address, ...addressOptions(args, address) }, strings))
   }
   return changes
 }
 
 type NicOptions = Record<string, string | number | undefined>
 
-function createChange(config: GuestConfig, key: string, options: NicOptions, words: Words): ConfigChange {
+function createChange(config: GuestConfig, key: string, options: NicOptions, strings: Strings): ConfigChange {
   const value = printOptions(options)
-  return { key, value, label: key, before: describeNic(config[key], words), after: describeNic(value, words) }
+  return { key, value, label: key, before: describeNic(config[key], strings), after: describeNic(value, strings) }
 }
 
 /** `vmbr0, VLAN 20, 10.0.0.5/24` for the value of `netN` or `ipconfigN`. */
-export function describeNic(value: string | undefined, { guests }: Words): string {
+export function describeNic(value: string | undefined, { guests }: Strings): string {
   const { bridge, tag, ip, gw, link_down } = parseOptions(value)
   const parts = [bridge, tag && `VLAN ${tag}`, ip, gw && `gateway ${gw}`, isOn(link_down) && guests.disconnected]
   return parts.filter(Boolean).join(', ') || '-'

@@ -6,16 +6,16 @@ import {
   type Example,
   type Phrases,
   type Plan,
+  planJob,
   type Risk,
-  run,
 } from '../../core/command.ts'
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import { type GuestCondition, isWorking } from '../../core/evidence/guest-condition.ts'
 import type { Bilingual } from '../../core/language.ts'
-import { fill } from '../../core/language.ts'
+import { interpolate } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
 import { optionalField } from '../../core/message.ts'
-import { reads } from '../../core/needs.ts'
+import { readPermissions } from '../../core/needs.ts'
 import { formatDuration } from '../../core/time.ts'
 import { arg } from '../../core/values/args.ts'
 import type { JobRequest, Worker } from '../../core/worker.ts'
@@ -30,7 +30,7 @@ import {
   readGuest,
   refuseLocked,
 } from './guest.ts'
-import type { WithWords } from './guest-command.ts'
+import type { WithStrings } from './guest-command.ts'
 import { judgeState, readCondition } from './read-condition.ts'
 import {
   changesOneOrMany,
@@ -67,10 +67,10 @@ interface PowerOrder {
   force?: boolean | undefined
 }
 
-type PowerWorker = Pick<Worker, 'needs'> & { job(order: PowerOrder): JobRequest }
+type PowerWorker = Pick<Worker, 'permissions'> & { job(order: PowerOrder): JobRequest }
 
-type PowerContext = WithWords<
-  keyof typeof en.words | Exclude<keyof PowerText, 'summary' | 'args'>,
+type PowerContext = WithStrings<
+  keyof typeof en.strings | Exclude<keyof PowerText, 'summary' | 'args'>,
   SelectionArgs & { timeout?: number | undefined; force?: boolean | undefined }
 >
 
@@ -117,7 +117,7 @@ export function powerCommand(worker: PowerWorker, command: PowerCommand): Comman
     ...definition,
     ...scope,
     role: 'operator',
-    needs: [reads.guests, reads.nodes],
+    permissions: [readPermissions.guests, readPermissions.nodes],
     workers: [worker],
     args: z.object({ ...guestArgs, ...actionArgs }),
     positionals: ['guest'],
@@ -143,11 +143,11 @@ export function powerCommand(worker: PowerWorker, command: PowerCommand): Comman
       const plan = planForGuest(context, command, facts, worker)
       if (plan.kind === 'run' && facts !== present) {
         const warning = present.state.status === 'stopped' ? 'stoppedNow' : 'runningNow'
-        plan.warnings.unshift(context.say(warning, { name: facts.guest.name }))
+        plan.warnings.unshift(context.translate(warning, { name: facts.guest.name }))
 
         // The plan's state is only assumed, and the warning has the real one.
-        const { labels } = context.services.words[context.asker.language]
-        plan.shows = plan.shows.filter(({ name }) => name !== labels.status)
+        const { labels } = context.services.strings[context.caller.language]
+        plan.fields = plan.fields.filter(({ name }) => name !== labels.status)
       }
       return plan
     },
@@ -170,26 +170,26 @@ function assumeReady(action: PowerAction, facts: GuestFacts): GuestFacts {
 }
 
 async function planForSelection(context: PowerContext, { action, bulk, text }: PowerCommand): Promise<Plan> {
-  const { args, say } = context
+  const { args, translate } = context
   const { timeout: seconds, force } = args
   const afterTimeout = force ? 'thenStopped' : 'thenRunningWithoutHa'
 
   return runOnSelection(context, await selectGuests(context), bulk!, {
     worker: 'guest-power',
     options: { action, timeoutSeconds: seconds, force: force || undefined, maySkip: true },
-    shows: optionalField(say('timeout'), seconds && say(afterTimeout, { seconds })),
-    warnings: text.en.warning ? [say('warning', { vmid: filterText(args) })] : [],
+    fields: optionalField(translate('timeout'), seconds && translate(afterTimeout, { seconds })),
+    warnings: text.en.warning ? [translate('warning', { vmid: filterText(args) })] : [],
     shell: (guest) => `${guestCliName(guest)} ${action} ${guest.vmid}`,
   })
 }
 
 function planForGuest(
-  { args, say, services, asker }: PowerContext,
+  { args, translate, services, caller }: PowerContext,
   { action, text }: PowerCommand,
   facts: GuestFacts,
   worker: PowerWorker,
 ): Plan {
-  const { labels, guestStates, guests } = services.words[asker.language]
+  const { labels, guestStates, guests } = services.strings[caller.language]
   const { guest, state } = facts
   const { name, vmid, node, kind } = guest
   const seconds = args.timeout
@@ -198,37 +198,37 @@ function planForGuest(
 
   const before = describeStatus(state.status, { guestStates })
   const after = guestStates[stateAfter[action]]
-  const shows: Field[] = [
+  const fields: Field[] = [
     { name: labels.node, value: node },
     { name: labels.status, value: before === after ? before : `${before} → ${after}` },
   ]
-  if (state.uptime > 0) shows.push({ name: labels.uptime, value: formatDuration(state.uptime) })
+  if (state.uptime > 0) fields.push({ name: labels.uptime, value: formatDuration(state.uptime) })
   if (seconds !== undefined) {
-    shows.push({ name: say('timeout'), value: say(force ? 'thenStopped' : 'thenRunning', { seconds }) })
+    fields.push({ name: translate('timeout'), value: translate(force ? 'thenStopped' : 'thenRunning', { seconds }) })
   }
 
   const warnings: string[] = []
-  if (seconds !== undefined && !hasAgent(facts)) warnings.push(say('noAgent'))
-  if (text.en.warning) warnings.push(say('warning', { vmid }))
-  if (text.en.underHa && state.haManaged) warnings.push(say('underHa', { name, vmid }))
+  if (seconds !== undefined && !hasAgent(facts)) warnings.push(translate('noAgent'))
+  if (text.en.warning) warnings.push(translate('warning', { vmid }))
+  if (text.en.underHa && state.haManaged) warnings.push(translate('underHa', { name, vmid }))
 
   const job = worker.job({ vmid, kind, name, action, timeoutSeconds: seconds, force: force || undefined })
-  return run(job, {
-    title: say('title', { guest: guestTitle(guest) }),
-    running: say('running', { guest: guestTitle(guest) }),
+  return planJob(job, {
+    title: translate('title', { guest: guestTitle(guest) }),
+    running: translate('running', { guest: guestTitle(guest) }),
     node,
-    shows,
+    fields,
     warnings,
     explain: {
       shell: [buildShellLine(action, facts, { seconds, force })],
-      clicks: [fill(guests.clickSelect, { vmid, name, node }), say('click')],
+      clicks: [interpolate(guests.clickSelect, { vmid, name, node }), translate('click')],
     },
     state: decidedOn(facts),
     essentials: essentialsOf(facts, job),
   })
 }
 
-/** @throws Refused if Proxmox would not do it, or would answer OK and do nothing */
+/** @throws UserError if Proxmox would not do it, or would answer OK and do nothing */
 function refuseImpossible(action: PowerAction, facts: GuestFacts, condition: GuestCondition): void {
   const { guest, state, config, called } = facts
   const { name, vmid } = guest
@@ -236,16 +236,16 @@ function refuseImpossible(action: PowerAction, facts: GuestFacts, condition: Gue
   const isPaused = condition === 'paused'
   const isFrozen = condition === 'frozen'
 
-  if (guest.kind === 'lxc' && vmOnly.includes(action)) throw new Refused('is-container', { name, vmid })
-  if (guest.template) throw new Refused('is-template', { name, called })
-  if (status === 'stopped' && action !== 'start') throw new Refused('not-running', { vmid })
-  if (isPaused && !['stop', 'reset', 'resume'].includes(action)) throw new Refused('is-paused', { name, vmid })
-  if (isFrozen && !['stop', 'reset', 'resume'].includes(action)) throw new Refused('is-frozen', { name, vmid })
+  if (guest.kind === 'lxc' && vmOnly.includes(action)) throw new UserError('is-container', { name, vmid })
+  if (guest.template) throw new UserError('is-template', { name, called })
+  if (status === 'stopped' && action !== 'start') throw new UserError('not-running', { vmid })
+  if (isPaused && !['stop', 'reset', 'resume'].includes(action)) throw new UserError('is-paused', { name, vmid })
+  if (isFrozen && !['stop', 'reset', 'resume'].includes(action)) throw new UserError('is-frozen', { name, vmid })
   if (action === 'start' || action === 'resume') refuseSecondStart(action, facts, condition)
 
   // A VM that was suspended to disk keeps that lock until it is started.
   if (action !== 'start' || config.lock !== 'suspended') refuseLocked(facts)
-  if (action === 'start' && guest.haState === 'error') throw new Refused('ha-error-first', { name, guest: vmid })
+  if (action === 'start' && guest.haState === 'error') throw new UserError('ha-error-first', { name, guest: vmid })
 }
 
 /** Proxmox says "already running" of every guest with a process. In an unknown state anything is tried. */
@@ -254,14 +254,14 @@ function refuseSecondStart(action: 'start' | 'resume', { guest, state }: GuestFa
   const { status } = state
   if (condition === 'stopped' || condition === 'unknown') return
 
-  if (condition === 'works') throw new Refused('already-running', { vmid })
-  if (condition === 'halted') throw new Refused('is-halted', { name, vmid, status })
-  if (condition === 'start-failed') throw new Refused('start-left-process', { name, vmid })
-  if (condition === 'starting' && action === 'start') throw new Refused('is-starting', { name, vmid })
+  if (condition === 'works') throw new UserError('already-running', { vmid })
+  if (condition === 'halted') throw new UserError('is-halted', { name, vmid, status })
+  if (condition === 'start-failed') throw new UserError('start-left-process', { name, vmid })
+  if (condition === 'starting' && action === 'start') throw new UserError('is-starting', { name, vmid })
 
   // A paused VM that is reset waits in `prelaunch` until it is resumed.
   const canResume = action === 'resume' && ['paused', 'frozen', 'starting'].includes(condition)
-  if (!canResume) throw new Refused('in-other-state', { name, vmid, status })
+  if (!canResume) throw new UserError('in-other-state', { name, vmid, status })
 }
 
 /** The same by hand, in a shell on the node of the guest. */
@@ -280,21 +280,21 @@ function buildShellLine(
 
 /** The words of one command together with those that all power commands share. */
 function mergeSharedTexts(
-  { summary, args, ...words }: PowerText,
+  { summary, args, ...strings }: PowerText,
   shared: typeof en | typeof es,
   selection: object | undefined,
 ) {
   return {
     summary,
     args: { guest: shared.guest, ...selection, ...args } as Record<keyof SelectionArgs | 'timeout' | 'force', string>,
-    words: { ...shared.words, ...words } as typeof shared.words & Record<keyof typeof words, string>,
-    refusals: shared.refusals,
+    strings: { ...shared.strings, ...strings } as typeof shared.strings & Record<keyof typeof strings, string>,
+    errors: shared.errors,
   }
 }
 
 const en = {
   guest: 'Name or VMID',
-  words: {
+  strings: {
     timeout: 'Timeout',
     runningNow: '{name} is running now. If it is still running at that time, nothing is done.',
     stoppedNow: '{name} is stopped now. If it is still stopped at that time, nothing is done.',
@@ -303,7 +303,7 @@ const en = {
     noAgent: 'It has no guest agent: it shuts down only if its system responds to ACPI.',
     thenRunningWithoutHa: '{seconds} s, then guests without HA keep running',
   },
-  refusals: {
+  errors: {
     'is-container': { says: '{name} is a container, and this is only possible with VMs.', hint: 'ct show {vmid}' },
     'is-template': { says: '{name} is a template, and templates cannot run.', hint: 'vm clone {called} name:NEW' },
     'is-paused': { says: '{name} is paused.', hint: 'vm resume {vmid}' },
@@ -326,7 +326,7 @@ const en = {
 
 const es = {
   guest: 'Nombre o VMID',
-  words: {
+  strings: {
     timeout: 'Tiempo de espera',
     runningNow: '{name} está en ejecución ahora. Si sigue así a esa hora, no se hace nada.',
     stoppedNow: '{name} no está en ejecución ahora. Si sigue así a esa hora, no se hace nada.',
@@ -335,7 +335,7 @@ const es = {
     noAgent: 'No tiene guest agent: solo se apaga si su sistema responde a ACPI.',
     thenRunningWithoutHa: '{seconds} s; después los guests sin HA siguen en ejecución',
   },
-  refusals: {
+  errors: {
     'is-container': { says: '{name} es un contenedor, y esto solo es posible con VM.', hint: 'ct show {vmid}' },
     'is-template': {
       says: '{name} es una plantilla, y las plantillas no se pueden iniciar.',

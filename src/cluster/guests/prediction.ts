@@ -1,17 +1,17 @@
-import { fill, type Values } from '../../core/language.ts'
+import { interpolate, type Values } from '../../core/language.ts'
 import { observe, type Reason } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
-import type { Words } from '../../core/ports.ts'
+import type { Strings } from '../../core/ports.ts'
 import type { ClusterOptions, ClusterStatus, Guest, GuestConfig, Proxmox } from '../../proxmox/port.ts'
 import type { Voters } from '../hosts/quorum.ts'
 import { readVotersOf } from '../hosts/voters.ts'
 import { readZfsCaches, type ZfsCaches } from './free-memory.ts'
-import { type HaSite, readHa, sidOf } from './ha-state.ts'
+import { type HaSnapshot, readHa, sidOf } from './ha-state.ts'
 import { readStartFacts, type StartFacts } from './start-facts.ts'
 
 /** What a prediction needs to know of a cluster. */
-export interface SiteFacts extends StartFacts {
-  ha: HaSite
+export interface PlacementFacts extends StartFacts {
+  ha: HaSnapshot
   zfsCaches: ZfsCaches
   status: ClusterStatus
   voters: Voters
@@ -22,11 +22,11 @@ export interface SiteFacts extends StartFacts {
 }
 
 /** Reads the cluster in ten requests, and the configuration of each guest that `needsConfig` selects in one more. */
-export async function readSite(
+export async function readPlacementFacts(
   proxmox: Proxmox,
   needsConfig: (guest: Guest, isManaged: boolean) => boolean,
   signal: AbortSignal,
-): Promise<SiteFacts> {
+): Promise<PlacementFacts> {
   const statusReading = proxmox.clusterStatus({ signal })
   const [ha, status, voters, options] = await Promise.all([
     readHa(proxmox, signal),
@@ -47,9 +47,9 @@ export async function readSite(
     readZfsCaches(proxmox, ha),
   ])
 
-  const site: SiteFacts = { ha, status, voters, ...startFacts, configs, zfsCaches }
-  if (options.isKnown) site.options = options.value
-  return site
+  const snapshot: PlacementFacts = { ha, status, voters, ...startFacts, configs, zfsCaches }
+  if (options.isKnown) snapshot.options = options.value
+  return snapshot
 }
 
 /** What is predicted for one guest, as `ha/prediction/impact.ts` computes it. */
@@ -58,39 +58,39 @@ interface Prediction {
   to?: string
   possibleTargets?: readonly string[]
   home?: string
-  outcome: keyof Words['ha']['impact']['outcomes']
-  code: keyof Words['ha']['impact']['predictions']
+  outcome: keyof Strings['ha']['impact']['outcomes']
+  code: keyof Strings['ha']['impact']['predictions']
   values: Values
   reason?: Reason
   blocksShutdown?: true
   tight?: true
-  replica?: keyof Words['ha']['impact']['replicas']
+  replica?: keyof Strings['ha']['impact']['replicas']
 }
 
 /** `pve2`, or `pve2 or pve3` if HA may choose either. The text is empty if there is no target. */
 export const describeTarget = (
   { to, possibleTargets = [] }: { to?: string | undefined; possibleTargets?: readonly string[] | undefined },
-  words: Words,
-): string => to ?? possibleTargets.join(` ${words.ha.impact.or} `)
+  strings: Strings,
+): string => to ?? possibleTargets.join(` ${strings.ha.impact.or} `)
 
 /** What happens to the guest, and why. */
-export function describePrediction(prediction: Prediction, words: Words): [then: string, why: string] {
-  const { outcomes, predictions, tight, homeAgain, replicas, blocksShutdown } = words.ha.impact
-  const to = describeTarget(prediction, words) || (prediction.values.to ?? '')
+export function describePrediction(prediction: Prediction, strings: Strings): [then: string, why: string] {
+  const { outcomes, predictions, tight, homeAgain, replicas, blocksShutdown } = strings.ha.impact
+  const to = describeTarget(prediction, strings) || (prediction.values.to ?? '')
   const values = { ...prediction.values, node: prediction.from, to, home: prediction.home ?? '' }
 
-  const consequences = [fill(prediction.blocksShutdown ? blocksShutdown : outcomes[prediction.outcome], values)]
-  if (prediction.home !== undefined) consequences.push(fill(homeAgain, values))
-  if (prediction.tight) consequences.push(fill(tight, values))
+  const consequences = [interpolate(prediction.blocksShutdown ? blocksShutdown : outcomes[prediction.outcome], values)]
+  if (prediction.home !== undefined) consequences.push(interpolate(homeAgain, values))
+  if (prediction.tight) consequences.push(interpolate(tight, values))
 
-  const reasons = [fill(predictions[prediction.code], values)]
-  if (prediction.reason) reasons.push(describeUnread(prediction.reason, words))
+  const reasons = [interpolate(predictions[prediction.code], values)]
+  if (prediction.reason) reasons.push(describeUnread(prediction.reason, strings))
   if (prediction.replica) reasons.push(replicas[prediction.replica])
 
   return [consequences.join('; '), reasons.join(' ')]
 }
 
 /** Words why something is unknown, as a sentence of its own. */
-export function describeUnread({ kind, detail }: Reason, { ha: { outlook } }: Words): string {
-  return fill(outlook.reason, { reason: fill(outlook.reasons[kind], { detail }) })
+export function describeUnread({ kind, detail }: Reason, { ha: { outlook } }: Strings): string {
+  return interpolate(outlook.reason, { reason: interpolate(outlook.reasons[kind], { detail }) })
 }

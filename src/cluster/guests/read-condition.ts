@@ -5,7 +5,7 @@
  * guest is asked for QEMU's own state, and its node for the newest start task: a QEMU that hangs on its disk calls itself running.
  */
 import { type GuestCondition, judgeGuest, markOpenStarts } from '../../core/evidence/guest-condition.ts'
-import { type Bilingual, fill } from '../../core/language.ts'
+import { type Bilingual, interpolate } from '../../core/language.ts'
 import { describeReason, type Observed, observe } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { RunContext } from '../../core/worker.ts'
@@ -24,10 +24,10 @@ interface NamedGuest {
   name: string
 }
 
-type Context = Pick<RunContext<unknown, never>, 'proxmox' | 'job' | 'until' | 'words'>
+type Context = Pick<RunContext<unknown, never>, 'proxmox' | 'job' | 'pollUntil' | 'strings'>
 
 /** Proxmox gives up an ordinary start after about 30 s. */
-const settleTimes = { everyMs: 1000, withinMs: 60_000 }
+const settleTimes = { intervalMs: 1000, timeoutMs: 60_000 }
 const maxReadAttempts = 3
 /** A guest's uptime and its node's clock are read one after the other, and a silent QEMU delays the first by 3 s. */
 const clockSlackSeconds = 5
@@ -80,19 +80,19 @@ export const isInTransition = ({ condition }: ConditionReading): boolean =>
 
 /** The warning for a guest that should work, if it does not. */
 export function warnOfCondition(
-  { job, words }: Pick<Context, 'job' | 'words'>,
+  { job, strings }: Pick<Context, 'job' | 'strings'>,
   { name, vmid }: NamedGuest,
   { status, condition }: ConditionReading,
 ): string[] {
   if (condition === 'works') return []
 
   const key = condition === 'start-failed' || condition === 'starting' ? condition : 'state'
-  return [fill(texts[job.language][key], { name, vmid, status: describeStatus(status, words) })]
+  return [interpolate(texts[job.language][key], { name, vmid, status: describeStatus(status, strings) })]
 }
 
 /** Waits until these guests have settled, on whichever node, and gives a warning for each that is broken or unknown. */
 export async function warnUnlessWorking(context: Context, guests: readonly NamedGuest[]): Promise<string[]> {
-  const { proxmox, job, until } = context
+  const { proxmox, job, pollUntil } = context
   if (guests.length === 0) return []
 
   const readings = new Map<number, Observed<ConditionReading>>()
@@ -118,11 +118,11 @@ export async function warnUnlessWorking(context: Context, guests: readonly Named
     return guests.some(isPending) ? undefined : true
   }
 
-  await until(readPending, settleTimes)
+  await pollUntil(readPending, settleTimes)
 
   return guests.flatMap(({ name, vmid }) => {
     const reading = readings.get(vmid)!
     if (reading.isKnown) return warnOfCondition(context, { name, vmid }, reading.value)
-    return fill(texts[job.language].unread, { name, vmid, reason: describeReason(reading.reason, job.language) })
+    return interpolate(texts[job.language].unread, { name, vmid, reason: describeReason(reading.reason, job.language) })
   })
 }

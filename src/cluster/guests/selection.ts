@@ -1,16 +1,16 @@
 import { z } from 'zod'
-import { type DependentArguments, type Plan, run } from '../../core/command.ts'
-import { Refused } from '../../core/errors.ts'
-import { someNode } from '../../core/evidence/node-liveness.ts'
+import { type DependentArguments, type Plan, planJob } from '../../core/command.ts'
+import { UserError } from '../../core/errors.ts'
+import { pickClockNode } from '../../core/evidence/node-liveness.ts'
 import { findAnyNode, readResources, spellNodeName } from '../../core/guests/find.ts'
-import { fill } from '../../core/language.ts'
-import type { Words } from '../../core/ports.ts'
+import { interpolate } from '../../core/language.ts'
+import type { Strings } from '../../core/ports.ts'
 import { arg } from '../../core/values/args.ts'
 import type { JobRequest } from '../../core/worker.ts'
 import type { Guest, Resources } from '../../proxmox/port.ts'
 import { parseList } from './config/grammar.ts'
 import { guestTitle } from './guest.ts'
-import { changesGuest, type GuestPlan, type PlanDetails, type WithWords } from './guest-command.ts'
+import { changesGuest, type GuestPlan, type PlanDetails, type WithStrings } from './guest-command.ts'
 import { GuestId, toGuestId } from './guest-job.ts'
 
 /** The arguments of a command that works on one guest or on many. */
@@ -44,37 +44,37 @@ export const changesOneOrMany = {
       : { required: [], hidden: ['guest', 'limit'] },
 } as const
 
-/** The guest that was named; undefined if filters select the guests. @throws Refused `guest-and-filter` */
+/** The guest that was named; undefined if filters select the guests. @throws UserError `guest-and-filter` */
 export function singleGuest(args: SelectionArgs): string | undefined {
   const filter = filterText(args)
-  if (args.guest !== undefined && filter !== '') throw new Refused('guest-and-filter', { guest: args.guest, filter })
+  if (args.guest !== undefined && filter !== '') throw new UserError('guest-and-filter', { guest: args.guest, filter })
   return args.guest
 }
 
 /**
  * The guests that match all filters, in one request. `vm` commands select containers too, `ct` commands only those. Power
  * states are not looked at, since this list is up to 10 s old: the job skips the guests for which there is nothing to do.
- * @throws Refused `nothing-selected`, `unknown-node`, `unknown-vmids`, `template-in-vmids`
+ * @throws UserError `nothing-selected`, `unknown-node`, `unknown-vmids`, `template-in-vmids`
  */
 export async function selectGuests({
   args,
-  asker,
+  caller,
   proxmox,
   cluster,
   path,
   signal,
-}: WithWords<never, SelectionArgs>): Promise<Resources> {
+}: WithStrings<never, SelectionArgs>): Promise<Resources> {
   const resources = await readResources(proxmox, signal)
   const node = args.node && findAnyNode(resources.nodes, args.node, cluster).name
   const group = path.startsWith('ct ') ? 'ct' : 'vm'
 
   const candidates = resources.guests.filter(({ kind }) => kind === 'lxc' || group === 'vm')
   // For somebody who is limited to pools, guests outside of them do not exist.
-  const visible = candidates.filter(({ pool = '' }) => asker.pools?.includes(pool) ?? true)
+  const visible = candidates.filter(({ pool = '' }) => caller.pools?.includes(pool) ?? true)
   refuseUnselectable(parseList(args.vmids), visible, group)
 
   const guests = candidates.filter((guest) => !guest.template && matchesFilters(guest, { ...args, node }))
-  if (guests.length === 0) throw new Refused('nothing-selected', { filter: filterText(args) })
+  if (guests.length === 0) throw new UserError('nothing-selected', { filter: filterText(args) })
   return { ...resources, guests }
 }
 
@@ -82,9 +82,9 @@ export async function selectGuests({
 function refuseUnselectable(vmids: readonly string[], guests: readonly Guest[], group: 'vm' | 'ct'): void {
   const byVmid = new Map(guests.map((guest) => [String(guest.vmid), guest]))
   const unknown = vmids.filter((vmid) => !byVmid.has(vmid))
-  if (unknown.length > 0) throw new Refused('unknown-vmids', { vmids: unknown.join(', '), group })
+  if (unknown.length > 0) throw new UserError('unknown-vmids', { vmids: unknown.join(', '), group })
   const templates = vmids.filter((vmid) => byVmid.get(vmid)?.template)
-  if (templates.length > 0) throw new Refused('template-in-vmids', { vmids: templates.join(', '), group })
+  if (templates.length > 0) throw new UserError('template-in-vmids', { vmids: templates.join(', '), group })
 }
 
 export const matchesFilters = (
@@ -109,52 +109,52 @@ export type BulkOrder = z.output<typeof BulkOrder>
 
 /** The plan of the same job on each selected guest. @param bulk the worker `guest-bulk` */
 export function runOnSelection(
-  { args, say, services, asker }: WithWords<'title' | 'running' | 'click', SelectionArgs>,
+  { args, translate, services, caller }: WithStrings<'title' | 'running' | 'click', SelectionArgs>,
   selected: Resources,
   bulk: { job(order: BulkOrder): JobRequest },
   plan: Pick<BulkOrder, 'worker' | 'options'> & Omit<GuestPlan, 'shell'> & { shell(guest: Guest): string },
 ): Plan {
   const { guests } = selected
-  const { worker, options, shows = [], warnings = [] } = plan
-  const words = services.words[asker.language]
+  const { worker, options, fields = [], warnings = [] } = plan
+  const strings = services.strings[caller.language]
 
   const node = args.node && spellNodeName(selected.nodes, args.node)
   const shortFilter = filterText({ ...args, node }).replace(/^(.{60}).+/, '$1…')
-  const selectionTitle = fill(words.guests.selected, { count: guests.length, filter: shortFilter })
+  const selectionTitle = interpolate(strings.guests.selected, { count: guests.length, filter: shortFilter })
   const values = { ...plan.values, guest: guests.length === 1 ? guestTitle(guests[0]!) : selectionTitle }
-  const title = say('title', values)
+  const title = translate('title', values)
 
   const parallelCount = args.parallel ?? args.limit ?? defaultParallelCount
   const job = bulk.job({ worker, options, guests: guests.map(toGuestId), limit: parallelCount, title })
 
   const details: PlanDetails = {
     title,
-    running: say('running', values),
-    node: someNode(selected),
-    shows: [
-      { name: words.labels.guests, value: listNames(guests, words) },
-      { name: words.guests.atOnce, value: String(parallelCount) },
-      ...shows,
+    running: translate('running', values),
+    node: pickClockNode(selected),
+    fields: [
+      { name: strings.labels.guests, value: listNames(guests, strings) },
+      { name: strings.guests.atOnce, value: String(parallelCount) },
+      ...fields,
     ],
     warnings,
     explain: {
       shell: guests.slice(0, maxNamedGuests).map((guest) => `${plan.shell(guest)}   # ${guest.node}`),
-      clicks: [words.guests.clickEach, say('click', values)],
+      clicks: [strings.guests.clickEach, translate('click', values)],
     },
   }
   if (plan.risk) details.risk = plan.risk
-  return run(job, details)
+  return planJob(job, details)
 }
 
 const maxNamedGuests = 30
 
 /** `web1, web2 and 12 more` */
-export function listNames(guests: readonly { name: string }[], words: Words): string {
+export function listNames(guests: readonly { name: string }[], strings: Strings): string {
   const names = guests
     .slice(0, maxNamedGuests)
     .map(({ name }) => name)
     .join(', ')
   return guests.length > maxNamedGuests
-    ? fill(words.guests.andMore, { names, count: guests.length - maxNamedGuests })
+    ? interpolate(strings.guests.andMore, { names, count: guests.length - maxNamedGuests })
     : names
 }

@@ -1,8 +1,8 @@
 import { unescape as decodeUrlText } from 'node:querystring'
 import type { z } from 'zod'
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import type { Language } from '../../core/language.ts'
-import type { Words } from '../../core/ports.ts'
+import type { Strings } from '../../core/ports.ts'
 import { arg, formatSize, MiB, parseSize } from '../../core/values/args.ts'
 import { parseBoolean } from '../../core/values/boolean.ts'
 import { isOn, parseList, parseOptions, printOptions } from './config/grammar.ts'
@@ -13,7 +13,7 @@ import type { ConfigKey } from './config-needs.ts'
 import { isLargeEnough } from './create/choose-node.ts'
 import { describeSshKeys, parseSshKeys, requireCloudInit } from './create/cloud-init.ts'
 import { type GuestFacts, nameKey } from './guest.ts'
-import type { WithWords } from './guest-command.ts'
+import type { WithStrings } from './guest-command.ts'
 import { formatTags } from './tags.ts'
 
 /** The arguments of `vm set`. */
@@ -68,22 +68,22 @@ const parseBootDevices = (list: string) => [...new Set(parseList(list.toLowerCas
 
 /**
  * The change of the configuration for each setting that was given. Other options in the same key stay, such as CPU flags.
- * @throws Refused if the guest cannot have a setting, or could not start with it
+ * @throws UserError if the guest cannot have a setting, or could not start with it
  */
 export async function planSettingChanges(
-  { proxmox, signal, services, asker }: WithWords<never>,
+  { proxmox, signal, services, caller }: WithStrings<never>,
   facts: GuestFacts,
   settings: Settings,
 ): Promise<SettingChange[]> {
   // The start order and its pauses delay other people's guests, which is why Proxmox guards it too.
-  if (settings.startup !== undefined && asker.pools !== undefined) throw new Refused('startup-outside-pools')
+  if (settings.startup !== undefined && caller.pools !== undefined) throw new UserError('startup-outside-pools')
 
   refuseUnsupportedSettings(facts, settings)
   refuseUnusableSizes(facts, settings)
   refuseUnknownBootDevice(facts, settings)
 
   const storedTags = await formatTags(proxmox, settings.tags, signal)
-  const formats = createFormats(facts, storedTags, services.words[asker.language], asker.language)
+  const formats = createFormats(facts, storedTags, services.strings[caller.language], caller.language)
 
   const changes: SettingChange[] = []
   for (const setting of Object.keys(formats) as (keyof Settings)[]) {
@@ -101,10 +101,10 @@ export async function planSettingChanges(
 function createFormats(
   { config, guest }: GuestFacts,
   storedTags: string | undefined,
-  { say }: Words,
+  { common }: Strings,
   language: Language,
 ): SettingFormats {
-  const describeSwitch = (stored: string | undefined) => (isOn(stored) ? say.yes : say.no)
+  const describeSwitch = (stored: string | undefined) => (isOn(stored) ? common.yes : common.no)
   const replaceMainOption = (key: string, mainKey: string, value: string | number) =>
     printOptions({ ...parseOptions(config[key], mainKey), [mainKey]: value }, mainKey)
 
@@ -159,33 +159,33 @@ function describeBalloon(storedMiB: string | undefined): string {
   return storedMiB === '0' ? 'off' : formatSize(Number(storedMiB) * MiB)
 }
 
-/** A value of 0 switches ballooning off. @throws Refused `bad-argument` */
+/** A value of 0 switches ballooning off. @throws UserError `bad-argument` */
 function parseBalloonMiB(typed: string): number {
   const bytes = parseBoolean(typed) === false ? 0 : parseSize(typed, 'M')
-  if (bytes === undefined) throw new Refused('bad-argument', { arg: 'balloon', given: typed, kind: 'size' })
+  if (bytes === undefined) throw new UserError('bad-argument', { arg: 'balloon', given: typed, kind: 'size' })
   return Math.floor(bytes / MiB)
 }
 
 function refuseUnsupportedSettings(facts: GuestFacts, settings: Settings): void {
   if (facts.guest.kind === 'lxc') {
     const vmOnlySetting = vmOnlySettings.find((name) => settings[name] !== undefined)
-    if (vmOnlySetting) throw new Refused('not-for-containers', { arg: vmOnlySetting })
+    if (vmOnlySetting) throw new UserError('not-for-containers', { arg: vmOnlySetting })
   }
   if (settings.user !== undefined || settings.key !== undefined) requireCloudInit(facts, 'user')
 }
 
 function refuseUnusableSizes({ guest, config, nodes }: GuestFacts, { cores = 0, memory, balloon }: Settings): void {
-  if (memory !== undefined && memory < 16 * MiB) throw new Refused('too-little-memory')
+  if (memory !== undefined && memory < 16 * MiB) throw new UserError('too-little-memory')
 
   const { sockets, memoryMiB } = parseConfig(config)
   const node = nodes.find(({ name }) => name === guest.node)!
   if (!isLargeEnough(node, { cores: cores * sockets, memoryBytes: memory ?? 0 })) {
-    throw new Refused('larger-than-node', { node: guest.node, cores: node.cpus, memoryBytes: node.maxMemory })
+    throw new UserError('larger-than-node', { node: guest.node, cores: node.cpus, memoryBytes: node.maxMemory })
   }
 
   const balloonBytes = parseBalloonMiB(balloon ?? config.balloon ?? '0') * MiB
   const memoryBytes = memory ?? memoryMiB * MiB
-  if (balloonBytes > memoryBytes) throw new Refused('balloon-too-large', { vmid: guest.vmid })
+  if (balloonBytes > memoryBytes) throw new UserError('balloon-too-large', { vmid: guest.vmid })
 }
 
 function refuseUnknownBootDevice({ guest, config }: GuestFacts, { boot = '' }: Settings): void {
@@ -195,5 +195,5 @@ function refuseUnknownBootDevice({ guest, config }: GuestFacts, { boot = '' }: S
 
   const unknownDevice = parseBootDevices(boot).find((device) => !devices.includes(device))
   if (unknownDevice === undefined) return
-  throw new Refused('unknown-boot-device', { given: unknownDevice, devices: devices.join(', '), vmid: guest.vmid })
+  throw new UserError('unknown-boot-device', { given: unknownDevice, devices: devices.join(', '), vmid: guest.vmid })
 }

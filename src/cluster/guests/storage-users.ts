@@ -1,5 +1,5 @@
 import { setTimeout as delay } from 'node:timers/promises'
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import { listAbsentNodes } from '../../core/evidence/node-liveness.ts'
 import { readResources } from '../../core/guests/find.ts'
 import { requestEach } from '../../core/parallel.ts'
@@ -111,10 +111,10 @@ export function listByNode(guests: readonly Guest[]): string {
   return [...new Set(guests.map(({ node }) => node))].map((node) => `${node}: ${listTitlesOn(node)}`).join('; ')
 }
 
-/** @throws Refused `guests-unread`, because nothing proves that these guests can do without `what` */
+/** @throws UserError `guests-unread`, because nothing proves that these guests can do without `what` */
 function refuseUnread(unread: readonly Guest[], what: string): void {
   const [first] = unread
-  if (first) throw new Refused('guests-unread', { what, guests: listByNode(unread), node: first.node })
+  if (first) throw new UserError('guests-unread', { what, guests: listByNode(unread), node: first.node })
 }
 
 function listUsers(configs: readonly ConfiguredGuest[], isWanted: (drive: Drive) => boolean): StorageUser[] {
@@ -144,7 +144,7 @@ const requiredContent: Readonly<Record<StorageUser['kind'], readonly string[]>> 
  * Refuses to take a storage away from guests that use it, since they could not start any more. Proxmox does not check this.
  * Guests on a LUN of it count too.
  * @param changes the new settings; by default the storage is lost entirely, as when it is removed
- * @throws Refused `storage-used`, `guests-unread`
+ * @throws UserError `storage-used`, `guests-unread`
  */
 export async function refuseUsedStorage(
   proxmox: Proxmox,
@@ -174,7 +174,7 @@ async function refuseAffectedGuests(
   const { users, unread } = await readUsers(proxmox, section, signal)
   const affected = users.filter(({ kind, node }) => isAffected(kind, node))
   if (affected.length > 0) {
-    throw new Refused('storage-used', { storage: section.storage, guests: describeUsers(affected) })
+    throw new UserError('storage-used', { storage: section.storage, guests: describeUsers(affected) })
   }
 
   // A guest that cannot be read may have any kind of drive that the storage supports.
@@ -189,7 +189,7 @@ async function refuseAffectedGuests(
  * Refuses to delete a disk of an existing guest, even if it is detached, because a snapshot may need it. Also refuses
  * an image in a CD-ROM drive, because the guest could not start without it. Other storages with the same data are
  * checked too.
- * @throws Refused `volume-of-guest`, `volume-used`, `guests-unread`
+ * @throws UserError `volume-of-guest`, `volume-used`, `guests-unread`
  */
 export async function refuseUsedVolume(
   proxmox: Proxmox,
@@ -210,11 +210,11 @@ export async function refuseUsedVolume(
   if (owner) {
     const drive = users.find((user) => user.vmid === owner.vmid)?.drive
     const { name, node } = owner
-    throw new Refused('volume-of-guest', { volid, name, node, vmid: owner.vmid, drive: drive ? ` (${drive})` : '' })
+    throw new UserError('volume-of-guest', { volid, name, node, vmid: owner.vmid, drive: drive ? ` (${drive})` : '' })
   }
 
   const [firstUser] = users
-  if (firstUser) throw new Refused('volume-used', { volid, guests: describeUsers(users), ...firstUser })
+  if (firstUser) throw new UserError('volume-used', { volid, guests: describeUsers(users), ...firstUser })
 
   // No drive can hold a backup or a container template.
   if (/:(?:backup|vztmpl)\//.test(volid)) return

@@ -1,11 +1,11 @@
-import type { Words } from '../../core/ports.ts'
+import type { Strings } from '../../core/ports.ts'
 import type { NodeUsageSample, Task, UsageSample } from '../../proxmox/port.ts'
 
 /** CPU, memory, disk and network of a guest in the last day, or with `lastHour` in the last hour. */
 export interface UsageChart {
   kind: 'usage'
   samples: UsageSample[]
-  labels: Words['guests']['chart']
+  labels: Strings['guests']['chart']
   lastHour?: LastHour
 }
 

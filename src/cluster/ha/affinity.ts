@@ -121,9 +121,9 @@ export function allowedNodes(affinities: Affinities, sid: string, nodes: readonl
 }
 
 /** Returns a function that tells the nodes on which HA may run a guest. */
-export function allowedNodesIn(site: HaConfiguration & { nodes: readonly { name: string }[] }) {
-  const affinities = toAffinities(site)
-  const names = site.nodes.map(({ name }) => name)
+export function allowedNodesIn(snapshot: HaConfiguration & { nodes: readonly { name: string }[] }) {
+  const affinities = toAffinities(snapshot)
+  const names = snapshot.nodes.map(({ name }) => name)
   return (sid: string): string[] => allowedNodes(affinities, sid, names)
 }
 

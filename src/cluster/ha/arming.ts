@@ -13,7 +13,7 @@ export interface Arming {
 }
 
 /** The HA state changes only in the manager's next round. */
-const showsWithinMs = 25_000
+const appearTimeoutMs = 25_000
 
 export function findArming(entries: readonly HaEntry[]): Arming {
   const fencing = entries.find(({ type }) => type === 'fencing')
@@ -33,7 +33,7 @@ export const armEffect = (proxmox: ProxmoxWriterPort): ChangeEffect => ({
   call: 'POST /cluster/ha/status/arm-ha',
   isDone: async () => isArmed(await readArming(proxmox)),
   send: () => proxmox.armHa(),
-  showsWithinMs,
+  appearTimeoutMs,
 })
 
 /** It is done once HA has begun to disarm. */
@@ -41,5 +41,5 @@ export const disarmEffect = (proxmox: ProxmoxWriterPort, mode: DisarmMode): Chan
   call: 'POST /cluster/ha/status/disarm-ha',
   isDone: async () => (await readArming(proxmox)).mode === mode,
   send: () => proxmox.disarmHa(mode),
-  showsWithinMs,
+  appearTimeoutMs,
 })

@@ -1,19 +1,21 @@
-import { fill } from '../../core/language.ts'
-import type { Words } from '../../core/ports.ts'
+import { interpolate } from '../../core/language.ts'
+import type { Strings } from '../../core/ports.ts'
 import type { HaChange } from './changes.ts'
 import { describeChanges } from './describe-changes.ts'
 
 /** The same changes in the web interface. Each step has its values, since it is also shown without the plan. */
-export const listClicks = (changes: readonly HaChange[], words: Words): string[] => [
-  words.ha.clicks.open,
-  ...changes.map((change) => describeClick(change, words)),
+export const listClicks = (changes: readonly HaChange[], strings: Strings): string[] => [
+  strings.ha.clicks.open,
+  ...changes.map((change) => describeClick(change, strings)),
 ]
 
-function describeClick(change: HaChange, words: Words): string {
+function describeClick(change: HaChange, strings: Strings): string {
   const { what, id } = change
-  const settings = describeChanges([change], words).map(({ name, value }) => `${name.replace(`${id}: `, '')} ${value}`)
-  const template = words.ha.clicks[what][nameStep(change)]
-  return fill(template, { id, list: nameRuleList(change), settings: settings.join('; ') })
+  const settings = describeChanges([change], strings).map(
+    ({ name, value }) => `${name.replace(`${id}: `, '')} ${value}`,
+  )
+  const template = strings.ha.clicks[what][nameStep(change)]
+  return interpolate(template, { id, list: nameRuleList(change), settings: settings.join('; ') })
 }
 
 function nameStep({ was, to }: HaChange): 'add' | 'edit' | 'remove' {

@@ -5,8 +5,8 @@ import type { ShutdownPolicy } from '../../proxmox/port.ts'
 import { parseConfig, storagesInUse } from '../guests/config/parse.ts'
 import { withoutZfsCaches } from '../guests/free-memory.ts'
 import { hasAgent } from '../guests/guest.ts'
-import { disarmedState, type HaSite, judgeSite, sidOf } from '../guests/ha-state.ts'
-import type { SiteFacts } from '../guests/prediction.ts'
+import { disarmedState, type HaSnapshot, judgeHaSnapshot, sidOf } from '../guests/ha-state.ts'
+import type { PlacementFacts } from '../guests/prediction.ts'
 import { type Intake, judgeIntake } from '../guests/receiving-nodes.ts'
 import {
   blockersAfterCopy,
@@ -96,22 +96,22 @@ export const openNodesOf = ({ nodes }: ClusterModel): ModelNode[] =>
   nodes.filter(({ online, intake = 'open' }) => online && intake === 'open')
 
 /** Converts what was read of a cluster. Unreadable options get Proxmox's defaults. */
-export function modelCluster(site: SiteFacts): ClusterModel {
-  const { ha, voters, options } = site
-  const verdict = judgeSite(ha)
+export function modelCluster(snapshot: PlacementFacts): ClusterModel {
+  const { ha, voters, options } = snapshot
+  const verdict = judgeHaSnapshot(ha)
   const entriesBySid = new Map(ha.entries.map((entry) => [entry.sid, entry]))
   // Proxmox ignores a rule that has errors.
   const effectiveRules = ha.rules?.filter(({ errors }) => Object.keys(errors).length === 0)
 
   const model: ClusterModel = {
-    nodes: withoutZfsCaches(ha.nodes, site.zfsCaches).map((node) => modelNode(node, ha, verdict)),
+    nodes: withoutZfsCaches(ha.nodes, snapshot.zfsCaches).map((node) => modelNode(node, ha, verdict)),
     quorate: voters.quorate,
     votes: voters.votes,
     disarmed: disarmedState(ha) !== undefined,
     policy: options?.shutdownPolicy ?? 'conditional',
     scheduler: options ? (options.scheduler ?? 'basic') : 'unknown',
     affinities: toAffinities({ ...ha, rules: effectiveRules }),
-    guests: ha.guests.filter(({ template }) => !template).map((guest) => modelGuest(guest, site)),
+    guests: ha.guests.filter(({ template }) => !template).map((guest) => modelGuest(guest, snapshot)),
     managed: ha.managed.map((resource) => ({
       ...modelManagedGuest(resource, entriesBySid.get(resource.sid), ha),
       protection: protectionOf(verdict, resource.sid),
@@ -126,8 +126,8 @@ export function modelCluster(site: SiteFacts): ClusterModel {
 }
 
 function modelNode(
-  { name, status, memory, maxMemory }: HaSite['nodes'][number],
-  ha: HaSite,
+  { name, status, memory, maxMemory }: HaSnapshot['nodes'][number],
+  ha: HaSnapshot,
   { lrms }: HaVerdict,
 ): ModelNode {
   // Without statistics, as in the first seconds after its start, the status of an online node is `unknown`.
@@ -135,7 +135,7 @@ function modelNode(
   return { name, online, intake: judgeIntake(ha, name), lrm: lrms.get(name), memory, maxMemory }
 }
 
-export function modelGuest(guest: HaSite['guests'][number], site: SiteFacts): ModelGuest {
+export function modelGuest(guest: HaSnapshot['guests'][number], snapshot: PlacementFacts): ModelGuest {
   const basics = {
     sid: sidOf(guest),
     name: guest.name,
@@ -144,30 +144,30 @@ export function modelGuest(guest: HaSite['guests'][number], site: SiteFacts): Mo
     memory: guest.maxMemory,
   }
 
-  const config = site.configs.get(guest.vmid)
+  const config = snapshot.configs.get(guest.vmid)
   if (!config) {
     const values = { key: `${guest.vmid}.conf`, storage: '', nodes: '' }
     return { ...basics, onBoot: false, startBlockers: [{ code: 'ha-start-unknown', values }] }
   }
 
-  const nodeNames = site.ha.nodes.map(({ name }) => name)
-  const startBlockers = findStartBlockers(guest, config, site, nodeNames)
+  const nodeNames = snapshot.ha.nodes.map(({ name }) => name)
+  const startBlockers = findStartBlockers(guest, config, snapshot, nodeNames)
   return {
     ...basics,
     onBoot: parseConfig(config).startsOnBoot,
     drives: storagesInUse(config),
     listens: hasAgent({ guest, config }),
     startBlockers,
-    migrationBlockers: blockersAfterCopy(startBlockers, site),
-    replicas: replicasOf(guest.vmid, config, site),
-    offlineOnlyDevices: findOfflineOnlyDevices(config, site),
+    migrationBlockers: blockersAfterCopy(startBlockers, snapshot),
+    replicas: replicasOf(guest.vmid, config, snapshot),
+    offlineOnlyDevices: findOfflineOnlyDevices(config, snapshot),
   }
 }
 
 function modelManagedGuest(
-  resource: HaSite['managed'][number],
-  entry: HaSite['entries'][number] | undefined,
-  { manager, groups }: HaSite,
+  resource: HaSnapshot['managed'][number],
+  entry: HaSnapshot['entries'][number] | undefined,
+  { manager, groups }: HaSnapshot,
 ): ManagedGuest {
   const { sid, state, maxRelocate } = resource
 

@@ -1,24 +1,24 @@
 import type { Field } from '../../core/message.ts'
-import type { Words } from '../../core/ports.ts'
+import type { Strings } from '../../core/ports.ts'
 import { quoteForShell } from '../../core/shell.ts'
 import { nodesText } from './affinity.ts'
 import type { GroupChange, HaChange, ResourceChange, ResourceSettings, RuleChange } from './changes.ts'
 
 /** Lists each changed setting as `before → after`, or with only the new value if its section is new. */
-export function describeChanges(changes: readonly HaChange[], words: Words): Field[] {
+export function describeChanges(changes: readonly HaChange[], strings: Strings): Field[] {
   const fields: Field[] = []
 
   for (const change of changes) {
-    const oldValues = describeSettings(change.was, words)
-    const newValues = describeSettings(change.to, words)
+    const oldValues = describeSettings(change.was, strings)
+    const newValues = describeSettings(change.to, strings)
     // If only one guest changes, the title of the plan already names it.
     const needsId = changes.length > 1 || change.what !== 'resource'
 
     for (const label of Object.keys({ ...oldValues, ...newValues })) {
       if (oldValues[label] === newValues[label]) continue
 
-      const oldValue = oldValues[label] ?? words.say.none
-      const newValue = newValues[label] ?? words.say.none
+      const oldValue = oldValues[label] ?? strings.common.none
+      const newValue = newValues[label] ?? strings.common.none
       fields.push({
         name: needsId ? `${change.id}: ${label}` : label,
         value: change.was ? `${oldValue} → ${newValue}` : newValue,
@@ -30,12 +30,12 @@ export function describeChanges(changes: readonly HaChange[], words: Words): Fie
 }
 
 /** Returns the displayed value of each setting by its label. */
-function describeSettings(settings: HaChange['to'], words: Words): Record<string, string> {
+function describeSettings(settings: HaChange['to'], strings: Strings): Record<string, string> {
   if (!settings) return {}
-  if ('state' in settings) return describeResourceSettings(settings, words)
+  if ('state' in settings) return describeResourceSettings(settings, strings)
 
-  const { labels } = words.ha
-  const { yes, no } = words.say
+  const { labels } = strings.ha
+  const { yes, no } = strings.common
   const values: Record<string, string> = {}
 
   if (settings.nodes.length > 0) {
@@ -49,7 +49,7 @@ function describeSettings(settings: HaChange['to'], words: Words): Record<string
   return values
 }
 
-function describeResourceSettings(settings: ResourceSettings, { ha, say }: Words): Record<string, string> {
+function describeResourceSettings(settings: ResourceSettings, { ha, common }: Strings): Record<string, string> {
   const { state, maxRestart, maxRelocate, failback, group, comment } = settings
   const { labels } = ha
 
@@ -58,7 +58,7 @@ function describeResourceSettings(settings: ResourceSettings, { ha, say }: Words
     [labels.restart]: String(maxRestart),
     [labels.relocate]: String(maxRelocate),
   }
-  if (failback !== undefined) values[labels.failback] = failback ? say.yes : say.no
+  if (failback !== undefined) values[labels.failback] = failback ? common.yes : common.no
   if (group !== undefined) values[labels.prefers] = group
   if (comment !== undefined) values[labels.comment] = comment
   return values

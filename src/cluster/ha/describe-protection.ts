@@ -1,6 +1,6 @@
 /** Words the faults of HA that Proxmox's list of states does not show, for the cards that sum up a cluster or a node. */
 import { type HaGap, type HaVerdict, hasGap, listDeadLrmNodes } from '../../core/evidence/ha-protection.ts'
-import { type Bilingual, fill, type Language, type Values } from '../../core/language.ts'
+import { type Bilingual, interpolate, type Language, type Values } from '../../core/language.ts'
 import { describeReason, type Reason } from '../../core/observed.ts'
 
 export interface HaFault {
@@ -54,7 +54,7 @@ export function listHaFaults(ha: HaVerdict, language: Language): HaFault[] {
   const faults: HaFault[] = []
   const add = (key: keyof typeof texts.en, values: Values = {}) => {
     const { summary, text } = texts[language][key]
-    faults.push({ summary: fill(summary, values), text: fill(text, values) })
+    faults.push({ summary: interpolate(summary, values), text: interpolate(text, values) })
   }
 
   if (ha.manager.verdict === 'missing') add('no-manager')

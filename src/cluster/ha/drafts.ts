@@ -1,6 +1,6 @@
 import { ClusterRecords } from '../../engine/store/cluster-records.ts'
 import type { Redis } from '../../engine/store/redis.ts'
-import type { Seal } from '../../engine/store/seal.ts'
+import type { RecordCrypto } from '../../engine/store/seal.ts'
 
 /**
  * What Proxmox VE 9 cannot store of an HA group: it accepts no node affinity rule without guests, and has no failback
@@ -24,10 +24,10 @@ export interface Drafts {
 
 /** Stores the drafts in Redis, signed so that they cannot be forged. */
 export class RedisDrafts extends ClusterRecords<Draft> implements Drafts {
-  constructor(redis: Redis, prefix: string, seal: Seal) {
+  constructor(redis: Redis, prefix: string, recordCrypto: RecordCrypto) {
     super({
       redis,
-      seal,
+      recordCrypto,
       keyPrefix: `${prefix}:ha-drafts`,
       kind: 'ha-draft',
       purpose: 'ha draft',

@@ -6,7 +6,7 @@ import { freeMemoryOf } from '../guests/free-memory.ts'
 import { vmidOfSid } from '../guests/ha-state.ts'
 import { allowedNodes, preferredNodes } from './affinity.ts'
 import { type ClusterModel, type ModelGuest, openNodesOf } from './cluster-model.ts'
-import type { Stay } from './drain.ts'
+import type { StayingGuest } from './drain.ts'
 import { findObstacles, localDisksOf, type MigrationFacts } from './migration.ts'
 import type { MoveFromNode } from './planned-move.ts'
 
@@ -36,7 +36,7 @@ interface ReturnOrder {
 export function planReturn(
   facts: MigrationFacts,
   { node, sids, failbackSids }: ReturnOrder,
-): { moves: MoveFromNode[]; stays: Stay[] } {
+): { moves: MoveFromNode[]; stays: StayingGuest[] } {
   const { model } = facts
   const openNodes = openNodesOf(model).map(({ name }) => name)
   const drainedNode = model.nodes.find(({ name }) => name === node)
@@ -47,7 +47,7 @@ export function planReturn(
 
   const awayGuests = model.guests.filter((guest) => sids.includes(guest.sid) && guest.node !== node)
   const moves: MoveFromNode[] = []
-  const stays: Stay[] = []
+  const stays: StayingGuest[] = []
   for (const guest of awayGuests) {
     const { sid, name, running } = guest
     const managed = model.managed.find((resource) => resource.sid === sid && resource.wanted !== 'ignored')
@@ -68,14 +68,14 @@ export function planReturn(
       stays.push({ sid, name, why: 'memory', key: '' })
     } else {
       if (running) freeBytes -= guest.memory
-      const localDisks = localDisksOf(facts.site, vmidOfSid(sid)).length > 0
+      const localDisks = localDisksOf(facts.snapshot, vmidOfSid(sid)).length > 0
       moves.push({ sid, name, source: guest.node, target: node, ha: managed !== undefined, running, localDisks })
     }
   }
   return { moves, stays }
 }
 
-function findReasonToStay(model: ClusterModel, guest: ModelGuest): Stay['why'] | undefined {
+function findReasonToStay(model: ClusterModel, guest: ModelGuest): StayingGuest['why'] | undefined {
   if (!listUpNodes(model.nodes).includes(guest.node)) return 'node-offline'
 
   const managed = model.managed.find(({ sid, wanted }) => sid === guest.sid && wanted !== 'ignored')

@@ -1,6 +1,6 @@
 // A drain migrates all guests off a node, so that the node can be maintained.
 import { hasGap } from '../../core/evidence/ha-protection.ts'
-import type { Words } from '../../core/ports.ts'
+import type { Strings } from '../../core/ports.ts'
 import { freeMemoryOf } from '../guests/free-memory.ts'
 import { vmidOfSid } from '../guests/ha-state.ts'
 import { allowedNodes, preferredNodes } from './affinity.ts'
@@ -22,23 +22,23 @@ export interface Move {
   bounces: boolean
 }
 
-export interface Stay {
+export interface StayingGuest {
   sid: string
   name: string
-  why: keyof Words['hosts']['stays']
+  why: keyof Strings['hosts']['stays']
   /** The drive or device that keeps it there. */
   key: string
 }
 
 export interface Drain {
   moves: Move[]
-  stays: Stay[]
+  stays: StayingGuest[]
 }
 
 /** The node that a guest moves to, or else the reason why it stays, if that is known. */
 interface TargetChoice {
   target?: string | undefined
-  why?: Stay['why']
+  why?: StayingGuest['why']
 }
 
 interface DrainContext {
@@ -92,7 +92,7 @@ function chooseTarget(context: DrainContext, guest: ModelGuest, prediction: Pred
   if (managed) return chooseByHa(facts.model, managed, candidates, prediction)
 
   const target = findNodeWithMostFreeMemory(guest, candidates, freeMemory)
-  const mayHideRoom = candidates.some((candidate) => facts.site.zfsCaches.get(candidate) === 'unknown')
+  const mayHideRoom = candidates.some((candidate) => facts.snapshot.zfsCaches.get(candidate) === 'unknown')
   return target === undefined && mayHideRoom ? { why: 'zfs-cache' } : { target }
 }
 
@@ -146,8 +146,8 @@ function planMove(
   target: string,
   prediction: Prediction | undefined,
 ): Move {
-  const { model, site } = facts
-  const localDisks = localDisksOf(site, vmidOfSid(sid)).length > 0
+  const { model, snapshot } = facts
+  const localDisks = localDisksOf(snapshot, vmidOfSid(sid)).length > 0
   const managed = findManagedGuest(model, sid)
   if (!managed) return { sid, name, target, ha: false, running, localDisks, bounces: false }
 
@@ -160,8 +160,8 @@ function planMove(
 function explainStay(
   context: DrainContext,
   guest: ModelGuest,
-  knownReason: Stay['why'] | undefined,
-): Pick<Stay, 'why' | 'key'> {
+  knownReason: StayingGuest['why'] | undefined,
+): Pick<StayingGuest, 'why' | 'key'> {
   const wouldHaMove = knownReason === undefined || knownReason === 'rule'
   if (wouldHaMove && fitsNodeInMaintenance(context, guest)) return { why: 'others-in-maintenance', key: '' }
   if (knownReason) return { why: knownReason, key: '' }

@@ -2,7 +2,7 @@
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { allowedNodes, effectsOfMove } from './affinity.ts'
 import type { ClusterModel } from './cluster-model.ts'
-import type { Stay } from './drain.ts'
+import type { StayingGuest } from './drain.ts'
 import { planReturn } from './drain-return.ts'
 import type { MigrationFacts } from './migration.ts'
 import type { MoveFromNode } from './planned-move.ts'
@@ -32,7 +32,7 @@ export type FailbackReason =
 
 /** A guest that is not migrated. `others` are the HA ids of the guests that a rule ties it to. */
 export type LeftGuest = Pick<AwayGuest, 'sid' | 'name' | 'home'> &
-  ({ reason: FailbackReason; others?: string } | { stay: Stay })
+  ({ reason: FailbackReason; others?: string } | { stay: StayingGuest })
 
 interface Failback {
   moves: MoveFromNode[]
@@ -82,7 +82,7 @@ function findEarlyReason(
 }
 
 /** `planReturn` lists no guest that HA fails back by itself. */
-function explainStay({ affinities }: ClusterModel, guest: AwayGuest, stay: Stay | undefined): LeftGuest {
+function explainStay({ affinities }: ClusterModel, guest: AwayGuest, stay: StayingGuest | undefined): LeftGuest {
   if (!stay) return { ...guest, reason: 'byItself' }
   if (stay.why === 'local-disk') return { ...guest, reason: 'localDisk' }
   if (stay.why !== 'prefers-other') return { ...guest, stay }

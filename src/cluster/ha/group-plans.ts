@@ -1,13 +1,13 @@
 // Plans for the `ha group` commands. Proxmox VE 9 has rules in place of groups and cannot store a rule without guests, so
 // Quorum stores such a group itself, as a draft.
-import { act, type CommandWords, type Plan, type PlanContext, run } from '../../core/command.ts'
-import { Refused } from '../../core/errors.ts'
+import { type CommandStrings, type Plan, type PlanContext, planAction, planJob } from '../../core/command.ts'
+import { UserError } from '../../core/errors.ts'
 import { findAnyNode } from '../../core/guests/find.ts'
-import { fill } from '../../core/language.ts'
-import type { Words } from '../../core/ports.ts'
+import { interpolate } from '../../core/language.ts'
+import type { Strings } from '../../core/ports.ts'
 import type { JobRequest } from '../../core/worker.ts'
 import type { RankedNode } from '../../proxmox/port.ts'
-import { guestsNamed, type HaSite, readHa, refuseWithoutQuorum, sidOf } from '../guests/ha-state.ts'
+import { guestsNamed, type HaSnapshot, readHa, refuseWithoutQuorum, sidOf } from '../guests/ha-state.ts'
 import { nodesText, parseNodes, ranked } from './affinity.ts'
 import { type HaChange, withoutUnchanged } from './changes.ts'
 import { listClicks } from './clicks.ts'
@@ -26,7 +26,7 @@ import {
   toDraft,
 } from './groups.ts'
 
-type Context = Omit<PlanContext<unknown, CommandWords>, 'say'>
+type Context = Omit<PlanContext<unknown, CommandStrings>, 'translate'>
 
 /** The worker `ha-config`. It is passed in because files in src/ may not import workers. */
 interface ConfigWorker {
@@ -35,15 +35,15 @@ interface ConfigWorker {
 
 /** What the commands for HA groups plan with. */
 export interface GroupFacts extends Context {
-  site: HaSite
+  snapshot: HaSnapshot
   groups: Group[]
-  words: Words
+  strings: Strings
 }
 
 export async function readGroupFacts(context: Context): Promise<GroupFacts> {
-  const { proxmox, signal, services, cluster, asker } = context
-  const [site, drafts] = await Promise.all([readHa(proxmox, signal), services.drafts.list(cluster)])
-  return { ...context, site, groups: listGroups(site, drafts), words: services.words[asker.language] }
+  const { proxmox, signal, services, cluster, caller } = context
+  const [snapshot, drafts] = await Promise.all([readHa(proxmox, signal), services.drafts.list(cluster)])
+  return { ...context, snapshot, groups: listGroups(snapshot, drafts), strings: services.strings[caller.language] }
 }
 
 /** The arguments as they were typed. A setting that is not given stays as it is. */
@@ -54,12 +54,12 @@ interface GroupArguments {
   nofailback?: boolean | undefined
 }
 
-/** Plans to save `before` with the typed settings. @throws Refused if Proxmox would refuse or ignore the result */
+/** Plans to save `before` with the typed settings. @throws UserError if Proxmox would refuse or ignore the result */
 export function planSavingGroup(worker: ConfigWorker, facts: GroupFacts, before: Group, args: GroupArguments): Plan {
-  const { site, groups, cluster, words } = facts
-  refuseWithoutQuorum(site, cluster)
+  const { snapshot, groups, cluster, strings } = facts
+  refuseWithoutQuorum(snapshot, cluster)
 
-  const added = guestsNamed(site, args.guests ?? '', cluster).map(sidOf)
+  const added = guestsNamed(snapshot, args.guests ?? '', cluster).map(sidOf)
   const group: Group = {
     name: before.name,
     nodes: args.nodes === undefined ? before.nodes : resolveNodes(facts, args.nodes),
@@ -67,39 +67,47 @@ export function planSavingGroup(worker: ConfigWorker, facts: GroupFacts, before:
     nofailback: args.nofailback ?? before.nofailback,
     sids: [...new Set([...before.sids, ...added])].sort(),
   }
-  if (site.rules && group.sids.length === 0) return planSavingDraft(facts, group)
+  if (snapshot.rules && group.sids.length === 0) return planSavingDraft(facts, group)
 
-  const changes = withoutUnchanged(site.rules ? computeRuleChanges(facts, group, args) : saveAsNativeGroup(site, group))
+  const changes = withoutUnchanged(
+    snapshot.rules ? computeRuleChanges(facts, group, args) : saveAsNativeGroup(snapshot, group),
+  )
   const isUnchanged = changes.length === 0 && group.nofailback === before.nofailback
-  if (isUnchanged) throw new Refused('ha-nothing-to-change', { what: group.name })
-  refuseConflicts(site, changes, group.name)
+  if (isUnchanged) throw new UserError('ha-nothing-to-change', { what: group.name })
+  refuseConflicts(snapshot, changes, group.name)
 
   const otherDrafts = draftsAfter(groups, changes).filter(({ name }) => name !== group.name)
-  const savedDrafts = site.rules ? [...otherDrafts, toDraft(group)] : []
+  const savedDrafts = snapshot.rules ? [...otherDrafts, toDraft(group)] : []
 
-  return run(worker.job({ changes, savedDrafts }), {
-    title: fill(words.ha.groups.save, { group: group.name }),
-    running: fill(words.ha.groups.saving, { group: group.name }),
-    ...planChanges(site, changes, words, listWarnings(facts, group)),
+  return planJob(worker.job({ changes, savedDrafts }), {
+    title: interpolate(strings.ha.groups.save, { group: group.name }),
+    running: interpolate(strings.ha.groups.saving, { group: group.name }),
+    ...planChanges(snapshot, changes, strings, listWarnings(facts, group)),
   })
 }
 
-function resolveNodes({ site, cluster }: GroupFacts, given: string): RankedNode[] {
+function resolveNodes({ snapshot, cluster }: GroupFacts, given: string): RankedNode[] {
   const nodes = parseNodes(given.toLowerCase())
-  if (!nodes) throw new Refused('ha-bad-group-nodes', { given, arg: 'nodes' })
+  if (!nodes) throw new UserError('ha-bad-group-nodes', { given, arg: 'nodes' })
 
-  return ranked(nodes.map(({ node, priority }) => ({ node: findAnyNode(site.nodes, node, cluster).name, priority })))
+  return ranked(
+    nodes.map(({ node, priority }) => ({ node: findAnyNode(snapshot.nodes, node, cluster).name, priority })),
+  )
 }
 
 /** Failback is disabled before the rule changes and enabled after it, so that HA moves no guest by a half-made setting. */
-function computeRuleChanges({ site, groups }: GroupFacts, group: Group, { nofailback }: GroupArguments): HaChange[] {
-  const changes = saveAsRule(site, group)
+function computeRuleChanges(
+  { snapshot, groups }: GroupFacts,
+  group: Group,
+  { nofailback }: GroupArguments,
+): HaChange[] {
+  const changes = saveAsRule(snapshot, group)
 
   for (const sid of group.sids) {
-    const resource = requireResource(site, sid)
+    const resource = requireResource(snapshot, sid)
     const failback = nofailback === undefined ? failbackAfterJoining(resource, groups, group) : !nofailback
 
-    const change = changeResource(site, sid, { failback })
+    const change = changeResource(snapshot, sid, { failback })
     if (failback) changes.push(change)
     else changes.unshift(change)
   }
@@ -107,63 +115,63 @@ function computeRuleChanges({ site, groups }: GroupFacts, group: Group, { nofail
   return changes
 }
 
-function listWarnings({ words }: GroupFacts, { nodes, strict, nofailback, sids }: Group): string[] {
+function listWarnings({ strings }: GroupFacts, { nodes, strict, nofailback, sids }: Group): string[] {
   const warnings: string[] = []
-  if (sids.length > 0 && !nofailback) warnings.push(words.ha.groups.moves)
-  if (strict && nodes.length === 1) warnings.push(fill(words.ha.groups.oneNode, { node: nodes[0]?.node }))
+  if (sids.length > 0 && !nofailback) warnings.push(strings.ha.groups.moves)
+  if (strict && nodes.length === 1) warnings.push(interpolate(strings.ha.groups.oneNode, { node: nodes[0]?.node }))
   return warnings
 }
 
 function planSavingDraft(facts: GroupFacts, group: Group): Plan {
-  const { site, services, cluster, words } = facts
-  const texts = words.ha.groups
+  const { snapshot, services, cluster, strings } = facts
+  const texts = strings.ha.groups
 
   const { name, ...settings } = toDraft(group)
   const values = { group: name, nodes: nodesText(group.nodes, ' ') }
-  const shows = describeChanges([{ what: 'group', id: name, was: null, to: settings }], words)
+  const planFields = describeChanges([{ what: 'group', id: name, was: null, to: settings }], strings)
   const warnings = listWarnings(facts, group)
-  const exampleChanges = saveAsRule(site, { ...group, sids: ['vm:ID'] })
+  const exampleChanges = saveAsRule(snapshot, { ...group, sids: ['vm:ID'] })
 
-  return act({
-    title: fill(texts.save, values),
-    shows,
-    warnings: [fill(texts.isDraft, values), ...warnings],
-    explain: { shell: exampleChanges.map(shellCommand), clicks: listClicks(exampleChanges, words) },
+  return planAction({
+    title: interpolate(texts.save, values),
+    fields: planFields,
+    warnings: [interpolate(texts.isDraft, values), ...warnings],
+    explain: { shell: exampleChanges.map(shellCommand), clicks: listClicks(exampleChanges, strings) },
     async act() {
       await services.drafts.keep(cluster, toDraft(group))
 
-      const fields = [...shows, ...warnings.map((value) => ({ name: words.say.warning, value }))]
-      return { state: 'ok', title: fill(texts.saved, values), text: fill(texts.isDraft, values), fields }
+      const fields = [...planFields, ...warnings.map((value) => ({ name: strings.common.warning, value }))]
+      return { state: 'ok', title: interpolate(texts.saved, values), text: interpolate(texts.isDraft, values), fields }
     },
   })
 }
 
 /** Plans to delete a group. If it has guests, people must confirm; the guests stay in HA. */
 export function planDeletingGroup(worker: ConfigWorker, facts: GroupFacts, group: Group): Plan {
-  const { site, cluster, words } = facts
-  if (site.rules && group.sids.length === 0) return planDeletingDraft(facts, group)
+  const { snapshot, cluster, strings } = facts
+  if (snapshot.rules && group.sids.length === 0) return planDeletingDraft(facts, group)
 
-  refuseWithoutQuorum(site, cluster)
-  const changes = site.rules ? deleteRule(facts, group) : deleteNativeGroup(facts, group)
+  refuseWithoutQuorum(snapshot, cluster)
+  const changes = snapshot.rules ? deleteRule(facts, group) : deleteNativeGroup(facts, group)
 
-  const texts = words.ha.groups
+  const texts = strings.ha.groups
   const plan = {
-    title: fill(texts.delete, { group: group.name }),
-    running: fill(texts.deleting, { group: group.name }),
-    ...planChanges(site, changes, words, []),
+    title: interpolate(texts.delete, { group: group.name }),
+    running: interpolate(texts.deleting, { group: group.name }),
+    ...planChanges(snapshot, changes, strings, []),
   }
   if (group.sids.length > 0) {
     plan.risk = 'endangers'
-    plan.warnings = [fill(texts.inUse, { guests: nameGuests(site, group.sids) })]
+    plan.warnings = [interpolate(texts.inUse, { guests: nameGuests(snapshot, group.sids) })]
   }
 
-  return run(worker.job({ changes, deletedDrafts: [group.name] }), plan)
+  return planJob(worker.job({ changes, deletedDrafts: [group.name] }), plan)
 }
 
-function deleteRule({ site, groups }: GroupFacts, { name, nodes, strict, sids }: Group): HaChange[] {
-  const members = site.managed.filter(({ sid }) => sids.includes(sid))
+function deleteRule({ snapshot, groups }: GroupFacts, { name, nodes, strict, sids }: Group): HaChange[] {
+  const members = snapshot.managed.filter(({ sid }) => sids.includes(sid))
   const failbackChanges = members.map((member) =>
-    changeResource(site, member.sid, { failback: failbackAfterJoining(member, groups, undefined) }),
+    changeResource(snapshot, member.sid, { failback: failbackAfterJoining(member, groups, undefined) }),
   )
 
   return [
@@ -173,25 +181,25 @@ function deleteRule({ site, groups }: GroupFacts, { name, nodes, strict, sids }:
 }
 
 /** Proxmox deletes a group only after all guests have left it. */
-function deleteNativeGroup({ site }: GroupFacts, { name, sids, ...settings }: Group): HaChange[] {
-  const departures = sids.map((sid) => changeResource(site, sid, { group: undefined }))
+function deleteNativeGroup({ snapshot }: GroupFacts, { name, sids, ...settings }: Group): HaChange[] {
+  const departures = sids.map((sid) => changeResource(snapshot, sid, { group: undefined }))
   return [...departures, { what: 'group', id: name, was: settings, to: null }]
 }
 
-function planDeletingDraft({ services, cluster, words }: GroupFacts, { name }: Group): Plan {
-  return act({
-    title: fill(words.ha.groups.delete, { group: name }),
-    shows: [],
+function planDeletingDraft({ services, cluster, strings }: GroupFacts, { name }: Group): Plan {
+  return planAction({
+    title: interpolate(strings.ha.groups.delete, { group: name }),
+    fields: [],
     explain: { shell: [], clicks: [] },
     async act() {
       await services.drafts.forget(cluster, name)
-      return { state: 'ok', title: fill(words.ha.groups.deleted, { group: name }) }
+      return { state: 'ok', title: interpolate(strings.ha.groups.deleted, { group: name }) }
     },
   })
 }
 
 /** Lists guests like this: `web (vm:100), db (vm:101)`. */
-export function nameGuests({ guests }: HaSite, sids: readonly string[]): string {
+export function nameGuests({ guests }: HaSnapshot, sids: readonly string[]): string {
   const names = new Map(guests.map((guest) => [sidOf(guest), guest.name]))
   return sids.map((sid) => (names.has(sid) ? `${names.get(sid)} (${sid})` : sid)).join(', ')
 }

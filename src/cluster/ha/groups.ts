@@ -1,6 +1,6 @@
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import type { HaResource, RankedNode } from '../../proxmox/port.ts'
-import { type HaSite, vmidOfSid } from '../guests/ha-state.ts'
+import { type HaSnapshot, vmidOfSid } from '../guests/ha-state.ts'
 import { ranked, toAffinities } from './affinity.ts'
 import { groupSettings, type HaChange, type ResourceSettings, ruleSettings, toResourceSettings } from './changes.ts'
 import type { Draft } from './drafts.ts'
@@ -18,12 +18,12 @@ export interface Group {
 }
 
 /** All groups of a cluster, sorted by name. */
-export function listGroups(site: HaSite, drafts: readonly Draft[]): Group[] {
-  const groups = site.rules ? listRulesAndDrafts(site, drafts) : listNativeGroups(site)
+export function listGroups(snapshot: HaSnapshot, drafts: readonly Draft[]): Group[] {
+  const groups = snapshot.rules ? listRulesAndDrafts(snapshot, drafts) : listNativeGroups(snapshot)
   return groups.sort((a, b) => a.name.localeCompare(b.name))
 }
 
-function listNativeGroups({ groups = [], managed }: HaSite): Group[] {
+function listNativeGroups({ groups = [], managed }: HaSnapshot): Group[] {
   return groups.map((nativeGroup) => ({
     name: nativeGroup.group,
     ...groupSettings(nativeGroup),
@@ -31,18 +31,18 @@ function listNativeGroups({ groups = [], managed }: HaSite): Group[] {
   }))
 }
 
-function listRulesAndDrafts(site: HaSite, drafts: readonly Draft[]): Group[] {
+function listRulesAndDrafts(snapshot: HaSnapshot, drafts: readonly Draft[]): Group[] {
   // A drain disables failback only for its duration, so that does not count.
   const neverFailsBack = (sid: string): boolean =>
-    site.managed.some((resource) => resource.sid === sid && !resource.failback && !hasDrainMark(resource.comment))
+    snapshot.managed.some((resource) => resource.sid === sid && !resource.failback && !hasDrainMark(resource.comment))
 
-  const groupsWithGuests = toAffinities(site).nodeAffinities.map(({ name, nodes, strict, sids }) => {
+  const groupsWithGuests = toAffinities(snapshot).nodeAffinities.map(({ name, nodes, strict, sids }) => {
     const draft = drafts.find((candidate) => candidate.name === name)
     return { name, nodes, strict, sids, nofailback: draft?.nofailback ?? sids.every(neverFailsBack) }
   })
 
   const emptyGroups = drafts
-    .filter(({ name }) => !site.rules?.some(({ rule }) => rule === name))
+    .filter(({ name }) => !snapshot.rules?.some(({ rule }) => rule === name))
     .map(({ name, nodes, strict, nofailback = false }) => ({
       name,
       nodes: ranked(nodes),
@@ -61,7 +61,7 @@ export function findGroup(groups: readonly Group[], given: string): Group | unde
 
 /**
  * Finds a group by its exact name, or else by ignoring case if that leaves only one.
- * @throws Refused `ha-no-group`
+ * @throws UserError `ha-no-group`
  */
 export function requireGroup(groups: readonly Group[], given: string): Group {
   const group = findGroup(groups, given)
@@ -69,20 +69,20 @@ export function requireGroup(groups: readonly Group[], given: string): Group {
 
   const spellings = [given.toLowerCase(), `ha-group-${given.toLowerCase()}`]
   const [match, ...others] = groups.filter(({ name }) => spellings.includes(name.toLowerCase()))
-  if (!match || others.length > 0) throw new Refused('ha-no-group', { group: given })
+  if (!match || others.length > 0) throw new UserError('ha-no-group', { group: given })
   return match
 }
 
 /**
  * Returns the name of the group that `group:` or its alias `prefer:` asks for, or `none`, if either is given.
- * @throws Refused `twice`, `ha-no-group`
+ * @throws UserError `twice`, `ha-no-group`
  */
 export function readGroupArgument(
   groups: readonly Group[],
   { group, prefer }: { group?: string | undefined; prefer?: string | undefined },
 ): string | undefined {
   if (group === undefined) return prefer
-  if (prefer !== undefined) throw new Refused('twice', { arg: 'group' })
+  if (prefer !== undefined) throw new UserError('twice', { arg: 'group' })
   return group.toLowerCase() === 'none' ? 'none' : requireGroup(groups, group).name
 }
 
@@ -100,32 +100,32 @@ export function failbackAfterJoining(
   return currentGroup?.nofailback === true || resource.failback
 }
 
-/** @throws Refused `ha-not-managed` */
-export function requireResource(site: HaSite, sid: string): HaResource {
-  const resource = site.managed.find((managed) => managed.sid === sid)
-  if (!resource) throw new Refused('ha-not-managed', { sid, guest: vmidOfSid(sid) })
+/** @throws UserError `ha-not-managed` */
+export function requireResource(snapshot: HaSnapshot, sid: string): HaResource {
+  const resource = snapshot.managed.find((managed) => managed.sid === sid)
+  if (!resource) throw new UserError('ha-not-managed', { sid, guest: vmidOfSid(sid) })
   return resource
 }
 
-/** A change of some HA settings of a guest. @throws Refused `ha-not-managed` */
-export function changeResource(site: HaSite, sid: string, settings: Partial<ResourceSettings>): HaChange {
-  const current = toResourceSettings(requireResource(site, sid), site.rules !== undefined)
+/** A change of some HA settings of a guest. @throws UserError `ha-not-managed` */
+export function changeResource(snapshot: HaSnapshot, sid: string, settings: Partial<ResourceSettings>): HaChange {
+  const current = toResourceSettings(requireResource(snapshot, sid), snapshot.rules !== undefined)
   return { what: 'resource', id: sid, was: current, to: { ...current, ...settings } }
 }
 
 /** Before Proxmox VE 9: saves the group, then lets its guests name it. */
-export function saveAsNativeGroup(site: HaSite, { name, sids, nodes, strict, nofailback }: Group): HaChange[] {
-  const existingGroup = site.groups?.find(({ group }) => group === name)
+export function saveAsNativeGroup(snapshot: HaSnapshot, { name, sids, nodes, strict, nofailback }: Group): HaChange[] {
+  const existingGroup = snapshot.groups?.find(({ group }) => group === name)
   const current = existingGroup ? groupSettings(existingGroup) : null
 
   return [
     { what: 'group', id: name, was: current, to: { nodes, strict, nofailback } },
-    ...sids.map((sid) => changeResource(site, sid, { group: name })),
+    ...sids.map((sid) => changeResource(snapshot, sid, { group: name })),
   ]
 }
 
 /** Proxmox VE 9: takes the guests out of other node affinity rules, since each may have only one, then saves the rule. */
-export function saveAsRule({ rules = [] }: HaSite, { name, sids, nodes, strict }: Group): HaChange[] {
+export function saveAsRule({ rules = [] }: HaSnapshot, { name, sids, nodes, strict }: Group): HaChange[] {
   const departures = rules
     .filter(({ type, rule }) => type === 'node-affinity' && rule !== name)
     .filter(({ resources }) => resources.some((sid) => sids.includes(sid)))

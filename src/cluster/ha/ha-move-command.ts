@@ -5,20 +5,20 @@ import {
   defineCommand,
   type Example,
   type Phrases,
+  planJob,
   type RunPlan,
-  run,
 } from '../../core/command.ts'
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import { findNode } from '../../core/guests/find.ts'
-import { type Bilingual, fill } from '../../core/language.ts'
-import { reads } from '../../core/needs.ts'
-import type { ProxmoxPort, Words } from '../../core/ports.ts'
+import { type Bilingual, interpolate } from '../../core/language.ts'
+import { readPermissions } from '../../core/needs.ts'
+import type { ProxmoxPort, Strings } from '../../core/ports.ts'
 import { arg } from '../../core/values/args.ts'
 import type { JobRequest } from '../../core/worker.ts'
 import {
   disarmedState,
   findManaged,
-  type HaSite,
+  type HaSnapshot,
   readHa,
   refuseWithoutQuorum,
   sidOf,
@@ -77,100 +77,101 @@ export function haMoveCommand(worker: MoveWorker, definition: MoveCommandDefinit
     aliases,
     role: 'operator',
     risk: 'changes',
-    needs: [reads.cluster, reads.guests, reads.nodes, reads.storages],
+    permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
     args: z.object({ guest: arg.guest(), node: arg.node() }),
     positionals: ['guest', 'node'],
     text: { en: addSharedText(text.en, en), es: addSharedText(text.es, es) },
     phrases,
     examples,
 
-    async plan({ args, proxmox, cluster, say, services, asker, signal }) {
-      const words = services.words[asker.language]
-      const site = await readHa(proxmox, signal)
-      refuseWithoutQuorum(site, cluster)
+    async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
+      const strings = services.strings[caller.language]
+      const snapshot = await readHa(proxmox, signal)
+      refuseWithoutQuorum(snapshot, cluster)
 
-      const guest = findManaged(site, args.guest, cluster)
+      const guest = findManaged(snapshot, args.guest, cluster)
       const { sid, name, vmid, title } = guest
-      const node = findNode(site.nodes, args.node, cluster).name
-      const { sourceNode } = checkManagerAccepts(site, guest, node)
+      const node = findNode(snapshot.nodes, args.node, cluster).name
+      const { sourceNode } = checkManagerAccepts(snapshot, guest, node)
 
-      const effects = effectsOfMove(toAffinities(site), sid, node, mapGuestsToNodes(site))
+      const effects = effectsOfMove(toAffinities(snapshot), sid, node, mapGuestsToNodes(snapshot))
       refuseByRules(effects, { name, guest: vmid, node })
 
       const { along } = effects
-      const failback = predictFailback(site, guest, node)
+      const failback = predictFailback(snapshot, guest, node)
       const payload: MovePayload = { sid, name, how, from: sourceNode, target: node, along }
       if (failback) payload.failsBack = true
-      await refuseObstacles(proxmox, payload, words, signal)
+      await refuseObstacles(proxmox, payload, strings, signal)
 
-      const shows = [{ name: words.labels.node, value: `${sourceNode} → ${node}` }]
-      if (along.length > 0) shows.push({ name: say('along'), value: along.join(', ') })
+      const fields = [{ name: strings.labels.node, value: `${sourceNode} → ${node}` }]
+      if (along.length > 0) fields.push({ name: translate('along'), value: along.join(', ') })
 
       const warnings: string[] = []
-      if (sid.startsWith('ct:')) warnings.push(say('ct', { node }))
-      else if (text.en.vm) warnings.push(say('vm', { node }))
-      if (failback) warnings.push(say('failsBack', { ...failback, node, vmid }))
+      if (sid.startsWith('ct:')) warnings.push(translate('ct', { node }))
+      else if (text.en.vm) warnings.push(translate('vm', { node }))
+      if (failback) warnings.push(translate('failsBack', { ...failback, node, vmid }))
 
-      const click = how === 'migrate' ? fill(words.ha.clicks.move, { guest: vmid, node }) : words.ha.clicks.noClicks
+      const click =
+        how === 'migrate' ? interpolate(strings.ha.clicks.move, { guest: vmid, node }) : strings.ha.clicks.noClicks
       const plan: Omit<RunPlan, 'kind' | 'job' | 'state'> = {
-        title: say('title', { guest: title, node }),
-        running: say('running', { guest: title, node }),
+        title: translate('title', { guest: title, node }),
+        running: translate('running', { guest: title, node }),
         node: sourceNode,
-        shows,
+        fields,
         warnings,
         explain: { shell: [`ha-manager ${how} ${sid} ${node}`], clicks: [click] },
       }
-      if (stopsRunningGuest(site, payload)) plan.risk = 'endangers'
+      if (stopsRunningGuest(snapshot, payload)) plan.risk = 'endangers'
 
-      return run(worker.job(payload), plan)
+      return planJob(worker.job(payload), plan)
     },
   })
 }
 
-/** @throws Refused if the HA manager would drop the request */
-function checkManagerAccepts(site: HaSite, guest: ManagedGuest, node: string): { sourceNode: string } {
+/** @throws UserError if the HA manager would drop the request */
+function checkManagerAccepts(snapshot: HaSnapshot, guest: ManagedGuest, node: string): { sourceNode: string } {
   const values = { name: guest.name, guest: guest.vmid, node }
-  if (disarmedState(site)) throw new Refused('ha-is-disarmed', values)
+  if (disarmedState(snapshot)) throw new UserError('ha-is-disarmed', values)
 
-  const entry = site.entries.find(({ type, sid }) => type === 'service' && sid === guest.sid)
-  if (!entry || entry.state === 'queued') throw new Refused('ha-still-queued', values)
-  if (entry.crmState === 'error') throw new Refused('ha-error-first', values)
-  if (guest.resource.state === 'ignored') throw new Refused('ha-is-ignored', values)
-  if (entry.node === node) throw new Refused('ha-already-there', values)
+  const entry = snapshot.entries.find(({ type, sid }) => type === 'service' && sid === guest.sid)
+  if (!entry || entry.state === 'queued') throw new UserError('ha-still-queued', values)
+  if (entry.crmState === 'error') throw new UserError('ha-error-first', values)
+  if (guest.resource.state === 'ignored') throw new UserError('ha-is-ignored', values)
+  if (entry.node === node) throw new UserError('ha-already-there', values)
 
-  const intake = judgeIntake(site, node)
-  if (intake === 'maintenance') throw new Refused('ha-in-maintenance', values)
-  if (intake !== 'open') throw new Refused('ha-node-not-ready', values)
+  const intake = judgeIntake(snapshot, node)
+  if (intake === 'maintenance') throw new UserError('ha-in-maintenance', values)
+  if (intake !== 'open') throw new UserError('ha-node-not-ready', values)
 
   const isBusy = ['migrate', 'relocate', 'fence', 'recovery', 'freeze'].includes(entry.crmState ?? '')
-  if (isBusy) throw new Refused('ha-is-busy', { ...values, state: entry.state ?? '' })
+  if (isBusy) throw new UserError('ha-is-busy', { ...values, state: entry.state ?? '' })
 
   return { sourceNode: entry.node }
 }
 
 /** Finds the rule by which HA would move the guest away from the target again, and the nodes that this rule prefers. */
 function predictFailback(
-  site: HaSite,
+  snapshot: HaSnapshot,
   { sid, resource }: ManagedGuest,
   target: string,
 ): { rule: string; preferred: string } | undefined {
-  const affinities = toAffinities(site)
+  const affinities = toAffinities(snapshot)
   const rule = findNodeAffinity(affinities, sid)?.name
   if (rule === undefined) return undefined
 
-  const group = site.groups?.find((candidate) => candidate.group === rule)
+  const group = snapshot.groups?.find((candidate) => candidate.group === rule)
   const hasFailback = resource.failback && !group?.nofailback
-  const preferred = preferredNodes(affinities, sid, receivingNodes(site))
+  const preferred = preferredNodes(affinities, sid, receivingNodes(snapshot))
   if (!hasFailback || preferred.includes(target)) return undefined
 
   return { rule, preferred: preferred.join(', ') }
 }
 
-/** @throws Refused `ha-cannot-move` if the guest, or one that moves with it, cannot get to the target or start there */
+/** @throws UserError `ha-cannot-move` if the guest, or one that moves with it, cannot get to the target or start there */
 async function refuseObstacles(
   proxmox: ProxmoxPort,
   { sid, along, how, target }: MovePayload,
-  words: Words,
+  strings: Strings,
   signal: AbortSignal,
 ): Promise<void> {
   const movedSids = [sid, ...along]
@@ -183,40 +184,40 @@ async function refuseObstacles(
     if (!obstacle) continue
 
     const values = { name: guest.name, guest: vmidOfSid(guest.sid), key: obstacle.key, node: target }
-    throw new Refused('ha-cannot-move', { ...values, why: fill(words.hosts.stays[obstacle.why], values) })
+    throw new UserError('ha-cannot-move', { ...values, why: interpolate(strings.hosts.stays[obstacle.why], values) })
   }
 }
 
 /** HA stops a running guest to relocate it, and to migrate a container. */
-function stopsRunningGuest({ guests }: HaSite, { sid, along, how }: MovePayload): boolean {
+function stopsRunningGuest({ guests }: HaSnapshot, { sid, along, how }: MovePayload): boolean {
   const movedSids = [sid, ...along]
   const runningGuests = guests.filter((guest) => movedSids.includes(sidOf(guest)) && guest.status !== 'stopped')
   return runningGuests.some(({ kind }) => how === 'relocate' || kind === 'lxc')
 }
 
 /** Maps each guest under HA to its node, or to the one that it is migrating to. */
-function mapGuestsToNodes({ entries, manager }: HaSite): Record<string, string> {
+function mapGuestsToNodes({ entries, manager }: HaSnapshot): Record<string, string> {
   const haGuests = entries.filter(({ type }) => type === 'service')
   return Object.fromEntries(haGuests.map(({ sid = '', node }) => [sid, manager?.services[sid]?.target ?? node]))
 }
 
-/** @throws Refused if an affinity rule keeps the guest, or one that moves with it, away from the node */
+/** @throws UserError if an affinity rule keeps the guest, or one that moves with it, away from the node */
 function refuseByRules(effects: MoveEffects, values: Record<string, string | number>): void {
   const [barred] = effects.barred
-  if (barred) throw new Refused('ha-not-allowed', { ...values, sid: barred.sid, rule: barred.rule })
+  if (barred) throw new UserError('ha-not-allowed', { ...values, sid: barred.sid, rule: barred.rule })
 
   const [blocking] = effects.blocking
-  if (blocking) throw new Refused('ha-is-blocked', { ...values, sid: blocking.sid, rule: blocking.rule })
+  if (blocking) throw new UserError('ha-is-blocked', { ...values, sid: blocking.sid, rule: blocking.rule })
 }
 
-function addSharedText({ summary, ...words }: MoveText, shared: typeof en) {
-  const allWords = { ...shared.words, ...words } as typeof shared.words & Record<keyof typeof words, string>
-  return { summary, args: shared.args, words: allWords }
+function addSharedText({ summary, ...strings }: MoveText, shared: typeof en) {
+  const allWords = { ...shared.strings, ...strings } as typeof shared.strings & Record<keyof typeof strings, string>
+  return { summary, args: shared.args, strings: allWords }
 }
 
 const en = {
   args: { guest: 'Name or VMID', node: 'The node to move it to' },
-  words: {
+  strings: {
     along: 'Moves with it',
     failsBack:
       'Affinity rule {rule} prefers {preferred}: HA fails it back there at once. To keep it on {node}: ha set {vmid} failback:false',
@@ -225,7 +226,7 @@ const en = {
 
 const es = {
   args: { guest: 'Nombre o VMID', node: 'El nodo de destino' },
-  words: {
+  strings: {
     along: 'Se mueve también',
     failsBack:
       'La regla de afinidad {rule} prefiere {preferred}: HA devuelve el guest ahí enseguida (failback). Para dejarlo en {node}: ha set {vmid} failback:false',

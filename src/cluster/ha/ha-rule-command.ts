@@ -1,13 +1,13 @@
 import { z } from 'zod'
-import { type Aliases, type Command, defineCommand, type Example, type Phrases, run } from '../../core/command.ts'
-import { Refused } from '../../core/errors.ts'
+import { type Aliases, type Command, defineCommand, type Example, type Phrases, planJob } from '../../core/command.ts'
+import { UserError } from '../../core/errors.ts'
 import type { Bilingual } from '../../core/language.ts'
-import { reads } from '../../core/needs.ts'
+import { readPermissions } from '../../core/needs.ts'
 import { arg } from '../../core/values/args.ts'
 import type { JobRequest } from '../../core/worker.ts'
 import {
   guestsNamed,
-  type HaSite,
+  type HaSnapshot,
   readHa,
   refuseWithoutQuorum,
   ruleName,
@@ -54,30 +54,30 @@ export function haRuleCommand(worker: ConfigWorker, definition: RuleCommandDefin
     aliases,
     role: 'operator',
     risk: 'changes',
-    needs: [reads.cluster, reads.guests, reads.nodes],
+    permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
     args: z.object({ guests: arg.text(), name: arg.text().optional() }),
     positionals: ['guests'],
     text: { en: addSharedText(text.en, en), es: addSharedText(text.es, es) },
     phrases,
     examples,
 
-    async plan({ args, proxmox, cluster, say, services, asker, signal }) {
-      const [site, { version }] = await Promise.all([readHa(proxmox, signal), proxmox.capabilities({ signal })])
-      refuseWithoutQuorum(site, cluster)
-      if (!site.rules) throw new Refused('ha-since-nine', { version: version.version })
+    async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
+      const [snapshot, { version }] = await Promise.all([readHa(proxmox, signal), proxmox.capabilities({ signal })])
+      refuseWithoutQuorum(snapshot, cluster)
+      if (!snapshot.rules) throw new UserError('ha-since-nine', { version: version.version })
 
-      const sids = resolveGuestSids(site, args.guests, cluster)
+      const sids = resolveGuestSids(snapshot, args.guests, cluster)
       const rule = ruleName(args.name ?? buildDefaultName(kind, sids))
-      const changes = computeChanges(site, { kind, rule, sids })
+      const changes = computeChanges(snapshot, { kind, rule, sids })
 
-      if (kind === 'apart') refuseIfManagerKnowsTooFewNodes(site, sids.length)
-      refuseConflicts(site, changes, rule)
+      if (kind === 'apart') refuseIfManagerKnowsTooFewNodes(snapshot, sids.length)
+      refuseConflicts(snapshot, changes, rule)
 
-      const words = services.words[asker.language]
-      const plan = planChanges(site, changes, words, [say('effect')])
-      return run(worker.job({ changes }), {
-        title: say('title', { sids: sids.join(', ') }),
-        running: say('running', { rule }),
+      const strings = services.strings[caller.language]
+      const plan = planChanges(snapshot, changes, strings, [translate('effect')])
+      return planJob(worker.job({ changes }), {
+        title: translate('title', { sids: sids.join(', ') }),
+        running: translate('running', { rule }),
         ...plan,
       })
     },
@@ -85,11 +85,11 @@ export function haRuleCommand(worker: ConfigWorker, definition: RuleCommandDefin
 }
 
 /** Turns typed names and VMIDs into sorted HA ids, such as `vm:100`. */
-function resolveGuestSids(site: HaSite, typedGuests: string, cluster: string): string[] {
-  const guests = guestsNamed(site, typedGuests, cluster)
+function resolveGuestSids(snapshot: HaSnapshot, typedGuests: string, cluster: string): string[] {
+  const guests = guestsNamed(snapshot, typedGuests, cluster)
 
   const template = guests.find((guest) => guest.template)
-  if (template) throw new Refused('ha-template', { name: template.name, guest: template.vmid })
+  if (template) throw new UserError('ha-template', { name: template.name, guest: template.vmid })
 
   return guests.map(sidOf).sort()
 }
@@ -100,18 +100,18 @@ function buildDefaultName(kind: RuleKind, sids: readonly string[]): string {
   return [kind, ...vmids].join('-').slice(0, maxDefaultNameLength)
 }
 
-/** @throws Refused if the name belongs to a rule of another kind, or if the rule already has exactly these guests */
+/** @throws UserError if the name belongs to a rule of another kind, or if the rule already has exactly these guests */
 function computeChanges(
-  site: HaSite,
+  snapshot: HaSnapshot,
   { kind, rule, sids }: { kind: RuleKind; rule: string; sids: string[] },
 ): HaChange[] {
-  const existingRule = site.rules?.find((candidate) => candidate.rule === rule)
+  const existingRule = snapshot.rules?.find((candidate) => candidate.rule === rule)
   const currentSettings = existingRule ? ruleSettings(existingRule) : null
-  if (currentSettings && currentSettings.kind !== kind) throw new Refused('ha-name-taken', { rule })
+  if (currentSettings && currentSettings.kind !== kind) throw new UserError('ha-name-taken', { rule })
 
   const newSettings = { kind, sids, nodes: [], strict: false }
   const changes = withoutUnchanged([{ what: 'rule', id: rule, was: currentSettings, to: newSettings }])
-  if (changes.length === 0) throw new Refused('ha-nothing-to-change', { what: rule })
+  if (changes.length === 0) throw new UserError('ha-nothing-to-change', { what: rule })
 
   return changes
 }
@@ -120,23 +120,23 @@ function computeChanges(
  * Proxmox refuses to keep more guests apart than its HA manager knows nodes. A new manager learns the nodes during its first
  * minute, so this refusal is temporary.
  */
-function refuseIfManagerKnowsTooFewNodes({ manager, nodes }: HaSite, guestCount: number): void {
+function refuseIfManagerKnowsTooFewNodes({ manager, nodes }: HaSnapshot, guestCount: number): void {
   if (!manager) return
 
   const knownNodeCount = Object.keys(manager.nodes ?? {}).length
   const isStillLearningNodes = knownNodeCount < nodes.length
   if (isStillLearningNodes && knownNodeCount < guestCount) {
-    throw new Refused('too-early', { count: guestCount, known: knownNodeCount })
+    throw new UserError('too-early', { count: guestCount, known: knownNodeCount })
   }
 }
 
-function addSharedText({ summary, ...words }: RuleText, { args, refusals }: typeof en) {
-  return { summary, args, words: words as Record<keyof typeof words, string>, refusals }
+function addSharedText({ summary, ...strings }: RuleText, { args, errors }: typeof en) {
+  return { summary, args, strings: strings as Record<keyof typeof strings, string>, errors }
 }
 
 const en = {
   args: { guests: 'Two or more guests managed by HA: 100 101', name: 'Name of the rule. Default: made of the VMIDs' },
-  refusals: {
+  errors: {
     'too-early': {
       says: 'The HA manager knows only {known} nodes so far, too few to keep {count} guests on separate ones.',
       hint: 'ha status   # try again in a minute',
@@ -149,7 +149,7 @@ const es = {
     guests: 'Dos o más guests con HA: 100 101',
     name: 'Nombre de la regla. Por defecto: se forma con los VMID',
   },
-  refusals: {
+  errors: {
     'too-early': {
       says: 'El gestor de HA solo conoce {known} nodos hasta ahora, muy pocos para mantener {count} guests en nodos distintos.',
       hint: 'ha status   # intenta otra vez en un minuto',

@@ -10,13 +10,13 @@ import { findStorage } from '../guests/create/choose-storage.ts'
 import { guestCliName } from '../guests/guest.ts'
 import { runTask, type WithSteps } from '../guests/guest-job.ts'
 import { vmidOfSid } from '../guests/ha-state.ts'
-import { readSite, type SiteFacts } from '../guests/prediction.ts'
+import { type PlacementFacts, readPlacementFacts } from '../guests/prediction.ts'
 import { findBlocker, isLocalDisk, isLocalStorage, type StartBlocker } from '../guests/start-blockers.ts'
 import { type ClusterModel, type ModelGuest, modelCluster } from './cluster-model.ts'
 
 /** What is needed to plan the migration of some guests. */
 export interface MigrationFacts {
-  site: SiteFacts
+  snapshot: PlacementFacts
   model: ClusterModel
   /** The CPU features of each node. Read only if a VM has the CPU type `host`. */
   cpuFlags: ReadonlyMap<string, readonly string[]>
@@ -32,28 +32,28 @@ export async function readMigrationFacts(
   isWanted: (guest: Guest) => boolean,
   signal: AbortSignal,
 ): Promise<MigrationFacts> {
-  const site = await readSite(proxmox, isWanted, signal)
+  const snapshot = await readPlacementFacts(proxmox, isWanted, signal)
 
   const cpuFlags = new Map<string, string[]>()
-  if ([...site.configs.values()].some(hasHostCpu)) {
-    const online = site.ha.nodes.filter(isUp)
+  if ([...snapshot.configs.values()].some(hasHostCpu)) {
+    const online = snapshot.ha.nodes.filter(isUp)
     await requestEach(online, async ({ name }) =>
       cpuFlags.set(name, (await proxmox.hostStatus(name, { signal })).flags),
     )
   }
 
   const withSnapshots = new Set<number>()
-  const withLocalDisks = site.ha.guests.filter(({ vmid }) => localDisksOf(site, vmid).length > 0)
+  const withLocalDisks = snapshot.ha.guests.filter(({ vmid }) => localDisksOf(snapshot, vmid).length > 0)
   await requestEach(withLocalDisks, async (guest) => {
     if ((await proxmox.snapshots(guest, { signal })).length > 0) withSnapshots.add(guest.vmid)
   })
 
-  return { site, model: modelCluster(site), cpuFlags, withSnapshots }
+  return { snapshot, model: modelCluster(snapshot), cpuFlags, withSnapshots }
 }
 
 /** The attached disks that a migration copies. Of a replicated one it copies only the changes, but needs `localDisks` too. */
-export const localDisksOf = (site: SiteFacts, vmid: number): Disk[] =>
-  parseConfig(site.configs.get(vmid) ?? {}).disks.filter((disk) => isLocalDisk(disk, site))
+export const localDisksOf = (snapshot: PlacementFacts, vmid: number): Disk[] =>
+  parseConfig(snapshot.configs.get(vmid) ?? {}).disks.filter((disk) => isLocalDisk(disk, snapshot))
 
 /** Something that prevents a migration. `key` is the drive or device. */
 export interface Obstacle {
@@ -81,13 +81,13 @@ const reasons = {
  * @param copy whether disks on local storages may be copied, and to which storage. Default: the one of the same name
  */
 export function findObstacles(
-  { site, cpuFlags, withSnapshots }: MigrationFacts,
+  { snapshot, cpuFlags, withSnapshots }: MigrationFacts,
   guest: ModelGuest,
   target: string,
   copy: { isAllowed: boolean; storage?: string | undefined },
 ): Obstacle[] {
   const vmid = vmidOfSid(guest.sid)
-  const config = site.configs.get(vmid) ?? {}
+  const config = snapshot.configs.get(vmid) ?? {}
   const { unusedDisks, cloudInit } = parseConfig(config)
   const isLive = guest.running && guest.sid.startsWith('vm:')
 
@@ -97,7 +97,8 @@ export function findObstacles(
     if (why !== undefined) obstacles.push({ why, key: blocker.values.key, storage: blocker.values.storage })
   }
   for (const { key, storage } of unusedDisks) {
-    if (isLocalStorage(storage, site) && !hasTargetStorage(storage)) obstacles.push({ why: 'storage', key, storage })
+    if (isLocalStorage(storage, snapshot) && !hasTargetStorage(storage))
+      obstacles.push({ why: 'storage', key, storage })
   }
   if (!isLive) return obstacles
 
@@ -110,7 +111,7 @@ export function findObstacles(
   return obstacles
 
   function hasTargetStorage(storage: string): boolean {
-    return findStorage(site.ha.storages, target, copy.storage ?? storage) !== undefined
+    return findStorage(snapshot.ha.storages, target, copy.storage ?? storage) !== undefined
   }
 
   /** Unlike a recovery by HA, a migration can move a template and copy what is local. */
@@ -119,14 +120,14 @@ export function findObstacles(
     // Proxmox migrates without looking at snippets, and many admins keep a copy on each node.
     if (code === 'ha-snippet') return undefined
     if (code === 'ha-bridge' && !guest.running) return undefined
-    if (key === cloudInit?.key && isLocalStorage(storage, site) && hasTargetStorage(storage)) return undefined
+    if (key === cloudInit?.key && isLocalStorage(storage, snapshot) && hasTargetStorage(storage)) return undefined
 
-    const isCopied = localDisksOf(site, vmid).some((disk) => disk.key === key)
+    const isCopied = localDisksOf(snapshot, vmid).some((disk) => disk.key === key)
     if (!isCopied) return reasons[code]
     if (!hasTargetStorage(storage)) return 'storage'
 
     // Thin LVM cannot export snapshots. While the VM runs, they get to the target only by replication.
-    const isThinLvm = findStorage(site.ha.storages, guest.node, storage)?.type === 'lvmthin'
+    const isThinLvm = findStorage(snapshot.ha.storages, guest.node, storage)?.type === 'lvmthin'
     if (withSnapshots.has(vmid) && (isThinLvm || isLive)) return 'snapshots'
     return copy.isAllowed ? undefined : 'local-disk'
   }
@@ -150,16 +151,16 @@ const migrationOptions = (kind: GuestRef['kind'], { running, localDisks, storage
 export const migrationLine = (guest: Omit<GuestRef, 'node'>, migration: Migration): string =>
   `${guestCliName(guest)} migrate ${guest.vmid} ${migration.target} ${shellOptions(migrationOptions(guest.kind, migration))}`.trim()
 
-/** Migrates a guest in the step `move`. @throws Refused if Proxmox does not, or if the task fails */
+/** Migrates a guest in the step `move`. @throws UserError if Proxmox does not, or if the task fails */
 export const migrateGuest = (
   context: WithSteps<'move'>,
   guest: GuestRef,
   migration: Migration,
-  round = 1,
+  iteration = 1,
 ): Promise<TaskEnd> =>
   runTask(context, 'move', {
     guest,
-    round,
+    iteration,
     type: guest.kind === 'qemu' ? 'qmigrate' : 'vzmigrate',
     send: () =>
       context.proxmox.migrateGuest(guest, { target: migration.target, ...migrationOptions(guest.kind, migration) }),

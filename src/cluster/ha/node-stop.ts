@@ -7,7 +7,7 @@ import type { Language } from '../../core/language.ts'
 import type { CallOptions } from '../../proxmox/http/call-options.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
 import { type CephLoss, isSafeLoss, readCephLoss, requireSafeLoss } from '../ceph/loss.ts'
-import { readSite, type SiteFacts } from '../guests/prediction.ts'
+import { type PlacementFacts, readPlacementFacts } from '../guests/prediction.ts'
 import type { Voters } from '../hosts/quorum.ts'
 import { type ClusterModel, modelCluster, votersOf } from './cluster-model.ts'
 import { type Impact, type LossKind, type Prediction, predictNodeLoss } from './prediction/impact.ts'
@@ -91,15 +91,15 @@ export async function readNodeStop(
   proxmox: Proxmox,
   loss: { node: string; kind: LossKind },
   signal: AbortSignal,
-): Promise<NodeStop & { site: SiteFacts }> {
-  const [site, cephLoss] = await Promise.all([
-    readSite(proxmox, (guest) => guest.node === loss.node, signal),
+): Promise<NodeStop & { snapshot: PlacementFacts }> {
+  const [snapshot, cephLoss] = await Promise.all([
+    readPlacementFacts(proxmox, (guest) => guest.node === loss.node, signal),
     readCephLoss(proxmox, { node: loss.node }, { signal }),
   ])
-  return { site, ...judgeStop(modelCluster(site), cephLoss, loss) }
+  return { snapshot, ...judgeStop(modelCluster(snapshot), cephLoss, loss) }
 }
 
-/** The last check before the command, since a plan may be hours old. @throws Refused `ceph-unsafe` */
+/** The last check before the command, since a plan may be hours old. @throws UserError `ceph-unsafe` */
 export async function requireCephAllowsStop(
   proxmox: Proxmox,
   node: string,

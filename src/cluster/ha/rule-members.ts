@@ -1,4 +1,4 @@
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import type { HaRule, RankedNode } from '../../proxmox/port.ts'
 import { type HaChange, ruleSettings } from './changes.ts'
 
@@ -30,7 +30,7 @@ export function leaveRules(
  * Proxmox VE 9 there are none, because the guest itself names its group.
  * @param drafts node affinities without guests, which Proxmox cannot store: they are created with the first guest
  * @param name without one, the guest only leaves its present node affinity
- * @throws Refused `ha-no-rule` if there is no such rule, draft or group
+ * @throws UserError `ha-no-rule` if there is no such rule, draft or group
  */
 export function joinNodeAffinity(
   { rules, groups = [] }: { rules?: readonly Rule[]; groups?: readonly { group: string }[] },
@@ -40,7 +40,7 @@ export function joinNodeAffinity(
 ): HaChange[] {
   if (!rules) {
     const isUnknownGroup = name !== undefined && groups.every(({ group }) => group !== name)
-    if (isUnknownGroup) throw new Refused('ha-no-rule', { rule: name })
+    if (isUnknownGroup) throw new UserError('ha-no-rule', { rule: name })
     return []
   }
 
@@ -55,7 +55,7 @@ export function joinNodeAffinity(
   }
 
   const draft = drafts.find((candidate) => candidate.name === name)
-  if (!draft) throw new Refused('ha-no-rule', { rule: name })
+  if (!draft) throw new UserError('ha-no-rule', { rule: name })
 
   const { nodes, strict } = draft
   return [...departures, { what: 'rule', id: name, was: null, to: { kind: 'prefer', sids: [sid], nodes, strict } }]

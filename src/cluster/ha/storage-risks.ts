@@ -1,9 +1,9 @@
 import { isUp } from '../../core/evidence/node-liveness.ts'
-import { fill, type Values } from '../../core/language.ts'
-import type { Words } from '../../core/ports.ts'
+import { interpolate, type Values } from '../../core/language.ts'
+import type { Strings } from '../../core/ports.ts'
 import type { Guest, GuestConfig, Node, Proxmox, StorageConfig, StorageOnNode } from '../../proxmox/port.ts'
 import { storagesInUse } from '../guests/config/parse.ts'
-import { type HaSite, sidOf } from '../guests/ha-state.ts'
+import { type HaSnapshot, sidOf } from '../guests/ha-state.ts'
 import { findStartBlockers, isLocalStorage } from '../guests/start-blockers.ts'
 import { readStartFacts, type StartFacts } from '../guests/start-facts.ts'
 import { readConfigs, withoutOfflineNodes } from '../guests/storage-users.ts'
@@ -11,28 +11,35 @@ import { allowedNodesIn } from './affinity.ts'
 
 /** A problem that HA or a disk failure would cause. */
 export interface StorageRisk {
-  code: keyof Words['storage']['risks']
+  code: keyof Strings['storage']['risks']
   storage: string
   values: Values
 }
 
-export const describeRisk = ({ code, values }: StorageRisk, { storage: { risks } }: Words): string =>
-  fill(risks[code], values)
+export const describeRisk = ({ code, values }: StorageRisk, { storage: { risks } }: Strings): string =>
+  interpolate(risks[code], values)
 
 type Nodes = readonly Pick<Node, 'name' | 'status'>[]
 
 /** The risks of one storage. */
-export const readStorageRisks = async (proxmox: Proxmox, site: HaSite, section: StorageConfig, signal: AbortSignal) =>
-  (await storageRisks(proxmox, site, [section], signal)).filter(({ storage }) => storage === section.storage)
+export const readStorageRisks = async (
+  proxmox: Proxmox,
+  snapshot: HaSnapshot,
+  section: StorageConfig,
+  signal: AbortSignal,
+) => (await storageRisks(proxmox, snapshot, [section], signal)).filter(({ storage }) => storage === section.storage)
 
 /** The risks of these storages, for the HA guests of the cluster and for the data itself. */
 export async function storageRisks(
   proxmox: Proxmox,
-  site: HaSite,
+  snapshot: HaSnapshot,
   sections: readonly StorageConfig[],
   signal: AbortSignal,
 ): Promise<StorageRisk[]> {
-  const risks = [readHaRisks(proxmox, site, sections, signal), redundancyRisks(proxmox, sections, site.nodes, signal)]
+  const risks = [
+    readHaRisks(proxmox, snapshot, sections, signal),
+    redundancyRisks(proxmox, sections, snapshot.nodes, signal),
+  ]
   return (await Promise.all(risks)).flat()
 }
 
@@ -45,19 +52,24 @@ interface MissingDisk extends Pick<StorageRisk, 'code' | 'storage'> {
   node: string
 }
 
-async function readHaRisks(proxmox: Proxmox, site: HaSite, sections: readonly StorageConfig[], signal: AbortSignal) {
-  const managed = site.guests.filter((guest) => site.managed.some(({ sid }) => sid === sidOf(guest)))
+async function readHaRisks(
+  proxmox: Proxmox,
+  snapshot: HaSnapshot,
+  sections: readonly StorageConfig[],
+  signal: AbortSignal,
+) {
+  const managed = snapshot.guests.filter((guest) => snapshot.managed.some(({ sid }) => sid === sidOf(guest)))
   if (managed.length === 0) return []
 
-  const guests = await readConfigs(proxmox, withoutOfflineNodes(managed, site.nodes), signal)
+  const guests = await readConfigs(proxmox, withoutOfflineNodes(managed, snapshot.nodes), signal)
   const configs = guests.map(({ config }) => config)
   // The sections may have a change that is only planned.
   const facts = { ...(await readStartFacts(proxmox, configs, signal)), storages: [...sections] }
 
-  const listAllowedNodes = allowedNodesIn(site)
+  const listAllowedNodes = allowedNodesIn(snapshot)
   const missingDisks = guests.flatMap(({ guest, config }) => {
     const targets = listAllowedNodes(sidOf(guest)).filter((node) => node !== guest.node)
-    return findMissingDisks(guest, config, { targets, facts, site })
+    return findMissingDisks(guest, config, { targets, facts, snapshot })
   })
   return mergeGuests(missingDisks)
 }
@@ -66,7 +78,7 @@ async function readHaRisks(proxmox: Proxmox, site: HaSite, sections: readonly St
 function findMissingDisks(
   guest: Guest,
   config: GuestConfig,
-  { targets, facts, site }: { targets: string[]; facts: StartFacts; site: HaSite },
+  { targets, facts, snapshot }: { targets: string[]; facts: StartFacts; snapshot: HaSnapshot },
 ): MissingDisk[] {
   const owner = { guest: `${guest.name} (${guest.vmid})`, node: guest.node }
   const drives = storagesInUse(config)
@@ -86,7 +98,7 @@ function findMissingDisks(
   const otherStorages = new Set(drives.map(({ storage }) => storage))
   for (const { values } of blockers) otherStorages.delete(values.storage)
   for (const storage of otherStorages) {
-    const nodes = unreachedOn(storage, targets, site)
+    const nodes = unreachedOn(storage, targets, snapshot)
     if (nodes.length > 0) missingDisks.push({ code: 'unreached', storage, nodes: nodes.join(', '), ...owner })
   }
   return missingDisks

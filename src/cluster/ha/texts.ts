@@ -1,4 +1,4 @@
-import type { Same } from '../../core/language.ts'
+import type { Translation } from '../../core/language.ts'
 import { outlookEn, outlookEs } from './prediction/outlook-texts.ts'
 import { impactEn, impactEs } from './prediction/texts.ts'
 import { reasonsEn, reasonsEs } from './why/texts.ts'
@@ -133,7 +133,7 @@ export const haEn = {
   },
 } as const
 
-export const haEs: Same<typeof haEn> = {
+export const haEs: Translation<typeof haEn> = {
   states: {
     queued: 'en cola: el gestor de HA todavía no lo tomó',
     starting: 'iniciando',
@@ -479,4 +479,4 @@ export const haErrorsEs = Object.fromEntries(
     const text = errors[code as keyof typeof haErrorsEn]
     return [code, typeof text === 'string' ? { says: text, hint } : text]
   }),
-) as Same<typeof haErrorsEn>
+) as Translation<typeof haErrorsEn>

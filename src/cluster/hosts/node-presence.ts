@@ -4,7 +4,7 @@
  */
 import { Cancelled, LostJob } from '../../core/errors.ts'
 import { isAlive } from '../../core/evidence/node-liveness.ts'
-import { fill, type Language } from '../../core/language.ts'
+import { interpolate, type Language } from '../../core/language.ts'
 import { observe } from '../../core/observed.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
 import type { Results, RunContext } from '../../core/worker.ts'
@@ -20,22 +20,22 @@ export interface PowerCommand {
 /** `going-down`: it has the command, and has neither left the cluster nor booted since. */
 export type Presence = 'present' | 'going-down' | 'without-api' | 'offline' | 'unknown'
 
-type Context = Pick<RunContext<unknown, { steps: { act: string }; done: string }>, 'job' | 'step'>
+type Context = Pick<RunContext<unknown, { steps: { act: string }; done: string }>, 'job' | 'runStep'>
 
 /**
  * Sends the command. Each attempt of the job has two rounds of the step `act`: an even one stores the command before it is sent,
  * and the odd one after it says that it has not reached the node.
  */
 export async function sendPowerCommand(
-  { job, step }: Context,
+  { job, runStep }: Context,
   command: PowerCommand,
   send: () => Promise<unknown>,
 ): Promise<void> {
-  await step('act', async () => command, 2 * job.attempt)
+  await runStep('act', async () => command, 2 * job.attempt)
   try {
     await send()
   } catch (error) {
-    if (!mayHaveArrived(error)) await step('act', async () => 'not-sent', 2 * job.attempt + 1)
+    if (!mayHaveArrived(error)) await runStep('act', async () => 'not-sent', 2 * job.attempt + 1)
     throw error
   }
 }
@@ -141,5 +141,5 @@ export async function describePresence(
     if (presence === 'going-down') sentences.push(texts[command.action])
     else if (command.action === 'reboot') sentences.push(texts.notBack)
   }
-  return fill(sentences.join(' '), { node })
+  return interpolate(sentences.join(' '), { node })
 }

@@ -6,7 +6,7 @@
  */
 import { judgeLiveness, type Liveness, type LivenessFacts } from '../../core/evidence/node-liveness.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
-import type { RunContext, WorkerWords } from '../../core/worker.ts'
+import type { RunContext, WorkerStrings } from '../../core/worker.ts'
 import {
   BadReply,
   CertificateMismatch,
@@ -18,7 +18,7 @@ import type { RequestOptions } from '../../proxmox/http/engine.ts'
 
 export const probeTimeoutMs = 3000
 /** A node loses its network before it has written everything and switched off. */
-const powerOffWithinMs = 60_000
+const powerOffTimeoutMs = 60_000
 
 export const isCertificateError = (error: unknown): boolean =>
   error instanceof CertificateMismatch || error instanceof CertificateUntrusted
@@ -56,15 +56,15 @@ export async function askNode(
 
 /** Waits for the BMC of a silent node to report it off. Without a BMC that answers, its power is unknown. */
 export async function waitForPowerOff(
-  { drills, until }: Pick<RunContext<unknown, WorkerWords>, 'drills' | 'until'>,
+  { drills, pollUntil }: Pick<RunContext<unknown, WorkerStrings>, 'drills' | 'pollUntil'>,
   node: string,
-  withinMs = powerOffWithinMs,
+  timeoutMs = powerOffTimeoutMs,
 ): Promise<Liveness | 'has-power'> {
-  if (drills.means(node).restore !== 'redfish') return 'unknown'
+  if (drills.powerControl(node).restore !== 'redfish') return 'unknown'
 
   const readSettled = async () => {
     const power = await drills.readPower(node)
     return power === 'off' || power === 'unknown' ? judgeLiveness({ api: 'silent', power }) : undefined
   }
-  return (await until(readSettled, { everyMs: 1000, withinMs })) ?? 'has-power'
+  return (await pollUntil(readSettled, { intervalMs: 1000, timeoutMs })) ?? 'has-power'
 }

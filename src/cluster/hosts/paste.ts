@@ -1,20 +1,20 @@
-import { fill } from '../../core/language.ts'
-import type { RunContext, WorkerWords } from '../../core/worker.ts'
+import { interpolate } from '../../core/language.ts'
+import type { RunContext, WorkerStrings } from '../../core/worker.ts'
 
 /**
  * Shows shell lines in the thread of a job for as long as `wait` takes. Then they are removed, because they are safe only in
  * the state that the job has checked.
  */
 export async function askToPaste<T>(
-  { says, words }: Pick<RunContext<unknown, WorkerWords>, 'says' | 'words'>,
+  { postInThread, strings }: Pick<RunContext<unknown, WorkerStrings>, 'postInThread' | 'strings'>,
   node: string,
   lines: string[],
   wait: () => Promise<T>,
   warnings: readonly string[] = [],
 ): Promise<T> {
-  const { title, text, ended } = words.hosts.paste
-  await says('paste', {
-    title: fill(title, { node }),
+  const { title, text, ended } = strings.hosts.paste
+  await postInThread('paste', {
+    title: interpolate(title, { node }),
     state: 'waiting',
     text: [...warnings, text].join('\n'),
     log: lines,
@@ -22,6 +22,6 @@ export async function askToPaste<T>(
   try {
     return await wait()
   } finally {
-    await says('paste', { title: ended, state: 'info' })
+    await postInThread('paste', { title: ended, state: 'info' })
   }
 }

@@ -1,9 +1,9 @@
 /** Logs in as root@pam, for the calls that Proxmox does not allow to an API token. */
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import { hasFailed } from '../../core/evidence/task-exit.ts'
-import { fill, type Values } from '../../core/language.ts'
+import { interpolate, type Values } from '../../core/language.ts'
 import { bestEffort } from '../../core/observed.ts'
-import type { ProxmoxRootPort, Words } from '../../core/ports.ts'
+import type { ProxmoxRootPort, Strings } from '../../core/ports.ts'
 import type { Secret } from '../../core/secret.ts'
 
 type Place = Parameters<ProxmoxRootPort['open']>[0]
@@ -12,20 +12,24 @@ export type RootClient = ReturnType<ProxmoxRootPort['open']>
 /** The part of a worker's context that `readRootPassword` uses. */
 interface Context {
   root: ProxmoxRootPort
-  words: Words
+  strings: Strings
   secret(step: string, ask: { purpose: string; label: string }): Promise<Secret>
 }
 
 /** The configured password, or else the one that the requester enters outside of the chat in this step. */
-export async function readRootPassword({ root, words, secret }: Context, step: string, place: Place): Promise<Secret> {
-  const label = fill(words.hosts.rootPassword, { host: place.host })
+export async function readRootPassword(
+  { root, strings, secret }: Context,
+  step: string,
+  place: Place,
+): Promise<Secret> {
+  const label = interpolate(strings.hosts.rootPassword, { host: place.host })
   return root.password(place) ?? secret(step, { purpose: 'root-password', label })
 }
 
 /**
  * Logs in as root@pam, so that a wrong password or a wrong cluster is reported before anything is changed.
  * @param about values for the texts of the errors: `host` is the host that joins or leaves, `member` a node of the cluster
- * @throws Refused `root-password`, `root-second-factor`, `root-other-host`
+ * @throws UserError `root-password`, `root-second-factor`, `root-other-host`
  */
 export async function logInAsRoot(
   root: ProxmoxRootPort,
@@ -39,7 +43,7 @@ export async function logInAsRoot(
     if (result === 'in') return client
 
     const values = { host: place.host, member: place.host, ...about, place: place.host }
-    throw new Refused(result === 'wrong-password' ? 'root-password' : 'root-second-factor', values)
+    throw new UserError(result === 'wrong-password' ? 'root-password' : 'root-second-factor', values)
   } catch (error) {
     await client.close()
     throw error

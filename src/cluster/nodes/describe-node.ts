@@ -1,33 +1,33 @@
 import { percentOf, usageCell } from '../../core/cards/marks.ts'
 import { hasStatistics, isUp } from '../../core/evidence/node-liveness.ts'
-import { fill } from '../../core/language.ts'
+import { interpolate } from '../../core/language.ts'
 import type { Tone } from '../../core/message.ts'
-import type { Words } from '../../core/ports.ts'
+import type { Strings } from '../../core/ports.ts'
 import type { Cell } from '../../core/table.ts'
 import { formatDuration } from '../../core/time.ts'
 import type { Node } from '../../proxmox/port.ts'
 import type { DrainedNode } from './maintenance/drains.ts'
 
 /** `online`, or `online, drained`. */
-export function describeNodeState({ name, status }: Node, drains: readonly DrainedNode[], words: Words): string {
-  const state = words.nodeStates[status]
-  return drains.some(({ node }) => node === name) ? fill(words.hosts.drainedState, { state }) : state
+export function describeNodeState({ name, status }: Node, drains: readonly DrainedNode[], strings: Strings): string {
+  const state = strings.nodeStates[status]
+  return drains.some(({ node }) => node === name) ? interpolate(strings.hosts.drainedState, { state }) : state
 }
 
 const nodeTones: Record<Node['status'], Tone> = { online: 'good', offline: 'bad', unknown: 'unknown' }
 
-function nodeCpuCell({ cpu, cpus }: Node, { labels }: Words): Cell {
+function nodeCpuCell({ cpu, cpus }: Node, { labels }: Strings): Cell {
   const percent = percentOf(cpu, 1)
-  return { text: fill(labels.cpuShare, { percent, cores: cpus }), short: `${percent} %`, percent }
+  return { text: interpolate(labels.cpuShare, { percent, cores: cpus }), short: `${percent} %`, percent }
 }
 
 /** Name, state, CPU, memory and uptime. The last values of an offline node are outdated, so they are shown as unknown. */
-export function nodeRow(node: Node, drains: readonly DrainedNode[], words: Words): (string | Cell)[] {
-  const state = { text: describeNodeState(node, drains, words), tone: nodeTones[node.status] }
+export function nodeRow(node: Node, drains: readonly DrainedNode[], strings: Strings): (string | Cell)[] {
+  const state = { text: describeNodeState(node, drains, strings), tone: nodeTones[node.status] }
   const isDrained = drains.some((drain) => drain.node === node.name)
   if (isDrained && isUp(node)) state.tone = 'warning'
 
-  if (!hasStatistics(node)) return [node.name, state, words.say.unknown, words.say.unknown, '']
+  if (!hasStatistics(node)) return [node.name, state, strings.common.unknown, strings.common.unknown, '']
   const memory = usageCell(node.memory, node.maxMemory)
-  return [node.name, state, nodeCpuCell(node, words), memory, formatDuration(node.uptime)]
+  return [node.name, state, nodeCpuCell(node, strings), memory, formatDuration(node.uptime)]
 }

@@ -1,7 +1,7 @@
 import type { HostMeasurements } from '../../core/services.ts'
 import { answerQuestions, type Installation, RemoteAnswers, type Topic } from '../../engine/messaging/remote-answers.ts'
 
-const topic: Topic = { queue: 'host-looks', freshMs: 10_000, waitMs: 2500, checkEveryMs: 50 }
+const topic: Topic = { queue: 'host-looks', freshMs: 10_000, waitMs: 2500, checkIntervalMs: 50 }
 
 interface Question {
   cluster: string

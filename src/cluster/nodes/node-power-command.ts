@@ -1,17 +1,17 @@
 import { z } from 'zod'
 import { asDetail } from '../../core/cards/marks.ts'
-import { type Aliases, type Command, defineCommand, type Phrases, run } from '../../core/command.ts'
+import { type Aliases, type Command, defineCommand, type Phrases, planJob } from '../../core/command.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import { findNode, readResources } from '../../core/guests/find.ts'
-import { fill, type Language } from '../../core/language.ts'
+import { interpolate, type Language } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
-import { reads } from '../../core/needs.ts'
+import { readPermissions } from '../../core/needs.ts'
 import { bestEffort } from '../../core/observed.ts'
-import type { Words } from '../../core/ports.ts'
+import type { Strings } from '../../core/ports.ts'
 import { arg } from '../../core/values/args.ts'
 import type { JobRequest } from '../../core/worker.ts'
 import { lossFields, requireSafeLoss } from '../ceph/loss.ts'
-import { lossRefusals } from '../ceph/texts.ts'
+import { lossErrors } from '../ceph/texts.ts'
 import { describePrediction } from '../guests/prediction.ts'
 import { hasNoTarget, readNodeStop } from '../ha/node-stop.ts'
 import type { Impact, Prediction } from '../ha/prediction/impact.ts'
@@ -23,16 +23,16 @@ import { hasPowerDevice } from './power-device.ts'
 type Action = 'shutdown' | 'reboot'
 
 /** Ceph cannot spare a second node, but it can stop as a whole. */
-const shutdownRefusals = {
+const shutdownErrors = {
   en: {
     'ceph-unsafe': {
-      ...lossRefusals.en['ceph-unsafe'],
+      ...lossErrors.en['ceph-unsafe'],
       hint: 'See `ceph status`. To switch off all nodes: `cluster shutdown`',
     },
   },
   es: {
     'ceph-unsafe': {
-      ...lossRefusals.es['ceph-unsafe'],
+      ...lossErrors.es['ceph-unsafe'],
       hint: 'Mira `ceph status`. Para apagar todos los nodos: `cluster shutdown`',
     },
   },
@@ -50,56 +50,56 @@ export function nodePowerCommand(
   action: Action,
   { aliases, phrases, summary }: { aliases: Aliases; phrases: Phrases; summary: Record<Language, string> },
 ): Command {
-  const refusals = action === 'shutdown' ? shutdownRefusals : lossRefusals
+  const errors = action === 'shutdown' ? shutdownErrors : lossErrors
 
   return defineCommand({
     aliases,
     role: 'admin',
     risk: 'endangers',
-    needs: [reads.cluster, reads.nodes, reads.guests, reads.storages],
+    permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
     args: z.object({ node: arg.node() }),
     positionals: ['node'],
     text: {
-      en: { summary: summary.en, args: { node: 'The node' }, refusals: refusals.en },
-      es: { summary: summary.es, args: { node: 'El nodo' }, refusals: refusals.es },
+      en: { summary: summary.en, args: { node: 'The node' }, errors: errors.en },
+      es: { summary: summary.es, args: { node: 'El nodo' }, errors: errors.es },
     },
     phrases,
     examples: [
-      { say: `node ${action} pve3`, plans: 'node-power' },
-      { say: `node ${action} pve9`, refuses: 'unknown-node' },
+      { input: `node ${action} pve3`, plans: 'node-power' },
+      { input: `node ${action} pve9`, refuses: 'unknown-node' },
     ],
-    async plan({ args, proxmox, cluster, services, asker, signal }) {
-      const words = services.words[asker.language]
-      const { power } = words.hosts
+    async plan({ args, proxmox, cluster, services, caller, signal }) {
+      const strings = services.strings[caller.language]
+      const { power } = strings.hosts
       const { nodes } = await readResources(proxmox, signal)
       const node = findNode(nodes, args.node, cluster).name
       const otherNodes = nodes.filter((member) => member.name !== node && isUp(member)).map(({ name }) => name)
 
-      const [{ site, impact, cephLoss, objections }, wakeAddress] = await Promise.all([
+      const [{ snapshot, impact, cephLoss, objections }, wakeAddress] = await Promise.all([
         readNodeStop(proxmox, { node, kind: action }, signal),
         bestEffort(proxmox.wakeAddress(node, { signal }), 'without an address the plan warns'),
       ])
-      if (objections.includes('ceph-unsafe')) requireSafeLoss(cephLoss, asker.language)
+      if (objections.includes('ceph-unsafe')) requireSafeLoss(cephLoss, caller.language)
 
       const { after, predictions } = impact
-      const address = site.status.members.find(({ name }) => name === node)?.ip
+      const address = snapshot.status.members.find(({ name }) => name === node)?.ip
       const ownServices = address === undefined ? [] : await services.doctor.ownServicesAt([address])
-      const canPowerOn = wakeAddress !== undefined || hasPowerDevice(services.drills.means(node))
-      const isInCluster = site.status.cluster !== undefined
-      const policy = site.options?.shutdownPolicy ?? 'conditional'
+      const canPowerOn = wakeAddress !== undefined || hasPowerDevice(services.drills.powerControl(node))
+      const isInCluster = snapshot.status.cluster !== undefined
+      const policy = snapshot.options?.shutdownPolicy ?? 'conditional'
 
-      const managedSids = new Set(site.ha.managed.map(({ sid }) => sid))
+      const managedSids = new Set(snapshot.ha.managed.map(({ sid }) => sid))
       const isRunning = (sid: string) =>
-        site.ha.guests.some((guest) => sid.endsWith(`:${guest.vmid}`) && guest.status !== 'stopped')
+        snapshot.ha.guests.some((guest) => sid.endsWith(`:${guest.vmid}`) && guest.status !== 'stopped')
       const stoppedWithoutHa = predictions.filter(({ sid }) => !managedSids.has(sid) && isRunning(sid))
 
       const quorumFields = [
-        describeVotes(impact, words),
-        asDetail({ name: power.policy, value: `${policy}: ${words.ha.policies[policy][action]}` }),
+        describeVotes(impact, strings),
+        asDetail({ name: power.policy, value: `${policy}: ${strings.ha.policies[policy][action]}` }),
       ]
       const guestFields = predictions
         .filter(({ sid }) => managedSids.has(sid))
-        .map((prediction) => describeOutcome(prediction, words))
+        .map((prediction) => describeOutcome(prediction, strings))
 
       const losesQuorum = objections.includes('quorum-lost') || objections.includes('only-node')
       const usesLastSpareVote = after.quorate && after.margin === 0
@@ -107,23 +107,25 @@ export function nodePowerCommand(
 
       const warnings: string[] = []
       if (!isInCluster) warnings.push(power.lone)
-      if (isInCluster && !site.options) warnings.push(fill(words.ha.impact.card.unread, { what: 'datacenter.cfg' }))
+      if (isInCluster && !snapshot.options)
+        warnings.push(interpolate(strings.ha.impact.card.unread, { what: 'datacenter.cfg' }))
       if (isInCluster && losesQuorum) warnings.push(power.quorumLost)
       if (objections.includes('quorum-unknown')) warnings.push(power.quorumUnknown)
-      if (objections.includes('ha-no-target')) warnings.push(warnOfStrandedGuests(node, predictions, words))
+      if (objections.includes('ha-no-target')) warnings.push(warnOfStrandedGuests(node, predictions, strings))
       if (isInCluster && usesLastSpareVote) warnings.push(power.lastMargin)
-      if (stoppedWithoutHa.length > 0) warnings.push(fill(power.outside, { guests: listGuests(stoppedWithoutHa) }))
-      if (ownServices.length > 0) warnings.push(fill(power.lives, { what: ownServices.join(', ') }))
-      if (isInCluster && staysOff) warnings.push(fill(power.noWake, { node }))
+      if (stoppedWithoutHa.length > 0)
+        warnings.push(interpolate(power.outside, { guests: listGuests(stoppedWithoutHa) }))
+      if (ownServices.length > 0) warnings.push(interpolate(power.lives, { what: ownServices.join(', ') }))
+      if (isInCluster && staysOff) warnings.push(interpolate(power.noWake, { node }))
 
-      return run(worker.job({ node, action, lone: otherNodes.length === 0 }), {
-        title: fill(power.titles[action], { node }),
+      return planJob(worker.job({ node, action, lone: otherNodes.length === 0 }), {
+        title: interpolate(power.titles[action], { node }),
         node: otherNodes[0] ?? node,
-        shows: isInCluster ? [...quorumFields, ...lossFields(cephLoss, asker.language), ...guestFields] : guestFields,
+        fields: isInCluster ? [...quorumFields, ...lossFields(cephLoss, caller.language), ...guestFields] : guestFields,
         warnings,
         explain: {
           shell: [`pvesh create /nodes/${node}/status --command ${action}`],
-          clicks: [fill(power.clickSelect, { node }), power.click[action]],
+          clicks: [interpolate(power.clickSelect, { node }), power.click[action]],
         },
         state: { policy, quorate: after.quorate, predictions: predictions.map(({ sid, outcome }) => [sid, outcome]) },
       })
@@ -131,23 +133,23 @@ export function nodePowerCommand(
   })
 }
 
-function describeVotes({ before, after }: Impact, words: Words): Field {
-  const { power } = words.hosts
-  if (before.unread) return { name: power.votes, value: describeQuorum(before, words), tone: 'unknown' }
+function describeVotes({ before, after }: Impact, strings: Strings): Field {
+  const { power } = strings.hosts
+  if (before.unread) return { name: power.votes, value: describeQuorum(before, strings), tone: 'unknown' }
 
   const votes = { before: before.present, after: after.present, needed: after.needed, expected: after.expected }
-  const field: Field = { name: power.votes, value: fill(power.votesLowered, votes), tone: 'warning' }
+  const field: Field = { name: power.votes, value: interpolate(power.votesLowered, votes), tone: 'warning' }
   if (hasLoweredVotes(before)) return field
 
-  field.value = fill(power.votesAre, votes)
-  field.short = describeQuorum(after, words)
+  field.value = interpolate(power.votesAre, votes)
+  field.short = describeQuorum(after, strings)
   if (!after.quorate) field.tone = 'bad'
   else if (after.margin) field.tone = 'good'
   return field
 }
 
-function describeOutcome(prediction: Prediction, words: Words): Field {
-  const [outcome, reason] = describePrediction(prediction, words)
+function describeOutcome(prediction: Prediction, strings: Strings): Field {
+  const [outcome, reason] = describePrediction(prediction, strings)
   return {
     name: `${prediction.name} (${prediction.sid})`,
     value: `${outcome} (${reason})`,
@@ -155,8 +157,8 @@ function describeOutcome(prediction: Prediction, words: Words): Field {
   }
 }
 
-function warnOfStrandedGuests(node: string, predictions: readonly Prediction[], words: Words): string {
-  const { power } = words.hosts
+function warnOfStrandedGuests(node: string, predictions: readonly Prediction[], strings: Strings): string {
+  const { power } = strings.hosts
   const text = predictions.some(({ blocksShutdown }) => blocksShutdown) ? power.hangs : power.noTarget
-  return fill(text, { node, guests: listGuests(predictions.filter(hasNoTarget)) })
+  return interpolate(text, { node, guests: listGuests(predictions.filter(hasNoTarget)) })
 }

@@ -9,9 +9,9 @@ import { hasProcess, isStartTask, readGuests, readTasks } from '../guests/guest-
 /** What the job that has caused the boot contributes. */
 export interface BootUndo {
   proxmox: Proxmox
-  waitUntil(isMet: () => Promise<boolean>, withinMs: number): Promise<unknown>
+  waitUntil(isMet: () => Promise<boolean>, timeoutMs: number): Promise<unknown>
   /** Sends the request at most once for each round, and waits for its task. It never forces. */
-  shutDown(guest: GuestRef, request: { timeoutSeconds: number; round: number }): Promise<void>
+  shutDown(guest: GuestRef, request: { timeoutSeconds: number; iteration: number }): Promise<void>
   /** Whether the job goes on after this error. */
   concernsOneGuest(error: unknown): boolean
 }
@@ -28,10 +28,10 @@ export interface UnwantedGuest extends GuestRef {
 
 /** A node may be set to wait up to 300 s before it starts its guests (`startall-onboot-delay`). */
 const bootStartBeginsWithinSeconds = 360
-const bootStartEndsWithinMs = 20 * 60_000
+const bootStartTimeoutMs = 20 * 60_000
 /** A guest whose operating system is still booting does not notice the first request. */
 const shutdownTimeoutsSeconds = [60, 180]
-const answerWithinMs = 5000
+const answerTimeoutMs = 5000
 
 const listVmids = (guests: readonly Guest[]): number[] => guests.map(({ vmid }) => vmid)
 
@@ -41,7 +41,7 @@ export async function stopUnwantedGuests(context: BootUndo, unwanted: readonly U
     for (const [attempt, timeoutSeconds] of shutdownTimeoutsSeconds.entries()) {
       try {
         if (hasProcess(await context.proxmox.guestState(guest))) {
-          await context.shutDown(guest, { timeoutSeconds, round: 2 * guest.vmid + attempt })
+          await context.shutDown(guest, { timeoutSeconds, iteration: 2 * guest.vmid + attempt })
         }
         return
       } catch (error) {
@@ -88,7 +88,7 @@ async function readStartedByBoot(context: BootUndo, node: string, before: Before
     bootStart = tasks.find((task) => task.type === 'startall' && isByRoot(task))
     return bootStart ? bootStart.endtime !== undefined : boot.uptimeSeconds > bootStartBeginsWithinSeconds
   }
-  await context.waitUntil(hasBootEnded, bootStartEndsWithinMs)
+  await context.waitUntil(hasBootEnded, bootStartTimeoutMs)
   if (!bootStart) return []
 
   const { starttime: beganAt, endtime: endedAt = Number.POSITIVE_INFINITY } = bootStart
@@ -101,7 +101,7 @@ async function readStartedByBoot(context: BootUndo, node: string, before: Before
 /** When a node has booted, on its own clock. */
 export async function readBoot(proxmox: Proxmox, node: string): Promise<{ atSeconds: number; uptimeSeconds: number }> {
   // The clock is read first, so that a slow answer never makes the boot look later than it was.
-  const nowSeconds = await proxmox.nodeTime(node, { timeoutMs: answerWithinMs })
-  const { uptime } = await proxmox.hostStatus(node, { timeoutMs: answerWithinMs })
+  const nowSeconds = await proxmox.nodeTime(node, { timeoutMs: answerTimeoutMs })
+  const { uptime } = await proxmox.hostStatus(node, { timeoutMs: answerTimeoutMs })
   return { atSeconds: nowSeconds - uptime, uptimeSeconds: uptime }
 }

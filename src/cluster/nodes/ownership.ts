@@ -5,7 +5,7 @@
  * cluster: `power: { test/pve2: … }`. One that does not is used only while no other cluster may have that name. Otherwise it
  * is ambiguous, and never used: it could lead to a machine of the other cluster.
  */
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 
 export interface EntryName {
   /** The name of a node, or a guest as `vm:100`. */
@@ -83,9 +83,9 @@ export function writeEntryLine({ section, name }: Pick<Ambiguity, 'section' | 'n
 }
 
 /** It offers a line for each cluster, since only a person knows whose machine the entry leads to. */
-export function toAmbiguityError(ambiguity: Ambiguity): Refused {
+export function toAmbiguityError(ambiguity: Ambiguity): UserError {
   const { section, name, cluster, rivals } = ambiguity
-  return new Refused('ambiguous-entry', {
+  return new UserError('ambiguous-entry', {
     section,
     name,
     cluster,

@@ -1,7 +1,7 @@
 /** The interface and the errors of devices that switch a node's power, such as a BMC or a smart plug with a webhook. */
-import { Refused } from '../../core/errors.ts'
-import { fill } from '../../core/language.ts'
-import type { Words } from '../../core/ports.ts'
+import { UserError } from '../../core/errors.ts'
+import { interpolate } from '../../core/language.ts'
+import type { Strings } from '../../core/ports.ts'
 import { type Ambiguity, toAmbiguityError } from './ownership.ts'
 
 /** `transitional`: the device reports another state, such as powering on, powering off or paused. The node has power then. */
@@ -16,7 +16,7 @@ export interface PowerDevice {
 }
 
 /** The faults that a failover drill can cause on a node, and who powers it on again. */
-export interface DrillMeans {
+export interface PowerControl {
   /** Its power can be cut. */
   power: boolean
   /** Its network can be cut. */
@@ -26,26 +26,26 @@ export interface DrillMeans {
   /** The lab, a power device, another node by Wake-on-LAN, or a person. */
   restore: 'lab' | 'redfish' | 'webhook' | 'wake' | 'person'
   /** An entry of this name is not used, because it may be another cluster's. `restore` is what it offers. */
-  ambiguity?: Ambiguity & { restore: DrillMeans['restore'] }
+  ambiguity?: Ambiguity & { restore: PowerControl['restore'] }
 }
 
-/** For a command that needs the power device of a node. @throws Refused `ambiguous-entry` */
-export function refuseAmbiguousDevice({ ambiguity }: DrillMeans): void {
+/** For a command that needs the power device of a node. @throws UserError `ambiguous-entry` */
+export function refuseAmbiguousDevice({ ambiguity }: PowerControl): void {
   if (ambiguity) throw toAmbiguityError(ambiguity)
 }
 
 /** Whether the node has a power device of its own in the configuration. */
-export const hasPowerDevice = ({ restore }: DrillMeans): boolean => restore === 'webhook' || restore === 'redfish'
+export const hasPowerDevice = ({ restore }: PowerControl): boolean => restore === 'webhook' || restore === 'redfish'
 
 export interface PowerReader {
-  means(node: string): DrillMeans
+  powerControl(node: string): PowerControl
   /** What the BMC of the node reports. Without one, or if it fails, the state is unknown. */
   readPower(node: string): Promise<PowerState>
 }
 
 export const deviceTimeoutMs = 10_000
 
-type Reason = keyof Words['hosts']['deviceErrors']
+type Reason = keyof Strings['hosts']['deviceErrors']
 
 /** `detail` is shown in the chat, so it never holds the address of a webhook or a login. */
 export class PowerDeviceError extends Error {
@@ -70,17 +70,17 @@ export function errorOfStatus(status: number): PowerDeviceError {
 }
 
 /** Why a device failed, as a part of a sentence. */
-export function describeDeviceError(error: unknown, { hosts }: Words): string {
+export function describeDeviceError(error: unknown, { hosts }: Strings): string {
   if (!(error instanceof PowerDeviceError)) return hosts.deviceErrors.unreachable
-  return fill(hosts.deviceErrors[error.reason], { detail: error.detail })
+  return interpolate(hosts.deviceErrors[error.reason], { detail: error.detail })
 }
 
-/** @throws Refused `power-device` */
+/** @throws UserError `power-device` */
 export async function switchOnByDevice(
-  { drills, words }: { drills: { power(node: string, to: 'on'): Promise<void> }; words: Words },
+  { drills, strings }: { drills: { power(node: string, to: 'on'): Promise<void> }; strings: Strings },
   node: string,
 ): Promise<void> {
   await drills.power(node, 'on').catch((error: unknown) => {
-    throw new Refused('power-device', { node, why: describeDeviceError(error, words) }, { cause: error })
+    throw new UserError('power-device', { node, why: describeDeviceError(error, strings) }, { cause: error })
   })
 }

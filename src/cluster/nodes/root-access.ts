@@ -1,6 +1,6 @@
 /** Lets a plan know whether the root worker can act on a node. Only that worker has the passwords, so it is asked. */
 import type { Services } from '../../core/command.ts'
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import { answerQuestions, type Installation, RemoteAnswers, type Topic } from '../../engine/messaging/remote-answers.ts'
 
 /** Why the root worker cannot act on a node. `raw` is the text of the error. */
@@ -15,7 +15,7 @@ export type RootCheck = { kind: 'checked'; problems: RootProblem[] } | { kind: '
 /** Longer than the 3 s by which Proxmox delays the refusal of a password. */
 export const rootCheckTimeoutMs = 5000
 
-const topic: Topic = { queue: 'root-checks', freshMs: 2000, waitMs: rootCheckTimeoutMs + 1000, checkEveryMs: 25 }
+const topic: Topic = { queue: 'root-checks', freshMs: 2000, waitMs: rootCheckTimeoutMs + 1000, checkIntervalMs: 25 }
 
 interface Question {
   cluster: string
@@ -25,7 +25,7 @@ interface Question {
 /**
  * For the plan of a job that will log in as root on these nodes. If no root worker answers now, the plan goes on: the
  * root worker that takes the job plans it again before the first change.
- * @throws Refused with the code of the first `RootProblem`
+ * @throws UserError with the code of the first `RootProblem`
  */
 export async function requireRootAccess(
   services: Pick<Services, 'checkRootAccess'>,
@@ -39,7 +39,7 @@ export async function requireRootAccess(
 
   const [problem] = check.problems
   if (problem)
-    throw new Refused(problem.code, { node: problem.node, place: problem.node, cluster }, { raw: problem.raw })
+    throw new UserError(problem.code, { node: problem.node, place: problem.node, cluster }, { raw: problem.raw })
 }
 
 /** In a root worker: answers the questions of `openRootChecks`. */

@@ -4,7 +4,7 @@ import type { Redis } from '../../engine/store/redis.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
 
 /** With all of 64 nodes each minute, this alone would be more than one request a second. */
-const mostRereadNodes = 4
+const maxRereadNodes = 4
 
 /**
  * Remembers which nodes have a Wake-on-LAN address. Proxmox passes the request for a node's configuration on to that node, so
@@ -51,7 +51,7 @@ export class WakeAddresses {
     this.#askedByCluster.set(cluster, asked)
 
     const newNodes = online.filter((name) => !asked.has(name))
-    const longestAgo = [...asked].filter((name) => online.includes(name)).slice(0, mostRereadNodes)
+    const longestAgo = [...asked].filter((name) => online.includes(name)).slice(0, maxRereadNodes)
     const chosen = [...newNodes, ...longestAgo]
     for (const name of chosen) {
       asked.delete(name)

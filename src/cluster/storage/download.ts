@@ -1,4 +1,4 @@
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import { quoteForShell, shellOptions } from '../../core/shell.ts'
 
 /** Loopback, link-local and unspecified addresses. */
@@ -7,13 +7,13 @@ const isLocal = (host: string) =>
 
 /**
  * The URL that was typed; undefined if it is not one.
- * @throws Refused `url-secret`, `url-local`
+ * @throws UserError `url-secret`, `url-local`
  */
 export function parseAddress(given: string): URL | undefined {
   if (!/^https?:\/\//i.test(given) || !URL.canParse(given)) return undefined
   const url = new URL(given)
-  if (url.username !== '' || url.password !== '') throw new Refused('url-secret')
-  if (isLocal(url.hostname)) throw new Refused('url-local', { host: url.hostname })
+  if (url.username !== '' || url.password !== '') throw new UserError('url-secret')
+  if (isLocal(url.hostname)) throw new UserError('url-local', { host: url.hostname })
   return url
 }
 

@@ -1,4 +1,4 @@
-import { fill, type Locale } from '../../core/language.ts'
+import { interpolate, type Locale } from '../../core/language.ts'
 import { formatDay } from '../../core/time.ts'
 import { formatSize } from '../../core/values/args.ts'
 import type { CallOptions } from '../../proxmox/http/call-options.ts'
@@ -80,10 +80,10 @@ const texts = {
 
 /** A part of a sentence, to follow the name or the usage of the storage. */
 export function describeForecast(forecast: Forecast, locale: Locale): string {
-  const words = texts[locale.language]
-  if (forecast.kind === 'unknown') return words[forecast.reason]
-  if (forecast.kind !== 'fills') return words[forecast.kind]
-  return fill(words.fills, {
+  const strings = texts[locale.language]
+  if (forecast.kind === 'unknown') return strings[forecast.reason]
+  if (forecast.kind !== 'fills') return strings[forecast.kind]
+  return interpolate(strings.fills, {
     day: formatDay(forecast.fullAtMs, locale),
     size: formatSize(Math.round(forecast.bytesPerDay)),
   })

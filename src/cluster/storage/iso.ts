@@ -1,5 +1,5 @@
 import { closestMatches } from '../../core/closest-matches.ts'
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import type { Proxmox, StorageOnNode } from '../../proxmox/port.ts'
 import { isSameStorage, readVolumes } from './volumes.ts'
 
@@ -36,15 +36,15 @@ export async function isosOn(
 
 /**
  * The image with this file name or volume id.
- * @throws Refused `no-such-iso`, `no-such-iso-near`
+ * @throws UserError `no-such-iso`, `no-such-iso-near`
  */
 export function findIso(images: readonly Iso[], given: string, node: string): Iso {
   const found = images.find((image) => isIsoNamed(image, given))
   if (found) return found
 
   const similarNames = closestMatches(given.slice(given.lastIndexOf('/') + 1), images.map(getFileName))
-  if (similarNames.length > 0) throw new Refused('no-such-iso-near', { given, node, near: similarNames.join(', ') })
-  throw new Refused('no-such-iso', { given, node })
+  if (similarNames.length > 0) throw new UserError('no-such-iso-near', { given, node, near: similarNames.join(', ') })
+  throw new UserError('no-such-iso', { given, node })
 }
 
 /** The nodes that can use an image of this name. Storages that cannot be read are skipped. */

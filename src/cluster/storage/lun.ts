@@ -1,4 +1,4 @@
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import { formatSize } from '../../core/values/args.ts'
 import type { Proxmox, StorageConfig, Volume, VolumeGroup } from '../../proxmox/port.ts'
 
@@ -16,7 +16,7 @@ const reservedBytes = 16 * 1024 ** 2
 /**
  * Checks a LUN before a volume group is created on it. Proxmox shows existing volume groups, but no file systems. On a
  * LUN without LVM it overwrites the first sector, even if the volume group cannot be created afterwards.
- * @throws Refused `no-such-base`, `no-such-lun`, `lun-in-use`, `vg-elsewhere`, `lun-of-another`
+ * @throws UserError `no-such-base`, `no-such-lun`, `lun-in-use`, `vg-elsewhere`, `lun-of-another`
  */
 export async function inspectLun(
   proxmox: Proxmox,
@@ -26,11 +26,11 @@ export async function inspectLun(
   const baseStorage = base.slice(0, base.indexOf(':'))
   const sections = await proxmox.storageConfig(options)
   if (sections.find(({ storage }) => storage === baseStorage)?.type !== 'iscsi') {
-    throw new Refused('no-such-base', { base, array: baseStorage })
+    throw new UserError('no-such-base', { base, array: baseStorage })
   }
 
   const storageOnLun = sections.find((section) => section.options.base === base)
-  if (storageOnLun) throw new Refused('lun-in-use', { base, storage: storageOnLun.storage })
+  if (storageOnLun) throw new UserError('lun-in-use', { base, storage: storageOnLun.storage })
 
   const [luns, groups] = await Promise.all([
     proxmox.storageContents(node, baseStorage, undefined, options),
@@ -39,7 +39,7 @@ export async function inspectLun(
   const lun = luns.find(({ volid }) => volid === base)
   if (!lun) {
     const available = luns.map(({ volid, size }) => `${volid} (${formatSize(size)})`).join(', ')
-    throw new Refused('no-such-lun', { base, array: baseStorage, luns: available || '-' })
+    throw new UserError('no-such-lun', { base, array: baseStorage, luns: available || '-' })
   }
   return { volid: base, size: lun.size, holds: identifyContents(lun, luns, groups, vg) }
 }
@@ -61,11 +61,11 @@ function identifyContents(
   const namedGroup = groups.find(({ name }) => name === vg)
   if (namedGroup) {
     if (fitsLun(namedGroup) && hasUniqueSize) return 'ours'
-    throw new Refused('vg-elsewhere', values)
+    throw new UserError('vg-elsewhere', values)
   }
 
   const otherGroup = groups.find(fitsLun)
-  if (otherGroup) throw new Refused('lun-of-another', { ...values, other: otherGroup.name })
+  if (otherGroup) throw new UserError('lun-of-another', { ...values, other: otherGroup.name })
   return 'unproved'
 }
 

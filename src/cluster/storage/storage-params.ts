@@ -1,4 +1,4 @@
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import { findAnyNode } from '../../core/guests/find.ts'
 import { quoteForShell, shellOptions } from '../../core/shell.ts'
 import { sharingSupport } from './storage-features.ts'
@@ -98,7 +98,7 @@ export interface StorageSettings {
 
 /**
  * The settings that a person typed as lists: `content:iso,vztmpl`, `nodes:pve1,pve2`, `nodes:all`.
- * @throws Refused `unknown-content`, `unknown-node`
+ * @throws UserError `unknown-content`, `unknown-node`
  */
 export function parseSettings(
   typed: { content?: string | undefined; nodes?: string | undefined },
@@ -109,7 +109,7 @@ export function parseSettings(
   const content = typed.content === undefined ? undefined : splitList(typed.content.toLowerCase())
   const known: readonly string[] = contentTypes
   if (content && (content.length === 0 || content.some((type) => !known.includes(type)))) {
-    throw new Refused('unknown-content', { given: typed.content, contents: known.join(', ') })
+    throw new UserError('unknown-content', { given: typed.content, contents: known.join(', ') })
   }
 
   if (typed.nodes === undefined) return { content, nodes: undefined }

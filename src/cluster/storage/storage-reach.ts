@@ -2,15 +2,15 @@
 
 import { percentOf } from '../../core/cards/marks.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
-import { fill } from '../../core/language.ts'
+import { interpolate } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
-import type { Words } from '../../core/ports.ts'
+import type { Strings } from '../../core/ports.ts'
 import { formatSize } from '../../core/values/args.ts'
-import type { RunContext, WorkerWords } from '../../core/worker.ts'
+import type { RunContext, WorkerStrings } from '../../core/worker.ts'
 import type { Node, Proxmox, StorageConfig, StorageState } from '../../proxmox/port.ts'
 import { readStorage } from './find-storage.ts'
 
-type Until = RunContext<never, WorkerWords>['until']
+type Until = RunContext<never, WorkerStrings>['pollUntil']
 
 /** A node mounts a new storage when it is asked for it, which can take some seconds. */
 const mountTimeoutMs = 30_000
@@ -29,19 +29,19 @@ export interface Reach {
 /** The last step of a job: asks every node until the storage is mounted. Proxmox reports no error if some cannot use it. */
 export async function checkEveryNode(
   storage: string,
-  { proxmox, words, until }: { proxmox: Proxmox; words: Words; until: Until },
+  { proxmox, strings, pollUntil }: { proxmox: Proxmox; strings: Strings; pollUntil: Until },
 ): Promise<Reach> {
   const [{ nodes }, section] = await Promise.all([proxmox.resources(), readStorage(proxmox, storage)])
-  return readReach(proxmox, section, { nodes, words, until })
+  return readReach(proxmox, section, { nodes, strings, pollUntil })
 }
 
-/** Asks every node that may use a storage whether it can: once, or with `until` again until it can. */
+/** Asks every node that may use a storage whether it can: once, or with `pollUntil` again until it can. */
 export async function readReach(
   proxmox: Pick<Proxmox, 'storageState'>,
   { storage, disabled, nodes: allowedNodes }: StorageConfig,
-  { nodes, words, until = (read) => read() }: { nodes: readonly Node[]; words: Words; until?: Until },
+  { nodes, strings, pollUntil = (read) => read() }: { nodes: readonly Node[]; strings: Strings; pollUntil?: Until },
 ): Promise<Reach> {
-  const { storage: texts } = words
+  const { storage: texts } = strings
   if (disabled) return { summary: texts.disabled, fields: [], warnings: [] }
 
   const answers = await Promise.all(
@@ -56,30 +56,30 @@ export async function readReach(
   const activeCount = answers.filter(({ state }) => state.active).length
   const isLimited = answers.length < nodes.length
   const summaryIfAllActive = isLimited
-    ? fill(texts.onlyReach, { nodes: answers.map(({ node }) => node).join(', ') })
+    ? interpolate(texts.onlyReach, { nodes: answers.map(({ node }) => node).join(', ') })
     : texts.allReach
   return {
     summary:
       activeCount === answers.length
         ? summaryIfAllActive
-        : fill(texts.someReach, { count: activeCount, all: answers.length }),
+        : interpolate(texts.someReach, { count: activeCount, all: answers.length }),
     fields: answers.map(({ node, state }) => toNodeField(node, state, texts)),
     warnings: answers.flatMap(({ node, state }) => {
-      if (!state.active) return [fill(texts.warns, { node, storage, line: state.line ?? texts.unsaid })]
-      return isFull(state) ? [fill(texts.full, { node, storage, ...formatSizes(state) })] : []
+      if (!state.active) return [interpolate(texts.warns, { node, storage, line: state.line ?? texts.unsaid })]
+      return isFull(state) ? [interpolate(texts.full, { node, storage, ...formatSizes(state) })] : []
     }),
   }
 
   /** Returns the last state that was read. For a moment a new storage does not exist on every node. */
   async function waitUntilActive(node: string): Promise<StorageState> {
     let state: StorageState = { active: false }
-    await until(
+    await pollUntil(
       async () => {
         state = await readState(proxmox, node, storage)
         const hasLastingError = state.line !== undefined && !/does not exist/.test(state.line)
         return state.active || hasLastingError ? state : undefined
       },
-      { everyMs: 1000, withinMs: mountTimeoutMs },
+      { intervalMs: 1000, timeoutMs: mountTimeoutMs },
     )
     return state
   }
@@ -95,17 +95,17 @@ export const readState = (
     .storageState(node, storage)
     .catch((error: unknown) => ({ active: false, line: error instanceof Error ? error.message : String(error) }))
 
-function toNodeField(node: string, state: StorageState, words: Words['storage']): Field {
+function toNodeField(node: string, state: StorageState, strings: Strings['storage']): Field {
   const { active, free = 0, total } = state
-  const field: Field = { name: node, value: describeState(state, words), tone: active ? 'good' : 'bad' }
+  const field: Field = { name: node, value: describeState(state, strings), tone: active ? 'good' : 'bad' }
   if (active && total) field.percent = percentOf(total - free, total)
   if (active && isFull(state)) field.tone = 'warning'
   return field
 }
 
-function describeState(state: StorageState, words: Words['storage']): string {
-  if (!state.active) return fill(words.inactive, { line: state.line ?? words.unsaid })
-  return state.total === undefined ? words.active : fill(words.room, formatSizes(state))
+function describeState(state: StorageState, strings: Strings['storage']): string {
+  if (!state.active) return interpolate(strings.inactive, { line: state.line ?? strings.unsaid })
+  return state.total === undefined ? strings.active : interpolate(strings.room, formatSizes(state))
 }
 
 const formatSizes = ({ free = 0, total = 0 }: StorageState) => ({ free: formatSize(free), total: formatSize(total) })

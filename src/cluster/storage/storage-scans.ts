@@ -1,4 +1,4 @@
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { ProxmoxWriter, Scan } from '../../proxmox/port.ts'
 import type { StorageParams } from './storage-params.ts'
@@ -61,7 +61,7 @@ type Scans = Pick<ProxmoxWriter, 'scanStorage'>
 /**
  * Refuses a name that the server or node does not have, and lists those that exist. If the server does not answer,
  * Proxmox's own error is shown instead.
- * @throws Refused with the code of a check
+ * @throws UserError with the code of a check
  */
 export async function refuseMissing(proxmox: Scans, planned: PlannedStorage): Promise<void> {
   // The volume group on a new LUN does not exist yet.
@@ -77,14 +77,14 @@ export async function refuseMissing(proxmox: Scans, planned: PlannedStorage): Pr
  * The error for a missing CIFS share, after Proxmox has refused it. A scan without a user may not see all shares, so it
  * does not run earlier. It never sends the password, since nodes write it into their access log.
  */
-export const findMissingShare = async (proxmox: Scans, planned: PlannedStorage): Promise<Refused | undefined> =>
+export const findMissingShare = async (proxmox: Scans, planned: PlannedStorage): Promise<UserError | undefined> =>
   planned.type === 'cifs' ? findRefusal(proxmox, shareCheck, planned) : undefined
 
 async function findRefusal(
   proxmox: Scans,
   { scan, scanParams, param, refusal }: ExistenceCheck,
   { id, node, params }: PlannedStorage,
-): Promise<Refused | undefined> {
+): Promise<UserError | undefined> {
   const available = await bestEffort(
     proxmox.scanStorage(node, scan, scanParams?.(params)),
     'the job checks that the storage is active',
@@ -92,7 +92,7 @@ async function findRefusal(
   const wanted = String(params[param])
   if (!available || mayExist(scan, wanted, available)) return undefined
 
-  return new Refused(refusal, {
+  return new UserError(refusal, {
     id,
     wanted,
     server: String(params.server ?? params.portal ?? node),

@@ -1,4 +1,4 @@
-import type { Same } from '../../core/language.ts'
+import type { Translation } from '../../core/language.ts'
 import { translateErrors } from '../../core/translate.ts'
 
 /** Texts about storages that several commands share. */
@@ -31,7 +31,7 @@ export const storageEn = {
   },
 }
 
-export const storageEs: Same<typeof storageEn> = {
+export const storageEs: Translation<typeof storageEn> = {
   active: 'activo',
   room: 'activo, {free} de {total} libres',
   inactive: 'NO disponible: {line}',

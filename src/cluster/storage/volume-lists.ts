@@ -2,14 +2,14 @@
 
 import { randomUUID } from 'node:crypto'
 import type { Services } from '../../core/command.ts'
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import { redact } from '../../core/redact.ts'
 import type { Installation } from '../../engine/messaging/remote-answers.ts'
 import { answerQuestions, RemoteAnswers, type Topic } from '../../engine/messaging/remote-answers.ts'
 import type { Clusters, Proxmox, Volume } from '../../proxmox/port.ts'
 import type { TokenRights } from '../access/rights.ts'
 
-const topic: Topic = { queue: 'volume-lists', freshMs: 15_000, waitMs: 10_000, checkEveryMs: 25 }
+const topic: Topic = { queue: 'volume-lists', freshMs: 15_000, waitMs: 10_000, checkIntervalMs: 25 }
 
 /** The contents of a storage, the configuration in a backup, or the permissions of the token that lists them. */
 type Subject =
@@ -50,7 +50,7 @@ export const answerVolumeLists = (
     topic,
     installation,
     async (sealed) => {
-      const question = installation.seal.unwrap<Question>(topic.queue, 'question', sealed)
+      const question = installation.recordCrypto.unwrap<Question>(topic.queue, 'question', sealed)
       if (!question) return { error: 'not signed by this installation' }
       try {
         return await readSubject(clusters.get(question.cluster), question)
@@ -67,10 +67,10 @@ export function openVolumeLists(installation: Installation): Pick<Services, 'vol
 
   const ask = (cluster: string, subject: Subject, signal: AbortSignal | undefined): Promise<Listed | undefined> => {
     const question: Question = { ...subject, cluster, id: randomUUID() }
-    return answers.ask(installation.seal.wrap(topic.queue, 'question', question), signal)
+    return answers.ask(installation.recordCrypto.wrap(topic.queue, 'question', question), signal)
   }
-  const toRefusal = (storages: string, listed: Listed | undefined): Refused =>
-    new Refused('storages-unread', { storages }, { raw: listed && 'error' in listed ? listed.error : undefined })
+  const toRefusal = (storages: string, listed: Listed | undefined): UserError =>
+    new UserError('storages-unread', { storages }, { raw: listed && 'error' in listed ? listed.error : undefined })
 
   return {
     close: answers.close,

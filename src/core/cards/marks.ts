@@ -3,7 +3,7 @@
 import type { Locale } from '../language.ts'
 import type { Field, Tone } from '../message.ts'
 import type { Cell } from '../table.ts'
-import { formatDay, type MomentStyle, moment } from '../time.ts'
+import { formatDay, type TimestampStyle, timestampMarkup } from '../time.ts'
 import { formatSize } from '../values/args.ts'
 import type { JobView } from '../worker.ts'
 
@@ -39,11 +39,11 @@ export const jobTones: Record<JobView['state'], Tone> = {
 }
 
 /** The times of a table's rows, in their order. People see the date only in the first row of each day. */
-export function timeCells(timesMs: readonly number[], reader: Locale, style: MomentStyle = 'minute'): Cell[] {
+export function timeCells(timesMs: readonly number[], reader: Locale, style: TimestampStyle = 'minute'): Cell[] {
   const days = timesMs.map((ms) => formatDay(ms, reader))
   return timesMs.map((ms, index) => {
-    const cell: Cell = { text: moment(ms, reader, style) }
-    if (days[index] === days[index - 1]) cell.short = moment(ms, reader, 'time')
+    const cell: Cell = { text: timestampMarkup(ms, reader, style) }
+    if (days[index] === days[index - 1]) cell.short = timestampMarkup(ms, reader, 'time')
     return cell
   })
 }

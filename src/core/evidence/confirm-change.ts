@@ -1,29 +1,35 @@
 /**
- * Reads back a change that has no task. A job's `change()` ends when Proxmox answers 200, which does not show that the setting
+ * Reads back a change that has no task. A job's `applyOnce()` ends when Proxmox answers 200, which does not show that the setting
  * is in place.
  */
-import type { Refused } from '../errors.ts'
+import type { UserError } from '../errors.ts'
 import { type Observed, observe } from '../observed.ts'
 import type { RunContext } from '../worker.ts'
 
 /** Another node may answer the read, and gets the cluster's files a moment later. */
-const showsWithinMs = 3000
+const appearTimeoutMs = 3000
 
 /**
  * The reading is stored as round 0 of the step, because a later part of the job may change the same setting again.
  * @throws the refusal if the cluster answers and does not show the change
  */
 export function confirmChange<Step extends string>(
-  { step, until }: Pick<RunContext<unknown, { steps: Record<NoInfer<Step>, string>; done: string }>, 'step' | 'until'>,
+  {
+    runStep,
+    pollUntil,
+  }: Pick<RunContext<unknown, { steps: Record<NoInfer<Step>, string>; done: string }>, 'runStep' | 'pollUntil'>,
   name: Step,
   isDone: () => Promise<boolean>,
-  refusal: Refused,
+  refusal: UserError,
 ): Promise<Observed<'shown'>> {
   async function waitUntilShown(): Promise<'shown'> {
-    const isShown = await until(async () => (await isDone()) || undefined, { everyMs: 500, withinMs: showsWithinMs })
+    const isShown = await pollUntil(async () => (await isDone()) || undefined, {
+      intervalMs: 500,
+      timeoutMs: appearTimeoutMs,
+    })
     if (!isShown) throw refusal
     return 'shown'
   }
 
-  return step(name, () => observe(waitUntilShown()), 0)
+  return runStep(name, () => observe(waitUntilShown()), 0)
 }

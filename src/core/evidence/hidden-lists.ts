@@ -7,10 +7,10 @@
  */
 
 import type { Command, Plan } from '../command.ts'
-import { type Bilingual, fill, type Language } from '../language.ts'
+import { type Bilingual, interpolate, type Language } from '../language.ts'
 import type { Field } from '../message.ts'
 import { withField } from '../message.ts'
-import { reads } from '../needs.ts'
+import { readPermissions } from '../needs.ts'
 import { describeReason, type Observed, observe, type Reason } from '../observed.ts'
 import type { ProxmoxPort } from '../ports.ts'
 
@@ -29,7 +29,7 @@ const collections: Record<List, string> = { guests: '/vms', storages: '/storage'
 export function findHiddenLists(permissions: Permissions): HiddenList[] {
   return lists.flatMap((list): HiddenList[] => {
     const collection = collections[list]
-    const [privilege] = reads[list].privileges
+    const [privilege] = readPermissions[list].privileges
     const isWithheld = (path: string) => path.startsWith(`${collection}/`) && !(privilege in permissions[path]!)
 
     const path = permissions[collection]?.[privilege] ? Object.keys(permissions).find(isWithheld) : collection
@@ -83,8 +83,8 @@ export function noteHiddenLists(
   { command, cluster, language }: { command: Command; cluster: string; language: Language },
 ): Plan {
   const sentences = hidden
-    .filter(({ list }) => command.needs?.includes(reads[list]))
-    .map(({ list, reason }) => fill(texts[language][list], { reason: describeReason(reason, language) }))
+    .filter(({ list }) => command.permissions?.includes(readPermissions[list]))
+    .map(({ list, reason }) => interpolate(texts[language][list], { reason: describeReason(reason, language) }))
   if (sentences.length === 0) return plan
   if (plan.kind !== 'answer') return { ...plan, warnings: [...sentences, ...plan.warnings] }
 
@@ -92,7 +92,7 @@ export function noteHiddenLists(
   const answer = withField(plan.answer, field)
   if (answer.state === 'ok') {
     answer.state = 'warning'
-    answer.title = fill(texts[language].title, { cluster })
+    answer.title = interpolate(texts[language].title, { cluster })
   }
   return { ...plan, answer }
 }

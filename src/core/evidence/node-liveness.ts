@@ -60,5 +60,5 @@ export const listRemainingNodes = (nodes: readonly NamedNode[]): string[] =>
 export const hasStatistics = (node: LivenessFacts & { maxMemory: number }): boolean => isUp(node) && node.maxMemory > 0
 
 /** Any online node: its clock dates a job that runs on no node in particular. */
-export const someNode = ({ nodes }: { nodes: readonly NamedNode[] }): string =>
+export const pickClockNode = ({ nodes }: { nodes: readonly NamedNode[] }): string =>
   nodes.find(isUp)?.name ?? nodes[0]?.name ?? ''

@@ -1,5 +1,5 @@
 import { closestMatches } from '../closest-matches.ts'
-import { Refused } from '../errors.ts'
+import { UserError } from '../errors.ts'
 import { isUp, listUpNodes } from '../evidence/node-liveness.ts'
 import { bestEffort } from '../observed.ts'
 import { requestEach } from '../parallel.ts'
@@ -72,7 +72,7 @@ const isNameUnknown = ({ name, status }: Named): boolean => status === 'unknown'
 
 const maxListedVmids = 20
 
-/** @throws Refused `guest-names-unknown` if `given` may be the name of a guest whose name Proxmox does not report */
+/** @throws UserError `guest-names-unknown` if `given` may be the name of a guest whose name Proxmox does not report */
 function refuseUnknownNames(guests: readonly Named[], given: string, similarNames: readonly string[]): void {
   const unnamed = guests.filter(isNameUnknown)
   const [first] = unnamed
@@ -84,13 +84,13 @@ function refuseUnknownNames(guests: readonly Named[], given: string, similarName
   const nodes = [...new Set(unnamed.map(({ node }) => node))].join(', ')
   const values = { given, nodes, node: first.node, vmids: vmids.join(', ') }
   if (similarNames.length > 0)
-    throw new Refused('guest-names-unknown-near', { ...values, near: similarNames.join(', ') })
-  throw new Refused('guest-names-unknown', values)
+    throw new UserError('guest-names-unknown-near', { ...values, near: similarNames.join(', ') })
+  throw new UserError('guest-names-unknown', values)
 }
 
 /**
  * The guest that a person means by its VMID, `vm:100`, or its name.
- * @throws Refused `unknown-guest`, `unknown-guest-near`, `ambiguous-guest`, `guest-names-unknown`
+ * @throws UserError `unknown-guest`, `unknown-guest-near`, `ambiguous-guest`, `guest-names-unknown`
  */
 export function findGuest<G extends Named>(guests: readonly G[], given: string, cluster: string): G {
   const typedVmid = /^(?:(?:vm|ct):)?(\d+)$/i.exec(given.trim())?.[1]
@@ -101,7 +101,7 @@ export function findGuest<G extends Named>(guests: readonly G[], given: string, 
 
   if (found.length === 1) return found[0]!
   if (found.length > 1) {
-    throw new Refused('ambiguous-guest', {
+    throw new UserError('ambiguous-guest', {
       given,
       vmids: found.map(({ vmid }) => vmid).join(', '),
       first: found[0]!.vmid,
@@ -111,8 +111,8 @@ export function findGuest<G extends Named>(guests: readonly G[], given: string, 
   const similarNames = closestMatches(given, guests.map(({ name }) => name).filter(Boolean))
   if (typedVmid === undefined) refuseUnknownNames(guests, given, similarNames)
   if (similarNames.length > 0)
-    throw new Refused('unknown-guest-near', { given, cluster, near: similarNames.join(', ') })
-  throw new Refused('unknown-guest', { given, cluster })
+    throw new UserError('unknown-guest-near', { given, cluster, near: similarNames.join(', ') })
+  throw new UserError('unknown-guest', { given, cluster })
 }
 
 /** The VMIDs that have this name; Proxmox lets several guests have the same one. */
@@ -121,17 +121,17 @@ export const guestsCalled = (guests: readonly Named[], given: string): number[] 
 
 /**
  * The node of that name, whether it is online or not.
- * @throws Refused `unknown-node`
+ * @throws UserError `unknown-node`
  */
 export function findAnyNode<N extends { name: string }>(nodes: readonly N[], given: string, cluster: string): N {
   const node = nodes.find(({ name }) => name.toLowerCase() === given.trim().toLowerCase())
-  if (!node) throw new Refused('unknown-node', { given, cluster, nodes: nodes.map(({ name }) => name).join(', ') })
+  if (!node) throw new UserError('unknown-node', { given, cluster, nodes: nodes.map(({ name }) => name).join(', ') })
   return node
 }
 
 /**
  * The node of that name, to do something on it.
- * @throws Refused `unknown-node`, `node-offline`
+ * @throws UserError `unknown-node`, `node-offline`
  */
 export function findNode<N extends { name: string; status: string }>(
   nodes: readonly N[],
@@ -139,7 +139,7 @@ export function findNode<N extends { name: string; status: string }>(
   cluster: string,
 ): N {
   const node = findAnyNode(nodes, given, cluster)
-  if (!isUp(node)) throw new Refused('node-offline', { node: node.name })
+  if (!isUp(node)) throw new UserError('node-offline', { node: node.name })
   return node
 }
 

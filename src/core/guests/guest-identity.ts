@@ -1,5 +1,5 @@
 /** Keeps buttons, orders and jobs on the guests and snapshots that people saw. See docs/guide/backups.md, "Reused VMIDs". */
-import { Refused } from '../errors.ts'
+import { UserError } from '../errors.ts'
 import { hasLeftCluster } from '../evidence/node-liveness.ts'
 import type { Message } from '../message.ts'
 import type { SeenGuests } from '../order.ts'
@@ -30,7 +30,7 @@ async function mayBeReplaced(proxmox: ProxmoxPort, { vmids, atSeconds, snapshot 
 const creationTimeIn = ({ meta = '' }: Record<string, string>): number => Number(/\bctime=(\d+)/.exec(meta)?.[1] ?? 0)
 
 /** A refusal for each VMID whose guest or snapshot is another one now. */
-async function findReplacements(proxmox: ProxmoxPort, seen: SeenGuests): Promise<Refused[]> {
+async function findReplacements(proxmox: ProxmoxPort, seen: SeenGuests): Promise<UserError[]> {
   if (!(await mayBeReplaced(proxmox, seen))) return []
 
   const { vmids, atSeconds, snapshot } = seen
@@ -47,14 +47,14 @@ async function findReplacements(proxmox: ProxmoxPort, seen: SeenGuests): Promise
     const needsConfig = events.length === 0 && guests.length === 1 && !isOffline
     const createdAtSeconds = needsConfig ? creationTimeIn(await proxmox.guestConfig(guest)) : 0
     if (!isSameGuestSince(events, atSeconds) || createdAtSeconds > atSeconds) {
-      return [new Refused('another-guest', { vmid, now: name })]
+      return [new UserError('another-guest', { vmid, now: name })]
     }
 
     if (snapshot === undefined || isOffline) return []
     const isNewer = (await proxmox.snapshots(guest)).some(
       (taken) => taken.name === snapshot && taken.takenAt > atSeconds,
     )
-    return isNewer ? [new Refused('another-snapshot', { vmid, snapshot })] : []
+    return isNewer ? [new UserError('another-snapshot', { vmid, snapshot })] : []
   })
   return refusals.flat()
 }
@@ -64,7 +64,7 @@ export async function findReplacedGuests(proxmox: ProxmoxPort, seen: SeenGuests)
   return (await findReplacements(proxmox, seen)).map(({ values }) => Number(values.vmid))
 }
 
-/** @throws Refused `another-guest`, `another-snapshot` */
+/** @throws UserError `another-guest`, `another-snapshot` */
 export async function requireSameGuests(proxmox: ProxmoxPort, seen: SeenGuests): Promise<void> {
   const [refusal] = await findReplacements(proxmox, seen)
   if (refusal) throw refusal

@@ -1,4 +1,4 @@
-import { Refused } from '../errors.ts'
+import { UserError } from '../errors.ts'
 import { listUpNodes } from '../evidence/node-liveness.ts'
 import type { ProxmoxPort } from '../ports.ts'
 import { readFromNodes } from './find.ts'
@@ -22,7 +22,7 @@ export async function retryWithCurrentNames<T>(
   try {
     return await read(proxmox)
   } catch (error) {
-    if (!(error instanceof Refused) || !nameRefusals.includes(error.code)) throw error
+    if (!(error instanceof UserError) || !nameRefusals.includes(error.code)) throw error
     return read(await withCurrentNames(proxmox))
   }
 }
@@ -40,9 +40,9 @@ async function withCurrentNames(proxmox: ProxmoxPort): Promise<ProxmoxPort> {
 
 /**
  * Prevents acting on a guest that was found by a name which it no longer has: another guest may have that name now.
- * @throws Refused `unknown-guest`
+ * @throws UserError `unknown-guest`
  */
 export function refuseOldName(given: string, names: { listed: string; current: string }, cluster: string): void {
   const isGiven = (name: string): boolean => name.toLowerCase() === given.trim().toLowerCase()
-  if (isGiven(names.listed) && !isGiven(names.current)) throw new Refused('unknown-guest', { given, cluster })
+  if (isGiven(names.listed) && !isGiven(names.current)) throw new UserError('unknown-guest', { given, cluster })
 }

@@ -1,8 +1,8 @@
-import { plain } from '../plain.ts'
+import { normalizeWord } from '../plain.ts'
 
 const booleans: ReadonlyMap<string, boolean> = new Map([
   ...['true', 'yes', 'on', '1', 'si', 'verdadero'].map((word) => [word, true] as const),
   ...['false', 'no', 'off', '0', 'falso'].map((word) => [word, false] as const),
 ])
 
-export const parseBoolean = (text: string): boolean | undefined => booleans.get(plain(text.trim()))
+export const parseBoolean = (text: string): boolean | undefined => booleans.get(normalizeWord(text.trim()))

@@ -1,4 +1,4 @@
-import { plain } from '../plain.ts'
+import { normalizeWord } from '../plain.ts'
 import { spanishValues } from '../spanish-words.ts'
 import { parseBoolean } from './boolean.ts'
 import { parseDurationMs } from './duration.ts'
@@ -12,8 +12,8 @@ export function parseChoice<Option extends string>(options: readonly Option[], t
 
 /** The option that a Spanish word stands for: `bridge` for `puente`. */
 export function findBySpanishWord<Option extends string>(options: readonly Option[], word: string): Option | undefined {
-  const typed = plain(word)
-  return options.find((option) => spanishValues.get(option)?.some((spanish) => plain(spanish) === typed))
+  const typed = normalizeWord(word)
+  return options.find((option) => spanishValues.get(option)?.some((spanish) => normalizeWord(spanish) === typed))
 }
 
 const meaningOf = (text: string): number | boolean | string => parseDurationMs(text) ?? parseBoolean(text) ?? text

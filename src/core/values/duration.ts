@@ -1,4 +1,4 @@
-import { plain } from '../plain.ts'
+import { normalizeWord } from '../plain.ts'
 import { parseDecimal } from './number.ts'
 
 const units: readonly { names: RegExp; ms: number }[] = [
@@ -14,7 +14,7 @@ const part = /([\d.,]+)\s*([a-z]+)\s*/gy
 
 /** Milliseconds of `30min`, `3 días`, `1,5h` or `1 h 30 min`. A number without a unit is no duration. */
 export function parseDurationMs(text: string): number | undefined {
-  const written = plain(text.trim())
+  const written = normalizeWord(text.trim())
   if (written === '' || written.replace(part, '') !== '') return undefined
   let totalMs = 0
   let previousUnitMs = Number.POSITIVE_INFINITY

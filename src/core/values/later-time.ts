@@ -1,5 +1,5 @@
 /** Reads a time to come as people type it. Which moment that is, `due-moment.ts` decides. */
-import { plain } from '../plain.ts'
+import { normalizeWord } from '../plain.ts'
 import { splitDate } from './dates.ts'
 import { parseDurationMs } from './duration.ts'
 import { normalizeTimes, weekdays } from './times.ts'
@@ -26,7 +26,7 @@ export type LaterTime = ClockTime | { kind: 'delay'; ms: number } | { kind: 'ton
 type DayPart = 'morning' | 'afternoon' | 'night'
 
 /** No time is longer, and the limit bounds the work of the patterns. */
-export const longestTime = 80
+export const maxTimeLength = 80
 
 const minutesOfHalfDay = 12 * 60
 /** At night, an earlier hour is after midnight, and a later one is in the evening. */
@@ -47,9 +47,9 @@ const daysAheadPatterns: readonly RegExp[] = [
 /** Reads `02:00`, `sáb 10pm`, `in 2h`, `mañana a las 6`, `tonight` or `2027-01-03 02:00`. Other text has no result. */
 export function parseLaterTime(given: string): LaterTime | undefined {
   // `3M` can be months or megabytes as well as minutes.
-  if (given.length > longestTime || /\d ?M\b/.test(given)) return undefined
+  if (given.length > maxTimeLength || /\d ?M\b/.test(given)) return undefined
 
-  const text = plain(given.trim()).replace(/\s+/g, ' ')
+  const text = normalizeWord(given.trim()).replace(/\s+/g, ' ')
   const delayMs = parseDelayMs(text)
   if (delayMs !== undefined) return { kind: 'delay', ms: delayMs }
 

@@ -1,4 +1,4 @@
-import { plain } from '../plain.ts'
+import { normalizeWord } from '../plain.ts'
 
 /** A period of the past that people name with a word. */
 export type PeriodWord = 'today' | 'yesterday' | 'last-night' | 'weekend' | 'day-before-yesterday' | '7d' | '30d'
@@ -15,7 +15,7 @@ const spellings: readonly (readonly [PeriodWord, RegExp])[] = [
 
 /** Reads `anoche`, `last-night` or `Last Night` as `last-night`. */
 export function findPeriodWord(text: string): PeriodWord | undefined {
-  const written = plain(text.trim())
+  const written = normalizeWord(text.trim())
     .replace(/['’]/g, '')
     .replace(/[\s_-]+/g, ' ')
   return spellings.find(([, spelling]) => spelling.test(written))?.[0]

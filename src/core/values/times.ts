@@ -1,4 +1,4 @@
-import { plain } from '../plain.ts'
+import { normalizeWord } from '../plain.ts'
 
 /** In the order of cron. Spanish `mar` is left out, since it is March there. */
 const weekdayNames = {
@@ -25,7 +25,7 @@ const clock = (hour: number, minute = '00'): string => `${String(hour).padStart(
  * All other words stay, in lower case, so that the caller refuses those that it does not know.
  */
 export function normalizeTimes(text: string): string {
-  let normal = plain(text.trim())
+  let normal = normalizeWord(text.trim())
     .replace(/\s+/g, ' ')
     .replace(/ ?\p{Dash} ?/gu, '-')
   for (const [weekday, names] of Object.entries(weekdayNames)) normal = normal.replace(names, weekday)

@@ -2,15 +2,15 @@ import type { Card } from '../../core/cards/outbox.ts'
 import { dateButtons } from '../../core/guests/guest-identity.ts'
 import type { Message, MessageError } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
-import type { Words } from '../../core/ports.ts'
-import { holds } from '../../core/roles.ts'
+import type { Strings } from '../../core/ports.ts'
+import { isRoleAtLeast } from '../../core/roles.ts'
 import type { Conversation } from '../../orders/alerts.ts'
 import { chooseCluster } from '../../orders/choose-cluster.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { placeOf, rightsFor } from '../../orders/rights.ts'
 import type { Entry } from '../../syntax/catalogue.ts'
 import { readArguments, type Token, tokenize } from '../../syntax/parse.ts'
-import { fixButtons, type OwnWords, withCommands } from '../../syntax/refusal.ts'
+import { fixButtons, type OwnErrors, withCommands } from '../../syntax/refusal.ts'
 import { quote } from '../../syntax/write-line.ts'
 
 interface CommandLine {
@@ -22,8 +22,8 @@ interface Refusal {
   conversation: Conversation
   /** The refused line, if its command is known. */
   read: CommandLine | undefined
-  words: Words
-  own: OwnWords
+  strings: Strings
+  own: OwnErrors
 }
 
 /**
@@ -32,7 +32,7 @@ interface Refusal {
  */
 export async function withHintButtons(
   message: Message,
-  { conversation, read, words, own }: Refusal,
+  { conversation, read, strings, own }: Refusal,
   services: DispatchServices,
 ): Promise<Pick<Card, 'message' | 'cluster' | 'seenAtSeconds'>> {
   if (!message.error) return { message }
@@ -56,7 +56,7 @@ export async function withHintButtons(
   const [first] = offers
   if (!first) return { message: { ...message, error } }
 
-  const offered = { ...message, error, actions: fixButtons(words, own, error) }
+  const offered = { ...message, error, actions: fixButtons(strings, own, error) }
   const offersCluster = readGivenArguments(first).cluster
   const cluster = await findCluster(offersCluster ?? namedCluster, conversation, services)
 
@@ -107,5 +107,5 @@ async function canRun(
 
   const place = placeOf({ ...command, cluster: cluster ?? '' }, target)
   const rights = await bestEffort(rightsFor(access, command, identity, place), 'only a button is lost')
-  return holds(rights?.role, command.role)
+  return isRoleAtLeast(rights?.role, command.role)
 }

@@ -1,21 +1,21 @@
 import type { z } from 'zod'
 import type { Answer } from '../../core/command.ts'
 import { commandButton, type Field, type Table } from '../../core/message.ts'
-import { holds } from '../../core/roles.ts'
+import { isRoleAtLeast } from '../../core/roles.ts'
 import { type ArgFacts, describeArg } from '../../core/values/args.ts'
 import { takesAt } from '../../syntax/at-argument.ts'
-import { atWords } from '../../syntax/at-texts.ts'
+import { atStrings } from '../../syntax/at-texts.ts'
 import type { Entry } from '../../syntax/catalogue.ts'
-import { wants } from '../../syntax/refusal.ts'
+import { describeExpectedValue } from '../../syntax/refusal.ts'
 import { spellDescription, spellKey, spellOption } from '../../syntax/spanish-arguments.ts'
 import {
-  type Extent,
+  type HelpContext,
+  type HelpLength,
   holdersOf,
   isDiscord,
   otherNames,
   poolLine,
   poolsFor,
-  type Reader,
   typed,
   typingLanguage,
 } from './reader.ts'
@@ -26,10 +26,10 @@ const shortExampleCount = 2
 const shortArgumentCount = 2
 
 /** Writes the card of `help COMMAND`. The short card describes its first arguments and only names the others. */
-export function aboutCommand(entry: Entry, extent: Extent, reader: Reader): Answer {
-  const { say, language, services } = reader
+export function aboutCommand(entry: Entry, extent: HelpLength, context: HelpContext): Answer {
+  const { translate, language, services } = context
   const { command, path } = entry
-  const words = services.words[language]
+  const strings = services.strings[language]
 
   const isWhole = extent !== 'short'
   const all = listArguments(entry)
@@ -38,133 +38,135 @@ export function aboutCommand(entry: Entry, extent: Extent, reader: Reader): Answ
   const described = isWhole ? all : mainFirst.slice(0, shortArgumentCount)
   const others = all.filter((argument) => !described.includes(argument))
 
-  const examples = listExamples(entry, reader).slice(0, isWhole ? undefined : shortExampleCount)
+  const examples = listExamples(entry, context).slice(0, isWhole ? undefined : shortExampleCount)
 
   const fields: Field[] = [
-    { name: words.say.usage, value: writeUsage(entry, isWhole ? all : all.filter(isMain), reader) },
-    ...rightsFields(entry, reader),
+    { name: strings.common.usage, value: writeUsage(entry, isWhole ? all : all.filter(isMain), context) },
+    ...rightsFields(entry, context),
   ]
-  if (takesAt(command)) fields.push({ name: say('later'), value: writeTimes(reader), weight: 'detail' })
+  if (takesAt(command)) fields.push({ name: translate('later'), value: writeTimes(context), weight: 'detail' })
 
-  const names = listOtherNames(entry, reader)
+  const names = listOtherNames(entry, context)
   if (names.length === 0 && extent === 'for-programs') names.push(...services.catalogue.aliasesOf(entry))
-  if (names.length > 0) fields.push({ name: say('also'), value: names.join(', '), weight: 'detail' })
-  fields.push({ name: words.say.examples, value: examples.join('\n') })
+  if (names.length > 0) fields.push({ name: translate('also'), value: names.join(', '), weight: 'detail' })
+  fields.push({ name: strings.common.examples, value: examples.join('\n') })
 
   const card: Answer = { title: command.text[language].summary, fields }
-  if (described.length > 0) card.table = argumentTable(entry, described, reader)
+  if (described.length > 0) card.table = argumentTable(entry, described, context)
   if (others.length > 0) {
-    const keys = others.map(({ name }) => spellKeyFor(name, reader))
-    fields.push({ name: say('moreArguments'), value: keys.join(', '), weight: 'detail' })
-    card.actions = [commandButton(`help ${path} all`, say('allArguments', { count: all.length }))]
+    const keys = others.map(({ name }) => spellKeyFor(name, context))
+    fields.push({ name: translate('moreArguments'), value: keys.join(', '), weight: 'detail' })
+    card.actions = [commandButton(`help ${path} all`, translate('allArguments', { count: all.length }))]
   }
   return card
 }
 
 /** Writes the card of `help at`. */
-export function aboutAt(reader: Reader): Answer {
-  const { say, language, services } = reader
-  const key = spellKeyFor('at', reader)
-  const examples = atWords[language].examples.map((time) => `/pve ${typed('vm reboot web1', reader)} ${key}:${time}`)
+export function aboutAt(context: HelpContext): Answer {
+  const { translate, language, services } = context
+  const key = spellKeyFor('at', context)
+  const examples = atStrings[language].examples.map((time) => `/pve ${typed('vm reboot web1', context)} ${key}:${time}`)
   return {
-    title: say('laterTitle'),
-    text: say('laterText', { key }),
-    fields: [{ name: services.words[language].say.examples, value: examples.join('\n') }],
-    actions: [commandButton('job list', say('laterJobs'))],
+    title: translate('laterTitle'),
+    text: translate('laterText', { key }),
+    fields: [{ name: services.strings[language].common.examples, value: examples.join('\n') }],
+    actions: [commandButton('job list', translate('laterJobs'))],
   }
 }
 
-const writeTimes = (reader: Reader): string => reader.say('laterTimes', { key: spellKeyFor('at', reader) })
+const writeTimes = (context: HelpContext): string =>
+  context.translate('laterTimes', { key: spellKeyFor('at', context) })
 
 const listArguments = ({ command }: Entry): Argument[] =>
   Object.entries(command.args.shape).map(([name, schema]) => ({ name, ...describeArg(schema as z.ZodType) }))
 
-const spellKeyFor = (name: string, reader: Reader): string => spellKey(name, typingLanguage(reader))
+const spellKeyFor = (name: string, context: HelpContext): string => spellKey(name, typingLanguage(context))
 
-function writeUsage({ path, command }: Entry, shown: readonly Argument[], reader: Reader): string {
+function writeUsage({ path, command }: Entry, shown: readonly Argument[], context: HelpContext): string {
   const parts = shown.map(({ name, required, kind }) => {
-    const isPositional = !isDiscord(reader) && command.positionals?.includes(name)
-    const value = kind === 'boolean' ? spellOption('true', typingLanguage(reader)) : writePlaceholder(kind, reader)
-    const part = isPositional ? spellKeyFor(name, reader).toUpperCase() : `${spellKeyFor(name, reader)}:${value}`
+    const isPositional = !isDiscord(context) && command.positionals?.includes(name)
+    const value = kind === 'boolean' ? spellOption('true', typingLanguage(context)) : writePlaceholder(kind, context)
+    const part = isPositional ? spellKeyFor(name, context).toUpperCase() : `${spellKeyFor(name, context)}:${value}`
     return required ? part : `[${part}]`
   })
-  return reader.say('usage', { usage: [typed(path, reader), ...parts].join(' ') })
+  return context.translate('usage', { usage: [typed(path, context), ...parts].join(' ') })
 }
 
 /** The kinds of argument have English names. */
-const writePlaceholder = (kind: string, reader: Reader): string =>
-  typingLanguage(reader) === 'en' ? kind.toUpperCase() : '…'
+const writePlaceholder = (kind: string, context: HelpContext): string =>
+  typingLanguage(context) === 'en' ? kind.toUpperCase() : '…'
 
-function argumentTable({ command }: Entry, shown: readonly Argument[], reader: Reader): Table {
-  const { say, language, services } = reader
+function argumentTable({ command }: Entry, shown: readonly Argument[], context: HelpContext): Table {
+  const { translate, language, services } = context
   const rows = shown.map(({ name, kind, min, max, options, required, default: fallback }) => {
     const argument = { name, schema: command.args.shape[name] }
-    const spelledDefault = fallback === undefined ? say('optional') : spellOption(fallback, typingLanguage(reader))
+    const spelledDefault =
+      fallback === undefined ? translate('optional') : spellOption(fallback, typingLanguage(context))
     return [
-      spellKeyFor(name, reader),
-      spellDescription(argument, command.text[language].args[name] ?? '', typingLanguage(reader)),
-      wants(services.words[language], { kind, min, max, options: options?.join(', ') }),
-      required ? say('required') : spelledDefault,
+      spellKeyFor(name, context),
+      spellDescription(argument, command.text[language].args[name] ?? '', typingLanguage(context)),
+      describeExpectedValue(services.strings[language], { kind, min, max, options: options?.join(', ') }),
+      required ? translate('required') : spelledDefault,
     ]
   })
-  return { columns: [say('argument'), say('about'), say('wants'), say('fallback')], rows }
+  return { columns: [translate('argument'), translate('about'), translate('wants'), translate('fallback')], rows }
 }
 
-function listExamples({ command, file, path }: Entry, reader: Reader): string[] {
+function listExamples({ command, file, path }: Entry, context: HelpContext): string[] {
   // Refused examples are useful as tests only.
   const working = command.examples.filter(({ refuses }) => refuses === undefined)
   const shown = working.length > 0 ? working : command.examples
-  const inEnglish = shown.filter(({ say: line }) => line.startsWith(file))
-  const lines = (inEnglish.length > 0 ? inEnglish : shown).map(({ say: line }) =>
-    typed(line.replace(file, path), reader),
+  const inEnglish = shown.filter(({ input: line }) => line.startsWith(file))
+  const lines = (inEnglish.length > 0 ? inEnglish : shown).map(({ input: line }) =>
+    typed(line.replace(file, path), context),
   )
 
   // The prefix marks a line as a command, which Discord's adapter then writes in its own syntax.
-  const prefix = isDiscord(reader) ? '/pve ' : ''
+  const prefix = isDiscord(context) ? '/pve ' : ''
   return [...new Set(lines)].map((line) => prefix + line)
 }
 
-function listOtherNames({ command, file, path }: Entry, reader: Reader): string[] {
-  const pathWords = typed(path, reader).split(' ')
-  const aliases = otherNames(command.aliases, pathWords.at(-1)!, reader).map((alias) =>
+function listOtherNames({ command, file, path }: Entry, context: HelpContext): string[] {
+  const pathWords = typed(path, context).split(' ')
+  const aliases = otherNames(command.aliases, pathWords.at(-1)!, context).map((alias) =>
     pathWords.with(-1, alias).join(' '),
   )
-  const inOtherGroups = reader.services.catalogue.entries.filter((other) => other.file === file && other.path !== path)
-  return [...aliases, ...inOtherGroups.map((other) => typed(other.path, reader))]
+  const inOtherGroups = context.services.catalogue.entries.filter((other) => other.file === file && other.path !== path)
+  return [...aliases, ...inOtherGroups.map((other) => typed(other.path, context))]
 }
 
-function rightsFields(entry: Entry, reader: Reader): Field[] {
-  const { say, language, services } = reader
+function rightsFields(entry: Entry, context: HelpContext): Field[] {
+  const { translate, language, services } = context
   const fields: Field[] = [
-    { name: say('risk'), value: riskLine(entry, reader), weight: 'detail' },
-    { name: services.words[language].labels.role, value: roleLine(entry, reader), weight: 'detail' },
+    { name: translate('risk'), value: riskLine(entry, context), weight: 'detail' },
+    { name: services.strings[language].labels.role, value: roleLine(entry, context), weight: 'detail' },
   ]
   if (services.access.knowsPools && entry.command.role !== 'anyone') {
-    fields.push({ name: say('pools'), value: poolsLine(entry, reader), weight: 'detail' })
+    fields.push({ name: translate('pools'), value: poolsLine(entry, context), weight: 'detail' })
   }
   return fields
 }
 
-function riskLine({ command: { risk, approval } }: Entry, { say }: Reader): string {
-  if (approval === undefined) return say(risk)
-  return `${say(risk)}; ${approval === 'drill' ? say('drill') : say('access')}`
+function riskLine({ command: { risk, approval } }: Entry, { translate }: HelpContext): string {
+  if (approval === undefined) return translate(risk)
+  return `${translate(risk)}; ${approval === 'drill' ? translate('drill') : translate('access')}`
 }
 
-function poolsLine({ command: { pools } }: Entry, reader: Reader): string {
-  if (pools === undefined) return reader.say('poolsNone')
-  if (pools === 'shown') return reader.say('poolsShown')
-  return reader.say('poolsWhere', { args: pools.map((name) => `${spellKeyFor(name, reader)}:`).join(', ') })
+function poolsLine({ command: { pools } }: Entry, context: HelpContext): string {
+  if (pools === undefined) return context.translate('poolsNone')
+  if (pools === 'shown') return context.translate('poolsShown')
+  return context.translate('poolsWhere', { args: pools.map((name) => `${spellKeyFor(name, context)}:`).join(', ') })
 }
 
-function roleLine(entry: Entry, reader: Reader): string {
-  const { say, language, services } = reader
+function roleLine(entry: Entry, context: HelpContext): string {
+  const { translate, language, services } = context
   const { role } = entry.command
-  if (role === 'anyone') return say('anyone')
+  if (role === 'anyone') return translate('anyone')
 
-  const name = services.words[language].roles[role]
-  if (holds(reader.role, role)) return name
+  const name = services.strings[language].roles[role]
+  if (isRoleAtLeast(context.role, role)) return name
 
-  const pools = poolsFor(entry, reader)
-  if (pools.length > 0) return poolLine(role, pools, reader)
-  return say('cannot', { role: name, who: holdersOf(role, reader) })
+  const pools = poolsFor(entry, context)
+  if (pools.length > 0) return poolLine(role, pools, context)
+  return translate('cannot', { role: name, who: holdersOf(role, context) })
 }

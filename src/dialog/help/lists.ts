@@ -2,10 +2,10 @@
 
 import type { Answer } from '../../core/command.ts'
 import { commandButton, type Field } from '../../core/message.ts'
-import { holds, roles } from '../../core/roles.ts'
+import { isRoleAtLeast, roles } from '../../core/roles.ts'
 import type { Entry } from '../../syntax/catalogue.ts'
-import { byNeed } from '../../syntax/everyday.ts'
-import { type Extent, holdersOf, isDiscord, may, otherNames, poolLine, type Reader, typed } from './reader.ts'
+import { byFrequencyOfUse } from '../../syntax/everyday.ts'
+import { type HelpContext, type HelpLength, holdersOf, isDiscord, may, otherNames, poolLine, typed } from './reader.ts'
 
 /** The first page shows the first few of these that its reader may run. */
 const firstCommands = [
@@ -24,117 +24,129 @@ const groupRows = 5
 const verbsPerGroupInDiscord = 5
 
 /** The everyday commands, and the topics under which all others are found. */
-export function firstPage(reader: Reader): Answer & { text: string } {
-  const { say, language, services, role } = reader
-  const allowed = services.catalogue.entries.filter((entry) => may(entry, reader))
+export function firstPage(context: HelpContext): Answer & { text: string } {
+  const { translate, language, services, role } = context
+  const allowed = services.catalogue.entries.filter((entry) => may(entry, context))
   const rows = firstCommands
     .flatMap((path) => allowed.filter((entry) => entry.path === path))
     .slice(0, firstPageRows)
-    .map(({ path, command }) => [typed(path, reader), command.text[language].summary])
+    .map(({ path, command }) => [typed(path, context), command.text[language].summary])
 
-  const fields = poolFields(reader)
+  const fields = poolFields(context)
   const hasRole = role !== undefined || fields.length > 0
   if (!hasRole) {
-    const name = say('needs', { role: services.words[language].roles.viewer })
-    fields.push({ name, value: say('holders', { commands: say('clusterCommands'), who: holdersOf('viewer', reader) }) })
+    const name = translate('needs', { role: services.strings[language].roles.viewer })
+    fields.push({
+      name,
+      value: translate('holders', { commands: translate('clusterCommands'), who: holdersOf('viewer', context) }),
+    })
   }
 
-  const groups = [...new Set(allowed.flatMap(({ group }) => group ?? []))].sort(byNeed)
-  fields.push({ name: say('topics'), value: groups.map((group) => typed(group, reader)).join(', '), weight: 'detail' })
+  const groups = [...new Set(allowed.flatMap(({ group }) => group ?? []))].sort(byFrequencyOfUse)
+  fields.push({
+    name: translate('topics'),
+    value: groups.map((group) => typed(group, context)).join(', '),
+    weight: 'detail',
+  })
 
   return {
-    title: say('title'),
-    text: say(isDiscord(reader) ? 'plainWordsInDiscord' : 'plainWords'),
-    table: { columns: [say('command'), say('about')], rows },
+    title: translate('title'),
+    text: translate(isDiscord(context) ? 'plainWordsInDiscord' : 'plainWords'),
+    table: { columns: [translate('command'), translate('about')], rows },
     fields,
-    actions: [commandButton('help all', say('allCommands'))],
+    actions: [commandButton('help all', translate('allCommands'))],
   }
 }
 
 /** One row for each group, the most used first. Commands that need another role are listed below, with who has it. */
-export function allCommands(reader: Reader): Answer {
-  const { say, language, services } = reader
+export function allCommands(context: HelpContext): Answer {
+  const { translate, language, services } = context
   const { catalogue } = services
-  const allowed = catalogue.entries.filter((entry) => may(entry, reader))
-  const names = [...new Set(allowed.map(({ group, path }) => group ?? path))].sort(byNeed)
+  const allowed = catalogue.entries.filter((entry) => may(entry, context))
+  const names = [...new Set(allowed.map(({ group, path }) => group ?? path))].sort(byFrequencyOfUse)
   const rows = names.map((name) => [
-    typed(name, reader),
+    typed(name, context),
     catalogue.get(name)?.command.text[language].summary ??
-      `${summarizeGroup(name, reader)} (${listFirstVerbs(listGroupEntries(allowed, name), reader)})`,
+      `${summarizeGroup(name, context)} (${listFirstVerbs(listGroupEntries(allowed, name), context)})`,
   ])
 
-  const table = { columns: [say('command'), say('about')], rows }
+  const table = { columns: [translate('command'), translate('about')], rows }
   return {
-    title: say('title'),
-    text: say('text'),
+    title: translate('title'),
+    text: translate('text'),
     table,
-    fields: [...poolFields(reader), ...forbiddenCommandFields(reader)],
+    fields: [...poolFields(context), ...forbiddenCommandFields(context)],
   }
 }
 
-function forbiddenCommandFields(reader: Reader): Field[] {
-  const { say, language, services } = reader
+function forbiddenCommandFields(context: HelpContext): Field[] {
+  const { translate, language, services } = context
   return roles.flatMap((needed) => {
-    const forbidden = services.catalogue.entries.filter((entry) => entry.command.role === needed && !may(entry, reader))
+    const forbidden = services.catalogue.entries.filter(
+      (entry) => entry.command.role === needed && !may(entry, context),
+    )
     if (forbidden.length === 0) return []
 
-    const commands = forbidden.map(({ path }) => typed(path, reader)).join(', ')
-    const value = say('holders', { commands, who: holdersOf(needed, reader) })
-    return { name: say('needs', { role: services.words[language].roles[needed] }), value }
+    const commands = forbidden.map(({ path }) => typed(path, context)).join(', ')
+    const value = translate('holders', { commands, who: holdersOf(needed, context) })
+    return { name: translate('needs', { role: services.strings[language].roles[needed] }), value }
   })
 }
 
-function poolFields(reader: Reader): Field[] {
-  const limited = [...reader.inPools].findLast(([needed, pools]) => !holds(reader.role, needed) && pools.length > 0)
-  return limited ? [{ name: reader.say('pools'), value: poolLine(...limited, reader) }] : []
+function poolFields(context: HelpContext): Field[] {
+  const limited = [...context.inPools].findLast(
+    ([needed, pools]) => !isRoleAtLeast(context.role, needed) && pools.length > 0,
+  )
+  return limited ? [{ name: context.translate('pools'), value: poolLine(...limited, context) }] : []
 }
 
-export function aboutGroup(group: string, extent: Extent, reader: Reader): Answer {
-  const { say, language, services } = reader
-  const { labels, roles: roleNames } = services.words[language]
-  const name = typed(group, reader)
+export function aboutGroup(group: string, extent: HelpLength, context: HelpContext): Answer {
+  const { translate, language, services } = context
+  const { labels, roles: roleNames } = services.strings[language]
+  const name = typed(group, context)
   const entries = listGroupEntries(services.catalogue.entries, group)
-  const allowedFirst = entries.toSorted((a, b) => Number(may(b, reader)) - Number(may(a, reader)))
+  const allowedFirst = entries.toSorted((a, b) => Number(may(b, context)) - Number(may(a, context)))
   const shown = extent === 'short' ? allowedFirst.slice(0, groupRows) : entries
   const others = entries.filter((entry) => !shown.includes(entry))
 
   const fields: Field[] = []
-  if (others.length > 0) fields.push({ name: say('moreCommands'), value: listVerbs(others, reader), weight: 'detail' })
+  if (others.length > 0)
+    fields.push({ name: translate('moreCommands'), value: listVerbs(others, context), weight: 'detail' })
   const byLanguage = services.catalogue.groups.get(group)?.aliases ?? {}
-  const aliases = otherNames(byLanguage, name, reader)
+  const aliases = otherNames(byLanguage, name, context)
   if (aliases.length === 0 && extent === 'for-programs') aliases.push(...Object.values(byLanguage).flat())
-  if (aliases.length > 0) fields.push({ name: say('also'), value: aliases.join(', '), weight: 'detail' })
+  if (aliases.length > 0) fields.push({ name: translate('also'), value: aliases.join(', '), weight: 'detail' })
 
   const rows = shown.map(({ path, command }) => [
-    typed(path, reader),
+    typed(path, context),
     command.text[language].summary,
-    command.role === 'anyone' ? say('anyone') : roleNames[command.role],
+    command.role === 'anyone' ? translate('anyone') : roleNames[command.role],
   ])
 
   const card: Answer = {
-    title: `${name}: ${summarizeGroup(group, reader)}`,
-    text: say('details', { command: shown[0]?.path ?? group }),
+    title: `${name}: ${summarizeGroup(group, context)}`,
+    text: translate('details', { command: shown[0]?.path ?? group }),
     fields,
-    table: { columns: [say('command'), say('about'), labels.role], rows },
+    table: { columns: [translate('command'), translate('about'), labels.role], rows },
   }
   if (others.length > 0)
-    card.actions = [commandButton(`help ${group} all`, say('allOfGroup', { count: entries.length }))]
+    card.actions = [commandButton(`help ${group} all`, translate('allOfGroup', { count: entries.length }))]
   return card
 }
 
-const summarizeGroup = (group: string, { services, language }: Reader): string =>
+const summarizeGroup = (group: string, { services, language }: HelpContext): string =>
   services.catalogue.groups.get(group)?.text[language].summary ?? ''
 
 const listGroupEntries = (entries: readonly Entry[], group: string): Entry[] =>
-  entries.filter((entry) => entry.group === group).sort((a, b) => byNeed(a.path, b.path))
+  entries.filter((entry) => entry.group === group).sort((a, b) => byFrequencyOfUse(a.path, b.path))
 
-const listVerbs = (entries: readonly Entry[], reader: Reader): string =>
-  entries.map(({ path }) => typed(path, reader).replace(/^\S+ /, '')).join(', ')
+const listVerbs = (entries: readonly Entry[], context: HelpContext): string =>
+  entries.map(({ path }) => typed(path, context).replace(/^\S+ /, '')).join(', ')
 
 /** All verbs of all groups do not fit into one message of Discord, which lists them itself while people type. */
-function listFirstVerbs(entries: readonly Entry[], reader: Reader): string {
+function listFirstVerbs(entries: readonly Entry[], context: HelpContext): string {
   const restCount = entries.length - verbsPerGroupInDiscord
-  if (!isDiscord(reader) || restCount < 2) return listVerbs(entries, reader)
+  if (!isDiscord(context) || restCount < 2) return listVerbs(entries, context)
 
-  return `${listVerbs(entries.slice(0, verbsPerGroupInDiscord), reader)}, +${restCount}`
+  return `${listVerbs(entries.slice(0, verbsPerGroupInDiscord), context)}, +${restCount}`
 }

@@ -1,11 +1,11 @@
 import type { z } from 'zod'
 import type { Language } from '../../core/language.ts'
-import { fill } from '../../core/language.ts'
-import type { Words } from '../../core/ports.ts'
+import { interpolate } from '../../core/language.ts'
+import type { Strings } from '../../core/ports.ts'
 import { describeArg } from '../../core/values/args.ts'
 import { takesAt } from '../../syntax/at-argument.ts'
 import type { Catalogue, Entry } from '../../syntax/catalogue.ts'
-import { wants } from '../../syntax/refusal.ts'
+import { describeExpectedValue } from '../../syntax/refusal.ts'
 import { spellKey } from '../../syntax/spanish-arguments.ts'
 import { spellLine } from '../../syntax/spell-line.ts'
 
@@ -51,17 +51,17 @@ const headings = {
 } as const
 
 /** The command reference as Markdown: every command with its words, arguments and examples. */
-export function reference(catalogue: Catalogue, language: Language, words: Words): string {
+export function reference(catalogue: Catalogue, language: Language, strings: Strings): string {
   const { title, intro, aboutLater, groups } = headings[language]
   const renamed = [...catalogue.groups].flatMap(([name, { aliases = {} }]) => {
     const words = Object.values(aliases).flat()
     return words.length === 0 ? [] : `\`${name}\` (${words.map((word) => `\`${word}\``).join(', ')})`
   })
-  const sections = catalogue.entries.map((entry) => commandSection(entry, catalogue, language, words))
-  return `${[title, intro, aboutLater, fill(groups, { groups: renamed.join(', ') }), ...sections].join('\n\n')}\n`
+  const sections = catalogue.entries.map((entry) => commandSection(entry, catalogue, language, strings))
+  return `${[title, intro, aboutLater, interpolate(groups, { groups: renamed.join(', ') }), ...sections].join('\n\n')}\n`
 }
 
-function commandSection(entry: Entry, catalogue: Catalogue, language: Language, words: Words): string {
+function commandSection(entry: Entry, catalogue: Catalogue, language: Language, strings: Strings): string {
   const { path, command, file } = entry
   const { columns, facts, risks, aliases } = headings[language]
   const { summary } = command.text[language]
@@ -69,30 +69,30 @@ function commandSection(entry: Entry, catalogue: Catalogue, language: Language, 
   // `ct start` runs the file of `vm start`, so it only links there.
   if (file !== path) return `## ${path}\n\n${summary}: [${file}](#${file.replaceAll(' ', '-')}).`
 
-  const about = [`${summary}.`, fill(facts, { role: command.role, risk: risks[command.risk] })]
+  const about = [`${summary}.`, interpolate(facts, { role: command.role, risk: risks[command.risk] })]
   if (takesAt(command)) about.push(headings[language].later)
   const otherNames = catalogue.aliasesOf(entry).map((name) => `\`${name}\``)
-  if (otherNames.length > 0) about.push(fill(aliases, { aliases: otherNames.join(', ') }))
+  if (otherNames.length > 0) about.push(interpolate(aliases, { aliases: otherNames.join(', ') }))
   const parts = [`## ${path}`, about.join(' ')]
 
-  const rows = argumentRows(entry, language, words)
+  const rows = argumentRows(entry, language, strings)
   if (rows.length > 0) parts.push([`| ${columns.join(' | ')} |`, '|---|---|---|---|', ...rows].join('\n'))
 
   const examples = command.examples
     .filter(({ refuses }) => refuses === undefined)
-    .map(({ say }) => `/pve ${spellLine(say, language, catalogue)}`)
+    .map(({ input }) => `/pve ${spellLine(input, language, catalogue)}`)
   if (examples.length > 0) parts.push(['```', ...examples, '```'].join('\n'))
 
   return parts.join('\n\n')
 }
 
-function argumentRows({ command }: Entry, language: Language, words: Words): string[] {
+function argumentRows({ command }: Entry, language: Language, strings: Strings): string[] {
   const labels = command.text[language].args as Record<string, string>
 
   return Object.entries(command.args.shape).map(([name, schema]) => {
     const { kind, min, max, options, required, default: defaultValue = '' } = describeArg(schema as z.ZodType)
     const keys = [...new Set([spellKey(name, language), name])].map((key) => `\`${key}\``)
-    const wanted = wants(words, { kind, min, max, options: options?.join(', ') })
+    const wanted = describeExpectedValue(strings, { kind, min, max, options: options?.join(', ') })
     const ifOmitted = required ? headings[language].required : defaultValue
     return `| ${keys.join(', ')} | ${wanted} | ${ifOmitted} | ${labels[name] ?? ''} |`
   })

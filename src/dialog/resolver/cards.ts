@@ -1,7 +1,7 @@
 /** The cards that answer an inexact line. */
 
 import type { Answer } from '../../core/command.ts'
-import { fill, type Language } from '../../core/language.ts'
+import { interpolate, type Language } from '../../core/language.ts'
 import { type Abridged, type Action, commandButton, type Message, offerCode } from '../../core/message.ts'
 import { shortTitle } from '../../orders/order-card.ts'
 import { formatDueTime } from '../../orders/schedule.ts'
@@ -14,7 +14,7 @@ export const buttonOf = ({ reading: { line } }: Offer): Action => commandButton(
 
 /** An answer with the line that asks for it exactly, and with buttons for the other readings. */
 export function withExactLine(answer: Answer, line: string, others: readonly Offer[], language: Language): Answer {
-  const note = fill(resolverTexts[language].exactLine, { line })
+  const note = interpolate(resolverTexts[language].exactLine, { line })
   const withNote = <Part extends Abridged>(part: Part): Part => ({
     ...part,
     text: [part.text, note].filter(Boolean).join('\n'),
@@ -44,7 +44,7 @@ export function offerCard(offers: readonly Offer[], clusterArgument: string, lan
     // The title of some plans is a question already.
     const title = shortTitle(only.title).replace(/^¿|\?$/g, '')
     return {
-      title: fill(question, { title }),
+      title: interpolate(question, { title }),
       state: 'refused',
       error: { code: offerCode, says, hint: commands[0]!, commands },
       actions: [{ ...button, style: 'primary' }],
@@ -68,5 +68,5 @@ function wordOffer({ order }: Offer, language: Language): { question: string; sa
   if (order.dueAtMs === undefined) return { question: texts.question, says: texts.notRun, label: texts.run }
 
   const time = formatDueTime(order.dueAtMs, { language, tz: order.tz })
-  return { question: texts.laterQuestion, says: fill(texts.notScheduled, { time }), label: texts.schedule }
+  return { question: texts.laterQuestion, says: interpolate(texts.notScheduled, { time }), label: texts.schedule }
 }

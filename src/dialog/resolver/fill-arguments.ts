@@ -11,12 +11,12 @@ import type { Pattern } from './phrase-index.ts'
 import { isAddition, smallestLikelyDiskBytes, totalOf } from './quantities.ts'
 import type { Sentence } from './sentence.ts'
 import { takePlace } from './take-place.ts'
-import type { Inventory, NamedGuest, ThingKind } from './things.ts'
+import type { EntityKind, Inventory, NamedGuest } from './things.ts'
 import type { WordPool } from './word-pool.ts'
 import type { Word } from './words.ts'
 
 /** An argument has the same name in every command, so its name says what it takes. Its kind decides for the other names. */
-const thingsByName: Readonly<Record<string, readonly ThingKind[]>> = {
+const thingsByName: Readonly<Record<string, readonly EntityKind[]>> = {
   host: ['address'],
   volume: ['iso'],
   url: ['url'],
@@ -37,7 +37,7 @@ const thingsByName: Readonly<Record<string, readonly ThingKind[]>> = {
   speed: ['number'],
 }
 
-const thingsByKind: Partial<Record<ArgKind, readonly ThingKind[]>> = {
+const thingsByKind: Partial<Record<ArgKind, readonly EntityKind[]>> = {
   guest: ['guest', 'template'],
   node: ['node'],
   storage: ['storage'],

@@ -2,10 +2,10 @@
 
 import type { Risk } from '../../core/command.ts'
 import type { Language } from '../../core/language.ts'
-import { plain } from '../../core/plain.ts'
+import { normalizeWord } from '../../core/plain.ts'
 import { readsAt, takesAt } from '../../syntax/at-argument.ts'
 import type { Catalogue, Entry } from '../../syntax/catalogue.ts'
-import { byNeed } from '../../syntax/everyday.ts'
+import { byFrequencyOfUse } from '../../syntax/everyday.ts'
 import { quote, writeLine } from '../../syntax/write-line.ts'
 import { isGrammar } from './lexicon.ts'
 import { leftOver, type Match, type MatchContext, matchPattern } from './match.ts'
@@ -186,7 +186,7 @@ const risks: readonly Risk[] = ['reads', 'changes', 'endangers', 'destroys']
 
 /** "corosync" and "quorum" are one term, but two entries of the glossary. */
 const countLiteralWords = ({ pattern, keywords }: Match): number =>
-  keywords.filter(({ text }) => plain(pattern.text).includes(plain(text))).length
+  keywords.filter(({ text }) => normalizeWord(pattern.text).includes(normalizeWord(text))).length
 
 /** "The logs of pve2" means the phrase with a place for a node, and not one whose command could also filter by a node. */
 const countNodePlaces = ({ pattern, emptyPlaces }: Match): number =>
@@ -200,7 +200,7 @@ function byLikelihood(a: Match, b: Match): number {
     b.used.size - a.used.size ||
     countNodePlaces(b) - countNodePlaces(a) ||
     countLiteralWords(b) - countLiteralWords(a)
-  return lead || rankRisk(a) - rankRisk(b) || byNeed(a.entry.path, b.entry.path)
+  return lead || rankRisk(a) - rankRisk(b) || byFrequencyOfUse(a.entry.path, b.entry.path)
 }
 
 function toReading(match: Match): Reading {

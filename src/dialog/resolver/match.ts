@@ -1,6 +1,6 @@
 /** Compares a sentence with one phrase. */
 
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import type { Catalogue, Entry } from '../../syntax/catalogue.ts'
 import { assignArguments, listMissingArguments, tokenize } from '../../syntax/parse.ts'
 import { ArgumentFiller, type FillContext } from './fill-arguments.ts'
@@ -157,7 +157,7 @@ function fillPairs(
       filler.values[name] = value
       pool.takeText(word, name)
     } catch (error) {
-      if (!(error instanceof Refused)) throw error
+      if (!(error instanceof UserError)) throw error
     }
   }
 }

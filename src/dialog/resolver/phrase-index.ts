@@ -2,7 +2,7 @@
 import MiniSearch from 'minisearch'
 import type { Phrase } from '../../core/command.ts'
 import { type Language, languages } from '../../core/language.ts'
-import { plain } from '../../core/plain.ts'
+import { normalizeWord } from '../../core/plain.ts'
 import type { Catalogue, Entry } from '../../syntax/catalogue.ts'
 import { Lexicon } from './lexicon.ts'
 import type { Inventory } from './things.ts'
@@ -28,7 +28,7 @@ export interface Pattern extends Wording {
 export const emptyInventory: Inventory = { guests: [], nodes: [], storages: [] }
 
 /** The best matches by BM25 are compared word by word. */
-const mostCandidates = 150
+const maxCandidates = 150
 
 const placePattern = /\{(\w+)\}/g
 
@@ -68,7 +68,7 @@ export class PhraseIndex {
     const patterns = results.map(({ id, terms }) => ({ pattern: this.#patterns[id]!, matchCount: terms.length }))
     return patterns
       .filter(({ pattern, matchCount }) => pattern.terms.length - matchCount <= 1)
-      .slice(0, mostCandidates)
+      .slice(0, maxCandidates)
       .map(({ pattern }) => pattern)
   }
 
@@ -84,11 +84,11 @@ export class PhraseIndex {
 
   #learnWords({ text, language }: Wording): void {
     // Most wordings have only known words, and reading them all would double the time to build the index.
-    const singleWords = plain(text.replace(placePattern, ' ')).match(/[^\s?,]+/g) ?? []
+    const singleWords = normalizeWord(text.replace(placePattern, ' ')).match(/[^\s?,]+/g) ?? []
     if (singleWords.every((word) => this.lexicon.find(word))) return
 
     const newWords = this.#read(text).filter(({ term, isCorrected }) => term === 'unknown' || isCorrected)
-    for (const word of newWords) this.lexicon.learn(plain(word.text).replace(/['’]/g, ''), language)
+    for (const word of newWords) this.lexicon.learn(normalizeWord(word.text).replace(/['’]/g, ''), language)
   }
 
   #learnAliases({ path, group, command }: Entry, catalogue: Catalogue): void {
@@ -100,7 +100,7 @@ export class PhraseIndex {
     for (const [word, aliases] of aliasesByWord) {
       for (const language of languages) {
         for (const alias of aliases?.[language] ?? [])
-          this.lexicon.learn(plain(alias), language, this.lexicon.find(word)?.term)
+          this.lexicon.learn(normalizeWord(alias), language, this.lexicon.find(word)?.term)
       }
     }
   }

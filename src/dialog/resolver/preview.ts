@@ -1,6 +1,6 @@
 /** Finds out what a line would do, without doing it. */
 import type { Answer } from '../../core/command.ts'
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import { readResources } from '../../core/guests/find.ts'
 import type { Locale } from '../../core/language.ts'
 import type { Order } from '../../core/order.ts'
@@ -13,7 +13,7 @@ import type { Reading } from './interpret.ts'
 import type { Inventory } from './things.ts'
 
 /** An inexact line, and where it was typed. */
-export interface Asking {
+export interface InexactLine {
   said: TypedLine
   locale: Locale
   /** The `cluster:NAME` of the line, with a space before it; empty if it has none. */
@@ -21,14 +21,14 @@ export interface Asking {
   services: DispatchServices
 }
 
-/** Reads an exact line as if the person had typed it, with their role and in their cluster. @throws Refused */
-export const orderOf = (line: string, { said, locale, clusterArgument, services }: Asking): Promise<Order> =>
+/** Reads an exact line as if the person had typed it, with their role and in their cluster. @throws UserError */
+export const orderOf = (line: string, { said, locale, clusterArgument, services }: InexactLine): Promise<Order> =>
   readOrder({ ...said, text: line + clusterArgument }, locale, services)
 
 const inventoryTimeoutMs = 2000
 
 /** The names that the person could list themselves. Undefined without a role, and while the cluster does not answer. */
-export async function readInventory(asking: Asking): Promise<Inventory | undefined> {
+export async function readInventory(asking: InexactLine): Promise<Inventory | undefined> {
   const { services } = asking
   try {
     const order = await orderOf('vm list', asking)
@@ -45,11 +45,11 @@ export type Preview = { reading: Reading } & (
   | { kind: 'answer'; order: Order; answer: Answer }
   /** `title` says what a click does. */
   | { kind: 'ready' | 'form'; order: Order; title: string }
-  | { kind: 'refused'; error: Refused }
+  | { kind: 'refused'; error: UserError }
 )
 
 /** Plans a reading, so that no button is offered whose command would be refused. */
-export async function preview(reading: Reading, asking: Asking): Promise<Preview> {
+export async function preview(reading: Reading, asking: InexactLine): Promise<Preview> {
   const { services, locale } = asking
   const { command } = reading.entry
   const { summary } = command.text[locale.language]
@@ -67,8 +67,8 @@ export async function preview(reading: Reading, asking: Asking): Promise<Preview
     if (plan.kind === 'run' && plan.obstacle) throw plan.obstacle
     return { reading, kind: 'ready', order, title: plan.title }
   } catch (thrown) {
-    const error = thrown instanceof Refused ? thrown : services.explain(thrown)
-    if (error instanceof Refused) return { reading, kind: 'refused', error }
+    const error = thrown instanceof UserError ? thrown : services.explain(thrown)
+    if (error instanceof UserError) return { reading, kind: 'refused', error }
     throw thrown
   }
 }

@@ -1,6 +1,6 @@
 /** Finds what the sizes and numbers of a sentence measure: "4G ram 40G disk", "la memoria de db a 16gb". */
 import { parseSize } from '../../core/values/size.ts'
-import { type NamedGuest, type Thing, writeSize } from './things.ts'
+import { type Entity, type NamedGuest, writeSize } from './things.ts'
 import type { Word } from './words.ts'
 
 /** Without a unit, a number up to this one counts gigabytes of memory, and a larger one megabytes. */
@@ -8,7 +8,7 @@ const largestMemoryInGigabytes = 255
 
 /** Gives each size and number the kind of the word that belongs to it. */
 export function labelQuantities(words: readonly Word[]): void {
-  const isKind = (word: Word, kind: Thing['kind']): boolean => word.thing?.kind === kind
+  const isKind = (word: Word, kind: Entity['kind']): boolean => word.thing?.kind === kind
 
   for (const label of words.filter(({ term }) => term === 'cores')) {
     const count = nearest(words, label, (word) => isKind(word, 'number'))

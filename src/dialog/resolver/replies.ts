@@ -2,7 +2,7 @@
 
 import { type Card, CardStage } from '../../core/cards/outbox.ts'
 import { type Action, offerCode } from '../../core/message.ts'
-import { plain } from '../../core/plain.ts'
+import { normalizeWord } from '../../core/plain.ts'
 import type { CardClicks, DispatchServices, TypedLine } from '../../orders/events.ts'
 import { unwrapLine } from '../../syntax/pasted.ts'
 import { spellLine } from '../../syntax/spell-line.ts'
@@ -12,7 +12,7 @@ import { commandClicks } from '../buttons/command-buttons.ts'
 const yesPattern = /^(?:yes|yep|yeah|si|confirm|confirmar|confirmo)(?: (?:please|por favor|do it|hazlo))?$/
 const noPattern = /^(?:no|nope|cancel|cancelar|cancela)(?: (?:thanks|gracias))?$/
 
-const mostConversations = 1000
+const maxConversations = 1000
 
 /**
  * The card that last answered each person in each channel, for each store of cards. After a restart it is unknown, and people
@@ -31,7 +31,7 @@ export function rememberCard(speaker: Speaker, card: string, { pendingOrders }: 
   // A map keeps its order, so the conversation that has been silent longest comes first.
   cards.delete(conversationOf(speaker))
   cards.set(conversationOf(speaker), card)
-  if (cards.size > mostConversations) cards.delete(cards.keys().next().value!)
+  if (cards.size > maxConversations) cards.delete(cards.keys().next().value!)
 }
 
 /** The button that a line stands for. Only a person's own question counts, so an approval is never typed. */
@@ -39,7 +39,7 @@ export async function findAnsweredButton(
   said: TypedLine,
   services: DispatchServices,
 ): Promise<{ card: Card; button: Action } | undefined> {
-  const reply = plain(unwrapLine(said.text)).replace(/[¡!.,]/g, '')
+  const reply = normalizeWord(unwrapLine(said.text)).replace(/[¡!.,]/g, '')
   const isYes = yesPattern.test(reply)
   if (!isYes && !noPattern.test(reply)) return undefined
 

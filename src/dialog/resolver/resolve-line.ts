@@ -1,8 +1,8 @@
 /** Answers a line that is no exact command: a read at once, and a change with a button. See docs/develop/architecture.md. */
 
 import type { Answer } from '../../core/command.ts'
-import { Refused } from '../../core/errors.ts'
-import { fill, type Locale } from '../../core/language.ts'
+import { UserError } from '../../core/errors.ts'
+import { interpolate, type Locale } from '../../core/language.ts'
 import { type Action, commandButton, type Message } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { Order } from '../../core/order.ts'
@@ -16,7 +16,7 @@ import type { Entry } from '../../syntax/catalogue.ts'
 import { unwrapLine } from '../../syntax/pasted.ts'
 import { buttonOf, type Offer, offerCard, withButtons, withExactLine } from './cards.ts'
 import { type Interpretation, interpret, type Reading } from './interpret.ts'
-import { type Asking, orderOf, type Preview, preview, readInventory } from './preview.ts'
+import { type InexactLine, orderOf, type Preview, preview, readInventory } from './preview.ts'
 import { resolverTexts } from './texts.ts'
 
 export type Resolution =
@@ -36,25 +36,25 @@ export interface Unresolved {
 }
 
 /** A longer line is taken for a sentence, and not for a command with a wrong name. */
-const mostWordsOfCommand = 2
+const maxWordsOfCommand = 2
 
 /** Refusals that may only mean that the line is a sentence, such as `why is web down` or `resumen de anoche`. */
 const misreadPattern = /^(?:unknown-(?:command|guest|node)|left-over|bad-(?:argument|brief-time)|open-quote)/
 
-export const mayBeSentence = (error: unknown): error is Refused =>
-  error instanceof Refused && misreadPattern.test(error.code)
+export const mayBeSentence = (error: unknown): error is UserError =>
+  error instanceof UserError && misreadPattern.test(error.code)
 
 const explainPattern = /(?:^|\s)(?:(?:--|—|–)expl(?:ain|icar)|expl(?:ain|icar)[:=](?:true|yes|s[ií]))[.,]?(?=\s|$)/i
 const clusterPattern = /(?:^|\s)(?:--|—|–)?cl[uú]ster[:=](\w[\w.+-]*)|(?:^|\s)(?:--|—|–)cl[uú]ster\s+(\w[\w.+-]*)/i
 
 /** `vm list prod` is not read as `vm list`: a typed command keeps its refusal unless nearly all of the words fit. */
-const leastScoreForTypedCommand = 0.8
+const minScoreForTypedCommand = 0.8
 
 /** @param refusal why the line could not be taken as it was typed */
 export async function resolveLine(
   said: TypedLine,
   locale: Locale,
-  refusal: Refused,
+  refusal: UserError,
   services: DispatchServices,
 ): Promise<Resolution> {
   const typed = unwrapLine(said.text).replace(/^\/(?=\S)/, '')
@@ -91,7 +91,7 @@ export async function resolveLine(
 function selectReadings(
   { verdict, readings, hasUnknownWords }: Interpretation,
   typedCommand: Entry | undefined,
-  refusal: Refused,
+  refusal: UserError,
 ): Reading[] {
   // A line is stored with its button, so one with a secret is not offered.
   const harmless = readings.filter(({ line }) => redact(line) === line)
@@ -106,18 +106,17 @@ function selectReadings(
   // Neither is a wrong value dropped from an exact change.
   if (refusal.code.startsWith('bad-') && first.isChange && first.entry.file === typedCommand.file) return []
 
-  const dropsWords =
-    first.line === typedCommand.path && first.line !== 'hello' && first.score < leastScoreForTypedCommand
+  const dropsWords = first.line === typedCommand.path && first.line !== 'hello' && first.score < minScoreForTypedCommand
   return verdict === 'sure' && !dropsWords ? harmless : []
 }
 
-async function explain({ line }: Reading, asking: Asking): Promise<Resolution> {
+async function explain({ line }: Reading, asking: InexactLine): Promise<Resolution> {
   const order = await orderOf(`${line} --explain`, asking)
   await executeOrder(order, asking.services)
   return { kind: 'answered' }
 }
 
-async function answerRead(reading: Reading, others: readonly Reading[], asking: Asking): Promise<Resolution> {
+async function answerRead(reading: Reading, others: readonly Reading[], asking: InexactLine): Promise<Resolution> {
   const { services } = asking
   const order = await locateOrder(await orderOf(reading.line, asking), services)
 
@@ -137,7 +136,7 @@ async function answerRead(reading: Reading, others: readonly Reading[], asking: 
 }
 
 /** The answer is shown also if the other readings cannot be checked. */
-async function previewOthers(readings: readonly Reading[], asking: Asking): Promise<Offer[]> {
+async function previewOthers(readings: readonly Reading[], asking: InexactLine): Promise<Offer[]> {
   const previews = await Promise.all(
     readings.map((reading) => bestEffort(preview(reading, asking), 'only an offer is lost')),
   )
@@ -146,7 +145,7 @@ async function previewOthers(readings: readonly Reading[], asking: Asking): Prom
 
 const isOffer = (one: Preview | undefined): one is Offer => one !== undefined && one.kind !== 'refused'
 
-async function show(order: Order, answer: Answer, { services }: Asking): Promise<Resolution> {
+async function show(order: Order, answer: Answer, { services }: InexactLine): Promise<Resolution> {
   await followPlan({ order, plan: { kind: 'answer', answer } }, services)
   return { kind: 'answered' }
 }
@@ -154,7 +153,7 @@ async function show(order: Order, answer: Answer, { services }: Asking): Promise
 async function offer(
   previews: readonly Preview[],
   interpretation: Interpretation,
-  asking: Asking,
+  asking: InexactLine,
 ): Promise<Resolution> {
   const [first] = previews
   const isSure = interpretation.verdict === 'sure'
@@ -177,7 +176,7 @@ async function offer(
 }
 
 /** An unknown line during an outage is most likely about it. */
-async function explainUnresolved({ verdict, readings }: Interpretation, asking: Asking): Promise<Resolution> {
+async function explainUnresolved({ verdict, readings }: Interpretation, asking: InexactLine): Promise<Resolution> {
   const texts = resolverTexts[asking.locale.language]
   const buttons = verdict === 'refrain' ? (await previewOthers(readings.slice(0, 1), asking)).map(buttonOf) : []
   const resolution: Unresolved = { kind: 'unresolved', buttons }
@@ -185,11 +184,11 @@ async function explainUnresolved({ verdict, readings }: Interpretation, asking: 
   // "Unknown command: dont" would be no answer to a sentence.
   const wordCount = unwrapLine(asking.said.text).split(/\s+/).length
   if (verdict === 'refrain') resolution.says = texts.noRequest
-  else if (wordCount > mostWordsOfCommand) resolution.says = texts.noCommand
+  else if (wordCount > maxWordsOfCommand) resolution.says = texts.noCommand
 
   const [id, title] = await readOpenIncident(asking)
   if (id !== undefined && title !== undefined) {
-    resolution.remark = fill(texts.openIncident, { title })
+    resolution.remark = interpolate(texts.openIncident, { title })
     buttons.push(commandButton(`incident show ${id}`, texts.showIncident))
   }
 
@@ -197,7 +196,7 @@ async function explainUnresolved({ verdict, readings }: Interpretation, asking: 
 }
 
 /** The first row of `incident list`, which begins with the ID and the title. Empty if the person may see none. */
-async function readOpenIncident(asking: Asking): Promise<string[]> {
+async function readOpenIncident(asking: InexactLine): Promise<string[]> {
   try {
     const plan = await planOrder(await orderOf('incident list', asking), asking.services)
     return (plan.kind === 'answer' && plan.answer.table?.rows[0]) || []

@@ -1,7 +1,7 @@
 /** Finds out what kind of sentence a line is, so that only a request can lead to a change. */
 
 import type { Language } from '../../core/language.ts'
-import { plain } from '../../core/plain.ts'
+import { normalizeWord } from '../../core/plain.ts'
 import { isGrammar, type Lexicon } from './lexicon.ts'
 import { labelQuantities } from './quantities.ts'
 import type { Inventory } from './things.ts'
@@ -63,10 +63,10 @@ function labelNodeNumbers(words: readonly Word[], { nodes }: Inventory): void {
 
 /** A colleague's name is no typo. It stays an unknown word, so that "restart web for ana" may leave it out. */
 function labelColleagues(words: Word[], teamNames: readonly string[]): void {
-  const names = new Set(teamNames.map(plain))
+  const names = new Set(teamNames.map(normalizeWord))
 
   for (const [index, word] of words.entries()) {
-    if (!isUnknown(word) || !names.has(plain(word.text))) continue
+    if (!isUnknown(word) || !names.has(normalizeWord(word.text))) continue
 
     const { text, clause, endIndex } = word
     words[index] = { text, clause, endIndex, term: 'unknown', thing: { kind: 'person', value: text } }

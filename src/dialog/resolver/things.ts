@@ -4,7 +4,7 @@ import { parseDurationMs } from '../../core/values/duration.ts'
 import { parseSize } from '../../core/values/size.ts'
 import { normalizeTimes, weekdays } from '../../core/values/times.ts'
 
-export type ThingKind =
+export type EntityKind =
   | 'guest'
   | 'template'
   | 'node'
@@ -40,8 +40,8 @@ export interface NamedGuest {
   cpus: number
 }
 
-export interface Thing {
-  kind: ThingKind
+export interface Entity {
+  kind: EntityKind
   /** As it stands in an exact line. */
   value: string
   guest?: NamedGuest
@@ -58,7 +58,7 @@ export interface Inventory {
  * The guest, node or storage with this name. A line has few words, so searching the lists is faster than indexing them.
  * @param word in lower case
  */
-export function findNamed(word: string, { guests, nodes, storages }: Inventory): Thing | undefined {
+export function findNamed(word: string, { guests, nodes, storages }: Inventory): Entity | undefined {
   const isCalled = (name: string): boolean => name.length === word.length && name.toLowerCase() === word
 
   const node = nodes.find(({ name }) => isCalled(name))
@@ -72,7 +72,7 @@ export function findNamed(word: string, { guests, nodes, storages }: Inventory):
   return storage && { kind: 'storage', value: storage.storage }
 }
 
-const guestThing = (guest: NamedGuest, value: string): Thing => ({
+const guestThing = (guest: NamedGuest, value: string): Entity => ({
   kind: guest.template ? 'template' : 'guest',
   value,
   guest,
@@ -82,7 +82,7 @@ const guestThing = (guest: NamedGuest, value: string): Thing => ({
 const shortestNameWithAnySlip = 5
 
 /** The only guest or node whose name is one slip away. Digits must be right, because `web1` and `web2` are different guests. */
-export function findMistypedName(word: string, inventory: Inventory): Thing | undefined {
+export function findMistypedName(word: string, inventory: Inventory): Entity | undefined {
   const digitsOf = (text: string): string => text.replace(/\D/g, '')
   const sorted = (text: string): string => [...text].sort().join('')
 
@@ -103,7 +103,7 @@ export function findMistypedName(word: string, inventory: Inventory): Thing | un
   return only && !second ? findNamed(only.name.toLowerCase(), inventory) : undefined
 }
 
-const shapes: readonly (readonly [ThingKind, RegExp])[] = [
+const shapes: readonly (readonly [EntityKind, RegExp])[] = [
   ['url', /^https?:\/\/\S+$/i],
   ['iso', /^\S+\.iso$/i],
   ['address', /^\d{1,3}(?:\.\d{1,3}){3}(?::\d{1,5})?$/],
@@ -117,7 +117,7 @@ const shapes: readonly (readonly [ThingKind, RegExp])[] = [
 ]
 
 /** A value that is recognized by its shape alone. */
-export function findByShape(text: string): Thing | undefined {
+export function findByShape(text: string): Entity | undefined {
   const [kind] = shapes.find(([, shape]) => shape.test(text)) ?? []
   return kind && { kind, value: text }
 }
@@ -140,7 +140,7 @@ const articles = ['a', 'an', 'one', 'half', 'un', 'una', 'media']
  * The size, duration, time or number at the start of these words, and how many words it has.
  * @param words in lower case and without accents
  */
-export function findQuantity(words: readonly string[]): { thing: Thing; length: number } | undefined {
+export function findQuantity(words: readonly string[]): { thing: Entity; length: number } | undefined {
   const hour = findFullHour(words)
   if (hour) return hour
 
@@ -158,7 +158,7 @@ export function findQuantity(words: readonly string[]): { thing: Thing; length: 
 }
 
 /** "at 3", "a las 7" and "desde las 8" are times of day. With "am" or "pm" behind it, the number is read as any other with a unit. */
-function findFullHour(words: readonly string[]): { thing: Thing; length: number } | undefined {
+function findFullHour(words: readonly string[]): { thing: Entity; length: number } | undefined {
   const [expression, hour] =
     /^(?:at|(?:a|desde) las?) ([01]?\d|2[0-3])(?! [ap]m\b|\S)/.exec(words.slice(0, 4).join(' ')) ?? []
   if (expression === undefined) return undefined
@@ -168,7 +168,7 @@ function findFullHour(words: readonly string[]): { thing: Thing; length: number 
 /** Weekdays and noon. Other words skip the many patterns for times. */
 const timeWordStart = /^(?:mon|tue|wed|thu|fri|sat|sun|noon|lun|mar|mie|jue|vie|sab|dom|medio)/
 
-function measure(text: string): Thing | undefined {
+function measure(text: string): Entity | undefined {
   if (/^\d{1,9}$/.test(text)) return { kind: 'number', value: text }
 
   const cores = /^(\d{1,3})(?:v?cpus?|cores?|c)$/.exec(text)

@@ -1,5 +1,5 @@
 /** Finds the time for which a sentence asks for its change: "reboot web tonight", "apaga db en 2 horas". */
-import { plain } from '../../core/plain.ts'
+import { normalizeWord } from '../../core/plain.ts'
 import { parseDurationMs } from '../../core/values/duration.ts'
 import { parseLaterTime } from '../../core/values/later-time.ts'
 import { isGrammar } from './lexicon.ts'
@@ -15,7 +15,7 @@ export interface TimeOfChange {
   isInOtherClause: boolean
 }
 
-const mostWordsOfTime = 12
+const maxWordsOfTime = 12
 
 /** Words that are about a time, also if they name none exactly: "in a few hours", "en la tarde". */
 const timeWordPattern = new RegExp(
@@ -45,14 +45,14 @@ const speaksOfTime = (word: Word): boolean =>
 
 /** A name in the cluster is no time, whatever it looks like. */
 export const isLooseTimeWord = ({ text, thing }: Word): boolean =>
-  (thing === undefined || thing.kind === 'pair') && timeWordPattern.test(plain(text))
+  (thing === undefined || thing.kind === 'pair') && timeWordPattern.test(normalizeWord(text))
 
 /** These have the term `later`, but name no time: "restart web, it will help". */
 const futureVerbPattern = /^(?:will|i'?ll|go|plan|about|voy|van?|pienso)/
 
 /** Whether a word outside the clause of the order puts the order off: "restart web, but only after midnight". */
 export function postpones(word: Word, { words, requested }: Sentence): boolean {
-  const namesTime = speaksOfTime(word) && !futureVerbPattern.test(plain(word.text))
+  const namesTime = speaksOfTime(word) && !futureVerbPattern.test(normalizeWord(word.text))
   return namesTime && requested.has(word) && !isToldAsPast(word.endIndex, words)
 }
 
@@ -63,7 +63,7 @@ export function findTimeOfChange({ text, words }: Sentence): TimeOfChange | unde
   const names = words.filter(({ thing }) => thing?.guest || thing?.kind === 'node').map((word) => word.text)
   const pieces = [...text.matchAll(/\S+/g)]
 
-  for (let length = Math.min(mostWordsOfTime, pieces.length); length > 0; length--) {
+  for (let length = Math.min(maxWordsOfTime, pieces.length); length > 0; length--) {
     for (let first = 0; first + length <= pieces.length; first++) {
       const run = pieces.slice(first, first + length).map(([piece]) => piece)
       const at = run.some((piece) => names.includes(piece)) ? undefined : readTime(run.join(' '))
@@ -72,7 +72,7 @@ export function findTimeOfChange({ text, words }: Sentence): TimeOfChange | unde
       const before = text.slice(0, pieces[first]!.index).trimEnd()
       const last = pieces[first + length - 1]!
       const endIndex = last.index + last[0].length
-      if (otherUsePattern.test(plain(before)) || isToldAsPast(endIndex, words)) return undefined
+      if (otherUsePattern.test(normalizeWord(before)) || isToldAsPast(endIndex, words)) return undefined
 
       // The punctuation stays, since it separates the clauses around the time.
       const punctuation = finalPunctuationPattern.exec(last[0])![0]
@@ -90,7 +90,7 @@ function readTime(run: string): string | undefined {
   // Only "at" makes an hour of `6` or `22h`, and "on saturdays" is more than one time.
   const isNumber = /^[\d.]+$/.test(at) || parseDurationMs(at) !== undefined
   const isIntroduced = /^(?!for |para )/i.test(typed) && at !== typed
-  if ((isNumber && !isIntroduced) || /\b(?:sabados|domingos|[a-z]{3,}days)\b/.test(plain(at))) return undefined
+  if ((isNumber && !isIntroduced) || /\b(?:sabados|domingos|[a-z]{3,}days)\b/.test(normalizeWord(at))) return undefined
 
   const time = parseLaterTime(at)
   // Without a time of day, "set 4" would be the fourth of September.
@@ -121,7 +121,7 @@ function isToldAsPast(endIndex: number, words: readonly Word[]): boolean {
 
 function tellsOfPast({ term, form, text }: Word): boolean {
   // "Madrugada" is a word of the past, and also the hours in which people plan their work.
-  if (term === 'past') return plain(text) !== 'madrugada'
+  if (term === 'past') return normalizeWord(text) !== 'madrugada'
 
   const isPastFailure = ['down', 'trouble', 'failed'].includes(term) && /(?:ed|ó|yo)$/i.test(text)
   return form === 'past' || isPastFailure

@@ -1,9 +1,9 @@
 /** Splits a sentence into words, and finds what each of them means. */
 
-import { plain } from '../../core/plain.ts'
+import { normalizeWord } from '../../core/plain.ts'
 import { cleanName } from '../../syntax/pasted.ts'
 import type { Lexicon, Meaning } from './lexicon.ts'
-import { findByShape, findMistypedName, findNamed, findQuantity, type Inventory, type Thing } from './things.ts'
+import { type Entity, findByShape, findMistypedName, findNamed, findQuantity, type Inventory } from './things.ts'
 
 /**
  * A word or an expression of a sentence. Its term is `unknown` if it has no meaning, and `value` if it is only a thing. A guest
@@ -12,7 +12,7 @@ import { findByShape, findMistypedName, findNamed, findQuantity, type Inventory,
 export interface Word extends Meaning {
   /** As it was typed, without punctuation. */
   text: string
-  thing?: Thing
+  thing?: Entity
   /** Its term or its thing was found by correcting a typo, so it may be something else. */
   isCorrected?: true
   /** Punctuation and words such as "because" begin the next clause. */
@@ -85,7 +85,7 @@ function splitIntoPieces(sentence: string): Piece[] {
     const punctuation = clean.slice(bareLength)
 
     const text = bare.replace(/^"(.*)"$/s, '$1')
-    const piece = { text, key: plain(text).replace(/['’]/g, ''), endIndex: index + typed.length }
+    const piece = { text, key: normalizeWord(text).replace(/['’]/g, ''), endIndex: index + typed.length }
     return /[\p{L}\d&]/u.test(text) ? { ...piece, endsClause: /[?!.,;:…]/.test(punctuation) } : []
   })
 }
@@ -130,7 +130,7 @@ function readNext(unread: Piece[], lexicon: Lexicon, inventory: Inventory): Foun
 }
 
 /** Also finds `vm:100`, `vm/web`, `#100` and "web's". */
-function findName({ text }: Piece, inventory: Inventory): Thing | undefined {
+function findName({ text }: Piece, inventory: Inventory): Entity | undefined {
   const name = text.toLowerCase().replace(/^(?:(?:vm|ct|node|pod|deployment)[:/]|#)|['’]s$/g, '')
   const vmid = /^vm(\d+)$/.exec(name)?.[1]
   return findNamed(name, inventory) ?? (vmid === undefined ? undefined : findNamed(vmid, inventory))
@@ -167,7 +167,7 @@ function readOption([first, second]: readonly Piece[], inventory: Inventory): Fo
   return { term: 'value', thing: { kind: 'pair', value: `${key}:${second.text}` }, length: 2 }
 }
 
-function readSingle(piece: Piece, named: Thing | undefined, lexicon: Lexicon): Omit<Found, 'length'> {
+function readSingle(piece: Piece, named: Entity | undefined, lexicon: Lexicon): Omit<Found, 'length'> {
   const isOption = piece.key.startsWith('-')
   const meaning = lexicon.find(piece.key.replace(/^-+/, ''))
   // `--online` and `-a` say how, not what.

@@ -3,7 +3,7 @@ import type { AuditEntry, AuditRecord, Head, Who } from '../../core/audit.ts'
 import { canonical } from '../../core/canonical.ts'
 import { hidden, redact } from '../../core/redact.ts'
 import type { Identity } from '../../core/roles.ts'
-import { plainMoments } from '../../core/time.ts'
+import { timestampsAsText } from '../../core/time.ts'
 
 /** An entry as stored in Redis. Raw bytes, because decoding would hide some modifications. */
 export interface StoredEntry {
@@ -122,6 +122,6 @@ function cleanPlan({ title, hash, fields }: Plan): Plan {
 
 function cleanText(text: string): string {
   // Twice the length is searched, so that a secret which the cut would split is still recognized.
-  const redacted = redact(plainMoments(text.slice(0, 2 * longestText)))
+  const redacted = redact(timestampsAsText(text.slice(0, 2 * longestText)))
   return redacted.length > longestText ? `${redacted.slice(0, longestText)}…` : redacted
 }

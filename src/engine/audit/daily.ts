@@ -3,11 +3,11 @@ import { repeat } from '../../core/repeat.ts'
 import type { Archive } from './archive.ts'
 import type { Trail } from './trail.ts'
 
-const checkEveryMs = 10 * 60_000
+const checkIntervalMs = 10 * 60_000
 const dayMs = 24 * 3600_000
 /** Redis keeps the entries of 30 days, but about 200,000 at most, which take 100 MB. */
 const recentMs = 30 * dayMs
-const mostRecent = 200_000
+const maxRecentEntries = 200_000
 
 interface Clock {
   now(): number
@@ -65,8 +65,8 @@ export function keepArchive({ trail, archive, append, ...ports }: ArchivePorts):
   let archivedOn: string | undefined
   return startChecks(ports, async (at) => {
     const day = at.slice(0, 10)
-    if (archivedOn === day && (await ports.length()) <= mostRecent) return
-    const { head, modified } = await trail.moveToFiles({ before: ports.now() - recentMs, most: mostRecent })
+    if (archivedOn === day && (await ports.length()) <= maxRecentEntries) return
+    const { head, modified } = await trail.moveToFiles({ before: ports.now() - recentMs, limit: maxRecentEntries })
     archivedOn = day
     // Proves later that this host has had these entries.
     if (head !== undefined) ports.save(at, head)
@@ -80,6 +80,6 @@ export function keepArchive({ trail, archive, append, ...ports }: ArchivePorts):
 function startChecks({ now, report }: Clock, check: (at: string) => Promise<void>): () => void {
   const stopping = new AbortController()
   const checkNow = () => check(new Date(now()).toISOString())
-  void repeat(checkNow, { everyMs: checkEveryMs, signal: stopping.signal, onError: report })
+  void repeat(checkNow, { intervalMs: checkIntervalMs, signal: stopping.signal, onError: report })
   return () => stopping.abort()
 }

@@ -7,7 +7,7 @@ import type {
   ReadEntry,
   RecentRecords,
 } from '../../core/audit.ts'
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import { type Archive, first, isBefore, timeOf } from './archive.ts'
 import type { TrailEntry } from './archive-file.ts'
 import { type Chain, headOf, splitHead } from './chain.ts'
@@ -52,7 +52,7 @@ export class Trail implements AuditTrail {
     this.#archive = archive
   }
 
-  async list(fits: (record: AuditRecord) => boolean, most: number): Promise<ReadEntry[]> {
+  async list(fits: (record: AuditRecord) => boolean, limit: number): Promise<ReadEntry[]> {
     // A modified entry matches every filter, so that nobody can hide it.
     const matches = ({ record }: ReadEntry) => !record || fits(record)
 
@@ -62,7 +62,7 @@ export class Trail implements AuditTrail {
       oldestIdInRedis = stored.id
       const entry = this.#read(stored)
       if (matches(entry)) found.unshift(entry)
-      if (found.length >= most) return found
+      if (found.length >= limit) return found
     }
 
     const archive = this.#archive
@@ -75,21 +75,21 @@ export class Trail implements AuditTrail {
 
         const entry = this.#read(stored)
         if (matches(entry)) older.push(entry)
-        if (older.length > most - found.length) older.shift()
+        if (older.length > limit - found.length) older.shift()
       }
 
       found = [...older, ...found]
-      if (found.length >= most) break
+      if (found.length >= limit) break
     }
     return found
   }
 
-  async since(sinceMs: number, most: number): Promise<RecentRecords> {
+  async since(sinceMs: number, limit: number): Promise<RecentRecords> {
     const entries: LoggedEntry[] = []
     let hasOlderEntry = false
     for await (const stored of this.#log.newest()) {
       hasOlderEntry = timeOf(stored.id) < sinceMs
-      if (hasOlderEntry || entries.length === most) break
+      if (hasOlderEntry || entries.length === limit) break
       entries.push(this.#read(stored))
     }
 
@@ -154,16 +154,16 @@ export class Trail implements AuditTrail {
 
   /**
    * Copies everything to the files of this host. Then deletes from Redis what was stored before `before` (ms), and the
-   * oldest entries if there are more than `most`. Returns the newest deleted entry, and how many were modified in Redis.
+   * oldest entries if there are more than `limit`. Returns the newest deleted entry, and how many were modified in Redis.
    */
-  async moveToFiles({ before, most }: { before: number; most: number }): Promise<{ head?: Head; modified: number }> {
+  async moveToFiles({ before, limit }: { before: number; limit: number }): Promise<{ head?: Head; modified: number }> {
     const newest = await first(this.#log.newest())
     if (!this.#archive || !newest) return { modified: 0 }
 
     const length = await this.#log.length()
     await this.#archive.update(this.#log)
 
-    const surplus = length > most ? length - most * keptShare : 0
+    const surplus = length > limit ? length - limit * keptShare : 0
     let last: { id: string; head: Head; modified: number } | undefined
     let count = 0
     let modified = 0
@@ -205,12 +205,12 @@ export class Trail implements AuditTrail {
 
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString()
 
-/** @throws Refused `bad-head` */
+/** @throws UserError `bad-head` */
 function requireHead(head: string): void {
   try {
     splitHead(head)
   } catch {
-    throw new Refused('bad-head', { given: head.slice(0, 80) })
+    throw new UserError('bad-head', { given: head.slice(0, 80) })
   }
 }
 

@@ -1,11 +1,11 @@
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import { pause } from '../../core/pause.ts'
 import type { Secret } from '../../core/secret.ts'
 import type { Secrets } from '../../core/secrets.ts'
 import type { JobRecord, Runs, StoredRun } from './runs.ts'
 
 /** How often to check whether the person has typed the secret. */
-const checkEveryMs = 500
+const checkIntervalMs = 500
 
 interface Question {
   record: JobRecord
@@ -17,7 +17,7 @@ interface Question {
 
 /**
  * Asks the person who ordered a job for a secret and waits for it. After a crash the same request goes on.
- * @throws Refused `no-secret` when nobody has typed it in time
+ * @throws UserError `no-secret` when nobody has typed it in time
  */
 export async function askForSecret(
   question: Question,
@@ -31,8 +31,8 @@ export async function askForSecret(
     const secret = await job.secrets.take(handle, { job: record.id, step })
     if (secret) return secret
 
-    if ((await job.secrets.state(handle)) === 'gone') throw new Refused('no-secret', { label, job: record.id })
-    await pause(checkEveryMs, job.signal)
+    if ((await job.secrets.state(handle)) === 'gone') throw new UserError('no-secret', { label, job: record.id })
+    await pause(checkIntervalMs, job.signal)
   }
 }
 

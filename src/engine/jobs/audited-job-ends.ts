@@ -20,14 +20,14 @@ interface Parts {
   acted: Pick<EndedJobs, 'of' | 'add'>
   now(): number
   /** How often it reads without being asked. @default 1000 */
-  everyMs?: number | undefined
+  intervalMs?: number | undefined
   /** Called with the number of an entry that does not follow the one that was read before. */
   broken(at: number): void
   /** Called with an entry that this process has read or written, and that Redis no longer has. */
   lost(head: Head): void
 }
 
-const readEveryMs = 1000
+const readIntervalMs = 1000
 const readBackMs = begunOrderLivesMs + eventLivesMs
 
 /**
@@ -47,7 +47,7 @@ export class AuditedJobEnds {
 
   constructor(parts: Parts) {
     this.#o = parts
-    this.#timer = setInterval(() => void this.catchUp().catch(() => {}), parts.everyMs ?? readEveryMs)
+    this.#timer = setInterval(() => void this.catchUp().catch(() => {}), parts.intervalMs ?? readIntervalMs)
     this.#timer.unref()
   }
 

@@ -1,4 +1,4 @@
-import { Cancelled, Refused } from '../../core/errors.ts'
+import { Cancelled, UserError } from '../../core/errors.ts'
 import { begunOrderLivesMs, orderLivesMs } from './ended-jobs.ts'
 import type { Run } from './run.ts'
 import { type JobRecord, type Runs, readyAtOf } from './runs.ts'
@@ -9,7 +9,7 @@ const startsAllowed = 5
 interface Parts {
   runs: Runs
   /** Why the requester may no longer run this job; undefined if they still may. */
-  whyNotAllowed(record: JobRecord): Promise<Refused | undefined>
+  whyNotAllowed(record: JobRecord): Promise<UserError | undefined>
   now(): number
 }
 
@@ -17,7 +17,7 @@ interface Parts {
  * Checks, each time a job starts, that it may still run. A job that has changed something and must restore it runs in
  * any case, and is asked to restore at once.
  * @throws Cancelled
- * @throws Refused `keeps-crashing`, `order-too-old`, or what `whyNotAllowed` says
+ * @throws UserError `keeps-crashing`, `order-too-old`, or what `whyNotAllowed` says
  */
 export async function checkStart(run: Run, parts: Parts): Promise<void> {
   const { record } = run
@@ -29,7 +29,7 @@ export async function checkStart(run: Run, parts: Parts): Promise<void> {
   if (starts > startsAllowed) {
     // The refusal's own sentence ends with a full stop.
     const left = (await run.leftovers()).replace(/\.$/, '')
-    throw new Refused('keeps-crashing', { starts: startsAllowed, left, job: record.id })
+    throw new UserError('keeps-crashing', { starts: startsAllowed, left, job: record.id })
   }
 
   const refusal = (await checkAge(record, parts)) ?? (await checkRights(record, parts, { mustRestore }))
@@ -39,10 +39,10 @@ export async function checkStart(run: Run, parts: Parts): Promise<void> {
 }
 
 /** An order is valid for a day, or for a week once it has caused a task. */
-async function checkAge(record: JobRecord, { runs, now }: Parts): Promise<Refused | undefined> {
+async function checkAge(record: JobRecord, { runs, now }: Parts): Promise<UserError | undefined> {
   const { id, dueAtMs, startBy = Infinity } = record
   const hasMissedStart = now() > startBy && !(await runs.hasBegun(id))
-  if (hasMissedStart) return new Refused('too-late', { job: id })
+  if (hasMissedStart) return new UserError('too-late', { job: id })
 
   const ageMs = now() - readyAtOf(record)
   if (ageMs <= orderLivesMs) return undefined
@@ -52,14 +52,14 @@ async function checkAge(record: JobRecord, { runs, now }: Parts): Promise<Refuse
 
   const hasTask = (await runs.upids(id)).length > 0
   const limitMs = hasTask ? begunOrderLivesMs : orderLivesMs
-  return ageMs > limitMs ? new Refused('order-too-old', { hours: limitMs / 3600_000, job: id }) : undefined
+  return ageMs > limitMs ? new UserError('order-too-old', { hours: limitMs / 3600_000, job: id }) : undefined
 }
 
 async function checkRights(
   record: JobRecord,
   { whyNotAllowed }: Parts,
   { mustRestore }: { mustRestore: boolean },
-): Promise<Refused | undefined> {
+): Promise<UserError | undefined> {
   try {
     return await whyNotAllowed(record)
   } catch (error) {

@@ -1,6 +1,6 @@
 // An effect is one request by which a job changes Proxmox. Its intent is the stored note that it is about to be sent.
 import type { AuditEntry } from '../../core/audit.ts'
-import { LostJob, Refused, Unavailable } from '../../core/errors.ts'
+import { LostJob, Unavailable, UserError } from '../../core/errors.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { ChangeEffect, TaskEffect } from '../../core/worker.ts'
 import { PveError } from '../../proxmox/errors/errors.ts'
@@ -12,16 +12,16 @@ import type { RunOptions } from './run-options.ts'
 import type { Intent } from './runs.ts'
 import { waitFor } from './wait-for.ts'
 
-const checkEveryMs = 500
+const checkIntervalMs = 500
 /**
  * How long Proxmox may still work on a request whose answer nobody waits for any more. Until then the request is not sent
  * again, since its task may only be about to begin.
  */
 const requestLivesMs = 30_000
 /** How long a change without a task may take to show: Proxmox waits this long for its own locks. */
-const showsWithinMs = 10_000
+const appearTimeoutMs = 10_000
 /** With a smaller share of its lock's time left, another process may take the job before Proxmox has the request. */
-const leastOwnedShare = 0.3
+const minOwnedShare = 0.3
 
 interface Options extends RunOptions {
   signal: AbortSignal
@@ -79,7 +79,7 @@ export class Effects {
    * Makes a change that has no task (`made`), unless the cluster is already as wanted (`there`).
    * @throws Unavailable `outcome-unknown` when the request was sent and its change does not show
    */
-  async change(field: string, effect: ChangeEffect): Promise<'made' | 'there'> {
+  async applyOnce(field: string, effect: ChangeEffect): Promise<'made' | 'there'> {
     const { ports, record, stored } = this.#options
     if (await effect.isDone()) return 'there'
 
@@ -88,7 +88,7 @@ export class Effects {
       const hasShown = await this.#waitForChange(effect, remainingRequestMs(earlierIntent, ports.now()))
       if (hasShown) return 'there'
     }
-    if (await this.findAfterLoss(() => findChange(effect), effect.showsWithinMs)) return 'there'
+    if (await this.findAfterLoss(() => findChange(effect), effect.appearTimeoutMs)) return 'there'
     if (earlierIntent?.state === 'unanswered') throw this.#outcomeUnknown()
 
     const intent = this.#newIntent(field, effect.id)
@@ -191,8 +191,8 @@ export class Effects {
     try {
       const askedAtMs = performance.now()
       const ownedUntilMs = askedAtMs + (await prepare())
-      const leastOwnedMs = leastOwnedShare * (ports.takeoverMs ?? takeover.lockDuration)
-      if (ownedUntilMs - performance.now() < leastOwnedMs) throw new LostJob(`job ${record.id} may be lost any moment`)
+      const minOwnedMs = minOwnedShare * (ports.takeoverMs ?? takeover.lockDuration)
+      if (ownedUntilMs - performance.now() < minOwnedMs) throw new LostJob(`job ${record.id} may be lost any moment`)
       if (!isStop) signal.throwIfAborted()
 
       const checkOwner = () => {
@@ -233,8 +233,8 @@ export class Effects {
 
   /** Resolves with whether a change that was sent shows in time. */
   async #waitForChange(effect: ChangeEffect, atLeastMs = 0): Promise<boolean> {
-    const withinMs = Math.max(atLeastMs, effect.showsWithinMs ?? showsWithinMs)
-    const change = await this.#waitFor(() => findChange(effect), withinMs)
+    const timeoutMs = Math.max(atLeastMs, effect.appearTimeoutMs ?? appearTimeoutMs)
+    const change = await this.#waitFor(() => findChange(effect), timeoutMs)
     return change !== undefined
   }
 
@@ -262,9 +262,9 @@ export class Effects {
     return this.#waitFor(findTask, requestLivesMs, neverAborted)
   }
 
-  #waitFor<T>(find: () => Promise<T | undefined>, withinMs: number, signal = this.#options.signal) {
+  #waitFor<T>(find: () => Promise<T | undefined>, timeoutMs: number, signal = this.#options.signal) {
     const { steadyNow: now, tempo = 1 } = this.#options.ports
-    return waitFor(find, { everyMs: checkEveryMs / tempo, withinMs }, { signal, now })
+    return waitFor(find, { intervalMs: checkIntervalMs / tempo, timeoutMs }, { signal, now })
   }
 
   #outcomeUnknown(cause?: unknown): Unavailable {
@@ -290,7 +290,7 @@ function hasUnrefusedRequest(requestCount: number, error: unknown): boolean {
 
 /** Requests to a power device are not counted, so its error tells, also as the cause of a refusal. */
 function mayHaveReachedDevice(error: unknown): boolean {
-  const original = error instanceof Refused ? error.cause : error
+  const original = error instanceof UserError ? error.cause : error
   return original instanceof Error && 'mayHaveTakenEffect' in original && original.mayHaveTakenEffect === true
 }
 

@@ -1,10 +1,10 @@
 import { type Expectation, type ExpectedChange, findCourse } from '../../core/expected.ts'
 import type { Redis } from '../store/redis.ts'
-import type { Seal } from '../store/seal.ts'
+import type { RecordCrypto } from '../store/seal.ts'
 import { SealedHash } from '../store/sealed-hash.ts'
 
 /** How long a problem that a job has caused and ended may still be reported: Proxmox checks storages every 10 s. */
-const settlesWithinMs = 60_000
+const settleTimeoutMs = 60_000
 /** For so long, a node that was shut down by a job counts as off on purpose. */
 const rememberMs = 30 * 24 * 3600_000
 
@@ -30,7 +30,7 @@ function takeOver(before: Expectation | undefined, next: Expectation): Expectati
 /** A start that fails may have repaired much, which the watcher has not seen yet, so it gets the same time as a success. */
 function endWholeCluster(expectation: Expectation, now: number): Expectation {
   if (findCourse(expectation) === 'stays-down') return { ...expectation, jobEndsAt: now }
-  return { ...expectation, jobEndsAt: now, until: now, overBy: now + settlesWithinMs }
+  return { ...expectation, jobEndsAt: now, until: now, overBy: now + settleTimeoutMs }
 }
 
 /** The watcher sees a migration some seconds after its end, when the job may have gone on to its next part. */
@@ -45,17 +45,17 @@ function findMigrations(expectation: Expectation | undefined): ExpectedChange[] 
  * who can write to Redis can hide a failure.
  */
 export class Expectations {
-  readonly #options: { redis: Redis; prefix: string; seal: Seal; now(): number }
+  readonly #options: { redis: Redis; prefix: string; recordCrypto: RecordCrypto; now(): number }
   #lastBegin: Promise<void> = Promise.resolve()
 
-  constructor(options: { redis: Redis; prefix: string; seal: Seal; now(): number }) {
+  constructor(options: { redis: Redis; prefix: string; recordCrypto: RecordCrypto; now(): number }) {
     this.#options = options
   }
 
   #hash(cluster: string): SealedHash<Expectation> {
-    const { redis, seal, prefix } = this.#options
+    const { redis, recordCrypto, prefix } = this.#options
     const key = `${prefix}:expected:${cluster}`
-    return new SealedHash({ redis, seal, key, cluster, kind: 'expectation', purpose: 'expected' })
+    return new SealedHash({ redis, recordCrypto, key, cluster, kind: 'expectation', purpose: 'expected' })
   }
 
   #save = (expectation: Expectation) => this.#hash(expectation.cluster).set(fieldOf(expectation), expectation)
@@ -96,7 +96,7 @@ export class Expectations {
       return
     }
 
-    const ended = { ...expectation, until: now, overBy: succeeded ? now + settlesWithinMs : now }
+    const ended = { ...expectation, until: now, overBy: succeeded ? now + settleTimeoutMs : now }
     await this.#save(succeeded ? { ...ended, succeeded } : ended)
   }
 

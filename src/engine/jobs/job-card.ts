@@ -1,9 +1,9 @@
 import { type Card, CardStage } from '../../core/cards/outbox.ts'
-import { Refused, type Unavailable } from '../../core/errors.ts'
-import { fill } from '../../core/language.ts'
+import { type Unavailable, UserError } from '../../core/errors.ts'
+import { interpolate } from '../../core/language.ts'
 import type { Message, State } from '../../core/message.ts'
-import type { Words } from '../../core/ports.ts'
-import type { WorkerWords } from '../../core/worker.ts'
+import type { Strings } from '../../core/ports.ts'
+import type { WorkerStrings } from '../../core/worker.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
 import { fixButtons, toMessageError, withCommands } from '../../syntax/refusal.ts'
 import { attemptsAllowed, type JobState } from './job-state.ts'
@@ -18,7 +18,7 @@ interface About {
   /** The card of the run, for its fields and its progress. */
   card: RunCard
   catalogue: Catalogue
-  words: Words
+  strings: Strings
   /** What exists on the cluster because of a job that did not end well. */
   left: string
   cancelledBy: string
@@ -28,10 +28,10 @@ interface About {
 
 /** The card of a job in each state. */
 export function buildJobCard(state: ShownState, about: About): Card {
-  const { record, card, words } = about
-  const { say, actions } = words
-  const left = { name: say.left, value: about.left }
-  const taskWarnings = about.taskWarnings.map((value) => ({ name: say.warning, value }))
+  const { record, card, strings } = about
+  const { common, actions } = strings
+  const left = { name: common.left, value: about.left }
+  const taskWarnings = about.taskWarnings.map((value) => ({ name: common.warning, value }))
   const cancel = { id: 'cancel' as const, label: actions.cancel }
   const log = { id: 'log' as const, label: actions.log }
   const show = (order: number, shown: State, more: Partial<Message>) =>
@@ -39,15 +39,15 @@ export function buildJobCard(state: ShownState, about: About): Card {
 
   switch (state.name) {
     case 'waiting-for-root':
-      return show(CardStage.queued, 'queued', { text: say.waitingForRoot, actions: [cancel] })
+      return show(CardStage.queued, 'queued', { text: common.waitingForRoot, actions: [cancel] })
     case 'waiting-for-lock': {
       const lock = state.lock.slice(record.cluster.length + 1)
-      const text = fill(say.waitingFor, { owner: state.holder, lock })
+      const text = interpolate(common.waitingFor, { owner: state.holder, lock })
       return show(CardStage.queued, 'queued', { text, actions: [cancel] })
     }
     case 'retrying': {
       const reason = explainError(state.error, about).says
-      const text = fill(say.retrying, { attempt: state.attempt, attempts: attemptsAllowed, reason })
+      const text = interpolate(common.retrying, { attempt: state.attempt, attempts: attemptsAllowed, reason })
       const progress = card.progress && { progress: card.progress }
       return show(CardStage.running, 'running', { text, actions: [cancel], ...progress })
     }
@@ -56,13 +56,13 @@ export function buildJobCard(state: ShownState, about: About): Card {
       if ('answer' in state) return jobCard(record, CardStage.final, state.answer)
 
       const { values, fields, warnings = [], table, actions: nextActions = [] } = state.outcome
-      const { done } = about.catalogue.worker(record.worker)!.text[record.language] as WorkerWords
+      const { done } = about.catalogue.worker(record.worker)!.text[record.language] as WorkerStrings
       // The warnings of the plan are about what has ended now.
-      const planFields = card.fields(fields).filter(({ name }) => name !== say.warning)
-      const warningFields = warnings.map((value) => ({ name: say.warning, value }))
+      const planFields = card.fields(fields).filter(({ name }) => name !== common.warning)
+      const warningFields = warnings.map((value) => ({ name: common.warning, value }))
 
       const result: Partial<Message> = {
-        title: state.outcome.title ?? fill(done, values),
+        title: state.outcome.title ?? interpolate(done, values),
         fields: [...planFields, ...warningFields],
       }
       if (table) result.table = table
@@ -72,7 +72,7 @@ export function buildJobCard(state: ShownState, about: About): Card {
     case 'failed': {
       const error = explainError(state.error, about)
       // Retry and Log are on the card already.
-      const fix = fixButtons(words, refusalsOf(about), error).filter(
+      const fix = fixButtons(strings, refusalsOf(about), error).filter(
         ({ line = '' }) => !/^job (?:retry|log) /.test(line),
       )
       return show(CardStage.final, 'failed', {
@@ -83,37 +83,37 @@ export function buildJobCard(state: ShownState, about: About): Card {
     }
     case 'cancelled':
       return show(CardStage.final, 'warning', {
-        title: fill(say.droppedTitle, { title: record.title }),
-        text: fill(say.stopped, { who: about.cancelledBy }),
+        title: interpolate(common.droppedTitle, { title: record.title }),
+        text: interpolate(common.stopped, { who: about.cancelledBy }),
         fields: [...card.fields(), ...taskWarnings, left],
         actions: [log],
       })
     case 'ended-before':
       // Its order is lower: a card that still shows how the job ended is not replaced.
-      return show(CardStage.final - 1, state.as === 'cancelled' ? 'warning' : state.as, { text: say.endedBefore })
+      return show(CardStage.final - 1, state.as === 'cancelled' ? 'warning' : state.as, { text: common.endedBefore })
   }
 }
 
 /** The card of a job that this version of Quorum does not know. */
-export const waitingForVersionCard = (record: JobRecord, { say, actions }: Words): Card =>
+export const waitingForVersionCard = (record: JobRecord, { common, actions }: Strings): Card =>
   jobCard(record, CardStage.queued, {
     title: record.title,
     state: 'queued',
     fields: record.shows,
-    text: say.waitingForVersion,
+    text: common.waitingForVersion,
     actions: [{ id: 'cancel', label: actions.cancel }],
   })
 
-function explainError(error: Refused | Unavailable, about: About) {
-  const { record, catalogue, words } = about
+function explainError(error: UserError | Unavailable, about: About) {
+  const { record, catalogue, strings } = about
   const context = { job: record.id, command: record.path, line: record.path }
-  return withCommands(toMessageError(words, refusalsOf(about), error, context), catalogue)
+  return withCommands(toMessageError(strings, refusalsOf(about), error, context), catalogue)
 }
 
 /** Also those of the command, which may refuse the job when it plans it again. */
 const refusalsOf = ({ record, card, catalogue }: About) => ({
-  ...catalogue.get(record.path)?.command.text[record.language].refusals,
-  ...card.refusals,
+  ...catalogue.get(record.path)?.command.text[record.language].errors,
+  ...card.errors,
 })
 
 /** What lists of jobs show of a job in this state. */
@@ -126,8 +126,8 @@ export function buildJobView(state: ShownState, now: number): View {
       return { state: state.name }
     case 'failed': {
       const { error } = state
-      const values = error instanceof Refused ? error.values : { service: error.service }
-      const raw = error instanceof Refused && error.raw !== undefined ? { raw: error.raw } : {}
+      const values = error instanceof UserError ? error.values : { service: error.service }
+      const raw = error instanceof UserError && error.raw !== undefined ? { raw: error.raw } : {}
       return { state: 'failed', endedAt: now, error: { code: error.code, values, ...raw } }
     }
     case 'ended-before':

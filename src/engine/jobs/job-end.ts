@@ -95,15 +95,15 @@ export async function showState(
   { left = '', by }: { left?: string; by?: Identity | undefined } = {},
 ): Promise<void> {
   const { record, card } = run
-  const words = ports.words[record.language]
-  const cancelledBy = by === undefined ? words.say.unknown : ports.nameOf(by)
+  const strings = ports.strings[record.language]
+  const cancelledBy = by === undefined ? strings.common.unknown : ports.nameOf(by)
 
   card.end()
   const shown = buildJobCard(state, {
     record,
     card,
     catalogue,
-    words,
+    strings,
     left,
     cancelledBy,
     taskWarnings: run.takeUnreportedWarnings(),

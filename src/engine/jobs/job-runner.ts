@@ -1,5 +1,5 @@
 import { type Job, UnrecoverableError, WaitingError, type Worker } from 'bullmq'
-import { Cancelled, LostJob, Refused, Unavailable } from '../../core/errors.ts'
+import { Cancelled, LostJob, Unavailable, UserError } from '../../core/errors.ts'
 import { isForRoot } from '../../core/needs.ts'
 import type { ProxmoxWriterPort } from '../../core/ports.ts'
 import type { Identity } from '../../core/roles.ts'
@@ -31,11 +31,11 @@ export interface JobRunnerOptions extends Planning {
   catalogue: Catalogue
   jobs: JobService
   locks: Locks
-  /** @throws Refused `unknown-cluster` */
+  /** @throws UserError `unknown-cluster` */
   proxmox(cluster: string): ProxmoxWriterPort
   board(cluster: string): RedisTaskBoard
   /** Undefined if the requester may still run this job. */
-  whyNotAllowed(record: JobRecord): Promise<Refused | undefined>
+  whyNotAllowed(record: JobRecord): Promise<UserError | undefined>
   /** Logs a bug and returns the id under which the log has it. */
   report(error: unknown, about: Record<string, unknown>): string
   log: { info(about: object, text: string): void; error(about: object, text: string): void }
@@ -49,7 +49,7 @@ export interface JobRunnerOptions extends Planning {
 
 /** How soon a job that waits for a lock or for another worker process is looked at again. */
 const waitMs = 1000
-const extendLocksEveryMs = 10_000
+const extendLocksIntervalMs = 10_000
 
 /**
  * Takes jobs from the queue and runs them. Each job is in one state at a time: `transition` (job-state.ts) says which one
@@ -79,7 +79,7 @@ export class JobRunner {
     })
 
     this.#listenForCancel()
-    this.#extendTimer = setInterval(() => this.#extendLocks(), extendLocksEveryMs)
+    this.#extendTimer = setInterval(() => this.#extendLocks(), extendLocksIntervalMs)
   }
 
   /** Stops this process's part. Running jobs go back to the queue, and the next process continues them. */
@@ -192,7 +192,7 @@ export class JobRunner {
 
   /** While an installation is being updated, older processes meet jobs of kinds that only newer ones know. */
   async #leaveToNewerVersion(record: JobRecord, job: Job, token: string): Promise<never> {
-    await this.#options.ports.outbox.put(waitingForVersionCard(record, this.#options.ports.words[record.language]))
+    await this.#options.ports.outbox.put(waitingForVersionCard(record, this.#options.ports.strings[record.language]))
     return postpone(job, token, waitMs)
   }
 
@@ -258,19 +258,19 @@ export class JobRunner {
   #explainFailure(error: unknown, record: JobRecord): JobEvent {
     if (error instanceof Cancelled) return { type: 'cancelled' }
     if (error instanceof AlreadyEnded) return { type: 'ended-before', as: error.as }
-    if (error instanceof Refused || error instanceof Unavailable) return { type: 'error', error }
+    if (error instanceof UserError || error instanceof Unavailable) return { type: 'error', error }
 
     const explained = this.#options.ports.explain(error)
     if (explained) return { type: 'error', error: explained }
 
     const incident = this.#options.report(error, { job: record.id, worker: record.worker })
-    return { type: 'error', error: new Refused('internal', { incident }) }
+    return { type: 'error', error: new UserError('internal', { incident }) }
   }
 
-  /** An older version may have ordered it with other data. @throws Refused `decide-again` */
+  /** An older version may have ordered it with other data. @throws UserError `decide-again` */
   #requireReadable({ worker, payload, line, askedAt }: JobRecord): void {
     const isReadable = this.#options.catalogue.worker(worker)!.payload.safeParse(payload).success
-    if (askedAt === undefined || !isReadable) throw new Refused('decide-again', { line })
+    if (askedAt === undefined || !isReadable) throw new UserError('decide-again', { line })
   }
 
   /**

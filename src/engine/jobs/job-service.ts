@@ -1,11 +1,11 @@
 import type { WriteAudit } from '../../core/audit.ts'
 import { CardStage, type Outbox } from '../../core/cards/outbox.ts'
 import { approvalClasses } from '../../core/command.ts'
-import { Refused } from '../../core/errors.ts'
-import { fill } from '../../core/language.ts'
+import { UserError } from '../../core/errors.ts'
+import { interpolate } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
 import type { Enqueue } from '../../core/order.ts'
-import type { Words } from '../../core/ports.ts'
+import type { Strings } from '../../core/ports.ts'
 import { redact } from '../../core/redact.ts'
 import type { Identity } from '../../core/roles.ts'
 import type { JobFilter, Jobs } from '../../core/services.ts'
@@ -34,11 +34,11 @@ interface Options {
   ended?: EndedJobs
   audit: WriteAudit
   catalogue: Catalogue
-  words: { en: Words; es: Words }
+  strings: { en: Strings; es: Strings }
   nameOf(identity: Identity): string
   now: () => number
   /** The lines of a task's log; asked only when a person wants to see them. */
-  taskLog: (cluster: string, upid: string, most: number) => Promise<string[]>
+  taskLog: (cluster: string, upid: string, limit: number) => Promise<string[]>
 }
 
 /** Puts jobs into the queue, and does what people ask of them: list, show, cancel, retry. JobRunner runs them. */
@@ -119,23 +119,23 @@ export class JobService implements Jobs {
     if (filter.scheduled) return this.#listScheduled(filter)
 
     const views: JobView[] = []
-    for (const id of await this.#options.runs.ids(filter.live ? 500 : filter.most * 4)) {
+    for (const id of await this.#options.runs.ids(filter.live ? 500 : filter.limit * 4)) {
       const view = await this.get(id)
       if (!view || (filter.cluster !== undefined && view.cluster !== filter.cluster)) continue
       if (filter.live && view.endedAt !== undefined) continue
 
       views.push(view)
-      if (views.length >= filter.most) break
+      if (views.length >= filter.limit) break
     }
     return views
   }
 
   /** No worker has taken these jobs, so their records say everything. */
-  async #listScheduled({ cluster, most }: JobFilter): Promise<JobView[]> {
+  async #listScheduled({ cluster, limit }: JobFilter): Promise<JobView[]> {
     const records = await this.#options.runs.scheduled()
     return records
       .filter((record) => cluster === undefined || record.cluster === cluster)
-      .slice(0, most)
+      .slice(0, limit)
       .map((record) => this.#describe(record, { state: 'queued' }))
   }
 
@@ -172,12 +172,12 @@ export class JobService implements Jobs {
     return id === undefined ? undefined : this.get(id)
   }
 
-  async log(id: string, most: number): Promise<string[]> {
+  async log(id: string, limit: number): Promise<string[]> {
     const record = await this.#options.runs.record(id)
     if (!record) return []
     const upids = await this.#options.runs.upids(id)
-    const logs = await Promise.all(upids.map((upid) => this.#readTaskLog(record, upid, most)))
-    return logs.flat().slice(-most).map(redact)
+    const logs = await Promise.all(upids.map((upid) => this.#readTaskLog(record, upid, limit)))
+    return logs.flat().slice(-limit).map(redact)
   }
 
   /** The cluster cannot read the task of a host that is not its member, so the job has saved that log. */
@@ -240,18 +240,18 @@ export class JobService implements Jobs {
   }
 
   async #endWithoutRun(record: JobRecord, by: Identity): Promise<void> {
-    const words = this.#options.words[record.language]
+    const strings = this.#options.strings[record.language]
     await this.releaseLocks(record)
     await this.#options.runs.unschedule(record, this.#options.now())
     await this.#options.runs.setView(record.id, { state: 'cancelled', endedAt: this.#options.now() })
     await this.#options.ended?.add(record.id, 'cancelled')
 
     const isCertain = isJournalComplete(await this.#options.runs.open(record.id))
-    const left = isCertain ? words.say.takenFromQueue : `${words.say.journalLost}.`
+    const left = isCertain ? strings.common.takenFromQueue : `${strings.common.journalLost}.`
     const message: Message = {
-      title: fill(words.say.droppedTitle, { title: record.title }),
+      title: interpolate(strings.common.droppedTitle, { title: record.title }),
       state: 'warning',
-      text: `${fill(words.say.stopped, { who: this.#options.nameOf(by) })} ${left}`,
+      text: `${interpolate(strings.common.stopped, { who: this.#options.nameOf(by) })} ${left}`,
       fields: record.shows,
     }
     await this.#show(record, CardStage.final, message)
@@ -269,7 +269,7 @@ export class JobService implements Jobs {
   }
 
   async retry(id: string, by: Identity, once?: string): Promise<{ id: string } | undefined> {
-    const { runs, words, now } = this.#options
+    const { runs, strings, now } = this.#options
     const record = await this.#findNewestRun(id)
     if (!record) return undefined
 
@@ -277,7 +277,7 @@ export class JobService implements Jobs {
     if (state !== 'failed' && state !== 'cancelled') return undefined
     // A person who retries a scheduled job that was called off may mean its time as well as now.
     const wasCalledOff = record.dueAtMs !== undefined && state === 'cancelled'
-    if (wasCalledOff || this.#needsNewDecision(record)) throw new Refused('decide-again', { line: record.line })
+    if (wasCalledOff || this.#needsNewDecision(record)) throw new UserError('decide-again', { line: record.line })
 
     const next = this.#createNextRun(record, by)
     const { cluster, path, target, card, line } = record
@@ -285,7 +285,7 @@ export class JobService implements Jobs {
     if (isRepeatedRequest) return { id: record.id }
 
     await this.#options.audit({ kind: 'retried', who: by, target, cluster, card, path, line, job: next.id })
-    await this.#show(next, CardStage.queued, describeQueuedJob(next, words[record.language], now()))
+    await this.#show(next, CardStage.queued, describeQueuedJob(next, strings[record.language], now()))
     await this.enqueue(next)
     return { id: next.id }
   }
@@ -308,16 +308,16 @@ export class JobService implements Jobs {
   }
 
   #createNextRun(record: JobRecord, by: Identity): JobRecord {
-    const { decision, retriedBy } = this.#options.words[record.language].say
+    const { decision, retriedBy } = this.#options.strings[record.language].common
     const requesterName = this.#options.nameOf(by)
-    const shows = withoutDueField(record).filter(({ name }) => name !== decision)
-    shows.push({ name: decision, value: fill(retriedBy, { who: requesterName }) })
+    const fields = withoutDueField(record).filter(({ name }) => name !== decision)
+    fields.push({ name: decision, value: interpolate(retriedBy, { who: requesterName }) })
 
     // Two clicks at the same time make the same id, and so one job.
     const run = (record.run ?? 0) + 1
     const id = `${firstJobOf(record.id)}-r${run}`
     const { dueAtMs: _dueAtMs, ...withoutTime } = record
-    return { ...withoutTime, shows, id, run, requester: by, requesterName, createdAt: this.#options.now() }
+    return { ...withoutTime, shows: fields, id, run, requester: by, requesterName, createdAt: this.#options.now() }
   }
 
   async #show(record: JobRecord, order: number, message: Message): Promise<void> {

@@ -1,5 +1,5 @@
 import type { Answer } from '../../core/command.ts'
-import { type Refused, Unavailable } from '../../core/errors.ts'
+import { Unavailable, type UserError } from '../../core/errors.ts'
 import type { Message } from '../../core/message.ts'
 import type { Outcome } from '../../core/worker.ts'
 
@@ -16,7 +16,7 @@ export type JobEvent =
   | { type: 'lock-held'; lock: string; holder: string }
   | { type: 'locks-acquired' }
   | { type: 'finished'; outcome: Outcome }
-  | { type: 'error'; error: Refused | Unavailable }
+  | { type: 'error'; error: UserError | Unavailable }
   | { type: 'cancelled' }
   /** The job was queued again after its end. `as`: `ok`, `warning`, `cancelled`, or the code of the error. */
   | { type: 'ended-before'; as: string }
@@ -30,7 +30,7 @@ export type JobState =
   | { name: 'retrying'; error: Unavailable; attempt: number }
   | { name: 'ok' | 'warning'; outcome: Outcome }
   | { name: 'ok' | 'warning'; answer: Message }
-  | { name: 'failed'; error: Refused | Unavailable }
+  | { name: 'failed'; error: UserError | Unavailable }
   | { name: 'cancelled' }
   | { name: 'ended-before'; as: 'ok' | 'warning' | 'failed' | 'cancelled' }
 

@@ -8,16 +8,16 @@
  */
 import { Unavailable } from '../../core/errors.ts'
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
-import { fill } from '../../core/language.ts'
+import { interpolate } from '../../core/language.ts'
 import { observe, quote, reasonTexts } from '../../core/observed.ts'
 import { jobIdOf } from '../../core/order.ts'
-import type { Words } from '../../core/ports.ts'
-import { inRound, type Leftover, type RunContext, type WorkerWords } from '../../core/worker.ts'
+import type { Strings } from '../../core/ports.ts'
+import { type Leftover, type RunContext, toStepId, type WorkerStrings } from '../../core/worker.ts'
 import { isJournalComplete, listWrites, type Write } from './journal.ts'
 import type { RunOptions } from './run-options.ts'
 import type { JobRecord } from './runs.ts'
 
-interface EndedRun extends RunOptions, Pick<RunContext<unknown, WorkerWords>, 'job' | 'say'> {
+interface EndedRun extends RunOptions, Pick<RunContext<unknown, WorkerStrings>, 'job' | 'translate'> {
   /** The ends of the tasks that this run has followed. */
   exitsByUpid: ReadonlyMap<string, string>
   labelOf(step: string): string
@@ -30,7 +30,7 @@ const maxListedSubjects = 8
 
 export async function describeLeftovers(run: EndedRun): Promise<string> {
   const { record, ports } = run
-  const words = ports.words[record.language]
+  const strings = ports.strings[record.language]
 
   try {
     // A retry takes over the card of the failed job, so it answers for that job's writes too.
@@ -38,9 +38,9 @@ export async function describeLeftovers(run: EndedRun): Promise<string> {
     const writes = jobs.flatMap((job) => job.writes)
     const { details, isComplete } = jobs.at(-1)!
 
-    const lines = [...details, ...describeWrites(writes, run, words)]
-    if (!isComplete) lines.push(describeUnknownLeftovers(words.say.journalLost, run))
-    return lines.join('\n') || words.say.nothingLeft
+    const lines = [...details, ...describeWrites(writes, run, strings)]
+    if (!isComplete) lines.push(describeUnknownLeftovers(strings.common.journalLost, run))
+    return lines.join('\n') || strings.common.nothingLeft
   } catch (error) {
     return describeUnknownLeftovers(error, run)
   }
@@ -50,7 +50,7 @@ export function describeUnknownLeftovers(cause: unknown, { record, ports }: RunO
   const message = cause instanceof Error ? cause.message : String(cause)
   // The message of an outage lists each address that was tried.
   const reason = cause instanceof Unavailable ? reasonTexts[record.language]['no-answer'] : quote(message)
-  return fill(ports.words[record.language].say.leftUnknown, { reason })
+  return interpolate(ports.strings[record.language].common.leftUnknown, { reason })
 }
 
 const listEarlierJobs = ({ card, run = 0 }: JobRecord): string[] =>
@@ -94,10 +94,17 @@ async function withTaskEnds(writes: Write[], { exitsByUpid, proxmox }: EndedRun)
 }
 
 async function askWorker({ id, payload, language }: JobRecord, run: EndedRun): Promise<Leftover[]> {
-  const { worker, ports, proxmox, job, say } = run
+  const { worker, ports, proxmox, job, translate } = run
   try {
     const results = await ports.runs.results(id)
-    const context = { payload, job: { ...job, id }, say, proxmox: proxmox(), results, words: ports.words[language] }
+    const context = {
+      payload,
+      job: { ...job, id },
+      translate,
+      proxmox: proxmox(),
+      results,
+      strings: ports.strings[language],
+    }
     return (await worker.leftovers?.(context)) ?? []
   } catch (error) {
     return [describeUnknownLeftovers(error, run)]
@@ -108,19 +115,19 @@ function provesUndone(entry: Leftover, { step, state }: Write): boolean {
   // No reading proves anything about a write that may still take effect.
   if (typeof entry === 'string' || state === 'open') return false
 
-  if (entry.round === undefined) return step.split('#')[0] === entry.undone
-  return step === inRound(entry.undone, entry.round)
+  if (entry.iteration === undefined) return step.split('#')[0] === entry.undone
+  return step === toStepId(entry.undone, entry.iteration)
 }
 
-function describeWrites(writes: readonly Write[], run: EndedRun, { say }: Words): string[] {
+function describeWrites(writes: readonly Write[], run: EndedRun, { common }: Strings): string[] {
   const describe = (text: string, ...states: Write['state'][]): string[] => {
     const matching = writes.filter(({ state }) => states.includes(state))
-    return matching.length === 0 ? [] : [fill(text, { steps: listSteps(matching, run) })]
+    return matching.length === 0 ? [] : [interpolate(text, { steps: listSteps(matching, run) })]
   }
   return [
-    ...describe(say.writesDone, 'done'),
-    ...describe(say.writesFailed, 'failed'),
-    ...describe(say.writesUnknown, 'open', 'noted'),
+    ...describe(common.writesDone, 'done'),
+    ...describe(common.writesFailed, 'failed'),
+    ...describe(common.writesUnknown, 'open', 'noted'),
   ]
 }
 

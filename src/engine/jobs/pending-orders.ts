@@ -4,7 +4,7 @@ import type { AuditEntry } from '../../core/audit.ts'
 import { type Decision, jobIdOf, type PendingOrder, type PendingOrders } from '../../core/order.ts'
 import { monitorForMs, type RecordState, type TrackRecord } from '../store/record-monitor.ts'
 import type { Redis } from '../store/redis.ts'
-import type { Seal } from '../store/seal.ts'
+import type { RecordCrypto } from '../store/seal.ts'
 
 const keepForSeconds = 7 * 24 * 3600
 
@@ -48,17 +48,17 @@ export const droppedOrderOf = ({ kind, job }: Pick<AuditEntry, 'kind' | 'job'>):
 export class RedisPendingOrders implements PendingOrders {
   readonly #redis: Redis
   readonly #prefix: string
-  readonly #seal: Seal
+  readonly #recordCrypto: RecordCrypto
   readonly #track: TrackRecord
   readonly #hasEnded: (id: string) => Promise<boolean>
 
   /** @param hasEnded asks a source outside Redis; without it, anyone who can write to Redis can put a rejected order back */
-  constructor(redis: Redis, prefix: string, seal: Seal, hasEnded = async (_id: string) => false) {
+  constructor(redis: Redis, prefix: string, recordCrypto: RecordCrypto, hasEnded = async (_id: string) => false) {
     this.#hasEnded = hasEnded
     this.#redis = redis
     this.#prefix = prefix
-    this.#seal = seal
-    this.#track = seal.monitor.register('pending-order', (id) => this.#readRevision(id))
+    this.#recordCrypto = recordCrypto
+    this.#track = recordCrypto.monitor.register('pending-order', (id) => this.#readRevision(id))
   }
 
   #key = (card: string) => `${this.#prefix}:pending:${card}`
@@ -67,7 +67,7 @@ export class RedisPendingOrders implements PendingOrders {
 
   async find(card: string): Promise<PendingOrder | undefined> {
     const sealed = await this.#redis.hget(this.#key(card), 'sealed')
-    const pending = this.#seal.unwrap<PendingOrder>('pending', card, sealed)
+    const pending = this.#recordCrypto.unwrap<PendingOrder>('pending', card, sealed)
     // Earlier versions of Quorum did not store the time of an order. Such an order would match every task.
     if (pending?.order.askedAt === undefined) return undefined
 
@@ -77,7 +77,7 @@ export class RedisPendingOrders implements PendingOrders {
 
   async save(pending: PendingOrder): Promise<boolean> {
     const { version, order } = pending
-    const sealed = this.#seal.wrap('pending', order.card, pending)
+    const sealed = this.#recordCrypto.wrap('pending', order.card, pending)
 
     const values = [version - 1, version, sealed, keepForSeconds]
     const keys = [this.#key(order.card), this.#tombstoneKey(order.card)]
@@ -88,8 +88,8 @@ export class RedisPendingOrders implements PendingOrders {
 
   async remove(pending: PendingOrder, decision?: Decision): Promise<boolean> {
     const { card } = pending.order
-    const sealed = decision === undefined ? '' : this.#seal.wrap('decision', card, decision)
-    const tombstone = this.#seal.wrap('tombstone', this.#tombstoneKey(card), true)
+    const sealed = decision === undefined ? '' : this.#recordCrypto.wrap('decision', card, decision)
+    const tombstone = this.#recordCrypto.wrap('tombstone', this.#tombstoneKey(card), true)
 
     const keys = [this.#key(card), this.#decisionKey(card), this.#tombstoneKey(card)]
     const values = [pending.version, sealed, keepForSeconds, tombstone, monitorForMs]
@@ -102,9 +102,9 @@ export class RedisPendingOrders implements PendingOrders {
     const [card = '', job, version, expiresAt] = id.split(' ')
     const tombstoneKey = this.#tombstoneKey(card)
     const [sealed, tombstone] = (await this.#redis.eval(readScript, 2, this.#key(card), tombstoneKey)) as unknown[]
-    const pending = this.#seal.unwrap<PendingOrder>('pending', card, sealed)
+    const pending = this.#recordCrypto.unwrap<PendingOrder>('pending', card, sealed)
 
-    if (!pending) return this.#seal.unwrap('tombstone', tombstoneKey, tombstone) ? closedState : undefined
+    if (!pending) return this.#recordCrypto.unwrap('tombstone', tombstoneKey, tombstone) ? closedState : undefined
     if (questionId(pending) === id) return openState
 
     const isEarlier =
@@ -113,6 +113,6 @@ export class RedisPendingOrders implements PendingOrders {
   }
 
   async decisionOf(card: string): Promise<Decision | undefined> {
-    return this.#seal.unwrap<Decision>('decision', card, await this.#redis.get(this.#decisionKey(card)))
+    return this.#recordCrypto.unwrap<Decision>('decision', card, await this.#redis.get(this.#decisionKey(card)))
   }
 }

@@ -1,9 +1,9 @@
 /** A job ends by reading its result back from the cluster. This decides what becomes of the job when that read fails. */
 import { Unavailable } from '../../core/errors.ts'
-import { fill, type Language } from '../../core/language.ts'
+import { interpolate, type Language } from '../../core/language.ts'
 import { describeReason, unobservedAfter } from '../../core/observed.ts'
-import type { Words } from '../../core/ports.ts'
-import type { Outcome, WorkerWords } from '../../core/worker.ts'
+import type { Strings } from '../../core/ports.ts'
+import type { Outcome, WorkerStrings } from '../../core/worker.ts'
 import { PveError, TruncatedReply, Unreachable } from '../../proxmox/errors/errors.ts'
 import { attemptsAllowed } from './job-state.ts'
 import { listWrites } from './journal.ts'
@@ -21,20 +21,24 @@ function isFailedRead(error: unknown): error is Error {
 }
 
 /** Whether this is the last step of a worker, and only reads the result of its changes back. */
-function isFinalCheck(step: string | undefined, { steps }: WorkerWords): boolean {
+function isFinalCheck(step: string | undefined, { steps }: WorkerStrings): boolean {
   return (step === 'check' || step === 'reach') && Object.keys(steps).at(-1) === step
 }
 
 /** Gives an outcome whose read-back is unknown a warning with the reason, and a title that claims no result. */
-export function markUnverified(outcome: Outcome, job: { title: string; language: Language }, { say }: Words): Outcome {
+export function markUnverified(
+  outcome: Outcome,
+  job: { title: string; language: Language },
+  { common }: Strings,
+): Outcome {
   // A step that an earlier release has stored can hold an outcome without `verified`. Its read-back had succeeded.
   const { verified, unverifiedTitle, warnings = [] } = outcome
   if (verified === undefined || verified.isKnown) return outcome
 
-  const warning = fill(say.unconfirmed, { reason: describeReason(verified.reason, job.language) })
+  const warning = interpolate(common.unconfirmed, { reason: describeReason(verified.reason, job.language) })
   return {
     ...outcome,
-    title: unverifiedTitle ?? fill(say.unconfirmedTitle, { title: job.title }),
+    title: unverifiedTitle ?? interpolate(common.unconfirmedTitle, { title: job.title }),
     warnings: [...new Set([...warnings, warning])],
   }
 }
@@ -56,7 +60,7 @@ export async function recoverFromFailedRead(
   if (!isOutage && attempt < attemptsAfterServerError) {
     throw new Unavailable('read-failed', { service: `Proxmox ${record.cluster}`, cause: error })
   }
-  if (!isFinalCheck(step, worker.text[record.language] as WorkerWords)) throw error
+  if (!isFinalCheck(step, worker.text[record.language] as WorkerStrings)) throw error
 
   return { verified: unobservedAfter(error) }
 }

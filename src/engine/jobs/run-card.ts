@@ -1,26 +1,26 @@
 import { type Card, CardStage } from '../../core/cards/outbox.ts'
 import type { Field, Message, Progress } from '../../core/message.ts'
 import { steadyNow } from '../../core/time.ts'
-import type { WorkerWords } from '../../core/worker.ts'
+import type { WorkerStrings } from '../../core/worker.ts'
 import { parseStep } from './journal.ts'
 import type { RunPorts } from './run-options.ts'
 import { type JobRecord, jobCard, type View } from './runs.ts'
 
 /** The card of a running job changes at most this often. Chat platforms have limits of their own. */
-const updateEveryMs = 400
+const updateIntervalMs = 400
 /** A state replaces one of the same order. Earlier releases stored the time as the order, and this is above any time. */
 const lastCallWins = Number.MAX_SAFE_INTEGER
 
 /** The card of a running job: its current step and percent, the fields that the run adds, the last lines of its task. */
 export class RunCard {
   /** The texts of the parts that have begun, by their numbers. */
-  readonly wordsByPart = new Map<number, WorkerWords>()
+  readonly wordsByPart = new Map<number, WorkerStrings>()
   readonly #record: JobRecord
-  readonly #words: WorkerWords
+  readonly #strings: WorkerStrings
   readonly #ports: RunPorts
   readonly #stepNames: string[]
   readonly #extra = new Map<string, Field>()
-  #part: { n: number; of: number; words: WorkerWords; steps: string[] } | undefined
+  #part: { n: number; of: number; strings: WorkerStrings; steps: string[] } | undefined
   #progress: Progress | undefined
   #log: string[] = []
   #note: string | undefined
@@ -29,21 +29,21 @@ export class RunCard {
   #ended = false
   #isCounting = false
 
-  constructor(record: JobRecord, words: WorkerWords, ports: RunPorts) {
+  constructor(record: JobRecord, strings: WorkerStrings, ports: RunPorts) {
     this.#record = record
-    this.#words = words
+    this.#strings = strings
     this.#ports = ports
-    this.#stepNames = Object.keys(words.steps)
+    this.#stepNames = Object.keys(strings.steps)
   }
 
   /** The part that runs now, for a job that is made of parts. */
-  set part(part: { n: number; of: number; words: WorkerWords } | undefined) {
-    this.#part = part && { ...part, steps: Object.keys(part.words.steps) }
+  set part(part: { n: number; of: number; strings: WorkerStrings } | undefined) {
+    this.#part = part && { ...part, steps: Object.keys(part.strings.steps) }
   }
 
   /** The texts for refusals, with those of the current part first. */
-  get refusals(): WorkerWords['refusals'] {
-    return { ...this.#words.refusals, ...this.#part?.words.refusals }
+  get errors(): WorkerStrings['errors'] {
+    return { ...this.#strings.errors, ...this.#part?.strings.errors }
   }
 
   get progress(): Progress | undefined {
@@ -63,13 +63,13 @@ export class RunCard {
   /** The label of a stored step, such as `2/apply#3`. */
   labelOf = (step: string): string => {
     const { part, name } = parseStep(step)
-    return (this.wordsByPart.get(part) ?? this.#words).steps[name] ?? name
+    return (this.wordsByPart.get(part) ?? this.#strings).steps[name] ?? name
   }
 
   /** Shows how many parallel parts have ended. Until all have, their own steps and tasks are not shown. */
   showCount(step: string, ended: number, of: number): void {
     this.#isCounting = ended < of
-    const label = this.#words.steps[step] ?? step
+    const label = this.#strings.steps[step] ?? step
     this.#progress = { step: Math.min(ended + 1, of), of, percent: Math.round((ended / of) * 100), label }
     this.#update()
   }
@@ -141,19 +141,19 @@ export class RunCard {
   /** The progress of the whole job when a step is `stepPercent` done. */
   #progressAt(name: string, stepPercent: number): Progress {
     const part = this.#part
-    const [steps, words] = part ? [part.steps, part.words] : [this.#stepNames, this.#words]
+    const [steps, strings] = part ? [part.steps, part.strings] : [this.#stepNames, this.#strings]
     const stepName = part ? name.slice(name.indexOf('/') + 1) : name
     const index = steps.indexOf(stepName)
     const share = (index + stepPercent / 100) / steps.length
-    const label = words.steps[stepName] ?? stepName
+    const label = strings.steps[stepName] ?? stepName
     if (!part) return { step: index + 1, of: steps.length, percent: Math.round(share * 100), label }
     return { step: part.n, of: part.of, percent: Math.round(((part.n - 1 + share) / part.of) * 100), label }
   }
 
-  /** Updates the card now, or as soon as `updateEveryMs` have passed since the last update. */
+  /** Updates the card now, or as soon as `updateIntervalMs` have passed since the last update. */
   #update(): void {
     if (this.#ended || this.#timer) return
-    const wait = Math.max(0, this.#updatedAt + updateEveryMs - steadyNow())
+    const wait = Math.max(0, this.#updatedAt + updateIntervalMs - steadyNow())
     this.#timer = setTimeout(() => {
       this.#timer = undefined
       if (this.#ended) return
@@ -163,12 +163,12 @@ export class RunCard {
   }
 
   async #putRunning(): Promise<void> {
-    const words = this.#ports.words[this.#record.language]
+    const strings = this.#ports.strings[this.#record.language]
     const message: Message = {
       title: this.#record.title,
       state: 'running',
       fields: this.fields(),
-      actions: [{ id: 'cancel', label: words.actions.cancel }],
+      actions: [{ id: 'cancel', label: strings.actions.cancel }],
     }
     if (this.#note !== undefined) message.text = this.#note
     if (this.#progress) message.progress = this.#progress

@@ -1,8 +1,8 @@
 import type { WriteAudit } from '../../core/audit.ts'
 import type { Outbox } from '../../core/cards/outbox.ts'
-import type { Refused, Unavailable } from '../../core/errors.ts'
+import type { Unavailable, UserError } from '../../core/errors.ts'
 import type { Values } from '../../core/language.ts'
-import type { ProxmoxAccessPort, ProxmoxRootPort, ProxmoxWriterPort, Words } from '../../core/ports.ts'
+import type { ProxmoxAccessPort, ProxmoxRootPort, ProxmoxWriterPort, Strings } from '../../core/ports.ts'
 import type { Identity } from '../../core/roles.ts'
 import type { Secrets } from '../../core/secrets.ts'
 import type { RunServices, Worker } from '../../core/worker.ts'
@@ -33,12 +33,12 @@ export interface RunPorts {
   services: RunServices
   /** Replaces `root` and `services` by those with the hosts, power devices and probes of a job's cluster. */
   forCluster?(cluster: string): Pick<RunPorts, 'root' | 'services'>
-  words: { en: Words; es: Words }
+  strings: { en: Strings; es: Strings }
   nameOf(identity: Identity): string
   /** True for the error of a call that was sent and whose answer was lost. */
   isOutcomeUnknown(error: unknown): boolean
   /** Undefined for an error that is a bug. */
-  explain(error: unknown): Refused | Unavailable | undefined
+  explain(error: unknown): UserError | Unavailable | undefined
   /** What the last line of a failed task means, where that is known. */
   explainLine(line: string): { code: string; values?: Values } | undefined
   /** The wall clock, for times that are stored. */
@@ -56,7 +56,7 @@ export interface RunOptions {
   endedInAudit: string | undefined
   /** An earlier run of this job has stored a result, or may have sent something to Proxmox. */
   hasBegun: boolean
-  /** @throws Refused when the cluster of the job is no longer configured */
+  /** @throws UserError when the cluster of the job is no longer configured */
   proxmox: () => ProxmoxWriterPort
   board: RedisTaskBoard
   /** BullMQ's proof that this process owns the job. */

@@ -1,5 +1,5 @@
-import { Refused, type Unavailable } from '../../core/errors.ts'
-import { fill } from '../../core/language.ts'
+import { type Unavailable, UserError } from '../../core/errors.ts'
+import { interpolate } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
 import type { Unobserved } from '../../core/observed.ts'
 import { mapParallel } from '../../core/parallel.ts'
@@ -9,7 +9,7 @@ import {
   type PartResult,
   partJobId,
   type RunContext,
-  type WorkerWords,
+  type WorkerStrings,
 } from '../../core/worker.ts'
 import { withSharedResources } from '../../proxmox/cache.ts'
 import { toMessageError } from '../../syntax/refusal.ts'
@@ -18,7 +18,7 @@ import type { RunCard } from './run-card.ts'
 import type { RunPorts } from './run-options.ts'
 import type { JobRecord } from './runs.ts'
 
-type Context = RunContext<unknown, WorkerWords>
+type Context = RunContext<unknown, WorkerStrings>
 
 /** The run of a job that is made of other jobs. */
 interface Parent {
@@ -36,7 +36,7 @@ interface Parent {
 /** Runs another kind of job as part `n` of this one. The card shows its steps. */
 export async function runPart(parent: Parent, place: { n: number; of: number }, request: JobRequest): Promise<Outcome> {
   const { card, record } = parent
-  card.part = { ...place, words: request.worker.text[record.language] as WorkerWords }
+  card.part = { ...place, strings: request.worker.text[record.language] as WorkerStrings }
   const context = contextOfPart(parent, place.n, request)
   const outcome = await request.worker.run(context)
   await context.endExpectation({ succeeded: true })
@@ -44,23 +44,23 @@ export async function runPart(parent: Parent, place: { n: number; of: number }, 
   card.part = undefined
 
   if (outcome.verified?.isKnown === false) parent.unverifiedParts.push(outcome.verified)
-  return markUnverified(outcome, record, context.words)
+  return markUnverified(outcome, record, context.strings)
 }
 
-/** See `RunContext.parallelParts`. The card shows how many have ended. */
+/** See `RunContext.runChildren`. The card shows how many have ended. */
 export async function runParallelParts(
   parent: Parent,
   stepName: string,
   requests: readonly JobRequest[],
   atOnce: number,
 ): Promise<PartResult[]> {
-  const { step, proxmox } = parent.contextFor(parent.request)
+  const { runStep, proxmox } = parent.contextFor(parent.request)
   const shared = withSharedResources(proxmox)
   let ended = 0
   parent.card.showCount(stepName, ended, requests.length)
   return mapParallel(requests, atOnce, async (request, i) => {
     const context = { ...contextOfPart(parent, i + 1, request), proxmox: shared }
-    const result = await step(stepName, () => tryPart(parent, request, context, i + 1), i + 1)
+    const result = await runStep(stepName, () => tryPart(parent, request, context, i + 1), i + 1)
     parent.card.showCount(stepName, ++ended, requests.length)
     return result
   })
@@ -74,38 +74,38 @@ async function tryPart(
   part: number,
 ): Promise<PartResult> {
   try {
-    const { warnings = [], isSkipped } = markUnverified(await worker.run(context), record, context.words)
+    const { warnings = [], isSkipped } = markUnverified(await worker.run(context), record, context.strings)
     const allWarnings = [...warnings, ...takeTaskWarnings(part)]
     return isSkipped ? { warnings: allWarnings, isSkipped } : { warnings: allWarnings }
   } catch (thrown) {
     const error = ports.explain(thrown)
     if (!error || !concernsOnePart(error)) throw thrown
-    const { refusals } = worker.text[record.language] as WorkerWords
-    return { error: toMessageError(context.words, refusals, error, { job: record.id, command: record.path }) }
+    const { errors } = worker.text[record.language] as WorkerStrings
+    return { error: toMessageError(context.strings, errors, error, { job: record.id, command: record.path }) }
   }
 }
 
-const concernsOnePart = (error: Refused | Unavailable): boolean =>
-  error instanceof Refused || ['node-unreachable', 'outcome-unknown'].includes(error.code)
+const concernsOnePart = (error: UserError | Unavailable): boolean =>
+  error instanceof UserError || ['node-unreachable', 'outcome-unknown'].includes(error.code)
 
 /** The steps of part 2 are stored under names that begin with `2/`. */
 function contextOfPart({ record, card, contextFor }: Parent, n: number, request: JobRequest): Context {
   const context = contextFor(request)
-  const texts = request.worker.text[record.language] as WorkerWords
+  const texts = request.worker.text[record.language] as WorkerStrings
   card.wordsByPart.set(n, texts)
 
   const inPart = (name: string) => `${n}/${name}`
   return {
     ...context,
     job: { ...context.job, id: partJobId(record.id, n) },
-    step: (name, work, round) => context.step(inPart(name), work, round),
-    effect: (name, look, round) => context.effect(inPart(name), look, round),
-    change: (name, look, round) => context.change(inPart(name), look, round),
+    runStep: (name, work, iteration) => context.runStep(inPart(name), work, iteration),
+    startTaskOnce: (name, look, iteration) => context.startTaskOnce(inPart(name), look, iteration),
+    applyOnce: (name, look, iteration) => context.applyOnce(inPart(name), look, iteration),
     secret: (name, ask) => context.secret(inPart(name), ask),
-    follow: (name, upid) => context.follow(inPart(name), upid),
-    shows: (fields) => context.shows(numbered(n, fields)),
-    says: (name, message, options) => context.says(inPart(name), message, options),
-    say: (key, values) => fill(texts.words?.[key] ?? `{${key}}`, values),
+    waitForTask: (name, upid) => context.waitForTask(inPart(name), upid),
+    addCardFields: (fields) => context.addCardFields(numbered(n, fields)),
+    postInThread: (name, message, options) => context.postInThread(inPart(name), message, options),
+    translate: (key, values) => interpolate(texts.strings?.[key] ?? `{${key}}`, values),
   }
 }
 

@@ -1,4 +1,4 @@
-import { LostJob, Refused } from '../../core/errors.ts'
+import { LostJob, UserError } from '../../core/errors.ts'
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { TaskEnd } from '../../core/worker.ts'
@@ -28,8 +28,8 @@ export class RunTasks {
     this.#options = options
   }
 
-  /** @throws Refused with the meaning of the task's last line if it failed */
-  async follow(step: string, upid: string): Promise<TaskEnd> {
+  /** @throws UserError with the meaning of the task's last line if it failed */
+  async waitForTask(step: string, upid: string): Promise<TaskEnd> {
     const { board, card, proxmox, signal } = this.#options
     const end = await board.follow(upid, signal, ({ exit, percent, logTail }) => {
       // The card shows 100 % only when the task has ended.
@@ -38,7 +38,7 @@ export class RunTasks {
     })
 
     const { exit, logTail, starttime, endtime } = end
-    if (exit === undefined) throw new Refused('task-vanished', { upid })
+    if (exit === undefined) throw new UserError('task-vanished', { upid })
 
     this.exitsByUpid.set(upid, exit)
     if (!hasSucceeded({ exit })) throw await this.#explainFailure(upid, exit)
@@ -50,7 +50,7 @@ export class RunTasks {
     return endtime === undefined ? taskEnd : { ...taskEnd, endtime }
   }
 
-  async #explainFailure(upid: string, exit: string): Promise<Refused> {
+  async #explainFailure(upid: string, exit: string): Promise<UserError> {
     const { ports, proxmox, record } = this.#options
     // A task's id has the form UPID:node:pid:pstart:starttime:type:id:user:
     const [type = '', vmid] = upid.split(':').slice(5)
@@ -58,7 +58,7 @@ export class RunTasks {
     const raw = await readTaskError(proxmox(), upid, exit)
     const cause = ports.explainLine(raw)
     const values = { type, job: record.id, vmid, cluster: record.cluster, ...cause?.values }
-    return new Refused(cause?.code ?? 'task-failed', values, { raw })
+    return new UserError(cause?.code ?? 'task-failed', values, { raw })
   }
 
   /** Returns the warnings of the steps with this prefix once, so that those of a part are not repeated for the whole job. */

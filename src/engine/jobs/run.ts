@@ -1,8 +1,8 @@
 import type { AuditEntry } from '../../core/audit.ts'
-import { Cancelled, type LostJob, Refused } from '../../core/errors.ts'
+import { Cancelled, type LostJob, UserError } from '../../core/errors.ts'
 import type { ExpectationLimit, ExpectedChange } from '../../core/expected.ts'
 import { dateButtons, requireSameGuests } from '../../core/guests/guest-identity.ts'
-import { fill, type Values } from '../../core/language.ts'
+import { interpolate, type Values } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
 import type { Unobserved } from '../../core/observed.ts'
 import { redact } from '../../core/redact.ts'
@@ -10,15 +10,15 @@ import type { Identity } from '../../core/roles.ts'
 import type { Secret } from '../../core/secret.ts'
 import {
   type ChangeEffect,
-  inRound,
   type JobRequest,
   mustRestore,
   type Outcome,
   type RunContext,
-  type StopAsked,
+  type StopRequest,
   type TaskEffect,
   type TaskEnd,
-  type WorkerWords,
+  toStepId,
+  type WorkerStrings,
 } from '../../core/worker.ts'
 import { guestsOfJob } from '../../orders/order-guests.ts'
 import type { PlannedJob } from '../../orders/replan.ts'
@@ -34,7 +34,7 @@ import { RunTasks } from './run-tasks.ts'
 import { firstJobOf, type JobRecord, type View } from './runs.ts'
 import { waitFor } from './wait-for.ts'
 
-const cleanUpWithinMs = 120_000
+const cleanUpTimeoutMs = 120_000
 const maxSavedLogLines = 1000
 /** For this long after the job was planned again, its guests are taken to be the same. */
 const planFreshMs = 30_000
@@ -48,7 +48,7 @@ export class Run {
   readonly card: RunCard
   readonly #options: RunOptions
   readonly #effects: Effects
-  readonly #words: WorkerWords
+  readonly #strings: WorkerStrings
   readonly #abort = new AbortController()
   readonly #tasks: RunTasks
   readonly #openedAtMs = performance.now()
@@ -60,8 +60,8 @@ export class Run {
     const { record, worker, ports } = options
     this.#options = options
     this.record = record
-    this.#words = worker.text[record.language] as WorkerWords
-    this.card = new RunCard(record, this.#words, ports)
+    this.#strings = worker.text[record.language] as WorkerStrings
+    this.card = new RunCard(record, this.#strings, ports)
     this.#effects = new Effects({ ...options, signal: this.signal, labelOf: this.card.labelOf })
     this.#tasks = new RunTasks({ ...options, card: this.card, effects: this.#effects, signal: this.signal })
   }
@@ -116,21 +116,21 @@ export class Run {
   /**
    * Whether a job whose steps Redis may have lost must keep its plan, because a new one would count the job's own change as
    * somebody else's. Waits for requests that may still run.
-   * @throws Refused `decide-again` for a cumulative plan that was made only after the loss
+   * @throws UserError `decide-again` for a cumulative plan that was made only after the loss
    */
   async keepsPlanAfterLoss(): Promise<boolean> {
     const { worker, proxmox, stored } = this.#options
-    const { hasActed, showsWithinMs } = worker
+    const { hasActed, appearTimeoutMs } = worker
     if (stored.lossAt === undefined || stored.hasBegun) return false
 
     const { isCumulative, createdAt, line } = this.record
-    if (isCumulative && createdAt > stored.lossAt) throw new Refused('decide-again', { line })
+    if (isCumulative && createdAt > stored.lossAt) throw new UserError('decide-again', { line })
     if (isCumulative) return true
     if (!hasActed) return false
 
     const find = async () =>
       (await hasActed({ payload: this.record.payload, job: this.#job(0), proxmox: proxmox() })) || undefined
-    return (await this.#effects.findAfterLoss(find, showsWithinMs)) === true
+    return (await this.#effects.findAfterLoss(find, appearTimeoutMs)) === true
   }
 
   /** Whether this is a retry that finishes the work of the failed run. A new plan would do that work a second time. */
@@ -157,7 +157,7 @@ export class Run {
     const warnings = [...new Set([...(outcome.warnings ?? []), ...this.#tasks.takeWarnings('')])]
     const whole = { ...outcome, warnings }
     if (this.#unverifiedParts[0]) whole.verified = this.#unverifiedParts[0]
-    return markUnverified(whole, this.record, this.#options.ports.words[this.record.language])
+    return markUnverified(whole, this.record, this.#options.ports.strings[this.record.language])
   }
 
   /** The warnings of tasks that no outcome has reported, since the job has failed or was cancelled. */
@@ -203,7 +203,7 @@ export class Run {
     const run = new Run({ ...this.#options, endedInAudit: undefined })
     run.card.end()
 
-    const timer = setTimeout(() => run.abort(new Cancelled(this.record.id)), cleanUpWithinMs)
+    const timer = setTimeout(() => run.abort(new Cancelled(this.record.id)), cleanUpTimeoutMs)
     try {
       const { id } = this.record
       await worker.cleanUp(run.#context(1, this.#request), await ports.runs.upids(id), await ports.runs.results(id))
@@ -215,23 +215,23 @@ export class Run {
   /** Says what exists on the cluster because of this job. */
   leftovers(): Promise<string> {
     const seen = { exitsByUpid: this.#tasks.exitsByUpid, labelOf: this.card.labelOf }
-    return describeLeftovers({ ...this.#options, ...seen, job: this.#job(0), say: this.#say })
+    return describeLeftovers({ ...this.#options, ...seen, job: this.#job(0), translate: this.#say })
   }
 
   get #request(): JobRequest {
     return { worker: this.#options.worker, payload: this.record.payload }
   }
 
-  #job(attempt: number): RunContext<unknown, WorkerWords>['job'] {
+  #job(attempt: number): RunContext<unknown, WorkerStrings>['job'] {
     const { id, cluster, requester, language, tz, card, target, node, since, run = 0 } = this.record
     // What an earlier job of the same order has made may belong to this one.
     const mayHaveActed = this.hasBegun || run > 0 || this.#options.stored.lossAt !== undefined
     return { id, cluster, requester, language, tz, card, target, attempt, ordered: { node, at: since }, mayHaveActed }
   }
 
-  #say = (key: string, values?: Values): string => fill(this.#words.words?.[key] ?? `{${key}}`, values)
+  #say = (key: string, values?: Values): string => interpolate(this.#strings.strings?.[key] ?? `{${key}}`, values)
 
-  #context(attempt: number, request: JobRequest): RunContext<unknown, WorkerWords> {
+  #context(attempt: number, request: JobRequest): RunContext<unknown, WorkerStrings> {
     const { record, signal } = this
     const { ports, proxmox } = this.#options
     const clusterPorts = { ...ports, ...ports.forCluster?.(record.cluster) }
@@ -251,31 +251,35 @@ export class Run {
       proxmox: proxmox(),
       root: grantRoot(request, { ...this.#options, ports: clusterPorts }),
       access: grantAccess(request, this.#options),
-      step: (name, work, round) => this.#step(name, work, round),
-      effect: (name, effect, round) => this.#effect(name, effect, round),
-      change: (name, effect, round) =>
-        this.#step(name, () => this.#effects.change(inRound(name, round), this.#withGuestCheck(effect)), round),
+      runStep: (name, work, iteration) => this.#step(name, work, iteration),
+      startTaskOnce: (name, effect, iteration) => this.#effect(name, effect, iteration),
+      applyOnce: (name, effect, iteration) =>
+        this.#step(
+          name,
+          () => this.#effects.applyOnce(toStepId(name, iteration), this.#withGuestCheck(effect)),
+          iteration,
+        ),
       secret: (name, ask) => this.#secret(name, ask),
       expectChanges: (changes, limit) => this.#expectChanges(changes, limit),
       endExpectation: (how) => this.endExpectation(how),
-      stopAsked: () => this.#stopAsked(),
+      readStopRequest: () => this.#stopAsked(),
       // A retry runs under another id and may use what the failed run has claimed.
       claim: (name) => ports.runs.claim(record.cluster, name, firstJobOf(record.id)),
-      until: (read, { everyMs, withinMs }) =>
-        waitFor(read, { everyMs: everyMs / (ports.tempo ?? 1), withinMs }, { signal, now: ports.steadyNow }),
-      follow: (name, upid) => this.#follow(name, upid),
+      pollUntil: (read, { intervalMs, timeoutMs }) =>
+        waitFor(read, { intervalMs: intervalMs / (ports.tempo ?? 1), timeoutMs }, { signal, now: ports.steadyNow }),
+      waitForTask: (name, upid) => this.#follow(name, upid),
       saveTaskLog: (upid, lines) => this.#saveTaskLog(upid, lines),
-      part: (place, job) => runPart(parent, place, job),
-      parallelParts: (name, jobs, atOnce) => runParallelParts(parent, name, jobs, atOnce),
-      shows: async (fields) => this.card.addFields(fields),
-      says: async (name, message, options) => {
+      runChild: (place, job) => runPart(parent, place, job),
+      runChildren: (name, jobs, atOnce) => runParallelParts(parent, name, jobs, atOnce),
+      addCardFields: async (fields) => this.card.addFields(fields),
+      postInThread: async (name, message, options) => {
         const asksToPaste = message.state === 'waiting' && message.log !== undefined
-        if (asksToPaste) await this.#effects.note(name, ports.words[record.language].say.pasteStep)
+        if (asksToPaste) await this.#effects.note(name, ports.strings[record.language].common.pasteStep)
         await this.card.postInThread(name, message, options)
       },
-      words: ports.words[record.language],
+      strings: ports.strings[record.language],
       ...clusterPorts.services,
-      say: this.#say,
+      translate: this.#say,
       signal,
     }
   }
@@ -286,9 +290,9 @@ export class Run {
     this.card.showStep(step)
   }
 
-  async #step<T>(name: string, work: () => Promise<T>, round?: number): Promise<T> {
+  async #step<T>(name: string, work: () => Promise<T>, iteration?: number): Promise<T> {
     this.#beginStep(name)
-    const field = `step:${inRound(name, round)}` as const
+    const field = `step:${toStepId(name, iteration)}` as const
     const stored = this.#options.stored.read<{ result: T }>(field)
     if (stored) return stored.result
 
@@ -298,22 +302,22 @@ export class Run {
     return result
   }
 
-  async #effect(name: string, effect: TaskEffect, round?: number): Promise<string> {
+  async #effect(name: string, effect: TaskEffect, iteration?: number): Promise<string> {
     this.#beginStep(name)
-    const { upid, adopted } = await this.#effects.cause(inRound(name, round), this.#withGuestCheck(effect))
-    if (adopted) this.card.note = this.#options.ports.words[this.record.language].say.adopted
+    const { upid, adopted } = await this.#effects.cause(toStepId(name, iteration), this.#withGuestCheck(effect))
+    if (adopted) this.card.note = this.#options.ports.strings[this.record.language].common.adopted
     return upid
   }
 
   async #secret(step: string, ask: { purpose: string; label: string }): Promise<Secret> {
     this.#beginStep(step)
     const { stored, token, endedInAudit, ports } = this.#options
-    const { runs, secrets, words } = ports
+    const { runs, secrets, strings } = ports
     if (!secrets) throw new Error('this process cannot ask for secrets')
     if (endedInAudit !== undefined) throw new AlreadyEnded(endedInAudit)
 
     const earlierNote = this.card.note
-    this.card.note = fill(words[this.record.language].pages.cardTitle, { label: ask.label })
+    this.card.note = interpolate(strings[this.record.language].pages.cardTitle, { label: ask.label })
     const question = { record: this.record, step, ...ask }
     const secret = await askForSecret(question, { stored, runs, secrets, token, signal: this.signal })
     this.card.note = earlierNote
@@ -322,7 +326,7 @@ export class Run {
 
   async #follow(step: string, upid: string): Promise<TaskEnd> {
     this.#beginStep(step)
-    return this.#tasks.follow(step, upid)
+    return this.#tasks.waitForTask(step, upid)
   }
 
   async #saveTaskLog(upid: string, lines: readonly string[]): Promise<void> {
@@ -336,7 +340,7 @@ export class Run {
     await this.#options.ports.expectations.begin({ job, cluster, changes, shown, afterFailureMs }, forMs)
   }
 
-  async #stopAsked(): Promise<StopAsked | undefined> {
+  async #stopAsked(): Promise<StopRequest | undefined> {
     if (this.#stopCode !== undefined) return { code: this.#stopCode }
     const by = await this.#options.ports.runs.read<Identity>(this.record.id, 'cancel')
     return by === undefined ? undefined : { by }

@@ -9,7 +9,7 @@ import { describeRequest } from '../../orders/request.ts'
 import { readLossTime } from '../store/data-loss.ts'
 import type { RecordMonitor, RecordState, TrackRecord } from '../store/record-monitor.ts'
 import type { Redis } from '../store/redis.ts'
-import type { Seal } from '../store/seal.ts'
+import type { RecordCrypto } from '../store/seal.ts'
 
 /** A job as it was ordered. It is signed and never changes. */
 export interface JobRecord extends OrderedJob {
@@ -139,15 +139,17 @@ export class Runs {
   readonly redis: Redis
   readonly prefix: string
   readonly monitor: RecordMonitor
-  readonly #seal: Seal
+  readonly #recordCrypto: RecordCrypto
   readonly #track: TrackRecord
 
-  constructor(redis: Redis, prefix: string, seal: Seal) {
+  constructor(redis: Redis, prefix: string, recordCrypto: RecordCrypto) {
     this.redis = redis
     this.prefix = prefix
-    this.monitor = seal.monitor
-    this.#seal = seal
-    this.#track = seal.monitor.register('job', async (id) => this.#revisionOf(id, await redis.hgetall(this.#run(id))))
+    this.monitor = recordCrypto.monitor
+    this.#recordCrypto = recordCrypto
+    this.#track = recordCrypto.monitor.register('job', async (id) =>
+      this.#revisionOf(id, await redis.hgetall(this.#run(id))),
+    )
   }
 
   #run = (id: string) => `${this.prefix}:run:${id}`
@@ -166,7 +168,7 @@ export class Runs {
       this.#run(record.id),
       record.dueAtMs === undefined ? this.#index() : this.#scheduled(),
       this.#cardJob(record.card),
-      this.#seal.wrap('record', record.id, record),
+      this.#recordCrypto.wrap('record', record.id, record),
       readyAtOf(record),
       record.id,
       keepJobs,
@@ -179,11 +181,11 @@ export class Runs {
 
   /** Counts the signed values that a job only gains: its steps, the request to cancel it, and its end. */
   #revisionOf(id: string, fields: Record<string, string>): RecordState | undefined {
-    if (!this.#seal.unwrap('record', id, fields.record)) return undefined
+    if (!this.#recordCrypto.unwrap('record', id, fields.record)) return undefined
     const signed = Object.entries(fields).filter(
-      ([field, raw]) => (isProgress(field) || field === 'cancel') && this.#seal.unwrap(`run ${field}`, id, raw),
+      ([field, raw]) => (isProgress(field) || field === 'cancel') && this.#recordCrypto.unwrap(`run ${field}`, id, raw),
     )
-    const mayBeDeleted = this.#seal.unwrap<View>('run view', id, fields.view)?.endedAt !== undefined
+    const mayBeDeleted = this.#recordCrypto.unwrap<View>('run view', id, fields.view)?.endedAt !== undefined
     return { revision: signed.length + Number(mayBeDeleted), mayBeDeleted }
   }
 
@@ -194,8 +196,8 @@ export class Runs {
   }
 
   #readRecord(id: string, record: unknown, plan: unknown): JobRecord | undefined {
-    const ordered = this.#seal.unwrap<JobRecord>('record', id, record)
-    return ordered && { ...ordered, ...this.#seal.unwrap<{ value: PlannedJob }>('run plan', id, plan)?.value }
+    const ordered = this.#recordCrypto.unwrap<JobRecord>('record', id, record)
+    return ordered && { ...ordered, ...this.#recordCrypto.unwrap<{ value: PlannedJob }>('run plan', id, plan)?.value }
   }
 
   /** Reads everything that is stored of a job, in one round trip. */
@@ -211,11 +213,11 @@ export class Runs {
       record,
       // Only signed steps count: a job that has begun is not planned again.
       hasBegun: Object.entries(fields).some(
-        ([field, raw]) => isProgress(field) && this.#seal.unwrap(`run ${field}`, id, raw),
+        ([field, raw]) => isProgress(field) && this.#recordCrypto.unwrap(`run ${field}`, id, raw),
       ),
-      hasEnded: this.#seal.unwrap<View>('run view', id, fields.view)?.endedAt !== undefined,
+      hasEnded: this.#recordCrypto.unwrap<View>('run view', id, fields.view)?.endedAt !== undefined,
       fields: Object.keys(fields),
-      read: <T>(field: RunField) => this.#seal.unwrap<{ value: T }>(`run ${field}`, id, fields[field])?.value,
+      read: <T>(field: RunField) => this.#recordCrypto.unwrap<{ value: T }>(`run ${field}`, id, fields[field])?.value,
     }
     if (record && record.askedAt <= lossAt) stored.lossAt = lossAt
     return stored
@@ -240,12 +242,16 @@ export class Runs {
   }
 
   /** Newest first, without the jobs that wait for their time. */
-  async ids(most: number): Promise<string[]> {
-    return this.redis.zrevrange(this.#index(), 0, most - 1)
+  async ids(limit: number): Promise<string[]> {
+    return this.redis.zrevrange(this.#index(), 0, limit - 1)
   }
 
   async view(id: string): Promise<View> {
-    return this.#seal.unwrap<View>('run view', id, await this.redis.hget(this.#run(id), 'view')) ?? { state: 'queued' }
+    return (
+      this.#recordCrypto.unwrap<View>('run view', id, await this.redis.hget(this.#run(id), 'view')) ?? {
+        state: 'queued',
+      }
+    )
   }
 
   /**
@@ -254,7 +260,7 @@ export class Runs {
    * @throws LostJob when another process owns it by now
    */
   async setView(id: string, view: View, token = ''): Promise<void> {
-    const sealed = this.#seal.wrap('run view', id, view)
+    const sealed = this.#recordCrypto.wrap('run view', id, view)
     const hasEnded = view.endedAt === undefined ? 0 : 1
     const done = await this.redis.eval(viewScript, 2, this.#run(id), this.#bullLock(id), sealed, hasEnded, token)
     if (done === 0) throw new LostJob(`job ${id} is run by another process`)
@@ -264,7 +270,7 @@ export class Runs {
   async started(id: string): Promise<{ starts: number; cancelledBy: Identity | undefined }> {
     const script = `return {redis.call('HINCRBY', KEYS[1], 'starts', 1), redis.call('HGET', KEYS[1], 'cancel') or ''}`
     const [starts, cancel] = (await this.redis.eval(script, 1, this.#run(id))) as [number, string]
-    return { starts, cancelledBy: this.#seal.unwrap<{ value: Identity }>('run cancel', id, cancel)?.value }
+    return { starts, cancelledBy: this.#recordCrypto.unwrap<{ value: Identity }>('run cancel', id, cancel)?.value }
   }
 
   /** Progress was made: starts are counted from 0 again. */
@@ -280,7 +286,7 @@ export class Runs {
   /** One stored value. Undefined if it is absent, or not signed by this installation. */
   async read<T>(id: string, field: RunField | 'cancel'): Promise<T | undefined> {
     const raw = await this.redis.hget(this.#run(id), field)
-    return raw === null ? undefined : this.#seal.unwrap<{ value: T }>(`run ${field}`, id, raw)?.value
+    return raw === null ? undefined : this.#recordCrypto.unwrap<{ value: T }>(`run ${field}`, id, raw)?.value
   }
 
   /**
@@ -288,7 +294,7 @@ export class Runs {
    * @throws LostJob when another process owns it by now
    */
   async write(id: string, token: string, field: RunField, value: unknown): Promise<number> {
-    const sealed = this.#seal.wrap(`run ${field}`, id, { value })
+    const sealed = this.#recordCrypto.wrap(`run ${field}`, id, { value })
     const left = await this.redis.eval(writeScript, 2, this.#bullLock(id), this.#run(id), token, field, sealed)
     return ownedFor(id, Number(left))
   }
@@ -327,7 +333,7 @@ export class Runs {
 
   /** Stores the signed wish and notifies the process that runs the job. */
   async askToCancel(id: string, by: Identity): Promise<void> {
-    await this.redis.hset(this.#run(id), 'cancel', this.#seal.wrap('run cancel', id, { value: by }))
+    await this.redis.hset(this.#run(id), 'cancel', this.#recordCrypto.wrap('run cancel', id, { value: by }))
     await this.redis.publish(`${this.prefix}:cancel`, id)
   }
 

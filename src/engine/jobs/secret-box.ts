@@ -1,18 +1,18 @@
 import { CardStage, type Outbox } from '../../core/cards/outbox.ts'
-import { fill } from '../../core/language.ts'
+import { interpolate } from '../../core/language.ts'
 import type { Field, Message } from '../../core/message.ts'
-import type { Words } from '../../core/ports.ts'
+import type { Strings } from '../../core/ports.ts'
 import { Secret } from '../../core/secret.ts'
 import type { SecretAsk, Secrets } from '../../core/secrets.ts'
 import type { Redis } from '../store/redis.ts'
-import type { Seal } from '../store/seal.ts'
+import type { RecordCrypto } from '../store/seal.ts'
 
 /** How long the link, the code and `quorum secret set` are valid. */
 const askedForMs = 10 * 60_000
 /** How long a secret is stored for its job, which may have to wait for a lock. */
 const keptForMs = 60 * 60_000
 const triesAllowed = 5
-export const longestSecret = 4096
+export const maxSecretLength = 4096
 
 /** KEYS entry; ARGV triesAllowed. Counts a try before its code is checked. Deletes the entry after too many. */
 const tryScript = `
@@ -45,9 +45,9 @@ interface Request extends SecretAsk {
 interface Options {
   redis: Redis
   prefix: string
-  seal: Seal
+  recordCrypto: RecordCrypto
   outbox: Outbox
-  words: { en: Words; es: Words }
+  strings: { en: Strings; es: Strings }
   /** Without it there is no link, and secrets are typed on the bot's machine. */
   publicUrl: string | undefined
   now: () => number
@@ -55,8 +55,8 @@ interface Options {
 }
 
 /** What the page shows before anything is typed. */
-export type Asked = Pick<SecretAsk, 'label' | 'job' | 'step' | 'language'>
-export type Given = 'given' | 'gone' | 'unfit' | { triesLeft: number }
+export type SecretPrompt = Pick<SecretAsk, 'label' | 'job' | 'step' | 'language'>
+export type SecretSubmitResult = 'given' | 'gone' | 'unfit' | { triesLeft: number }
 
 /**
  * Brings secrets, such as root's password, from a person to a job without the chat. The person types them on a web page or
@@ -72,7 +72,7 @@ export class SecretBox implements Secrets {
   #key = (handle: string) => `${this.#options.prefix}:secret:${handle}`
 
   async request(ask: SecretAsk) {
-    const { redis, seal, publicUrl, now } = this.#options
+    const { redis, recordCrypto, publicUrl, now } = this.#options
     const handle = `s-${this.#options.random(16).toString('hex')}`
     const code = String(this.#options.random(6).readUIntBE(0, 6) % 1_000_000).padStart(6, '0')
 
@@ -82,26 +82,26 @@ export class SecretBox implements Secrets {
     const key = this.#key(handle)
     await redis
       .multi()
-      .hset(key, 'request', seal.wrap('secret request', handle, request))
+      .hset(key, 'request', recordCrypto.wrap('secret request', handle, request))
       .pexpire(key, askedForMs)
       .exec()
 
     const ways: { handle: string; cli: string; url?: string } = { handle, cli: `quorum secret set ${handle}` }
     if (publicUrl !== undefined) ways.url = `${publicUrl}/secret/${handle}`
 
-    const { cardByLink, cardByHand } = this.#options.words[ask.language].pages
+    const { cardByLink, cardByHand } = this.#options.strings[ask.language].pages
     const template = publicUrl === undefined ? cardByHand : cardByLink
-    const text = fill(template, { ...ways, code, minutes: askedForMs / 60_000 })
+    const text = interpolate(template, { ...ways, code, minutes: askedForMs / 60_000 })
     await this.#show(handle, request, CardStage.waiting, 'waiting', text)
     return ways
   }
 
-  #hashCode = (handle: string, code: string) => this.#options.seal.name(['secret code', handle, code])
+  #hashCode = (handle: string, code: string) => this.#options.recordCrypto.name(['secret code', handle, code])
 
   async #read(handle: string): Promise<{ request: Request; given: boolean } | undefined> {
     if (!/^s-[\da-f]{32}$/.test(handle)) return undefined
     const [raw, encrypted] = await this.#options.redis.hmget(this.#key(handle), 'request', 'secret')
-    const request = this.#options.seal.unwrap<Request>('secret request', handle, raw)
+    const request = this.#options.recordCrypto.unwrap<Request>('secret request', handle, raw)
     return request && { request, given: typeof encrypted === 'string' }
   }
 
@@ -118,12 +118,12 @@ export class SecretBox implements Secrets {
   }
 
   /** What a request asks for. Undefined if it was answered or has expired. */
-  async look(handle: string): Promise<Asked | undefined> {
+  async look(handle: string): Promise<SecretPrompt | undefined> {
     return this.#findOpenRequest(handle)
   }
 
   /** Stores a secret from the web page, if the code is right. */
-  async give(handle: string, code: string, text: string): Promise<Given> {
+  async give(handle: string, code: string, text: string): Promise<SecretSubmitResult> {
     const request = await this.#findOpenRequest(handle)
     if (request?.code === undefined) return 'gone'
     if (!isAcceptable(text)) return 'unfit'
@@ -138,21 +138,21 @@ export class SecretBox implements Secrets {
   }
 
   /** Stores a secret that was typed on the bot's machine. No code is needed there: who can do that has the key. */
-  async put(handle: string, text: string): Promise<Exclude<Given, object>> {
+  async put(handle: string, text: string): Promise<Exclude<SecretSubmitResult, object>> {
     const request = await this.#findOpenRequest(handle)
     if (!request) return 'gone'
     return isAcceptable(text) ? this.#storeSecret(handle, request, text) : 'unfit'
   }
 
   async #storeSecret(handle: string, request: Request, text: string): Promise<'given' | 'gone'> {
-    const { redis, seal, now, words } = this.#options
+    const { redis, recordCrypto, now, strings } = this.#options
     const plainText = JSON.stringify({ text, until: now() + keptForMs })
-    const encrypted = seal.encrypt('secret', boundTo(handle, request), plainText)
+    const encrypted = recordCrypto.encrypt('secret', boundTo(handle, request), plainText)
 
     const isFirst = (await redis.eval(giveScript, 1, this.#key(handle), encrypted, keptForMs)) === 1
     if (!isFirst) return 'gone'
 
-    await this.#show(handle, request, CardStage.final, 'ok', words[request.language].pages.cardGiven)
+    await this.#show(handle, request, CardStage.final, 'ok', strings[request.language].pages.cardGiven)
     return 'given'
   }
 
@@ -164,7 +164,11 @@ export class SecretBox implements Secrets {
     if (!isForThisStep) return undefined
 
     const encrypted = await this.#options.redis.eval(takeScript, 1, this.#key(handle))
-    const plainText = this.#options.seal.decrypt('secret', boundTo(handle, { ...found.request, ...by }), encrypted)
+    const plainText = this.#options.recordCrypto.decrypt(
+      'secret',
+      boundTo(handle, { ...found.request, ...by }),
+      encrypted,
+    )
     if (plainText === undefined) return undefined
 
     const { text, until } = JSON.parse(plainText) as { text: string; until: number }
@@ -172,9 +176,9 @@ export class SecretBox implements Secrets {
   }
 
   async #show(handle: string, request: Request, order: number, state: Message['state'], text: string) {
-    const words = this.#options.words[request.language]
-    const fields: Field[] = request.job === undefined ? [] : [{ name: words.say.job, value: request.job }]
-    const title = fill(words.pages.cardTitle, { label: request.label })
+    const strings = this.#options.strings[request.language]
+    const fields: Field[] = request.job === undefined ? [] : [{ name: strings.common.job, value: request.job }]
+    const title = interpolate(strings.pages.cardTitle, { label: request.label })
 
     await this.#options.outbox.put({
       key: `secret-${handle}`,
@@ -194,4 +198,4 @@ function addressPrivately({ person, target, thread }: Request, message: Message)
 
 const boundTo = (handle: string, { purpose, job, step, person }: SecretAsk) => ({ handle, purpose, job, step, person })
 
-const isAcceptable = (text: string) => text !== '' && text.length <= longestSecret && !/\p{Cc}/u.test(text)
+const isAcceptable = (text: string) => text !== '' && text.length <= maxSecretLength && !/\p{Cc}/u.test(text)

@@ -3,7 +3,7 @@ import { redact } from '../../core/redact.ts'
 import type { TaskBoard, TaskState } from '../../proxmox/tasks/task-poller.ts'
 import { capLeaseLua } from '../store/clock-steps.ts'
 import type { Redis } from '../store/redis.ts'
-import type { Seal } from '../store/seal.ts'
+import type { RecordCrypto } from '../store/seal.ts'
 
 interface Tracked {
   upid: string
@@ -25,7 +25,7 @@ redis.call('HSET', KEYS[2], ARGV[1], ARGV[2])
 return redis.call('PUBLISH', KEYS[3], ARGV[1])`
 
 /** How often to check without a notice, as notices are lost while the connection is down. */
-const checkEveryMs = 2000
+const checkIntervalMs = 2000
 
 /**
  * The Proxmox tasks of one cluster that jobs wait for, with their states. The process that holds the lease reads the
@@ -35,7 +35,7 @@ export class RedisTaskBoard implements TaskBoard {
   readonly #redis: Redis
   readonly #base: string
   readonly #holder: string
-  readonly #seal: Seal
+  readonly #recordCrypto: RecordCrypto
   readonly #waiters = new Map<string, Set<() => void>>()
   readonly #onTracked = new Set<() => void>()
 
@@ -44,14 +44,14 @@ export class RedisTaskBoard implements TaskBoard {
     redis: Redis
     subscriber: Redis
     prefix: string
-    seal: Seal
+    recordCrypto: RecordCrypto
     cluster: string
     holder: string
   }) {
     this.#redis = options.redis
     this.#base = `${options.prefix}:tasks:${options.cluster}`
     this.#holder = options.holder
-    this.#seal = options.seal
+    this.#recordCrypto = options.recordCrypto
 
     const channel = `${this.#base}:notice`
     options.subscriber.subscribe(channel).catch(() => {})
@@ -79,7 +79,7 @@ export class RedisTaskBoard implements TaskBoard {
     const redacted: TaskState = { ...state, logTail: state.logTail.map(redact) }
     if (state.exit !== undefined) redacted.exit = redact(state.exit)
 
-    await this.#redis.eval(publishScript, 3, ...keys, upid, this.#seal.wrap('task', upid, redacted))
+    await this.#redis.eval(publishScript, 3, ...keys, upid, this.#recordCrypto.wrap('task', upid, redacted))
   }
 
   onTracked(callback: () => void): () => void {
@@ -107,14 +107,14 @@ export class RedisTaskBoard implements TaskBoard {
         notice = new AbortController()
 
         const raw = await this.#redis.hget(`${this.#base}:states`, upid)
-        const state = raw === lastRaw ? undefined : this.#seal.unwrap<TaskState>('task', upid, raw)
+        const state = raw === lastRaw ? undefined : this.#recordCrypto.unwrap<TaskState>('task', upid, raw)
         if (state) {
           lastRaw = raw
           seen(state)
           if (!state.running) return state
         }
 
-        await pause(checkEveryMs, AbortSignal.any([signal, notice.signal]))
+        await pause(checkIntervalMs, AbortSignal.any([signal, notice.signal]))
         // A process that was frozen while this one took over its job untracks the task when it continues.
         if (!notice.signal.aborted) await this.#track(upid)
       }

@@ -4,17 +4,17 @@ import { steadyNow } from '../../core/time.ts'
 import { PveError, TruncatedReply } from '../../proxmox/errors/errors.ts'
 
 /**
- * Reads the cluster every `everyMs` until `read` returns a value, for at most `withinMs`. A failed read means "not yet", because
+ * Reads the cluster every `intervalMs` until `read` returns a value, for at most `timeoutMs`. A failed read means "not yet", because
  * jobs wait exactly when nodes reboot, daemons restart and monitors elect.
  * @returns undefined if the time has passed and the last read showed that it has not happened
  * @throws the error of the last read if that failed, since nobody knows then whether it has happened; the signal's reason
  */
 export async function waitFor<T>(
   read: () => Promise<T | undefined>,
-  times: { everyMs: number; withinMs: number },
+  times: { intervalMs: number; timeoutMs: number },
   { signal, now = steadyNow }: { signal: AbortSignal; now?: (() => number) | undefined },
 ): Promise<T | undefined> {
-  const deadlineMs = now() + times.withinMs
+  const deadlineMs = now() + times.timeoutMs
 
   for (;;) {
     signal.throwIfAborted()
@@ -26,7 +26,7 @@ export async function waitFor<T>(
       if (!isTemporaryFailure(error) || now() >= deadlineMs) throw error
     }
 
-    await pause(times.everyMs, signal)
+    await pause(times.intervalMs, signal)
   }
 }
 

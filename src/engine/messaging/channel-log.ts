@@ -3,7 +3,7 @@ import { bestEffort } from '../../core/observed.ts'
 import { lossKey, lossTimeLua } from '../store/data-loss.ts'
 import { monitorForMs, type RecordState, type TrackRecord } from '../store/record-monitor.ts'
 import type { Redis } from '../store/redis.ts'
-import type { Seal } from '../store/seal.ts'
+import type { RecordCrypto } from '../store/seal.ts'
 import { HeldMessages } from './held-messages.ts'
 
 const maxMessages = 2000
@@ -64,7 +64,7 @@ export class ChannelLog {
   readonly #redis: Redis
   readonly #subscriber: Redis
   readonly #prefix: string
-  readonly #seal: Seal
+  readonly #recordCrypto: RecordCrypto
   readonly #track: TrackRecord
   readonly #now: () => number
   readonly #held: HeldMessages
@@ -75,14 +75,14 @@ export class ChannelLog {
     redis: Redis,
     subscriber: Redis,
     prefix: string,
-    seal: Seal,
+    recordCrypto: RecordCrypto,
     now: () => number,
     held = new HeldMessages(),
   ) {
     this.#held = held
     this.#now = now
-    this.#seal = seal
-    this.#track = seal.monitor.register('web-channel', (channel) => this.#readRevision(channel))
+    this.#recordCrypto = recordCrypto
+    this.#track = recordCrypto.monitor.register('web-channel', (channel) => this.#readRevision(channel))
     this.#redis = redis
     this.#subscriber = subscriber
     this.#prefix = prefix
@@ -121,9 +121,9 @@ export class ChannelLog {
   ): Promise<void> {
     const { counter, order, bodies, revisions, times } = this.#keys(channel)
     const { id, ...body } = entry
-    const signedBody = this.#seal.wrap('message', `${channel}/${id}`, body)
+    const signedBody = this.#recordCrypto.wrap('message', `${channel}/${id}`, body)
     // A private message does not change the time that the list of channels shows.
-    const signedNow = entry.onlyTo === undefined ? this.#seal.wrap('channel', channel, now) : ''
+    const signedNow = entry.onlyTo === undefined ? this.#recordCrypto.wrap('channel', channel, now) : ''
 
     const keys = [counter, order, bodies, revisions, times, this.#channels, lossKey(this.#prefix)]
     const args = [id, signedBody, maxMessages, now, channel, signedNow, keepForSeconds, this.#held.lowestFreeSeq]
@@ -168,7 +168,7 @@ export class ChannelLog {
   async list(): Promise<{ name: string; at: string }[]> {
     const times = await this.#redis.hgetall(this.#channels)
     return Object.entries(times).flatMap(([name, sealed]) => {
-      const at = this.#seal.unwrap<number>('channel', name, sealed)
+      const at = this.#recordCrypto.unwrap<number>('channel', name, sealed)
       return at === undefined ? [] : [{ name, at: new Date(at).toISOString() }]
     })
   }
@@ -178,24 +178,24 @@ export class ChannelLog {
   }
 
   /** The messages that have changed after `seq`, each once in its newest state, oldest change first. */
-  async after(channel: string, seq: number, most = maxMessages): Promise<ListedMessage[]> {
+  async after(channel: string, seq: number, limit = maxMessages): Promise<ListedMessage[]> {
     const held = this.#held.list().filter((message) => message.channel === channel)
-    if (held.length === 0) return this.#readStored(channel, seq, most)
+    if (held.length === 0) return this.#readStored(channel, seq, limit)
 
-    const stored = await bestEffort(this.#readStored(channel, seq, most), 'the held messages say that Redis fails', [])
+    const stored = await bestEffort(this.#readStored(channel, seq, limit), 'the held messages say that Redis fails', [])
     const unstored = held.filter((message) => message.seq > seq && !stored.some(({ id }) => id === message.id))
     return [...stored, ...unstored].sort((a, b) => a.seq - b.seq)
   }
 
-  async #readStored(channel: string, seq: number, most: number): Promise<ListedMessage[]> {
+  async #readStored(channel: string, seq: number, limit: number): Promise<ListedMessage[]> {
     const { order, bodies, revisions, times } = this.#keys(channel)
-    const flat = (await this.#redis.eval(readScript, 4, order, bodies, revisions, times, seq, most)) as string[]
+    const flat = (await this.#redis.eval(readScript, 4, order, bodies, revisions, times, seq, limit)) as string[]
 
     const messages: ListedMessage[] = []
     for (let i = 0; i < flat.length; i += 5) {
       const id = flat[i]!
       const [messageSeq, revision, signedBody, timeMs] = flat.slice(i + 1, i + 5)
-      const body = this.#seal.unwrap<Body>('message', `${channel}/${id}`, signedBody)
+      const body = this.#recordCrypto.unwrap<Body>('message', `${channel}/${id}`, signedBody)
       // A message without a valid signature was not written by Quorum.
       if (!body) continue
 

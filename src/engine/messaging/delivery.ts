@@ -9,7 +9,7 @@ import { burstGate } from './burst-gate.ts'
 import { type BullOutbox, type CardStore, deliveryQueue, laneOf, mustArrive, type StoredCard } from './outbox.ts'
 
 /** What a chat platform does to deliver a card. */
-export interface Carrier {
+export interface ChatSender {
   readonly platform: string
   /**
    * Posts a new message and returns the platform's id of it. `again`: an earlier try may have succeeded although its
@@ -57,7 +57,7 @@ export interface DeliveryOptions {
   prefix: string
   cards: CardStore
   outbox: BullOutbox
-  carrier: Carrier
+  sender: ChatSender
   /** The message of a card as its reader gets it. Absent: as it is stored. */
   present?(card: StoredCard): Message
   /** Waits are so many times shorter, for tests that play hours. @default 1 */
@@ -65,7 +65,7 @@ export interface DeliveryOptions {
   log: { warn(about: object, text: string): void; error(about: object, text: string): void }
 }
 
-const sweepEveryMs = 5_000
+const sweepIntervalMs = 5_000
 
 /** A lane whose cards have new states, or a card whose files are to be shown. */
 type Delivery = { lane: string } | { filesOf: string }
@@ -75,9 +75,9 @@ type Delivery = { lane: string } | { filesOf: string }
  * those of one thread. Different lanes are delivered at the same time.
  */
 export function startDelivery(options: DeliveryOptions): Worker<Delivery> {
-  const { cards, carrier, log, outbox, tempo = 1 } = options
+  const { cards, sender, log, outbox, tempo = 1 } = options
   const worker = startQueueWorker<Delivery>(
-    deliveryQueue(carrier.platform),
+    deliveryQueue(sender.platform),
     options,
     async (job, token) => {
       try {
@@ -101,11 +101,11 @@ export function startDelivery(options: DeliveryOptions): Worker<Delivery> {
 
   // A crash between storing a card and starting its delivery leaves a lane that nobody delivers.
   const sweep = async () => {
-    for (const lane of await cards.lanes(carrier.platform)) await outbox.wake(lane)
+    for (const lane of await cards.lanes(sender.platform)) await outbox.wake(lane)
   }
   const closing = new AbortController()
   worker.on('closing', () => closing.abort())
-  void repeat(sweep, { everyMs: sweepEveryMs, signal: closing.signal, onError: () => {} })
+  void repeat(sweep, { intervalMs: sweepIntervalMs, signal: closing.signal, onError: () => {} })
 
   return worker
 }
@@ -116,21 +116,21 @@ async function holdPassing(
   job: Job,
   token: string,
   ms: number,
-  { cards, carrier, outbox, tempo = 1 }: DeliveryOptions,
+  { cards, sender, outbox, tempo = 1 }: DeliveryOptions,
 ) {
   await job.moveToDelayed(Date.now() + ms / tempo, token)
   await cards.hold(lane)
   // A final state may have been stored before the lane was marked.
   for (const key of await cards.waiting(lane)) {
     const card = await cards.get(key)
-    if (card && !(card.posted !== undefined && carrier.passing?.(card))) await outbox.hurry(lane, job.id!)
+    if (card && !(card.posted !== undefined && sender.passing?.(card))) await outbox.hurry(lane, job.id!)
   }
   throw new DelayedError()
 }
 
 /** Delivers the cards of a lane. Returns the wait that the platform asks for if passing states are left. */
 async function deliverLane(lane: string, options: DeliveryOptions): Promise<Throttled | undefined> {
-  const { cards, carrier, log } = options
+  const { cards, sender, log } = options
   let heldBack: Throttled | undefined
   for (let skipped = 0; ; ) {
     await burstGate.waitUntilOpen()
@@ -157,7 +157,7 @@ async function deliverLane(lane: string, options: DeliveryOptions): Promise<Thro
       // Redis may have lost the message of the web chat, or have given the version that was sent to a newer state.
       if (hasReconnected()) await cards.requeue(lane, key)
     } catch (error) {
-      if (error instanceof Throttled && card.posted !== undefined && carrier.passing?.(card)) {
+      if (error instanceof Throttled && card.posted !== undefined && sender.passing?.(card)) {
         heldBack = error
         skipped += 1
         continue
@@ -173,7 +173,7 @@ async function deliverLane(lane: string, options: DeliveryOptions): Promise<Thro
 
 /** Has the card posted again if its state must arrive, and gives it up otherwise. */
 async function handleGoneMessage(card: StoredCard, error: Gone, options: DeliveryOptions): Promise<void> {
-  const { cards, carrier, log } = options
+  const { cards, sender, log } = options
   const { key, target, posted } = card
   const reason = error.message
 
@@ -184,7 +184,7 @@ async function handleGoneMessage(card: StoredCard, error: Gone, options: Deliver
   }
 
   log.warn({ card: key, target, reason }, 'message is gone, its card is not shown any more')
-  if (posted === undefined) await carrier.onRefused?.(card, reason)
+  if (posted === undefined) await sender.onRefused?.(card, reason)
   await cards.gone(card)
 
   // A state that was stored meanwhile may be the last one, and may reach its reader another way.
@@ -192,7 +192,7 @@ async function handleGoneMessage(card: StoredCard, error: Gone, options: Deliver
   if (newestVersion > card.version) await cards.requeue(laneOf(card), key)
 }
 
-async function deliverCard(stored: StoredCard, { cards, carrier, outbox, present }: DeliveryOptions): Promise<void> {
+async function deliverCard(stored: StoredCard, { cards, sender, outbox, present }: DeliveryOptions): Promise<void> {
   const card = { ...stored, message: present?.(stored) ?? stored.message }
   const root = card.thread === undefined ? undefined : (await cards.get(card.thread))?.posted
 
@@ -200,7 +200,7 @@ async function deliverCard(stored: StoredCard, { cards, carrier, outbox, present
   if (card.posted === undefined) {
     const mayBeShown = card.posting && !card.wasThrottled
     if (!mayBeShown) await cards.posting(card.key)
-    posted = await carrier.post(card, card.posting, root).catch(async (error) => {
+    posted = await sender.post(card, card.posting, root).catch(async (error) => {
       if (error instanceof Throttled && !mayBeShown) await cards.posting(card.key, 'throttled')
       throw error
     })
@@ -208,18 +208,18 @@ async function deliverCard(stored: StoredCard, { cards, carrier, outbox, present
     const firstVersion = card.replaced?.version ?? 1
     if (mayBeShown && card.version > firstVersion) return cards.sent({ ...card, version: firstVersion }, posted)
   } else {
-    posted = (await carrier.edit(card, card.posted, root)) ?? card.posted
+    posted = (await sender.edit(card, card.posted, root)) ?? card.posted
   }
 
   // The files are queued before the card counts as sent, so that a crash in between loses no file.
-  if (carrier.attach && !card.attached && hasFiles(card)) await outbox.attach(card)
+  if (sender.attach && !card.attached && hasFiles(card)) await outbox.attach(card)
   await cards.sent(card, posted)
 }
 
 const hasFiles = ({ message: { image, files } }: StoredCard): boolean =>
   image?.url.startsWith('data:') === true || (files?.length ?? 0) > 0
 
-async function deliverFiles(key: string, again: boolean, { cards, carrier, log }: DeliveryOptions): Promise<void> {
+async function deliverFiles(key: string, again: boolean, { cards, sender, log }: DeliveryOptions): Promise<void> {
   const card = await cards.get(key)
   if (!card || card.attached) return
   if (card.posted === undefined) {
@@ -228,7 +228,7 @@ async function deliverFiles(key: string, again: boolean, { cards, carrier, log }
     return
   }
   try {
-    await carrier.attach?.(card, card.posted, again)
+    await sender.attach?.(card, card.posted, again)
   } catch (error) {
     if (!(error instanceof Gone)) throw error
     log.warn({ card: key, target: card.target, reason: error.message }, 'the files of a card cannot be shown')

@@ -1,9 +1,9 @@
 import type { WriteAudit } from '../../core/audit.ts'
-import { replaceMomentMarks } from '../../core/time.ts'
+import { replaceTimestampMarks } from '../../core/time.ts'
 import type { Click, TypedLine } from '../../orders/events.ts'
 import { openQueue, type Queue, repeatAfterReconnect, startQueueWorker, type Worker } from '../store/queues.ts'
 import type { Redis } from '../store/redis.ts'
-import type { Seal } from '../store/seal.ts'
+import type { RecordCrypto } from '../store/seal.ts'
 import { burstGate } from './burst-gate.ts'
 
 /** A message or click in the inbox that is older is ignored. */
@@ -23,11 +23,11 @@ const crashesAllowed = 5
  */
 export class Inbox {
   readonly #queue: Queue<{ sealed: string }>
-  readonly #seal: Seal
+  readonly #recordCrypto: RecordCrypto
   readonly #now: () => number
 
-  constructor(redis: Redis, prefix: string, seal: Seal, now: () => number = Date.now) {
-    this.#seal = seal
+  constructor(redis: Redis, prefix: string, recordCrypto: RecordCrypto, now: () => number = Date.now) {
+    this.#recordCrypto = recordCrypto
     this.#now = now
     this.#queue = openQueue(
       queueName,
@@ -57,9 +57,13 @@ export class Inbox {
   async #add(event: Event, delayMs = 0): Promise<void> {
     burstGate.countEvent()
 
-    const id = `i-${this.#seal.name(event.event.event)}`
-    const entry: Entry = { ...(JSON.parse(replaceMomentMarks(JSON.stringify(event))) as Event), at: this.#now() }
-    await this.#queue.add(entry.kind, { sealed: this.#seal.wrap('inbox', id, entry) }, { jobId: id, delay: delayMs })
+    const id = `i-${this.#recordCrypto.name(event.event.event)}`
+    const entry: Entry = { ...(JSON.parse(replaceTimestampMarks(JSON.stringify(event))) as Event), at: this.#now() }
+    await this.#queue.add(
+      entry.kind,
+      { sealed: this.#recordCrypto.wrap('inbox', id, entry) },
+      { jobId: id, delay: delayMs },
+    )
   }
 
   async close(): Promise<void> {
@@ -71,10 +75,10 @@ export class Inbox {
 export function startInbox(options: {
   redis: Redis
   prefix: string
-  seal: Seal
+  recordCrypto: RecordCrypto
   audit: WriteAudit
   now?: () => number
-  dispatch: { say(said: TypedLine): Promise<void>; click(clicked: Click): Promise<void> }
+  dispatch: { handleLine(said: TypedLine): Promise<void>; click(clicked: Click): Promise<void> }
   log: { error(about: object, text: string): void }
 }): Worker<{ sealed: string }> {
   const worker = startQueueWorker<{ sealed: string }>(
@@ -83,7 +87,7 @@ export function startInbox(options: {
     async (job) => {
       await burstGate.waitUntilOpen()
 
-      const entry = options.seal.unwrap<Entry>('inbox', job.id!, job.data.sealed)
+      const entry = options.recordCrypto.unwrap<Entry>('inbox', job.id!, job.data.sealed)
       if (!entry) {
         options.log.error({ job: job.id }, 'an event in the inbox was not signed by this installation; ignored')
         await options.audit({ kind: 'forged', card: job.id, result: 'forged-event' })
@@ -98,7 +102,7 @@ export function startInbox(options: {
         return
       }
       const { at } = entry
-      if (entry.kind === 'said') await options.dispatch.say({ ...entry.event, at })
+      if (entry.kind === 'said') await options.dispatch.handleLine({ ...entry.event, at })
       else await options.dispatch.click({ ...entry.event, at })
     },
     {

@@ -3,7 +3,7 @@ import type { State } from '../../core/message.ts'
 import { openQueue, type Queue } from '../store/queues.ts'
 import type { RecordState, TrackRecord } from '../store/record-monitor.ts'
 import type { Redis } from '../store/redis.ts'
-import type { Seal } from '../store/seal.ts'
+import type { RecordCrypto } from '../store/seal.ts'
 
 /** A card as it is stored: its newest state, and which version people see. */
 export interface StoredCard extends Card {
@@ -85,15 +85,15 @@ export const deliveryQueue = (platform: string) => `deliver-${platform}`
 export class CardStore {
   readonly #redis: Redis
   readonly #prefix: string
-  readonly #seal: Seal
+  readonly #recordCrypto: RecordCrypto
   readonly #track: TrackRecord
   readonly #sentCounts = new Map<string, number>()
 
-  constructor(redis: Redis, prefix: string, seal: Seal) {
+  constructor(redis: Redis, prefix: string, recordCrypto: RecordCrypto) {
     this.#redis = redis
     this.#prefix = prefix
-    this.#seal = seal
-    this.#track = seal.monitor.register('card', (key) => this.#readRevision(key))
+    this.#recordCrypto = recordCrypto
+    this.#track = recordCrypto.monitor.register('card', (key) => this.#readRevision(key))
   }
 
   #card = (key: string) => `${this.#prefix}:card:${key}`
@@ -124,7 +124,7 @@ export class CardStore {
       this.#lanes(platform),
       `${this.#prefix}:lane-counter`,
       key,
-      this.#seal.wrap('card', key, shown),
+      this.#recordCrypto.wrap('card', key, shown),
       order,
       lane,
       keepSeconds,
@@ -147,10 +147,10 @@ export class CardStore {
   /** Undefined for a card that is not stored, or that this installation has not signed. */
   async get(key: string): Promise<StoredCard | undefined> {
     const hash = await this.#redis.hgetall(this.#card(key))
-    const shown = this.#seal.unwrap<Omit<Card, 'key' | 'order'>>('card', key, hash.sealed)
+    const shown = this.#recordCrypto.unwrap<Omit<Card, 'key' | 'order'>>('card', key, hash.sealed)
     if (!shown) return undefined
 
-    const posted = this.#seal.unwrap<string>('posted', key, hash.posted)
+    const posted = this.#recordCrypto.unwrap<string>('posted', key, hash.posted)
     const card: StoredCard = {
       ...shown,
       key,
@@ -158,7 +158,7 @@ export class CardStore {
       version: Number(hash.version),
       sent: Number(hash.sent ?? 0),
       posting: hash.posting !== undefined,
-      replaced: this.#seal.unwrap<StoredCard['replaced']>('replaced', key, hash.replaced),
+      replaced: this.#recordCrypto.unwrap<StoredCard['replaced']>('replaced', key, hash.replaced),
       attached: hash.attached === '1',
     }
     if (posted !== undefined) card.posted = posted
@@ -208,7 +208,7 @@ export class CardStore {
   async replaceMessage({ key, version }: StoredCard, posted: string): Promise<void> {
     await this.#redis
       .multi()
-      .hset(this.#card(key), 'replaced', this.#seal.wrap('replaced', key, { posted, version }))
+      .hset(this.#card(key), 'replaced', this.#recordCrypto.wrap('replaced', key, { posted, version }))
       .hdel(this.#card(key), 'posted', 'posting', 'attached')
       .exec()
   }
@@ -229,7 +229,7 @@ export class CardStore {
       this.#lane(laneOf(card)),
       card.key,
       String(card.version),
-      this.#seal.wrap('posted', card.key, posted),
+      this.#recordCrypto.wrap('posted', card.key, posted),
     )
   }
 
@@ -245,7 +245,7 @@ export class CardStore {
   /** Removes a card that `get` cannot read. `forged`: it was there, but this installation had not signed it. */
   async drop(lane: string, key: string): Promise<'forged' | 'absent' | 'readable'> {
     const sealed = (await this.#redis.hget(this.#card(key), 'sealed')) ?? ''
-    if (this.#seal.unwrap('card', key, sealed)) return 'readable'
+    if (this.#recordCrypto.unwrap('card', key, sealed)) return 'readable'
     await this.#redis.eval(dropScript, 2, this.#card(key), this.#lane(lane), key, sealed)
     return sealed === '' ? 'absent' : 'forged'
   }
@@ -267,8 +267,8 @@ export class BullOutbox implements Outbox {
   readonly #redis: Redis
   readonly #prefix: string
 
-  constructor(redis: Redis, prefix: string, seal: Seal) {
-    this.#cards = new CardStore(redis, prefix, seal)
+  constructor(redis: Redis, prefix: string, recordCrypto: RecordCrypto) {
+    this.#cards = new CardStore(redis, prefix, recordCrypto)
     this.#redis = redis
     this.#prefix = prefix
   }

@@ -1,4 +1,4 @@
-import { type Language, spoken } from '../../core/language.ts'
+import { type Language, pickLanguage } from '../../core/language.ts'
 import type { Access, Identity } from '../../core/roles.ts'
 import type { Preferences } from '../../core/services.ts'
 import type { Redis } from '../store/redis.ts'
@@ -27,7 +27,7 @@ export class RedisPreferences implements Preferences {
       this.#getHashField(identity),
       identity,
     )
-    return spoken(personLanguage ?? accountLanguage ?? undefined)
+    return pickLanguage(personLanguage ?? accountLanguage ?? undefined)
   }
 
   async setLanguage(identity: Identity, language: Language): Promise<void> {

@@ -1,7 +1,7 @@
 import { pause } from '../../core/pause.ts'
 import { openQueue, type Queue, startQueueWorker } from '../store/queues.ts'
 import type { Redis } from '../store/redis.ts'
-import type { Seal } from '../store/seal.ts'
+import type { RecordCrypto } from '../store/seal.ts'
 
 /** A kind of question that one process asks another, because only the other one holds the secret that it takes. */
 export interface Topic {
@@ -11,13 +11,13 @@ export interface Topic {
   freshMs: number
   /** How long the process that asks waits for an answer. */
   waitMs: number
-  checkEveryMs: number
+  checkIntervalMs: number
 }
 
 export interface Installation {
   redis: Redis
   prefix: string
-  seal: Seal
+  recordCrypto: RecordCrypto
   now: () => number
 }
 
@@ -34,8 +34,8 @@ interface Sealed<A> {
  * Where in Redis the answer to a question is. It follows from the question, so that nobody can have the answer to one question
  * stored as the answer to another.
  */
-const answerKey = ({ queue }: Topic, { prefix, seal }: Installation, question: unknown): string =>
-  `${prefix}:answer:${seal.name([queue, question])}`
+const answerKey = ({ queue }: Topic, { prefix, recordCrypto }: Installation, question: unknown): string =>
+  `${prefix}:answer:${recordCrypto.name([queue, question])}`
 
 /** Answers the questions of other processes. Answers are signed, so that nobody else who reaches Redis can give one. */
 export function answerQuestions<Q, A>(
@@ -44,7 +44,7 @@ export function answerQuestions<Q, A>(
   answer: (question: Q) => Promise<A>,
   options: { concurrency: number; onError(error: Error): void },
 ): { close(): Promise<void> } {
-  const { redis, seal, now } = installation
+  const { redis, recordCrypto, now } = installation
   const worker = startQueueWorker<Asked<Q>>(
     topic.queue,
     installation,
@@ -53,7 +53,7 @@ export function answerQuestions<Q, A>(
       if (now() - timestamp > topic.waitMs) return
       const key = answerKey(topic, installation, question)
       const sealed: Sealed<A> = { at: now(), answer: await answer(question) }
-      await redis.set(key, seal.wrap(topic.queue, key, sealed), 'PX', topic.freshMs)
+      await redis.set(key, recordCrypto.wrap(topic.queue, key, sealed), 'PX', topic.freshMs)
     },
     options,
   )
@@ -93,7 +93,7 @@ export class RemoteAnswers<Q, A> {
     const timeout = AbortSignal.any(signals)
 
     while (!timeout.aborted) {
-      await pause(this.#topic.checkEveryMs, timeout)
+      await pause(this.#topic.checkIntervalMs, timeout)
       const reply = await this.#read(key)
       if (reply) return reply.answer
     }
@@ -101,8 +101,8 @@ export class RemoteAnswers<Q, A> {
   }
 
   async #read(key: string): Promise<Sealed<A> | undefined> {
-    const { redis, seal, now } = this.#installation
-    const found = seal.unwrap<Sealed<A>>(this.#topic.queue, key, await redis.get(key))
+    const { redis, recordCrypto, now } = this.#installation
+    const found = recordCrypto.unwrap<Sealed<A>>(this.#topic.queue, key, await redis.get(key))
     if (!found) return undefined
 
     const ageMs = now() - found.at

@@ -8,7 +8,7 @@ import { createGunzip, createGzip } from 'node:zlib'
 import { z } from 'zod'
 import { isDataFile, type StoredFile, storedFile } from './data-files.ts'
 import { currentFormat } from './format.ts'
-import { Seal } from './seal.ts'
+import { RecordCrypto } from './seal.ts'
 import { type StoredKey, storedKey } from './snapshot.ts'
 
 /** `quorumBackup` is the format of the version that wrote the file. The data in it can be older. */
@@ -29,7 +29,7 @@ export class NewerBackup extends Error {
   override readonly name = 'NewerBackup'
 }
 
-const sign = (key: Buffer, checksum: string): string => new Seal(key).name(['backup', checksum])
+const sign = (key: Buffer, checksum: string): string => new RecordCrypto(key).name(['backup', checksum])
 
 /** The file gets its name only when it is complete, and only its owner can read it. */
 export async function writeBackupFile(path: string, { keys, files, ...header }: Backup, key: Buffer): Promise<void> {

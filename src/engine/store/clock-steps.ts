@@ -41,7 +41,7 @@ for _, id in ipairs(redis.call('LRANGE', KEYS[2], 0, -1)) do
   if redis.call('PTTL', lock) > ARGV[2] + ${leaseSlackMs} then redis.call('PEXPIRE', lock, ARGV[2]) end
 end`
 
-const checkEveryMs = 10_000
+const checkIntervalMs = 10_000
 
 /** Caps the delays and locks in a worker's queue, until the worker closes. */
 export function keepWaitsCapped(worker: Worker, redis: Redis, longestLockMs: number): void {
@@ -49,7 +49,7 @@ export function keepWaitsCapped(worker: Worker, redis: Redis, longestLockMs: num
     // A check that is left out or fails is made up for by the next one.
     if (redis.status === 'ready') capWaits(worker, redis, longestLockMs).catch(() => {})
   }
-  const timer = setInterval(check, checkEveryMs).unref()
+  const timer = setInterval(check, checkIntervalMs).unref()
   worker.on('closing', () => clearInterval(timer))
 }
 

@@ -1,15 +1,15 @@
 import type { RecordKind } from './record-monitor.ts'
 import type { Redis } from './redis.ts'
-import type { Seal } from './seal.ts'
+import type { RecordCrypto } from './seal.ts'
 import { SealedHash } from './sealed-hash.ts'
 
 interface Options<T> {
   redis: Redis
-  seal: Seal
+  recordCrypto: RecordCrypto
   /** The hash of a cluster is stored under `KEY_PREFIX:CLUSTER`. */
   keyPrefix: string
   kind: RecordKind
-  /** Part of each signature; see `Seal`. */
+  /** Part of each signature; see `RecordCrypto`. */
   purpose: string
   /** Returns the name of a record, which is unique within its cluster. */
   getName(record: T): string
@@ -44,8 +44,8 @@ export class ClusterRecords<T extends object> {
   }
 
   #openHash(cluster: string): SealedHash<T> {
-    const { redis, seal, kind, purpose } = this.#options
-    return new SealedHash({ redis, seal, key: this.#hashKey(cluster), cluster, kind, purpose })
+    const { redis, recordCrypto, kind, purpose } = this.#options
+    return new SealedHash({ redis, recordCrypto, key: this.#hashKey(cluster), cluster, kind, purpose })
   }
 
   #hashKey(cluster: string): string {

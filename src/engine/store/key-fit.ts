@@ -1,7 +1,7 @@
 import { formatKey } from './format.ts'
 import type { Redis } from './redis.ts'
 import { scanKeys } from './scan.ts'
-import { Seal } from './seal.ts'
+import { RecordCrypto } from './seal.ts'
 
 /** `no-data`: Redis holds nothing signed under this prefix, so any key will do. */
 export type KeyFit = 'fits' | 'other-key' | 'no-data'
@@ -14,11 +14,11 @@ interface Sample {
 
 /** Says whether the data in Redis was signed with this key. It only reads, and works on every format. */
 export async function checkKeyFit(store: { redis: Redis; prefix: string; key: Buffer }): Promise<KeyFit> {
-  const seal = new Seal(store.key)
+  const recordCrypto = new RecordCrypto(store.key)
   let fit: KeyFit = 'no-data'
   for await (const { purpose, id, sealed } of signedSamples(store.redis, store.prefix)) {
     if (sealed === null) continue
-    if (seal.verify(purpose, id, sealed) !== undefined) return 'fits'
+    if (recordCrypto.verify(purpose, id, sealed) !== undefined) return 'fits'
     fit = 'other-key'
   }
   return fit

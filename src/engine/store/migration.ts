@@ -1,13 +1,13 @@
 import { z } from 'zod'
 import { describeFault, type UnreadableRecord } from './records.ts'
 import type { Redis } from './redis.ts'
-import type { Seal } from './seal.ts'
+import type { RecordCrypto } from './seal.ts'
 
 /** What a migration works with. */
 export interface Migration {
   redis: Redis
   prefix: string
-  seal: Seal
+  recordCrypto: RecordCrypto
   /** The time zone for records that were stored without one. */
   tz: string
   onUnreadable(record: UnreadableRecord): void

@@ -28,7 +28,7 @@ export async function openStore(store: StoreOptions): Promise<void> {
   const file = new FormatFile(store.dataDir, store.prefix)
   for (;;) {
     const sealed = (await store.redis.mget(formatKey(store.prefix)))[0] ?? ''
-    const { data: mark } = formatMark.safeParse(store.seal.verify('format', '', sealed))
+    const { data: mark } = formatMark.safeParse(store.recordCrypto.verify('format', '', sealed))
 
     if (!mark) {
       const format = await detectFormat(store, file)
@@ -52,8 +52,8 @@ async function refuseOtherKey(store: StoreOptions): Promise<void> {
   )
 }
 
-const writeMark = ({ redis, prefix, seal }: StoreOptions, before: string, mark: FormatMark): Promise<boolean> =>
-  rewriteString(redis, formatKey(prefix), before, seal.wrap('format', '', mark))
+const writeMark = ({ redis, prefix, recordCrypto }: StoreOptions, before: string, mark: FormatMark): Promise<boolean> =>
+  rewriteString(redis, formatKey(prefix), before, recordCrypto.wrap('format', '', mark))
 
 /** Format 2 lacks only the mark. Unsigned data alone proves format 1 only where no later version is known to have run. */
 async function detectFormat(store: StoreOptions, file: FormatFile): Promise<number> {

@@ -1,5 +1,5 @@
 /**
- * Every kind of signed record, under the purpose that `Seal` signs it for. A schema names the fields that readers cannot do
+ * Every kind of signed record, under the purpose that `RecordCrypto` signs it for. A schema names the fields that readers cannot do
  * without. It checks and never strips, so a new optional field needs no change here. docs/develop/extending.md has the rules.
  */
 import { z } from 'zod'

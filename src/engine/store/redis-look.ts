@@ -2,13 +2,13 @@ import { bestEffort } from '../../core/observed.ts'
 import type { Redis } from './redis.ts'
 
 /** `INFO` and some of `CONFIG` of a Redis. Hosted ones often refuse `CONFIG`; then it is empty. */
-export interface RedisLook {
+export interface RedisInfo {
   info: Readonly<Record<string, string>>
   config: Readonly<Record<string, string>>
 }
 
 /** Rejects when Redis does not answer. */
-export async function lookAtRedis(redis: Redis): Promise<RedisLook> {
+export async function inspectRedis(redis: Redis): Promise<RedisInfo> {
   const info = parseInfo(await redis.info())
   const config = await bestEffort(
     redis.config('GET', 'appendfsync'),

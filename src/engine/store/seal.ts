@@ -16,7 +16,7 @@ type ReadValue = (purpose: string, id: string, value: unknown) => unknown
  * anything. A signature is valid for one purpose and one id: an entry that is copied to another place is refused.
  * `wrap` signs and does not hide; secrets need `encrypt`.
  */
-export class Seal {
+export class RecordCrypto {
   /** An older copy of a record has a valid signature too. Stores register here to have that, and deletions, detected. */
   readonly monitor = new RecordMonitor()
   readonly #rootKey: Buffer

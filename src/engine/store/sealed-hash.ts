@@ -1,6 +1,6 @@
 import { monitorForMs, type RecordKind, type RecordState, type TrackRecord } from './record-monitor.ts'
 import type { Redis } from './redis.ts'
-import type { Seal } from './seal.ts'
+import type { RecordCrypto } from './seal.ts'
 
 /**
  * Replaces a record, or deletes it if `sealed` is empty. Returns 0 if another process has changed it since it was read.
@@ -23,10 +23,10 @@ return {sealed, redis.sha1hex(sealed), redis.call('MGET', KEYS[2])[1] or ''}`
 
 interface Options {
   redis: Redis
-  seal: Seal
+  recordCrypto: RecordCrypto
   key: string
   kind: RecordKind
-  /** Part of each signature; see `Seal`. */
+  /** Part of each signature; see `RecordCrypto`. */
   purpose: string
   /** Set where each cluster has its own hash, so that a record cannot be copied to another cluster. */
   cluster?: string
@@ -42,10 +42,13 @@ export class SealedHash<T extends object> {
   readonly #track: TrackRecord
 
   constructor(options: Options) {
-    const { seal, kind, cluster } = options
+    const { recordCrypto, kind, cluster } = options
     this.#options = options
     this.#idPrefix = cluster === undefined ? '' : `${cluster}/`
-    this.#track = seal.monitor.register(kind, async (id) => (await this.#read(id.slice(this.#idPrefix.length))).state)
+    this.#track = recordCrypto.monitor.register(
+      kind,
+      async (id) => (await this.#read(id.slice(this.#idPrefix.length))).state,
+    )
   }
 
   #id = (field: string) => this.#idPrefix + field
@@ -76,7 +79,7 @@ export class SealedHash<T extends object> {
 
   /** Stores and returns the result of `change`; undefined deletes. `change` is called again if another process was faster. */
   async update(field: string, change: (current: T | undefined) => T | undefined): Promise<T | undefined> {
-    const { redis, seal, key, purpose } = this.#options
+    const { redis, recordCrypto, key, purpose } = this.#options
     const id = this.#id(field)
     const tombstoneKey = this.#tombstoneKey(field)
 
@@ -88,8 +91,8 @@ export class SealedHash<T extends object> {
       // A revision is at least the current time, so that it still grows if a record is created again after its
       // tombstone has expired.
       const revision = Math.max((current.state?.revision ?? 0) + 1, Date.now())
-      const sealed = value ? seal.wrap(purpose, id, { ...value, revision }) : ''
-      const tombstone = value ? '' : seal.wrap('tombstone', tombstoneKey, revision)
+      const sealed = value ? recordCrypto.wrap(purpose, id, { ...value, revision }) : ''
+      const tombstone = value ? '' : recordCrypto.wrap('tombstone', tombstoneKey, revision)
 
       const args = [field, current.checksum, sealed, tombstone, monitorForMs]
       const hasConflict = (await redis.eval(writeScript, 2, key, tombstoneKey, ...args)) === 0
@@ -101,7 +104,7 @@ export class SealedHash<T extends object> {
   }
 
   async #read(field: string): Promise<{ checksum: string; value?: T; state?: RecordState }> {
-    const { redis, seal, key } = this.#options
+    const { redis, recordCrypto, key } = this.#options
     const tombstoneKey = this.#tombstoneKey(field)
     const reply = await redis.eval(readScript, 2, key, tombstoneKey, field)
     const [sealed, checksum, tombstone] = reply as [string, string, string]
@@ -109,13 +112,13 @@ export class SealedHash<T extends object> {
     const record = this.#unwrap(field, sealed)
     if (record) return { checksum, ...record }
 
-    const revision = seal.unwrap<number>('tombstone', tombstoneKey, tombstone)
+    const revision = recordCrypto.unwrap<number>('tombstone', tombstoneKey, tombstone)
     return revision === undefined ? { checksum } : { checksum, state: { revision, mayBeDeleted: true } }
   }
 
   #unwrap(field: string, sealed: string): { value: T; state: RecordState } | undefined {
-    const { seal, purpose } = this.#options
-    const stored = seal.unwrap<{ revision?: number }>(purpose, this.#id(field), sealed)
+    const { recordCrypto, purpose } = this.#options
+    const stored = recordCrypto.unwrap<{ revision?: number }>(purpose, this.#id(field), sealed)
     if (!stored) return undefined
 
     // Earlier versions of Quorum stored no revision.

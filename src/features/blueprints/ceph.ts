@@ -16,9 +16,9 @@ import type { SetupTexts } from '../../cluster/ceph/setup/texts.ts'
 import { listCephRepositoryWarnings } from '../../cluster/hosts/packages/repositories.ts'
 import { requireRootAccess } from '../../cluster/nodes/root-access.ts'
 import type { Services } from '../../core/command.ts'
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import { findAnyNode } from '../../core/guests/find.ts'
-import { fill, type Language } from '../../core/language.ts'
+import { interpolate, type Language } from '../../core/language.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
 import type { ClusterFacts } from './cluster-facts.ts'
@@ -78,7 +78,7 @@ async function cephStep(
       warnings,
     })
   } catch (error) {
-    if (!(error instanceof Refused)) throw error
+    if (!(error instanceof UserError)) throw error
     return { title, state: 'impossible', reason: { code: 'refused', values: {}, refused: error } }
   }
 }
@@ -95,14 +95,14 @@ async function checkBeforeJoins({ nodes, disks, release }: SetupRequest, context
   const planned = plannedNodes(context)
   const named = new Set(nodes.map((name) => findAnyNode(planned, name, context.cluster)))
   const count = named.size || planned.length
-  if (count < copyCount) throw new Refused('ceph-few-nodes', { count })
+  if (count < copyCount) throw new UserError('ceph-few-nodes', { count })
 
   const isUsed = (name: string): boolean => named.size === 0 || [...named].some((node) => node.name === name)
   const members = current.status.members.filter(({ name, online }) => online && isUsed(name)).map(({ name }) => name)
   if (release !== undefined) await requestEach(members, (node) => requireOffered(proxmox, node, release, { signal }))
 
   const { takesNamedDisks, takesAllDisks } = context.texts
-  const warning = disks.length > 0 ? fill(takesNamedDisks, { disks: disks.join(', ') }) : takesAllDisks
+  const warning = disks.length > 0 ? interpolate(takesNamedDisks, { disks: disks.join(', ') }) : takesAllDisks
   const repositoryWarnings = await listCephRepositoryWarnings(proxmox, members, language, { signal })
   return { confirmedDisks: 'any-empty', rootNodes: members, warnings: [warning, ...repositoryWarnings] }
 }
@@ -121,6 +121,6 @@ async function checkOnCluster(
     ...findRisks(survey, disks, network, texts),
     ...(await listCephRepositoryWarnings(proxmox, layout.installNodes, language, { signal })),
   ]
-  if (disks.length > 0) warnings.unshift(fill(texts.takesDisks, { disks: listDisks(disks) }))
+  if (disks.length > 0) warnings.unshift(interpolate(texts.takesDisks, { disks: listDisks(disks) }))
   return { confirmedDisks: disks, confirmedRelease, rootNodes: listRootNodes(layout), warnings }
 }

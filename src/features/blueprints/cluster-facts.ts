@@ -1,8 +1,8 @@
-import { type HaSite, readHa } from '../../cluster/guests/ha-state.ts'
+import { type HaSnapshot, readHa } from '../../cluster/guests/ha-state.ts'
 import { readStartFacts, type StartFacts } from '../../cluster/guests/start-facts.ts'
 import { readConfigs, withoutOfflineNodes } from '../../cluster/guests/storage-users.ts'
 import { inspectLun, type Lun } from '../../cluster/storage/lun.ts'
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import type { ClusterStatus, GuestConfig, NetworkAddress, Proxmox, StorageConfig, Version } from '../../proxmox/port.ts'
 import type { Blueprint } from './schema.ts'
@@ -14,7 +14,7 @@ const maxGuests = 300
 export interface ClusterFacts {
   status: ClusterStatus
   version: Version
-  ha: HaSite
+  ha: HaSnapshot
   storages: StorageConfig[]
   /** The host that answers, if it is in no cluster. */
   alone?: { name: string; addresses: NetworkAddress[] }
@@ -27,7 +27,7 @@ export interface ClusterFacts {
   /** Storage → its files, for the storages that the blueprint uses. Absent when a storage cannot be read. */
   files: ReadonlyMap<string, readonly string[]>
   /** New storage → its LUN, or why it cannot be used. Absent when the LUN is not visible yet. */
-  luns: ReadonlyMap<string, Lun | Refused>
+  luns: ReadonlyMap<string, Lun | UserError>
   /** Decides where the existing guests that the blueprint puts under HA can start. */
   startFacts: StartFacts
 }
@@ -51,7 +51,7 @@ export async function readClusterFacts(
     if (!blueprint) return kind === 'qemu' && !template
     return managedVmids.has(vmid) || blueprint.guests.some(({ id }) => id === vmid)
   })
-  if (guests.length > maxGuests) throw new Refused('blueprint-too-large', { count: guests.length, most: maxGuests })
+  if (guests.length > maxGuests) throw new UserError('blueprint-too-large', { count: guests.length, most: maxGuests })
 
   const basics = { status, ha, storages }
   const [{ version }, configs, bridges, files, luns, network] = await Promise.all([
@@ -106,7 +106,7 @@ async function readFiles(proxmox: Proxmox, { guests, downloads }: Blueprint, { h
 /** Inspects the LUN of each storage that is still to be created, if the storage that offers the LUN exists. */
 async function readLuns(proxmox: Proxmox, blueprint: Blueprint, { ha, storages }: Basics, signal: AbortSignal) {
   const storageExists = (id: string) => storages.some(({ storage }) => storage === id)
-  const requests = blueprint.storage.map(async ({ id, base, vg, nodes }): Promise<[string, Lun | Refused][]> => {
+  const requests = blueprint.storage.map(async ({ id, base, vg, nodes }): Promise<[string, Lun | UserError][]> => {
     const node = ha.nodes.find((member) => isUp(member) && (nodes?.includes(member.name) ?? true))?.name
     if (storageExists(id) || base === undefined || vg === undefined || node === undefined) return []
 
@@ -114,7 +114,7 @@ async function readLuns(proxmox: Proxmox, blueprint: Blueprint, { ha, storages }
     if (!storageExists(baseStorage)) return []
 
     const lun = await inspectLun(proxmox, { base, vg, node, signal }).catch((error: unknown) => {
-      if (error instanceof Refused) return error
+      if (error instanceof UserError) return error
       throw error
     })
     return [[id, lun]]

@@ -1,6 +1,6 @@
 import { parseConfig } from '../../cluster/guests/config/parse.ts'
 import type { Preset } from '../../cluster/guests/create/presets.ts'
-import { type HaSite, vmidOfSid } from '../../cluster/guests/ha-state.ts'
+import { type HaSnapshot, vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { findNodeAffinity, toAffinities } from '../../cluster/ha/affinity.ts'
 import { networkOf } from '../../cluster/hosts/ipv4.ts'
 import { isDriversIso } from '../../cluster/storage/iso.ts'
@@ -104,7 +104,7 @@ function guessPreset(ostype: string | undefined, diskKey: string): Preset | unde
   return diskKey.startsWith('sata') ? 'thesis' : 'windows-10'
 }
 
-function exportHa(ha: HaSite, omitted: Omitted): Blueprint['ha'] {
+function exportHa(ha: HaSnapshot, omitted: Omitted): Blueprint['ha'] {
   const affinities = toAffinities(ha)
   omitted.ha.push(...affinities.resourceAffinities.map(({ name }) => name))
 

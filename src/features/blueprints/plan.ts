@@ -1,4 +1,4 @@
-import type { CommandWords, PlanContext } from '../../core/command.ts'
+import type { CommandStrings, PlanContext } from '../../core/command.ts'
 import { cephSteps } from './ceph.ts'
 import { clusterSteps } from './cluster.ts'
 import { readClusterFacts } from './cluster-facts.ts'
@@ -10,18 +10,18 @@ import { respellNodes } from './node-names.ts'
 import { type Section, sectionOf, sections } from './step.ts'
 import { storageSteps } from './storages.ts'
 
-type Context = PlanContext<{ file: string; until?: Section | undefined }, CommandWords>
+type Context = PlanContext<{ file: string; until?: Section | undefined }, CommandStrings>
 
 /**
  * Compares the cluster with a blueprint. The steps are in the order in which they must be applied, up to the section
  * `until`.
- * @throws Refused as `findBlueprint`
+ * @throws UserError as `findBlueprint`
  */
-export async function planBlueprint({ args, proxmox, cluster, services, asker, signal }: Omit<Context, 'say'>) {
-  const { language } = asker
-  const words = services.words[language]
+export async function planBlueprint({ args, proxmox, cluster, services, caller, signal }: Omit<Context, 'translate'>) {
+  const { language } = caller
+  const strings = services.strings[language]
   const file = shortName(args.file)
-  const asWritten = await findBlueprint(services.blueprints, file, words)
+  const asWritten = await findBlueprint(services.blueprints, file, strings)
 
   const { members } = await proxmox.clusterStatus({ signal })
   const memberNames = members.map(({ name }) => name)
@@ -29,7 +29,7 @@ export async function planBlueprint({ args, proxmox, cluster, services, asker, s
   const blueprint = respellNodes(asWritten, [...memberNames, ...hostNames])
 
   const current = await readClusterFacts(proxmox, blueprint, signal)
-  const cephContext = { blueprint, current, proxmox, cluster, services, signal, language, texts: words.cephSetup }
+  const cephContext = { blueprint, current, proxmox, cluster, services, signal, language, texts: strings.cephSetup }
   const allSteps = [
     ...clusterSteps(blueprint, current, hostNames),
     ...(await cephSteps(cephContext)),
@@ -47,5 +47,5 @@ export async function planBlueprint({ args, proxmox, cluster, services, asker, s
   const impossible = steps.filter((step) => step.state === 'impossible')
   const counts = { todo: todo.length, impossible: impossible.length, done: done.length }
 
-  return { words, file, blueprint, current, steps, todo, impossible, counts }
+  return { strings, file, blueprint, current, steps, todo, impossible, counts }
 }

@@ -47,9 +47,9 @@ export interface Blueprints {
 const nodeName = /^[A-Za-z0-9](?:[A-Za-z0-9-]{0,61}[A-Za-z0-9])?$/
 const guestName = /^(?=.{1,63}$)[a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]*[a-z0-9])?)*$/i
 const fits = (pattern: RegExp) => (text: string) => (pattern.test(text) ? text : undefined)
-const whole = (least: number, most: number) => (text: string) => {
+const whole = (min: number, max: number) => (text: string) => {
   const number = /^\d{1,9}$/.test(text) ? Number(text) : Number.NaN
-  return number >= least && number <= most ? number : undefined
+  return number >= min && number <= max ? number : undefined
 }
 
 /** One parser for each kind of value. Undefined: the text is not valid. */

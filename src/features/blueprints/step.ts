@@ -1,4 +1,4 @@
-import type { Refused } from '../../core/errors.ts'
+import type { UserError } from '../../core/errors.ts'
 import type { Values } from '../../core/language.ts'
 import type { blueprintEn } from './texts.ts'
 
@@ -62,7 +62,7 @@ export interface Reason {
   /** For `differs`. */
   settings?: Setting[]
   /** For `refused`: the error of the step's own command. */
-  refused?: Refused
+  refused?: UserError
 }
 
 export const done = (title: StepTitle): Step => ({ title, state: 'done' })

@@ -1,4 +1,4 @@
-import type { Same } from '../../core/language.ts'
+import type { Translation } from '../../core/language.ts'
 import { translateErrors } from '../../core/translate.ts'
 
 /** Texts of the `blueprint` commands. */
@@ -106,7 +106,7 @@ export const blueprintEn = {
   },
 } as const
 
-export const blueprintEs: Same<typeof blueprintEn> = {
+export const blueprintEs: Translation<typeof blueprintEn> = {
   step: 'Paso',
   state: 'Estado',
   detail: 'Motivo o comando',

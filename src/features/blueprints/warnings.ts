@@ -6,27 +6,27 @@ import { allowedNodes, toAffinities } from '../../cluster/ha/affinity.ts'
 import { isInNetwork } from '../../cluster/hosts/ipv4.ts'
 import { sharingSupport } from '../../cluster/storage/storage-features.ts'
 import { storageParams } from '../../cluster/storage/storage-params.ts'
-import { fill } from '../../core/language.ts'
-import type { Words } from '../../core/ports.ts'
+import { interpolate } from '../../core/language.ts'
+import type { Strings } from '../../core/ports.ts'
 import type { ClusterFacts } from './cluster-facts.ts'
 import type { Blueprint } from './schema.ts'
 
 /** Settings of a blueprint that are possible but risky. */
-export const describeWarnings = (blueprint: Blueprint, current: ClusterFacts, words: Words): string[] => [
-  ...linkWarnings(blueprint, words),
-  ...diskWarnings(blueprint, current, words),
-  ...startWarnings(blueprint, current, words),
-  ...nodeWarnings(blueprint, current, words),
+export const describeWarnings = (blueprint: Blueprint, current: ClusterFacts, strings: Strings): string[] => [
+  ...linkWarnings(blueprint, strings),
+  ...diskWarnings(blueprint, current, strings),
+  ...startWarnings(blueprint, current, strings),
+  ...nodeWarnings(blueprint, current, strings),
 ]
 
 /** A blueprint names the node of each guest, so one that HA has closed is used all the same. */
-function nodeWarnings({ guests }: Blueprint, { ha }: ClusterFacts, words: Words): string[] {
+function nodeWarnings({ guests }: Blueprint, { ha }: ClusterFacts, strings: Strings): string[] {
   const closed = findClosedNodes(ha, [])
   const missing = guests.filter(({ id }) => !ha.guests.some(({ vmid }) => vmid === id))
-  return [...new Set(missing.map(({ node }) => node))].flatMap((node) => warnOfClosedNode(node, closed, words))
+  return [...new Set(missing.map(({ node }) => node))].flatMap((node) => warnOfClosedNode(node, closed, strings))
 }
 
-function linkWarnings({ cluster, storage }: Blueprint, { blueprint: { warnings } }: Words): string[] {
+function linkWarnings({ cluster, storage }: Blueprint, { blueprint: { warnings } }: Strings): string[] {
   if (!cluster) return []
 
   const lines: string[] = []
@@ -38,7 +38,7 @@ function linkWarnings({ cluster, storage }: Blueprint, { blueprint: { warnings }
 
     const onLink = storage.filter(({ server, portal }) => isInNetwork(stripPort(server ?? portal ?? ''), network))
     const storages = onLink.map(({ id }) => id).join(', ')
-    if (onLink.length > 0) lines.push(fill(warnings['link-with-storage'], { link, network, storages }))
+    if (onLink.length > 0) lines.push(interpolate(warnings['link-with-storage'], { link, network, storages }))
   }
   return lines
 }
@@ -46,14 +46,16 @@ function linkWarnings({ cluster, storage }: Blueprint, { blueprint: { warnings }
 const stripPort = (address: string): string => address.replace(/:\d+$/, '')
 
 /** What keeps the existing guests that are to be under HA from starting on other nodes. */
-function startWarnings(blueprint: Blueprint, { ha, configs, startFacts }: ClusterFacts, words: Words): string[] {
+function startWarnings(blueprint: Blueprint, { ha, configs, startFacts }: ClusterFacts, strings: Strings): string[] {
   const nodes = ha.nodes.map(({ name }) => name)
   const affinities = toAffinities(ha)
   const managed = ha.guests.filter(({ vmid }) => blueprint.ha.guests.some(({ guest }) => guest === vmid))
   return managed.flatMap((guest) => {
     const targets = allowedNodes(affinities, sidOf(guest), nodes)
     const blockers = findStartBlockers(guest, configs.get(guest.vmid) ?? {}, startFacts, targets)
-    return blockers.map(({ code, values }) => fill(words.errors[code].says, { ...values, name: guestTitle(guest) }))
+    return blockers.map(({ code, values }) =>
+      interpolate(strings.errors[code].says, { ...values, name: guestTitle(guest) }),
+    )
   })
 }
 
@@ -61,7 +63,7 @@ function startWarnings(blueprint: Blueprint, { ha, configs, startFacts }: Cluste
 function diskWarnings(
   { guests, ha, storage: planned }: Blueprint,
   { storages, configs }: ClusterFacts,
-  { blueprint: { warnings } }: Words,
+  { blueprint: { warnings } }: Strings,
 ): string[] {
   const isShared = (name: string): boolean => {
     const existing = storages.find(({ storage }) => storage === name)
@@ -74,5 +76,5 @@ function diskWarnings(
   return guests
     .filter(({ id }) => !configs.has(id))
     .filter(({ id, disk }) => ha.guests.some(({ guest }) => guest === id) && !isShared(disk.storage))
-    .map(({ id, name, disk }) => fill(warnings['not-shared'], { name, id, storage: disk.storage }))
+    .map(({ id, name, disk }) => interpolate(warnings['not-shared'], { name, id, storage: disk.storage }))
 }

@@ -1,5 +1,5 @@
-import { Refused } from '../../core/errors.ts'
-import { fill, type Language } from '../../core/language.ts'
+import { UserError } from '../../core/errors.ts'
+import { interpolate, type Language } from '../../core/language.ts'
 import { type Action, commandButton, type Message } from '../../core/message.ts'
 import type { Services } from '../../core/services.ts'
 import type { Finding } from './checks/finding.ts'
@@ -31,10 +31,10 @@ export function describeQuestion(
   }
 }
 
-/** @throws Refused `no-such-answer` */
+/** @throws UserError `no-such-answer` */
 export function requireAnswer({ answers }: Question, letter: AnswerLetter): Question['answers'][number] {
   const answer = answers[answerLetters.indexOf(letter)]
-  if (!answer) throw new Refused('no-such-answer', { letters: answerLetters.slice(0, answers.length).join(', ') })
+  if (!answer) throw new UserError('no-such-answer', { letters: answerLetters.slice(0, answers.length).join(', ') })
   return answer
 }
 
@@ -46,8 +46,8 @@ export async function notDoneCard(
   language: Language,
 ): Promise<Message> {
   const sentences = new Set(findings.map(({ says }) => `• ${toCardText(says[language])}`))
-  const liveJobs = await jobs.list({ live: true, most: 3 })
-  const busy = liveJobs.map((job) => fill(courseTexts[language].busy, { job: job.title }))
+  const liveJobs = await jobs.list({ live: true, limit: 3 })
+  const busy = liveJobs.map((job) => interpolate(courseTexts[language].busy, { job: job.title }))
 
   const actions = learnButtons(['check', 'hint', 'start'], language)
   return { title, state: 'warning', text: [...sentences, ...busy].join('\n'), actions }

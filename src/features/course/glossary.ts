@@ -1,6 +1,6 @@
 import { closestMatches } from '../../core/closest-matches.ts'
 import type { Language } from '../../core/language.ts'
-import { plain } from '../../core/plain.ts'
+import { normalizeWord } from '../../core/plain.ts'
 import { clusterTerms } from './terms/cluster.ts'
 import { guestTerms } from './terms/guest.ts'
 import { haTerms } from './terms/ha.ts'
@@ -22,9 +22,10 @@ export const terms: readonly Term[] = [...clusterTerms, ...guestTerms, ...storag
 
 /** A term by any of its names in either language; the plural is understood too. */
 export function findTerm(typed: string): Term | undefined {
-  const wanted = plain(typed.trim())
+  const wanted = normalizeWord(typed.trim())
   const matches = (name: string) => [name, `${name}s`, `${name}es`].includes(wanted)
-  const isNamed = ({ name, also = [] }: Explained) => [name, ...also].some((spelling) => matches(plain(spelling)))
+  const isNamed = ({ name, also = [] }: Explained) =>
+    [name, ...also].some((spelling) => matches(normalizeWord(spelling)))
   return terms.find((term) => isNamed(term.en) || isNamed(term.es))
 }
 
@@ -32,8 +33,10 @@ const maxSuggestions = 3
 
 /** The terms with a name that is like the typed text, or like one of its longer words. */
 export function closestTerms(typed: string): Term[] {
-  const names = terms.flatMap(({ en, es }) => [en, es]).flatMap(({ name, also = [] }) => [name, ...also].map(plain))
-  const text = plain(typed.trim()).slice(0, 80)
+  const names = terms
+    .flatMap(({ en, es }) => [en, es])
+    .flatMap(({ name, also = [] }) => [name, ...also].map(normalizeWord))
+  const text = normalizeWord(typed.trim()).slice(0, 80)
   const parts = [text, ...text.split(/\s+/).filter((word) => word.length > 4 || findTerm(word))]
   const closest = parts.flatMap((part) => closestMatches(part, names)).flatMap((name) => findTerm(name) ?? [])
   return [...new Set(closest)].slice(0, maxSuggestions)

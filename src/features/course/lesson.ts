@@ -3,7 +3,7 @@ import type { Language } from '../../core/language.ts'
 import type { Proxmox, Resources } from '../../proxmox/port.ts'
 import type { Check } from './checks/schema.ts'
 import type { StartingState } from './classroom/starting-state.ts'
-import type { ClusterHappening, Progress } from './classroom/student.ts'
+import type { Progress, StudentClusterEvent } from './classroom/student.ts'
 import type { PictureName } from './pictures/pictures.ts'
 
 export const answerLetters = ['a', 'b', 'c', 'd'] as const
@@ -28,13 +28,13 @@ export interface Lesson {
   /** The glossary's terms that the lesson introduces. */
   terms: readonly string[]
   /** What the lesson shows of Proxmox itself, in addition to the student's own changes. */
-  inProxmox: readonly ProxmoxWay[]
+  inProxmox: readonly ManualSteps[]
   guided: Task & { steps: readonly Text[] }
   /** Draws the challenge of a student. A lesson without one has no grade. */
   drawChallenge: ((seed: number) => Task) | undefined
 }
 
-export interface ProxmoxWay {
+export interface ManualSteps {
   title: Text
   explain: Record<Language, Explanation>
 }
@@ -61,7 +61,7 @@ export interface Question {
 export interface LessonFacts extends Resources {
   /** The nodes that have power and network, and that the cluster shows as online. */
   onlineNodes: readonly string[]
-  history: readonly ClusterHappening[]
+  history: readonly StudentClusterEvent[]
   progress: Progress
   proxmox: Proxmox
   signal: AbortSignal

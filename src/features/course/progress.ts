@@ -1,12 +1,12 @@
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import type { Services } from '../../core/services.ts'
 import type { LessonResult, Progress, Student } from './classroom/student.ts'
 import { findRunningAttempt } from './exam/attempt.ts'
 import type { Lesson, Task } from './lesson.ts'
 
-/** @throws Refused `course-off` */
+/** @throws UserError `course-off` */
 export function requireStudent({ student }: Services): Student {
-  if (!student) throw new Refused('course-off')
+  if (!student) throw new UserError('course-off')
   return student
 }
 
@@ -14,25 +14,25 @@ export function requireStudent({ student }: Services): Student {
 export const findOpenLesson = ({ lessonId }: Progress, lessons: readonly Lesson[]): Lesson | undefined =>
   lessons.find(({ id }) => id === lessonId)
 
-/** @throws Refused `no-lesson` */
+/** @throws UserError `no-lesson` */
 export function requireOpenLesson(student: Student): Lesson {
   const lesson = findOpenLesson(student.progress(), student.lessons)
-  if (!lesson) throw new Refused('no-lesson')
+  if (!lesson) throw new UserError('no-lesson')
   return lesson
 }
 
-/** Finds the lesson with this number, or without one the open lesson. @throws Refused `no-such-lesson`, `no-lesson` */
+/** Finds the lesson with this number, or without one the open lesson. @throws UserError `no-such-lesson`, `no-lesson` */
 export function requireLesson(student: Student, number: number | undefined): Lesson {
   if (number === undefined) return requireOpenLesson(student)
 
   const lesson = student.lessons[number - 1]
-  if (!lesson) throw new Refused('no-such-lesson', { number, last: student.lessons.length })
+  if (!lesson) throw new UserError('no-such-lesson', { number, last: student.lessons.length })
   return lesson
 }
 
-/** Anything that replaces the cluster would end the exam. @throws Refused `exam-is-open` */
+/** Anything that replaces the cluster would end the exam. @throws UserError `exam-is-open` */
 export function refuseDuringExam(progress: Progress): void {
-  if (findRunningAttempt(progress)) throw new Refused('exam-is-open')
+  if (findRunningAttempt(progress)) throw new UserError('exam-is-open')
 }
 
 export const lessonNumber = (lesson: Lesson, lessons: readonly Lesson[]): number => lessons.indexOf(lesson) + 1

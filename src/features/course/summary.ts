@@ -1,5 +1,5 @@
 /** What a student has achieved, for `learn progress` and the end of the course. */
-import { fill, type Language } from '../../core/language.ts'
+import { interpolate, type Language } from '../../core/language.ts'
 import type { Field, Table } from '../../core/message.ts'
 import type { Progress } from './classroom/student.ts'
 import { averageGrade, gradeChallenge, markExam, markLesson } from './grades.ts'
@@ -45,5 +45,5 @@ export function describeOpenChallenges(progress: Progress, lessons: readonly Les
   if (ungraded.length === 0) return []
 
   const numbers = ungraded.map((lesson) => lessons.indexOf(lesson) + 1)
-  return [fill(courseTexts[language].summary.openChallenges, { numbers: numbers.join(', '), first: numbers[0] })]
+  return [interpolate(courseTexts[language].summary.openChallenges, { numbers: numbers.join(', '), first: numbers[0] })]
 }

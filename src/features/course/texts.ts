@@ -1,4 +1,4 @@
-import type { Bilingual, Same } from '../../core/language.ts'
+import type { Bilingual, Translation } from '../../core/language.ts'
 
 /** The texts that several `learn` commands and the page share. */
 
@@ -188,7 +188,7 @@ export const lessonErrorsEn = {
   },
 }
 
-export const lessonErrorsEs: Same<typeof lessonErrorsEn> = {
+export const lessonErrorsEs: Translation<typeof lessonErrorsEn> = {
   'course-off': {
     says: 'El curso no está activado en esta instalación.',
     hint: 'Pide a un administrador que agregue la sección «classroom» a la configuración, o abre una clase en tu computadora: consulta docs/es/teaching.md.',

@@ -1,7 +1,7 @@
-import { type Found, reason, result, type Say } from './say.ts'
+import { type Found, reason, result, type Translate } from './say.ts'
 import type { Word } from './texts.ts'
 
-const kindWords = {
+const kindStrings = {
   answer: 'kindAnswer',
   table: 'kindTable',
   job: 'kindJob',
@@ -14,7 +14,7 @@ const kindWords = {
 
 /** What Slack says about one kind of card. */
 interface Validation {
-  kind: keyof typeof kindWords
+  kind: keyof typeof kindStrings
   outcome: 'accepted' | 'refused' | 'unchecked'
   reason: string
 }
@@ -22,28 +22,33 @@ interface Validation {
 export type ValidateCards = () => Promise<Validation[]>
 
 /** Checks that Slack accepts each kind of card. Without Slack there is nothing to check. */
-export async function cardChecks(validate: ValidateCards | undefined, say: Say): Promise<Found[]> {
+export async function cardChecks(validate: ValidateCards | undefined, translate: Translate): Promise<Found[]> {
   if (!validate) return []
-  const what = say('slackCards')
+  const what = translate('slackCards')
 
   let validations: Validation[]
   try {
     validations = await validate()
   } catch (error) {
-    return [result('unknown', what, say('unknown', { why: reason(error) }))]
+    return [result('unknown', what, translate('unknown', { why: reason(error) }))]
   }
 
   const checks = validations
     .filter(({ outcome }) => outcome === 'refused')
     .map(({ kind, reason: why }) =>
-      result('fail', what, say('cardRefused', { kind: say(kindWords[kind]), why }), say('cardRefusedFix')),
+      result(
+        'fail',
+        what,
+        translate('cardRefused', { kind: translate(kindStrings[kind]), why }),
+        translate('cardRefusedFix'),
+      ),
     )
 
   const unchecked = validations.filter(({ outcome }) => outcome === 'unchecked')
   if (unchecked[0]) {
-    const kinds = unchecked.map(({ kind }) => say(kindWords[kind])).join(', ')
-    checks.push(result('unknown', what, say('cardsUnchecked', { kinds, why: reason(unchecked[0].reason) })))
+    const kinds = unchecked.map(({ kind }) => translate(kindStrings[kind])).join(', ')
+    checks.push(result('unknown', what, translate('cardsUnchecked', { kinds, why: reason(unchecked[0].reason) })))
   }
 
-  return checks.length > 0 ? checks : [result('pass', what, say('cardsPass', { count: validations.length }))]
+  return checks.length > 0 ? checks : [result('pass', what, translate('cardsPass', { count: validations.length }))]
 }

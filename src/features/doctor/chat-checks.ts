@@ -1,5 +1,5 @@
 import { formatDuration } from '../../core/time.ts'
-import { type Found, reason, result, type Say } from './say.ts'
+import { type Found, reason, result, type Translate } from './say.ts'
 
 /** Permissions that the bot has on a platform, and those that it uses. */
 export interface ChatRights {
@@ -10,44 +10,44 @@ export interface ChatRights {
 }
 
 /** `off`: no token is configured. */
-export type ChatLook = 'off' | (() => Promise<ChatRights>)
+export type ChatInspector = 'off' | (() => Promise<ChatRights>)
 
-export interface ChatLooks {
-  slack: ChatLook
-  discord: ChatLook
+export interface ChatInspectors {
+  slack: ChatInspector
+  discord: ChatInspector
 }
 
-type Platform = keyof ChatLooks
+type Platform = keyof ChatInspectors
 
-export async function chatChecks(looks: ChatLooks, say: Say): Promise<Found[]> {
+export async function chatChecks(looks: ChatInspectors, translate: Translate): Promise<Found[]> {
   const platforms: Platform[] = ['slack', 'discord']
-  const results = await Promise.all(platforms.map((platform) => platformChecks(platform, looks[platform], say)))
+  const results = await Promise.all(platforms.map((platform) => platformChecks(platform, looks[platform], translate)))
   return results.flat()
 }
 
-async function platformChecks(platform: Platform, readRights: ChatLook, say: Say): Promise<Found[]> {
-  const what = say(platform)
-  if (readRights === 'off') return [result('pass', what, say('chatOff'))]
+async function platformChecks(platform: Platform, readRights: ChatInspector, translate: Translate): Promise<Found[]> {
+  const what = translate(platform)
+  if (readRights === 'off') return [result('pass', what, translate('chatOff'))]
 
   try {
     const rights = await readRights()
-    const checks = [rightsCheck(platform, rights, say)]
-    if (rights.expiresInSeconds !== undefined) checks.push(rotationCheck(rights.expiresInSeconds, say))
+    const checks = [rightsCheck(platform, rights, translate)]
+    if (rights.expiresInSeconds !== undefined) checks.push(rotationCheck(rights.expiresInSeconds, translate))
     return checks
   } catch (error) {
     const why = reason(error)
-    const nextStep = why.includes('token_expired') ? say('slackRotationFix') : say(`${platform}See`)
-    return [result('fail', what, say('requestFailed', { why }), nextStep)]
+    const nextStep = why.includes('token_expired') ? translate('slackRotationFix') : translate(`${platform}See`)
+    return [result('fail', what, translate('requestFailed', { why }), nextStep)]
   }
 }
 
-function rightsCheck(platform: Platform, { held, wanted }: ChatRights, say: Say): Found {
+function rightsCheck(platform: Platform, { held, wanted }: ChatRights, translate: Translate): Found {
   const missing = wanted.filter((permission) => !held.includes(permission)).join(', ')
-  if (missing === '') return result('pass', say(platform), say('chatPass', { count: wanted.length }))
-  return result('fail', say(platform), say('chatMissing', { missing }), say(`${platform}Fix`))
+  if (missing === '') return result('pass', translate(platform), translate('chatPass', { count: wanted.length }))
+  return result('fail', translate(platform), translate('chatMissing', { missing }), translate(`${platform}Fix`))
 }
 
-function rotationCheck(expiresInSeconds: number, say: Say): Found {
-  const found = say('slackRotation', { duration: formatDuration(expiresInSeconds) })
-  return result('warn', say('slackToken'), found, say('slackRotationFix'))
+function rotationCheck(expiresInSeconds: number, translate: Translate): Found {
+  const found = translate('slackRotation', { duration: formatDuration(expiresInSeconds) })
+  return result('warn', translate('slackToken'), found, translate('slackRotationFix'))
 }

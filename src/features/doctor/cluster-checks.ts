@@ -1,19 +1,19 @@
 /** The checks of `doctor` for a cluster: its endpoints and certificates, quorum, clocks and API tokens. */
-import { held, type TokenLook, type TokenRights } from '../../cluster/access/rights.ts'
+import { held, type TokenInspection, type TokenRights } from '../../cluster/access/rights.ts'
 import { extendTokenLine, warnBeforeExpirySeconds } from '../../cluster/access/token-faults.ts'
 import { hostOf } from '../../config/address.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import { bestEffort } from '../../core/observed.ts'
 import { quoteForShell } from '../../core/shell.ts'
-import type { CertificateLook } from '../../proxmox/http/certificate.ts'
+import type { CertificateInspection } from '../../proxmox/http/certificate.ts'
 import type { ClusterStatus, Proxmox, Version } from '../../proxmox/port.ts'
 import { grantLines } from './grant.ts'
-import { type Found, reason, result, type Say } from './say.ts'
+import { type Found, reason, result, type Translate } from './say.ts'
 
 export interface EndpointPorts {
   endpoint: string
   isPinned: boolean
-  certificate(): Promise<CertificateLook>
+  certificate(): Promise<CertificateInspection>
   /** A client for this endpoint only. Absent without the token `read`. */
   proxmox: Proxmox | undefined
   now(): number
@@ -28,41 +28,46 @@ const dayMs = 24 * 60 * 60_000
 const warningDays = { trusted: 14, pinned: 45 }
 const builtInIssuer = 'PVE Cluster Manager CA'
 
-export async function endpointCheck(ports: EndpointPorts, say: Say): Promise<Found> {
+export async function endpointCheck(ports: EndpointPorts, translate: Translate): Promise<Found> {
   const { endpoint, isPinned } = ports
   const certificate = await ports.certificate()
 
   if (certificate.kind === 'silent') {
     const url = new URL(endpoint)
     const testConnection = `nc -vz ${hostOf(url)} ${url.port || '443'}`
-    return result('fail', endpoint, say('endpointSilent', { why: certificate.why }), testConnection)
+    return result('fail', endpoint, translate('endpointSilent', { why: certificate.why }), testConnection)
   }
   if (certificate.kind === 'other-certificate') {
-    const found = say('certificateOther', { got: certificate.got ?? '-' })
-    return result('fail', endpoint, found, say('certificateRead'), say('certificatePin'))
+    const found = translate('certificateOther', { got: certificate.got ?? '-' })
+    return result('fail', endpoint, found, translate('certificateRead'), translate('certificatePin'))
   }
   if (certificate.kind === 'untrusted') {
-    return result('fail', endpoint, say('certificateUntrusted', { code: certificate.code }), say('certificateCa'))
+    return result(
+      'fail',
+      endpoint,
+      translate('certificateUntrusted', { code: certificate.code }),
+      translate('certificateCa'),
+    )
   }
 
   const days = Math.floor((certificate.validUntil - ports.now()) / dayMs)
-  const check = await versionCheck(ports, say(isPinned ? 'pinned' : 'byCa', { days }), say)
+  const check = await versionCheck(ports, translate(isPinned ? 'pinned' : 'byCa', { days }), translate)
   const expiresSoon = days < (isPinned ? warningDays.pinned : warningDays.trusted)
   if (!expiresSoon) return check
 
   const isBuiltIn = certificate.issuer.includes(builtInIssuer)
-  const renewalSteps = [isBuiltIn ? 'pvecm updatecerts --force' : say('certificateRenew')]
-  if (isPinned) renewalSteps.push(say('certificatePin'))
+  const renewalSteps = [isBuiltIn ? 'pvecm updatecerts --force' : translate('certificateRenew')]
+  if (isPinned) renewalSteps.push(translate('certificatePin'))
 
   const verdict = check.verdict === 'fail' ? 'fail' : 'warn'
-  const expiry = days < 0 ? say('certificateOver') : say('certificateSoon', { days })
+  const expiry = days < 0 ? translate('certificateOver') : translate('certificateSoon', { days })
   return result(verdict, endpoint, `${check.found}; ${expiry}`, ...check.next, ...renewalSteps)
 }
 
-async function versionCheck(ports: EndpointPorts, certificate: string, say: Say): Promise<Found> {
+async function versionCheck(ports: EndpointPorts, certificate: string, translate: Translate): Promise<Found> {
   const { endpoint, proxmox, signal } = ports
-  const cannotRead = (why: string) => result('unknown', endpoint, say('versionRead', { certificate, why }))
-  if (!proxmox) return cannotRead(say('noReading'))
+  const cannotRead = (why: string) => result('unknown', endpoint, translate('versionRead', { certificate, why }))
+  if (!proxmox) return cannotRead(translate('noReading'))
 
   try {
     const [version, status] = await Promise.all([
@@ -72,9 +77,9 @@ async function versionCheck(ports: EndpointPorts, certificate: string, say: Say)
     const name = status?.members.find(({ local }) => local)?.name
     const values = { node: name === undefined ? '' : `${name}: `, version: version.version, certificate }
 
-    if (isOld(version)) return result('fail', endpoint, say('versionOld', values))
-    if (!isTested(version)) return result('warn', endpoint, say('versionUntried', values))
-    return result('pass', endpoint, say('endpointPass', values))
+    if (isOld(version)) return result('fail', endpoint, translate('versionOld', values))
+    if (!isTested(version)) return result('warn', endpoint, translate('versionUntried', values))
+    return result('pass', endpoint, translate('endpointPass', values))
   } catch (error) {
     return cannotRead(reason(error))
   }
@@ -88,18 +93,18 @@ function isTested({ major, minor }: Version): boolean {
   return major === 9
 }
 
-export function quorumCheck(status: ClusterStatus | Error, say: Say): Found {
-  const what = say('quorum')
-  if (status instanceof Error) return result('unknown', what, say('unknown', { why: reason(status) }))
+export function quorumCheck(status: ClusterStatus | Error, translate: Translate): Found {
+  const what = translate('quorum')
+  if (status instanceof Error) return result('unknown', what, translate('unknown', { why: reason(status) }))
 
   const { cluster, members } = status
-  if (members.length === 0) return result('unknown', what, say('noNodes'))
-  if (!cluster) return result('pass', what, say('lone'))
+  if (members.length === 0) return result('unknown', what, translate('noNodes'))
+  if (!cluster) return result('pass', what, translate('lone'))
 
   const count = members.length
   const online = members.filter(isUp).length
-  if (!cluster.quorate) return result('fail', what, say('notQuorate', { online, count }), 'pvecm status')
-  const found = say('quorate', { online, count })
+  if (!cluster.quorate) return result('fail', what, translate('notQuorate', { online, count }), 'pvecm status')
+  const found = translate('quorate', { online, count })
   return online === count ? result('pass', what, found) : result('warn', what, found, 'pvecm status')
 }
 
@@ -111,9 +116,9 @@ export async function clockCheck(
   proxmox: Proxmox,
   nodes: readonly string[],
   { now, signal }: { now(): number; signal: AbortSignal },
-  say: Say,
+  translate: Translate,
 ): Promise<Found> {
-  const what = say('clocks')
+  const what = translate('clocks')
   const startedAt = now()
 
   try {
@@ -125,41 +130,41 @@ export async function clockCheck(
     const fast = times.at(-1)!
     const seconds = fast.at - slow.at
     if (seconds <= maxClockDifferenceSeconds + tookSeconds) {
-      return result('pass', what, say('clocksPass', { seconds: Math.max(1, seconds) }))
+      return result('pass', what, translate('clocksPass', { seconds: Math.max(1, seconds) }))
     }
 
     const values = { seconds, slow: slow.node, fast: fast.node }
-    return result('warn', what, say('clocksWarn', values), say('clocksFix', values))
+    return result('warn', what, translate('clocksWarn', values), translate('clocksFix', values))
   } catch (error) {
-    return result('unknown', what, say('unknown', { why: reason(error) }))
+    return result('unknown', what, translate('unknown', { why: reason(error) }))
   }
 }
 
 /** `none`: this process has no such token. `nobody`: no process that has it has reported. */
-export type Look = TokenLook | 'none' | 'nobody'
+export type TokenReport = TokenInspection | 'none' | 'nobody'
 
-export function tokenCheck(kind: 'read' | 'act', look: Look, say: Say): Found {
-  const what = say(kind === 'read' ? 'readToken' : 'actToken')
-  if (look === 'none') return result('fail', what, say('tokenNone'), say('giveSecret'))
-  if (look === 'nobody') return result('unknown', what, say('tokenNobody'), 'quorum worker')
+export function tokenCheck(kind: 'read' | 'act', look: TokenReport, translate: Translate): Found {
+  const what = translate(kind === 'read' ? 'readToken' : 'actToken')
+  if (look === 'none') return result('fail', what, translate('tokenNone'), translate('giveSecret'))
+  if (look === 'nobody') return result('unknown', what, translate('tokenNobody'), 'quorum worker')
 
   const { token } = look
-  if ('permissions' in look) return expiryCheck(what, look, say)
+  if ('permissions' in look) return expiryCheck(what, look, translate)
   if (look.trouble === 'unreachable') {
-    return result('fail', what, say('tokenUnreachable', { token, raw: look.raw }), say('tokenRetry'))
+    return result('fail', what, translate('tokenUnreachable', { token, raw: look.raw }), translate('tokenRetry'))
   }
 
   const [user = '', name = ''] = token.split('!')
   // The token `read` has permissions of its own; the token `act` has those of its user.
-  const createAgain = say('tokenAnew', { user: quoteForShell(user), name, privsep: kind === 'read' ? 1 : 0 })
-  return result('fail', what, say('tokenRefused', { token }), extendTokenLine(token), createAgain)
+  const createAgain = translate('tokenAnew', { user: quoteForShell(user), name, privsep: kind === 'read' ? 1 : 0 })
+  return result('fail', what, translate('tokenRefused', { token }), extendTokenLine(token), createAgain)
 }
 
-function expiryCheck(what: string, { token, expiry = 'unknown' }: TokenRights, say: Say): Found {
-  if (expiry === 'never') return result('pass', what, say('tokenPass', { token }))
-  if (expiry === 'unknown') return result('pass', what, say('tokenUndated', { token }))
+function expiryCheck(what: string, { token, expiry = 'unknown' }: TokenRights, translate: Translate): Found {
+  if (expiry === 'never') return result('pass', what, translate('tokenPass', { token }))
+  if (expiry === 'unknown') return result('pass', what, translate('tokenUndated', { token }))
 
-  const found = say('tokenUntil', { token, day: new Date(expiry.atSeconds * 1000).toISOString().split('T')[0] })
+  const found = translate('tokenUntil', { token, day: new Date(expiry.atSeconds * 1000).toISOString().split('T')[0] })
   const endsSoon = expiry.atSeconds - Date.now() / 1000 < warnBeforeExpirySeconds
   return endsSoon ? result('warn', what, found, expiry.line) : result('pass', what, found)
 }
@@ -176,8 +181,8 @@ export const missingAudits = (permissions: TokenRights['permissions']): typeof a
   audits.filter(({ path, privilege }) => held(permissions, path, privilege) !== 'everywhere')
 
 /** Like `tokenCheck`, and checks that the token can see everything: Proxmox omits what a token may not see. */
-export function readTokenCheck(look: Look, say: Say): Found {
-  const check = tokenCheck('read', look, say)
+export function readTokenCheck(look: TokenReport, translate: Translate): Found {
+  const check = tokenCheck('read', look, translate)
   if (typeof look === 'string' || !('permissions' in look)) return check
 
   const missing = missingAudits(look.permissions)
@@ -187,11 +192,11 @@ export function readTokenCheck(look: Look, say: Say): Found {
     grantLines(look, { path, privileges: [privilege] }, 'read', []),
   )
   const names = missing.map(({ path, privilege }) => `${privilege} ${path}`).join(', ')
-  return result('fail', check.what, say('tokenLow', { token: look.token, missing: names }), ...new Set(lines))
+  return result('fail', check.what, translate('tokenLow', { token: look.token, missing: names }), ...new Set(lines))
 }
 
 /** Some calls are allowed only to root@pam, which needs a worker that was started with `--root`. */
-export function rootCheck({ hasRoot }: { hasRoot: boolean }, say: Say): Found {
-  if (hasRoot) return result('pass', 'root@pam', say('rootPass'))
-  return result('unknown', 'root@pam', say('rootUnknown'), 'quorum worker --root')
+export function rootCheck({ hasRoot }: { hasRoot: boolean }, translate: Translate): Found {
+  if (hasRoot) return result('pass', 'root@pam', translate('rootPass'))
+  return result('unknown', 'root@pam', translate('rootUnknown'), 'quorum worker --root')
 }

@@ -1,13 +1,13 @@
 import { listLogGrantLines, logPrivilege } from '../../cluster/access/log-access.ts'
 import { collectionOf, held, keepKnownPrivileges } from '../../cluster/access/rights.ts'
-import { type Need, privilegesByPath } from '../../core/needs.ts'
+import { type Permission, privilegesByPath } from '../../core/needs.ts'
 import type { Catalogue, Entry } from '../../syntax/catalogue.ts'
-import { everyPrivilege, needsOf, type TokenKind } from '../../syntax/command-needs.ts'
-import type { Look } from './cluster-checks.ts'
+import { listAllPrivileges, permissionsOf, type TokenKind } from '../../syntax/command-needs.ts'
+import type { TokenReport } from './cluster-checks.ts'
 import { grantLines } from './grant.ts'
-import { type Found, result, type Say } from './say.ts'
+import { type Found, result, type Translate } from './say.ts'
 
-export interface Looks extends Record<TokenKind, Look> {
+export interface TokenReports extends Record<TokenKind, TokenReport> {
   /** Whether a worker with --root has reported. */
   root: boolean
   /** The major version of Proxmox VE. */
@@ -15,31 +15,35 @@ export interface Looks extends Record<TokenKind, Look> {
 }
 
 /** Checks for every command whether the tokens have its privileges, with the lines that add missing ones. */
-export function commandChecks(catalogue: Catalogue, looks: Looks, say: Say): Found[] {
+export function commandChecks(catalogue: Catalogue, looks: TokenReports, translate: Translate): Found[] {
   const entries = catalogue.entries.filter(({ path, file }) => path === file)
-  return entries.map((entry) => commandCheck(entry, catalogue, looks, say))
+  return entries.map((entry) => commandCheck(entry, catalogue, looks, translate))
 }
 
 /** Privileges were renamed in Proxmox VE 9. Without the version, only a verdict that holds before and after stands. */
-export function commandChecksWithoutVersion(catalogue: Catalogue, looks: Omit<Looks, 'major'>, say: Say): Found[] {
-  const older = commandChecks(catalogue, { ...looks, major: 8 }, say)
-  return commandChecks(catalogue, { ...looks, major: 9 }, say).map((check, i) =>
-    check.verdict === older[i]?.verdict ? check : result('unknown', check.what, say('commandNoVersion')),
+export function commandChecksWithoutVersion(
+  catalogue: Catalogue,
+  looks: Omit<TokenReports, 'major'>,
+  translate: Translate,
+): Found[] {
+  const older = commandChecks(catalogue, { ...looks, major: 8 }, translate)
+  return commandChecks(catalogue, { ...looks, major: 9 }, translate).map((check, i) =>
+    check.verdict === older[i]?.verdict ? check : result('unknown', check.what, translate('commandNoVersion')),
   )
 }
 
 const tokenKinds: readonly TokenKind[] = ['read', 'act', 'access']
 const worstFirst = ['fail', 'warn', 'unknown'] as const
 
-function commandCheck(entry: Entry, catalogue: Catalogue, looks: Looks, say: Say): Found {
+function commandCheck(entry: Entry, catalogue: Catalogue, looks: TokenReports, translate: Translate): Found {
   const { path: what } = entry
-  const needs = needsOf(entry, catalogue)
-  const missing = tokenKinds.flatMap((kind) => missingPrivileges(kind, needs[kind], catalogue, looks, say))
-  if (!looks.root) missing.push(...rootCalls(needs.act, say))
+  const permissions = permissionsOf(entry, catalogue)
+  const missing = tokenKinds.flatMap((kind) => missingPrivileges(kind, permissions[kind], catalogue, looks, translate))
+  if (!looks.root) missing.push(...rootCalls(permissions.act, translate))
 
   if (missing.length === 0) {
-    const privileges = listPrivileges(Object.values(needs).flat(), looks.major)
-    return result('pass', what, privileges ? say('commandPass', { privileges }) : say('commandNothing'))
+    const privileges = listPrivileges(Object.values(permissions).flat(), looks.major)
+    return result('pass', what, privileges ? translate('commandPass', { privileges }) : translate('commandNothing'))
   }
 
   const verdicts = missing.map(({ verdict }) => verdict)
@@ -48,53 +52,53 @@ function commandCheck(entry: Entry, catalogue: Catalogue, looks: Looks, say: Say
   return result(worst, what, missing.map(({ found }) => found).join('; '), ...next)
 }
 
-const listPrivileges = (needs: readonly Need[], major: number): string =>
-  [...new Set(privilegesByPath(needs, major).flatMap(({ privileges }) => privileges))].sort().join(', ')
+const listPrivileges = (permissions: readonly Permission[], major: number): string =>
+  [...new Set(privilegesByPath(permissions, major).flatMap(({ privileges }) => privileges))].sort().join(', ')
 
-const tokenWords = { read: 'theReading', act: 'theActing', access: 'theAccess' } as const
+const tokenStrings = { read: 'theReading', act: 'theActing', access: 'theAccess' } as const
 
 /** A result for each privilege that a token does not have everywhere. */
 function missingPrivileges(
   kind: TokenKind,
-  needs: readonly Need[],
+  permissions: readonly Permission[],
   catalogue: Catalogue,
-  looks: Looks,
-  say: Say,
+  looks: TokenReports,
+  translate: Translate,
 ): Found[] {
   const look = looks[kind]
-  const names = listPrivileges(needs, looks.major)
+  const names = listPrivileges(permissions, looks.major)
   if (names === '') return []
 
   if (typeof look === 'string' || !('permissions' in look)) {
-    const token = typeof look === 'string' ? say(tokenWords[kind]) : look.token
-    return [result('unknown', '', say('commandUnknown', { privileges: names, token }))]
+    const token = typeof look === 'string' ? translate(tokenStrings[kind]) : look.token
+    return [result('unknown', '', translate('commandUnknown', { privileges: names, token }))]
   }
 
   const { token } = look
-  return privilegesByPath(needs, looks.major).flatMap(({ path, privileges }) =>
+  return privilegesByPath(permissions, looks.major).flatMap(({ path, privileges }) =>
     keepKnownPrivileges(privileges, look.roles).flatMap((privilege) => {
       const reach = held(look.permissions, path, privilege)
       if (reach === 'everywhere') return []
 
       // The tokens of earlier releases lack it, and an upgrade must not make an installation fail.
       if (privilege === logPrivilege) {
-        return result('warn', '', say('logsMissing', { token }), ...listLogGrantLines(token, look.roles))
+        return result('warn', '', translate('logsMissing', { token }), ...listLogGrantLines(token, look.roles))
       }
 
-      const all = keepKnownPrivileges(everyPrivilege(catalogue, kind, looks.major), look.roles)
+      const all = keepKnownPrivileges(listAllPrivileges(catalogue, kind, looks.major), look.roles)
       const next = grantLines(look, { path, privileges: [privilege] }, kind, all)
       if (reach === 'nowhere') {
-        return result('fail', '', say('commandMissing', { token, privilege, path: collectionOf(path) }), ...next)
+        return result('fail', '', translate('commandMissing', { token, privilege, path: collectionOf(path) }), ...next)
       }
       const only = reach.only.slice(0, 5).join(', ')
-      return result('warn', '', say('commandPartly', { token, privilege, only }), ...next)
+      return result('warn', '', translate('commandPartly', { token, privilege, only }), ...next)
     }),
   )
 }
 
-const rootCalls = (needs: readonly Need[], say: Say): Found[] =>
-  needs.flatMap((need) => {
-    if (!('rootOnly' in need)) return []
-    const found = `${say('commandRoot', { call: need.rootOnly })}; ${say('rootUnknown')}`
+const rootCalls = (permissions: readonly Permission[], translate: Translate): Found[] =>
+  permissions.flatMap((permission) => {
+    if (!('rootOnly' in permission)) return []
+    const found = `${translate('commandRoot', { call: permission.rootOnly })}; ${translate('rootUnknown')}`
     return result('unknown', '', found, 'quorum worker --root')
   })

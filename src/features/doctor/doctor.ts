@@ -4,55 +4,55 @@ import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import type { Language } from '../../core/language.ts'
 import { bestEffort, observe, unobserved } from '../../core/observed.ts'
 import type { KeyFit } from '../../engine/store/key-fit.ts'
-import type { RedisLook } from '../../engine/store/redis-look.ts'
-import type { CertificateLook } from '../../proxmox/http/certificate.ts'
+import type { RedisInfo } from '../../engine/store/redis-look.ts'
+import type { CertificateInspection } from '../../proxmox/http/certificate.ts'
 import type { ClusterStatus, Proxmox } from '../../proxmox/port.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
-import { needsOf, type TokenKind } from '../../syntax/command-needs.ts'
+import { permissionsOf, type TokenKind } from '../../syntax/command-needs.ts'
 import type { ShutdownStore } from '../power/shutdown-store.ts'
 import { cardChecks, type ValidateCards } from './card-checks.ts'
-import { type ChatLooks, chatChecks } from './chat-checks.ts'
+import { type ChatInspectors, chatChecks } from './chat-checks.ts'
 import {
   clockCheck,
   endpointCheck,
-  type Look,
   quorumCheck,
   readTokenCheck,
   rootCheck,
+  type TokenReport,
   tokenCheck,
 } from './cluster-checks.ts'
 import { commandChecks, commandChecksWithoutVersion } from './command-checks.ts'
 import { type ConfiguredEntries, entryChecks } from './entry-checks.ts'
-import { faultChecks, type InstallationLook, installationChecks, keyFitChecks } from './installation-checks.ts'
+import { faultChecks, type InstallationFacts, installationChecks, keyFitChecks } from './installation-checks.ts'
 import { isRedisLocal, type Locations, locationChecks, ownServicesAt, type Site } from './location-checks.ts'
 import type { Check, Doctor } from './port.ts'
 import { redisChecks } from './redis-checks.ts'
-import { type Found, placed, type Say, speaker } from './say.ts'
-import { type UpsLook, upsChecks } from './ups-check.ts'
+import { type Found, placed, speaker, type Translate } from './say.ts'
+import { type UpsFacts, upsChecks } from './ups-check.ts'
 
 export interface WatchedCluster {
   name: string
   endpoints: readonly string[]
   isPinned: boolean
-  certificate(endpoint: string): Promise<CertificateLook>
+  certificate(endpoint: string): Promise<CertificateInspection>
   /** Clients with the token `read`, if this process has it: for all endpoints, and for one of them. */
   read: Proxmox | undefined
   at(endpoint: string): Proxmox | undefined
-  rights(kind: TokenKind, signal: AbortSignal): Promise<Look>
+  rights(kind: TokenKind, signal: AbortSignal): Promise<TokenReport>
   hasRoot(): Promise<boolean>
-  ups(): Promise<UpsLook>
+  ups(): Promise<UpsFacts>
 }
 
 export interface DoctorPorts extends Locations {
   catalogue: Catalogue
   /** With errors in the configuration there are no clusters to check. */
-  installation(): InstallationLook | { faults: readonly Fault[] }
-  redis: Locations['redis'] & { look(): Promise<RedisLook> }
+  installation(): InstallationFacts | { faults: readonly Fault[] }
+  redis: Locations['redis'] & { look(): Promise<RedisInfo> }
   clusters: readonly WatchedCluster[]
   /** Absent without Redis or the key. */
   shutdowns?: ShutdownStore | undefined
   entries?: ConfiguredEntries | undefined
-  chat: ChatLooks
+  chat: ChatInspectors
   /** Absent without Slack. */
   validateCards?: ValidateCards | undefined
   /** Left out by a running bot, which has checked its key at the start. */
@@ -66,27 +66,29 @@ export function createDoctor(ports: DoctorPorts): Doctor {
     async examine({ language, clusters, signal }) {
       // Dozens of requests listen to this signal; Node.js would print a warning.
       setMaxListeners(0, signal)
-      const say = speaker(language)
+      const translate = speaker(language)
       const wanted = ports.clusters.filter(({ name }) => clusters?.includes(name) ?? true)
 
       const isLocal = await isRedisLocal(ports)
       const [keyFit, redis, chat, cards, entries, examined] = await Promise.all([
         ports.keyFit?.().catch(asError),
-        redisChecks(ports.redis.at, isLocal, ports.redis.look, say),
-        chatChecks(ports.chat, say),
-        cardChecks(ports.validateCards, say),
-        entryChecks(ports.entries, ports.clusters, signal, say),
-        Promise.all(wanted.map((cluster) => examineCluster(cluster, { ...ports, signal, language }, say))),
+        redisChecks(ports.redis.at, isLocal, ports.redis.look, translate),
+        chatChecks(ports.chat, translate),
+        cardChecks(ports.validateCards, translate),
+        entryChecks(ports.entries, ports.clusters, signal, translate),
+        Promise.all(wanted.map((cluster) => examineCluster(cluster, { ...ports, signal, language }, translate))),
       ])
 
       const look = ports.installation()
       const installation =
-        'faults' in look ? faultChecks(look.faults, say) : installationChecks(look, { isRedisLocal: isLocal }, say)
+        'faults' in look
+          ? faultChecks(look.faults, translate)
+          : installationChecks(look, { isRedisLocal: isLocal }, translate)
       const sites = examined.map(({ site }) => site)
       return [
         ...placed({ area: 'installation' }, [...installation, ...entries]),
-        ...placed({ area: 'redis' }, [...redis, ...keyFitChecks(keyFit ?? 'unknown', say)]),
-        ...placed({ area: 'installation' }, await locationChecks(ports, sites, say)),
+        ...placed({ area: 'redis' }, [...redis, ...keyFitChecks(keyFit ?? 'unknown', translate)]),
+        ...placed({ area: 'installation' }, await locationChecks(ports, sites, translate)),
         ...placed({ area: 'chat' }, [...chat, ...cards]),
         ...examined.flatMap(({ checks }) => checks),
       ]
@@ -103,11 +105,11 @@ interface Examining extends Pick<DoctorPorts, 'catalogue' | 'now' | 'network' | 
 async function examineCluster(
   cluster: WatchedCluster,
   { catalogue, now, network, shutdowns, signal, language }: Examining,
-  say: Say,
+  translate: Translate,
 ): Promise<{ checks: Check[]; site: Site }> {
   const { read, name, isPinned } = cluster
   const [status, version, readLook, actLook, accessLook, rootReport, ups, endpoints] = await Promise.all([
-    read ? read.clusterStatus({ signal }).catch(asError) : new Error(say('noReading')),
+    read ? read.clusterStatus({ signal }).catch(asError) : new Error(translate('noReading')),
     read ? observe(read.version({ signal })) : unobserved('no-answer'),
     cluster.rights('read', signal),
     cluster.rights('act', signal),
@@ -117,7 +119,7 @@ async function examineCluster(
     Promise.all(
       cluster.endpoints.map((endpoint) => {
         const certificate = () => cluster.certificate(endpoint)
-        return endpointCheck({ endpoint, isPinned, certificate, proxmox: cluster.at(endpoint), now, signal }, say)
+        return endpointCheck({ endpoint, isPinned, certificate, proxmox: cluster.at(endpoint), now, signal }, translate)
       }),
     ),
   ])
@@ -126,16 +128,16 @@ async function examineCluster(
   const hasRoot = rootReport.isKnown && rootReport.value
   const online = listUpNodes(members)
 
-  const clusterChecks = [...endpoints, quorumCheck(status, say)]
-  if (read && online.length > 1) clusterChecks.push(await clockCheck(read, online, { now, signal }, say))
-  clusterChecks.push(readTokenCheck(readLook, say), tokenCheck('act', actLook, say))
-  if (hasRoot || needsRoot(catalogue)) clusterChecks.push(rootCheck({ hasRoot }, say))
+  const clusterChecks = [...endpoints, quorumCheck(status, translate)]
+  if (read && online.length > 1) clusterChecks.push(await clockCheck(read, online, { now, signal }, translate))
+  clusterChecks.push(readTokenCheck(readLook, translate), tokenCheck('act', actLook, translate))
+  if (hasRoot || needsRoot(catalogue)) clusterChecks.push(rootCheck({ hasRoot }, translate))
   clusterChecks.push(...ups)
 
   const looks = { read: readLook, act: actLook, access: accessLook, root: hasRoot }
   const commands = version.isKnown
-    ? commandChecks(catalogue, { ...looks, major: version.value.major }, say)
-    : commandChecksWithoutVersion(catalogue, looks, say)
+    ? commandChecks(catalogue, { ...looks, major: version.value.major }, translate)
+    : commandChecksWithoutVersion(catalogue, looks, translate)
   const checks = [
     ...placed({ area: 'cluster', cluster: name }, clusterChecks),
     ...placed({ area: 'command', cluster: name }, commands),
@@ -158,7 +160,7 @@ async function examineUps(
 }
 
 const needsRoot = (catalogue: Catalogue): boolean =>
-  catalogue.entries.some((entry) => needsOf(entry, catalogue).act.some((need) => 'rootOnly' in need))
+  catalogue.entries.some((entry) => permissionsOf(entry, catalogue).act.some((permission) => 'rootOnly' in permission))
 
 const asError = (error: unknown): Error => (error instanceof Error ? error : new Error(String(error)))
 

@@ -5,7 +5,7 @@ import { listEntries } from '../../config/entry-keys.ts'
 import type { Config } from '../../config.ts'
 import { mapObserved, type Observed, observe, unobserved } from '../../core/observed.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
-import { type Found, result, type Say } from './say.ts'
+import { type Found, result, type Translate } from './say.ts'
 
 export type ConfiguredEntries = Pick<Config, 'hosts' | 'power' | 'probes'>
 type Entry = Pick<Ambiguity, 'section' | 'name'>
@@ -20,7 +20,7 @@ export async function entryChecks(
   configured: ConfiguredEntries | undefined,
   clusters: readonly { name: string; read: Proxmox | undefined }[],
   signal: AbortSignal,
-  say: Say,
+  translate: Translate,
 ): Promise<Found[]> {
   const entries = configured ? listEntriesWithoutCluster(configured) : []
   if (clusters.length < 2 || entries.length === 0) return []
@@ -28,7 +28,7 @@ export async function entryChecks(
   const readings = await Promise.all(
     clusters.map(async ({ name, read }) => ({ cluster: name, names: await readNames(read, signal) })),
   )
-  return entries.flatMap((entry) => checkEntry(entry, readings, say))
+  return entries.flatMap((entry) => checkEntry(entry, readings, translate))
 }
 
 function listEntriesWithoutCluster({ hosts, power, probes }: ConfiguredEntries): Entry[] {
@@ -45,7 +45,7 @@ async function readNames(proxmox: Proxmox | undefined, signal: AbortSignal): Pro
   return mapObserved(resources, ({ nodes, guests }) => [...nodes.map(({ name }) => name), ...guests.map(sidOf)])
 }
 
-function checkEntry(entry: Entry, readings: readonly ClusterNames[], say: Say): Found[] {
+function checkEntry(entry: Entry, readings: readonly ClusterNames[], translate: Translate): Found[] {
   const hasName = ({ names }: ClusterNames) => names.isKnown && names.value.some((name) => isSameName(name, entry.name))
   const holders = readings.filter(hasName).map(({ cluster }) => cluster)
   const unread = readings.filter(({ names }) => !names.isKnown).map(({ cluster }) => cluster)
@@ -53,8 +53,8 @@ function checkEntry(entry: Entry, readings: readonly ClusterNames[], say: Say): 
   if (candidates.length < 2) return []
 
   const what = `${entry.section}: ${entry.name}`
-  const next = [say('entryFix'), ...candidates.map((cluster) => `# ${writeEntryLine(entry, cluster)}`)]
+  const next = [translate('entryFix'), ...candidates.map((cluster) => `# ${writeEntryLine(entry, cluster)}`)]
   if (holders.length > 1)
-    return [result('fail', what, say('entryAmbiguous', { clusters: holders.join(', ') }), ...next)]
-  return [result('unknown', what, say('entryUnknown', { clusters: unread.join(', ') }), ...next)]
+    return [result('fail', what, translate('entryAmbiguous', { clusters: holders.join(', ') }), ...next)]
+  return [result('unknown', what, translate('entryUnknown', { clusters: unread.join(', ') }), ...next)]
 }

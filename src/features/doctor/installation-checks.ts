@@ -3,11 +3,11 @@ import type { Fault } from '../../config/faults.ts'
 import type { lookAtKey } from '../../config/key.ts'
 import { shellLine } from '../../core/shell.ts'
 import type { KeyFit } from '../../engine/store/key-fit.ts'
-import { type OncallLook, oncallChecks } from './oncall-checks.ts'
-import { type Found, reason, result, type Say } from './say.ts'
+import { type OncallFacts, oncallChecks } from './oncall-checks.ts'
+import { type Found, reason, result, type Translate } from './say.ts'
 
 /** Facts about this machine. */
-export interface InstallationLook {
+export interface InstallationFacts {
   /** Path of the configuration file. */
   file: string | undefined
   clusters: number
@@ -17,14 +17,14 @@ export interface InstallationLook {
   data: { dir: string; why?: string | undefined }
   key: ReturnType<typeof lookAtKey>
   /** Absent in the lab, which alerts nobody. */
-  oncall?: OncallLook | undefined
+  oncall?: OncallFacts | undefined
 }
 
 /** One row for each error of the configuration. These texts are in English only, like those at start-up. */
-export function faultChecks(faults: readonly Fault[], say: Say): Found[] {
+export function faultChecks(faults: readonly Fault[], translate: Translate): Found[] {
   return faults.map(({ line, path, says, hint }) => {
     const linePrefix = line > 0 ? `${line}: ` : ''
-    return result('fail', say('config'), `${linePrefix}${path} ${says}`, `# ${hint}`)
+    return result('fail', translate('config'), `${linePrefix}${path} ${says}`, `# ${hint}`)
   })
 }
 
@@ -32,58 +32,65 @@ interface RedisLocation {
   isRedisLocal: boolean
 }
 
-export function installationChecks(installation: InstallationLook, location: RedisLocation, say: Say): Found[] {
-  const { file = say('noFile'), clusters, data, key, oncall } = installation
+export function installationChecks(
+  installation: InstallationFacts,
+  location: RedisLocation,
+  translate: Translate,
+): Found[] {
+  const { file = translate('noFile'), clusters, data, key, oncall } = installation
   const checks = [
-    result('pass', say('config'), say('configPass', { file, clusters })),
-    dataFolderCheck(data, say),
-    keyCheck(key, location, say),
+    result('pass', translate('config'), translate('configPass', { file, clusters })),
+    dataFolderCheck(data, translate),
+    keyCheck(key, location, translate),
   ]
 
   if (oncall) {
-    checks.push(alertChannelCheck(installation.clustersWithoutChannel, say))
-    checks.push(...oncallChecks(oncall, say))
+    checks.push(alertChannelCheck(installation.clustersWithoutChannel, translate))
+    checks.push(...oncallChecks(oncall, translate))
   }
   return checks
 }
 
-function dataFolderCheck({ dir, why }: InstallationLook['data'], say: Say): Found {
-  if (why === undefined) return result('pass', say('dataFolder'), say('dataPass', { dir }))
+function dataFolderCheck({ dir, why }: InstallationFacts['data'], translate: Translate): Found {
+  if (why === undefined) return result('pass', translate('dataFolder'), translate('dataPass', { dir }))
 
   const createFolder = shellLine`sudo install -d -m 700 -o "$USER" ${dir}`
-  return result('fail', say('dataFolder'), say('dataFail', { dir, why }), createFolder)
+  return result('fail', translate('dataFolder'), translate('dataFail', { dir, why }), createFolder)
 }
 
-function keyCheck(key: InstallationLook['key'], { isRedisLocal }: RedisLocation, say: Say): Found {
-  const what = say('key')
-  if (key.kind === 'given') return result('pass', what, say('keyGiven'))
+function keyCheck(key: InstallationFacts['key'], { isRedisLocal }: RedisLocation, translate: Translate): Found {
+  const what = translate('key')
+  if (key.kind === 'given') return result('pass', what, translate('keyGiven'))
 
   const { file } = key
   const hasKeyFile = key.kind === 'file'
   if (hasKeyFile && isOpenToOthers(key.mode)) {
-    return result('fail', what, say('keyOpen', { file, mode: key.mode }), shellLine`chmod 600 ${file}`)
+    return result('fail', what, translate('keyOpen', { file, mode: key.mode }), shellLine`chmod 600 ${file}`)
   }
 
-  const found = say(hasKeyFile ? 'keyFile' : 'keyNone', { file })
+  const found = translate(hasKeyFile ? 'keyFile' : 'keyNone', { file })
   if (isRedisLocal) return result(hasKeyFile ? 'pass' : 'warn', what, found)
 
   // Other machines may use the same Redis, and all of them need the same key.
   const printKey = hasKeyFile ? shellLine`cat ${file}` : 'openssl rand -hex 32'
-  return result('warn', what, `${found}. ${say('keyShared')}`, `export QUORUM_KEY=$(${printKey})`)
+  return result('warn', what, `${found}. ${translate('keyShared')}`, `export QUORUM_KEY=$(${printKey})`)
 }
 
 const isOpenToOthers = (octalMode: string): boolean => (Number.parseInt(octalMode, 8) & 0o077) !== 0
 
-function alertChannelCheck(clustersWithoutChannel: readonly string[], say: Say): Found {
-  if (clustersWithoutChannel.length === 0) return result('pass', say('alertChannel'), say('alertChannelPass'))
-  const found = say('alertChannelNone', { clusters: clustersWithoutChannel.join(', ') })
-  return result('warn', say('alertChannel'), found, say('alertChannelFix'))
+function alertChannelCheck(clustersWithoutChannel: readonly string[], translate: Translate): Found {
+  if (clustersWithoutChannel.length === 0)
+    return result('pass', translate('alertChannel'), translate('alertChannelPass'))
+  const found = translate('alertChannelNone', { clusters: clustersWithoutChannel.join(', ') })
+  return result('warn', translate('alertChannel'), found, translate('alertChannelFix'))
 }
 
 /** Whether the key opens what Redis holds. `unknown`: Redis or the configuration cannot be read, which other checks report. */
-export function keyFitChecks(fit: KeyFit | 'unknown' | Error, say: Say): Found[] {
-  if (fit instanceof Error) return [result('unknown', say('storedData'), say('unknown', { why: reason(fit) }))]
+export function keyFitChecks(fit: KeyFit | 'unknown' | Error, translate: Translate): Found[] {
+  if (fit instanceof Error)
+    return [result('unknown', translate('storedData'), translate('unknown', { why: reason(fit) }))]
   if (fit === 'unknown') return []
-  if (fit === 'other-key') return [result('fail', say('storedData'), say('keyOther'), say('keyRestore'))]
-  return [result('pass', say('storedData'), say(fit === 'fits' ? 'keyFits' : 'noData'))]
+  if (fit === 'other-key')
+    return [result('fail', translate('storedData'), translate('keyOther'), translate('keyRestore'))]
+  return [result('pass', translate('storedData'), translate(fit === 'fits' ? 'keyFits' : 'noData'))]
 }

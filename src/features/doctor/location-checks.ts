@@ -1,5 +1,5 @@
 import type { RedisAddress } from '../../config/redis-url.ts'
-import { type Found, result, type Say } from './say.ts'
+import { type Found, result, type Translate } from './say.ts'
 
 /** IP addresses of one machine, IPv6 in lower case. */
 export type Addresses = readonly string[]
@@ -52,26 +52,30 @@ export async function ownServicesAt(locations: Locations, addresses: Addresses):
   return services
 }
 
-export async function locationChecks(locations: Locations, sites: readonly Site[], say: Say): Promise<Found[]> {
+export async function locationChecks(
+  locations: Locations,
+  sites: readonly Site[],
+  translate: Translate,
+): Promise<Found[]> {
   if (!locations.network || sites.length === 0) return []
-  const ofBot = locationCheck(say('locationBot'), locations.network.own(), sites, say)
+  const ofBot = locationCheck(translate('locationBot'), locations.network.own(), sites, translate)
   if (await isRedisLocal(locations)) return [ofBot]
-  return [ofBot, locationCheck(say('locationRedis'), await redisAddresses(locations), sites, say)]
+  return [ofBot, locationCheck(translate('locationRedis'), await redisAddresses(locations), sites, translate)]
 }
 
 /**
  * Warns if Quorum or Redis runs on a node of a watched cluster. It cannot find out whether they run in a guest of the
  * cluster, which would be as bad.
  */
-function locationCheck(what: string, addresses: Addresses, sites: readonly Site[], say: Say): Found {
+function locationCheck(what: string, addresses: Addresses, sites: readonly Site[], translate: Translate): Found {
   const known = sites.filter(({ nodes }) => nodes.length > 0)
   for (const { cluster, nodes } of known) {
     const address = addresses.find((candidate) => nodes.includes(candidate))
     if (address === undefined) continue
-    return result('warn', what, say('locationWarn', { address, cluster }), say('locationMove', { cluster }))
+    return result('warn', what, translate('locationWarn', { address, cluster }), translate('locationMove', { cluster }))
   }
 
   const lacksNodes = known.length < sites.length || sites.some(({ isPartial }) => isPartial)
-  if (lacksNodes || addresses.length === 0) return result('unknown', what, say('locationUnknown'))
-  return result('pass', what, say('locationPass'))
+  if (lacksNodes || addresses.length === 0) return result('unknown', what, translate('locationUnknown'))
+  return result('pass', what, translate('locationPass'))
 }

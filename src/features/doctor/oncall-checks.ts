@@ -1,7 +1,7 @@
-import { type Found, result, type Say } from './say.ts'
+import { type Found, result, type Translate } from './say.ts'
 
 /** Settings for alerts. */
-export interface OncallLook {
+export interface OncallFacts {
   /** People of the rotation. `hasAccount`: on a connected platform. `hasPush`: an ntfy or Pushover contact. */
   people: readonly { name: string; hasAccount: boolean; hasPush: boolean }[]
   /** `unseen`: this process does not have the secret for incoming calls of the pager. */
@@ -10,39 +10,44 @@ export interface OncallLook {
 }
 
 /** Checks that somebody would be alerted about incidents, and about a failure of the bot itself. */
-export const oncallChecks = ({ people, pager, hasHeartbeat }: OncallLook, say: Say): Found[] => [
-  rotationCheck(people, say),
-  pager === 'none' ? pushCheck(people, say) : pagerCheck(pager, say),
+export const oncallChecks = ({ people, pager, hasHeartbeat }: OncallFacts, translate: Translate): Found[] => [
+  rotationCheck(people, translate),
+  pager === 'none' ? pushCheck(people, translate) : pagerCheck(pager, translate),
   hasHeartbeat
-    ? result('pass', 'Heartbeat', say('heartbeatPass'))
-    : result('warn', 'Heartbeat', say('heartbeatNone'), `# heartbeat: { url: …, every: 60s }, ${say('oncallPage')}`),
+    ? result('pass', 'Heartbeat', translate('heartbeatPass'))
+    : result(
+        'warn',
+        'Heartbeat',
+        translate('heartbeatNone'),
+        `# heartbeat: { url: …, every: 60s }, ${translate('oncallPage')}`,
+      ),
 ]
 
-const names = (people: OncallLook['people']) => ({ names: people.map(({ name }) => name).join(', ') })
+const names = (people: OncallFacts['people']) => ({ names: people.map(({ name }) => name).join(', ') })
 
-function rotationCheck(people: OncallLook['people'], say: Say): Found {
-  const what = say('oncall')
+function rotationCheck(people: OncallFacts['people'], translate: Translate): Found {
+  const what = translate('oncall')
   const [first, ...others] = people.filter(({ hasAccount, hasPush }) => !hasAccount && !hasPush)
   if (people.length === 0) {
-    return result('warn', what, say('oncallNobody'), '# /pve oncall rotation ana luis')
+    return result('warn', what, translate('oncallNobody'), '# /pve oncall rotation ana luis')
   }
-  if (!first) return result('pass', what, say('oncallPass', names(people)))
+  if (!first) return result('pass', what, translate('oncallPass', names(people)))
   const next = `# people: [{ name: ${first.name}, ids: ["slack:U1"] }]`
-  return result('fail', what, say('oncallLost', names([first, ...others])), next)
+  return result('fail', what, translate('oncallLost', names([first, ...others])), next)
 }
 
 /** Without a pager, only a push notification rings on a phone that silences the chat at night. */
-function pushCheck(people: OncallLook['people'], say: Say): Found {
+function pushCheck(people: OncallFacts['people'], translate: Translate): Found {
   const withoutPush = people.filter(({ hasPush }) => !hasPush)
-  if (people.length > 0 && withoutPush.length === 0) return result('pass', 'Pager', say('pushPass'))
+  if (people.length > 0 && withoutPush.length === 0) return result('pass', 'Pager', translate('pushPass'))
 
-  const found = people.length === 0 ? say('pagerNone') : say('pushLacking', names(withoutPush))
-  const next = `# people: [{ name: ${withoutPush[0]?.name ?? 'ana'}, ntfy: { url: … } }], ${say('oncallPage')}`
+  const found = people.length === 0 ? translate('pagerNone') : translate('pushLacking', names(withoutPush))
+  const next = `# people: [{ name: ${withoutPush[0]?.name ?? 'ana'}, ntfy: { url: … } }], ${translate('oncallPage')}`
   return result('warn', 'Pager', found, next)
 }
 
-function pagerCheck(pager: Exclude<OncallLook['pager'], 'none'>, say: Say): Found {
-  if (pager === 'unseen') return result('pass', 'Pager', say('pagerUnseen'))
-  if (pager === 'both-ways') return result('pass', 'Pager', say('pagerPass'))
-  return result('warn', 'Pager', say('pagerOneWay'), `# oncall.pager.hookSecret, ${say('oncallPage')}`)
+function pagerCheck(pager: Exclude<OncallFacts['pager'], 'none'>, translate: Translate): Found {
+  if (pager === 'unseen') return result('pass', 'Pager', translate('pagerUnseen'))
+  if (pager === 'both-ways') return result('pass', 'Pager', translate('pagerPass'))
+  return result('warn', 'Pager', translate('pagerOneWay'), `# oncall.pager.hookSecret, ${translate('oncallPage')}`)
 }

@@ -1,8 +1,8 @@
 /** The checks of `doctor` for Redis, which holds all jobs: its version, persistence, eviction and who can reach it. */
 import type { RedisAddress } from '../../config/redis-url.ts'
 import { shellLine } from '../../core/shell.ts'
-import type { RedisLook } from '../../engine/store/redis-look.ts'
-import { type Found, reason, result, type Say } from './say.ts'
+import type { RedisInfo } from '../../engine/store/redis-look.ts'
+import { type Found, reason, result, type Translate } from './say.ts'
 
 /** The oldest version that BullMQ supports. */
 const oldestVersion = { major: 6, minor: 2 }
@@ -14,42 +14,43 @@ const oldestVersion = { major: 6, minor: 2 }
 export async function redisChecks(
   address: RedisAddress | undefined,
   isLocal: boolean,
-  inspect: () => Promise<RedisLook>,
-  say: Say,
+  inspect: () => Promise<RedisInfo>,
+  translate: Translate,
 ): Promise<Found[]> {
-  if (!address) return [result('unknown', 'Redis', say('redisUnset'), 'quorum start')]
-  const access = checkAccess(address, { isLocal }, say)
+  if (!address) return [result('unknown', 'Redis', translate('redisUnset'), 'quorum start')]
+  const access = checkAccess(address, { isLocal }, translate)
 
   try {
     const { info, config } = await inspect()
     const checks = [
-      checkVersion(address, info, say),
-      checkPersistence(address, { info, config }, say),
-      checkEviction(address, info, say),
+      checkVersion(address, info, translate),
+      checkPersistence(address, { info, config }, translate),
+      checkEviction(address, info, translate),
     ]
     // Quorum notices a restart of Redis by its run id.
-    if (!info.run_id) checks.push(result('warn', say('restarts'), say('restartsUnseen'), say('restartsFix')))
+    if (!info.run_id)
+      checks.push(result('warn', translate('restarts'), translate('restartsUnseen'), translate('restartsFix')))
     return [...checks, access]
   } catch (error) {
-    return [describeUnreachable(address, error, say), access]
+    return [describeUnreachable(address, error, translate), access]
   }
 }
 
-function describeUnreachable(address: RedisAddress, error: unknown, say: Say): Found {
+function describeUnreachable(address: RedisAddress, error: unknown, translate: Translate): Found {
   const why = reason(error)
   const isCertificateError = /certificate/i.test(why)
-  const nextSteps = isCertificateError ? adviseOnCertificate(address, say) : [`${redisCli(address)} ping`]
-  return result('fail', 'Redis', say('redisGone', { where: formatAddress(address), why }), ...nextSteps)
+  const nextSteps = isCertificateError ? adviseOnCertificate(address, translate) : [`${redisCli(address)} ping`]
+  return result('fail', 'Redis', translate('redisGone', { where: formatAddress(address), why }), ...nextSteps)
 }
 
 /** The whole chain cures both an unknown authority and a certificate with another host's name. */
-function adviseOnCertificate(address: RedisAddress, say: Say): string[] {
+function adviseOnCertificate(address: RedisAddress, translate: Translate): string[] {
   const server = address.kind === 'tcp' ? formatAddress(address) : 'HOST:PORT'
   const showChain = shellLine`openssl s_client -showcerts -connect ${server}`
-  return [`${showChain} </dev/null | sed -n '/BEGIN CERT/,/END CERT/p' > redis.pem`, say('redisCa')]
+  return [`${showChain} </dev/null | sed -n '/BEGIN CERT/,/END CERT/p' > redis.pem`, translate('redisCa')]
 }
 
-function checkVersion(address: RedisAddress, info: RedisLook['info'], say: Say): Found {
+function checkVersion(address: RedisAddress, info: RedisInfo['info'], translate: Translate): Found {
   const version = info.valkey_version ?? info.redis_version ?? ''
   const values = {
     name: info.valkey_version ? 'Valkey' : 'Redis',
@@ -60,63 +61,69 @@ function checkVersion(address: RedisAddress, info: RedisLook['info'], say: Say):
 
   const [major = 0, minor = 0] = version.split('.').map(Number)
   const isTooOld = major < oldestVersion.major || (major === oldestVersion.major && minor < oldestVersion.minor)
-  if (isTooOld) return result('fail', 'Redis', say('redisOld', values), 'apt install redis-server')
-  return result('pass', 'Redis', say('redisPass', values))
+  if (isTooOld) return result('fail', 'Redis', translate('redisOld', values), 'apt install redis-server')
+  return result('pass', 'Redis', translate('redisPass', values))
 }
 
 /** Without the append-only file (AOF), a crash of Redis loses everything since its last snapshot. */
 function checkPersistence(
   address: RedisAddress,
-  { info, config }: Pick<RedisLook, 'info' | 'config'>,
-  say: Say,
+  { info, config }: Pick<RedisInfo, 'info' | 'config'>,
+  translate: Translate,
 ): Found {
-  const what = say('aof')
-  if (info.aof_enabled !== '1') return result('fail', what, say('aofOff'), configSetLine(address, 'appendonly', 'yes'))
+  const what = translate('aof')
+  if (info.aof_enabled !== '1')
+    return result('fail', what, translate('aofOff'), configSetLine(address, 'appendonly', 'yes'))
 
   const status = info.aof_last_write_status ?? 'ok'
-  if (status !== 'ok') return result('fail', what, say('aofBroken', { status }), say('aofDisk'))
+  if (status !== 'ok') return result('fail', what, translate('aofBroken', { status }), translate('aofDisk'))
 
   switch (config.appendfsync) {
     case 'always':
-      return result('pass', what, say('aofAlways'))
+      return result('pass', what, translate('aofAlways'))
     case 'everysec':
-      return result('pass', what, say('aofEverysec'))
+      return result('pass', what, translate('aofEverysec'))
     case 'no':
-      return result('warn', what, say('aofNever'), configSetLine(address, 'appendfsync', 'everysec'))
+      return result('warn', what, translate('aofNever'), configSetLine(address, 'appendfsync', 'everysec'))
     default:
-      return result('unknown', what, say('aofUnseen'), `${redisCli(address)} config get appendfsync`)
+      return result('unknown', what, translate('aofUnseen'), `${redisCli(address)} config get appendfsync`)
   }
 }
 
 /** With any policy but `noeviction`, a full Redis deletes keys, which may be those of running jobs. */
-function checkEviction(address: RedisAddress, info: RedisLook['info'], say: Say): Found {
-  const what = say('eviction')
+function checkEviction(address: RedisAddress, info: RedisInfo['info'], translate: Translate): Found {
+  const what = translate('eviction')
   const policy = info.maxmemory_policy
   if (policy === undefined) {
-    return result('unknown', what, say('evictionUnknown'), `${redisCli(address)} config get maxmemory-policy`)
+    return result('unknown', what, translate('evictionUnknown'), `${redisCli(address)} config get maxmemory-policy`)
   }
   if (policy === 'noeviction') return result('pass', what, 'maxmemory-policy noeviction')
-  return result('fail', what, say('evictionFail', { policy }), configSetLine(address, 'maxmemory-policy', 'noeviction'))
+  return result(
+    'fail',
+    what,
+    translate('evictionFail', { policy }),
+    configSetLine(address, 'maxmemory-policy', 'noeviction'),
+  )
 }
 
 /** A Redis on another machine needs both TLS and a password. */
-function checkAccess(address: RedisAddress, { isLocal }: { isLocal: boolean }, say: Say): Found {
-  const what = say('redisAccess')
-  if (address.kind === 'unix') return result('pass', what, say('accessUnix', { path: address.path }))
+function checkAccess(address: RedisAddress, { isLocal }: { isLocal: boolean }, translate: Translate): Found {
+  const what = translate('redisAccess')
+  if (address.kind === 'unix') return result('pass', what, translate('accessUnix', { path: address.path }))
 
   const where = formatAddress(address)
-  if (isLocal) return result('pass', what, say('accessLocal', { where }))
-  if (address.tls && address.password) return result('pass', what, say('accessPass', { where }))
+  if (isLocal) return result('pass', what, translate('accessLocal', { where }))
+  if (address.tls && address.password) return result('pass', what, translate('accessPass', { where }))
 
   const missing: string[] = []
   if (!address.tls) missing.push('TLS')
-  if (!address.password) missing.push(say('password'))
+  if (!address.password) missing.push(translate('password'))
 
   const nextSteps: string[] = []
   if (!address.password) nextSteps.push(`${redisCli(address)} acl setuser quorum on '>PASSWORD' '~*' '&*' '+@all'`)
-  if (!address.tls) nextSteps.push(say('accessTls'))
+  if (!address.tls) nextSteps.push(translate('accessTls'))
 
-  return result('warn', what, say('accessWarn', { where, lacks: missing.join(', ') }), ...nextSteps)
+  return result('warn', what, translate('accessWarn', { where, lacks: missing.join(', ') }), ...nextSteps)
 }
 
 /** The address without user and password. */

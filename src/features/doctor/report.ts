@@ -1,12 +1,12 @@
 import type { Language } from '../../core/language.ts'
 import { type Check, problemsFirst, type Verdict } from './port.ts'
-import { type Say, speaker } from './say.ts'
+import { speaker, type Translate } from './say.ts'
 
 export const marks = { pass: '✓', warn: '!', fail: '✗', unknown: '?' } as const
 
 /** A terminal of 24 rows also has to hold the typed line, the summary and the next prompt. */
 const rowsForProblems = 18
-const mostStepsOfCommands = 3
+const maxStepsOfCommands = 3
 
 export const nameOf = ({ cluster, what }: Check): string => (cluster ? `${cluster} / ${what}` : what)
 
@@ -16,20 +16,20 @@ export function summaryLines(checks: readonly Check[], language: Language, colum
 }
 
 export function problemLines(checks: readonly Check[], language: Language, columnCount: number): string[] {
-  const say = speaker(language)
+  const translate = speaker(language)
   const countRows = (lines: string[]): number =>
     lines.reduce((sum, line) => sum + Math.ceil(line.length / columnCount), 0)
   const problems = problemsFirst([
     ...checks.filter(({ area, verdict }) => area !== 'command' && verdict !== 'pass'),
-    ...groupCommands(checks, 'fail', say),
-    ...groupCommands(checks, 'warn', say),
+    ...groupCommands(checks, 'fail', translate),
+    ...groupCommands(checks, 'warn', translate),
   ])
   const lines: string[] = []
   for (const [index, check] of problems.entries()) {
     const steps = check.next.map((step) => `    ${step}`).filter((line) => !lines.includes(line))
     const entry = [`${marks[check.verdict]} ${nameOf(check)}: ${check.found}`, ...steps]
     if (index > 0 && countRows([...lines, ...entry]) > rowsForProblems) {
-      lines.push(say('moreResults', { count: problems.length - index }))
+      lines.push(translate('moreResults', { count: problems.length - index }))
       break
     }
     lines.push(...entry)
@@ -38,27 +38,28 @@ export function problemLines(checks: readonly Check[], language: Language, colum
 }
 
 export function countLines(checks: readonly Check[], language: Language): string[] {
-  const say = speaker(language)
+  const translate = speaker(language)
   const count = (verdict: Verdict): number => checks.filter((check) => check.verdict === verdict).length
   const counts = { fail: count('fail'), warn: count('warn'), unknown: count('unknown'), pass: count('pass') }
-  return [say('counts', counts), say('showAll')]
+  return [translate('counts', counts), translate('showAll')]
 }
 
 /** One missing privilege fails dozens of commands, so each cluster gets one result for all of them. */
-function groupCommands(checks: readonly Check[], verdict: Verdict, say: Say): Check[] {
+function groupCommands(checks: readonly Check[], verdict: Verdict, translate: Translate): Check[] {
   const commands = checks.filter((check) => check.area === 'command' && check.verdict === verdict)
   const clusters = new Set(commands.map(({ cluster }) => cluster))
   return [...clusters].map((cluster) => {
     const group = commands.filter((check) => check.cluster === cluster)
     const first = group[0]!
     const grants = [...new Set(group.flatMap(({ next }) => next))].filter((line) => line.startsWith('pveum'))
-    const what = group.length === 1 ? first.what : say('commandGroup', { first: first.what, count: group.length - 1 })
+    const what =
+      group.length === 1 ? first.what : translate('commandGroup', { first: first.what, count: group.length - 1 })
     const [reason = '', ...otherReasons] = new Set(group.flatMap(({ found }) => found.split('; ')))
     return {
       ...first,
       what,
       found: otherReasons.length === 0 ? reason : `${reason}; …`,
-      next: grants.length <= mostStepsOfCommands ? grants : [say('updateRole')],
+      next: grants.length <= maxStepsOfCommands ? grants : [translate('updateRole')],
     }
   })
 }

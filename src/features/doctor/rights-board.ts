@@ -1,9 +1,9 @@
 import type { Redis } from '../../engine/store/redis.ts'
-import type { Seal } from '../../engine/store/seal.ts'
+import type { RecordCrypto } from '../../engine/store/seal.ts'
 
 /** Three reports may be lost before the last one expires. */
 const keepSeconds = 20 * 60
-export const reportEveryMs = 5 * 60_000
+export const reportIntervalMs = 5 * 60_000
 
 const purpose = 'rights'
 
@@ -17,23 +17,23 @@ export type Holder = 'act' | 'access' | 'root'
 export class RightsBoard {
   readonly #redis: Redis
   readonly #prefix: string
-  readonly #seal: Seal
+  readonly #recordCrypto: RecordCrypto
 
-  constructor(redis: Redis, prefix: string, seal: Seal) {
+  constructor(redis: Redis, prefix: string, recordCrypto: RecordCrypto) {
     this.#redis = redis
     this.#prefix = prefix
-    this.#seal = seal
+    this.#recordCrypto = recordCrypto
   }
 
   async post(cluster: string, holder: Holder, report: unknown): Promise<void> {
     const key = this.#key(cluster, holder)
-    await this.#redis.set(key, this.#seal.wrap(purpose, key, report), 'EX', keepSeconds)
+    await this.#redis.set(key, this.#recordCrypto.wrap(purpose, key, report), 'EX', keepSeconds)
   }
 
   /** Undefined when there is no recent report that this installation has signed. */
   async read<T>(cluster: string, holder: Holder): Promise<T | undefined> {
     const key = this.#key(cluster, holder)
-    return this.#seal.unwrap<T>(purpose, key, await this.#redis.get(key))
+    return this.#recordCrypto.unwrap<T>(purpose, key, await this.#redis.get(key))
   }
 
   #key(cluster: string, holder: string): string {

@@ -1,17 +1,17 @@
 /** What all checks of `doctor` share: their texts in the reader's language, and the form of a result. */
-import { fill, type Language, type Values } from '../../core/language.ts'
+import { interpolate, type Language, type Values } from '../../core/language.ts'
 import type { Check, Verdict } from './port.ts'
-import { type Word, words } from './texts.ts'
+import { strings, type Word } from './texts.ts'
 
-export type Say = (word: Word, values?: Values) => string
+export type Translate = (word: Word, values?: Values) => string
 
 /** A check without its area and cluster. */
 export type Found = Omit<Check, 'area' | 'cluster'>
 
 export const speaker =
-  (language: Language): Say =>
+  (language: Language): Translate =>
   (word, values) =>
-    fill(words[language][word], values)
+    interpolate(strings[language][word], values)
 
 /** One row of the report: what was checked, what was found, and the next steps that fix it. */
 export function result(verdict: Verdict, what: string, found: string, ...next: string[]): Found {

@@ -171,7 +171,7 @@ const en = {
   theAccess: 'the token `access` of a worker',
 } as const
 
-export const words = {
+export const strings = {
   en,
   es: {
     config: 'Configuración',

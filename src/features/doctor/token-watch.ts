@@ -7,13 +7,13 @@
 import { held, readTokenRights, type TokenRights, tokenIdOf } from '../../cluster/access/rights.ts'
 import { describeTokenFault, type TokenFault } from '../../cluster/access/token-faults.ts'
 import { CardStage } from '../../core/cards/outbox.ts'
-import { type Bilingual, fill, type Language } from '../../core/language.ts'
+import { type Bilingual, interpolate, type Language } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
-import { type Need, reads } from '../../core/needs.ts'
+import { type Permission, readPermissions } from '../../core/needs.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { PveError } from '../../proxmox/errors/errors.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
-import { everyPrivilege } from '../../syntax/command-needs.ts'
+import { listAllPrivileges } from '../../syntax/command-needs.ts'
 import type { Channel } from '../health/announce.ts'
 import { hasProblem, newestEvent } from '../incidents/outage.ts'
 import { grantLines, type Missing } from './grant.ts'
@@ -42,9 +42,9 @@ const titles: Bilingual<typeof en> = {
   },
 }
 
-const essentialNeeds: Record<Kind, readonly Need[]> = {
-  read: [reads.cluster, reads.guests],
-  act: [reads.guests, { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] }],
+const essentialPermissions: Record<Kind, readonly Permission[]> = {
+  read: [readPermissions.cluster, readPermissions.guests],
+  act: [readPermissions.guests, { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] }],
 }
 
 /** Costs one request for each token that works. A cluster that does not answer changes nothing. */
@@ -87,17 +87,17 @@ function findMissing(
   { services, cluster }: TokenWatch,
 ): Missing[] {
   const mustShutDown = kind === 'act' && services.power.findUpsRule(cluster) !== undefined
-  const needs = [...essentialNeeds[kind]]
-  if (mustShutDown) needs.push(...(services.catalogue.worker('cluster-shutdown')?.needs ?? []))
+  const requiredPermissions = [...essentialPermissions[kind]]
+  if (mustShutDown) requiredPermissions.push(...(services.catalogue.worker('cluster-shutdown')?.permissions ?? []))
 
-  return needs.flatMap((need) => {
-    if ('rootOnly' in need || need.since !== undefined) return []
+  return requiredPermissions.flatMap((permission) => {
+    if ('rootOnly' in permission || permission.since !== undefined) return []
 
-    const privileges = need.privileges.filter((privilege) => {
-      const reach = held(permissions, need.path, privilege)
+    const privileges = permission.privileges.filter((privilege) => {
+      const reach = held(permissions, permission.path, privilege)
       return mustShutDown ? reach !== 'everywhere' : reach === 'nowhere'
     })
-    return privileges.length > 0 ? { path: need.path, privileges } : []
+    return privileges.length > 0 ? { path: permission.path, privileges } : []
   })
 }
 
@@ -109,7 +109,7 @@ async function addGrantLines(fault: TokenFault, watch: TokenWatch): Promise<Toke
   const [rights, { major }] = await Promise.all([readTokenRights(client, () => undefined), client.version()])
   if ('trouble' in rights) throw new Error(rights.raw)
 
-  const all = everyPrivilege(watch.services.catalogue, kind, major)
+  const all = listAllPrivileges(watch.services.catalogue, kind, major)
   const lines = findMissing(kind, rights.permissions, watch).flatMap((missing) =>
     grantLines(rights, missing, kind, all),
   )
@@ -139,12 +139,16 @@ async function isToldByIncident({ kind, lacks }: TokenFault, { services, cluster
   const blindsWatcher = kind === 'read' && (!lacks || lacks.privileges.includes('Sys.Audit'))
   if (!blindsWatcher) return false
 
-  const incidents = await services.incidents.list({ cluster, live: true, most: 50 })
+  const incidents = await services.incidents.list({ cluster, live: true, limit: 50 })
   const outage = incidents.find((incident) => hasProblem(incident, 'unseen'))
   return !outage || newestEvent(outage, 'cluster.unseen')?.cause !== undefined
 }
 
 function tokenCard(verdict: TokenFault | 'works', about: { kind: Kind; cluster: string }, language: Language): Message {
-  if (verdict === 'works') return { title: fill(titles[language].works, about), state: 'ok' }
-  return { title: fill(titles[language].fails, about), state: 'failed', text: describeTokenFault(verdict, language) }
+  if (verdict === 'works') return { title: interpolate(titles[language].works, about), state: 'ok' }
+  return {
+    title: interpolate(titles[language].fails, about),
+    state: 'failed',
+    text: describeTokenFault(verdict, language),
+  }
 }

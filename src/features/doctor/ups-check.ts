@@ -6,14 +6,14 @@ import { describeBattery, describeUpsFault, describeUpsSource, describeUpsWarnin
 import type { UpsReading, UpsRule } from '../power/power.ts'
 import { type Found, result, speaker } from './say.ts'
 
-export interface UpsLook {
+export interface UpsFacts {
   reading: UpsReading
   rule: UpsRule | undefined
 }
 
 /** Checks that the UPS can be read from this machine, and that the rule fits it and the cluster. A cluster without one has no check. */
 export async function upsChecks(
-  { reading, rule, record, proxmox }: UpsLook & ShutdownSources,
+  { reading, rule, record, proxmox }: UpsFacts & ShutdownSources,
   language: Language,
 ): Promise<Found[]> {
   if (reading.state === 'not-configured') return []
@@ -22,7 +22,7 @@ export async function upsChecks(
     return [result('fail', 'UPS', says, `# ${hint}`)]
   }
 
-  const say = speaker(language)
+  const translate = speaker(language)
   const risks = await findUpsRisks({ status: reading, rule, record, proxmox })
   const warnings = [
     ...(reading.warnings ?? []).map((warning) => describeUpsWarning(warning, language)),
@@ -33,7 +33,7 @@ export async function upsChecks(
     describeUpsSource(reading, language),
     describeBattery(reading, language),
     ...warnings,
-    rule ? say('upsRuleOn', { runtimeLeft: formatDuration(rule.runtimeLeftMs / 1000) }) : say('upsRuleOff'),
+    rule ? translate('upsRuleOn', { runtimeLeft: formatDuration(rule.runtimeLeftMs / 1000) }) : translate('upsRuleOff'),
   ]
 
   const found = sentences.join(' ')

@@ -1,7 +1,7 @@
 import { type DrillKind, drillKinds } from '../../cluster/ha/prediction/impact.ts'
 import { findStorage } from '../../cluster/storage/find-storage.ts'
-import type { CommandWords, PlanContext } from '../../core/command.ts'
-import { Refused } from '../../core/errors.ts'
+import type { CommandStrings, PlanContext } from '../../core/command.ts'
+import { UserError } from '../../core/errors.ts'
 import { findNode } from '../../core/guests/find.ts'
 import { arg } from '../../core/values/args.ts'
 import type { DrillOrder } from './order.ts'
@@ -48,15 +48,15 @@ interface TypedDrill {
 /**
  * Reads the cluster and plans the drill that a person has typed. The order has the node and the storage as the cluster
  * spells them. `otherNode` does not fail in the drill.
- * @throws Refused `unknown-node`, `node-offline`, `no-storage`, `no-storage-near`, `storage-of-kind`
+ * @throws UserError `unknown-node`, `node-offline`, `no-storage`, `no-storage-near`, `storage-of-kind`
  */
 export async function planTypedDrill(
   { kind, storage, accept = '', expect, ...typed }: TypedDrill,
-  { proxmox, services, cluster, signal }: Omit<PlanContext<unknown, CommandWords>, 'args' | 'say'>,
+  { proxmox, services, cluster, signal }: Omit<PlanContext<unknown, CommandStrings>, 'args' | 'translate'>,
 ) {
   const { nodes } = await proxmox.resources({ signal })
   const node = findNode(nodes, typed.node, cluster).name
-  if (storage !== undefined && kind !== 'storage') throw new Refused('storage-of-kind', { node, kind, storage })
+  if (storage !== undefined && kind !== 'storage') throw new UserError('storage-of-kind', { node, kind, storage })
 
   const order: DrillOrder = {
     node,

@@ -4,11 +4,11 @@ import type { ClusterModel } from '../../cluster/ha/cluster-model.ts'
 import { isUnsettled, judgeStop, type NodeStop } from '../../cluster/ha/node-stop.ts'
 import type { Impact, LossKind, Prediction } from '../../cluster/ha/prediction/impact.ts'
 import { isBlockedByHardware } from '../../cluster/ha/prediction/predict-guest.ts'
-import { type DrillMeans, hasPowerDevice } from '../../cluster/nodes/power-device.ts'
+import { hasPowerDevice, type PowerControl } from '../../cluster/nodes/power-device.ts'
 import type { StorageCut } from '../../cluster/storage/storage-cut.ts'
 import type { HaVerdict } from '../../core/evidence/ha-protection.ts'
-import { fill } from '../../core/language.ts'
-import type { Words } from '../../core/ports.ts'
+import { interpolate } from '../../core/language.ts'
+import type { Strings } from '../../core/ports.ts'
 import { isMoving } from './downtime.ts'
 import type { drillEn } from './texts.ts'
 
@@ -26,7 +26,7 @@ export interface Check {
 }
 
 /** What else goes on in the cluster, and where Quorum runs. */
-export interface Surroundings {
+export interface ClusterActivity {
   /** Proxmox tasks that a fault would break: backups, replications, migrations. */
   tasks: readonly string[]
   /** The ids of Quorum's running jobs. */
@@ -39,8 +39,8 @@ export interface Surroundings {
   isOnlyWay: boolean
 }
 
-interface CommonFacts extends Surroundings {
-  site: ClusterModel
+interface CommonFacts extends ClusterActivity {
+  model: ClusterModel
   cephLoss: CephLoss
   impact: Impact
   /** The state of the node's local resource manager, such as `active` or `idle`, if HA knows the node. */
@@ -54,7 +54,7 @@ interface CommonFacts extends Surroundings {
 
 export interface NodeFaultFacts extends CommonFacts {
   kind: LossKind
-  means: DrillMeans
+  powerControl: PowerControl
   /** Proxmox has a Wake-on-LAN address for the node. It uses no other. */
   hasWakeAddress: boolean
   /** The drill tests that HA moves nothing. */
@@ -63,7 +63,7 @@ export interface NodeFaultFacts extends CommonFacts {
 
 export interface StorageFaultFacts extends CommonFacts {
   cut: StorageCut
-  means: Pick<DrillMeans, 'storage'>
+  powerControl: Pick<PowerControl, 'storage'>
 }
 
 const quorumObjections: NodeStop['objections'] = ['only-node', 'quorum-lost', 'quorum-unknown']
@@ -89,7 +89,7 @@ export function checkNodeFault(facts: NodeFaultFacts): Check[] {
 
 /** The checks before a node loses a storage. */
 export function checkStorageFault(facts: StorageFaultFacts): Check[] {
-  const { site: cluster, impact, cut, means } = facts
+  const { model: cluster, impact, cut, powerControl } = facts
   const hanging = impact.predictions.filter(({ outcome }) => outcome === 'stalls')
   const hangingWithoutHa = hanging.filter(({ sid }) => !cluster.managed.some((resource) => resource.sid === sid))
   const unreadable = impact.predictions.filter(({ outcome }) => outcome === 'unknown')
@@ -111,13 +111,13 @@ export function checkStorageFault(facts: StorageFaultFacts): Check[] {
     warnIfAny('goes-with', otherLostStorages),
     warnIfAny('seen', storageIf(isSeenByNoOtherNode)),
     ...checkOwnServices(facts),
-    failIf('lab', !means.storage),
+    failIf('lab', !powerControl.storage),
   ]
 }
 
 /** The cluster must be able to lose the node, and must not be busy with something else. */
 function checkCluster(facts: CommonFacts, kind: LossKind): Check[] {
-  const stop = judgeStop(facts.site, facts.cephLoss, { node: facts.impact.node, kind })
+  const stop = judgeStop(facts.model, facts.cephLoss, { node: facts.impact.node, kind })
   return [
     ...checkQuorum(stop),
     ...checkCeph(stop),
@@ -143,7 +143,7 @@ function checkCeph({ cephLoss, objections }: NodeStop): Check[] {
   return [passed('ceph-degraded'), failIf('ceph-copies', objections.includes('ceph-unsafe'))]
 }
 
-function checkHa({ site: cluster, lrm, hasServices, haVerdict }: CommonFacts): Check[] {
+function checkHa({ model: cluster, lrm, hasServices, haVerdict }: CommonFacts): Check[] {
   // A node in maintenance cannot be told from one that is shutting down.
   const needsActiveLrm = hasServices || lrm === 'maintenance'
   const badLrmStates = needsActiveLrm && lrm !== 'active' ? [lrm ?? '?'] : []
@@ -176,7 +176,7 @@ function listHaDoubts({ manager, lrms, guests }: HaVerdict): string[] {
 }
 
 /** A drill in which HA moves no guest proves nothing, unless that is what it is meant to show. */
-function checkFailover({ kind, site: cluster, impact, expectsNothing }: NodeFaultFacts): Check[] {
+function checkFailover({ kind, model: cluster, impact, expectsNothing }: NodeFaultFacts): Check[] {
   const checks: Check[] = []
   const areOptionsUnread = cluster.scheduler === 'unknown'
   if (areOptionsUnread) checks.push(warned('options'))
@@ -196,7 +196,7 @@ function checkFailover({ kind, site: cluster, impact, expectsNothing }: NodeFaul
 }
 
 /** Looks for guests that would stay down, lose data, or be short of memory on their new node. */
-function checkGuests({ kind, site: cluster, impact, accepted }: NodeFaultFacts): Check[] {
+function checkGuests({ kind, model: cluster, impact, accepted }: NodeFaultFacts): Check[] {
   const { node, predictions } = impact
 
   const withoutHa = predictions.filter(({ code }) => code === 'not-ha' || code === 'not-ha-boots')
@@ -240,25 +240,25 @@ export function listStartedAtBoot({ guests, managed }: ClusterModel, node: strin
 }
 
 /** Quorum itself must survive the fault, and must see the cluster meanwhile. */
-function checkOwnServices(facts: Surroundings): Check[] {
+function checkOwnServices(facts: ClusterActivity): Check[] {
   return [failIfAny('lives', facts.lives), failIf('only-way', facts.isOnlyWay)]
 }
 
 /** Something must be able to cause the fault, and to power the node on afterwards. */
 function checkPowerControl(facts: NodeFaultFacts): Check[] {
-  const { kind, means } = facts
+  const { kind, powerControl } = facts
   const checks: Check[] = []
-  if (kind === 'power') checks.push(failIf('means', !means.power))
-  if (kind === 'network') checks.push(failIf('lab', !means.network))
+  if (kind === 'power') checks.push(failIf('means', !powerControl.power))
+  if (kind === 'network') checks.push(failIf('lab', !powerControl.network))
   if (kind !== 'reboot') checks.push(checkPowerOn(facts))
   return checks
 }
 
-function checkPowerOn({ means, hasWakeAddress }: NodeFaultFacts): Check {
-  if (means.restore === 'wake') return warnIf('wake', !hasWakeAddress)
+function checkPowerOn({ powerControl, hasWakeAddress }: NodeFaultFacts): Check {
+  if (powerControl.restore === 'wake') return warnIf('wake', !hasWakeAddress)
   // Only workers have the login of a power device, so the job tests it, right before the fault.
-  if (hasPowerDevice(means)) return passed('device')
-  return warnIf('restore', means.restore === 'person')
+  if (hasPowerDevice(powerControl)) return passed('device')
+  return warnIf('restore', powerControl.restore === 'person')
 }
 
 const passed = (code: CheckCode): Check => ({ code, result: 'pass', about: '' })
@@ -295,9 +295,9 @@ function nameGuests(guests: readonly { name: string; sid: string }[]): string[] 
 }
 
 /** What a check found, and what to do first if it did not pass. */
-export function describeCheck(check: Check, node: string, texts: Words['ha']['drill']): string {
+export function describeCheck(check: Check, node: string, texts: Strings['ha']['drill']): string {
   const { code, result, about, accept = [] } = check
   const template = result === 'pass' ? texts.checks[code] : texts.failedChecks[code]
-  const text = fill(template, { node, accept: accept.join(',') })
+  const text = interpolate(template, { node, accept: accept.join(',') })
   return about === '' ? text : `${text} (${about})`
 }

@@ -1,5 +1,5 @@
 import { type ClusterScope, findEntry, onlyCluster, toAmbiguityError } from '../../cluster/nodes/ownership.ts'
-import type { DrillMeans, PowerDevice } from '../../cluster/nodes/power-device.ts'
+import type { PowerControl, PowerDevice } from '../../cluster/nodes/power-device.ts'
 import { openPowerWebhook, postCommand } from '../../cluster/nodes/power-webhook.ts'
 import { RedfishDevice } from '../../cluster/nodes/redfish.ts'
 import type { WakeAddresses } from '../../cluster/nodes/wake-addresses.ts'
@@ -14,10 +14,10 @@ type Source = Config['power'][string]
 export async function listManualPowerNodes(
   cluster: string,
   addresses: Pick<WakeAddresses, 'listMissing'>,
-  { means }: Pick<DrillServices, 'means'>,
+  { powerControl }: Pick<DrillServices, 'powerControl'>,
 ): Promise<string[]> {
   const nodes = await addresses.listMissing(cluster)
-  return nodes.filter((node) => !means(node).power).sort()
+  return nodes.filter((node) => !powerControl(node).power).sort()
 }
 
 /**
@@ -28,7 +28,7 @@ export function openDevices(
   sources: Config['power'],
   labControl: string | undefined,
   scope: ClusterScope = onlyCluster,
-): Pick<DrillServices, 'means' | 'listPowerEntries' | 'power' | 'testPower' | 'readPower' | 'network'> {
+): Pick<DrillServices, 'powerControl' | 'listPowerEntries' | 'power' | 'testPower' | 'readPower' | 'network'> {
   const isLab = labControl !== undefined
 
   const entries = listEntries(sources)
@@ -39,7 +39,7 @@ export function openDevices(
     return lookup.kind === 'own' ? lookup.entry.value : undefined
   }
 
-  const chooseRestoreMethod = (source: Source | undefined): DrillMeans['restore'] => {
+  const chooseRestoreMethod = (source: Source | undefined): PowerControl['restore'] => {
     if (!source) return isLab ? 'lab' : 'person'
     if (source.redfish) return 'redfish'
     // The bot does not hold the address of a webhook, but it sees the key.
@@ -53,7 +53,7 @@ export function openDevices(
   }
 
   return {
-    means(node) {
+    powerControl(node) {
       const lookup = findEntry('power', entries, node, scope)
       if (lookup.kind === 'ambiguous') {
         const ambiguity = { ...lookup.ambiguity, restore: chooseRestoreMethod(lookup.entry.value) }

@@ -2,7 +2,7 @@ import type { Measurements } from './job/measure.ts'
 import type { ClusterObserver } from './job/observe.ts'
 import type { DrillContext, WatchedGuest } from './job/prepare.ts'
 
-const probeEveryMs = 250
+const probeIntervalMs = 250
 
 /** Measures with probes for how long the users of the guests get no answer. */
 export interface DowntimeProbes {
@@ -18,7 +18,7 @@ export interface DowntimeProbes {
  * fault says nothing about the drill, and is reported as such. If this process crashes, the report has no such times.
  */
 export async function startProbes(
-  { step, drills }: DrillContext,
+  { runStep, drills }: DrillContext,
   guests: readonly WatchedGuest[],
   observer: ClusterObserver,
 ): Promise<DowntimeProbes> {
@@ -31,7 +31,7 @@ export async function startProbes(
     const secondAnswers = await drills.probe(notAnswering)
     return { ...answers, ...secondAnswers }
   }
-  const answers: Record<string, boolean> = await step('guard', probeBeforeFault, 3)
+  const answers: Record<string, boolean> = await runStep('guard', probeBeforeFault, 3)
   const answering = Object.keys(answers).filter((sid) => answers[sid])
 
   // The first snapshot sets the clock by which the seconds are counted.
@@ -44,7 +44,7 @@ export async function startProbes(
     samples.push({ at, answers: await drills.probe(answering) })
   }
   // Samples overlap on purpose: a probe that waits for its timeout must not delay the next sample.
-  const timer = isFirstAttempt ? setInterval(() => void takeSample().catch(() => {}), probeEveryMs) : undefined
+  const timer = isFirstAttempt ? setInterval(() => void takeSample().catch(() => {}), probeIntervalMs) : undefined
 
   return {
     answering,

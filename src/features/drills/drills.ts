@@ -1,5 +1,5 @@
 /** The services of drills. A drill breaks a node on purpose, measures how its guests recover, and puts everything back. */
-import type { DrillMeans, PowerReader } from '../../cluster/nodes/power-device.ts'
+import type { PowerControl, PowerReader } from '../../cluster/nodes/power-device.ts'
 import type { Identity } from '../../core/roles.ts'
 import type { DrillReport } from './report/report.ts'
 import type { Picture } from './report/report-picture.ts'
@@ -7,11 +7,11 @@ import type { DrillSchedule, NewSchedule } from './schedules/schedule.ts'
 
 /** What commands can do with drills. */
 export interface Drills {
-  /** @throws Refused `ambiguous-entry` if the probe of one of these guests may be another cluster's */
+  /** @throws UserError `ambiguous-entry` if the probe of one of these guests may be another cluster's */
   refuseAmbiguousProbes?(sids: readonly string[]): Promise<void>
 
   /** Which faults can be caused on a node, and what can power it on again. */
-  means(node: string): DrillMeans
+  powerControl(node: string): PowerControl
 
   /** The nodes that only a person can power on: they have no power device, and were last seen without a Wake-on-LAN address. */
   listManualPowerNodes(cluster: string): Promise<string[]>
@@ -22,14 +22,14 @@ export interface Drills {
   /** Tells a drill that has asked for help that somebody has handled its node, so that it stops waiting. */
   markHandled(drill: string, by: Identity): Promise<'marked' | 'not-asked'>
 
-  /** The node names under `power` in quorum.yaml. `means` says which of them have a device in this cluster. */
+  /** The node names under `power` in quorum.yaml. `powerControl` says which of them have a device in this cluster. */
   listPowerEntries(): string[]
 
   /** Draws a picture as a `data:` URL. A failure is only logged, because a report is complete without its picture. */
   draw(picture: Picture): Promise<string | undefined>
 
   /** After this time without a successful drill an HA group is overdue. */
-  readonly provenWithinMs: number
+  readonly proofMaxAgeMs: number
 
   /** The active schedules of a cluster, by their next run. */
   schedules(cluster: string): Promise<DrillSchedule[]>
@@ -87,7 +87,7 @@ export interface DrillServices extends Drills, PowerReader {
   watcherSnapshot(cluster: string): Promise<WatcherSnapshot | undefined>
 
   /** How often a drill may ask the cluster a question, and whether the cluster is a real one. */
-  readonly polling: { everyMs: number; hasRealClock: boolean }
+  readonly polling: { intervalMs: number; hasRealClock: boolean }
 
   /** Asks the probes of these guests once. Guests without a probe are not in the answer. */
   probe(sids: readonly string[]): Promise<Record<string, boolean>>

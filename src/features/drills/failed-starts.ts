@@ -33,14 +33,14 @@ export class FailedStarts {
     const key = `start.${vmidOfSid(sid)}.${node}`
     if (this.#lines.has(key)) return
 
-    const { say, says, shows, words } = this.#context
+    const { translate, postInThread, addCardFields, strings } = this.#context
     const name = this.#baseline.impact.predictions.find((prediction) => prediction.sid === sid)?.name
-    const title = say('startFailed', { name, sid, node })
-    const text = say('startFailedText', { reason, guest: vmidOfSid(sid) })
-    await says(key, { title, state: 'failed', text })
+    const title = translate('startFailed', { name, sid, node })
+    const text = translate('startFailedText', { reason, guest: vmidOfSid(sid) })
+    await postInThread(key, { title, state: 'failed', text })
 
     this.#lines.set(key, `${title}: ${text}`)
-    await shows([{ name: words.say.warning, value: this.lines.join('\n') }])
+    await addCardFields([{ name: strings.common.warning, value: this.lines.join('\n') }])
   }
 
   /** Announces the starts by HA that have failed. HA's own state shows neither them nor their reason; only their tasks do. */

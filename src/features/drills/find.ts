@@ -1,4 +1,4 @@
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import type { Services } from '../../core/services.ts'
 import { type JobView, partJobId } from '../../core/worker.ts'
 import type { DrillSchedule } from './schedules/schedule.ts'
@@ -8,7 +8,7 @@ export async function findRunningDrill(
   services: Services,
   cluster: string,
 ): Promise<{ job: JobView; id: string } | undefined> {
-  const jobs = await services.jobs.list({ cluster, live: true, most: 50 })
+  const jobs = await services.jobs.list({ cluster, live: true, limit: 50 })
   const running = jobs.filter(({ endedAt }) => endedAt === undefined)
   const job = running.find(({ worker }) => worker === 'drill' || worker === 'blueprint-validate')
   if (!job) return undefined
@@ -19,14 +19,14 @@ export async function findRunningDrill(
 
 /**
  * The schedule whose id begins with `given`, or the only one of the cluster. `path` is the command that asks.
- * @throws Refused `no-schedule`, `which-schedule`, `unknown-schedule`
+ * @throws UserError `no-schedule`, `which-schedule`, `unknown-schedule`
  */
 export async function findSchedule(
   services: Services,
   { cluster, given, path }: { cluster: string; given?: string | undefined; path: string },
 ): Promise<DrillSchedule> {
   const schedules = await services.drills.schedules(cluster)
-  if (schedules.length === 0) throw new Refused('no-schedule', { cluster })
+  if (schedules.length === 0) throw new UserError('no-schedule', { cluster })
 
   const idPrefix = given?.trim().toLowerCase() ?? ''
   const matches = schedules.filter(({ id }) => id.startsWith(idPrefix))
@@ -36,6 +36,6 @@ export async function findSchedule(
     const ids = choices.map(({ id }) => id)
     return { cluster, path, id: ids[0]!, ids: ids.join(', ') }
   }
-  if (matches.length > 1) throw new Refused('which-schedule', offer(matches))
-  throw new Refused('unknown-schedule', { ...offer(schedules), given: given ?? '' })
+  if (matches.length > 1) throw new UserError('which-schedule', offer(matches))
+  throw new UserError('unknown-schedule', { ...offer(schedules), given: given ?? '' })
 }

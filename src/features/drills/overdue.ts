@@ -2,14 +2,14 @@
 import { readHa } from '../../cluster/guests/ha-state.ts'
 import { type HaConfiguration, toAffinities } from '../../cluster/ha/affinity.ts'
 import type { DrillKind } from '../../cluster/ha/prediction/impact.ts'
-import { fill } from '../../core/language.ts'
+import { interpolate } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
-import { moment } from '../../core/time.ts'
+import { timestampMarkup } from '../../core/time.ts'
 import { isMoving } from './downtime.ts'
 import type { Drills } from './drills.ts'
 import type { DrillReport } from './report/report.ts'
-import type { ReportReader } from './report/report-card.ts'
+import type { ReportContext } from './report/report-card.ts'
 
 /** The last drill in which a guest recovered as predicted. `at`: seconds on Proxmox's clock. */
 export interface Proof {
@@ -71,11 +71,11 @@ export function findProvenGroups(
 /** Reads the cluster's HA configuration and drill reports, and applies `findProvenGroups` to them. */
 export async function readProvenGroups(
   proxmox: ProxmoxPort,
-  drills: Pick<Drills, 'list' | 'provenWithinMs'>,
+  drills: Pick<Drills, 'list' | 'proofMaxAgeMs'>,
   { cluster, signal, now = Date.now() }: { cluster: string; signal: AbortSignal; now?: number },
 ): Promise<ProvenGroup[]> {
-  const [site, reports] = await Promise.all([readHa(proxmox, signal), drills.list(cluster)])
-  return findProvenGroups(site, reports, { nowSeconds: now / 1000, withinSeconds: drills.provenWithinMs / 1000 })
+  const [snapshot, reports] = await Promise.all([readHa(proxmox, signal), drills.list(cluster)])
+  return findProvenGroups(snapshot, reports, { nowSeconds: now / 1000, withinSeconds: drills.proofMaxAgeMs / 1000 })
 }
 
 function findProofs(reports: readonly DrillReport[]): ReadonlyMap<string, Proof> {
@@ -91,40 +91,40 @@ function findProofs(reports: readonly DrillReport[]): ReadonlyMap<string, Proof>
 
 const maxRows = 20
 
-/** The groups that no drill has tested for `withinMs`. */
-export function overdueCard(groups: readonly ProvenGroup[], withinMs: number, reader: ReportReader): Message {
-  const days = withinMs / (24 * 3600_000)
-  const { labels, overdue: texts } = reader.words.ha.drill
+/** The groups that no drill has tested for `timeoutMs`. */
+export function overdueCard(groups: readonly ProvenGroup[], timeoutMs: number, context: ReportContext): Message {
+  const days = timeoutMs / (24 * 3600_000)
+  const { labels, overdue: texts } = context.strings.ha.drill
   const overdue = groups.filter((group) => group.overdue)
   const [first] = overdue
-  if (!first) return { title: fill(texts.none, { days }), state: 'ok' }
+  if (!first) return { title: interpolate(texts.none, { days }), state: 'ok' }
 
   return {
-    title: fill(overdue.length === 1 ? texts.one : texts.many, { count: overdue.length, days }),
+    title: interpolate(overdue.length === 1 ? texts.one : texts.many, { count: overdue.length, days }),
     state: 'warning',
-    text: fill(texts.next, { node: first.guests[0]!.node }),
+    text: interpolate(texts.next, { node: first.guests[0]!.node }),
     table: {
       columns: [texts.group, labels.guests, texts.tested],
       rows: overdue
         .slice(0, maxRows)
         .map((group) => [
-          groupName(group, reader),
+          groupName(group, context),
           group.guests.map(({ name, sid }) => `${name} (${sid})`).join(', '),
-          describeProof(group, reader),
+          describeProof(group, context),
         ]),
     },
   }
 }
 
-export const groupName = ({ name }: ProvenGroup, { words }: Pick<ReportReader, 'words'>): string =>
-  name ?? words.ha.drill.overdue.noGroup
+export const groupName = ({ name }: ProvenGroup, { strings }: Pick<ReportContext, 'strings'>): string =>
+  name ?? strings.ha.drill.overdue.noGroup
 
 /** When and how a group was last tested, or which of its guests never were. */
-export function describeProof({ guests, proof }: ProvenGroup, { words, language, tz }: ReportReader): string {
+export function describeProof({ guests, proof }: ProvenGroup, { strings, language, tz }: ReportContext): string {
   if (proof) {
-    const kind = words.ha.impact.kinds[proof.kind as DrillKind]
-    return `${moment(proof.at * 1000, { language, tz })}, ${kind} (${proof.drill})`
+    const kind = strings.ha.impact.kinds[proof.kind as DrillKind]
+    return `${timestampMarkup(proof.at * 1000, { language, tz })}, ${kind} (${proof.drill})`
   }
   const untested = guests.filter((guest) => guest.proof === undefined).map(({ name }) => name)
-  return fill(words.ha.drill.overdue.never, { guests: untested.join(', ') })
+  return interpolate(strings.ha.drill.overdue.never, { guests: untested.join(', ') })
 }

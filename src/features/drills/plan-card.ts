@@ -1,41 +1,42 @@
 import { describePrediction } from '../../cluster/guests/prediction.ts'
 import type { Prediction } from '../../cluster/ha/prediction/impact.ts'
-import { fill, type Values } from '../../core/language.ts'
+import { interpolate, type Values } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
-import type { Words } from '../../core/ports.ts'
+import type { Strings } from '../../core/ports.ts'
 import { formatDuration } from '../../core/time.ts'
 import { type Check, describeCheck } from './check.ts'
 import { acceptAll, type DrillOrder, formatOptions } from './order.ts'
 import type { DrillPlan } from './predict.ts'
 
 /** What people confirm: what the drill tests, and what happens to each running guest. */
-export function planFields({ impact }: DrillPlan, { kind }: DrillOrder, words: Words): Field[] {
-  const { drill, impact: texts } = words.ha
+export function planFields({ impact }: DrillPlan, { kind }: DrillOrder, strings: Strings): Field[] {
+  const { drill, impact: texts } = strings.ha
   const running = impact.predictions.filter(({ outcome }) => outcome !== 'off')
 
   const fields: Field[] = [{ name: drill.labels.kind, value: `${texts.kinds[kind]}. ${drill.proves[kind]}` }]
   for (const prediction of running) {
-    const { outcome } = describeInDrill(prediction, words)
+    const { outcome } = describeInDrill(prediction, strings)
     fields.push({ name: `${prediction.name} (${prediction.sid})`, value: outcome })
   }
-  if (kind === 'storage') fields.push(holdField({ impact }, words))
+  if (kind === 'storage') fields.push(holdField({ impact }, strings))
   return fields
 }
 
 /** What happens to a guest and why. Unlike a real failure, a drill starts the guests again that HA does not manage. */
-export function describeInDrill(prediction: Prediction, words: Words): { outcome: string; reason: string } {
-  const texts = words.ha.drill
+export function describeInDrill(prediction: Prediction, strings: Strings): { outcome: string; reason: string } {
+  const texts = strings.ha.drill
   const values = { ...prediction.values, node: prediction.from }
-  if (prediction.code === 'not-ha') return { outcome: fill(texts.again, values), reason: fill(texts.alone, values) }
+  if (prediction.code === 'not-ha')
+    return { outcome: interpolate(texts.again, values), reason: interpolate(texts.alone, values) }
 
-  const [outcome, reason] = describePrediction(prediction, words)
-  if (prediction.outcome === 'down') return { outcome: fill(texts.down, values), reason }
+  const [outcome, reason] = describePrediction(prediction, strings)
+  if (prediction.outcome === 'down') return { outcome: interpolate(texts.down, values), reason }
   return { outcome, reason }
 }
 
 /** For how long the node loses its storage. */
-export const holdField = ({ impact }: Pick<DrillPlan, 'impact'>, words: Words): Field => ({
-  name: words.ha.drill.labels.held,
+export const holdField = ({ impact }: Pick<DrillPlan, 'impact'>, strings: Strings): Field => ({
+  name: strings.ha.drill.labels.held,
   value: formatDuration(impact.down.to),
 })
 
@@ -44,13 +45,13 @@ export const describeChecks = (
   checks: readonly Check[],
   result: Check['result'],
   { node }: DrillOrder,
-  words: Words,
+  strings: Strings,
 ): string[] =>
-  checks.filter((check) => check.result === result).map((check) => describeCheck(check, node, words.ha.drill))
+  checks.filter((check) => check.result === result).map((check) => describeCheck(check, node, strings.ha.drill))
 
 /** The values of the refusal `checks-failed`, if a check failed. They include the options of `drill plan` for the same drill. */
-export function describeFailure(checks: readonly Check[], order: DrillOrder, words: Words): Values | undefined {
-  const failed = describeChecks(checks, 'fail', order, words)
+export function describeFailure(checks: readonly Check[], order: DrillOrder, strings: Strings): Values | undefined {
+  const failed = describeChecks(checks, 'fail', order, strings)
   if (failed.length === 0) return undefined
   return { node: order.node, options: formatOptions(acceptAll(order, checks)), checks: failed.join('\n') }
 }

@@ -1,17 +1,17 @@
 import { type CephLoss, readCephLoss } from '../../cluster/ceph/loss.ts'
 import { sidOf } from '../../cluster/guests/ha-state.ts'
-import { readSite, type SiteFacts } from '../../cluster/guests/prediction.ts'
+import { type PlacementFacts, readPlacementFacts } from '../../cluster/guests/prediction.ts'
 import { modelCluster } from '../../cluster/ha/cluster-model.ts'
 import { type Impact, predictNodeLoss } from '../../cluster/ha/prediction/impact.ts'
 import { storageImpact } from '../../cluster/ha/prediction/storage-cut.ts'
-import { type DrillMeans, refuseAmbiguousDevice } from '../../cluster/nodes/power-device.ts'
+import { type PowerControl, refuseAmbiguousDevice } from '../../cluster/nodes/power-device.ts'
 import { readCut, type StorageCut } from '../../cluster/storage/storage-cut.ts'
 import { judgeHa } from '../../core/evidence/ha-protection.ts'
 import { isUp, listAbsentNodes } from '../../core/evidence/node-liveness.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
 import type { Services } from '../../core/services.ts'
-import { type Check, checkNodeFault, checkStorageFault, type Surroundings } from './check.ts'
+import { type Check, type ClusterActivity, checkNodeFault, checkStorageFault } from './check.ts'
 import type { ClusterTask } from './drills.ts'
 import type { DrillOrder } from './order.ts'
 
@@ -24,10 +24,10 @@ export interface DrillPlan {
 }
 
 /** What the prediction and the checks are made from. */
-interface DrillFacts extends Surroundings {
-  look: SiteFacts
+interface DrillFacts extends ClusterActivity {
+  look: PlacementFacts
   cephLoss: CephLoss
-  means: DrillMeans
+  powerControl: PowerControl
   hasWakeAddress: boolean
   /** For a drill in which the node loses a storage. */
   cut?: StorageCut
@@ -39,26 +39,26 @@ const toleranceSeconds = 60
 /** Predicts the effects of a drill and makes all checks. Pure: the facts have been read before. */
 export function planDrill(facts: DrillFacts, order: DrillOrder): DrillPlan {
   const { ha } = facts.look
-  const site = modelCluster(facts.look)
+  const model = modelCluster(facts.look)
   const { node, kind, accept: accepted, expectsNothing } = order
   const lrm = ha.manager?.lrms[node]
   const common = {
     ...facts,
-    site,
+    model,
     accepted,
     lrm: lrm?.mode === 'active' ? lrm.state : lrm?.mode,
     haVerdict: judgeHa(ha.entries, listAbsentNodes(ha.nodes)),
-    hasServices: site.managed.some((resource) => resource.node === node && resource.wanted === 'started'),
+    hasServices: model.managed.some((resource) => resource.node === node && resource.wanted === 'started'),
   }
 
   if (kind === 'storage') {
     if (!facts.cut) throw new Error('a drill of the kind storage needs the facts of its storage')
-    const impact = storageImpact(site, { ...facts.cut, node })
+    const impact = storageImpact(model, { ...facts.cut, node })
     const checks = checkStorageFault({ ...common, impact, cut: facts.cut })
     return { impact, checks, withinSeconds: impact.down.to + toleranceSeconds }
   }
 
-  const impact = predictNodeLoss(site, { node, kind })
+  const impact = predictNodeLoss(model, { node, kind })
   const checks = checkNodeFault({ ...common, kind, impact, expectsNothing })
   return { impact, checks, withinSeconds: impact.down.to + toleranceSeconds }
 }
@@ -78,7 +78,7 @@ export const approvedPart = ({ impact, checks }: DrillPlan) => ({
 })
 
 /** The facts that Proxmox knows. */
-type ClusterFacts = Omit<DrillFacts, 'jobs' | 'incidents' | 'lives' | 'means'>
+type ClusterFacts = Omit<DrillFacts, 'jobs' | 'incidents' | 'lives' | 'powerControl'>
 
 type FaultTarget = Pick<DrillOrder, 'node' | 'storage'>
 
@@ -89,7 +89,7 @@ const consoleTask = /^(?:vnc|spice|term)/
 /** Reads from the cluster what a plan needs. */
 export async function readClusterFacts(proxmox: ProxmoxPort, { node, storage }: FaultTarget, signal: AbortSignal) {
   const [look, tasks, isOnlyWay, hasWakeAddress, cephLoss] = await Promise.all([
-    readSite(proxmox, (guest) => guest.node === node, signal),
+    readPlacementFacts(proxmox, (guest) => guest.node === node, signal),
     proxmox.clusterTasks({ signal }),
     isOnlyWayIn(proxmox, node, signal),
     bestEffort(proxmox.wakeAddress(node, { signal }), 'the plan then warns that a person is needed').then(Boolean),
@@ -113,7 +113,7 @@ interface FactSources {
   jobs: Pick<Services['jobs'], 'list'>
   incidents: Pick<Services['incidents'], 'list'>
   doctor: Pick<Services['doctor'], 'ownServicesAt'>
-  drills: Pick<Services['drills'], 'means' | 'refuseAmbiguousProbes'>
+  drills: Pick<Services['drills'], 'powerControl' | 'refuseAmbiguousProbes'>
 }
 
 /** Reads everything that a plan needs, also what only Quorum knows: its jobs, incidents and own hosts. */
@@ -124,11 +124,11 @@ export async function readDrillFacts(
   const { services, cluster, node, signal } = order
   const [facts, jobs, incidents] = await Promise.all([
     readClusterFacts(proxmox, order, signal),
-    services.jobs.list({ cluster, live: true, most: 50 }),
-    services.incidents.list({ cluster, live: true, most: 50 }),
+    services.jobs.list({ cluster, live: true, limit: 50 }),
+    services.incidents.list({ cluster, live: true, limit: 50 }),
   ])
 
-  refuseAmbiguousDevice(services.drills.means(node))
+  refuseAmbiguousDevice(services.drills.powerControl(node))
   const affected = facts.look.ha.guests.filter((guest) => guest.node === node && guest.status !== 'stopped')
   await services.drills.refuseAmbiguousProbes?.(affected.map(sidOf))
 
@@ -139,7 +139,7 @@ export async function readDrillFacts(
     jobs: jobs.filter(({ state }) => state === 'running' || state === 'retrying').map(({ id }) => id),
     incidents: incidents.map(({ id }) => id),
     lives: ip === undefined ? [] : await services.doctor.ownServicesAt([ip]),
-    means: services.drills.means(node),
+    powerControl: services.drills.powerControl(node),
   }
 }
 

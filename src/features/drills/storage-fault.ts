@@ -3,7 +3,7 @@ import { holdSeconds } from '../../cluster/ha/prediction/storage-cut.ts'
 import { observe } from '../../core/observed.ts'
 import type { InjectedFault } from './job/inject-fault.ts'
 import type { Judge, Measurements } from './job/measure.ts'
-import { snapshotEveryMs } from './job/observe.ts'
+import { snapshotIntervalMs } from './job/observe.ts'
 import type { Drill, DrillContext } from './job/prepare.ts'
 import type { Verification } from './job/verify.ts'
 import { nameFaultTarget } from './order.ts'
@@ -47,7 +47,7 @@ export function waitForStorageHold({ payload }: DrillContext, { lostAt = 0 }: Me
 
 /** Waits until the cluster lists the storage as available again, and the probes that answered before answer again. */
 export async function verifyStorage({ context, baseline, probes }: Drill, found: Verification): Promise<Verification> {
-  const { payload, proxmox, drills, until } = context
+  const { payload, proxmox, drills, pollUntil } = context
   const { node, storage } = payload
   const hanging = baseline.impact.predictions.filter(
     ({ outcome, sid }) => outcome === 'stalls' && probes.answering.includes(sid),
@@ -66,7 +66,9 @@ export async function verifyStorage({ context, baseline, probes }: Drill, found:
     missing = isAvailable ? notAnswering : [nameFaultTarget(payload), ...notAnswering]
     return missing.length === 0 ? 'done' : undefined
   }
-  const waited = await observe(until(checkStorage, { everyMs: 4 * snapshotEveryMs, withinMs: recoveryTimeoutMs }))
+  const waited = await observe(
+    pollUntil(checkStorage, { intervalMs: 4 * snapshotIntervalMs, timeoutMs: recoveryTimeoutMs }),
+  )
   if (!waited.isKnown) return { ...found, unread: waited.reason }
 
   return { ...found, missing: [...new Set([...found.missing, ...missing])] }

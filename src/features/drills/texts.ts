@@ -1,5 +1,5 @@
 import type { DrillKind } from '../../cluster/ha/prediction/impact.ts'
-import type { Same } from '../../core/language.ts'
+import type { Translation } from '../../core/language.ts'
 import type { SkipCode } from './schedules/schedule.ts'
 
 /** What cards and commands say about drills. The texts of their job are in `job/texts.ts`. */
@@ -267,7 +267,7 @@ export const drillEn = {
   },
 }
 
-export const drillEs: Same<typeof drillEn> = {
+export const drillEs: Translation<typeof drillEn> = {
   down: 'se apaga con {node}',
   again: 'se apaga con {node}; el simulacro la inicia otra vez al final',
   alone: 'No tiene HA: tras una falla real nada la inicia. Para cambiarlo: ha add {guest}',

@@ -1,5 +1,5 @@
 import { CardStage } from '../../core/cards/outbox.ts'
-import { fill, type Locale } from '../../core/language.ts'
+import { interpolate, type Locale } from '../../core/language.ts'
 import type { Message, Target } from '../../core/message.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { checkCard, healthCard, type Summary, summarize } from './cards.ts'
@@ -81,7 +81,7 @@ async function removeEndedSnoozes(
 
 /** A card for each check that has news. The first check of a cluster finds all that has piled up, which goes on one card. */
 function cardsByTopic(summary: Summary, announced: Announced, locale: Locale): [topic: string, card: Message][] {
-  const words = texts[locale.language]
+  const strings = texts[locale.language]
   const isFirst = announced.roundCount === 0
   function isNews({ id, kind }: ListedFinding): boolean {
     if (id in summary.snoozes) return true
@@ -94,7 +94,7 @@ function cardsByTopic(summary: Summary, announced: Announced, locale: Locale): [
   const groups = groupFindings(summary.active.filter(isNews), 'check')
   if (isFirst && groups.length > 1) {
     const card = healthCard(summary, locale)
-    const hint = fill(words.snoozeHint, { check: summary.active.at(-1)!.check.id })
+    const hint = interpolate(strings.snoozeHint, { check: summary.active.at(-1)!.check.id })
     return [['all', { ...card, text: `${card.text ?? ''} ${hint}`.trim() }]]
   }
 
@@ -102,6 +102,6 @@ function cardsByTopic(summary: Summary, announced: Announced, locale: Locale): [
     const { check } = active[0]!
     const news = { ...summary, active, snoozed: [], unknowns: [], guestReadings: [], fileSystemReadings: {} }
     const card = checkCard(news, check, locale)
-    return [check.id, { ...card, title: fill(words.titleOfNew, { title: card.title }) }]
+    return [check.id, { ...card, title: interpolate(strings.titleOfNew, { title: card.title }) }]
   })
 }

@@ -23,9 +23,9 @@ export async function checkInBackground(
 ): Promise<void> {
   const wasBeingMaintained = await isBeingMaintained(services, cluster)
   const proxmox = services.clusters.get(cluster)
-  const agents = { mostCount: 250, signal }
+  const agents = { maxCount: 250, signal }
   const check = (): Promise<Report> =>
-    runChecks({ proxmox, services, cluster }, { mostGuests: 500, agents, gate: afterEachWait(wait), signal })
+    runChecks({ proxmox, services, cluster }, { maxGuests: 500, agents, gate: afterEachWait(wait), signal })
 
   const beganAtMs = services.health.now()
   const endedBefore = await listEndedJobIds(services, cluster)
@@ -40,7 +40,7 @@ export async function checkInBackground(
 }
 
 async function listEndedJobIds({ jobs }: DispatchServices, cluster: string): Promise<string[]> {
-  const newest = await jobs.list({ cluster, most: 100 })
+  const newest = await jobs.list({ cluster, limit: 100 })
   return newest.filter(({ endedAt }) => endedAt !== undefined).map(({ id }) => id)
 }
 
@@ -56,6 +56,6 @@ async function isBeingMaintained({ oncall, jobs, power }: DispatchServices, clus
   if (windows.some((window) => window.cluster === cluster && window.from <= nowMs && nowMs < window.until)) return true
   if (isUnfinished(await power.readShutdown(cluster))) return true
 
-  const liveJobs = await jobs.list({ cluster, live: true, most: 1000 })
+  const liveJobs = await jobs.list({ cluster, live: true, limit: 1000 })
   return liveJobs.some((job) => job.worker === 'node-update' || isPowerJob(job))
 }

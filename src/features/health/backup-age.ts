@@ -1,4 +1,4 @@
-import { longestPauseDays } from '../../cluster/backups/schedule-days.ts'
+import { maxPauseDays } from '../../cluster/backups/schedule-days.ts'
 import type { Guest, Proxmox } from '../../proxmox/port.ts'
 
 type BackupJob = Awaited<ReturnType<Proxmox['backupJobs']>>[number]
@@ -17,6 +17,6 @@ function covers(job: BackupJob, { vmid, node, pool }: Guest): boolean {
  */
 export function maxBackupAgeDays(guest: Guest, jobs: readonly BackupJob[], nowSeconds = Date.now() / 1000): number {
   const schedules = jobs.filter((job) => covers(job, guest)).map(({ schedule }) => schedule)
-  const pauseDays = longestPauseDays(schedules, new Date(nowSeconds * 1000).getUTCFullYear())
+  const pauseDays = maxPauseDays(schedules, new Date(nowSeconds * 1000).getUTCFullYear())
   return pauseDays === undefined ? daysWithoutJob : pauseDays + 1
 }

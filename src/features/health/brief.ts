@@ -1,9 +1,9 @@
 /** The brief: a scheduled card with the state of a cluster and the findings of its health checks. */
 import { type Card, CardStage } from '../../core/cards/outbox.ts'
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
-import { fill } from '../../core/language.ts'
+import { interpolate } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
-import { holds } from '../../core/roles.ts'
+import { isRoleAtLeast } from '../../core/roles.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { leadWithUps } from '../power/answers/power-lead.ts'
 import { buildOutageMessage } from '../power/planned-outage.ts'
@@ -34,18 +34,18 @@ export async function postBrief(services: DispatchServices, brief: Brief, runId:
 async function mayBePosted({ access }: DispatchServices, { cluster, target, reader }: Brief): Promise<boolean> {
   if (reader === undefined) return true
   const role = await access.roleOf(reader, { cluster, channel: target })
-  return holds(role, 'viewer')
+  return isRoleAtLeast(role, 'viewer')
 }
 
 async function describeUnreadCluster({ power }: DispatchServices, brief: Brief): Promise<Content> {
   const { cluster, language } = brief
-  const words = texts[language]
+  const strings = texts[language]
 
   const outage = await buildOutageMessage(power, cluster, brief)
   if (outage) return { message: outage }
 
-  const title = fill(words.titleOfBrief, { cluster, count: words.unreadCluster })
-  return { message: { title, state: 'stale', text: words.unreadNext } }
+  const title = interpolate(strings.titleOfBrief, { cluster, count: strings.unreadCluster })
+  return { message: { title, state: 'stale', text: strings.unreadNext } }
 }
 
 async function readBrief(services: DispatchServices, brief: Brief): Promise<Content> {
@@ -61,7 +61,7 @@ type ClusterCounts = Record<'onlineCount' | 'nodeCount' | 'runningCount' | 'gues
 
 async function countCluster(services: DispatchServices, cluster: string): Promise<ClusterCounts> {
   const { nodes, guests } = await services.clusters.get(cluster).resources()
-  const incidents = await services.incidents.list({ cluster, live: true, most: 1000 })
+  const incidents = await services.incidents.list({ cluster, live: true, limit: 1000 })
 
   // Proxmox goes on listing the guests of a failed node as running for a while.
   const onlineNodes = listUpNodes(nodes)
@@ -78,17 +78,17 @@ async function countCluster(services: DispatchServices, cluster: string): Promis
 
 /** The card of `health`, with offline nodes and open incidents in front of its findings. */
 function briefCard(summary: Summary, counts: ClusterCounts, brief: Brief): Message {
-  const words = texts[brief.language]
+  const strings = texts[brief.language]
   const offlineCount = counts.nodeCount - counts.onlineCount
 
   const problems: string[] = []
-  if (offlineCount > 0) problems.push(fill(words.nodesNotOnline, { count: offlineCount }))
-  if (counts.incidentCount > 0) problems.push(fill(words.openIncidents, { count: counts.incidentCount }))
+  if (offlineCount > 0) problems.push(interpolate(strings.nodesNotOnline, { count: offlineCount }))
+  if (counts.incidentCount > 0) problems.push(interpolate(strings.openIncidents, { count: counts.incidentCount }))
 
   const card = healthCard(summary, brief)
   const verdicts = [...problems, describeCount(summary, brief)]
-  card.title = fill(words.titleOfBrief, { cluster: brief.cluster, count: verdicts.join(', ') })
-  card.text = `${fill(words.overview, counts)} ${card.text ?? ''}`.trim()
+  card.title = interpolate(strings.titleOfBrief, { cluster: brief.cluster, count: verdicts.join(', ') })
+  card.text = `${interpolate(strings.overview, counts)} ${card.text ?? ''}`.trim()
   if (problems.length > 0) card.state = 'warning'
   return card
 }

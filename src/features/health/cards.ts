@@ -1,9 +1,9 @@
 /** Shows the report of a cluster's health checks: as a card, as the card of one check, and as one line in `status`. */
 import { describeTokenFault, tokenTexts } from '../../cluster/access/token-faults.ts'
 import { asDetail } from '../../core/cards/marks.ts'
-import { fill, type Locale } from '../../core/language.ts'
+import { interpolate, type Locale } from '../../core/language.ts'
 import { commandButton, type Field, type Message, optionalField, type State } from '../../core/message.ts'
-import { moment, plainMoments } from '../../core/time.ts'
+import { timestampMarkup, timestampsAsText } from '../../core/time.ts'
 import type { Check } from './check.ts'
 import { findingId } from './check.ts'
 import { fileSystems } from './checks/file-systems.ts'
@@ -41,10 +41,10 @@ export interface Summary {
 }
 
 /** Slack shows no more. */
-const mostButtons = 10
-const mostUnknownLines = 4
-const mostNamedSubjects = 6
-const mostLinesInFile = 1000
+const maxButtons = 10
+const maxUnknownLines = 4
+const maxNamedSubjects = 6
+const maxLinesInFile = 1000
 const longestSubjectList = 1500
 
 export async function summarize(health: HealthStore, cluster: string, report: Report): Promise<Summary> {
@@ -74,14 +74,14 @@ const isComplete = ({ unknowns, guestReadings, fileSystemReadings }: Summary): b
 
 /** Counts the findings in words, such as `3 findings (1 critical)`. */
 export function describeCount(summary: Summary, locale: Locale): string {
-  const words = texts[locale.language]
+  const strings = texts[locale.language]
   const counted = countedFindings(summary.active, { ...locale, checkedAtMs: summary.checkedAtMs })
   const count = counted.length
   const criticalCount = counted.filter(({ kind }) => kind.severity === 'critical').length
 
-  let findings = fill([words.none, words.one][count] ?? words.many, { count })
-  if (criticalCount > 0) findings = fill(words.critical, { findings, count: criticalCount })
-  return isComplete(summary) ? findings : fill(words.partlyUnknown, { findings })
+  let findings = interpolate([strings.none, strings.one][count] ?? strings.many, { count })
+  if (criticalCount > 0) findings = interpolate(strings.critical, { findings, count: criticalCount })
+  return isComplete(summary) ? findings : interpolate(strings.partlyUnknown, { findings })
 }
 
 function chooseState(summary: Summary): State {
@@ -95,7 +95,7 @@ export async function readHealthLine(
   cluster: string,
   locale: Locale,
 ): Promise<Field & { state: State; problem?: string }> {
-  const words = texts[locale.language]
+  const strings = texts[locale.language]
   const [report, snoozes, { faults }] = await Promise.all([
     health.report(cluster),
     health.snoozes(cluster),
@@ -104,33 +104,38 @@ export async function readHealthLine(
 
   const fault = faults.find((one) => (snoozes[findingId(toTokenFinding(one))] ?? 0) <= health.now())
   if (fault) {
-    const problem = fill(tokenTexts[locale.language].inStatusTitle, { kind: fault.kind })
-    return { name: words.health, value: describeTokenFault(fault, locale.language), state: 'warning', problem }
+    const problem = interpolate(tokenTexts[locale.language].inStatusTitle, { kind: fault.kind })
+    return { name: strings.health, value: describeTokenFault(fault, locale.language), state: 'warning', problem }
   }
-  if (!report) return { name: words.health, value: words.notChecked, state: 'info' }
+  if (!report) return { name: strings.health, value: strings.notChecked, state: 'info' }
 
   const summary = await summarize(health, cluster, report)
   const count = describeCount(summary, locale)
-  const value = fill(words.inStatus, { count, time: moment(report.checkedAtMs, locale) })
-  return { name: words.health, value, state: chooseState(summary), problem: fill(words.inStatusTitle, { count }) }
+  const value = interpolate(strings.inStatus, { count, time: timestampMarkup(report.checkedAtMs, locale) })
+  return {
+    name: strings.health,
+    value,
+    state: chooseState(summary),
+    problem: interpolate(strings.inStatusTitle, { count }),
+  }
 }
 
 export function healthCard(summary: Summary, locale: Locale): Message {
   const { cluster, checkedAtMs, active } = summary
-  const words = texts[locale.language]
+  const strings = texts[locale.language]
   const context = { ...locale, checkedAtMs }
   const { fields, actions, omitted } = showFindings(active, context)
   const unknownLines = describeUnknowns(summary, locale)
 
   const card: Message = {
-    title: fill(words.title, { cluster, count: describeCount(summary, locale) }),
+    title: interpolate(strings.title, { cluster, count: describeCount(summary, locale) }),
     state: chooseState(summary),
     fields: [
       ...fields,
-      ...unknownLines.slice(0, mostUnknownLines).map((value) => ({ name: `❔ ${words.unknown}`, value })),
-      ...optionalField(words.snoozed, describeSnoozed(summary, locale)).map(asDetail),
+      ...unknownLines.slice(0, maxUnknownLines).map((value) => ({ name: `❔ ${strings.unknown}`, value })),
+      ...optionalField(strings.snoozed, describeSnoozed(summary, locale)).map(asDetail),
     ],
-    actions: actions.slice(0, mostButtons),
+    actions: actions.slice(0, maxButtons),
   }
 
   const sentences = [
@@ -139,12 +144,12 @@ export function healthCard(summary: Summary, locale: Locale): Message {
   ]
 
   // What does not fit on the card is attached as a file.
-  const omittedCount = omitted.length + unknownLines.slice(mostUnknownLines).length
+  const omittedCount = omitted.length + unknownLines.slice(maxUnknownLines).length
   if (omittedCount > 0) {
-    const findingLines = active.slice(0, mostLinesInFile).map((finding) => describeFinding(finding, context))
-    card.files = [{ name: 'health.txt', text: plainMoments([...findingLines, ...unknownLines].join('\n')) }]
-    sentences.push(fill(words.omitted, { count: omittedCount }))
-    if (active.length > mostLinesInFile) sentences.push(fill(words.fileLimit, { count: mostLinesInFile }))
+    const findingLines = active.slice(0, maxLinesInFile).map((finding) => describeFinding(finding, context))
+    card.files = [{ name: 'health.txt', text: timestampsAsText([...findingLines, ...unknownLines].join('\n')) }]
+    sentences.push(interpolate(strings.omitted, { count: omittedCount }))
+    if (active.length > maxLinesInFile) sentences.push(interpolate(strings.fileLimit, { count: maxLinesInFile }))
   }
 
   if (sentences.length > 0) card.text = sentences.join(' ')
@@ -153,7 +158,7 @@ export function healthCard(summary: Summary, locale: Locale): Message {
 
 /** The card of one check, which also has buttons to snooze its findings. */
 export function checkCard(whole: Summary, check: Check, locale: Locale): Message {
-  const words = texts[locale.language]
+  const strings = texts[locale.language]
   const summary: Summary = {
     ...whole,
     active: whole.active.filter((listed) => listed.check === check),
@@ -163,7 +168,7 @@ export function checkCard(whole: Summary, check: Check, locale: Locale): Message
     fileSystemReadings: check === fileSystems ? whole.fileSystemReadings : {},
   }
 
-  const title = fill(words.titleOfCheck, {
+  const title = interpolate(strings.titleOfCheck, {
     check: check.title[locale.language],
     cluster: whole.cluster,
     count: describeCount(summary, locale),
@@ -176,10 +181,10 @@ export function checkCard(whole: Summary, check: Check, locale: Locale): Message
   const canBeTyped = subjects.length <= longestSubjectList && /^[\w./,-]+$/.test(subjects)
   const snooze = canBeTyped ? `snooze ${check.id} ${subjects}` : `snooze ${check.id}`
   const buttons = [
-    commandButton(`${snooze} for:7d`, words.snoozeWeek),
-    commandButton(`${snooze} for:30d`, words.snoozeMonth),
+    commandButton(`${snooze} for:7d`, strings.snoozeWeek),
+    commandButton(`${snooze} for:30d`, strings.snoozeMonth),
   ]
-  return { ...card, actions: [...card.actions!.slice(0, mostButtons - buttons.length), ...buttons] }
+  return { ...card, actions: [...card.actions!.slice(0, maxButtons - buttons.length), ...buttons] }
 }
 
 /** Names the guests whose file systems are unknown, with what to do about it. */
@@ -192,8 +197,8 @@ function showGaps({ fileSystemReadings }: Summary, locale: Locale): Field[] {
 
 export function listSubjects(subjects: readonly string[]): string {
   const unique = [...new Set(subjects)]
-  const named = unique.slice(0, mostNamedSubjects).join(', ')
-  return unique.length > mostNamedSubjects ? `${named}, +${unique.length - mostNamedSubjects}` : named
+  const named = unique.slice(0, maxNamedSubjects).join(', ')
+  return unique.length > maxNamedSubjects ? `${named}, +${unique.length - maxNamedSubjects}` : named
 }
 
 /** One line for each reason, missing privileges first. */
@@ -205,7 +210,7 @@ function describeUnknowns({ unknowns }: Summary, { language }: Locale): string[]
 
   const byReason = new Map<string, Summary['unknowns']>()
   for (const unknown of privilegesFirst) {
-    const reason = fill(texts[language].reasons[unknown.reason], { detail: unknown.detail })
+    const reason = interpolate(texts[language].reasons[unknown.reason], { detail: unknown.detail })
     if (!byReason.has(reason)) byReason.set(reason, [])
     byReason.get(reason)!.push(unknown)
   }
@@ -220,17 +225,17 @@ function describeUnknowns({ unknowns }: Summary, { language }: Locale): string[]
 
 function describeSnoozed({ snoozed, snoozes }: Summary, locale: Locale): string {
   const describe = (group: ListedFinding[]): string =>
-    fill(texts[locale.language].snoozedUntil, {
+    interpolate(texts[locale.language].snoozedUntil, {
       check: group[0]!.check.title[locale.language],
       subjects: listSubjects(group.map(({ finding }) => finding.subject)),
-      time: moment(Math.min(...new Set(group.map(({ id }) => snoozes[id]!))), locale),
+      time: timestampMarkup(Math.min(...new Set(group.map(({ id }) => snoozes[id]!))), locale),
     })
   return groupFindings(snoozed, 'check').map(describe).join('; ')
 }
 
 /** Says how many guests were read and when, unless all were read now. */
 function describeCoverage({ guestReadings, checkedAtMs }: Summary, locale: Locale): string[] {
-  const words = texts[locale.language]
+  const strings = texts[locale.language]
   const olderTimes = guestReadings.map(({ readAtMs }) => readAtMs).filter((readAtMs) => readAtMs < checkedAtMs)
   if (olderTimes.length === 0) return []
 
@@ -238,11 +243,13 @@ function describeCoverage({ guestReadings, checkedAtMs }: Summary, locale: Local
   const neverCount = olderTimes.length - earlierTimes.length
   const nowCount = guestReadings.length - olderTimes.length
 
-  const sentences = [fill(words.coverage, { nowCount, count: guestReadings.length })]
+  const sentences = [interpolate(strings.coverage, { nowCount, count: guestReadings.length })]
   if (earlierTimes.length > 0) {
     const oldestMs = Math.min(...new Set(earlierTimes))
-    sentences.push(fill(words.coverageEarlier, { count: earlierTimes.length, time: moment(oldestMs, locale) }))
+    sentences.push(
+      interpolate(strings.coverageEarlier, { count: earlierTimes.length, time: timestampMarkup(oldestMs, locale) }),
+    )
   }
-  if (neverCount > 0) sentences.push(fill(words.coverageNever, { count: neverCount }))
+  if (neverCount > 0) sentences.push(interpolate(strings.coverageNever, { count: neverCount }))
   return sentences
 }

@@ -16,7 +16,7 @@ const toReadingKey = ({ vmid, kind, name, node, haState }: Guest): string =>
 export async function checkGuests(
   context: CheckContext,
   previous: Readings,
-  { checkedAtMs, mostGuests }: { checkedAtMs: number; mostGuests: number },
+  { checkedAtMs, maxGuests }: { checkedAtMs: number; maxGuests: number },
 ): Promise<Readings> {
   const { proxmox, resources, onlineNodes } = context
   const guests = resources.guests.filter(({ template }) => !template)
@@ -24,7 +24,7 @@ export async function checkGuests(
   const reachable = guests.filter(({ node }) => onlineNodes.includes(node))
 
   const inspected: InspectedGuest[] = []
-  await requestEach(sortByUrgency(reachable, readingByVmid).slice(0, mostGuests), async (guest) => {
+  await requestEach(sortByUrgency(reachable, readingByVmid).slice(0, maxGuests), async (guest) => {
     const { vmid } = guest
     try {
       inspected.push({ guest, config: await proxmox.guestConfig(guest), snapshots: await proxmox.snapshots(guest) })

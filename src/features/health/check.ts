@@ -8,7 +8,7 @@ export const daySeconds = 86_400
 /** Worst first. */
 export const severities = ['critical', 'warning', 'notice'] as const
 
-interface KindWords {
+interface KindStrings {
   says: string
   /** The label of the button, for findings that have a fix. */
   button?: string
@@ -19,7 +19,7 @@ interface KindWords {
 }
 
 /** One thing that can be wrong. Its id is stored, so it must not change. */
-export interface Kind extends Record<Language, KindWords> {
+export interface Kind extends Record<Language, KindStrings> {
   id: string
   severity: (typeof severities)[number]
   /** It has an incident or a message of its own, so it is not posted as a new finding too. */

@@ -1,7 +1,7 @@
 /** Turns the findings of a health check into the numbered lines and buttons of one chat message. */
-import { fill, type Locale } from '../../core/language.ts'
+import { interpolate, type Locale } from '../../core/language.ts'
 import { type Action, commandButton, type Field } from '../../core/message.ts'
-import { formatDay, moment } from '../../core/time.ts'
+import { formatDay, timestampMarkup } from '../../core/time.ts'
 import { groupFindings, type ListedFinding } from './report.ts'
 import { texts } from './texts.ts'
 
@@ -31,12 +31,12 @@ export function describeFinding({ finding, kind, readAtMs }: ListedFinding, cont
   const values = { ...finding.values }
   // Formatting a date is slow, and a list can have thousands of findings.
   if (says.includes('{day}')) values.day = formatDay(Number(values.atSeconds) * 1000, context)
-  if (says.includes('{time}')) values.time = moment(Number(values.atSeconds) * 1000, context)
+  if (says.includes('{time}')) values.time = timestampMarkup(Number(values.atSeconds) * 1000, context)
 
-  const sentences = [fill(says, values)]
+  const sentences = [interpolate(says, values)]
   if (readAtMs < context.checkedAtMs)
-    sentences.push(fill(texts[context.language].readAt, { time: moment(readAtMs, context) }))
-  sentences.push(finding.fix === undefined ? fill(advice, values) : `\`/pve ${finding.fix}\``)
+    sentences.push(interpolate(texts[context.language].readAt, { time: timestampMarkup(readAtMs, context) }))
+  sentences.push(finding.fix === undefined ? interpolate(advice, values) : `\`/pve ${finding.fix}\``)
   return sentences.join(' ')
 }
 
@@ -58,7 +58,7 @@ function buildLinesForKind(findings: readonly ListedFinding[], context: LineCont
     const merged = fixable.splice(0, maxNamesPerLine)
     const fix = kind.fixMany(merged.map(({ finding }) => finding.subject))
     const names = merged.map(({ finding }) => finding.values.name).join(', ')
-    const says = fill(kind[context.language].saysOfMany!, { count: merged.length, names })
+    const says = interpolate(kind[context.language].saysOfMany!, { count: merged.length, names })
     lines.push({ findings: merged, text: `${says} \`/pve ${fix}\``, fix })
   }
 

@@ -66,18 +66,18 @@ export class RedisHealthStore implements HealthStore {
   readonly #briefs: SealedHash<Brief>
 
   constructor(installation: Installation) {
-    const { redis, seal, prefix } = installation
+    const { redis, recordCrypto, prefix } = installation
     this.#installation = installation
     this.#snoozes = new SealedHash({
       redis,
-      seal,
+      recordCrypto,
       key: `${prefix}:health:snoozes`,
       kind: 'snooze',
       purpose: 'health-snoozes',
     })
     this.#briefs = new SealedHash({
       redis,
-      seal,
+      recordCrypto,
       key: `${prefix}:health:briefs`,
       kind: 'brief',
       purpose: 'health-brief',
@@ -161,12 +161,12 @@ export class RedisHealthStore implements HealthStore {
   }
 
   async #read<T>(purpose: string, cluster: string): Promise<T | undefined> {
-    const { redis, seal, prefix } = this.#installation
-    return seal.unwrap<T>(purpose, cluster, await redis.get(`${prefix}:${purpose}:${cluster}`))
+    const { redis, recordCrypto, prefix } = this.#installation
+    return recordCrypto.unwrap<T>(purpose, cluster, await redis.get(`${prefix}:${purpose}:${cluster}`))
   }
 
   async #write(purpose: string, cluster: string, value: object): Promise<void> {
-    const { redis, seal, prefix } = this.#installation
-    await redis.set(`${prefix}:${purpose}:${cluster}`, seal.wrap(purpose, cluster, value))
+    const { redis, recordCrypto, prefix } = this.#installation
+    await redis.set(`${prefix}:${purpose}:${cluster}`, recordCrypto.wrap(purpose, cluster, value))
   }
 }

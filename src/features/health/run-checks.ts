@@ -20,29 +20,29 @@ export interface Target {
 
 interface Budget {
   /** Each guest costs two requests. */
-  mostGuests: number
+  maxGuests: number
   agents: AgentBudget
   gate: Gate
   signal: AbortSignal
 }
 
 /** Shorter than the time limit of a command, so that a node that hangs costs only its own lines. */
-const answerWithinMs = 15_000
+const answerTimeoutMs = 15_000
 /** Agents that hang cost the person who waits no more than this. */
-const askAgentsWithinMs = 5000
+const askAgentsTimeoutMs = 5000
 const checksAtOnce = 12
 
 /** Checks a cluster while somebody waits for the answer, and stores the report. */
 export async function checkNow(target: Target): Promise<Report> {
-  const signal = AbortSignal.timeout(answerWithinMs)
-  const agents = { mostCount: 50, signal: AbortSignal.timeout(askAgentsWithinMs) }
-  return runChecks(target, { mostGuests: 100, agents, gate: untilAborted(signal), signal })
+  const signal = AbortSignal.timeout(answerTimeoutMs)
+  const agents = { maxCount: 50, signal: AbortSignal.timeout(askAgentsTimeoutMs) }
+  return runChecks(target, { maxGuests: 100, agents, gate: untilAborted(signal), signal })
 }
 
 /** Runs every check and stores the report. What is not read this time keeps its earlier findings, with their date. */
 export async function runChecks(
   { proxmox, services, cluster }: Target,
-  { mostGuests, agents, gate, signal }: Budget,
+  { maxGuests, agents, gate, signal }: Budget,
 ): Promise<Report> {
   const { health } = services
   const checkedAtMs = health.now()
@@ -65,7 +65,7 @@ export async function runChecks(
   }
   const [ofChecks, ofGuests, ofFileSystems] = await Promise.all([
     checkClusterAndNodes(context, previous?.ofChecks ?? {}, checkedAtMs),
-    checkGuests(context, previous?.ofGuests ?? {}, { checkedAtMs, mostGuests }),
+    checkGuests(context, previous?.ofGuests ?? {}, { checkedAtMs, maxGuests }),
     checkFileSystems(context, previous?.ofFileSystems ?? {}, { checkedAtMs, agents }),
   ])
 

@@ -10,18 +10,18 @@ import { isWorking, judgeGuest } from '../../core/evidence/guest-condition.ts'
 import { judgeHa } from '../../core/evidence/ha-protection.ts'
 import { hasLeftCluster, listAbsentNodes } from '../../core/evidence/node-liveness.ts'
 import { shortJobId } from '../../core/job-id.ts'
-import { fill, type Language, type Locale, type Values } from '../../core/language.ts'
+import { interpolate, type Language, type Locale, type Values } from '../../core/language.ts'
 import type { Field, State, Tone } from '../../core/message.ts'
 import { describeReason, type Observed, type Unobserved } from '../../core/observed.ts'
-import type { Words } from '../../core/ports.ts'
-import { moment } from '../../core/time.ts'
+import type { Strings } from '../../core/ports.ts'
+import { timestampMarkup } from '../../core/time.ts'
 import { formatSize } from '../../core/values/args.ts'
 import type { JobView } from '../../core/worker.ts'
 import type { Guest, HaEntry, Node, StorageOnNode, Task } from '../../proxmox/port.ts'
 import { taskTitle } from '../../proxmox/tasks/task-history.ts'
 import { describeTask } from '../../proxmox/tasks/task-titles.ts'
 import { incidentTitle } from '../incidents/cards/incident-card.ts'
-import type { Reader } from '../incidents/cards/incident-lines.ts'
+import type { RenderContext } from '../incidents/cards/incident-lines.ts'
 import type { Incident } from '../incidents/incidents.ts'
 import { isPowerJob } from '../power/planned-outage.ts'
 import type { ShutdownRecord } from '../power/shutdown-record.ts'
@@ -31,8 +31,8 @@ export const maxTasks = 5
 const maxNamedGuests = 3
 
 export interface Texts {
-  say(key: string, values?: Values): string
-  words: Words
+  translate(key: string, values?: Values): string
+  strings: Strings
   language: Language
 }
 
@@ -49,10 +49,10 @@ export function toField({ state, problem: _problem, ...field }: Line): Field {
   return tone === undefined || field.weight === 'detail' ? field : { tone, ...field }
 }
 
-const unknownLine = (name: string, problem: string, { reason }: Unobserved, { words, language }: Texts): Line => ({
+const unknownLine = (name: string, problem: string, { reason }: Unobserved, { strings, language }: Texts): Line => ({
   name,
-  value: words.say.unknown,
-  short: `${words.say.unknown}: ${describeReason(reason, language)}`,
+  value: strings.common.unknown,
+  short: `${strings.common.unknown}: ${describeReason(reason, language)}`,
   state: 'warning',
   tone: 'unknown',
   problem,
@@ -84,7 +84,11 @@ function findTrouble(guest: Guest): keyof typeof troubles | 'none' {
 }
 
 /** One line for each kind of trouble that some guest has. */
-export function troubleLines(guests: readonly Guest[], downNodes: ReadonlySet<string>, { say, words }: Texts): Line[] {
+export function troubleLines(
+  guests: readonly Guest[],
+  downNodes: ReadonlySet<string>,
+  { translate, strings }: Texts,
+): Line[] {
   const troubled = guests.filter((guest) => findTrouble(guest) !== 'none' && !downNodes.has(guest.node))
 
   return Object.entries(troubles).flatMap(([trouble, { state, inTitle }]) => {
@@ -93,16 +97,16 @@ export function troubleLines(guests: readonly Guest[], downNodes: ReadonlySet<st
 
     const showsWord = trouble === 'broken' || trouble === 'unfamiliar'
     const names = group.slice(0, maxNamedGuests).map((guest) => {
-      const label = showsWord ? `${guest.name}: ${describeCondition(guest, words)}` : guest.name
+      const label = showsWord ? `${guest.name}: ${describeCondition(guest, strings)}` : guest.name
       return `${label} (\`why ${guest.vmid}\`)`
     })
     if (group.length > names.length)
-      names.push(fill(words.incidents.moreGuests, { count: group.length - names.length }))
+      names.push(interpolate(strings.incidents.moreGuests, { count: group.length - names.length }))
     return {
-      name: say(trouble),
+      name: translate(trouble),
       value: names.join(', '),
       state,
-      problem: say(inTitle, { count: group.length }),
+      problem: translate(inTitle, { count: group.length }),
     }
   })
 }
@@ -131,13 +135,13 @@ interface Findings {
 
 /** Lists what the title may name, the most important first. */
 export function listProblems({ nodes, quorum, otherLines, unknownGuestCount }: Findings, texts: Texts): string[] {
-  const { say } = texts
+  const { translate } = texts
   const nodeProblems = [...describeNodes(nodes, 'offline', texts), ...describeNodes(nodes, 'unknown', texts)]
   const areAllOnline = nodeProblems.length === 0
   const hasQuorum = quorum.state !== 'failed'
 
-  const problems = hasQuorum ? nodeProblems : [say('noQuorum'), ...nodeProblems]
-  if (unknownGuestCount > 0) problems.push(say('unknownGuests', { count: unknownGuestCount }))
+  const problems = hasQuorum ? nodeProblems : [translate('noQuorum'), ...nodeProblems]
+  if (unknownGuestCount > 0) problems.push(translate('unknownGuests', { count: unknownGuestCount }))
 
   // A narrow quorum goes without saying while a node is offline.
   const lines = areAllOnline && hasQuorum ? [quorum, ...otherLines] : otherLines
@@ -146,45 +150,45 @@ export function listProblems({ nodes, quorum, otherLines, unknownGuestCount }: F
   }
 
   // A single problem leaves room in the title for the good news.
-  if (problems.length === 1 && areAllOnline) problems.unshift(say('allOnline', { count: nodes.length }))
+  if (problems.length === 1 && areAllOnline) problems.unshift(translate('allOnline', { count: nodes.length }))
   return problems
 }
 
-function describeNodes(nodes: readonly Node[], status: 'offline' | 'unknown', { say }: Texts): string[] {
+function describeNodes(nodes: readonly Node[], status: 'offline' | 'unknown', { translate }: Texts): string[] {
   const names = nodes.filter((node) => node.status === status).map(({ name }) => name)
   if (names.length === 0) return []
 
-  const listed = names.length > maxNodesInTitle ? say('manyNodes', { count: names.length }) : names.join(', ')
-  return [say(hasLeftCluster({ status }) ? 'offline' : 'unknownNodes', { nodes: listed })]
+  const listed = names.length > maxNodesInTitle ? translate('manyNodes', { count: names.length }) : names.join(', ')
+  return [translate(hasLeftCluster({ status }) ? 'offline' : 'unknownNodes', { nodes: listed })]
 }
 
 export function quorumLine(voters: Observed<Voters | 'lone'>, texts: Texts): Line {
-  const { say, words } = texts
-  const name = say('quorum')
-  if (!voters.isKnown) return unknownLine(name, say('quorumUnknown'), voters, texts)
-  if (voters.value === 'lone') return { name, value: say('lone'), state: 'ok', weight: 'detail' }
+  const { translate, strings } = texts
+  const name = translate('quorum')
+  if (!voters.isKnown) return unknownLine(name, translate('quorumUnknown'), voters, texts)
+  if (voters.value === 'lone') return { name, value: translate('lone'), state: 'ok', weight: 'detail' }
 
   const quorum = computeQuorum(voters.value)
   let state: State = 'ok'
   if (!quorum.quorate) state = 'failed'
   else if (!quorum.margin) state = 'warning'
 
-  const problem = say(quorum.margin === undefined ? 'quorumUnknown' : 'noMargin')
-  const sentences = [describeQuorum(quorum, words)]
-  if (quorum.unread) sentences.push(describeUnread(quorum.unread, words))
+  const problem = translate(quorum.margin === undefined ? 'quorumUnknown' : 'noMargin')
+  const sentences = [describeQuorum(quorum, strings)]
+  if (quorum.unread) sentences.push(describeUnread(quorum.unread, strings))
   return { name, value: sentences.join('. '), state, problem }
 }
 
 export function haLine(entries: Observed<HaEntry[]>, nodes: readonly Node[], quorum: Line, texts: Texts): Line {
-  const { say, language } = texts
+  const { translate, language } = texts
   const name = 'HA'
-  if (!entries.isKnown) return unknownLine(name, say('haUnknown'), entries, texts)
+  if (!entries.isKnown) return unknownLine(name, translate('haUnknown'), entries, texts)
 
   const ha = entries.value
   const guests = ha.filter(({ type }) => type === 'service')
   const manager = ha.find(({ type }) => type === 'master')
   const fencing = ha.find(({ type }) => type === 'fencing')?.armedState
-  if (guests.length === 0 && !manager) return { name, value: say('noHa'), state: 'ok', weight: 'detail' }
+  if (guests.length === 0 && !manager) return { name, value: translate('noHa'), state: 'ok', weight: 'detail' }
 
   const verdict = judgeHa(ha, listAbsentNodes(nodes))
   const inError = listGuestsWithGap(verdict, 'error')
@@ -194,88 +198,89 @@ export function haLine(entries: Observed<HaEntry[]>, nodes: readonly Node[], quo
 
   const offlineText = quorum.state === 'failed' ? 'managerWithoutQuorum' : 'managerOffline'
   const parts: string[] = []
-  if (manager) parts.push(say(isOffline ? offlineText : 'manager', { node: manager.node }))
-  else parts.push(say('noManager'))
+  if (manager) parts.push(translate(isOffline ? offlineText : 'manager', { node: manager.node }))
+  else parts.push(translate('noManager'))
   if (manager && isStale) parts.push(manager.status)
-  parts.push(say('services', { count: guests.length }))
-  if (inError.length > 0) parts.push(say('errors', { sids: inError.join(', ') }))
+  parts.push(translate('services', { count: guests.length }))
+  if (inError.length > 0) parts.push(translate('errors', { sids: inError.join(', ') }))
   if (fencing !== undefined) parts.push(fencing)
 
   const value = [parts.join(' · '), ...faults.map(({ text }) => text)].join('\n')
-  if (inError.length > 0) return { name, value, state: 'warning', problem: say('haErrors', { count: inError.length }) }
-  if (isOffline || isStale) return { name, value, state: 'warning', problem: say('haManager') }
-  if (fencing?.startsWith('disarm')) return { name, value, state: 'warning', problem: say('haDisarmed') }
+  if (inError.length > 0)
+    return { name, value, state: 'warning', problem: translate('haErrors', { count: inError.length }) }
+  if (isOffline || isStale) return { name, value, state: 'warning', problem: translate('haManager') }
+  if (fencing?.startsWith('disarm')) return { name, value, state: 'warning', problem: translate('haDisarmed') }
   if (faults[0]) return { name, value, state: 'warning', problem: faults[0].summary }
 
   // Fencing is armed whenever all is well, so people are not told.
   return { name, value, short: parts.filter((part) => part !== 'armed').join(' · '), state: 'ok' }
 }
 
-export function storageLine(storages: StorageOnNode[], { say }: Texts): Line {
-  const name = say('storage')
+export function storageLine(storages: StorageOnNode[], { translate }: Texts): Line {
+  const name = translate('storage')
   const problems = storages.flatMap(({ storage, node, shared, status, used = 0, total = 0 }) => {
     if (status !== 'available') {
-      const text = say('unreadable', { storage: `${storage} (${node})` })
+      const text = translate('unreadable', { storage: `${storage} (${node})` })
       return { text, inTitle: text }
     }
     if (total === 0 || (used / total) * 100 < nearlyFullPercent) return []
 
     const percent = Math.round((used / total) * 100)
     const values = { storage: shared ? storage : `${storage} (${node})`, percent, total: formatSize(total) }
-    return { text: say('full', values), inTitle: say('storageFull', values) }
+    return { text: translate('full', values), inTitle: translate('storageFull', values) }
   })
 
   const [first] = problems
-  if (!first) return { name, value: say('storageFine', { percent: nearlyFullPercent }), state: 'ok' }
+  if (!first) return { name, value: translate('storageFine', { percent: nearlyFullPercent }), state: 'ok' }
   const value = [...new Set(problems.map(({ text }) => text))].join('\n')
   return { name, value, state: 'warning', problem: first.inTitle }
 }
 
 /** Only the tasks show a start that hangs, so the cluster is not called healthy without them. */
 export function tasksLine(tasks: Observed<Task[]>, guests: readonly Guest[], texts: Texts): Line {
-  const { say, words } = texts
-  if (!tasks.isKnown) return unknownLine(say('tasks'), say('tasksUnknown'), tasks, texts)
+  const { translate, strings } = texts
+  if (!tasks.isKnown) return unknownLine(translate('tasks'), translate('tasksUnknown'), tasks, texts)
 
   const running = tasks.value.filter(({ endtime }) => endtime === undefined)
   const list = (describe: (task: Task) => string): string[] => {
-    const lines = running.slice(0, maxTasks).map((task) => say('task', { task: describe(task), node: task.node }))
+    const lines = running.slice(0, maxTasks).map((task) => translate('task', { task: describe(task), node: task.node }))
     if (running.length > lines.length) lines.push(`+${running.length - lines.length}`)
     return lines
   }
 
-  const line = listLine(say('tasks'), list(taskTitle), say('noTasks'))
-  if (running.length > 0) line.short = list((task) => describeTask(task, guests, words)).join('\n')
+  const line = listLine(translate('tasks'), list(taskTitle), translate('noTasks'))
+  if (running.length > 0) line.short = list((task) => describeTask(task, guests, strings)).join('\n')
   return line
 }
 
-export function jobsLine(reading: Observed<JobView[]>, { say, words }: Texts): Line {
-  if (!reading.isKnown) return listLine(say('jobs'), [], words.say.unknown)
+export function jobsLine(reading: Observed<JobView[]>, { translate, strings }: Texts): Line {
+  if (!reading.isKnown) return listLine(translate('jobs'), [], strings.common.unknown)
 
   const jobs = reading.value
   const line = listLine(
-    say('jobs'),
+    translate('jobs'),
     jobs.map(({ id, title }) => `${title} (${id})`),
-    words.say.none,
+    strings.common.none,
   )
   if (jobs.length > 0) line.short = jobs.map(({ id, title }) => `${title} (${shortJobId(id)})`).join('\n')
   return line
 }
 
-export function incidentsLine(reading: Observed<Incident[]>, reader: Reader, texts: Texts): Line {
-  const { say, words } = texts
-  const name = say('incidents')
-  if (!reading.isKnown) return unknownLine(name, say('incidentsUnknown'), reading, texts)
+export function incidentsLine(reading: Observed<Incident[]>, context: RenderContext, texts: Texts): Line {
+  const { translate, strings } = texts
+  const name = translate('incidents')
+  if (!reading.isKnown) return unknownLine(name, translate('incidentsUnknown'), reading, texts)
 
   const incidents = reading.value
-  const entries = incidents.slice(0, maxTasks).map((incident) => `${incidentTitle(incident, reader)} (${incident.id})`)
-  const line = listLine(name, entries, words.say.none)
+  const entries = incidents.slice(0, maxTasks).map((incident) => `${incidentTitle(incident, context)} (${incident.id})`)
+  const line = listLine(name, entries, strings.common.none)
   if (incidents.length === 0) return line
 
   const short = incidents
     .slice(0, maxTasks)
-    .map((incident) => incidentTitle(incident, reader))
+    .map((incident) => incidentTitle(incident, context))
     .join('\n')
-  return { ...line, short, state: 'warning', problem: say('openIncidents', { count: incidents.length }) }
+  return { ...line, short, state: 'warning', problem: translate('openIncidents', { count: incidents.length }) }
 }
 
 /** There is no line unless a shutdown has left something to put back, and no job is at it. */
@@ -283,10 +288,10 @@ export function owedStartLines(
   record: ShutdownRecord | undefined,
   jobs: readonly JobView[],
   locale: Locale,
-  { say }: Texts,
+  { translate }: Texts,
 ): Line[] {
   if (!record || record.phase === 'started' || jobs.some(isPowerJob)) return []
 
-  const value = say('startOwed', { time: moment(record.beganAtMs, locale) })
-  return [{ name: say('shutdown'), value, state: 'warning', problem: say('notStarted') }]
+  const value = translate('startOwed', { time: timestampMarkup(record.beganAtMs, locale) })
+  return [{ name: translate('shutdown'), value, state: 'warning', problem: translate('notStarted') }]
 }

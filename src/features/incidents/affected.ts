@@ -39,7 +39,7 @@ export interface ObservedGuest {
   replacedAt?: number | undefined
 }
 
-export const mostAffected = 200
+export const maxAffected = 200
 /** HA states of a guest that was stopped on request. */
 const stoppedOnRequest = new Set(['stopped', 'request_stop', 'stopping', 'disabled'])
 
@@ -116,7 +116,7 @@ export function updateGuest(incident: Incident, event: ClusterEvent, guests: rea
   if (sid === undefined || !tellsWhetherGuestRuns(event)) return incident
 
   const before = incident.affected.find(({ guest }) => guest === sid)
-  const takesNewGuests = !incident.isNotice && incident.affected.length < mostAffected
+  const takesNewGuests = !incident.isNotice && incident.affected.length < maxAffected
   if (!before && !takesNewGuests) return incident
   if (before?.isDeleted) return incident
 

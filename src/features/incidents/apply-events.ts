@@ -10,7 +10,7 @@ import { labelMaintenance } from './maintenance.ts'
 import type { Window } from './oncall/oncall.ts'
 import { beginsOutage, findHaObstacles, followsGuests, updateOutage } from './outage.ts'
 import type { ClusterReading } from './read-cluster.ts'
-import { type AppendOptions, append, later, mostOwnLines, msBetween } from './timeline.ts'
+import { type AppendOptions, append, later, maxOwnLines, msBetween } from './timeline.ts'
 
 /** What applying events needs, with whatever could be read of the cluster after them. */
 export interface Context extends Partial<ClusterReading> {
@@ -41,7 +41,7 @@ export function applyEvents(
   for (const { kind } of events) counts.set(kind, (counts.get(kind) ?? 0) + 1)
 
   for (const event of events) {
-    const sharesLine = counts.get(event.kind)! > mostOwnLines
+    const sharesLine = counts.get(event.kind)! > maxOwnLines
     applyEvent(incidents, withSeverity(event, context.severities), { sharesLine }, context)
   }
 

@@ -1,17 +1,17 @@
 /** One incident collects several problems of Ceph. Its card is about the worst one that is not over. */
-import { fill } from '../../core/language.ts'
+import { interpolate } from '../../core/language.ts'
 import { formatDay, formatDuration } from '../../core/time.ts'
 import { endKinds, type ProblemKind } from '../watch/ceph/findings.ts'
 import { cephEventTexts } from '../watch/ceph/texts.ts'
 import { guestsStillDown } from './affected.ts'
 import { joinSentences } from './cards/guest-sentences.ts'
-import { eventText, type Reader, valuesOf } from './cards/incident-lines.ts'
+import { eventText, type RenderContext, valuesOf } from './cards/incident-lines.ts'
 import type { IncidentOutlook } from './cards/incident-outlook.ts'
 import type { Incident, IncidentEvent } from './incidents.ts'
 import { cephOutageOf, hasProblem, newestEvent } from './outage.ts'
 import { msBetween } from './timeline.ts'
 
-const mostSentences = 5
+const maxSentences = 5
 
 export const isCephIncident = ({ kind }: Incident): boolean => kind in endKinds
 
@@ -25,31 +25,31 @@ function openEvents({ timeline }: Incident): IncidentEvent[] {
   })
 }
 
-export function cephTitle(incident: Incident, reader: Reader): string {
+export function cephTitle(incident: Incident, context: RenderContext): string {
   const ends = Object.values(endKinds).flatMap((kind) => newestEvent(incident, kind) ?? [])
   const event = openEvents(incident)[0] ?? newestEvent(incident, 'ceph.recovered') ?? ends[0]
-  const line = event ? eventText(event, incident, reader) : 'Ceph'
-  return incident.state === 'resolved' ? fill(reader.words.incidents.resolvedTitle, { line }) : line
+  const line = event ? eventText(event, incident, context) : 'Ceph'
+  return incident.state === 'resolved' ? interpolate(context.strings.incidents.resolvedTitle, { line }) : line
 }
 
 /** For how long data was degraded; empty if it was not, or still is. */
-export function describeDegradedTime(incident: Incident, { language }: Reader): string {
+export function describeDegradedTime(incident: Incident, { language }: RenderContext): string {
   const since = newestEvent(incident, 'ceph.degraded')?.since
   const until = newestEvent(incident, 'ceph.recovered')?.at
   if (!since || !until || hasProblem(incident, 'ceph.degraded')) return ''
-  return fill(cephEventTexts[language].degradedFor, { time: formatDuration(msBetween(since, until) / 1000) })
+  return interpolate(cephEventTexts[language].degradedFor, { time: formatDuration(msBetween(since, until) / 1000) })
 }
 
 /** Adds the problems that a failed node has caused in Ceph to the outlook of its incident. */
-export function withCeph(outlook: IncidentOutlook, incident: Incident, reader: Reader): IncidentOutlook {
+export function withCeph(outlook: IncidentOutlook, incident: Incident, context: RenderContext): IncidentOutlook {
   const outage = cephOutageOf(incident)
-  if (outage) return leadWithOutage(outlook, outage, incident, reader)
+  if (outage) return leadWithOutage(outlook, outage, incident, context)
 
   const [worst] = openEvents(incident)
   if (!worst) return outlook
 
-  const ceph = cephOutlook(incident, reader)
-  const broken = joinSentences([outlook.broken, `${eventText(worst, incident, reader)}.`, ceph.broken])
+  const ceph = cephOutlook(incident, context)
+  const broken = joinSentences([outlook.broken, `${eventText(worst, incident, context)}.`, ceph.broken])
   const commands = [...outlook.commands, ...ceph.commands]
   // The remedy is to bring the node back. Only after that does Ceph need advice of its own.
   const isOnlyCephLeft = !hasProblem(incident, `node ${incident.node}`) && guestsStillDown(incident).length === 0
@@ -61,41 +61,46 @@ function leadWithOutage(
   outlook: IncidentOutlook,
   outage: IncidentEvent,
   incident: Incident,
-  reader: Reader,
+  context: RenderContext,
 ): IncidentOutlook {
-  const { next, action } = chooseAdvice(outage, reader)
-  const hasOwnAction = outlook.action !== reader.words.ha.outlook.nothingToDo
+  const { next, action } = chooseAdvice(outage, context)
+  const hasOwnAction = outlook.action !== context.strings.ha.outlook.nothingToDo
   return {
-    broken: joinSentences([`${eventText(outage, incident, reader)}.`, outlook.broken]),
+    broken: joinSentences([`${eventText(outage, incident, context)}.`, outlook.broken]),
     next: outlook.next || next,
     action: joinSentences([action, hasOwnAction && outlook.action]),
-    commands: [{ line: 'ceph status', label: cephEventTexts[reader.language].statusButton }, ...outlook.commands],
+    commands: [{ line: 'ceph status', label: cephEventTexts[context.language].statusButton }, ...outlook.commands],
   }
 }
 
-function chooseAdvice({ kind, values }: IncidentEvent, { language }: Reader): { next: string; action: string } {
+function chooseAdvice({ kind, values }: IncidentEvent, { language }: RenderContext): { next: string; action: string } {
   const { advice, startMonitors } = cephEventTexts[language]
   const usual = advice[kind as ProblemKind]
   return values?.monitors === 'no-quorum' ? { ...usual, action: startMonitors } : usual
 }
 
-export function cephOutlook(incident: Incident, reader: Reader): IncidentOutlook {
-  const texts = cephEventTexts[reader.language]
+export function cephOutlook(incident: Incident, context: RenderContext): IncidentOutlook {
+  const texts = cephEventTexts[context.language]
   const commands = [{ line: 'ceph status', label: texts.statusButton }]
   const [worst, ...others] = openEvents(incident)
   if (!worst) return { broken: '', next: '', action: '', commands }
 
-  const sentences = others.slice(0, mostSentences).map((event) => `${eventText(event, incident, reader)}.`)
-  if (others.length > mostSentences) sentences.push(`(+${others.length - mostSentences})`)
+  const sentences = others.slice(0, maxSentences).map((event) => `${eventText(event, incident, context)}.`)
+  if (others.length > maxSentences) sentences.push(`(+${others.length - maxSentences})`)
 
-  const degradedTime = describeDegradedTime(incident, reader)
+  const degradedTime = describeDegradedTime(incident, context)
   if (degradedTime && worst.kind !== 'ceph.unavailable') {
     sentences.push(`${texts.lines['ceph.recovered']}.`, degradedTime)
   }
 
   const fullAtMs = worst.values?.fullAtMs
-  if (fullAtMs) sentences.push(fill(texts.fullOn, { day: formatDay(Number(fullAtMs), reader) }))
+  if (fullAtMs) sentences.push(interpolate(texts.fullOn, { day: formatDay(Number(fullAtMs), context) }))
 
-  const { next, action } = chooseAdvice(worst, reader)
-  return { broken: sentences.join(' '), next, action: fill(action, valuesOf(worst, incident, reader)), commands }
+  const { next, action } = chooseAdvice(worst, context)
+  return {
+    broken: sentences.join(' '),
+    next,
+    action: interpolate(action, valuesOf(worst, incident, context)),
+    commands,
+  }
 }

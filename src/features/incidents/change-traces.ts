@@ -1,5 +1,5 @@
 import { isDirectMessage } from '../../core/direct-messages.ts'
-import { type Bilingual, fill } from '../../core/language.ts'
+import { type Bilingual, interpolate } from '../../core/language.ts'
 import type { Message, State, Target } from '../../core/message.ts'
 import type { Order } from '../../core/order.ts'
 import type { StoredCard } from '../../engine/messaging/outbox.ts'
@@ -13,13 +13,13 @@ interface Options extends Pick<DispatchServices, 'catalogue' | 'channels' | 'out
   threads: Pick<AlertThreads, 'incidentOfChange'>
 }
 
-interface TraceWords {
+interface TraceStrings {
   title: string
   /** The title of a card in any other state tells the outcome by itself. */
   outcomes: Partial<Record<State, string>>
 }
 
-const words: Bilingual<TraceWords> = {
+const strings: Bilingual<TraceStrings> = {
   en: {
     title: '{by}, in a direct message: {line}',
     outcomes: {
@@ -70,7 +70,7 @@ export class ChangeTraces {
     for (const target of channels.posts(order.cluster).filter((channel) => channel !== order.target)) {
       const language = channels.languageOf(target) ?? 'en'
       const thread = cardKey(incident.id, target)
-      const title = fill(words[language].title, { by, line: shortTitle(line) })
+      const title = interpolate(strings[language].title, { by, line: shortTitle(line) })
       const message: Message = { title, state: 'queued', thread, incident: incident.id }
       await outbox.put({ key: traceKey(order.card, target), target, thread, message, language, order: 0 })
     }
@@ -88,7 +88,7 @@ export class ChangeTraces {
       if (!trace) continue
 
       const { language = 'en' } = trace
-      const outcome = fill(words[language].outcomes[message.state] ?? '{title}', { title: message.title })
+      const outcome = interpolate(strings[language].outcomes[message.state] ?? '{title}', { title: message.title })
       const text = [outcome, message.error?.says].filter(Boolean).join('\n')
       const shown: Message = { ...trace.message, state: message.state, text }
       const thread = trace.thread!

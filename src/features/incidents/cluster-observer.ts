@@ -23,7 +23,7 @@ interface Options {
 /** An alert waits for the reading, so it is rather sent with what is known from before. */
 const alertTimeoutMs = 1500
 const refreshTimeoutMs = 6000
-const refreshEveryMs = 6000
+const refreshIntervalMs = 6000
 
 /** Reads the cluster for incidents, and only while one of them depends on it. */
 export class ClusterObserver {
@@ -41,7 +41,7 @@ export class ClusterObserver {
     const incidentNow = this.#options.incidentNow()
     const elapsedMs = Math.max(now - this.#lastRefresh.now, incidentNow - this.#lastRefresh.incidentNow)
     const wasClockSetBack = now < this.#lastRefresh.now
-    const isDue = elapsedMs >= refreshEveryMs || wasClockSetBack
+    const isDue = elapsedMs >= refreshIntervalMs || wasClockSetBack
     if (incidents.length === 0 || !isDue) return {}
     this.#lastRefresh = { now, incidentNow }
 

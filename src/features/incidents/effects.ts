@@ -1,5 +1,5 @@
 import type { ClusterEvent, EventKind } from '../../core/cluster-events.ts'
-import { fill } from '../../core/language.ts'
+import { interpolate } from '../../core/language.ts'
 import { readFault } from './faults/guest-fault.ts'
 import type { Problem } from './incidents.ts'
 
@@ -122,7 +122,8 @@ const placeholderValues = ({ node, from, guest, storage, cluster, upid, key, val
   replication: values?.job ?? upid ?? key,
 })
 
-export const subjectOf = (event: ClusterEvent): string => fill(findEffect(event).subject, placeholderValues(event))
+export const subjectOf = (event: ClusterEvent): string =>
+  interpolate(findEffect(event).subject, placeholderValues(event))
 
 export const isHarmless = (event: ClusterEvent): boolean =>
   event.severity === 'info' || findEffect(event).isHarmless === true
@@ -133,7 +134,7 @@ export function problemOf(event: ClusterEvent): Problem | undefined {
   const { begins } = findEffect(event)
   if (begins === undefined) return undefined
   const byHand = kind === 'backup.failed' && guest === undefined ? true : undefined
-  const key = fill(begins, placeholderValues(event))
+  const key = interpolate(begins, placeholderValues(event))
   return { key, kind, at, node: event.node ?? event.from, byHand, fault: readFault(event) }
 }
 
@@ -142,7 +143,7 @@ const nodeFailureKinds = ['guest.frozen', 'storage.lost', 'lrm.dead']
 /** Returns whether a problem is over according to the event. */
 export function endedBy(event: ClusterEvent): (problem: Pick<Problem, 'key' | 'kind' | 'node'>) => boolean {
   const { ends = [], endsNodeFailure } = findEffect(event)
-  const keys = ends.map((key) => fill(key, placeholderValues(event)))
+  const keys = ends.map((key) => interpolate(key, placeholderValues(event)))
   return ({ key, kind, node }) =>
     keys.includes(key) || (endsNodeFailure === true && node === event.node && nodeFailureKinds.includes(kind))
 }

@@ -6,7 +6,7 @@ import type { ClusterReading } from './read-cluster.ts'
 import { msBetween } from './timeline.ts'
 
 /** A guest counts as stopped for good only after this time without an event, because Proxmox may still start it at boot. */
-const startsWithinMs = 60_000
+const startTimeoutMs = 60_000
 
 /**
  * Updates all guests of an incident. Returns the same object if nothing changed.
@@ -84,7 +84,7 @@ function followGuest(known: Affected, seen: ObservedGuest, incident: Incident, a
   if (trouble) return { ...down, trouble }
 
   // Proxmox starts no guest at boot until the node has quorum.
-  const mayStart = hasProblem(incident, 'quorum') || msBetween(incident.lastAt, at) < startsWithinMs
+  const mayStart = hasProblem(incident, 'quorum') || msBetween(incident.lastAt, at) < startTimeoutMs
   if (mayStart && !known.stopped) return { ...down, isSeenStopped: true }
   return { ...down, isSeenStopped: true, stopped: true }
 }

@@ -1,44 +1,44 @@
 /** What the `incident` commands and the buttons of an incident share: finding an incident, and changing it. */
-import type { CommandWords, Explanation, PlanContext } from '../../core/command.ts'
-import { Refused } from '../../core/errors.ts'
-import { fill, type Locale } from '../../core/language.ts'
+import type { CommandStrings, Explanation, PlanContext } from '../../core/command.ts'
+import { UserError } from '../../core/errors.ts'
+import { interpolate, type Locale } from '../../core/language.ts'
 import type { Target } from '../../core/message.ts'
-import { holds } from '../../core/roles.ts'
+import { isRoleAtLeast } from '../../core/roles.ts'
 import type { Services } from '../../core/services.ts'
-import { moment } from '../../core/time.ts'
+import { timestampMarkup } from '../../core/time.ts'
 import { requireRole } from '../../orders/rights.ts'
-import { createReader, type Reader } from './cards/incident-lines.ts'
+import { createRenderContext, type RenderContext } from './cards/incident-lines.ts'
 import type { Incident, PersonAction } from './incidents.ts'
 
-type Context = Pick<PlanContext<unknown, CommandWords>, 'asker' | 'channel' | 'cluster' | 'path' | 'services'>
+type Context = Pick<PlanContext<unknown, CommandStrings>, 'caller' | 'channel' | 'cluster' | 'path' | 'services'>
 
 /** Incidents are searched among this many of the newest. */
-const mostSearched = 200
+const maxSearched = 200
 
 const isOpen = ({ state }: Incident) => state !== 'resolved'
 
 /** The newest incidents of the command's cluster, or of all, as far as the person may see them. */
 export async function visibleIncidents(context: Context, { live = false } = {}): Promise<Incident[]> {
   const { services, cluster } = context
-  const inAnyCluster = { live, most: mostSearched }
+  const inAnyCluster = { live, limit: maxSearched }
   const filter = cluster === '' ? inAnyCluster : { ...inAnyCluster, cluster }
   return onlyVisible(context, await services.incidents.list(filter))
 }
 
-async function onlyVisible({ services, asker, channel }: Context, incidents: Incident[]): Promise<Incident[]> {
+async function onlyVisible({ services, caller, channel }: Context, incidents: Incident[]): Promise<Incident[]> {
   const roles = await Promise.all(
-    incidents.map(({ cluster }) => services.access.roleOf(asker.identity, { cluster, channel })),
+    incidents.map(({ cluster }) => services.access.roleOf(caller.identity, { cluster, channel })),
   )
-  return incidents.filter((_, i) => holds(roles[i], 'viewer'))
+  return incidents.filter((_, i) => isRoleAtLeast(roles[i], 'viewer'))
 }
 
 /**
  * Finds an incident by its id or the beginning of it. Without an id it takes the newest open one, or else the newest.
- * @throws Refused `unknown-incident`
+ * @throws UserError `unknown-incident`
  */
 export async function findIncident(context: Context, given: string | undefined): Promise<Incident> {
   const incident = given === undefined ? await findNewest(context) : await findById(context, given)
-  if (!incident) throw new Refused('unknown-incident', { given: given ?? '' })
+  if (!incident) throw new UserError('unknown-incident', { given: given ?? '' })
   return incident
 }
 
@@ -54,7 +54,7 @@ async function findById(context: Context, given: string): Promise<Incident | und
   const idPrefix = typed.startsWith('i-') ? typed : `i-${typed}`
 
   const exact = await incidents.get(idPrefix)
-  const candidates = exact ? [exact] : await incidents.list({ most: mostSearched })
+  const candidates = exact ? [exact] : await incidents.list({ limit: maxSearched })
   const matches = candidates.filter(({ id }) => id.startsWith(idPrefix))
 
   const visible = await onlyVisible(context, matches)
@@ -63,18 +63,18 @@ async function findById(context: Context, given: string): Promise<Incident | und
 
 /**
  * Like `findIncident`, for an operator who wants to change it: without an id there must not be several open ones.
- * @throws Refused `unknown-incident`, `which-incident`, `not-allowed`
+ * @throws UserError `unknown-incident`, `which-incident`, `not-allowed`
  */
 export async function findIncidentToChange(context: Context, given: string | undefined): Promise<Incident> {
-  const { services, asker, channel, path } = context
+  const { services, caller, channel, path } = context
   const open = given === undefined ? await visibleIncidents(context, { live: true }) : []
   if (open.length > 1) {
     const ids = open.map(({ id }) => id)
-    throw new Refused('which-incident', { ids: ids.join(', '), command: path, newest: ids[0]! })
+    throw new UserError('which-incident', { ids: ids.join(', '), command: path, newest: ids[0]! })
   }
   const incident = open[0] ?? (await findIncident(context, given))
 
-  const { identity, language } = asker
+  const { identity, language } = caller
   const place = { cluster: incident.cluster, channel }
   const role = await services.access.roleOf(identity, place)
   requireRole(role, { command: path, needs: 'operator', identity, place, language }, services)
@@ -83,34 +83,34 @@ export async function findIncidentToChange(context: Context, given: string | und
 
 /**
  * Applies an action and returns the changed incident.
- * @throws Refused with the person who was faster, or the time when the incident ended
+ * @throws UserError with the person who was faster, or the time when the incident ended
  */
 export async function changeIncident(
   id: string,
   action: PersonAction,
   where: { target: Target; card?: string },
   locale: Locale,
-  { incidents, words, access }: Pick<Services, 'incidents' | 'words' | 'access'>,
+  { incidents, strings, access }: Pick<Services, 'incidents' | 'strings' | 'access'>,
 ): Promise<Incident> {
   const result = await incidents.act(id, action, where)
   if (result.done) return result.incident
-  if (result.why === 'unknown') throw new Refused('unknown-incident', { given: id })
+  if (result.why === 'unknown') throw new UserError('unknown-incident', { given: id })
 
-  const { nameOf } = createReader(words, access, locale)
-  const formatTime = (at: string) => moment(Date.parse(at), locale)
+  const { nameOf } = createRenderContext(strings, access, locale)
+  const formatTime = (at: string) => timestampMarkup(Date.parse(at), locale)
   const { ack, resolved, lastAt } = result.incident
   if (result.why === 'acknowledged' && ack) {
     const values = { incident: id, who: nameOf(ack.by), at: formatTime(ack.at), until: formatTime(ack.until) }
-    throw new Refused('already-acknowledged', values)
+    throw new UserError('already-acknowledged', values)
   }
 
   const at = formatTime(resolved?.at ?? lastAt)
-  if (resolved?.by === undefined) throw new Refused('incident-over', { incident: id, at })
-  throw new Refused('already-resolved', { incident: id, who: nameOf(resolved.by), at })
+  if (resolved?.by === undefined) throw new UserError('incident-over', { incident: id, at })
+  throw new UserError('already-resolved', { incident: id, who: nameOf(resolved.by), at })
 }
 
 /** For `--explain`: the button that does the same. */
-export const explainButton = (button: 'ack' | 'note' | 'resolve', { words }: Reader): Explanation => ({
+export const explainButton = (button: 'ack' | 'note' | 'resolve', { strings }: RenderContext): Explanation => ({
   shell: [],
-  clicks: [fill(words.incidents.pressButton, { label: words.actions[button] })],
+  clicks: [interpolate(strings.incidents.pressButton, { label: strings.actions[button] })],
 })

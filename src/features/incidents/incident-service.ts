@@ -31,12 +31,12 @@ export class IncidentService implements Incidents {
     this.#options = options
   }
 
-  async list({ cluster, live, most }: { cluster?: string; live?: boolean; most: number }): Promise<Incident[]> {
+  async list({ cluster, live, limit }: { cluster?: string; live?: boolean; limit: number }): Promise<Incident[]> {
     const newest = await this.#options.store.newest()
     return newest
       .filter((incident) => cluster === undefined || incident.cluster === cluster)
       .filter(({ state }) => !live || state !== 'resolved')
-      .slice(0, most)
+      .slice(0, limit)
   }
 
   async get(id: string): Promise<Incident | undefined> {
@@ -79,8 +79,8 @@ export class IncidentService implements Incidents {
     return false
   }
 
-  async changed(after: number, most: number): Promise<{ seq: number; incidents: Incident[] }> {
-    return this.#options.store.changed(after, most)
+  async changed(after: number, limit: number): Promise<{ seq: number; incidents: Incident[] }> {
+    return this.#options.store.changed(after, limit)
   }
 
   /** Fails if another process has changed the incident. After a crash before `postIncident`, a worker posts the change. */

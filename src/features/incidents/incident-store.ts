@@ -1,7 +1,7 @@
 import { clockSlackMs } from '../../core/time.ts'
 import type { RecordState, TrackRecord } from '../../engine/store/record-monitor.ts'
 import type { Redis } from '../../engine/store/redis.ts'
-import type { Seal } from '../../engine/store/seal.ts'
+import type { RecordCrypto } from '../../engine/store/seal.ts'
 import { type Incident, isActive } from './incidents.ts'
 import type { PendingProblem } from './separate-expected.ts'
 
@@ -71,16 +71,16 @@ export interface CommittedEvents {
 export class IncidentStore {
   readonly #redis: Redis
   readonly #base: string
-  readonly #seal: Seal
+  readonly #recordCrypto: RecordCrypto
   readonly #track: TrackRecord
   readonly #now: () => number
 
   /** @param now this host's clock, also in the lab, whose simulated clock can stop */
-  constructor(redis: Redis, prefix: string, seal: Seal, now = Date.now) {
+  constructor(redis: Redis, prefix: string, recordCrypto: RecordCrypto, now = Date.now) {
     this.#redis = redis
     this.#base = `${prefix}:incidents`
-    this.#seal = seal
-    this.#track = seal.monitor.register('incident', (id) => this.#readRevision(id))
+    this.#recordCrypto = recordCrypto
+    this.#track = recordCrypto.monitor.register('incident', (id) => this.#readRevision(id))
     this.#now = now
   }
 
@@ -88,7 +88,7 @@ export class IncidentStore {
   #incidentKey = (id: string) => this.#key(`one:${id}`)
 
   async get(id: string): Promise<Incident | undefined> {
-    return this.#seal.unwrap<Incident>('incident', id, await this.#redis.hget(this.#incidentKey(id), 'sealed'))
+    return this.#recordCrypto.unwrap<Incident>('incident', id, await this.#redis.hget(this.#incidentKey(id), 'sealed'))
   }
 
   /** An unresolved incident also counts as missing if the list of its cluster lacks it: nobody would be paged for it. */
@@ -123,7 +123,11 @@ export class IncidentStore {
   async readPosition(cluster: string): Promise<ReadPosition> {
     const raw = (await this.#redis.get(this.#key(`cursor:${cluster}`))) ?? ''
     if (raw === '') return { cursor: 0, raw, pending: [] }
-    const position = this.#seal.unwrap<Pick<ReadPosition, 'cursor' | 'pending'>>('incident-cursor', cluster, raw)
+    const position = this.#recordCrypto.unwrap<Pick<ReadPosition, 'cursor' | 'pending'>>(
+      'incident-cursor',
+      cluster,
+      raw,
+    )
     return position ? { ...position, raw } : { cursor: 0, raw, pending: [], isForged: true }
   }
 
@@ -139,14 +143,14 @@ export class IncidentStore {
       after.id,
       before?.version ?? 0,
       after.version,
-      this.#seal.wrap('incident', after.id, after),
+      this.#recordCrypto.wrap('incident', after.id, after),
       Date.parse(after.learntAt),
       after.isNotice ? '0' : '1',
       before?.timeline.at(-1)?.seq ?? 0,
     ])
     const keys = [...sharedKeys, ...changes.map(({ after }) => this.#incidentKey(after.id))]
     const sealedCursor = read
-      ? this.#seal.wrap('incident-cursor', cluster, { cursor: read.to, pending: read.pending })
+      ? this.#recordCrypto.wrap('incident-cursor', cluster, { cursor: read.to, pending: read.pending })
       : ''
     const sharedArgs = [read ? read.from.raw : '-', sealedCursor, this.#now(), keepSeconds]
 
@@ -163,13 +167,21 @@ export class IncidentStore {
   }
 
   /** See `Incidents.changed`. */
-  async changed(after: number, most: number): Promise<{ seq: number; incidents: Incident[] }> {
+  async changed(after: number, limit: number): Promise<{ seq: number; incidents: Incident[] }> {
     const newest = Number((await this.#redis.get(this.#key('seq'))) ?? 0)
     if (newest === after) return { seq: after, incidents: [] }
 
     // Redis lost its data and counts from the beginning again.
     const from = newest < after ? 0 : after
-    const rows = await this.#redis.zrangebyscore(this.#key('order'), `(${from}`, '+inf', 'WITHSCORES', 'LIMIT', 0, most)
+    const rows = await this.#redis.zrangebyscore(
+      this.#key('order'),
+      `(${from}`,
+      '+inf',
+      'WITHSCORES',
+      'LIMIT',
+      0,
+      limit,
+    )
     const ids = rows.filter((_, i) => i % 2 === 0)
     return { seq: Number(rows.at(-1) ?? from), incidents: await this.getAll(ids) }
   }

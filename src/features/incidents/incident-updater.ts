@@ -56,13 +56,13 @@ interface Options {
   log: { error(about: object, text: string): void }
 }
 
-const mostEvents = 500
+const maxEvents = 500
 /** Keeps a forged event, which nobody can read, from causing a busy loop. */
 const pauseBetweenEventsMs = 100
 const retryAfterConflictMs = 20
-const startBlockersEveryMs = 30_000
-const wakeAddressesEveryMs = 60_000
-const refreshEveryMs = 1000
+const startBlockersIntervalMs = 30_000
+const wakeAddressesIntervalMs = 60_000
+const refreshIntervalMs = 1000
 /** Incident cards show a lack of quorum or of answers only after this time. */
 const staleAfterMs = 6000
 /** Without a poll for this long (or five times the interval), the watcher counts as stopped. */
@@ -106,11 +106,11 @@ export class IncidentUpdater {
 
     this.#done ??= Promise.all([
       // A cluster that cannot be read is an incident of its own.
-      repeat(readStartBlockers, { everyMs: startBlockersEveryMs, signal, onError: () => {} }),
-      repeat(readWakeAddresses, { everyMs: wakeAddressesEveryMs, signal, onError: () => {} }),
-      repeat(processNext, { everyMs: pauseBetweenEventsMs, signal, onError: this.#logError }),
-      repeat(() => this.diagnoseFaults(), { everyMs: refreshEveryMs, signal, onError: this.#logError }),
-      repeat(refreshUnlessResting, { everyMs: refreshEveryMs, signal, onError: this.#logError }),
+      repeat(readStartBlockers, { intervalMs: startBlockersIntervalMs, signal, onError: () => {} }),
+      repeat(readWakeAddresses, { intervalMs: wakeAddressesIntervalMs, signal, onError: () => {} }),
+      repeat(processNext, { intervalMs: pauseBetweenEventsMs, signal, onError: this.#logError }),
+      repeat(() => this.diagnoseFaults(), { intervalMs: refreshIntervalMs, signal, onError: this.#logError }),
+      repeat(refreshUnlessResting, { intervalMs: refreshIntervalMs, signal, onError: this.#logError }),
     ])
     return this
   }
@@ -223,7 +223,7 @@ export class IncidentUpdater {
   /** Reads the next events, if there is anything to apply or store. Those that jobs expected go to the jobs' threads. */
   async #readNextEvents(position: ReadPosition) {
     const { events, now, expectations, showExpected } = this.#options
-    const logged = await events.read(position.cursor, mostEvents)
+    const logged = await events.read(position.cursor, maxEvents)
     if (logged.length === 0 && position.pending.length === 0) return undefined
 
     // A power cut says nothing about whether the cluster behaves as its jobs expect.

@@ -224,7 +224,7 @@ export type ActionResult =
 /** What commands, buttons and on-call can do with incidents. */
 export interface Incidents {
   /** Newest first. `live`: only unresolved ones. */
-  list(filter: { cluster?: string; live?: boolean; most: number }): Promise<Incident[]>
+  list(filter: { cluster?: string; live?: boolean; limit: number }): Promise<Incident[]>
   get(id: string): Promise<Incident | undefined>
   /** The incident that the card with this key shows. */
   ofCard(card: string): Promise<Incident | undefined>
@@ -240,5 +240,5 @@ export interface Incidents {
    * The incidents that changed after position `after` (0: all), each once in its newest state, the oldest change first.
    * Continue with `seq`.
    */
-  changed(after: number, most: number): Promise<{ seq: number; incidents: Incident[] }>
+  changed(after: number, limit: number): Promise<{ seq: number; incidents: Incident[] }>
 }

@@ -1,4 +1,4 @@
-import { type HaSite, judgeSite, sidOf } from '../../cluster/guests/ha-state.ts'
+import { type HaSnapshot, judgeHaSnapshot, sidOf } from '../../cluster/guests/ha-state.ts'
 import { type Intake, judgeIntake } from '../../cluster/guests/receiving-nodes.ts'
 import { isBroken } from '../../cluster/guests/troubles.ts'
 import { allowedNodes, toAffinities } from '../../cluster/ha/affinity.ts'
@@ -9,10 +9,10 @@ import { hasLeftCluster } from '../../core/evidence/node-liveness.ts'
 import type { Incident } from './incidents.ts'
 import { isOutage } from './outage.ts'
 
-type Guest = HaSite['guests'][number]
+type Guest = HaSnapshot['guests'][number]
 
 /** What the cluster says of a node, for its outlook. */
-export function outlookNode({ nodes, entries, manager }: HaSite, name: string): OutlookNode {
+export function outlookNode({ nodes, entries, manager }: HaSnapshot, name: string): OutlookNode {
   // In the first seconds after its start, the status of an online node is `unknown`.
   if (nodes.some((node) => node.name === name && !hasLeftCluster(node))) return { name, state: 'online' }
 
@@ -32,7 +32,7 @@ export function outlookNode({ nodes, entries, manager }: HaSite, name: string): 
 }
 
 /** Each node's HA service writes the time every few seconds; the newest of the others is "now" on the cluster's clock. */
-function secondsSinceSeen(entries: HaSite['entries'], name: string): number | undefined {
+function secondsSinceSeen(entries: HaSnapshot['entries'], name: string): number | undefined {
   const times = entries.flatMap(({ type, node, timestamp }) =>
     (type === 'lrm' || type === 'master') && timestamp !== undefined ? [{ node, timestamp }] : [],
   )
@@ -42,9 +42,9 @@ function secondsSinceSeen(entries: HaSite['entries'], name: string): number | un
   return Math.max(0, Math.max(...ofOthers) - Math.max(...ofNode))
 }
 
-export function outlookGuest(site: HaSite, guest: Guest, ha: HaVerdict): OutlookGuest {
+export function outlookGuest(snapshot: HaSnapshot, guest: Guest, ha: HaVerdict): OutlookGuest {
   const sid = sidOf(guest)
-  const haState = findHaState(site, sid)
+  const haState = findHaState(snapshot, sid)
 
   const condition = judgeGuest(guest)
   const outlook: OutlookGuest = {
@@ -55,15 +55,15 @@ export function outlookGuest(site: HaSite, guest: Guest, ha: HaVerdict): Outlook
   }
   if (guest.name) outlook.name = guest.name
   if (haState) outlook.haState = haState
-  if (haState && waitsForMaintenance(site, guest)) outlook.waitsForMaintenance = true
+  if (haState && waitsForMaintenance(snapshot, guest)) outlook.waitsForMaintenance = true
   return outlook
 }
 
 /** Whether the rules of the guest allow other nodes that are online, but none that may receive it. */
-function waitsForMaintenance(site: HaSite, guest: Guest): boolean {
-  const others = site.nodes.map(({ name }) => name).filter((name) => name !== guest.node)
-  const intakes: Intake[] = allowedNodes(toAffinities(site), sidOf(guest), others).map((name) =>
-    judgeIntake(site, name),
+function waitsForMaintenance(snapshot: HaSnapshot, guest: Guest): boolean {
+  const others = snapshot.nodes.map(({ name }) => name).filter((name) => name !== guest.node)
+  const intakes: Intake[] = allowedNodes(toAffinities(snapshot), sidOf(guest), others).map((name) =>
+    judgeIntake(snapshot, name),
   )
   return intakes.includes('maintenance') && !intakes.includes('open')
 }
@@ -74,7 +74,7 @@ function isRunning(condition: GuestCondition): boolean | undefined {
 }
 
 /** A guest that HA is to keep stopped counts as `stopped`, whatever HA does with it at the moment. */
-function findHaState({ managed, entries }: HaSite, sid: string): string | undefined {
+function findHaState({ managed, entries }: HaSnapshot, sid: string): string | undefined {
   const wanted = managed.find((resource) => resource.sid === sid)?.state
   if (wanted === undefined || wanted === 'ignored') return undefined
 
@@ -86,10 +86,12 @@ function findHaState({ managed, entries }: HaSite, sid: string): string | undefi
 }
 
 /** What keeps HA from recovering guests, whichever node they are on. */
-export function outlookCluster(site: HaSite): Pick<OutlookFacts, 'hasQuorum' | 'isHaDisarmed' | 'deadLrmNodes'> {
-  const { entries } = site
+export function outlookCluster(
+  snapshot: HaSnapshot,
+): Pick<OutlookFacts, 'hasQuorum' | 'isHaDisarmed' | 'deadLrmNodes'> {
+  const { entries } = snapshot
   return {
-    deadLrmNodes: listDeadLrmNodes(judgeSite(site)),
+    deadLrmNodes: listDeadLrmNodes(judgeHaSnapshot(snapshot)),
     hasQuorum: entries.every(({ type, quorate }) => type !== 'quorum' || quorate !== false),
     isHaDisarmed: entries.some(({ armedState }) => armedState?.startsWith('disarm')),
   }
@@ -99,7 +101,11 @@ export function outlookCluster(site: HaSite): Pick<OutlookFacts, 'hasQuorum' | '
  * The guests that run on a node, or ran there when it failed. Which guests without HA ran is known to the open incidents,
  * and so are their names; the cluster's list forgets both.
  */
-export function outlookGuestsOfNode(site: HaSite, node: OutlookNode, incidents: readonly Incident[]): OutlookGuest[] {
+export function outlookGuestsOfNode(
+  snapshot: HaSnapshot,
+  node: OutlookNode,
+  incidents: readonly Incident[],
+): OutlookGuest[] {
   const affected = incidents
     .filter((incident) => incident.node === node.name || isOutage(incident))
     .flatMap((incident) => incident.affected)
@@ -107,10 +113,10 @@ export function outlookGuestsOfNode(site: HaSite, node: OutlookNode, incidents: 
   const missed = new Set(affected.filter(({ state }) => state === 'down').map(({ guest }) => guest))
   const isListReliable = node.state === 'online' || affected.length === 0
 
-  const ha = judgeSite(site)
-  return site.guests
+  const ha = judgeHaSnapshot(snapshot)
+  return snapshot.guests
     .filter((guest) => guest.node === node.name && !guest.template)
-    .map((guest) => ({ ...outlookGuest(site, guest, ha), isListed: isListReliable && guest.status !== 'stopped' }))
+    .map((guest) => ({ ...outlookGuest(snapshot, guest, ha), isListed: isListReliable && guest.status !== 'stopped' }))
     .filter(({ guest, haState, isListed }) => haState !== undefined || missed.has(guest) || isListed)
     .map(({ isListed, ...guest }) => ({
       ...guest,

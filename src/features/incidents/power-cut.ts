@@ -4,8 +4,8 @@
  */
 import type { Bilingual, Language } from '../../core/language.ts'
 import type { Field, Message } from '../../core/message.ts'
-import { moment, splitMoments } from '../../core/time.ts'
-import type { Reader } from './cards/incident-lines.ts'
+import { splitTimestamps, timestampMarkup } from '../../core/time.ts'
+import type { RenderContext } from './cards/incident-lines.ts'
 import type { Incident, IncidentEvent } from './incidents.ts'
 
 export type PowerCutCard = Required<Pick<Message, 'title' | 'state' | 'text' | 'fields' | 'actions'>>
@@ -42,21 +42,21 @@ export function judgePowerCut(incident: Incident): 'no-power-cut' | 'brief' | 'l
 }
 
 /** The words of the UPS rule, with their times in the reader's zone. Other incidents have none. */
-export function readPowerCutCard({ powerCut }: Incident, reader: Reader): PowerCutCard | undefined {
+export function readPowerCutCard({ powerCut }: Incident, context: RenderContext): PowerCutCard | undefined {
   if (!powerCut) return undefined
 
   const inReadersZone = (text: string): string =>
-    splitMoments(text)
-      .map((part) => (typeof part === 'string' ? part : moment(part.seconds * 1000, reader, part.style)))
+    splitTimestamps(text)
+      .map((part) => (typeof part === 'string' ? part : timestampMarkup(part.seconds * 1000, context, part.style)))
       .join('')
-  const card = powerCut.cards[reader.language]
+  const card = powerCut.cards[context.language]
   const fields = card.fields.map((field) => ({ ...field, value: inReadersZone(field.value) }))
   return { ...card, text: inReadersZone(card.text), fields }
 }
 
 /** The UPS rule goes on after a person has resolved the incident, so its words and buttons stay. */
-export function addPowerCut(card: Message, incident: Incident, reader: Reader): Message {
-  const own = readPowerCutCard(incident, reader)
+export function addPowerCut(card: Message, incident: Incident, context: RenderContext): Message {
+  const own = readPowerCutCard(incident, context)
   if (!own) return card
 
   // Abort comes first, so that it does not move under the second click of a double click on Acknowledge.
@@ -72,7 +72,7 @@ const oncallTexts: Bilingual<{ name: string; nobody: string }> = {
 }
 
 /** Before a shutdown, the channel must see whether anybody was woken. Programs read this field by its name. */
-export function buildOncallField(incident: Incident, notified: string, { language }: Reader): Field {
+export function buildOncallField(incident: Incident, notified: string, { language }: RenderContext): Field {
   const { name, nobody } = oncallTexts[language]
   const lacksPerson = notified === '' && judgePowerCut(incident) === 'urgent'
   return { name, value: lacksPerson ? nobody : notified }

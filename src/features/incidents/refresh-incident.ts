@@ -75,14 +75,14 @@ function markStale(incident: Incident, since: string | undefined): Incident {
 }
 
 /** HA restarts the guests of a failed node within 2 to 4 minutes; see `recoveryTime` in src/cluster/ha/prediction/forecast.ts. */
-const recoveredWithinMs = 5 * 60_000
+const recoveryWindowMs = 5 * 60_000
 
 const isAwaitingRecovery = ({ haState }: Affected): boolean => haState === 'started' || haState === 'fence'
 
 /** Marks the incident if HA should have restarted the guests of the failed node by now. */
 function markOverdue(incident: Incident, at: string): Incident {
   const nodeFailure = incident.problems.find((problem) => problem.key === `node ${incident.node}` && isActive(problem))
-  const isLate = nodeFailure !== undefined && msBetween(nodeFailure.at, at) > recoveredWithinMs
+  const isLate = nodeFailure !== undefined && msBetween(nodeFailure.at, at) > recoveryWindowMs
   const overdue = isLate && guestsStillDown(incident).some(isAwaitingRecovery) ? true : undefined
   return overdue === incident.overdue ? incident : { ...incident, overdue }
 }

@@ -1,4 +1,4 @@
-import type { Same } from '../../core/language.ts'
+import type { Translation } from '../../core/language.ts'
 import { cephEventTexts } from '../watch/ceph/texts.ts'
 import { faultTexts } from './faults/texts.ts'
 import { powerEventTexts } from './power-cut.ts'
@@ -150,7 +150,7 @@ export const incidentsEn = {
     },
   },
   /** What to do when the nodes answer and Quorum still cannot read them. */
-  refusals: {
+  errors: {
     'token-refused':
       'In Proxmox, check Datacenter → Permissions → API Tokens. If the token was deleted, give Quorum a new one and restart it. Then: `doctor`',
     'token-forbidden': 'Give the token its role again. `doctor` shows how.',
@@ -329,7 +329,7 @@ export const incidentsEn = {
   timeline: { time: 'Time', event: 'Event', omitted: '… {count} entries omitted' },
 } as const
 
-export const incidentsEs: Same<typeof incidentsEn> = {
+export const incidentsEs: Translation<typeof incidentsEn> = {
   lines: {
     'quorum.lost': 'El clúster {cluster} perdió el quórum: está en solo lectura',
     'quorum.back': 'El clúster {cluster} tiene quórum otra vez',
@@ -482,7 +482,7 @@ export const incidentsEs: Same<typeof incidentsEn> = {
       action: 'Corrige la causa y vuelve a hacer el respaldo.',
     },
   },
-  refusals: {
+  errors: {
     'token-refused':
       'En Proxmox, revisa Centro de datos → Permisos → Tokens de API. Si el token ya no existe, dale uno nuevo a Quorum y reinícialo. Luego: `doctor`',
     'token-forbidden': 'Vuelve a darle su rol al token. `doctor` muestra cómo.',

@@ -8,8 +8,8 @@ export const later = (a: string, b: string): string => (msBetween(a, b) > 0 ? b 
 const keepFirst = 150
 const keepLast = 150
 /** After this many events of one kind within this time, the others share a line in the thread. */
-export const mostOwnLines = 8
-const withinMs = 5 * 60_000
+export const maxOwnLines = 8
+const timeoutMs = 5 * 60_000
 
 type NewEntry = Pick<Entry, 'at' | 'event' | 'act' | 'told' | 'verdictIndex'>
 
@@ -38,13 +38,13 @@ function findSharedLine(
 ): Pick<Entry, 'line' | 'crowd'> | undefined {
   if (!event) return undefined
   const similar = timeline.filter(
-    (entry) => entry.event?.kind === event.kind && Math.abs(msBetween(entry.at, at)) <= withinMs,
+    (entry) => entry.event?.kind === event.kind && Math.abs(msBetween(entry.at, at)) <= timeoutMs,
   )
 
   const shared = similar.findLast(({ crowd }) => crowd !== undefined)
   if (shared) return { line: shared.line, crowd: shared.crowd! + 1 }
 
-  const beginsSharedLine = sharesLine || similar.length >= mostOwnLines
+  const beginsSharedLine = sharesLine || similar.length >= maxOwnLines
   return beginsSharedLine ? { line: seq, crowd: 1 } : undefined
 }
 

@@ -15,7 +15,7 @@ type Rgb = [red: number, green: number, blue: number]
 const signature = Buffer.from('89504e470d0a1a0a', 'hex')
 const bitsPerPixel = 8
 const indexedColorType = 3
-const mostColors = 2 ** bitsPerPixel
+const maxColors = 2 ** bitsPerPixel
 
 /** A shade on a smoothed edge that is this near to a colour of the palette looks the same. */
 const sameColorDistance = 20
@@ -71,7 +71,7 @@ async function toIndexedRows({ width, height, pixels }: Bitmap, palette: Rgb[]):
 function findOrAddColor(palette: Rgb[], color: Rgb): number {
   const distances = palette.map((known) => Math.hypot(known[0] - color[0], known[1] - color[1], known[2] - color[2]))
   const nearest = Math.min(...distances)
-  if (nearest <= sameColorDistance || palette.length === mostColors) return distances.indexOf(nearest)
+  if (nearest <= sameColorDistance || palette.length === maxColors) return distances.indexOf(nearest)
 
   palette.push(color)
   return palette.length - 1

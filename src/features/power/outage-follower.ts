@@ -3,7 +3,7 @@ import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { type Expectation, findCourse } from '../../core/expected.ts'
 import { repeat } from '../../core/repeat.ts'
 import type { Expectations } from '../../engine/jobs/expectations.ts'
-import { mostAffected, type ObservedGuest } from '../incidents/affected.ts'
+import { maxAffected, type ObservedGuest } from '../incidents/affected.ts'
 import type { ReadCluster } from '../incidents/cluster-observer.ts'
 import type { EventLog } from '../watch/event-log.ts'
 import type { ClusterView } from '../watch/freshness.ts'
@@ -23,12 +23,12 @@ interface Options {
   onError(error: Error): void
 }
 
-const everyMs = 5000
+const intervalMs = 5000
 const readTimeoutMs = 6000
 /** By then the nodes have booted and Ceph has settled, so a new problem is no longer one of the shutdown. */
 const backAfterMs = 10 * 60_000
 /** The further time that people have to arm HA and to switch on the other nodes. */
-const restoredWithinMs = 20 * 60_000
+const restoreTimeoutMs = 20 * 60_000
 
 /**
  * Sees to it that a shutdown of the whole cluster hides no failure once it is over. After a start it reports the guests that
@@ -49,7 +49,7 @@ export class OutageFollower {
 
   start(): this {
     const { onError } = this.#options
-    this.#done ??= repeat(() => this.check(), { everyMs, signal: this.#stop.signal, onError })
+    this.#done ??= repeat(() => this.check(), { intervalMs, signal: this.#stop.signal, onError })
     return this
   }
 
@@ -91,13 +91,13 @@ export class OutageFollower {
       const key = `guest.not-started ${guest} ${job}`
       return { kind: 'guest.not-started', cluster, key, severity: 'critical', at, node, guest, values: { name } }
     }
-    await report(unstarted.slice(0, mostAffected).map(toEvent))
+    await report(unstarted.slice(0, maxAffected).map(toEvent))
   }
 
   async #noteReturn(expectation: Expectation | undefined): Promise<void> {
     const { cluster, power, expectations, now } = this.#options
     if (expectation && expectation.until > now()) {
-      const released = { ...expectation, until: now(), overBy: now() + restoredWithinMs }
+      const released = { ...expectation, until: now(), overBy: now() + restoreTimeoutMs }
       await expectations.amendWholeCluster(expectation, released)
     }
 

@@ -1,11 +1,11 @@
 /** Tells a cluster that is off on purpose from one that has failed, so that nobody is sent to check the network. */
 
-import type { Sentence } from '../../core/errors.ts'
-import { type Refused, Unavailable } from '../../core/errors.ts'
-import { fill, type Locale } from '../../core/language.ts'
+import type { ErrorText } from '../../core/errors.ts'
+import { Unavailable, type UserError } from '../../core/errors.ts'
+import { interpolate, type Locale } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
-import { moment } from '../../core/time.ts'
-import type { OwnWords } from '../../syntax/refusal.ts'
+import { timestampMarkup } from '../../core/time.ts'
+import type { OwnErrors } from '../../syntax/refusal.ts'
 import type { Power } from './power.ts'
 import type { ShutdownRecord } from './shutdown-record.ts'
 
@@ -56,7 +56,7 @@ async function describePlannedOutage(
   power: Power,
   cluster: string,
   locale: Locale,
-): Promise<(Sentence & { title: string }) | undefined> {
+): Promise<(ErrorText & { title: string }) | undefined> {
   const record = await power.readShutdown(cluster)
   if (!isUnfinished(record)) return undefined
 
@@ -67,9 +67,9 @@ async function describePlannedOutage(
   const orderedBy = record.orderedBy === 'ups' && outage?.isOrderedOnMains ? 'nut' : record.orderedBy
 
   const texts = { en, es }[locale.language]
-  const values = { cluster, time: moment(commandedAtMs, locale) }
+  const values = { cluster, time: timestampMarkup(commandedAtMs, locale) }
   const { hint, button } = texts
-  return { title: fill(texts.title, values), says: fill(texts[orderedBy], values), hint, button }
+  return { title: interpolate(texts.title, values), says: interpolate(texts[orderedBy], values), hint, button }
 }
 
 /** The same as a message of its own, for a place in which nobody has typed a command. */
@@ -83,7 +83,7 @@ export const isSilence = (code: string | undefined): boolean =>
   code === 'proxmox-unreachable' || code === 'proxmox-slow'
 
 /** Other words for an error, under its own code, if it comes from a cluster that was shut down. */
-export async function explainOutage(power: Power, error: Refused | Unavailable, locale: Locale): Promise<OwnWords> {
+export async function explainOutage(power: Power, error: UserError | Unavailable, locale: Locale): Promise<OwnErrors> {
   if (!(error instanceof Unavailable) || !isSilence(error.code)) return {}
 
   const cluster = error.service.replace(/^Proxmox /, '')

@@ -1,14 +1,14 @@
 import { ClusterRecords } from '../../engine/store/cluster-records.ts'
 import type { Redis } from '../../engine/store/redis.ts'
-import type { Seal } from '../../engine/store/seal.ts'
+import type { RecordCrypto } from '../../engine/store/seal.ts'
 import type { ShutdownRecord } from './shutdown-record.ts'
 
 /** The newest shutdown of each cluster. It is kept in Redis, because a cluster that is off cannot be asked. */
 export class ShutdownStore extends ClusterRecords<ShutdownRecord> {
-  constructor(redis: Redis, prefix: string, seal: Seal) {
+  constructor(redis: Redis, prefix: string, recordCrypto: RecordCrypto) {
     super({
       redis,
-      seal,
+      recordCrypto,
       keyPrefix: `${prefix}:shutdown`,
       kind: 'shutdown',
       purpose: 'shutdown',

@@ -12,7 +12,7 @@ import type { Change, FailedBackup, Gap, Recap, Subject } from './recap.ts'
 
 /**
  * @param given the guest or node that it is about, as typed
- * @throws Refused as `findGuest`
+ * @throws UserError as `findGuest`
  */
 export function buildRecap(sources: Sources, given?: string): Recap {
   const { cluster, sinceMs, nowMs, resources, tasks } = sources

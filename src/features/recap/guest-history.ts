@@ -1,5 +1,5 @@
 import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import { findGuest } from '../../core/guests/find.ts'
 import type { Guest } from '../../proxmox/port.ts'
 import type { Incident } from '../incidents/incidents.ts'
@@ -54,13 +54,13 @@ export class GuestHistory {
   /**
    * The guest that has this name or VMID, or else the last one that had it. Any VMID is accepted, since a deleted guest may
    * have left no name.
-   * @throws Refused as `findGuest`
+   * @throws UserError as `findGuest`
    */
   findSubject(given: string, cluster: string): Subject {
     try {
       return this.#toSubject(findGuest(this.#guests, given, cluster).vmid, Number.POSITIVE_INFINITY)
     } catch (error) {
-      const isUnknown = error instanceof Refused && error.code !== 'ambiguous-guest'
+      const isUnknown = error instanceof UserError && error.code !== 'ambiguous-guest'
       const former = isUnknown ? this.#findFormerGuest(given) : undefined
       if (!former) throw error
       return former

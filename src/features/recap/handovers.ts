@@ -1,13 +1,13 @@
 import { CardStage } from '../../core/cards/outbox.ts'
-import { fill } from '../../core/language.ts'
+import { interpolate } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
 import type { Identity } from '../../core/roles.ts'
-import { moment } from '../../core/time.ts'
+import { timestampMarkup } from '../../core/time.ts'
 import type { Redis } from '../../engine/store/redis.ts'
-import type { Seal } from '../../engine/store/seal.ts'
+import type { RecordCrypto } from '../../engine/store/seal.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { canMention } from '../../orders/notify.ts'
-import type { Reader } from '../incidents/cards/incident-lines.ts'
+import type { RenderContext } from '../incidents/cards/incident-lines.ts'
 import type { Post } from '../incidents/cards/post-incident.ts'
 import { quietUntil } from '../incidents/oncall/rotation.ts'
 import { buildRecap } from './build-recap.ts'
@@ -22,17 +22,17 @@ import { texts } from './texts.ts'
 interface Options {
   redis: Pick<Redis, 'get' | 'set' | 'del'>
   prefix: string
-  seal: Seal
+  recordCrypto: RecordCrypto
   services: DispatchServices
   posts(cluster: string): readonly Post[]
   /** A person's accounts, the one for direct messages first. */
   accountsOf(person: string): readonly Identity[]
-  readerOf(person: string, account: Identity): Promise<Reader>
+  renderContextOf(person: string, account: Identity): Promise<RenderContext>
 }
 
 const purpose = 'oncall-shift'
 /** A shift that has not changed is stored again this often, so that a later worker knows how long none has run. */
-const storeEveryMs = 60_000
+const storeIntervalMs = 60_000
 
 /**
  * Tells the channels, and the person who takes over, when the person on call changes. Every worker runs it. The keys of the
@@ -48,11 +48,11 @@ export class Handovers {
   }
 
   async postIfDue(): Promise<void> {
-    const { redis, seal, services } = this.#options
+    const { redis, recordCrypto, services } = this.#options
     const { oncall } = services
 
     // The shift is read first. With a newer shift than schedule, a handover would seem to be taken back.
-    const seen = seal.unwrap<Shift>(purpose, 'current', await redis.get(this.#key))
+    const seen = recordCrypto.unwrap<Shift>(purpose, 'current', await redis.get(this.#key))
     const swaps = await oncall.swaps()
     const nowMs = oncall.now()
 
@@ -74,20 +74,20 @@ export class Handovers {
       return
     }
 
-    const isStored = seen?.sinceMs === shift.sinceMs && shift.seenAtMs - seen.seenAtMs < storeEveryMs
+    const isStored = seen?.sinceMs === shift.sinceMs && shift.seenAtMs - seen.seenAtMs < storeIntervalMs
     if (!isStored) await this.#store(shift)
   }
 
   async #store(shift: Shift): Promise<void> {
-    const { redis, seal } = this.#options
-    await redis.set(this.#key, seal.wrap(purpose, 'current', shift))
+    const { redis, recordCrypto } = this.#options
+    await redis.set(this.#key, recordCrypto.wrap(purpose, 'current', shift))
   }
 
   async #post(cluster: string, handover: Handover, seen: Shift, mentioned: readonly Identity[]): Promise<void> {
     const { outbox, hash } = this.#options.services
     let recap: Recap | undefined
 
-    for (const { target, reader } of this.#options.posts(cluster)) {
+    for (const { target, renderContext } of this.#options.posts(cluster)) {
       const key = `o-${hash([seen.person, seen.sinceMs, handover.to, cluster, target])}`
       if (await outbox.find(key)) continue
 
@@ -96,8 +96,8 @@ export class Handovers {
         key,
         target,
         cluster,
-        language: reader.language,
-        message: handoverCard(handover, recap, reader),
+        language: renderContext.language,
+        message: handoverCard(handover, recap, renderContext),
         mentions: mentioned.filter((account) => canMention(account, target)),
         order: CardStage.final,
       })
@@ -119,26 +119,29 @@ export class Handovers {
     const [account] = this.#options.accountsOf(person)
     if (account === undefined) return
 
-    const reader = await this.#options.readerOf(person, account)
-    const { language } = reader
+    const context = await this.#options.renderContextOf(person, account)
+    const { language } = context
     const { yourTurn, whereToRead } = texts[language].handover
-    const title = fill(yourTurn, { since: moment(sinceMs, reader), from: reader.nameOf(predecessor.person) })
+    const title = interpolate(yourTurn, {
+      since: timestampMarkup(sinceMs, context),
+      from: context.nameOf(predecessor.person),
+    })
     const message: Message = { title, state: 'info', text: whereToRead }
     const key = `o-${hash([predecessor.person, predecessor.sinceMs, account])}`
     await outbox.put({ key, target: account, language, message, order: CardStage.final })
   }
 }
 
-function handoverCard({ from, to, atMs }: Handover, recap: Recap, reader: Reader): Message {
-  const { title, shift } = texts[reader.language].handover
-  const names = { from: reader.nameOf(from), to: reader.nameOf(to) }
+function handoverCard({ from, to, atMs }: Handover, recap: Recap, context: RenderContext): Message {
+  const { title, shift } = texts[context.language].handover
+  const names = { from: context.nameOf(from), to: context.nameOf(to) }
 
-  const opening = fill(shift, {
+  const opening = interpolate(shift, {
     ...names,
-    when: describeTimeWithin(atMs, recap, reader),
+    when: describeTimeWithin(atMs, recap, context),
     cluster: recap.cluster,
-    since: moment(recap.sinceMs, reader),
-    verdict: sumUp(recap, reader),
+    since: timestampMarkup(recap.sinceMs, context),
+    verdict: sumUp(recap, context),
   })
-  return { ...recapCard(recap, reader, { opening }), title: fill(title, names) }
+  return { ...recapCard(recap, context, { opening }), title: interpolate(title, names) }
 }

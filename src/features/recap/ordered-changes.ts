@@ -7,7 +7,7 @@ import { isUpid, parseUpid } from '../../proxmox/replies/upid.ts'
 import { endOfTaskMs } from './failed-backups.ts'
 import { listGuestsInTitle } from './guest-history.ts'
 import type { Sources } from './read-sources.ts'
-import { type Change, type Deed, type GuestVerb, guestVerbs, type NodeVerb, type Outcome } from './recap.ts'
+import { type Change, type ChangeAction, type GuestVerb, guestVerbs, type NodeVerb, type Outcome } from './recap.ts'
 
 type AuditSources = Pick<Sources, 'cluster' | 'records' | 'tasks' | 'resources' | 'clockOffsetMs' | 'nowMs'>
 
@@ -228,7 +228,7 @@ interface JobFacts {
 }
 
 /** A job gets a sentence of its own only if that is sure to be true. Of any other, the title is quoted. */
-function chooseDeed({ path, outcome, vmids, typedNodes, titledNodes }: JobFacts): Deed {
+function chooseDeed({ path, outcome, vmids, typedNodes, titledNodes }: JobFacts): ChangeAction {
   const nodeVerb = nodeVerbsByPath[path]
   const nodes = typedNodes.length > 0 ? typedNodes : titledNodes
   const node = nodes.length === 1 ? nodes[0] : undefined

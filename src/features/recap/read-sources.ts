@@ -76,7 +76,7 @@ export async function readSources(context: RecapContext, present: Present, since
   const [history, trail, incidents, tokens] = await Promise.all([
     readTaskHistory(proxmox, resources.nodes, sinceMs),
     services.trail.since(sinceMs - clockOffsetMs - leadMs, maxAuditEntries),
-    services.incidents.list({ most: maxIncidents }),
+    services.incidents.list({ limit: maxIncidents }),
     services.ownTokens(cluster),
   ])
 

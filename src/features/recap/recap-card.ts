@@ -1,10 +1,10 @@
 /** Arranges the sentences of a recap on a card that fits a phone. */
 import { asDetail } from '../../core/cards/marks.ts'
-import { fill } from '../../core/language.ts'
+import { interpolate } from '../../core/language.ts'
 import { type Action, commandButton, type Field, type Message, optionalField, type State } from '../../core/message.ts'
-import { moment, plainMoments } from '../../core/time.ts'
+import { timestampMarkup, timestampsAsText } from '../../core/time.ts'
 import { joinSentences } from '../incidents/cards/guest-sentences.ts'
-import { plural, type Reader } from '../incidents/cards/incident-lines.ts'
+import { plural, type RenderContext } from '../incidents/cards/incident-lines.ts'
 import type { Change, Recap } from './recap.ts'
 import {
   describeBackups,
@@ -37,45 +37,49 @@ interface Section {
   totalCount: number
 }
 
-export function recapCard(recap: Recap, reader: Reader, options: CardOptions = {}): Message {
-  const say = texts[reader.language]
+export function recapCard(recap: Recap, context: RenderContext, options: CardOptions = {}): Message {
+  const strings = texts[context.language]
   const { subject, cluster, sinceMs, gaps } = recap
 
-  const sections = listSections(recap, reader, options.hasFile ? maxLinesInFile : maxLinesOnCard)
-  const shown = shorten(sections, longestText - (options.opening?.length ?? 0), reader)
+  const sections = listSections(recap, context, options.hasFile ? maxLinesInFile : maxLinesOnCard)
+  const shown = shorten(sections, longestText - (options.opening?.length ?? 0), context)
   const isShortened = shown.some(({ lines, totalCount }) => lines.length < totalCount)
 
-  const paragraphs = shown.map((section) => writeSection(section, reader))
-  if (sections.length === 0) paragraphs.push(gaps.length === 0 ? say.quiet : say.nothingFound)
-  else if (recap.openIncidents.length === 0) paragraphs.unshift(say.nothingOpen)
+  const paragraphs = shown.map((section) => writeSection(section, context))
+  if (sections.length === 0) paragraphs.push(gaps.length === 0 ? strings.quiet : strings.nothingFound)
+  else if (recap.openIncidents.length === 0) paragraphs.unshift(strings.nothingOpen)
   if (options.opening !== undefined) paragraphs.unshift(options.opening)
 
   const wholeLine = `${writeRecapLine(recap, writeSince(sinceMs))} all:true`
-  const actions = listButtons(recap, sections, reader)
-  const notes = listNotes(recap, sections, reader, options)
+  const actions = listButtons(recap, sections, context)
+  const notes = listNotes(recap, sections, context, options)
   if (isShortened && !options.hasFile) {
-    notes.unshift(fill(say.leftOut, { line: wholeLine }))
-    actions.push(commandButton(wholeLine, say.buttons.all))
+    notes.unshift(interpolate(strings.leftOut, { line: wholeLine }))
+    actions.push(commandButton(wholeLine, strings.buttons.all))
   }
 
-  const fields: Field[] = optionalField(say.unknown, gaps.map((gap) => describeGap(gap, reader)).join(' '))
-  fields.push(...optionalField(say.notListed, joinSentences(notes)).map(asDetail))
+  const fields: Field[] = optionalField(strings.unknown, gaps.map((gap) => describeGap(gap, context)).join(' '))
+  fields.push(...optionalField(strings.notListed, joinSentences(notes)).map(asDetail))
 
   let name = cluster
   if (subject.kind === 'guest') name = subject.name
   if (subject.kind === 'node') name = subject.node
 
-  const title = fill(say.title, { subject: name, since: moment(sinceMs, reader), verdict: sumUp(recap, reader) })
+  const title = interpolate(strings.title, {
+    subject: name,
+    since: timestampMarkup(sinceMs, context),
+    verdict: sumUp(recap, context),
+  })
   const card: Message = { title, state: chooseState(recap), text: paragraphs.join('\n\n'), fields, actions }
   if (options.hasFile) {
-    const whole = [title, ...sections.map((section) => writeSection(section, reader))].join('\n\n')
-    card.files = [{ name: 'recap.txt', text: `${plainMoments(whole)}\n` }]
+    const whole = [title, ...sections.map((section) => writeSection(section, context))].join('\n\n')
+    card.files = [{ name: 'recap.txt', text: `${timestampsAsText(whole)}\n` }]
   }
   return card
 }
 
 /** `1 incident still open, 4 changes`. */
-export function sumUp(recap: Recap, { language }: Reader): string {
+export function sumUp(recap: Recap, { language }: RenderContext): string {
   const { counts } = texts[language]
   const parts = [
     [counts.open, recap.openIncidents.length],
@@ -84,7 +88,9 @@ export function sumUp(recap: Recap, { language }: Reader): string {
     [counts.backups, recap.failedBackups.length],
   ] as const
 
-  const found = parts.filter(([, count]) => count > 0).map(([forms, count]) => fill(plural(forms, count), { count }))
+  const found = parts
+    .filter(([, count]) => count > 0)
+    .map(([forms, count]) => interpolate(plural(forms, count), { count }))
   if (found.length > 0) return found.join(', ')
   return recap.gaps.length === 0 ? counts.quiet : counts.nothingFound
 }
@@ -100,13 +106,13 @@ const isAboutPower = ({ deed, order }: Change): boolean =>
   deed.kind === 'abort' || order?.path === 'cluster shutdown' || order?.path === 'cluster start'
 
 /** Only the lines that can be shown are written, since formatting a time is slow. */
-function listSections(recap: Recap, reader: Reader, maxLines: number): Section[] {
+function listSections(recap: Recap, context: RenderContext, maxLines: number): Section[] {
   function toSection<T>(
     name: Section['name'],
     items: readonly T[],
-    describe: (item: T, recap: Recap, reader: Reader) => string,
+    describe: (item: T, recap: Recap, context: RenderContext) => string,
   ): Section {
-    const lines = items.slice(-maxLines).map((item) => describe(item, recap, reader))
+    const lines = items.slice(-maxLines).map((item) => describe(item, recap, context))
     return { name, lines, totalCount: items.length }
   }
 
@@ -121,9 +127,9 @@ function listSections(recap: Recap, reader: Reader, maxLines: number): Section[]
 }
 
 /** Drops the oldest line of the section with the most lines until all fit. Of two equal ones, the later section gives way. */
-function shorten(sections: readonly Section[], maxLength: number, reader: Reader): Section[] {
+function shorten(sections: readonly Section[], maxLength: number, context: RenderContext): Section[] {
   const shown = sections.map((section) => ({ ...section, lines: section.lines.slice(-maxLinesOnCard) }))
-  const measure = (): number => shown.map((section) => writeSection(section, reader)).join('\n\n').length
+  const measure = (): number => shown.map((section) => writeSection(section, context)).join('\n\n').length
 
   while (measure() > maxLength) {
     const longest = shown.reduce((a, b) => (b.lines.length >= a.lines.length ? b : a))
@@ -132,34 +138,39 @@ function shorten(sections: readonly Section[], maxLength: number, reader: Reader
   return shown
 }
 
-function writeSection({ name, lines, totalCount }: Section, { language }: Reader): string {
-  const say = texts[language]
-  const written = [`${say.headings[name]}:`, ...lines.map((line) => `• ${line}`)]
-  if (lines.length < totalCount) written.push(fill(say.earlier, { count: totalCount - lines.length }))
+function writeSection({ name, lines, totalCount }: Section, { language }: RenderContext): string {
+  const strings = texts[language]
+  const written = [`${strings.headings[name]}:`, ...lines.map((line) => `• ${line}`)]
+  if (lines.length < totalCount) written.push(interpolate(strings.earlier, { count: totalCount - lines.length }))
   return written.join('\n')
 }
 
-function listNotes(recap: Recap, sections: readonly Section[], reader: Reader, options: CardOptions): string[] {
-  const say = texts[reader.language]
+function listNotes(recap: Recap, sections: readonly Section[], context: RenderContext, options: CardOptions): string[] {
+  const strings = texts[context.language]
   const { subject, sinceMs, routineBackupCount } = recap
   const notes: string[] = []
 
   const isFileCut = options.hasFile && sections.some(({ totalCount }) => totalCount > maxLinesInFile)
-  if (isFileCut) notes.push(fill(say.fileIsCut, { count: maxLinesInFile }))
+  if (isFileCut) notes.push(interpolate(strings.fileIsCut, { count: maxLinesInFile }))
 
   if (subject.kind === 'guest' && subject.fromMs >= sinceMs) {
-    notes.push(fill(say.formerGuest, { vmid: subject.vmid, when: describeTimeWithin(subject.fromMs, recap, reader) }))
+    notes.push(
+      interpolate(strings.formerGuest, {
+        vmid: subject.vmid,
+        when: describeTimeWithin(subject.fromMs, recap, context),
+      }),
+    )
   }
   if (routineBackupCount > 0) {
-    notes.push(fill(plural(say.routineBackups, routineBackupCount), { count: routineBackupCount }))
+    notes.push(interpolate(plural(strings.routineBackups, routineBackupCount), { count: routineBackupCount }))
   }
 
   // Somebody who looks for one change must not take its absence for proof.
-  if (subject.kind !== 'cluster' || sections.length === 0) notes.push(say.withoutTask)
+  if (subject.kind !== 'cluster' || sections.length === 0) notes.push(strings.withoutTask)
   return notes
 }
 
-function listButtons(recap: Recap, sections: readonly Section[], { language }: Reader): Action[] {
+function listButtons(recap: Recap, sections: readonly Section[], { language }: RenderContext): Action[] {
   const { buttons } = texts[language]
   const { openIncidents, pastIncidents, sinceMs, nowMs } = recap
   const actions: Action[] = []

@@ -41,7 +41,7 @@ export type Actor =
   /** A node that starts or stops all its guests. */
   | { kind: 'node'; node: string }
 
-export type Deed =
+export type ChangeAction =
   | { kind: 'guests'; verb: GuestVerb; destination?: string | undefined }
   | { kind: 'node'; verb: NodeVerb; node: string }
   | { kind: 'command' }
@@ -57,7 +57,7 @@ export interface Change {
   atMs: number
   endMs: number
   actor: Actor
-  deed: Deed
+  deed: ChangeAction
   outcome: Outcome
   /** Proxmox's own words for a failure. */
   error?: string | undefined

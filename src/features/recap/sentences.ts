@@ -3,14 +3,14 @@ import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { summarizeVerdict } from '../../cluster/nodes/logs/describe-verdict.ts'
 import { hasRebooted } from '../../cluster/nodes/logs/verdict.ts'
 import type { Who } from '../../core/audit.ts'
-import { fill } from '../../core/language.ts'
+import { interpolate } from '../../core/language.ts'
 import { redact } from '../../core/redact.ts'
-import { formatDuration, moment } from '../../core/time.ts'
+import { formatDuration, timestampMarkup } from '../../core/time.ts'
 import { toWallClock } from '../../core/values/wall-clock.ts'
 import { shownTaskId } from '../../proxmox/tasks/task-history.ts'
 import { joinSentences, listNames } from '../incidents/cards/guest-sentences.ts'
 import { formatProblemDuration, incidentTitle } from '../incidents/cards/incident-card.ts'
-import { causeText, eventText, plural, type Reader } from '../incidents/cards/incident-lines.ts'
+import { causeText, eventText, plural, type RenderContext } from '../incidents/cards/incident-lines.ts'
 import { faultTitle } from '../incidents/faults/fault-card.ts'
 import { faultsOf } from '../incidents/faults/guest-fault.ts'
 import { describeUnseenBeginning, formatDowntime, formatSpan } from '../incidents/faults/time-ranges.ts'
@@ -26,16 +26,16 @@ const dayMs = 86_400_000
 const longestQuote = 100
 
 /** `At 02:14` for today, and with its date for any other day. */
-function describeTime(atMs: number, { nowMs }: Recap, reader: Reader): string {
-  const { at, on } = texts[reader.language]
-  const dayOf = (ms: number): number => Math.floor(toWallClock(ms, reader.tz) / dayMs)
-  if (dayOf(atMs) === dayOf(nowMs)) return fill(at, { time: moment(atMs, reader, 'time') })
-  return fill(on, { time: moment(atMs, reader) })
+function describeTime(atMs: number, { nowMs }: Recap, context: RenderContext): string {
+  const { at, on } = texts[context.language]
+  const dayOf = (ms: number): number => Math.floor(toWallClock(ms, context.tz) / dayMs)
+  if (dayOf(atMs) === dayOf(nowMs)) return interpolate(at, { time: timestampMarkup(atMs, context, 'time') })
+  return interpolate(on, { time: timestampMarkup(atMs, context) })
 }
 
 /** The same inside a sentence. */
-export const describeTimeWithin = (atMs: number, recap: Recap, reader: Reader): string =>
-  describeTime(atMs, recap, reader).replace(/^./, (letter) => letter.toLowerCase())
+export const describeTimeWithin = (atMs: number, recap: Recap, context: RenderContext): string =>
+  describeTime(atMs, recap, context).replace(/^./, (letter) => letter.toLowerCase())
 
 /** Makes one short line of text from people or from Proxmox. */
 function toQuote(text: string): string {
@@ -48,19 +48,19 @@ function toQuote(text: string): string {
 
 const describeReason = (error: string | undefined): string => (error ? `: ${toQuote(error)}` : '')
 
-const nameOfPerson = ({ person, identity }: Who, reader: Reader): string => person ?? reader.nameOf(identity)
+const nameOfPerson = ({ person, identity }: Who, context: RenderContext): string => person ?? context.nameOf(identity)
 
-function nameActor(actor: Actor, reader: Reader): string {
-  if (actor.kind === 'person') return nameOfPerson(actor.who, reader)
+function nameActor(actor: Actor, context: RenderContext): string {
+  if (actor.kind === 'person') return nameOfPerson(actor.who, context)
 
-  const { actors } = texts[reader.language]
+  const { actors } = texts[context.language]
   return actor.kind === 'proxmox'
-    ? fill(actors.proxmox, { user: toQuote(actor.user) })
-    : fill(actors[actor.kind], actor)
+    ? interpolate(actors.proxmox, { user: toQuote(actor.user) })
+    : interpolate(actors[actor.kind], actor)
 }
 
-export function describeChanges(group: Group<Change>, recap: Recap, reader: Reader): string {
-  const say = texts[reader.language]
+export function describeChanges(group: Group<Change>, recap: Recap, context: RenderContext): string {
+  const strings = texts[context.language]
   const [first] = group
   const { deed, outcome, approvers } = first
 
@@ -68,137 +68,141 @@ export function describeChanges(group: Group<Change>, recap: Recap, reader: Read
   const isOfSeveralGuests = guests.some(({ vmid }) => vmid !== guests[0]?.vmid)
   const isRepeated = group.length > 1 && !(deed.kind === 'guests' && isOfSeveralGuests)
 
-  const what = describeObject(first, nameGuests(guests, recap, reader), reader)
-  const [did = '', toDo = ''] = say.verbs['verb' in deed ? deed.verb : deed.kind]
-  const sentence = fill(say.outcomes[outcome], {
-    when: describeTime(first.atMs, recap, reader),
-    who: nameActor(first.actor, reader),
-    did: fill(did, { what }),
-    do: fill(toDo, { what }),
-    times: isRepeated ? fill(say.times, { count: group.length }) : '',
+  const what = describeObject(first, nameGuests(guests, recap, context), context)
+  const [did = '', toDo = ''] = strings.verbs['verb' in deed ? deed.verb : deed.kind]
+  const sentence = interpolate(strings.outcomes[outcome], {
+    when: describeTime(first.atMs, recap, context),
+    who: nameActor(first.actor, context),
+    did: interpolate(did, { what }),
+    do: interpolate(toDo, { what }),
+    times: isRepeated ? interpolate(strings.times, { count: group.length }) : '',
     reason: describeReason(first.error),
   })
   if (approvers.length === 0) return sentence
 
-  const names = approvers.map((who) => nameOfPerson(who, reader))
-  return `${sentence} ${fill(say.approved, { people: listNames(names, reader) })}`
+  const names = approvers.map((who) => nameOfPerson(who, context))
+  return `${sentence} ${interpolate(strings.approved, { people: listNames(names, context) })}`
 }
 
 /** The guest that the recap is about comes first, so that it is never among the "12 more". */
-function nameGuests(guests: readonly { vmid: number; atMs: number }[], recap: Recap, reader: Reader): string {
+function nameGuests(guests: readonly { vmid: number; atMs: number }[], recap: Recap, context: RenderContext): string {
   const { subject } = recap
   const namesByVmid = new Map<number, string>()
   if (subject.kind === 'guest') namesByVmid.set(subject.vmid, subject.name)
   for (const { vmid, atMs } of guests) namesByVmid.set(vmid, recap.nameGuest(vmid, atMs))
-  return listNames([...namesByVmid.values()], reader)
+  return listNames([...namesByVmid.values()], context)
 }
 
-function describeObject({ deed, actor, nodes, order }: Change, guests: string, reader: Reader): string {
-  const say = texts[reader.language]
+function describeObject({ deed, actor, nodes, order }: Change, guests: string, context: RenderContext): string {
+  const strings = texts[context.language]
   if (deed.kind === 'abort') return ''
   if (deed.kind === 'node') return deed.node
-  if (deed.kind === 'task') return fill(say.onNode, { guests: toQuote(deed.title), node: nodes[0] })
+  if (deed.kind === 'task') return interpolate(strings.onNode, { guests: toQuote(deed.title), node: nodes[0] })
 
   if (deed.kind === 'guests') {
-    if (deed.destination !== undefined) return fill(say.toNode, { guests, node: deed.destination })
+    if (deed.destination !== undefined) return interpolate(strings.toNode, { guests, node: deed.destination })
     const isStartByHa = (actor.kind === 'ha' || actor.kind === 'haOrRoot') && deed.verb === 'start'
-    return isStartByHa ? fill(say.onNode, { guests, node: nodes[0] }) : guests
+    return isStartByHa ? interpolate(strings.onNode, { guests, node: nodes[0] }) : guests
   }
 
   // The title is what `job list` shows to viewers. The typed line is for admins, in `audit list`.
   const { path = '', title } = order ?? {}
-  return title === undefined ? `\`${path}\`` : fill(say.quoted, { text: toQuote(title) })
+  return title === undefined ? `\`${path}\`` : interpolate(strings.quoted, { text: toQuote(title) })
 }
 
-export function describeBackups(group: Group<FailedBackup>, recap: Recap, reader: Reader): string {
-  const { backup } = texts[reader.language]
+export function describeBackups(group: Group<FailedBackup>, recap: Recap, context: RenderContext): string {
+  const { backup } = texts[context.language]
   const [{ atMs, node, upid, vmid, error, laterSuccess, requester }] = group
-  const values = { when: describeTime(atMs, recap, reader), reason: describeReason(error) }
-  if (vmid === undefined) return fill(backup.ofJob, { ...values, node, task: shownTaskId(upid) })
+  const values = { when: describeTime(atMs, recap, context), reason: describeReason(error) }
+  if (vmid === undefined) return interpolate(backup.ofJob, { ...values, node, task: shownTaskId(upid) })
 
   const guests = group.map((failure) => ({ vmid: failure.vmid ?? vmid, atMs }))
   const sequel =
     typeof laterSuccess === 'number'
-      ? fill(backup.succeeded, { when: describeTimeWithin(laterSuccess, recap, reader) })
+      ? interpolate(backup.succeeded, { when: describeTimeWithin(laterSuccess, recap, context) })
       : backup[laterSuccess]
 
   return joinSentences([
-    fill(plural(backup.ofGuests, group.length), { ...values, guests: nameGuests(guests, recap, reader) }),
-    requester && fill(backup.requested, { who: nameActor(requester, reader) }),
+    interpolate(plural(backup.ofGuests, group.length), { ...values, guests: nameGuests(guests, recap, context) }),
+    requester && interpolate(backup.requested, { who: nameActor(requester, context) }),
     sequel,
   ])
 }
 
-export function describeOpenIncident(incident: Incident, recap: Recap, reader: Reader): string {
-  const say = texts[reader.language].incident
+export function describeOpenIncident(incident: Incident, recap: Recap, context: RenderContext): string {
+  const strings = texts[context.language].incident
   const openedMs = Date.parse(incident.openedAt)
-  const unseenBeginning = describeUnseenBeginning(incident, reader)
-  const beginning = fill(unseenBeginning ? '{title}.' : say.open, {
-    title: incidentTitle(incident, reader),
-    when: describeTimeWithin(openedMs, recap, reader),
+  const unseenBeginning = describeUnseenBeginning(incident, context)
+  const beginning = interpolate(unseenBeginning ? '{title}.' : strings.open, {
+    title: incidentTitle(incident, context),
+    when: describeTimeWithin(openedMs, recap, context),
     time: formatDuration((recap.nowMs - openedMs) / 1000),
   })
 
-  let response = say.unacknowledged
+  let response = strings.unacknowledged
   if (incident.ack) {
-    const template = incident.state === 'acknowledged' ? say.acknowledged : say.expired
-    response = fill(template, { who: reader.nameOf(incident.ack.by) })
+    const template = incident.state === 'acknowledged' ? strings.acknowledged : strings.expired
+    response = interpolate(template, { who: context.nameOf(incident.ack.by) })
   }
-  return joinSentences([beginning, unseenBeginning, describeCause(incident, recap, reader), response])
+  return joinSentences([beginning, unseenBeginning, describeCause(incident, recap, context), response])
 }
 
-export function describePastIncident(incident: Incident, recap: Recap, reader: Reader): string {
-  const say = texts[reader.language].incident
+export function describePastIncident(incident: Incident, recap: Recap, context: RenderContext): string {
+  const strings = texts[context.language].incident
   const { ack, resolved, announced } = incident
 
   return joinSentences([
-    describeProblem(incident, recap, reader),
-    describeUnseenBeginning(incident, reader),
-    describeDowntime(incident, recap, reader),
-    describeCause(incident, recap, reader),
-    announced && say.announced,
-    ack && fill(say.acknowledged, { who: reader.nameOf(ack.by) }),
-    resolved?.by && fill(say.resolvedBy, { who: reader.nameOf(resolved.by) }),
+    describeProblem(incident, recap, context),
+    describeUnseenBeginning(incident, context),
+    describeDowntime(incident, recap, context),
+    describeCause(incident, recap, context),
+    announced && strings.announced,
+    ack && interpolate(strings.acknowledged, { who: context.nameOf(ack.by) }),
+    resolved?.by && interpolate(strings.resolvedBy, { who: context.nameOf(resolved.by) }),
   ])
 }
 
-function describeProblem(incident: Incident, recap: Recap, reader: Reader): string {
-  const say = texts[reader.language].incident
+function describeProblem(incident: Incident, recap: Recap, context: RenderContext): string {
+  const strings = texts[context.language].incident
   const { openedAt, problems, node } = incident
   const openedMs = Date.parse(openedAt)
-  const when = describeTime(openedMs, recap, reader)
+  const when = describeTime(openedMs, recap, context)
 
   const isNodeLoss = mainEvent(incident)?.kind === 'node.lost'
   const timeOffline = isNodeLoss ? formatProblemDuration(incident, `node ${node}`) : undefined
-  if (timeOffline !== undefined) return fill(say.pastOfNode, { when, node, time: timeOffline })
+  if (timeOffline !== undefined) return interpolate(strings.pastOfNode, { when, node, time: timeOffline })
 
   // A person can resolve an incident long after its problems have ended, and also before.
-  const title = nameProblem(incident, reader)
+  const title = nameProblem(incident, context)
   if (problems.length === 0 || problems.some(isActive)) {
-    return fill(say.closed, { when, title, time: formatDuration((endOfIncidentMs(incident) - openedMs) / 1000) })
+    return interpolate(strings.closed, {
+      when,
+      title,
+      time: formatDuration((endOfIncidentMs(incident) - openedMs) / 1000),
+    })
   }
 
   const overMs = problems.reduce((latestMs, { over = '' }) => Math.max(latestMs, Date.parse(over)), 0)
   if (isPowerCut(incident)) {
     const backMs = Date.parse(problems.findLast(({ key }) => key === 'power')?.over ?? openedAt)
-    const end = describeTimeWithin(backMs, recap, reader)
-    return fill(say.pastPowerCut, { when, title, end, time: formatProblemDuration(incident, 'power') })
+    const end = describeTimeWithin(backMs, recap, context)
+    return interpolate(strings.pastPowerCut, { when, title, end, time: formatProblemDuration(incident, 'power') })
   }
   const time = formatSpan((overMs - openedMs) / 1000, { at: openedAt, over: new Date(overMs).toISOString() }, incident)
-  return fill(say.past, { when, title, time })
+  return interpolate(strings.past, { when, title, time })
 }
 
 /** What went wrong, whatever has become of it. For guests that died or froze, this has the cause. */
-function nameProblem(incident: Incident, reader: Reader): string {
+function nameProblem(incident: Incident, context: RenderContext): string {
   const faultsByGuest = new Map(faultsOf(incident).map((problem) => [problem.fault.guest, problem]))
-  if (faultsByGuest.size > 0) return faultTitle([...faultsByGuest.values()], reader)
+  if (faultsByGuest.size > 0) return faultTitle([...faultsByGuest.values()], context)
 
   const event = mainEvent(incident)
-  return event ? eventText(event, incident, reader) : incident.subject
+  return event ? eventText(event, incident, context) : incident.subject
 }
 
 /** The downtime of the guest that the recap is about, or else the longest one. */
-function describeDowntime(incident: Incident, { subject }: Recap, reader: Reader): string | undefined {
+function describeDowntime(incident: Incident, { subject }: Recap, context: RenderContext): string | undefined {
   const candidates = incident.affected.filter(
     ({ guest }) => subject.kind !== 'guest' || vmidOfSid(guest) === subject.vmid,
   )
@@ -206,20 +210,20 @@ function describeDowntime(incident: Incident, { subject }: Recap, reader: Reader
   if (!longest?.downSeconds) return undefined
 
   const values = { guest: longest.name ?? longest.guest, time: formatDowntime(longest, incident) }
-  return fill(texts[reader.language].incident.downtime, values)
+  return interpolate(texts[context.language].incident.downtime, values)
 }
 
 /** An outage has a verdict for each node. Of those that the recap is about, one that explains a reboot says the most. */
-function describeCause(incident: Incident, { subject }: Recap, reader: Reader): string | undefined {
+function describeCause(incident: Incident, { subject }: Recap, context: RenderContext): string | undefined {
   const verdicts = incident.verdicts?.filter(({ node }) => subject.kind !== 'node' || node === subject.node) ?? []
   const verdict = verdicts.findLast(hasRebooted) ?? verdicts.findLast(({ cause }) => cause === 'cut-off')
-  return verdict ? `${summarizeVerdict(verdict, reader)}.` : causeText(mainEvent(incident), reader)
+  return verdict ? `${summarizeVerdict(verdict, context)}.` : causeText(mainEvent(incident), context)
 }
 
-export function describeGap(gap: Gap, reader: Reader): string {
-  if (gap.kind === 'unwatched') return describeUnwatched(gap.period, reader).join(' ')
+export function describeGap(gap: Gap, context: RenderContext): string {
+  if (gap.kind === 'unwatched') return describeUnwatched(gap.period, context).join(' ')
 
-  const nodes = 'nodes' in gap ? listNames(gap.nodes, reader) : undefined
-  const before = 'beforeMs' in gap ? moment(gap.beforeMs, reader) : undefined
-  return fill(texts[reader.language].gaps[gap.kind], { nodes, before })
+  const nodes = 'nodes' in gap ? listNames(gap.nodes, context) : undefined
+  const before = 'beforeMs' in gap ? timestampMarkup(gap.beforeMs, context) : undefined
+  return interpolate(texts[context.language].gaps[gap.kind], { nodes, before })
 }

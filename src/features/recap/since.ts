@@ -1,7 +1,7 @@
 /** Reads the beginning of a period as people type it. */
 
 import type { Locale } from '../../core/language.ts'
-import { plain } from '../../core/plain.ts'
+import { normalizeWord } from '../../core/plain.ts'
 import { dateInYear, splitDate } from '../../core/values/dates.ts'
 import { parseDurationMs } from '../../core/values/duration.ts'
 import { findPeriodWord, type PeriodWord } from '../../core/values/period-words.ts'
@@ -26,7 +26,7 @@ const openingWords = /^(?:(?:since|from|past|last|the|on|desde|hace|el|las?|los|
  * a time of day and a date without a year mean the last one. Other text has no result.
  */
 export function parseSince(given: string, nowMs: number, locale: Locale): number | undefined {
-  const typed = plain(given.trim()).replace(/\s+/g, ' ')
+  const typed = normalizeWord(given.trim()).replace(/\s+/g, ' ')
   const text = typed.replace(openingWords, '').replace(/ ago$/, '')
 
   const durationMs = parseDurationMs(

@@ -3,7 +3,7 @@
 import { runTask, taskType } from '../../cluster/guests/guest-job.ts'
 import { kindOfSid, sidOf, vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { readCondition } from '../../cluster/guests/read-condition.ts'
-import { type Drain, planDrain, type Stay } from '../../cluster/ha/drain.ts'
+import { type Drain, planDrain, type StayingGuest } from '../../cluster/ha/drain.ts'
 import { findUnreplacedGuests, planReturn } from '../../cluster/ha/drain-return.ts'
 import { type MigrationFacts, readMigrationFacts } from '../../cluster/ha/migration.ts'
 import type { MoveFromNode } from '../../cluster/ha/planned-move.ts'
@@ -12,18 +12,18 @@ import {
   findDisabledFailbacks,
   findFailbacksToDisable,
 } from '../../cluster/nodes/maintenance/failback.ts'
-import { describeStay, movedWithinMs } from '../../cluster/nodes/maintenance/move-guests.ts'
-import { Refused } from '../../core/errors.ts'
+import { describeStay, moveTimeoutMs } from '../../cluster/nodes/maintenance/move-guests.ts'
+import { UserError } from '../../core/errors.ts'
 import { withCurrentGuests } from '../../core/guests/current-guests.ts'
 import { readFromNodes } from '../../core/guests/find.ts'
 import { requestEach } from '../../core/parallel.ts'
-import type { Words } from '../../core/ports.ts'
+import type { Strings } from '../../core/ports.ts'
 import type { Guest, Proxmox } from '../../proxmox/port.ts'
 import { waitToPass } from './cluster-checks.ts'
 import { listBriefly, listGuests, type NamedGuest, type UpdateContext } from './update-job.ts'
 
-const startsWithinMs = 5 * 60_000
-const bootStartsWithinMs = 30 * 60_000
+const startTimeoutMs = 5 * 60_000
+const bootStartTimeoutMs = 30 * 60_000
 
 /** The guests that are not known to be stopped. Their nodes are asked, because the list of the cluster is up to 10 s old. */
 export async function readActiveGuests(
@@ -61,35 +61,35 @@ export async function readRunningFacts(
   return { ...facts, model: { ...facts.model, guests: [...running, ...elsewhere] } }
 }
 
-export function listStays(stays: readonly Stay[], node: string, words: Words): string {
-  const lines = stays.map((stay) => describeStay(stay, node, words)).map(({ name, value }) => `${name} ${value}`)
+export function listStays(stays: readonly StayingGuest[], node: string, strings: Strings): string {
+  const lines = stays.map((stay) => describeStay(stay, node, strings)).map(({ name, value }) => `${name} ${value}`)
   return listBriefly(lines, '\n')
 }
 
-/** @throws Refused if a guest cannot migrate and nobody has agreed to shut it down */
+/** @throws UserError if a guest cannot migrate and nobody has agreed to shut it down */
 export async function planDeparture(
   context: UpdateContext,
   node: string,
 ): Promise<Drain & { failbacks: FailbackPlace[] }> {
-  const { proxmox, payload, drains, job, words, signal } = context
+  const { proxmox, payload, drains, job, strings, signal } = context
   const facts = await readRunningFacts(proxmox, [node], signal)
   const avoid = (await drains.list(job.cluster)).map((drain) => drain.node)
   const { moves, stays } = planDrain(facts, node, { copies: payload.mayCopyDisks, avoid })
 
   const unexpected = stays.filter(({ sid }) => !payload.stayingSids.includes(sid))
   if (unexpected.length > 0) {
-    throw new Refused('update-cannot-drain', {
+    throw new UserError('update-cannot-drain', {
       node,
-      stays: listStays(unexpected, node, words),
+      stays: listStays(unexpected, node, strings),
       next: payload.retryLine,
     })
   }
-  return { moves, stays, failbacks: findFailbacksToDisable(facts.site.ha, moves) }
+  return { moves, stays, failbacks: findFailbacksToDisable(facts.snapshot.ha, moves) }
 }
 
 /**
  * @param drainWarnings what the drain has said about the guests that it left
- * @throws Refused if a reboot would stop a guest that nobody has agreed to shut down
+ * @throws UserError if a reboot would stop a guest that nobody has agreed to shut down
  */
 export async function requireDrained(
   { proxmox, payload }: UpdateContext,
@@ -104,7 +104,7 @@ export async function requireDrained(
   if (!first) return
 
   const reasons = drainWarnings.filter((warning) => remaining.some(({ sid }) => warning.includes(`(${sid})`)))
-  throw new Refused(
+  throw new UserError(
     'update-guests-left',
     { node, guests: listGuests(remaining), guest: first.vmid },
     { raw: listBriefly(reasons, '\n') },
@@ -113,7 +113,7 @@ export async function requireDrained(
 
 interface ReturnPlan {
   moves: MoveFromNode[]
-  stays: Stay[]
+  stays: StayingGuest[]
   failbacks: FailbackPlace[]
   /** The running guests that return, also those that HA fails back by itself. */
   returning: NamedGuest[]
@@ -129,7 +129,7 @@ export async function planWayBack({ proxmox, drains, job, signal }: UpdateContex
   const sids = drain ? await findUnreplacedGuests(proxmox, drain.guests) : []
   const hasLeft = (guest: Guest): boolean => sids.includes(sidOf(guest))
   const facts = await readMigrationFacts(proxmox, hasLeft, signal)
-  const { failbacks, failbackSids } = findDisabledFailbacks(facts.site.ha, node)
+  const { failbacks, failbackSids } = findDisabledFailbacks(facts.snapshot.ha, node)
 
   const active = await readActiveGuests(proxmox, hasLeft)
   const guests = facts.model.guests.map((guest) => ({ ...guest, running: active.some(({ sid }) => sid === guest.sid) }))
@@ -174,27 +174,27 @@ async function findNotWorking(
   return withProcess.filter((_, i) => !['works', 'paused'].includes(readings[i]!.condition))
 }
 
-/** @throws Refused unless these guests run within minutes, on any node */
+/** @throws UserError unless these guests run within minutes, on any node */
 export function waitUntilRunning(context: UpdateContext, guests: readonly NamedGuest[]): Promise<void> {
-  return waitToPass(context, startsWithinMs, async () => {
+  return waitToPass(context, startTimeoutMs, async () => {
     const down = await findNotWorking(context.proxmox, guests, isOnAnyNode)
-    if (down[0]) throw new Refused('update-guests-down', { guests: listGuests(down), guest: vmidOfSid(down[0].sid) })
+    if (down[0]) throw new UserError('update-guests-down', { guests: listGuests(down), guest: vmidOfSid(down[0].sid) })
   })
 }
 
-/** @throws Refused unless these guests run on the node within minutes after HA's last migration */
+/** @throws UserError unless these guests run on the node within minutes after HA's last migration */
 export function waitUntilBack(context: UpdateContext, node: string, guests: readonly NamedGuest[]): Promise<void> {
-  const { proxmox, until } = context
+  const { proxmox, pollUntil } = context
   async function hasHaFinished(): Promise<true | undefined> {
     const entries = (await proxmox.haStatus()).filter((entry) => guests.some(({ sid }) => sid === entry.sid))
     return entries.every(({ state }) => state !== 'migrate' && state !== 'relocate') || undefined
   }
 
-  return waitToPass(context, startsWithinMs, async () => {
-    await until(hasHaFinished, { everyMs: 3000, withinMs: movedWithinMs })
+  return waitToPass(context, startTimeoutMs, async () => {
+    await pollUntil(hasHaFinished, { intervalMs: 3000, timeoutMs: moveTimeoutMs })
     const away = await findNotWorking(proxmox, guests, (guest) => guest.node === node)
     if (away[0])
-      throw new Refused('update-guests-away', { node, guests: listGuests(away), guest: vmidOfSid(away[0].sid) })
+      throw new UserError('update-guests-away', { node, guests: listGuests(away), guest: vmidOfSid(away[0].sid) })
   })
 }
 
@@ -204,13 +204,13 @@ export async function restartGuests(
   node: string,
   guests: readonly NamedGuest[],
 ): Promise<void> {
-  const { proxmox, step, until } = context
+  const { proxmox, runStep, pollUntil } = context
   if (guests.length === 0) return
 
-  const stopped = await step('start', async () => {
+  const stopped = await runStep('start', async () => {
     const hasBooted = async (): Promise<true | undefined> =>
       (await proxmox.tasks(node, { source: 'active', typefilter: 'startall' })).length === 0 || undefined
-    await until(hasBooted, { everyMs: 3000, withinMs: bootStartsWithinMs })
+    await pollUntil(hasBooted, { intervalMs: 3000, timeoutMs: bootStartTimeoutMs })
 
     const haResources = await proxmox.haResources()
     const managedSids = haResources.filter(({ state }) => state !== 'ignored').map(({ sid }) => sid)
@@ -222,7 +222,7 @@ export async function restartGuests(
     const guest = { node, kind: kindOfSid(sid), vmid: vmidOfSid(sid) }
     await runTask(context, 'start', {
       guest,
-      round: i + 1,
+      iteration: i + 1,
       type: taskType(guest, 'start'),
       send: () => proxmox.guestPower(guest, 'start'),
     })

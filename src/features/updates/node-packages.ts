@@ -7,7 +7,7 @@ import {
   requireAptFinished,
 } from '../../cluster/hosts/packages/install-packages.ts'
 import { readVoters } from '../../cluster/hosts/voters.ts'
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import { shellLine } from '../../core/shell.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
@@ -29,17 +29,17 @@ const triggerSeconds = 120
 /** The list of updates does not change while apt downloads. */
 const downloadSeconds = 600
 
-/** @throws Refused if a repository cannot be read, or leads to another major version */
-export async function findWork(context: UpdateContext, node: string, round: number): Promise<NodeWork> {
+/** @throws UserError if a repository cannot be read, or leads to another major version */
+export async function findWork(context: UpdateContext, node: string, iteration: number): Promise<NodeWork> {
   const { proxmox, drains, job, payload } = context
   async function read(): Promise<NodeWork> {
-    const aptError = await refreshPackageLists(context, node, round)
-    if (aptError !== undefined) throw new Refused('update-repositories', { node }, { raw: aptError })
+    const aptError = await refreshPackageLists(context, node, iteration)
+    if (aptError !== undefined) throw new UserError('update-repositories', { node }, { raw: aptError })
 
     const updates = await proxmox.updates(node)
     const manager = updates.find(({ name }) => name === 'pve-manager')
     if (manager?.from && manager.from.split('.')[0] !== manager.to.split('.')[0]) {
-      throw new Refused('update-major', { node, version: manager.to })
+      throw new UserError('update-major', { node, version: manager.to })
     }
     return {
       node,
@@ -48,7 +48,7 @@ export async function findWork(context: UpdateContext, node: string, round: numb
       wasDrained: (await drains.list(job.cluster)).some((drain) => drain.node === node),
     }
   }
-  return context.step('refresh', read, round)
+  return context.runStep('refresh', read, iteration)
 }
 
 export async function readPendingKernel(proxmox: Proxmox, node: string): Promise<string | undefined> {
@@ -63,7 +63,7 @@ export const upgradeLine = (node: string): string =>
 export async function upgradeAsRoot(context: UpdateContext, work: NodeWork): Promise<void> {
   const installation = buildInstallation(context, work)
   if (work.packages.length > 0) return installAsRoot(context, installation)
-  await context.step('install', () => requireAptFinished(context, installation))
+  await context.runStep('install', () => requireAptFinished(context, installation))
 }
 
 /**
@@ -75,7 +75,7 @@ export async function upgradeByPaste(context: UpdateContext, work: NodeWork): Pr
   const { node, packages } = work
   if (packages.length === 0 && !work.wasDrained && (await areInstalled(proxmox, work))) return
 
-  const since = await context.step('time', () => proxmox.nodeTime(node))
+  const since = await context.runStep('time', () => proxmox.nodeTime(node))
   let installedAtSeconds: number | undefined
   // `changedAfter` is the time of the last poll that still saw more pending packages.
   const progress = { pendingCount: packages.length, polledAt: since, changedAfter: since }
@@ -119,7 +119,7 @@ export async function upgradeByPaste(context: UpdateContext, work: NodeWork): Pr
 function buildInstallation({ proxmox, payload }: UpdateContext, work: NodeWork): Installation {
   return {
     node: work.node,
-    round: 1,
+    iteration: 1,
     program: { command: 'upgrade' },
     lines: [upgradeLine(work.node)],
     retryLine: payload.retryLine,

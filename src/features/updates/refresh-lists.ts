@@ -1,24 +1,31 @@
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import { redact } from '../../core/redact.ts'
 import type { RunContext } from '../../core/worker.ts'
 
-type Context = Pick<RunContext<unknown, { steps: { refresh: string }; done: string }>, 'proxmox' | 'effect' | 'follow'>
+type Context = Pick<
+  RunContext<unknown, { steps: { refresh: string }; done: string }>,
+  'proxmox' | 'startTaskOnce' | 'waitForTask'
+>
 
 const maxLogLines = 500
 
 /** Runs `apt-get update` in the step `refresh`. Returns apt's error, if there is one. */
 export async function refreshPackageLists(
-  { proxmox, effect, follow }: Context,
+  { proxmox, startTaskOnce, waitForTask }: Context,
   node: string,
-  round: number,
+  iteration: number,
 ): Promise<string | undefined> {
-  const upid = await effect('refresh', { node, types: ['aptupdate'], send: () => proxmox.refreshUpdates(node) }, round)
+  const upid = await startTaskOnce(
+    'refresh',
+    { node, types: ['aptupdate'], send: () => proxmox.refreshUpdates(node) },
+    iteration,
+  )
 
   let taskError: string | undefined
   try {
-    await follow('refresh', upid)
+    await waitForTask('refresh', upid)
   } catch (error) {
-    if (!(error instanceof Refused)) throw error
+    if (!(error instanceof UserError)) throw error
     taskError = error.raw ?? error.code
   }
 

@@ -1,4 +1,4 @@
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import type { Runs } from '../../engine/jobs/runs.ts'
 import type { CardClicks } from '../../orders/events.ts'
 import { followPlan } from '../../orders/execute.ts'
@@ -26,7 +26,7 @@ export const resumeUpdateClicks =
       line,
       isRepeatable: true,
       async take() {
-        if (job.state !== 'failed') throw new Refused('decide-again', { line })
+        if (job.state !== 'failed') throw new UserError('decide-again', { line })
         const plan = await planOrder(order, services)
         await followPlan({ order, plan }, services)
       },

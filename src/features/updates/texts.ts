@@ -1,5 +1,5 @@
-import { lossRefusals } from '../../cluster/ceph/texts.ts'
-import { installRefusals } from '../../cluster/hosts/packages/texts.ts'
+import { lossErrors } from '../../cluster/ceph/texts.ts'
+import { installErrors } from '../../cluster/hosts/packages/texts.ts'
 
 export const updateTexts = {
   en: {
@@ -16,7 +16,7 @@ export const updateTexts = {
       verify: 'Check the guests and measure their downtime',
     },
     done: '{result}',
-    words: {
+    strings: {
       updated: 'Update finished. Nodes updated: {count}',
       nothingToDo: 'No updates to install',
       nodeByNode: 'One node at a time',
@@ -48,9 +48,9 @@ export const updateTexts = {
       leftStopped: '{name} is not running. Once its node is online: `vm start {vmid}`',
       leftToDo: 'No further node is updated until you continue: `{retryLine}`',
     },
-    refusals: {
-      ...installRefusals.en,
-      ...lossRefusals.en,
+    errors: {
+      ...installErrors.en,
+      ...lossErrors.en,
       'update-ceph-degraded': {
         says: 'Ceph lacks copies of some data. An update needs all of them.',
         hint: 'ceph status',
@@ -117,7 +117,7 @@ export const updateTexts = {
       verify: 'Comprobar los guests y medir su caída',
     },
     done: '{result}',
-    words: {
+    strings: {
       updated: 'Actualización terminada. Nodos actualizados: {count}',
       nothingToDo: 'No hay actualizaciones que instalar',
       nodeByNode: 'Un nodo a la vez',
@@ -149,9 +149,9 @@ export const updateTexts = {
       leftStopped: '{name} no está en ejecución. Cuando su nodo esté en línea: `vm start {vmid}`',
       leftToDo: 'No se actualiza ningún otro nodo hasta que continúes: `{retryLine}`',
     },
-    refusals: {
-      ...installRefusals.es,
-      ...lossRefusals.es,
+    errors: {
+      ...installErrors.es,
+      ...lossErrors.es,
       'update-ceph-degraded': {
         says: 'A Ceph le faltan copias de algunos datos. Para actualizar se necesitan todas.',
         hint: 'ceph status',

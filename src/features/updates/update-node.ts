@@ -4,7 +4,7 @@ import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { warnUnlessWorking } from '../../cluster/guests/read-condition.ts'
 import { readVoters } from '../../cluster/hosts/voters.ts'
 import { describeStay } from '../../cluster/nodes/maintenance/move-guests.ts'
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import type { Tone } from '../../core/message.ts'
 import { known } from '../../core/observed.ts'
@@ -57,8 +57,8 @@ export const partNumber = (nodes: readonly string[], node: string, phase: Phase)
   nodes.indexOf(node) * phases.length + phases.indexOf(phase) + 1
 
 /** Ceph has to catch up on what was written while the node was away. */
-const healthyWithinMs = 30 * 60_000
-const servicesRestartWithinMs = 60_000
+const healthyTimeoutMs = 30 * 60_000
+const serviceRestartTimeoutMs = 60_000
 
 export class NodeUpdate {
   readonly #context: UpdateContext
@@ -74,11 +74,11 @@ export class NodeUpdate {
   }
 
   async run(): Promise<NodeResult> {
-    const { proxmox, payload, say, words } = this.#context
+    const { proxmox, payload, translate, strings } = this.#context
     const node = this.#node
 
     const before = await this.#runPhase('check', (context) =>
-      context.step('check', async () => {
+      context.runStep('check', async () => {
         await this.#requireHealthy()
         const departure = await planDeparture(context, node)
         return {
@@ -100,14 +100,14 @@ export class NodeUpdate {
     if (isRebooted) await this.#reboot({ node: clockNode, at: atSeconds })
 
     const wayBack = await this.#runPhase('recover', async (context) => {
-      await context.step('healthy', () =>
-        waitToPass(context, healthyWithinMs, async () => {
+      await context.runStep('healthy', () =>
+        waitToPass(context, healthyTimeoutMs, async () => {
           await this.#requireHealthy()
           await requireStorages(proxmox, node, before.storages)
         }),
       )
       await restartGuests(context, node, shutDown)
-      return context.step('return', () => planWayBack(context, node))
+      return context.runStep('return', () => planWayBack(context, node))
     })
     await this.#runJob(
       'undrain',
@@ -115,18 +115,20 @@ export class NodeUpdate {
     )
 
     return this.#runPhase('verify', (context) =>
-      context.step('verify', async () => {
+      context.runStep('verify', async () => {
         await waitUntilBack(context, node, [...wayBack.returning, ...shutDown])
         const { version, kernel } = await proxmox.hostStatus(node)
         if (isRebooted && kernel !== newKernel)
-          throw new Refused('update-old-kernel', { node, kernel, newKernel, retryLine: payload.retryLine })
+          throw new UserError('update-old-kernel', { node, kernel, newKernel, retryLine: payload.retryLine })
 
-        const warnings = wayBack.stays.map((stay) => say('notReturned', { node, ...describeStay(stay, node, words) }))
-        if (newKernel && !isRebooted) warnings.push(say('rebootPending', { node, newKernel }))
-        if (keptBack.length > 0) warnings.push(say('keptBack', { node, packages: listBriefly(keptBack) }))
+        const warnings = wayBack.stays.map((stay) =>
+          translate('notReturned', { node, ...describeStay(stay, node, strings) }),
+        )
+        if (newKernel && !isRebooted) warnings.push(translate('rebootPending', { node, newKernel }))
+        if (keptBack.length > 0) warnings.push(translate('keptBack', { node, packages: listBriefly(keptBack) }))
 
         const count = this.#work.packages.length - keptBack.length
-        const summary = say(isRebooted ? 'rebooted' : 'notRebooted', { count, version, kernel })
+        const summary = translate(isRebooted ? 'rebooted' : 'notRebooted', { count, version, kernel })
 
         const interrupted = [...before.moves, ...wayBack.returning, ...shutDown]
         const interruptedBySid = new Map(interrupted.map((guest) => [guest.sid, guest]))
@@ -147,9 +149,9 @@ export class NodeUpdate {
   }
 
   async #install(context: UpdateContext, moved: readonly NamedGuest[], drain: Outcome): Promise<Installed> {
-    const { payload, step, say } = context
+    const { payload, runStep, translate } = context
     const node = this.#node
-    await step('drained', async () => {
+    await runStep('drained', async () => {
       await this.#requireHealthy()
       await requireDrained(context, node, drain.warnings)
       await waitUntilRunning(context, moved)
@@ -158,14 +160,14 @@ export class NodeUpdate {
     if (payload.usesRoot) {
       await upgradeAsRoot(context, this.#work)
     } else {
-      await this.#show(say('paste', { line: upgradeLine(node) }), 'warning')
+      await this.#show(translate('paste', { line: upgradeLine(node) }), 'warning')
       await upgradeByPaste(context, this.#work)
     }
 
-    return step('kernel', async () => {
-      const polling = { everyMs: 3000, withinMs: servicesRestartWithinMs }
-      await waitToPass(context, servicesRestartWithinMs, () => this.#requireHealthy())
-      return (await context.until(() => this.#readInstalled(), polling))!
+    return runStep('kernel', async () => {
+      const polling = { intervalMs: 3000, timeoutMs: serviceRestartTimeoutMs }
+      await waitToPass(context, serviceRestartTimeoutMs, () => this.#requireHealthy())
+      return (await context.pollUntil(() => this.#readInstalled(), polling))!
     })
   }
 
@@ -204,10 +206,10 @@ export class NodeUpdate {
   }
 
   async #runJob(phase: Phase, request: JobRequest): Promise<Outcome> {
-    const { payload, part, say } = this.#context
-    await this.#show(say(phase), 'busy')
+    const { payload, runChild, translate } = this.#context
+    await this.#show(translate(phase), 'busy')
     const n = partNumber(payload.nodes, this.#node, phase)
-    return part({ n, of: payload.nodes.length * phases.length }, request)
+    return runChild({ n, of: payload.nodes.length * phases.length }, request)
   }
 
   /** Runs steps of the update's own worker as a part. */
@@ -223,6 +225,6 @@ export class NodeUpdate {
   }
 
   #show(state: string, tone: Tone): Promise<void> {
-    return this.#context.shows([{ name: this.#node, value: state, tone }])
+    return this.#context.addCardFields([{ name: this.#node, value: state, tone }])
   }
 }

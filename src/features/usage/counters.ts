@@ -24,7 +24,7 @@ export interface Rates {
   periodSeconds: number
 }
 
-const readEveryMs = 30_000
+const readIntervalMs = 30_000
 /** Uptimes are whole seconds, so a shorter period would be too inexact. */
 const shortestPeriodSeconds = 9
 /** An average over a longer time says little about now. */
@@ -84,11 +84,11 @@ export function withCounterReadings<P extends Pick<Proxmox, 'resources'>>(proxmo
   const resources: Proxmox['resources'] = async (options) => {
     const listed = await proxmox.resources(options)
     const ageMs = last ? now() - last.atMs : Number.POSITIVE_INFINITY
-    if (ageMs >= 0 && ageMs < readEveryMs) return listed
+    if (ageMs >= 0 && ageMs < readIntervalMs) return listed
 
     // Another worker may have been the watcher since the last reading.
     const reading = takeReading(listed.guests)
-    save(last && ageMs < 3 * readEveryMs ? last.reading : reading)
+    save(last && ageMs < 3 * readIntervalMs ? last.reading : reading)
     last = { reading, atMs: now() }
     return listed
   }
@@ -97,12 +97,12 @@ export function withCounterReadings<P extends Pick<Proxmox, 'resources'>>(proxmo
 
 const purpose = 'guest-counters'
 
-export function openCounterStore({ redis, prefix, seal }: Omit<Installation, 'now'>): CounterStore {
+export function openCounterStore({ redis, prefix, recordCrypto }: Omit<Installation, 'now'>): CounterStore {
   const keyOf = (cluster: string): string => `${prefix}:${purpose}:${cluster}`
   return {
-    read: async (cluster) => seal.unwrap<CounterReading>(purpose, cluster, await redis.get(keyOf(cluster))),
+    read: async (cluster) => recordCrypto.unwrap<CounterReading>(purpose, cluster, await redis.get(keyOf(cluster))),
     async save(cluster, reading) {
-      await redis.set(keyOf(cluster), seal.wrap(purpose, cluster, reading), 'EX', longestPeriodSeconds)
+      await redis.set(keyOf(cluster), recordCrypto.wrap(purpose, cluster, reading), 'EX', longestPeriodSeconds)
     },
   }
 }

@@ -4,9 +4,9 @@ import { guestTitle } from '../../cluster/guests/guest.ts'
 import type { UsageChart } from '../../cluster/guests/usage-chart.ts'
 import { cellToField, percentOf, usageCell } from '../../core/cards/marks.ts'
 import type { Answer } from '../../core/command.ts'
-import { fill } from '../../core/language.ts'
+import { interpolate } from '../../core/language.ts'
 import { type Action, commandButton, type Field } from '../../core/message.ts'
-import { formatDuration, moment } from '../../core/time.ts'
+import { formatDuration, timestampMarkup } from '../../core/time.ts'
 import type { Guest, Task, UsageSample } from '../../proxmox/port.ts'
 import {
   describeFinding,
@@ -24,7 +24,7 @@ import {
   noteField,
   percentField,
   pressureFields,
-  type Reader,
+  type RenderContext,
   titleFinding,
   whyButton,
 } from './describe-usage.ts'
@@ -61,7 +61,7 @@ export function collectFacts(
   { vmid }: Guest,
   usage: Usage,
   { history, tasks }: GuestPast,
-  reader: Reader,
+  context: RenderContext,
 ): GuestFacts | 'no-statistics' {
   const own = usage.guests.find(({ guest }) => guest.vmid === vmid)
   if (!own) return 'no-statistics'
@@ -80,48 +80,48 @@ export function collectFacts(
     history,
     node: usage.nodes[0]!,
     neighbours: usage.guests.filter((other) => other !== own),
-    tasks: usage.tasks && keepVisibleTasks([...usage.tasks, ...tasks], reader),
+    tasks: usage.tasks && keepVisibleTasks([...usage.tasks, ...tasks], context),
   }
 }
 
 const addKnown = (a: number | undefined, b: number | undefined): number | undefined =>
   a === undefined || b === undefined ? undefined : a + b
 
-const showButton = ({ kind, vmid, name }: Guest, { texts }: Reader): Action =>
-  commandButton(`${kind === 'qemu' ? 'vm' : 'ct'} show ${vmid}`, fill(texts.buttons.show, { name }))
+const showButton = ({ kind, vmid, name }: Guest, { texts }: RenderContext): Action =>
+  commandButton(`${kind === 'qemu' ? 'vm' : 'ct'} show ${vmid}`, interpolate(texts.buttons.show, { name }))
 
 /** `why` is closed to a role that is limited to pools. */
-const explainButton = (guest: Guest, reader: Reader): Action =>
-  reader.sees === 'everything' ? whyButton(guest.vmid, guest.name, reader) : showButton(guest, reader)
+const explainButton = (guest: Guest, context: RenderContext): Action =>
+  context.sees === 'everything' ? whyButton(guest.vmid, guest.name, context) : showButton(guest, context)
 
 /** For a guest that is stopped, paused or frozen, and for a template. */
-export function describeIdleGuest(guest: Guest, reader: Reader): Answer {
-  const { texts, words } = reader
-  const state = describeStatus(guest.status, words)
+export function describeIdleGuest(guest: Guest, context: RenderContext): Answer {
+  const { texts, strings } = context
+  const state = describeStatus(guest.status, strings)
   const isOff = guest.template || guest.status === 'stopped'
   return {
-    title: fill(isOff ? texts.titles.notRunning : texts.titles.inState, { subject: guestTitle(guest), state }),
+    title: interpolate(isOff ? texts.titles.notRunning : texts.titles.inState, { subject: guestTitle(guest), state }),
     state: isOff ? 'info' : 'warning',
     text: texts.stopped,
-    actions: [explainButton(guest, reader)],
+    actions: [explainButton(guest, context)],
   }
 }
 
-export function describeUnmeasuredGuest(guest: Guest, { nodes: [node] }: Usage, reader: Reader): Answer {
-  const { texts } = reader
+export function describeUnmeasuredGuest(guest: Guest, { nodes: [node] }: Usage, context: RenderContext): Answer {
+  const { texts } = context
   const isNodeReporting = node?.statistics === 'current'
   return {
-    title: fill(texts.titles.unknown, { subject: guestTitle(guest) }),
+    title: interpolate(texts.titles.unknown, { subject: guestTitle(guest) }),
     state: 'stale',
-    text: node && !isNodeReporting ? describeMissingStatistics(node, reader) : texts.noStatisticsYet,
-    actions: [explainButton(guest, reader), commandButton(`top ${guest.vmid}`, texts.buttons.again)],
+    text: node && !isNodeReporting ? describeMissingStatistics(node, context) : texts.noStatisticsYet,
+    actions: [explainButton(guest, context), commandButton(`top ${guest.vmid}`, texts.buttons.again)],
   }
 }
 
-export function describeGuest(facts: GuestFacts, reader: Reader): Answer {
-  const { texts } = reader
+export function describeGuest(facts: GuestFacts, context: RenderContext): Answer {
+  const { texts } = context
   const { guest, history } = facts
-  const visibleNode = reader.sees === 'everything' ? facts.node : undefined
+  const visibleNode = context.sees === 'everything' ? facts.node : undefined
   const findings = judgeGuest(facts, history, visibleNode)
   const hasShortage = findings.some((finding) => isShortage(finding, guest.kind))
   const worst = hasShortage ? undefined : findWorstMinute(guest, history, visibleNode?.history ?? [])
@@ -130,22 +130,26 @@ export function describeGuest(facts: GuestFacts, reader: Reader): Answer {
   const latestTime = findLatest(history)?.time ?? findLatest(facts.node.history)?.time ?? Number.MAX_SAFE_INTEGER
   const current = { from: latestTime - rowSeconds, to: Number.POSITIVE_INFINITY }
 
-  const parts = findings.map((finding) => explainFinding(finding, facts, reader))
+  const parts = findings.map((finding) => explainFinding(finding, facts, context))
   if (worst) {
     const name = worst.of === 'node' ? guest.node : guest.name
-    parts.push({ sentences: [describeFinding(worst, name, texts.past, reader)], buttons: [] })
+    parts.push({ sentences: [describeFinding(worst, name, texts.past, context)], buttons: [] })
   }
   if (parts.length === 0) parts.push({ sentences: [texts.calmGuest], buttons: [] })
-  parts.push(describeTasks(facts, worst ? { from: worst.time - rowSeconds, to: worst.time } : current, reader))
-  if (!findLatest(history)) parts.push({ sentences: [fill(texts.noHistory, { name: guest.name })], buttons: [] })
+  parts.push(describeTasks(facts, worst ? { from: worst.time - rowSeconds, to: worst.time } : current, context))
+  if (!findLatest(history)) parts.push({ sentences: [interpolate(texts.noHistory, { name: guest.name })], buttons: [] })
 
-  const buttons = [...parts.flatMap((part) => part.buttons), showButton(guest, reader), nodeButton(guest.node, reader)]
+  const buttons = [
+    ...parts.flatMap((part) => part.buttons),
+    showButton(guest, context),
+    nodeButton(guest.node, context),
+  ]
   const paragraphs = parts.map(({ sentences }) => sentences.join(' ')).filter((paragraph) => paragraph !== '')
   return {
-    title: buildTitle(facts, findings[0], worst?.time, reader),
+    title: buildTitle(facts, findings[0], worst?.time, context),
     state: hasShortage ? 'warning' : 'info',
     text: paragraphs.join('\n'),
-    fields: [...useFields(facts, reader), ...waitFields(facts, reader), ...listNotes(facts, reader)],
+    fields: [...useFields(facts, context), ...waitFields(facts, context), ...listNotes(facts, context)],
     actions: firstButtons(buttons),
   }
 }
@@ -154,57 +158,61 @@ function buildTitle(
   { guest, history }: GuestFacts,
   first: Finding | undefined,
   worstTime: number | undefined,
-  reader: Reader,
+  context: RenderContext,
 ): string {
-  const { titles } = reader.texts
+  const { titles } = context.texts
   const subject = guestTitle(guest)
   if (first?.of === 'node')
-    return titleFinding(first, fill(titles.itsNode, { guest: subject, node: guest.node }), reader)
-  if (first) return titleFinding(first, subject, reader)
-  if (worstTime === undefined) return fill(findLatest(history) ? titles.calm : titles.partlyKnown, { subject })
-  return fill(titles.calmNow, { subject, time: moment(worstTime * 1000, reader, 'time') })
+    return titleFinding(first, interpolate(titles.itsNode, { guest: subject, node: guest.node }), context)
+  if (first) return titleFinding(first, subject, context)
+  if (worstTime === undefined) return interpolate(findLatest(history) ? titles.calm : titles.partlyKnown, { subject })
+  return interpolate(titles.calmNow, { subject, time: timestampMarkup(worstTime * 1000, context, 'time') })
 }
 
-function explainFinding(finding: Finding, facts: GuestFacts, reader: Reader): Part {
-  const { texts } = reader
+function explainFinding(finding: Finding, facts: GuestFacts, context: RenderContext): Part {
+  const { texts } = context
   const { guest, node } = facts
   const { of, resource, sign } = finding
   const sentence =
-    of === 'node' ? describeNodeFinding(finding, node, reader) : describeFinding(finding, guest.name, texts.now, reader)
+    of === 'node'
+      ? describeNodeFinding(finding, node, context)
+      : describeFinding(finding, guest.name, texts.now, context)
 
   const isShared = of === 'node' || sign === 'pressure'
   if (isShared) {
-    const { sentences, buttons } = describeNeighbours(finding, facts, reader)
+    const { sentences, buttons } = describeNeighbours(finding, facts, context)
     return { sentences: [sentence, ...sentences], buttons }
   }
 
   const sentences = [sentence]
   const cores = Math.min(Math.ceil(guest.cpus * 2), node.node.cpus)
-  if (resource === 'cpu' && cores > guest.cpus) sentences.push(fill(texts.moreCores, { vmid: guest.vmid, cores }))
+  if (resource === 'cpu' && cores > guest.cpus)
+    sentences.push(interpolate(texts.moreCores, { vmid: guest.vmid, cores }))
   if (resource === 'memory' && guest.kind === 'qemu') sentences.push(texts.mayBeCache)
   return { sentences, buttons: [] }
 }
 
-function describeNeighbours({ resource }: Finding, facts: GuestFacts, reader: Reader): Part {
-  const { texts } = reader
+function describeNeighbours({ resource }: Finding, facts: GuestFacts, context: RenderContext): Part {
+  const { texts } = context
   const guest = facts.guest.name
   const part: Part = { sentences: [], buttons: [] }
-  const amountOf = ({ amounts }: GuestUsage): string => formatAmount(resource, amounts[resource]!, reader)
+  const amountOf = ({ amounts }: GuestUsage): string => formatAmount(resource, amounts[resource]!, context)
 
   const neighbour = findBusiest(facts.neighbours, resource)
   if (neighbour === 'unknown') return { sentences: [texts.busiestUnknown], buttons: [] }
 
   // Among the guests of some pools, the busiest need not be the busiest of the node.
-  const seesAll = reader.sees === 'everything'
+  const seesAll = context.sees === 'everything'
   const isBusiestItself = findBusiest([facts, ...facts.neighbours], resource) === facts
-  if (seesAll && isBusiestItself) part.sentences.push(fill(texts.busiest, { name: guest, amount: amountOf(facts) }))
+  if (seesAll && isBusiestItself)
+    part.sentences.push(interpolate(texts.busiest, { name: guest, amount: amountOf(facts) }))
 
   if (neighbour !== 'all-quiet') {
     const sentence = seesAll ? texts.busiestNeighbour : texts.busiestOwnNeighbour
-    part.sentences.push(fill(sentence, { guest, name: neighbour.guest.name, amount: amountOf(neighbour) }))
-    part.buttons.push(guestButton(neighbour.guest, reader))
+    part.sentences.push(interpolate(sentence, { guest, name: neighbour.guest.name, amount: amountOf(neighbour) }))
+    part.buttons.push(guestButton(neighbour.guest, context))
   } else if (seesAll) {
-    part.sentences.push(fill(texts.quietNeighbours, { guest }))
+    part.sentences.push(interpolate(texts.quietNeighbours, { guest }))
   }
   return part
 }
@@ -214,8 +222,8 @@ function findTasks({ guest, neighbours, tasks = [] }: GuestFacts, period: { from
   return findCopyingTasks(tasks, { node: guest.node, vmids }, period)
 }
 
-function describeTasks(facts: GuestFacts, period: { from: number; to: number }, reader: Reader): Part {
-  const { texts } = reader
+function describeTasks(facts: GuestFacts, period: { from: number; to: number }, context: RenderContext): Part {
+  const { texts } = context
   if (!facts.tasks) return { sentences: [texts.noTasks], buttons: [] }
 
   const found = findTasks(facts, period)
@@ -223,14 +231,14 @@ function describeTasks(facts: GuestFacts, period: { from: number; to: number }, 
 
   const button = commandButton(`task list node:${found[0]!.node}`, texts.buttons.tasks)
   return {
-    sentences: [fill(texts.meanwhile, { tasks: listTasks(found, facts.tasks, reader) })],
-    buttons: reader.sees === 'everything' ? [button] : [],
+    sentences: [interpolate(texts.meanwhile, { tasks: listTasks(found, facts.tasks, context) })],
+    buttons: context.sees === 'everything' ? [button] : [],
   }
 }
 
-function useFields({ guest, amounts }: GuestFacts, reader: Reader): Field[] {
-  const { texts, words } = reader
-  const { unknown } = words.say
+function useFields({ guest, amounts }: GuestFacts, context: RenderContext): Field[] {
+  const { texts, strings } = context
+  const { unknown } = strings.common
   const percent = percentOf(guest.cpu ?? 0, 1)
   const memory = guest.memory ? usageCell(guest.memory, guest.maxMemory) : { text: unknown }
 
@@ -242,7 +250,7 @@ function useFields({ guest, amounts }: GuestFacts, reader: Reader): Field[] {
   }
 
   return [
-    { name: texts.resources.cpu, value: fill(words.labels.cpuLoad, { percent, cores: guest.cpus }), percent },
+    { name: texts.resources.cpu, value: interpolate(strings.labels.cpuLoad, { percent, cores: guest.cpus }), percent },
     cellToField(texts.resources.memory, memory),
     rateField('disk'),
     rateField('network'),
@@ -250,25 +258,25 @@ function useFields({ guest, amounts }: GuestFacts, reader: Reader): Field[] {
 }
 
 /** The guest's own waiting, or before Proxmox VE 9 what its node shows. */
-function waitFields({ history, node }: GuestFacts, reader: Reader): Field[] {
-  const own = pressureFields(findLatest(history), reader)
-  if (own.length > 0 || reader.sees === 'own-pools') return own
+function waitFields({ history, node }: GuestFacts, context: RenderContext): Field[] {
+  const own = pressureFields(findLatest(history), context)
+  if (own.length > 0 || context.sees === 'own-pools') return own
 
-  const { labels, resources } = reader.texts
-  const ofNode = (label: string): string => fill(labels.ofNode, { label, node: node.node.name })
+  const { labels, resources } = context.texts
+  const ofNode = (label: string): string => interpolate(labels.ofNode, { label, node: node.node.name })
   return [
-    percentField(ofNode(resources.cpu), node.node.cpu * 100, reader),
-    iowaitField(ofNode(labels.iowait), node, reader),
+    percentField(ofNode(resources.cpu), node.node.cpu * 100, context),
+    iowaitField(ofNode(labels.iowait), node, context),
   ]
 }
 
-function listNotes({ guest, history, periodSeconds }: GuestFacts, { texts, sees }: Reader): Field[] {
+function listNotes({ guest, history, periodSeconds }: GuestFacts, { texts, sees }: RenderContext): Field[] {
   const { labels, notes } = texts
   const latest = findLatest(history)
 
   const fields: Field[] = []
   if (periodSeconds !== undefined) {
-    fields.push(noteField(labels.measured, fill(notes.period, { period: formatDuration(periodSeconds) })))
+    fields.push(noteField(labels.measured, interpolate(notes.period, { period: formatDuration(periodSeconds) })))
   } else if (latest) {
     fields.push(noteField(labels.measured, notes.lastMinute))
   }
@@ -284,13 +292,13 @@ function listNotes({ guest, history, periodSeconds }: GuestFacts, { texts, sees 
   return fields
 }
 
-export function buildChart(facts: GuestFacts, { texts, words, sees }: Reader): UsageChart {
+export function buildChart(facts: GuestFacts, { texts, strings, sees }: RenderContext): UsageChart {
   const { history, node } = facts
   const tasks = findTasks(facts, { from: history[0]?.time ?? 0, to: Number.POSITIVE_INFINITY })
   const lastHour = {
     nodeSamples: sees === 'everything' ? node.history : [],
     tasks,
-    labels: { ...texts.chart, node: fill(texts.titles.node, { node: node.node.name }) },
+    labels: { ...texts.chart, node: interpolate(texts.titles.node, { node: node.node.name }) },
   }
-  return { kind: 'usage', samples: history, labels: words.guests.chart, lastHour }
+  return { kind: 'usage', samples: history, labels: strings.guests.chart, lastHour }
 }

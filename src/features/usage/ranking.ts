@@ -1,18 +1,18 @@
 /** The table of the guests that use the most of each resource. */
 import { percentOf } from '../../core/cards/marks.ts'
-import { fill } from '../../core/language.ts'
+import { interpolate } from '../../core/language.ts'
 import type { Field, Table } from '../../core/message.ts'
 import { type Cell, tableOf } from '../../core/table.ts'
 import { formatDuration } from '../../core/time.ts'
-import { formatAmount, formatRate, fullBarBytesPerSecond, noteField, type Reader } from './describe-usage.ts'
+import { formatAmount, formatRate, fullBarBytesPerSecond, noteField, type RenderContext } from './describe-usage.ts'
 import { findCpuLimit, rankGuests } from './findings.ts'
 import { type GuestUsage, type Resource, resources, type Usage } from './read-usage.ts'
 
 const guestsPerResource = 3
 
 /** Three narrow columns, so that a row stays on one line of a phone. */
-export function buildRanking({ guests, nodes }: Usage, reader: Reader): { table: Table; notes: Field[] } {
-  const { texts, words } = reader
+export function buildRanking({ guests, nodes }: Usage, context: RenderContext): { table: Table; notes: Field[] } {
+  const { texts, strings } = context
   const { labels } = texts
   const nodesByName = new Map(nodes.map(({ node }) => [node.name, node]))
 
@@ -24,7 +24,7 @@ export function buildRanking({ guests, nodes }: Usage, reader: Reader): { table:
     const node = nodesByName.get(guest.node)!
     const full = { cpu: node.cpus, memory: node.maxMemory, disk: fullRate, network: fullRate }[resource]
     const amount = amounts[resource]!
-    const use = { text: formatAmount(resource, amount, reader), percent: percentOf(amount, full) }
+    const use = { text: formatAmount(resource, amount, context), percent: percentOf(amount, full) }
 
     // The bar is a share of the node, so it does not show that a small guest is at its limit.
     const isAtLimit = resource === 'cpu' && findCpuLimit(usage).length > 0
@@ -33,22 +33,22 @@ export function buildRanking({ guests, nodes }: Usage, reader: Reader): { table:
 
   const rows = resources.flatMap((resource) => {
     const busiest = rankGuests(guests, resource, guestsPerResource)
-    if (busiest.length === 0) return [[texts.resources[resource], '–', words.say.unknown]]
+    if (busiest.length === 0) return [[texts.resources[resource], '–', strings.common.unknown]]
     return busiest.map((usage) => buildRow(resource, usage))
   })
 
   const notes = [
-    noteField(labels.measured, describePeriod(guests, reader)),
-    noteField(labels.bars, fill(texts.notes.bars, { rate: formatRate(fullRate) })),
+    noteField(labels.measured, describePeriod(guests, context)),
+    noteField(labels.bars, interpolate(texts.notes.bars, { rate: formatRate(fullRate) })),
   ]
   return { table: tableOf([labels.resource, labels.guest, labels.use], rows), notes }
 }
 
-function describePeriod(guests: readonly GuestUsage[], { texts: { notes } }: Reader): string {
+function describePeriod(guests: readonly GuestUsage[], { texts: { notes } }: RenderContext): string {
   const longestSeconds = guests.reduce((longest, { periodSeconds = 0 }) => Math.max(longest, periodSeconds), 0)
   if (longestSeconds === 0) return notes.noRates
 
-  const period = fill(notes.period, { period: formatDuration(longestSeconds) })
+  const period = interpolate(notes.period, { period: formatDuration(longestSeconds) })
   const count = guests.filter(({ amounts }) => amounts.disk === undefined).length
-  return count === 0 ? period : `${period} ${fill(notes.someRates, { count })}`
+  return count === 0 ? period : `${period} ${interpolate(notes.someRates, { count })}`
 }

@@ -28,11 +28,11 @@ const timeoutMs = 6_000
 const cephTimeoutMs = 15_000
 /** One slow request is sent per slot; a watcher that polls less often sends up to two at once. */
 const slotMs = 2_000
-const mostAtOnce = 2
+const maxConcurrent = 2
 
 /** A request for data that changes slowly. */
 interface SlowRequest {
-  everyMs: number
+  intervalMs: number
   send(
     options: CallOptions,
     snapshot: ClusterSnapshot,
@@ -67,13 +67,13 @@ export class ClusterPoller {
     this.#ceph = new CephPoller(proxmox)
     this.#slowRequests = [
       {
-        everyMs: 6_000,
+        intervalMs: 6_000,
         send: async (call, { watchedMs }) => ({ resources: { ...(await proxmox.resources(call)), watchedMs } }),
       },
-      { everyMs: 6_000, send: (call, _, state) => this.#requestTasks(call, state) },
-      { everyMs: 15_000, send: async (call) => ({ qdevice: await proxmox.qdevice(call) }) },
-      { everyMs: 15_000, send: (call, snapshot) => this.#requestReplication(call, snapshot) },
-      { everyMs: 60_000, send: async (call) => ({ votes: await proxmox.votes(call) }) },
+      { intervalMs: 6_000, send: (call, _, state) => this.#requestTasks(call, state) },
+      { intervalMs: 15_000, send: async (call) => ({ qdevice: await proxmox.qdevice(call) }) },
+      { intervalMs: 15_000, send: (call, snapshot) => this.#requestReplication(call, snapshot) },
+      { intervalMs: 60_000, send: async (call) => ({ votes: await proxmox.votes(call) }) },
     ]
   }
 
@@ -182,12 +182,12 @@ export class ClusterPoller {
     if (slots < 1) return []
     this.#lastSlotAt = watchedMs
 
-    const lateness = ({ sentAt, everyMs }: SlowRequest) =>
-      sentAt === undefined ? Number.MAX_VALUE : (watchedMs - sentAt + toleranceMs) / everyMs
+    const lateness = ({ sentAt, intervalMs }: SlowRequest) =>
+      sentAt === undefined ? Number.MAX_VALUE : (watchedMs - sentAt + toleranceMs) / intervalMs
     const due = this.#slowRequests
       .filter((request) => !request.isPending && lateness(request) >= 1)
-      .sort((a, b) => lateness(b) - lateness(a) || a.everyMs - b.everyMs)
-      .slice(0, Math.min(slots, mostAtOnce))
+      .sort((a, b) => lateness(b) - lateness(a) || a.intervalMs - b.intervalMs)
+      .slice(0, Math.min(slots, maxConcurrent))
 
     for (const request of due) request.sentAt = watchedMs
     return due

@@ -2,7 +2,7 @@ import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { capLeaseLua } from '../../engine/store/clock-steps.ts'
 import type { RecordState, TrackRecord } from '../../engine/store/record-monitor.ts'
 import type { Redis } from '../../engine/store/redis.ts'
-import type { Seal } from '../../engine/store/seal.ts'
+import type { RecordCrypto } from '../../engine/store/seal.ts'
 import type { ClusterView } from './freshness.ts'
 
 /** The right to watch one cluster. It expires unless it is renewed; the next holder gets another token. */
@@ -41,7 +41,7 @@ const maxEvents = 20_000
 /** A shared snapshot, and the request for it, expire after this time. */
 const sharedForMs = 20_000
 /** A notification can be lost with the connection, so waiting readers also check this often. */
-const checkEveryMs = 2000
+const checkIntervalMs = 2000
 
 /** KEYS lease counter; ARGV holder ttlMs. Returns the lease's token, or '' when another process holds it. */
 const acquireScript = `
@@ -89,7 +89,7 @@ interface Options {
   subscriber: Redis
   prefix: string
   cluster: string
-  seal: Seal
+  recordCrypto: RecordCrypto
 }
 
 /**
@@ -99,16 +99,16 @@ interface Options {
  */
 export class EventLog<S extends object = object> {
   readonly #redis: Redis
-  readonly #seal: Seal
+  readonly #recordCrypto: RecordCrypto
   readonly #track: TrackRecord
   readonly #base: string
   readonly #onEvent = new Set<() => void>()
   readonly #onWake = new Set<() => void>()
 
-  constructor({ redis, subscriber, prefix, cluster, seal }: Options) {
+  constructor({ redis, subscriber, prefix, cluster, recordCrypto }: Options) {
     this.#redis = redis
-    this.#seal = seal
-    this.#track = seal.monitor.register('cluster-events', () => this.#readRevision())
+    this.#recordCrypto = recordCrypto
+    this.#track = recordCrypto.monitor.register('cluster-events', () => this.#readRevision())
     this.#base = `${prefix}:watch:${cluster}`
 
     const listeners = new Map([
@@ -144,7 +144,7 @@ export class EventLog<S extends object = object> {
     if (!sealed) return position
 
     const sealedFor = this.#sealContext(position.revision, position.lastCursor)
-    const state = this.#seal.unwrap<S>('watch-memory', sealedFor, sealed)
+    const state = this.#recordCrypto.unwrap<S>('watch-memory', sealedFor, sealed)
     if (!state) return { ...position, isForged: true }
 
     this.#track(this.#base, { revision: position.revision })
@@ -163,9 +163,13 @@ export class EventLog<S extends object = object> {
   ): Promise<StoredState<S> | undefined> {
     const { revision, lastCursor } = stored
     const next = { state, revision: revision + 1, lastCursor: lastCursor + events.length }
-    const sealedState = this.#seal.wrap('watch-memory', this.#sealContext(next.revision, next.lastCursor), state)
+    const sealedState = this.#recordCrypto.wrap(
+      'watch-memory',
+      this.#sealContext(next.revision, next.lastCursor),
+      state,
+    )
     const sealedEvents = events.map((event, i) =>
-      this.#seal.wrap('watch-event', this.#sealContext(lastCursor + i + 1), event),
+      this.#recordCrypto.wrap('watch-event', this.#sealContext(lastCursor + i + 1), event),
     )
 
     const keys = ['lease', 'kept', 'stream', 'events'].map(this.#key)
@@ -192,7 +196,12 @@ export class EventLog<S extends object = object> {
   }
 
   async shareSnapshot(snapshot: object): Promise<void> {
-    await this.#redis.set(this.#key('look'), this.#seal.wrap('watch-look', this.#base, snapshot), 'PX', sharedForMs)
+    await this.#redis.set(
+      this.#key('look'),
+      this.#recordCrypto.wrap('watch-look', this.#base, snapshot),
+      'PX',
+      sharedForMs,
+    )
   }
 
   /**
@@ -204,7 +213,7 @@ export class EventLog<S extends object = object> {
       this.#redis.get(this.#key('look')),
       this.#redis.set(this.#key('wanted'), '1', 'PX', sharedForMs),
     ])
-    return this.#seal.unwrap<T>('watch-look', this.#base, sealed)
+    return this.#recordCrypto.unwrap<T>('watch-look', this.#base, sealed)
   }
 
   /** The events after a cursor (0: all that are stored), oldest first. Forged ones are skipped. */
@@ -214,7 +223,7 @@ export class EventLog<S extends object = object> {
       const rows = await this.#redis.xrange(this.#key('stream'), `(${afterId}`, '+', 'COUNT', limit)
       const events = rows.flatMap(([id, fields]) => {
         const cursor = Number(id.split('-')[0])
-        const event = this.#seal.unwrap<ClusterEvent>('watch-event', this.#sealContext(cursor), fields[1])
+        const event = this.#recordCrypto.unwrap<ClusterEvent>('watch-event', this.#sealContext(cursor), fields[1])
         return event ? [{ cursor, event }] : []
       })
       if (events.length > 0 || rows.length < limit) return events
@@ -231,7 +240,7 @@ export class EventLog<S extends object = object> {
       const notified = new Promise<void>((resolve) => {
         wakeUp = resolve
       })
-      const timer = setTimeout(wakeUp, checkEveryMs)
+      const timer = setTimeout(wakeUp, checkIntervalMs)
       this.#onEvent.add(wakeUp)
       signal.addEventListener('abort', wakeUp)
 
@@ -249,13 +258,13 @@ export class EventLog<S extends object = object> {
 
   /** Stores the poll unless another process holds the lease, and returns whether it did. */
   async recordPoll(lease: Lease, poll: Poll): Promise<boolean> {
-    const sealed = this.#seal.wrap('watch-beat', this.#base, poll)
+    const sealed = this.#recordCrypto.wrap('watch-beat', this.#base, poll)
     const reply = await this.#redis.eval(pollScript, 2, this.#key('lease'), this.#key('beat'), lease.token, sealed)
     return reply === 1
   }
 
   async lastPoll(): Promise<Poll | undefined> {
-    return this.#seal.unwrap('watch-beat', this.#base, await this.#redis.get(this.#key('beat')))
+    return this.#recordCrypto.unwrap('watch-beat', this.#base, await this.#redis.get(this.#key('beat')))
   }
 
   /** Milliseconds, wall clock. */

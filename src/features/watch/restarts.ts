@@ -17,7 +17,7 @@ const confirmAfterMs = 20_000
 /** A task explains a new process up to this long before its start and after its end. */
 const taskToleranceMs = 10 * 60_000
 /** HA starts a guest at most this long after it changed its state or node: until it has the node's lock. */
-const haStartsWithinMs = 150_000
+const haStartTimeoutMs = 150_000
 
 const stopTasks = /^(qm|vz)(shutdown|stop)$/
 /** Tasks after which a guest runs in a new process although it did not crash. */
@@ -73,7 +73,7 @@ function hasSameStart(guest: GuestState, service: ServiceState, startedAt: numbe
 /** A guest that went down with its node has not crashed. After an outage HA first needs a master, then the node's lock. */
 function isStartAfterNodeLoss(guest: GuestState, startedAt: number, { lostAt, since }: NodeState): boolean {
   const isFirstStart = guest.startedAt < since && !isNear(startedAt, guest.startedAt)
-  return lostAt !== undefined && isFirstStart && startedAt - since < 2 * haStartsWithinMs
+  return lostAt !== undefined && isFirstStart && startedAt - since < 2 * haStartTimeoutMs
 }
 
 function compareStart(
@@ -100,7 +100,7 @@ function compareStart(
   if (snapshot.watchedMs - laterStart.since < confirmAfterMs) return { ...known, laterStart }
 
   const restartedAt = collector.now - (snapshot.watchedMs - startedAt)
-  const isStartByHa = startedAt - service.since < haStartsWithinMs
+  const isStartByHa = startedAt - service.since < haStartTimeoutMs
   const isRebootFromInside = sid.startsWith('ct:') && !isStartedByHaTask(guest, restartedAt)
   const mayBeExplained = isStartByHa || isRebootFromInside || isExplainedByTask(guest, restartedAt)
   if (!mayBeExplained || isUnaskedStart(guest, restartedAt)) {
@@ -122,7 +122,7 @@ function isUnaskedStart({ unaskedStartAt, restartTask }: GuestState, restartedAt
 
 /** A container that reboots itself gets a new process without a task. After a crash, HA starts it with one. */
 const isStartedByHaTask = ({ haStartAt }: GuestState, restartedAt: number): boolean =>
-  haStartAt !== undefined && Math.abs(restartedAt - haStartAt * 1000) < haStartsWithinMs
+  haStartAt !== undefined && Math.abs(restartedAt - haStartAt * 1000) < haStartTimeoutMs
 
 const isNear = (a: number, b: number): boolean => Math.abs(a - b) <= uptimeJitterMs
 

@@ -1,8 +1,8 @@
 /** Puts a time in which Quorum was not watching into words, for its message and for `recap`. */
-import { type Bilingual, fill, type Locale } from '../../core/language.ts'
+import { type Bilingual, interpolate, type Locale } from '../../core/language.ts'
 import { commandButton, type Message } from '../../core/message.ts'
-import { formatDuration, moment } from '../../core/time.ts'
-import type { SomeNames, UnwatchedPeriod } from './unwatched.ts'
+import { formatDuration, timestampMarkup } from '../../core/time.ts'
+import type { NameSample, UnwatchedPeriod } from './unwatched.ts'
 
 const en = {
   title: 'Quorum was not watching cluster {cluster} for {duration}',
@@ -41,26 +41,28 @@ const texts: Bilingual<typeof en> = {
 
 /** One sentence for the period, and one for each kind of restart. */
 export function describeUnwatched({ fromMs, untilMs, restarts }: UnwatchedPeriod, locale: Locale): string[] {
-  const say = texts[locale.language]
-  const sentences = [fill(say.period, { from: moment(fromMs, locale), until: moment(untilMs, locale) })]
-  if (typeof restarts === 'string') return [...sentences, say.unknown]
+  const strings = texts[locale.language]
+  const sentences = [
+    interpolate(strings.period, { from: timestampMarkup(fromMs, locale), until: timestampMarkup(untilMs, locale) }),
+  ]
+  if (typeof restarts === 'string') return [...sentences, strings.unknown]
 
-  const add = (template: string, { names, count = names.length }: Pick<SomeNames, 'names'> & Partial<SomeNames>) => {
+  const add = (template: string, { names, count = names.length }: Pick<NameSample, 'names'> & Partial<NameSample>) => {
     let listed = names.join(', ')
-    if (count > names.length) listed = fill(say.more, { names: listed, count: count - names.length })
-    if (count > 0) sentences.push(fill(template, { names: listed }))
+    if (count > names.length) listed = interpolate(strings.more, { names: listed, count: count - names.length })
+    if (count > 0) sentences.push(interpolate(template, { names: listed }))
   }
 
   const { bootedNodes, readNodes, unreadNodes, runningCount, startedGuests, stoppedGuests } = restarts
-  const boots = bootedNodes.map(({ name, atMs }) => `${name} (${moment(atMs, locale)})`)
-  if (boots.length > 0) add(say.booted, { names: boots })
-  else if (unreadNodes.length > 0) add(say.notBooted, { names: readNodes })
-  else sentences.push(say.noneBooted)
-  add(say.unread, { names: unreadNodes })
+  const boots = bootedNodes.map(({ name, atMs }) => `${name} (${timestampMarkup(atMs, locale)})`)
+  if (boots.length > 0) add(strings.booted, { names: boots })
+  else if (unreadNodes.length > 0) add(strings.notBooted, { names: readNodes })
+  else sentences.push(strings.noneBooted)
+  add(strings.unread, { names: unreadNodes })
 
-  add(say.started, startedGuests)
-  if (startedGuests.count === 0 && runningCount > 0) sentences.push(say.noneStarted)
-  add(say.stopped, stoppedGuests)
+  add(strings.started, startedGuests)
+  if (startedGuests.count === 0 && runningCount > 0) sentences.push(strings.noneStarted)
+  add(strings.stopped, stoppedGuests)
   return sentences
 }
 
@@ -70,15 +72,16 @@ export function unwatchedCard(
   { cluster, shutdownAtMs }: { cluster: string; shutdownAtMs?: number | undefined },
   locale: Locale,
 ): Message {
-  const say = texts[locale.language]
+  const strings = texts[locale.language]
   const lines = describeUnwatched(period, locale)
-  if (shutdownAtMs !== undefined) lines.splice(1, 0, fill(say.shutdown, { time: moment(shutdownAtMs, locale) }))
+  if (shutdownAtMs !== undefined)
+    lines.splice(1, 0, interpolate(strings.shutdown, { time: timestampMarkup(shutdownAtMs, locale) }))
 
   const since = `${new Date(period.fromMs).toISOString().slice(0, 16)}Z`
   return {
-    title: fill(say.title, { cluster, duration: formatDuration((period.untilMs - period.fromMs) / 1000) }),
+    title: interpolate(strings.title, { cluster, duration: formatDuration((period.untilMs - period.fromMs) / 1000) }),
     state: shutdownAtMs === undefined ? 'warning' : 'info',
     text: lines.join('\n'),
-    actions: [commandButton(`recap since:${since}`, say.recap)],
+    actions: [commandButton(`recap since:${since}`, strings.recap)],
   }
 }

@@ -29,20 +29,20 @@ export interface Restarts {
   bootedNodes: { name: string; atMs: number }[]
   runningCount: number
   /** A start, a restart and a migration all begin a new uptime. */
-  startedGuests: SomeNames
+  startedGuests: NameSample
   /** They ran before the period. */
-  stoppedGuests: SomeNames
+  stoppedGuests: NameSample
 }
 
 /** The first few of `count` names. */
-export interface SomeNames {
+export interface NameSample {
   names: string[]
   count: number
 }
 
 const listOverdueAfterMs = 30_000
 /** After a power cut the nodes return one by one, so the report takes those that follow the first within this time. */
-const lateNodesWithinMs = 15 * 60_000
+const lateNodesTimeoutMs = 15 * 60_000
 /** Events of HA have the time of the manager's last round, which is up to this long before the snapshot. */
 const managerLagMs = 60_000
 const maxNames = 12
@@ -70,7 +70,7 @@ export function findRestarts(
   nowMs: number,
 ): UnwatchedPeriod {
   const known = typeof period.restarts === 'string' ? noRestarts(nowMs) : period.restarts
-  const awaitsNodes = known.unreadNodes.length > 0 && nowMs - known.listedAtMs < lateNodesWithinMs
+  const awaitsNodes = known.unreadNodes.length > 0 && nowMs - known.listedAtMs < lateNodesTimeoutMs
   if (!awaitsFirstList(period) && !awaitsNodes) return period
 
   const { nodes = [], guests = [] } = resources ?? {}
@@ -116,7 +116,7 @@ const noRestarts = (listedAtMs: number): Restarts => ({
   stoppedGuests: { names: [], count: 0 },
 })
 
-function addNames({ names, count }: SomeNames, guests: readonly { name?: string; vmid: number }[]): SomeNames {
+function addNames({ names, count }: NameSample, guests: readonly { name?: string; vmid: number }[]): NameSample {
   const added = guests.map(({ name, vmid }) => name ?? String(vmid))
   return { names: [...names, ...added].slice(0, maxNames), count: count + added.length }
 }

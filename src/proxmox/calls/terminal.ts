@@ -17,7 +17,7 @@ const TermproxyReply = z.object({ user: z.string(), ticket: z.string(), port: Te
 /** Proxmox waits this long for the connection. */
 const connectTimeoutMs = 10_000
 /** Proxmox closes a terminal after five minutes without input. */
-const pingEveryMs = 30_000
+const pingIntervalMs = 30_000
 const maxOutputLength = 64 * 1024
 
 /** The program starts when the connection is made. If that fails, the terminal is closed and has no output. */
@@ -45,7 +45,7 @@ export class Terminal {
   readonly #socket: WebSocket
   readonly #decoder = new TextDecoder()
   readonly #connectTimer = setTimeout(() => this.close(), connectTimeoutMs)
-  readonly #pingTimer = setInterval(() => this.#socket.send('2'), pingEveryMs)
+  readonly #pingTimer = setInterval(() => this.#socket.send('2'), pingIntervalMs)
   #state: 'connecting' | 'open' | 'closed' = 'connecting'
   #rawOutput = ''
   #hasUnreadOutput = false
@@ -68,9 +68,9 @@ export class Terminal {
   }
 
   /** Waits for output that has arrived since the last call. */
-  async waitForOutput(withinMs: number): Promise<'output' | 'timeout' | 'closed'> {
+  async waitForOutput(timeoutMs: number): Promise<'output' | 'timeout' | 'closed'> {
     if (!this.#hasUnreadOutput && this.#state !== 'closed') {
-      const timer = setTimeout(() => this.#wakeReader(), withinMs)
+      const timer = setTimeout(() => this.#wakeReader(), timeoutMs)
       await new Promise<void>((resolve) => {
         this.#wakeReader = resolve
       })

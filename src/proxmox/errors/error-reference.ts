@@ -1,6 +1,6 @@
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import type { Language } from '../../core/language.ts'
-import type { Words } from '../../core/ports.ts'
+import type { Strings } from '../../core/ports.ts'
 import { toMessageError } from '../../syntax/refusal.ts'
 import { explainLine } from './explain.ts'
 import { knownErrors } from './known-errors.ts'
@@ -19,9 +19,9 @@ const heads = {
 }
 
 /** The known errors of Proxmox as a page of Markdown. */
-export function errorReference(language: Language, words: Words): string {
+export function errorReference(language: Language, strings: Strings): string {
   const rows = knownErrors.map(([, code, example]) => {
-    const { says, hint } = toMessageError(words, undefined, new Refused(code, explainLine(example)?.values))
+    const { says, hint } = toMessageError(strings, undefined, new UserError(code, explainLine(example)?.values))
     return `| \`${example}\` | ${says} | ${hint} |`.replace(/\{(\w+)\}/g, (_, name: string) => name.toUpperCase())
   })
   return `${[heads[language], '|---|---|---|', ...rows].join('\n')}\n`

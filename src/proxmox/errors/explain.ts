@@ -1,5 +1,5 @@
 /** Turns the errors of the Proxmox client into errors that have a text and a next step for people. */
-import { Refused, Unavailable } from '../../core/errors.ts'
+import { Unavailable, UserError } from '../../core/errors.ts'
 import type { Values } from '../../core/language.ts'
 import {
   BadReply,
@@ -34,16 +34,16 @@ export function explainLine(text: string): { code: string; values?: Values } | u
 }
 
 /** Converts an error of this client into one that people understand, with Proxmox's message; undefined for other errors. */
-export function explain(error: unknown, caller: Caller): Refused | Unavailable | undefined {
+export function explain(error: unknown, caller: Caller): UserError | Unavailable | undefined {
   const service = `Proxmox ${caller.cluster}`
 
   if (error instanceof Unreachable) return error
   if (error instanceof CertificateMismatch || error instanceof CertificateUntrusted) return explainCertificate(error)
   if (error instanceof OutcomeUnknown) return new Unavailable('outcome-unknown', { service, cause: error })
-  if (error instanceof TfaRequired) return new Refused('tfa', { user: error.user }, { cause: error })
+  if (error instanceof TfaRequired) return new UserError('tfa', { user: error.user }, { cause: error })
   if (error instanceof TruncatedReply) return new Unavailable('bad-reply', { service, cause: error })
-  if (error instanceof BadReply) return new Refused('bad-reply', { service }, { raw: error.message, cause: error })
-  if (error instanceof InvalidName) return new Refused('invalid-name', {}, { raw: error.message, cause: error })
+  if (error instanceof BadReply) return new UserError('bad-reply', { service }, { raw: error.message, cause: error })
+  if (error instanceof InvalidName) return new UserError('invalid-name', {}, { raw: error.message, cause: error })
   if (error instanceof PveError) return explainPveError(error, service, caller)
   return undefined
 }
@@ -54,11 +54,11 @@ const certificateCodes: Readonly<Record<string, string>> = {
   ERR_TLS_CERT_ALTNAME_INVALID: 'certificate-name',
 }
 
-function explainCertificate(error: CertificateMismatch | CertificateUntrusted): Refused {
+function explainCertificate(error: CertificateMismatch | CertificateUntrusted): UserError {
   const code =
     error instanceof CertificateMismatch ? 'certificate' : (certificateCodes[error.code] ?? 'certificate-untrusted')
   const values = { endpoint: error.endpoint, host: new URL(error.endpoint).hostname }
-  return new Refused(code, values, { raw: error.message, cause: error })
+  return new UserError(code, values, { raw: error.message, cause: error })
 }
 
 const isCephTimeout = ({ path, text }: PveError): boolean =>
@@ -77,15 +77,15 @@ function findOutageCode(error: PveError): string | undefined {
   return undefined
 }
 
-function explainPveError(error: PveError, service: string, caller: Caller): Refused | Unavailable {
+function explainPveError(error: PveError, service: string, caller: Caller): UserError | Unavailable {
   const outageCode = findOutageCode(error)
   if (outageCode) return new Unavailable(outageCode, { service, cause: error })
 
   const raw = `${error.status} ${error.text || error.reason}`.trim()
   const vmid = /\/(?:qemu|lxc)\/(\d+)/.exec(error.path)?.[1]
   const guest: Values = vmid === undefined ? {} : { vmid }
-  const refuse = (code: string, values: Values = {}): Refused =>
-    new Refused(
+  const refuse = (code: string, values: Values = {}): UserError =>
+    new UserError(
       code,
       { cluster: caller.cluster, user: caller.user, service, ...guest, ...values },
       { raw, cause: error },
@@ -103,7 +103,7 @@ function explainPveError(error: PveError, service: string, caller: Caller): Refu
 
   const parameterErrors = Object.entries(error.fields)
   const hotplug = parameterErrors.find(([, text]) => explainLine(text)?.code === 'hotplug-failed')
-  if (hotplug) return new Refused('hotplug-failed', guest, { raw: hotplug.join(': ').trim(), cause: error })
+  if (hotplug) return new UserError('hotplug-failed', guest, { raw: hotplug.join(': ').trim(), cause: error })
   if (parameterErrors.length > 0) {
     const fields = parameterErrors.map(([name, text]) => `${name}: ${text.trim()}`).join('; ')
     return refuse('rejected-parameters', { fields })

@@ -1,4 +1,4 @@
-import { replaceMomentMarks } from '../../core/time.ts'
+import { replaceTimestampMarks } from '../../core/time.ts'
 import { BadReply, type Call, PveError, TruncatedReply } from '../errors/errors.ts'
 import type { Reply } from '../replies/reply.ts'
 import { cutText } from '../replies/reply.ts'
@@ -24,7 +24,7 @@ export function readAnswer(call: Call, answer: Answer, redact: (text: string) =>
 // The content type is not checked, since proxies may change it.
 function parseObject(text: string): Record<string, unknown> | undefined {
   try {
-    const value: unknown = JSON.parse(replaceMomentMarks(text))
+    const value: unknown = JSON.parse(replaceTimestampMarks(text))
     return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : undefined
   } catch {
     return undefined
@@ -45,7 +45,7 @@ function refusal(
   const clean = (text: string) => cutText(redact(text))
   const message = typeof body?.message === 'string' ? clean(body.message).trimEnd() : ''
   const errors = typeof body?.errors === 'object' ? body.errors : undefined
-  const fields = Object.entries(errors ?? {}).slice(0, mostFields)
+  const fields = Object.entries(errors ?? {}).slice(0, maxFields)
   return new PveError(call, {
     endpoint,
     status,
@@ -55,4 +55,4 @@ function refusal(
   })
 }
 
-const mostFields = 20
+const maxFields = 20

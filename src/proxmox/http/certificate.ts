@@ -12,7 +12,7 @@ export interface Certificate {
 }
 
 /** The result of a look at the certificate of a node. */
-export type CertificateLook =
+export type CertificateInspection =
   | ({ kind: 'trusted' } & Certificate)
   | { kind: 'other-certificate'; got: string | undefined }
   /** Not signed by a trusted authority, for another name, or expired; `code` is Node's. */
@@ -20,7 +20,11 @@ export type CertificateLook =
   | { kind: 'silent'; why: string }
 
 /** Connects and verifies the certificate as the client does, and sends nothing. Never rejects. */
-export function lookAtCertificate(endpoint: string, trust: TlsTrust, timeoutMs: number): Promise<CertificateLook> {
+export function inspectCertificate(
+  endpoint: string,
+  trust: TlsTrust,
+  timeoutMs: number,
+): Promise<CertificateInspection> {
   const url = new URL(endpoint)
   const { port, protocol, host } = url
   const hostname = hostOf(url)
@@ -49,9 +53,9 @@ const impossibleFingerprint = '00'.repeat(32)
 /** The certificate that a node shows, regardless of its issuer, so that a person can compare it. Sends nothing. */
 export async function readCertificate(endpoint: string, timeoutMs: number): Promise<Certificate | { why: string }> {
   // A refused pin names the fingerprint, so there is no need for a connector that accepts every certificate.
-  let look = await lookAtCertificate(endpoint, { fingerprints: [impossibleFingerprint] }, timeoutMs)
+  let look = await inspectCertificate(endpoint, { fingerprints: [impossibleFingerprint] }, timeoutMs)
   if (look.kind === 'other-certificate' && look.got !== undefined) {
-    look = await lookAtCertificate(endpoint, { fingerprints: [look.got] }, timeoutMs)
+    look = await inspectCertificate(endpoint, { fingerprints: [look.got] }, timeoutMs)
   }
   return look.kind === 'trusted' || look.kind === 'silent' ? look : { why: look.kind }
 }
@@ -64,7 +68,7 @@ const describeCertificate = ({ fingerprint256, subject = '', issuer = '', validT
   validUntil: Date.parse(validTo),
 })
 
-function describeFailure(error: Error): CertificateLook {
+function describeFailure(error: Error): CertificateInspection {
   const cause = error instanceof NotConnected ? error.cause : error
   if (cause instanceof CertificateMismatch) return { kind: 'other-certificate', got: cause.got }
   if (cause instanceof CertificateUntrusted) return { kind: 'untrusted', code: cause.code }

@@ -22,7 +22,7 @@ export class ExchangeFailed extends Error {
 }
 
 /** Much more than any response of Proxmox, but a faulty server must not exhaust the memory. */
-const mostBodyBytes = 64 * 1024 * 1024
+const maxBodyBytes = 64 * 1024 * 1024
 
 /**
  * Sends one request and reads the whole response. Rejects with `ExchangeFailed`, at once when `signal` aborts, even while the connection is
@@ -92,7 +92,7 @@ class AnswerHandler implements Dispatcher.DispatchHandler {
   onResponseData(controller: Dispatcher.DispatchController, chunk: Buffer): void {
     this.#chunks.push(chunk)
     this.#bytes += chunk.length
-    if (this.#bytes > mostBodyBytes) controller.abort(new Error('the answer is larger than 64 MiB'))
+    if (this.#bytes > maxBodyBytes) controller.abort(new Error('the answer is larger than 64 MiB'))
   }
 
   onResponseEnd(): void {

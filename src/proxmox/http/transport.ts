@@ -41,7 +41,7 @@ export interface Transport {
 
 /** pveproxy closes idle connections after 5 s. Closing them earlier avoids requests on a connection that is just ending. */
 const keepAliveMs = 3_000
-const mostConnections = 24
+const maxConnections = 24
 
 interface TransportOptions {
   cluster: string
@@ -54,7 +54,7 @@ export function createTransport(settings: TransportOptions): Transport {
   const { endpoints } = settings
   const common = {
     connect: createConnector(settings),
-    connections: mostConnections,
+    connections: maxConnections,
     // `Deadline` limits the whole request instead.
     headersTimeout: 0,
     bodyTimeout: 0,

@@ -4,14 +4,14 @@ export class Turns<T extends object> {
   readonly #inProgress = new WeakSet<T>()
   #turn = 0
 
-  /** Up to `most` candidates without a request in progress, urgent ones first. */
-  pick(candidates: readonly T[], most: number, urgent: (candidate: T) => boolean): T[] {
+  /** Up to `limit` candidates without a request in progress, urgent ones first. */
+  pick(candidates: readonly T[], limit: number, urgent: (candidate: T) => boolean): T[] {
     const rank = (one: T) => [urgent(one) ? 0 : 1, this.#lastTurn.get(one) ?? 0] as const
     return candidates
       .filter((one) => !this.#inProgress.has(one))
       .map((one) => ({ one, rank: rank(one) }))
       .sort((a, b) => a.rank[0] - b.rank[0] || a.rank[1] - b.rank[1])
-      .slice(0, most)
+      .slice(0, limit)
       .map(({ one }) => one)
   }
 

@@ -114,7 +114,7 @@ export const ReplicationRunsReply = z.array(
 )
 
 /** Proxmox passes on whatever the guest has written, so every part of an agent's answer has a limit. */
-const mostFileSystems = 1000
+const maxFileSystems = 1000
 const AgentText = z.string().transform((text) => text.slice(0, 256))
 const AgentBytes = z.number().min(0).max(Number.MAX_SAFE_INTEGER)
 
@@ -147,5 +147,5 @@ function findDiskKey(address: unknown): string | undefined {
 export type AgentFileSystem = z.output<typeof AgentFileSystemRow>
 
 export const AgentFileSystemsReply: z.ZodType<AgentFileSystem[]> = z
-  .object({ result: z.array(z.unknown()).max(mostFileSystems).pipe(z.array(AgentFileSystemRow)) })
+  .object({ result: z.array(z.unknown()).max(maxFileSystems).pipe(z.array(AgentFileSystemRow)) })
   .transform(({ result }) => result)

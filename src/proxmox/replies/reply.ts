@@ -11,6 +11,6 @@ export interface Reply extends Call {
 }
 
 /** Far more than in any refusal or log line of Proxmox. Patterns would take seconds to search what a hostile node sends. */
-const mostCharacters = 4_000
+const maxCharacters = 4_000
 
-export const cutText = (text: string): string => text.slice(0, mostCharacters)
+export const cutText = (text: string): string => text.slice(0, maxCharacters)

@@ -5,7 +5,7 @@ const withoutCause = /^(?:job errors|migration aborted|migration problems|comman
 const errorLine =
   /\bERROR\b|(?:^| : )error: |^(?:vma|zstd|lzop|gzip|tar): |Decoding error|^restore failed|affinity|not allowed on|[Ii]nsufficient free space|can't migrate/
 const searchedLines = 50
-const mostLines = 3
+const maxLines = 3
 
 /** Why a task has failed: its result, and if that does not name the cause, first the errors in its log. */
 export async function readTaskError(proxmox: Pick<Proxmox, 'taskLog'>, upid: string, exit: string): Promise<string> {
@@ -14,7 +14,7 @@ export async function readTaskError(proxmox: Pick<Proxmox, 'taskLog'>, upid: str
     const { total } = await proxmox.taskLog(upid, { start: 0, limit: 1 })
     const { lines } = await proxmox.taskLog(upid, { start: Math.max(0, total - searchedLines), limit: searchedLines })
     const errors = lines.filter((line) => errorLine.test(line) && !line.startsWith('TASK ERROR'))
-    return [...errors.slice(0, mostLines), exit].join('\n')
+    return [...errors.slice(0, maxLines), exit].join('\n')
   } catch {
     // The task has failed either way.
     return exit

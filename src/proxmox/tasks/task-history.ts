@@ -1,11 +1,11 @@
 /** Lists and finds the tasks that Proxmox's nodes have run, for the `task` commands. */
 import { createHash } from 'node:crypto'
-import { Refused } from '../../core/errors.ts'
+import { UserError } from '../../core/errors.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import { findGuest, findNode } from '../../core/guests/find.ts'
 import { observe } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
-import type { Words } from '../../core/ports.ts'
+import type { Strings } from '../../core/ports.ts'
 import { redact } from '../../core/redact.ts'
 import type { Node, Proxmox, Resources, Task } from '../port.ts'
 import { isUpid, parseUpid } from '../replies/upid.ts'
@@ -38,10 +38,10 @@ export const taskTitle = ({ type, id }: Task): string => `${type} ${id}`.trim()
 export const taskUser = ({ user, tokenid }: Task): string => (tokenid === undefined ? user : `${user}!${tokenid}`)
 
 /** Proxmox's own words for the end of a task. */
-export const taskResult = ({ exit }: Task, words: Words): string =>
-  exit === undefined ? words.jobStates.running : redact(exit)
+export const taskResult = ({ exit }: Task, strings: Strings): string =>
+  exit === undefined ? strings.jobStates.running : redact(exit)
 
-/** A deleted guest has no name any more, but its tasks are still listed. @throws Refused as `findGuest` */
+/** A deleted guest has no name any more, but its tasks are still listed. @throws UserError as `findGuest` */
 export const findTaskVmid = ({ guests }: Resources, given: string, cluster: string): number =>
   /^[1-9]\d{2,8}$/.test(given) ? Number(given) : findGuest(guests, given, cluster).vmid
 
@@ -67,20 +67,20 @@ export async function readTasks(
 export const isTaskId = (given: string): boolean =>
   /^UPID:/i.test(given) || shortIdPattern.test(given) || shownIdPattern.test(given)
 
-/** The task with this UPID, short id or shown id. @throws Refused `unknown-task`, `ambiguous-id`, and as `findNode` */
+/** The task with this UPID, short id or shown id. @throws UserError `unknown-task`, `ambiguous-id`, and as `findNode` */
 export async function findTask(proxmox: Proxmox, nodes: readonly Node[], given: string): Promise<Task> {
   if (shownIdPattern.test(given)) return findByShownId(proxmox, nodes, given)
 
   const shortId = (isUpid(given) ? shortIdOf(given) : given).toLowerCase()
   const [, nodeName, hexTime] = shortIdPattern.exec(shortId) ?? []
-  if (nodeName === undefined || hexTime === undefined) throw new Refused('unknown-task', { given })
+  if (nodeName === undefined || hexTime === undefined) throw new UserError('unknown-task', { given })
 
   const startSeconds = Number.parseInt(hexTime, 16)
   const node = findNode(nodes, nodeName, proxmox.cluster).name
   const tasks = await proxmox.tasks(node, { source: 'all', since: startSeconds, until: startSeconds, limit: 1000 })
 
   const task = tasks.find(({ upid }) => shortIdOf(upid).toLowerCase() === shortId)
-  if (!task) throw new Refused('unknown-task', { given })
+  if (!task) throw new UserError('unknown-task', { given })
   return task
 }
 
@@ -89,10 +89,10 @@ async function findByShownId(proxmox: Proxmox, nodes: readonly Node[], given: st
   const matches = tasks.filter(({ upid }) => shownTaskId(upid) === given.toLowerCase())
 
   const [task] = matches
-  if (!task && unreadNodes.length > 0) throw new Refused('no-tasks')
-  if (!task) throw new Refused('unknown-task', { given })
+  if (!task && unreadNodes.length > 0) throw new UserError('no-tasks')
+  if (!task) throw new UserError('unknown-task', { given })
   if (matches.length === 1) return task
 
   const ids = matches.map(({ upid }) => shortIdOf(upid)).join(', ')
-  throw new Refused('ambiguous-id', { given, ids, list: 'task list' })
+  throw new UserError('ambiguous-id', { given, ids, list: 'task list' })
 }

@@ -1,6 +1,6 @@
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
-import { fill } from '../../core/language.ts'
-import type { Words } from '../../core/ports.ts'
+import { interpolate } from '../../core/language.ts'
+import type { Strings } from '../../core/ports.ts'
 import type { Guest, Task } from '../port.ts'
 
 /** `qmstart` and `vzstart` are both `start`. */
@@ -10,12 +10,12 @@ const guestTaskPattern = /^(?:qm|vz|ha)(.+)$/
  * `Start web1 (100)` for `qmstart 100`. A type without words of its own keeps Proxmox's name.
  * @param guests those that the task may be about
  */
-export function describeTask({ type, id }: Task, guests: readonly Guest[], { taskTypes }: Words): string {
+export function describeTask({ type, id }: Task, guests: readonly Guest[], { taskTypes }: Strings): string {
   const texts: Record<string, string> = taskTypes
   const name = guests.find(({ vmid }) => String(vmid) === id)?.name
   const subject = name === undefined || name.endsWith(` ${id}`) ? id : `${name} (${id})`
   const text = texts[type] ?? texts[guestTaskPattern.exec(type)?.[1] ?? type] ?? `${type} {subject}`
-  return fill(text, { subject }).trim()
+  return interpolate(text, { subject }).trim()
 }
 
 /** The guests that have had their VMID since before this task, as far as the listed tasks tell. */

@@ -4,7 +4,7 @@ import { resetNode } from '../endpoints/nodes/node-power.ts'
 import { type Crm, createCrm } from '../ha/crm.ts'
 import type { HaEnvironment } from '../ha/environment.ts'
 import { createLocks } from '../ha/locks.ts'
-import { createLrm, type Leave, type Lrm } from '../ha/lrm.ts'
+import { createLrm, type ExitReason, type Lrm } from '../ha/lrm.ts'
 import { createWatchdog } from '../ha/watchdog.ts'
 import { writeLog } from '../logs/journal.ts'
 import type { HaStack, SimCluster, SimEvent, SimNode } from '../model/model.ts'
@@ -22,7 +22,7 @@ const DAEMON_BY_UNIT = new Map<string, 'crm' | 'lrm'>([
 interface Daemon {
   start(): void
   /** Resolves when it has ended. */
-  stop(how: Leave): Promise<void>
+  stop(how: ExitReason): Promise<void>
 }
 
 interface Daemons {

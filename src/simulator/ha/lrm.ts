@@ -11,7 +11,7 @@ import { createWork } from './work.ts'
 type LrmState = 'wait_for_agent_lock' | 'active' | 'lost_agent_lock' | 'maintenance'
 type LrmMode = 'active' | 'restart' | 'shutdown' | 'maintenance' | 'disarm'
 /** Why the daemon ends. `restart`: only the daemon, such as after an update of its package. */
-export type Leave = 'shutdown' | 'reboot' | 'restart'
+export type ExitReason = 'shutdown' | 'reboot' | 'restart'
 
 /** An LRM without services releases its lock after this many rounds (10 minutes). */
 const IDLE_ROUNDS = 60
@@ -21,13 +21,13 @@ export interface Lrm {
   readonly mode: LrmMode
   /** Runs one round, and returns whether the daemon still runs. It ends some rounds after `leave`. */
   round(): boolean
-  leave(how: Leave): void
+  leave(how: ExitReason): void
 }
 
 export function createLrm(env: HaEnvironment): Lrm {
   let state: LrmState = 'wait_for_agent_lock'
   let mode: LrmMode = 'active'
-  let leaving: Leave | undefined
+  let leaving: ExitReason | undefined
   let idleRounds = 0
   const work = createWork(env, () => writeStatus())
 
@@ -144,7 +144,7 @@ export function createLrm(env: HaEnvironment): Lrm {
   }
 }
 
-function chooseShutdownMode(how: Leave, policy: ShutdownPolicy): LrmMode {
+function chooseShutdownMode(how: ExitReason, policy: ShutdownPolicy): LrmMode {
   if (how === 'restart') return 'restart'
   if (policy === 'migrate') return 'maintenance'
   if (policy === 'freeze') return 'restart'

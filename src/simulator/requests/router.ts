@@ -71,7 +71,7 @@ export function makeContext(o: NodeContext & Pick<Context, 'entry' | 'params' | 
   const now = sim.clock.now()
   return {
     ...o,
-    ...readerOf(params),
+    ...renderContextOf(params),
     config,
     now,
     check: (path, ...privs) => authorise(config, auth, now, path, privs),
@@ -84,7 +84,7 @@ export function makeContext(o: NodeContext & Pick<Context, 'entry' | 'params' | 
   }
 }
 
-function readerOf(params: Params): ParamReader {
+function renderContextOf(params: Params): ParamReader {
   const optStr = (name: string) => (params[name] === undefined ? undefined : String(params[name]))
   return {
     str(name) {

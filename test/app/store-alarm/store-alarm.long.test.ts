@@ -154,7 +154,13 @@ test.concurrent('a full disk is announced once by two bots, with the lines for a
 test.concurrent('a stopped Redis is announced once, also by a bot that starts meanwhile, and nothing is lost', async (context) => {
   const site = await startSite(context, 'link')
   const { installation, redis, bot, inChannels, withLuis } = site
-  const signIn = new WebSignIn({ redis, prefix, seal: installation.seal, now: Date.now, random: randomBytes })
+  const signIn = new WebSignIn({
+    redis,
+    prefix,
+    recordCrypto: installation.recordCrypto,
+    now: Date.now,
+    random: randomBytes,
+  })
   const { cookie } = await signIn.open('web:luis')
   const page = await listenTo(`${bot.url}/api/stream?channel=ops`, { cookie: `quorum=${cookie}` })
 

@@ -1,7 +1,7 @@
 import { REST } from 'discord.js'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { z } from 'zod'
-import { characters, definitions, mostCharacters } from '../../../src/chat/discord/definitions.ts'
+import { characters, definitions, maxCharacters } from '../../../src/chat/discord/definitions.ts'
 import { completedLine, formatLine, pathOf } from '../../../src/chat/discord/line.ts'
 import { modal, submittedValues } from '../../../src/chat/discord/modal.ts'
 import { register } from '../../../src/chat/discord/register.ts'
@@ -79,7 +79,7 @@ describe('definitions', () => {
     expect([...new Set(paths)].sort()).toEqual(catalogue.entries.map(({ path }) => path).sort())
     for (const command of made) {
       expect(command.default_member_permissions).toBe('2147483648')
-      expect(characters(command)).toBeLessThanOrEqual(mostCharacters)
+      expect(characters(command)).toBeLessThanOrEqual(maxCharacters)
     }
   })
 

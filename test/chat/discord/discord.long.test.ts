@@ -118,7 +118,7 @@ describe('what people do', () => {
   })
 
   test('a button, and a form behind a button', async () => {
-    const { discord, carrier, clicked, cards, card } = await adapter()
+    const { discord, sender, clicked, cards, card } = await adapter()
     const fields = [{ name: 'name', label: 'Name', type: 'text' as const, required: true, value: 'web1' }]
     const asks: Message = {
       title: '/pve vm create',
@@ -130,7 +130,7 @@ describe('what people do', () => {
       ],
     }
     cards.set('c-1', { message: asks })
-    await carrier.post(card(asks), false, undefined)
+    await sender.post(card(asks), false, undefined)
     const [message] = discord.messages('general')
     expect(buttonsIn(message!.components).map(({ customId }) => customId)).toEqual([
       'form.submit:c-1',
@@ -161,12 +161,12 @@ describe('what people do', () => {
   })
 
   test('what cannot be stored is told to the person', async () => {
-    const { discord, redis, carrier, card } = await adapter()
+    const { discord, redis, sender, card } = await adapter()
     redis.isGone = true
     await discord.slash('status', {}, inGeneral)
     const told = await discord.until(() => discord.ephemerals('ana').find(({ edits }) => edits > 0))
     expect(told.content).toContain('Redis no responde')
-    await carrier.post(card(running), false, undefined)
+    await sender.post(card(running), false, undefined)
     await discord.click({ user: 'eva', message: discord.messages('general')[0]!, button: 'Cancel' })
     const english = await discord.until(() => discord.ephemerals('eva')[0])
     expect(english.content).toContain('Redis does not answer')
@@ -185,11 +185,11 @@ describe('what people do', () => {
   })
 
   test('an acknowledgement that comes too late loses nothing', async () => {
-    const { discord, said, carrier, card, logged } = await adapter({ ackWithinMs: 200 })
+    const { discord, said, sender, card, logged } = await adapter({ ackTimeoutMs: 200 })
     discord.error('create_interaction_response', 10062)
     await discord.slash('status', {}, inGeneral)
     await discord.until(() => said.length === 1)
-    await carrier.post(card(done, { key: cardOf.said(said[0]!.event) }), false, undefined)
+    await sender.post(card(done, { key: cardOf.said(said[0]!.event) }), false, undefined)
     expect(discord.messages('general').map(textOf)).toEqual(['**✅ Start web1**'])
     expect(discord.violations.splice(0)).toEqual(['interaction status: no response within 200 ms'])
     expect(logged).toEqual([])

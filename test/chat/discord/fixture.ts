@@ -40,7 +40,7 @@ export interface Sent {
 export interface Adapter {
   discord: DiscordStandIn
   connection: DiscordConnection
-  carrier: ReturnType<DiscordConnection['carrier']>
+  sender: ReturnType<DiscordConnection['sender']>
   groupsOf(identity: string): Promise<readonly string[]>
   /** What reached the inbox, each event once; `deliveries` counts the repeated ones too. */
   said: TypedLine[]
@@ -132,7 +132,7 @@ export async function connect(
   return {
     discord,
     connection,
-    carrier: connection.carrier(deliveryErrors, () => ({ language: 'en' })),
+    sender: connection.sender(deliveryErrors, () => ({ language: 'en' })),
     groupsOf: (identity) => membership.groupsOf(identity),
     ...inbox,
     cards,

@@ -82,13 +82,13 @@ test.each([
 
 test('every example is shown with a registered command and its options', () => {
   const syntax = new SlashSyntax(catalogue)
-  for (const { say } of catalogue.entries.flatMap(({ command }) =>
+  for (const { input } of catalogue.entries.flatMap(({ command }) =>
     command.examples.filter(({ refuses }) => !refuses),
   )) {
-    const [path = '', ...options] = suggested(`/pve ${say}`, syntax)
+    const [path = '', ...options] = suggested(`/pve ${input}`, syntax)
       .slice(1)
       .split(/ (?!pve\d|web:)(?=[a-z][\w-]*:)/)
-    expect(namesOf(path), say).toEqual(expect.arrayContaining(options.map((option) => option.split(':')[0])))
+    expect(namesOf(path), input).toEqual(expect.arrayContaining(options.map((option) => option.split(':')[0])))
   }
 })
 

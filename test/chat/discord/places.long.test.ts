@@ -49,7 +49,7 @@ beforeAll(async () => {
   const bot = await inProcessBot(installation, 'places', config)
   const worker = await inProcessWorker(installation, 'places', config)
   const redis = connect(parseRedisUrl(installation.redis.url)!, 'queue', () => {})
-  outbox = new BullOutbox(redis, 'places', installation.seal)
+  outbox = new BullOutbox(redis, 'places', installation.recordCrypto)
   running = [worker, bot, outbox, { close: () => redis.disconnect() }, discord, installation]
   await discord.until(() => discord.commands().some(({ guild_id }) => guild_id === discord.guildId))
 })
@@ -109,15 +109,15 @@ test.each(['public', 'private', 'post'])('a job that is ordered in the thread "%
 })
 
 test('an alert has its title in the push notification, and is one card even if its edit fails for long', async () => {
-  const { discord, carrier, card } = await adapter()
+  const { discord, sender, card } = await adapter()
   const page = card(
     { title: 'Node pve1 offline', state: 'failed' },
     { key: 'page', target: `discord:${discord.users.eva}` },
   )
   discord.fail('update_message', 503)
-  await expect(carrier.post(page, false, undefined)).rejects.toThrow()
+  await expect(sender.post(page, false, undefined)).rejects.toThrow()
   discord.advance(3_600_000)
-  await carrier.post(page, true, undefined)
+  await sender.post(page, true, undefined)
   expect(discord.messages('dm-eva').map((one) => [one.pushText, textOf(one)])).toEqual([
     ['❌ Node pve1 offline', '**❌ Node pve1 offline**'],
   ])
@@ -158,13 +158,13 @@ test('exports are whole files, and a missing permission for files is named', asy
 })
 
 test('long names are whole, and rows without room are in a file that edits do not repeat', async () => {
-  const { discord, carrier, card } = await adapter()
+  const { discord, sender, card } = await adapter()
   const rows = Array.from({ length: 100 }, (_, i) => [
     `NASAccess:backup/vzdump-qemu-${100 + i}-2026_12_01-02_30_00.vma.zst`,
     '1 GiB',
   ])
   const listing = card({ title: 'Contents', state: 'info', table: { columns: ['Volume', 'Size'], rows } })
-  await carrier.edit(listing, await carrier.post(listing, false, undefined), undefined)
+  await sender.edit(listing, await sender.post(listing, false, undefined), undefined)
   const [message] = discord.messages('general')
   expect(textOf(message!).replaceAll('\\_', '_')).toContain(rows[0]![0])
   expect(message!.files).toEqual(['table.txt'])

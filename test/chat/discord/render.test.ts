@@ -70,11 +70,11 @@ describe('the worst of cards stays within every limit', () => {
   }
 
   test('posted and edited, Discord takes them all', async () => {
-    const { discord, carrier, card } = await adapter()
+    const { discord, sender, card } = await adapter()
     for (const [what, message] of Object.entries(worst)) {
       const key = `c-${what}`
-      const posted = await carrier.post(card({ title: 'At first', state: 'queued' }, { key }), false, undefined)
-      await carrier.edit(card(message, { key }), posted, undefined)
+      const posted = await sender.post(card({ title: 'At first', state: 'queued' }, { key }), false, undefined)
+      await sender.edit(card(message, { key }), posted, undefined)
     }
     expect(discord.messages('general').map(({ edits }) => edits)).toEqual(Object.keys(worst).map(() => 1))
     isClean(discord)

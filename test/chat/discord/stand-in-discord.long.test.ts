@@ -152,7 +152,7 @@ describe('discord.js on the stand-in', () => {
 
 describe('time', () => {
   test('an app that does not respond is a violation, and its late response is refused', async () => {
-    const discord = await server({ ackWithinMs: 150 })
+    const discord = await server({ ackTimeoutMs: 150 })
     const { errors, letGo } = await connected(discord)
     const { response } = await discord.slash('late', {}, inGeneral)
     expect(response).toBeUndefined()

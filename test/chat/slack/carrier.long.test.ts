@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { SlackCarrier } from '../../../src/chat/slack/carrier.ts'
+import { SlackSender } from '../../../src/chat/slack/carrier.ts'
 import { openClients } from '../../../src/chat/slack/clients.ts'
 import { Pace } from '../../../src/chat/slack/pace.ts'
 import { CardStage } from '../../../src/core/cards/outbox.ts'
 import type { Message } from '../../../src/core/message.ts'
 import { Secret } from '../../../src/core/secret.ts'
-import { type Carrier, deliveryErrors, startDelivery, Throttled } from '../../../src/engine/messaging/delivery.ts'
+import { type ChatSender, deliveryErrors, startDelivery, Throttled } from '../../../src/engine/messaging/delivery.ts'
 import { BullOutbox, CardStore } from '../../../src/engine/messaging/outbox.ts'
 import { until } from '../../fixtures/test-installation.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
@@ -26,12 +26,12 @@ afterAll(async () => {
 
 const log = { info: () => {}, warn: () => {}, error: () => {} }
 
-function office(carrier: Carrier) {
-  const { redis, prefix, seal } = testRedis.newKeyspace()
-  const outbox = new BullOutbox(redis, prefix, seal)
-  const cards = new CardStore(redis, prefix, seal)
+function office(sender: ChatSender) {
+  const { redis, prefix, recordCrypto } = testRedis.newKeyspace()
+  const outbox = new BullOutbox(redis, prefix, recordCrypto)
+  const cards = new CardStore(redis, prefix, recordCrypto)
   const own = testRedis.connection()
-  const worker = startDelivery({ redis: own, prefix, cards, outbox, carrier, log })
+  const worker = startDelivery({ redis: own, prefix, cards, outbox, sender, log })
   testRedis.onClose(() => worker.close(true))
   testRedis.onClose(() => outbox.close())
   const put = (key: string, message: Message, order: number, more: { thread?: string; onlyTo?: string } = {}) =>
@@ -46,7 +46,7 @@ function toSlack() {
     log,
     names: { members: false, groups: false },
   })
-  return new SlackCarrier({
+  return new SlackSender({
     clients,
     pace: new Pace(Date.now),
     errors: deliveryErrors,
@@ -100,18 +100,18 @@ describe('a card in Slack', () => {
   })
 
   test('to a person it goes into their direct messages, is edited there, and found there when the answer was lost', async () => {
-    const carrier = toSlack()
+    const sender = toSlack()
     const card = (title: string) => ({
       key: 'dm',
       target: `slack:${slack.users.luis}`,
       message: { title, state: 'failed' } as const,
     })
     slack.dropAfterProcessing('chat.postMessage')
-    await expect(carrier.post(card('pve1 is gone'), false, undefined)).rejects.toThrow()
-    const posted = await carrier.post(card('pve1 is gone'), true, undefined)
+    await expect(sender.post(card('pve1 is gone'), false, undefined)).rejects.toThrow()
+    const posted = await sender.post(card('pve1 is gone'), true, undefined)
     const dm = await slack.dm('luis')
     expect(posted.split('/')[0]).toBe(dm)
-    await carrier.edit(card('pve1 is back'), posted, undefined)
+    await sender.edit(card('pve1 is back'), posted, undefined)
     expect(slack.messages(dm).map(read)).toEqual([expect.stringContaining('pve1 is back')])
     expect(slack.violations).toEqual([])
   })
@@ -197,20 +197,20 @@ describe('a private answer with a file', () => {
   const forAna = (key: string) => ({ ...inChannel(key, grades), onlyTo: `slack:${slack.users.ana}` })
 
   test('leaves its public interim card for direct messages, even if the file is sent first', async () => {
-    const carrier = toSlack()
-    const interim = await carrier.post(inChannel('slow', { title: 'Reading…', state: 'running' }), false, undefined)
-    await expect(carrier.attach(forAna('slow'), interim, false)).rejects.toThrow('has not moved')
+    const sender = toSlack()
+    const interim = await sender.post(inChannel('slow', { title: 'Reading…', state: 'running' }), false, undefined)
+    await expect(sender.attach(forAna('slow'), interim, false)).rejects.toThrow('has not moved')
 
-    await carrier.attach(forAna('slow'), await carrier.edit(forAna('slow'), interim, undefined), true)
+    await sender.attach(forAna('slow'), await sender.edit(forAna('slow'), interim, undefined), true)
     expect(JSON.stringify(slack.messages(await slack.dm('ana')))).toContain('grades.csv')
     expect(slack.messages('still')).toEqual([])
   })
 
   test('is not sent if Slack refuses the direct message, and its reader is told', async () => {
-    const carrier = toSlack()
+    const sender = toSlack()
     slack.error('chat.postMessage', 'messages_tab_disabled', 2)
 
-    await carrier.attach(forAna('closed'), await carrier.post(forAna('closed'), false, undefined), false)
+    await sender.attach(forAna('closed'), await sender.post(forAna('closed'), false, undefined), false)
     expect(read(slack.ephemerals('ana').at(-1))).toContain('The answer was not sent')
     expect(slack.messages('still')).toEqual([])
   })

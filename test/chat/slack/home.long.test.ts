@@ -190,7 +190,7 @@ test.for([
   })
   const runtime = await openRuntime({ ...(await partsOf(installation, 'bot', prefix, config)), name: 'bot' })
   onTestFinished(() => runtime.close())
-  const store = new ShutdownStore(runtime.queueRedis, prefix, installation.seal)
+  const store = new ShutdownStore(runtime.queueRedis, prefix, installation.recordCrypto)
   await store.save('main', makeShutdownRecord(Date.now(), { orderedBy: 'ups' }))
 
   expect(read(await openHome('luis'))).toMatch(/its UPS was on battery.*cluster start/s)

@@ -32,7 +32,7 @@ beforeAll(async () => {
   closers.unshift(() => worker.close())
   redis = connect(parseRedisUrl(installation.redis.url)!, 'queue', () => {})
   closers.unshift(async () => redis.disconnect())
-  outbox = new BullOutbox(redis, 'outage', installation.seal)
+  outbox = new BullOutbox(redis, 'outage', installation.recordCrypto)
   closers.unshift(() => outbox.close())
 })
 afterAll(async () => {
@@ -113,7 +113,7 @@ async function setSpeed(speed: number): Promise<void> {
 
 /** How many jobs have ended well, as it is stored for when Slack is back. */
 async function ended(): Promise<number> {
-  const cards = new CardStore(redis, 'outage', installation.seal)
+  const cards = new CardStore(redis, 'outage', installation.recordCrypto)
   const keys = await redis.keys('outage:card:c-*')
   const stored = await Promise.all(keys.map((key) => cards.get(key.replace('outage:card:', ''))))
   return stored.filter((card) => card?.message.state === 'ok').length

@@ -19,8 +19,8 @@ function run(clock: { ms: number }, callers: { ask: () => number; from: number; 
   return went
 }
 
-const most = (times: number[], withinMs: number) =>
-  Math.max(...times.map((from) => times.filter((at) => at >= from && at < from + withinMs).length))
+const most = (times: number[], timeoutMs: number) =>
+  Math.max(...times.map((from) => times.filter((at) => at >= from && at < from + timeoutMs).length))
 
 describe('the pace of calls to Slack', () => {
   test('300 cards that end at once: never more than 50 edits in any minute, at most 1.2 times as long as that allows', () => {

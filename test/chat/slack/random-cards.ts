@@ -14,7 +14,7 @@ function dice(seed: number) {
     state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0
     return state / 2 ** 32
   }
-  const upTo = (most: number) => Math.floor(next() * (most + 1))
+  const upTo = (limit: number) => Math.floor(next() * (limit + 1))
   return { upTo, one: <T>(of: readonly T[]): T => of[upTo(of.length - 1)]! }
 }
 
@@ -48,7 +48,7 @@ const states: State[] = ['info', 'queued', 'running', 'waiting', 'ok', 'warning'
 function message(seed: number): Message {
   const { upTo, one } = dice(seed)
   const text = () => Array.from({ length: upTo(4) }, () => one(pieces)).join(one(['', ' ']))
-  const many = <T>(most: number, make: () => T): T[] => Array.from({ length: upTo(most) }, make)
+  const many = <T>(limit: number, make: () => T): T[] => Array.from({ length: upTo(limit) }, make)
   const actions = (['confirm', 'cancel', 'approve', 'reject', 'retry', 'log'] as const).slice(0, upTo(6))
   const cell = () => (upTo(20) ? one(pieces.slice(0, 14)) : text())
   const imageUrls = ['https://x.example/a.png', 'data:image/png;base64,AA==', 'javascript:1']

@@ -156,7 +156,7 @@ describe.each([
   })
 
   test('an app that does not acknowledge is a violation', async () => {
-    const slack = await workspace({ ackWithinMs: 150 })
+    const slack = await workspace({ ackTimeoutMs: 150 })
     const { letGo } = await connect(slack)
     const { ack } = await slack.slash('/pve', 'late', inOps)
     expect(ack).toBeUndefined()

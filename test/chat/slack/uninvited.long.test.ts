@@ -90,7 +90,7 @@ test('in a public channel without the bot, the text in place of a file says how 
 
 test('an alert for a channel without the bot reaches the admins', async () => {
   const redis = connect(parseRedisUrl(installation.redis.url)!, 'queue', () => {})
-  const outbox = new BullOutbox(redis, 'uninvited', installation.seal)
+  const outbox = new BullOutbox(redis, 'uninvited', installation.recordCrypto)
   running.unshift(outbox, { close: () => redis.disconnect() })
   const message = { title: 'Node pve1 offline', state: 'failed' } as const
   await outbox.put({ key: 'alert', target: `slack:${slack.channels.private}`, message, order: 1 })

@@ -109,7 +109,7 @@ describe.concurrent('messages', () => {
 
   test('are all listed, however many there are', async () => {
     const [redis, subscriber] = [connection(), connection()]
-    const log = new ChannelLog(redis, subscriber, 'api', installation.seal, Date.now)
+    const log = new ChannelLog(redis, subscriber, 'api', installation.recordCrypto, Date.now)
     const entry = (i: number) => ({
       id: `n${i}`,
       author: 'web:viewer',

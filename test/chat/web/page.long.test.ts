@@ -4,7 +4,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } fr
 import { contentSecurityPolicy, pageAssets } from '../../../src/chat/web/page/assets.ts'
 import { merge, threads } from '../../../src/chat/web/page/timeline.ts'
 import { commandButton, type Message } from '../../../src/core/message.ts'
-import { moment } from '../../../src/core/time.ts'
+import { timestampMarkup } from '../../../src/core/time.ts'
 import { barriers } from '../../fixtures/readable.ts'
 import { hasBrowser, startBrowser } from './browser.ts'
 import { demoLab, hostile, PageFixture, samples } from './page-fixture.ts'
@@ -493,7 +493,7 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
 
   test('a time on the day of its card is shown without the date', async () => {
     const page = await open()
-    const text = `down since ${moment(Date.now(), { language: 'en', tz: 'UTC' })}`
+    const text = `down since ${timestampMarkup(Date.now(), { language: 'en', tz: 'UTC' })}`
     const said = card(page, fixture.say({ title: 'Node pve2 offline', state: 'failed', text })).locator('.text')
     expect(await said.textContent()).toMatch(/^down since \d+:\d\d\s[AP]M$/)
   })
@@ -701,7 +701,7 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
   test('a phone: nothing scrolls sideways, times are in its own zone; chat and cluster are two tabs', async () => {
     const cards = [samples.odd, samples.table, samples.form, samples.running, samples.spanish, samples.stale]
     for (const sample of cards) fixture.say(sample)
-    const time = moment(Date.UTC(2026, 11, 17, 8, 12), { language: 'en', tz: 'America/Guayaquil' })
+    const time = timestampMarkup(Date.UTC(2026, 11, 17, 8, 12), { language: 'en', tz: 'America/Guayaquil' })
     const long = fixture.say({ title: 'x'.repeat(200), state: 'info', text: `${'y'.repeat(400)} until ${time}` })
     const page = await open({ viewport: { width: 390, height: 844 }, hasTouch: true, timezoneId: 'Asia/Tokyo' })
     await expect.poll(() => page.locator('.card').count()).toBe(7)

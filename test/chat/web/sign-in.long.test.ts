@@ -7,7 +7,7 @@ import { WebSignIn } from '../../../src/cluster/access/web-sign-in.ts'
 import { parseRedisUrl } from '../../../src/config.ts'
 import { BullOutbox } from '../../../src/engine/messaging/outbox.ts'
 import { connect, type Redis } from '../../../src/engine/store/redis.ts'
-import { Seal } from '../../../src/engine/store/seal.ts'
+import { RecordCrypto } from '../../../src/engine/store/seal.ts'
 import { listenTo } from '../../fixtures/event-stream.ts'
 import { ask, form } from '../../fixtures/http.ts'
 import { barriers } from '../../fixtures/readable.ts'
@@ -49,15 +49,15 @@ async function bot(more: object = {}) {
   const running = await installation.bot(prefix, { ...settings, ...more })
   const env = await installation.environment(prefix, { ...settings, ...more })
   await until(async () => (await ask(`${running.url}/sign-in?link=x`)).status === 404, 'the bot to reach Redis')
-  const seal = new Seal(Buffer.from(env.QUORUM_KEY!, 'hex'))
-  const signIn = new WebSignIn({ redis, prefix, seal, now: Date.now, random: randomBytes })
+  const recordCrypto = new RecordCrypto(Buffer.from(env.QUORUM_KEY!, 'hex'))
+  const signIn = new WebSignIn({ redis, prefix, recordCrypto, now: Date.now, random: randomBytes })
   const quorum = (...args: string[]) => run(process.execPath, [`${program}/src/cli.js`, ...args], { env })
   const enter = async (identity: string) => {
     const reply = await ask(`${running.url}/sign-in`, form({ link: await signIn.issue(identity) }))
     expect(reply.status).toBe(303)
     return { cookie: String(reply.headers['set-cookie']).split(';')[0]! }
   }
-  return { ...running, url: running.url, post: running.post.bind(running), prefix, seal, signIn, quorum, enter }
+  return { ...running, url: running.url, post: running.post.bind(running), prefix, recordCrypto, signIn, quorum, enter }
 }
 
 const linkIn = (url: string) => new URL(url.trim()).searchParams.get('link')!
@@ -118,9 +118,9 @@ describe('a one-time link', () => {
   })
 
   test('ends after ten minutes', async () => {
-    const { prefix, seal } = await bot()
+    const { prefix, recordCrypto } = await bot()
     let now = Date.now()
-    const signIn = new WebSignIn({ redis, prefix, seal, now: () => now, random: randomBytes })
+    const signIn = new WebSignIn({ redis, prefix, recordCrypto, now: () => now, random: randomBytes })
     const link = await signIn.issue('web:ana')
     // Redis forgets it too; a Redis that was told to keep it changes nothing.
     await redis.persist(`${prefix}:web-link:${link.split('.')[0]}`)
@@ -242,13 +242,15 @@ describe('a session', () => {
   })
 
   test('ends after twelve hours, and with the key', async () => {
-    const { prefix, seal } = await bot()
+    const { prefix, recordCrypto } = await bot()
     let now = Date.now()
     const options = { redis, prefix, now: () => now, random: randomBytes }
-    const signIn = new WebSignIn({ ...options, seal })
+    const signIn = new WebSignIn({ ...options, recordCrypto })
     const session = await signIn.redeem(await signIn.issue('web:ana'))
     if (typeof session === 'string') throw new Error(session)
-    expect(await new WebSignIn({ ...options, seal: new Seal(randomBytes(32)) }).who(session.cookie)).toBeUndefined()
+    expect(
+      await new WebSignIn({ ...options, recordCrypto: new RecordCrypto(randomBytes(32)) }).who(session.cookie),
+    ).toBeUndefined()
     now += 12 * 3600_000 - 1
     expect(await signIn.who(session.cookie)).toMatchObject({ identity: 'web:ana' })
     now += 1
@@ -277,8 +279,8 @@ describe('a session', () => {
   })
 
   test('hears what is for everybody, and of what is for one person only its own', async () => {
-    const { url, prefix, seal, enter } = await bot()
-    const outbox = new BullOutbox(redis, prefix, seal)
+    const { url, prefix, recordCrypto, enter } = await bot()
+    const outbox = new BullOutbox(redis, prefix, recordCrypto)
     const at = { target: 'web:general', order: 0 }
     await outbox.put({ ...at, key: 'k1', onlyTo: 'web:ana', message: { title: 'for ana', state: 'info' } })
     await outbox.put({ ...at, key: 'k2', message: { title: 'for all', state: 'info' } })

@@ -75,7 +75,7 @@ test('a reboot that is cancelled while the node goes down keeps noout and the ex
   const expectations = new Expectations({
     redis: proof.redis,
     prefix: 'proof',
-    seal: proof.installation.seal,
+    recordCrypto: proof.installation.recordCrypto,
     now: () => 0,
   })
   const { from, until } = (await expectations.list('main')).find(({ job }) => job === card.message.job)!

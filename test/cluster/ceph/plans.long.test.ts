@@ -88,7 +88,7 @@ describe('on a cluster', () => {
     node(2).hardware.disks[2]!.health = 'FAILED'
     expect(await textOf('ceph plan')).toMatch(/several nodes see it.*failing/)
     expect(await textOf('ceph setup')).not.toContain('sdc')
-    const refusals = {
+    const errors = {
       'disks:sdc': 'ceph-disk-unsuited',
       'disks:,': 'ceph-unknown-disk',
       'nodes:pve1,pve2,pve2': 'ceph-few-nodes',
@@ -97,7 +97,7 @@ describe('on a cluster', () => {
       'network:fast': 'ceph-bad-network',
       '1pool': 'ceph-bad-name',
     }
-    for (const [given, code] of Object.entries(refusals)) expect(await codeOf(`ceph setup ${given}`), given).toBe(code)
+    for (const [given, code] of Object.entries(errors)) expect(await codeOf(`ceph setup ${given}`), given).toBe(code)
   })
 
   test('a disk past its rated life is not chosen', async () => {

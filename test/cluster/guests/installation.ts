@@ -30,12 +30,12 @@ export class Channel {
   readonly name = `daily-${++channels}`
   readonly #chat: Chat
   readonly #user: string
-  readonly #endsWithinMs: number
+  readonly #endTimeoutMs: number
 
-  constructor(chat: Chat, user = 'admin', endsWithinMs = 90_000) {
+  constructor(chat: Chat, user = 'admin', endTimeoutMs = 90_000) {
     this.#chat = chat
     this.#user = user
-    this.#endsWithinMs = endsWithinMs
+    this.#endTimeoutMs = endTimeoutMs
   }
 
   cards = async (): Promise<Listed[]> =>
@@ -73,7 +73,7 @@ export class Channel {
       }
       return (message.form || !['queued', 'running', 'waiting'].includes(message.state)) && message
     }
-    const message = await until(findEnd, 'the end of the card', this.#endsWithinMs)
+    const message = await until(findEnd, 'the end of the card', this.#endTimeoutMs)
     expect(JSON.stringify(message), 'a placeholder that was not filled').not.toMatch(/\{[a-z]\w*\}/i)
     return { ...message, id, decisions: [...decisions.values()] }
   }

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import type { HaSite } from '../../../src/cluster/guests/ha-state.ts'
+import type { HaSnapshot } from '../../../src/cluster/guests/ha-state.ts'
 import {
   type Affinities,
   companions,
@@ -288,9 +288,9 @@ test('a new rule that makes HA restart a running container needs a confirmation;
   const guest = (vmid: number, kind: 'qemu' | 'lxc', status = 'running') => ({ vmid, kind, status, node: 'pve2' })
   const riskFor = (sid: string, guests: object[]) => {
     const online = nodes.map((name) => ({ name, status: 'online' }))
-    const site = { nodes: online, guests, managed: [{ sid }], rules: [], entries: [] } as unknown as HaSite
+    const snapshot = { nodes: online, guests, managed: [{ sid }], rules: [], entries: [] } as unknown as HaSnapshot
     const to = { kind: 'prefer' as const, sids: [sid], nodes: parseNodes('pve1:2')!, strict: false }
-    const plan = planChanges(site, [{ what: 'rule', id: 'first', was: null, to }], en, [])
+    const plan = planChanges(snapshot, [{ what: 'rule', id: 'first', was: null, to }], en, [])
     return [plan.risk, ...plan.warnings]
   }
   expect(riskFor('ct:1', [guest(1, 'lxc')])).toEqual(['endangers', expect.stringContaining('ct:1')])

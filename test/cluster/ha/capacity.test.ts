@@ -98,7 +98,7 @@ const want = (memoryGiB: number, more: Partial<WantedGuests> = {}): WantedGuests
 })
 
 const underHa = { haState: 'started' }
-const reader = { words: en, texts: capacityTexts.en }
+const renderContext = { strings: en, texts: capacityTexts.en }
 const operator = { identity: 'web:ana', role: 'operator', language: 'en', tz: 'UTC' } as const
 /** 14, 12 and 10 GiB are free. */
 const nodes = [makeNode('a', 50, 64), makeNode('b', 20, 32), makeNode('c', 22, 32)]
@@ -237,7 +237,7 @@ describe('on nodes that ZFS has filled to 90 %', () => {
   })
 
   test('the overview warns only if a node is full without the cache', () => {
-    const stateWith = (cache: number) => overviewCard({ ...withCaches(cache), guests: [] }, 'main', reader).state
+    const stateWith = (cache: number) => overviewCard({ ...withCaches(cache), guests: [] }, 'main', renderContext).state
     expect([stateWith(32 * GiB), stateWith(0)]).toEqual(['ok', 'warning'])
   })
 })
@@ -253,7 +253,7 @@ describe('the overview', () => {
 
   test('warns of what may take the free memory, and names the cache of ZFS', () => {
     const guests = [makeGuest(100, 'b', 20, { memory: 2 * GiB }), makeGuest(101, 'c', 11, { status: 'stopped' })]
-    const card = overviewCard(makeFacts(nodes, guests, { zfsCaches: new Map([['a', 6 * GiB]]) }), 'main', reader)
+    const card = overviewCard(makeFacts(nodes, guests, { zfsCaches: new Map([['a', 6 * GiB]]) }), 'main', renderContext)
     const values = card.fields?.map(({ value }) => value).join('\n')
 
     expect(values).toContain('it would run out on: b.')
@@ -266,7 +266,7 @@ describe('the overview', () => {
   test('stays short with 32 nodes and 10,000 guests under HA', () => {
     const many = Array.from({ length: 32 }, (_, index) => makeNode(`n${index}`, 400, 512))
     const guests = Array.from({ length: 10_000 }, (_, index) => makeGuest(100 + index, `n${index % 32}`, 1, underHa))
-    const card = { state: 'info' as const, ...overviewCard(makeFacts(many, guests), 'main', reader) }
+    const card = { state: 'info' as const, ...overviewCard(makeFacts(many, guests), 'main', renderContext) }
 
     expect(card.title).toBe('main uses 78 % of its memory; there is enough even without n0')
     expect(card.table?.rows).toHaveLength(32)

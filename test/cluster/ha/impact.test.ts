@@ -7,7 +7,7 @@ import type { ClusterModel, ModelGuest } from '../../../src/cluster/ha/cluster-m
 import { type LossKind, type Prediction, predictNodeLoss } from '../../../src/cluster/ha/prediction/impact.ts'
 import type { ShutdownPolicy } from '../../../src/proxmox/port.ts'
 import { commandsOf } from './scenario.ts'
-import { type Moment, momentsOf, scenarios } from './timelines.ts'
+import { momentsOf, scenarios, type TimestampPart } from './timelines.ts'
 
 interface Told {
   t: number
@@ -23,7 +23,7 @@ const eventsOf = (scenario: string): Told[] =>
   JSON.parse(gunzipSync(readFileSync(new URL(`${scenario}/events.json.gz`, folder))).toString())
 
 /** What `impact` would have read at that moment; memory and disks are in no recording. */
-function siteAt(at: Moment, policy: ShutdownPolicy): ClusterModel {
+function siteAt(at: TimestampPart, policy: ShutdownPolicy): ClusterModel {
   const { manager, resources } = at
   const rules = at.rules.filter(({ errors }) => Object.keys(errors).length === 0)
   const names = Object.keys(at.nodes)
@@ -83,9 +83,9 @@ function casesOf(scenario: string): Case[] {
     const at = moments.findLast((moment) => moment !== undefined && moment.t < t)
     const isAlone = losses.filter((other) => other.loss && other.t === t).length === 1
     if (!loss || !at || !isAlone || at.nodes[loss.node] !== 'online') return []
-    const site = siteAt(at, policy)
-    return predictNodeLoss(site, loss)
-      .predictions.filter(({ sid }) => site.managed.some((one) => one.sid === sid))
+    const model = siteAt(at, policy)
+    return predictNodeLoss(model, loss)
+      .predictions.filter(({ sid }) => model.managed.some((one) => one.sid === sid))
       .map(({ sid, outcome, to }) => {
         const meddled = commands.find(
           ({ t: then, words: [, subject, how] }) =>

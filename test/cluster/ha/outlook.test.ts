@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import type { HaSite } from '../../../src/cluster/guests/ha-state.ts'
+import type { HaSnapshot } from '../../../src/cluster/guests/ha-state.ts'
 import type { OutlookFacts, OutlookGuest, OutlookNode } from '../../../src/cluster/ha/prediction/forecast.ts'
 import { describeOutlook } from '../../../src/cluster/ha/prediction/outlook.ts'
 import type { Incident } from '../../../src/features/incidents/incidents.ts'
@@ -14,9 +14,9 @@ const db1: OutlookGuest = { guest: 'vm:101', name: 'db1', running: true }
 const cache1: OutlookGuest = { guest: 'ct:102', name: 'cache1', running: true }
 
 const english = (facts: Partial<OutlookFacts>) =>
-  describeOutlook({ node: offline, guests: [], hasQuorum: true, ...facts }, { words: en, language: 'en' })
+  describeOutlook({ node: offline, guests: [], hasQuorum: true, ...facts }, { strings: en, language: 'en' })
 const spanish = (facts: Partial<OutlookFacts>) =>
-  describeOutlook({ node: offline, guests: [], hasQuorum: true, ...facts }, { words: es, language: 'es' })
+  describeOutlook({ node: offline, guests: [], hasQuorum: true, ...facts }, { strings: es, language: 'es' })
 
 interface Case {
   when: string
@@ -186,7 +186,7 @@ describe('why NODE', () => {
         { type: 'lrm', node: 'pve1', status: 'pve1 (active)', timestamp },
         { type: 'service', sid: 'vm:100', node: 'pve1', state: 'started', crmState: 'started' },
       ],
-    }) as unknown as HaSite
+    }) as unknown as HaSnapshot
   const incident = {
     node: 'pve1',
     affected: [
@@ -194,7 +194,7 @@ describe('why NODE', () => {
       { guest: 'vm:101', state: 'down' },
     ],
   } as unknown as Incident
-  const explain = (of: HaSite, incidents: Incident[]) => {
+  const explain = (of: HaSnapshot, incidents: Incident[]) => {
     const node = outlookNode(of, 'pve1')
     return english({ node, guests: outlookGuestsOfNode(of, node, incidents) })
   }

@@ -96,7 +96,7 @@ test('what impact and drill plan say of quorum and the HA manager is what trying
       const manager = names[cluster.manager % names.length]!
       const { qdeviceState: state } = cluster
       const qdevice = parseQdevice(state === undefined ? {} : { state }, names.length)
-      const site: ClusterModel = {
+      const model: ClusterModel = {
         nodes: cluster.nodes.map((node, i) => ({ name: names[i]!, online: node.online, memory: 0, maxMemory: 0 })),
         quorate: hasMajority(cluster, online),
         votes: cluster.nodes.map(({ votes }, i) => ({ name: names[i]!, votes })),
@@ -110,12 +110,12 @@ test('what impact and drill plan say of quorum and the HA manager is what trying
       }
       for (const failing of online) {
         const rest = online.filter((i) => i !== failing)
-        const impact = predictNodeLoss(site, { node: names[failing]!, kind: 'power' })
+        const impact = predictNodeLoss(model, { node: names[failing]!, kind: 'power' })
         expect(describeQuorum(impact.before, en)).toMatch(sentenceFor(cluster, online))
         expect(describeQuorum(impact.after, en)).toMatch(sentenceFor(cluster, rest))
         expect(impact.isMaster).toBe(manager === names[failing])
         const checks = new Map(
-          checkNodeFault({ ...noOtherFacts, site, impact }).map(({ code, result }) => [code, result]),
+          checkNodeFault({ ...noOtherFacts, model, impact }).map(({ code, result }) => [code, result]),
         )
         const keepsQuorum = hasMajority(cluster, rest)
         expect(checks.get('quorum')).toBe(keepsQuorum ? 'pass' : 'fail')
@@ -139,7 +139,7 @@ const noOtherFacts = {
   accepted: [],
   lives: [],
   isOnlyWay: false,
-  means: { power: true, network: true, storage: true, restore: 'lab' },
+  powerControl: { power: true, network: true, storage: true, restore: 'lab' },
   incidents: [],
   expectsNothing: true,
 } as const

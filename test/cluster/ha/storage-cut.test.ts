@@ -89,7 +89,7 @@ function checks(guests: ModelGuest[], more: object = {}) {
   const about = { storage: 'Storage', gone: ['Storage'], shared: true, reachedBy: ['pve1', 'pve2'] }
   const facts = {
     ...{
-      site: of,
+      model: of,
       impact: storageImpact(of, { ...about, node: 'pve1' }),
       cut: about,
       lrm: 'active',
@@ -97,7 +97,15 @@ function checks(guests: ModelGuest[], more: object = {}) {
       hasServices: true,
       cephLoss: { verdict: 'no-ceph', isDegraded: false, values: {} } as const,
     },
-    ...{ tasks: [], jobs: [], accepted: [], lives: [], isOnlyWay: false, incidents: [], means: { storage: true } },
+    ...{
+      tasks: [],
+      jobs: [],
+      accepted: [],
+      lives: [],
+      isOnlyWay: false,
+      incidents: [],
+      powerControl: { storage: true },
+    },
     ...more,
   }
   return checkStorageFault(facts).flatMap(({ code, result }) => (result === 'pass' ? [] : [`${result} ${code}`]))
@@ -110,7 +118,7 @@ test.each<[string, ModelGuest[], object, string[]]>([
   ['a machine not under HA', [still, guest('vm:7', { drives: [drive('Storage')] })], {}, ['fail stalls']],
   ['accepted by name', [still, guest('vm:7', { drives: [drive('Storage')] })], { accepted: ['7'] }, []],
   ['nothing on it', [guest('vm:100')], {}, ['fail used']],
-  ['no lab', [still], { means: { storage: false } }, ['fail lab']],
+  ['no lab', [still], { powerControl: { storage: false } }, ['fail lab']],
   ['a backup', [still], { tasks: ['vzdump 100 (pve1)'] }, ['fail busy']],
   ['the bot lives there', [still], { lives: ['bot'] }, ['fail lives']],
   ['no other node answers us', [still], { isOnlyWay: true }, ['fail only-way']],

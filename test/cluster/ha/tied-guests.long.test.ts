@@ -4,7 +4,7 @@ import { StartBlockerCache } from '../../../src/cluster/ha/prediction/start-bloc
 import { parseRedisUrl } from '../../../src/config.ts'
 import { connect } from '../../../src/engine/store/redis.ts'
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
-import { words } from '../../commands/fixtures/harness.ts'
+import { strings } from '../../commands/fixtures/harness.ts'
 import { openOddHarness } from '../../commands/fixtures/odd-harness.ts'
 import { TestInstallation, until } from '../../fixtures/test-installation.ts'
 import { fieldOf } from '../guests/installation.ts'
@@ -35,7 +35,7 @@ test('a restart is only promised once the configuration of the guest has been re
     ]
     return describeOutlook(
       { node: { name: 'pve1', state: 'offline' }, guests, hasQuorum: true },
-      { words: words.en, language: 'en' },
+      { strings: strings.en, language: 'en' },
     ).next
   }
   expect(forecast()).toMatch(/^HA tries to restart vm:300.*could not verify/)

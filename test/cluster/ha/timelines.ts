@@ -30,7 +30,7 @@ interface Raw {
 }
 
 /** One moment of a scenario at which somebody answered. */
-export interface Moment {
+export interface TimestampPart {
   t: number
   nodes: Raw['nodes']
   entries: HaEntry[]
@@ -42,7 +42,7 @@ export interface Moment {
 }
 
 /** Its moments in order; undefined where nobody answered. */
-export function momentsOf(scenario: string): (Moment | undefined)[] {
+export function momentsOf(scenario: string): (TimestampPart | undefined)[] {
   const text = gunzipSync(readFileSync(new URL(`${scenario}/timeline.jsonl.gz`, folder))).toString()
   return text
     .trim()
@@ -54,7 +54,7 @@ export function momentsOf(scenario: string): (Moment | undefined)[] {
 const read = <T>(schema: z.ZodType<T>, data: unknown): T =>
   parseReply(schema, { method: 'GET', path: '/cluster/ha', data } as Reply)
 
-function moment(raw: Raw): Moment | undefined {
+function moment(raw: Raw): TimestampPart | undefined {
   if (!raw.ha_status_current) return undefined
   const { t, nodes, guests = {} } = raw
   const quorum = { node: raw.view_node ?? '', quorate: raw.quorate }
@@ -71,7 +71,7 @@ function moment(raw: Raw): Moment | undefined {
 }
 
 /** What the command `why` would know of a guest at that moment. */
-export function whyFacts(at: Moment, sid: string): WhyFacts {
+export function whyFacts(at: TimestampPart, sid: string): WhyFacts {
   const guest = at.guests[sid]
   const resource = at.resources.find((one) => one.sid === sid)
   return {

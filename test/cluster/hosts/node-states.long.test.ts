@@ -145,8 +145,8 @@ describe('hardware that stays dead', () => {
     const card = await harness.say(line, 'admin')
     expect(warningsOf(card).join()).toContain('destroys their data')
     await harness.click(card.key, 'confirm', 'admin')
-    const says = async (_: string, { log = [] }: Message) => log.forEach(paste)
-    return runJob(harness, harness.enqueued.at(-1)!, undefined, { says })
+    const postInThread = async (_: string, { log = [] }: Message) => log.forEach(paste)
+    return runJob(harness, harness.enqueued.at(-1)!, undefined, { postInThread })
   }
 
   const paste = (line: string) => pasteLine(harness.sim.cluster, node('pve2'), line)

@@ -90,10 +90,10 @@ describe.each<[string, Topic, string, string, Partial<NodeFacts>]>([
   })
 
   test('has texts in both languages', () => {
-    for (const words of [hostsEn, hostsEs]) {
+    for (const strings of [hostsEn, hostsEs]) {
       const { found } = judged(topic, site(changes))!
-      expect((words.todo as Record<string, string>)[todo]).toMatch(/\S/)
-      expect((words.found as Record<string, string>)[found]).toMatch(/\S/)
+      expect((strings.todo as Record<string, string>)[todo]).toMatch(/\S/)
+      expect((strings.found as Record<string, string>)[found]).toMatch(/\S/)
     }
   })
 })

@@ -1,7 +1,7 @@
 /** The plan of `cluster join ADDRESS`, and who can make Quorum connect to an address. */
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
 import { parseAddress, resolveAddress } from '../../../src/cluster/nodes/membership/join-address.ts'
-import { Refused } from '../../../src/core/errors.ts'
+import { UserError } from '../../../src/core/errors.ts'
 import type { NodeCertificate } from '../../../src/simulator/model/model.ts'
 import { makeAuthority } from '../../../src/simulator/system/pki.ts'
 import { complete } from '../../../src/syntax/complete.ts'
@@ -88,7 +88,7 @@ test('a form that is sent after its requester has lost the role makes no connect
 })
 
 test('completion makes no connection', async () => {
-  const ask = { language: 'en', proxmox: harness.proxmox, may: () => true, most: 20 } as const
+  const ask = { language: 'en', proxmox: harness.proxmox, may: () => true, limit: 20 } as const
 
   await complete(`cluster join ${host.address} fingerprint:`, catalogue, ask)
 
@@ -132,7 +132,7 @@ test.each(['127.0.0.1', '127.1', '0x7f.0.0.1', 'localhost:8006', '::1', '::ffff:
   async (typed) => {
     const resolving = resolveAddress(parseAddress(typed), 'https://10.0.0.1:8006')
 
-    await expect(resolving).rejects.toEqual(expect.any(Refused))
+    await expect(resolving).rejects.toEqual(expect.any(UserError))
     await expect(resolving).rejects.toMatchObject({ code: 'join-local-address' })
   },
 )

@@ -11,7 +11,7 @@ import {
   type TargetCluster,
   wrongHostsEntry,
 } from '../../../src/cluster/nodes/membership/join-rules.ts'
-import { Refused } from '../../../src/core/errors.ts'
+import { UserError } from '../../../src/core/errors.ts'
 import { toMessageError } from '../../../src/syntax/refusal.ts'
 import { en } from '../../../src/text/en.ts'
 import { es } from '../../../src/text/es.ts'
@@ -42,10 +42,10 @@ const cluster: TargetCluster = {
 
 /** The code of a refusal, after checking that its texts exist in both languages and have no unfilled places. */
 function codeOf(thrown: unknown) {
-  expect(thrown).toBeInstanceOf(Refused)
-  const refused = thrown as Refused
+  expect(thrown).toBeInstanceOf(UserError)
+  const refused = thrown as UserError
   const context = { host: 'pve2', member: 'pve1', place: 'pve1', cluster: 'pvecluster', job: 'j-1' }
-  const both = [en, es].map((words) => toMessageError(words as typeof en, undefined, refused, context))
+  const both = [en, es].map((strings) => toMessageError(strings as typeof en, undefined, refused, context))
   for (const { says, hint } of both) expect(says + hint, refused.code).not.toMatch(/\{[a-z]\w*\}/i)
   expect(both[0]!.says).not.toBe(both[1]!.says)
   return refused.code

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { openRoot } from '../../../src/app/worker/root.ts'
 import { checkRemoval } from '../../../src/cluster/nodes/membership/leave-rules.ts'
 import type { Config } from '../../../src/config.ts'
-import { Refused } from '../../../src/core/errors.ts'
+import { UserError } from '../../../src/core/errors.ts'
 import { Secret } from '../../../src/core/secret.ts'
 import { PveError } from '../../../src/proxmox/errors/errors.ts'
 import { explain } from '../../../src/proxmox/errors/explain.ts'
@@ -13,13 +13,13 @@ import type { SimNode } from '../../../src/simulator/model/model.ts'
 import { formCluster } from '../../../src/simulator/system/hosts.ts'
 import { toMessageError } from '../../../src/syntax/refusal.ts'
 import { runJob } from '../../commands/fixtures/ha-harness.ts'
-import { CommandHarness, words } from '../../commands/fixtures/harness.ts'
+import { CommandHarness, strings } from '../../commands/fixtures/harness.ts'
 import { loadRecordings } from '../../simulator/replay.ts'
 
 /** The error as people read it, after checking that it has no unfilled places. */
 function textsOf(error: unknown, language: 'en' | 'es') {
-  if (!(error instanceof Refused)) throw error
-  const { code, says, hint } = toMessageError(words[language], undefined, error, { job: 'j-1' })
+  if (!(error instanceof UserError)) throw error
+  const { code, says, hint } = toMessageError(strings[language], undefined, error, { job: 'j-1' })
   expect(`${says} ${hint}`).not.toMatch(/\{[a-z]\w*\}/i)
   return { code, says, hint }
 }
@@ -158,7 +158,7 @@ describe('a join', () => {
         expect(texts.says).toMatch(says[language])
         expect(texts.hint).toMatch(hint)
       }
-      expect((error as Refused).raw).toBeTruthy()
+      expect((error as UserError).raw).toBeTruthy()
     },
   )
 
@@ -220,7 +220,7 @@ describe('a join', () => {
   test('the Proxmox task fails after the vote: the node gets its certificate, or the card has the commands for it', async () => {
     const { harness, host, join, access, run } = await openSite()
     host('pve2').failsJoin = true
-    const locked = access('pve2', () => ({ restartService: () => Promise.reject(new Refused('root-password', {})) }))
+    const locked = access('pve2', () => ({ restartService: () => Promise.reject(new UserError('root-password', {})) }))
     const error = await join('pve2', locked)
     expect(textsOf(error, 'en')).toMatchObject({
       code: 'join-without-certificate',

@@ -69,8 +69,8 @@ async function order(line: string, channel: string, user = 'admin', language?: s
   return asked
 }
 
-const endOf = async (id: string, channel: string, withinMs = 20_000) =>
-  (await chat.card(({ state }, listed) => listed.id === id && ended(state), `the end of ${id}`, channel, withinMs))
+const endOf = async (id: string, channel: string, timeoutMs = 20_000) =>
+  (await chat.card(({ state }, listed) => listed.id === id && ended(state), `the end of ${id}`, channel, timeoutMs))
     .message
 
 test('node check measures the hosts before they are in a cluster', async () => {

@@ -9,7 +9,7 @@ import { labRoles } from '../../../src/app/membership.ts'
 import { InstallWindows } from '../../../src/cluster/nodes/install/install-windows.ts'
 import { parseRedisUrl } from '../../../src/config.ts'
 import { connect } from '../../../src/engine/store/redis.ts'
-import { Seal } from '../../../src/engine/store/seal.ts'
+import { RecordCrypto } from '../../../src/engine/store/seal.ts'
 import { findFreePort } from '../../fixtures/free-port.ts'
 import { TestInstallation } from '../../fixtures/test-installation.ts'
 import type { Chat } from '../../fixtures/web-chat.ts'
@@ -72,7 +72,7 @@ beforeAll(async () => {
   windows = new InstallWindows({
     redis,
     prefix: 'install',
-    seal: new Seal(Buffer.from(QUORUM_KEY!, 'hex')),
+    recordCrypto: new RecordCrypto(Buffer.from(QUORUM_KEY!, 'hex')),
     now: Date.now,
   })
   token = windows.tokenOf('pve4')

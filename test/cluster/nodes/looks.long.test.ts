@@ -6,7 +6,7 @@ import { answerHostMeasurements, HostMeasurer } from '../../../src/cluster/nodes
 import { checkNodes, type NodeFacts } from '../../../src/cluster/nodes/node-check.ts'
 import { clockOffsets } from '../../../src/cluster/nodes/node-facts.ts'
 import { Secret } from '../../../src/core/secret.ts'
-import { Seal } from '../../../src/engine/store/seal.ts'
+import { RecordCrypto } from '../../../src/engine/store/seal.ts'
 import { createProxmox } from '../../../src/proxmox/client.ts'
 import { type RunningSim, startSim } from '../../../src/simulator/sim.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
@@ -78,9 +78,9 @@ test('a host that shows another certificate or has another name is not called of
 })
 
 test('two requests at once are measured once, and an answer with a wrong signature is ignored', async () => {
-  const { redis, prefix, seal } = testRedis.newKeyspace()
+  const { redis, prefix, recordCrypto } = testRedis.newKeyspace()
   let looks = 0
-  const parts = { redis, prefix, seal, now: Date.now }
+  const parts = { redis, prefix, recordCrypto, now: Date.now }
   const look = async () => ({ hosts: [{ name: 'pve2' }], clocks: [{ pve2: ++looks }] })
   const asking = new HostMeasurer(parts)
   const worker = answerHostMeasurements({ ...parts, redis: testRedis.connection(), look, log: { warn: () => {} } })
@@ -90,7 +90,7 @@ test('two requests at once are measured once, and an answer with a wrong signatu
   expect(both[0]).toMatchObject({ hosts: [{ name: 'pve2' }] })
   expect(looks).toBe(1)
   await worker.close()
-  const stranger = { ...parts, seal: new Seal(Buffer.alloc(32, 7)) }
+  const stranger = { ...parts, recordCrypto: new RecordCrypto(Buffer.alloc(32, 7)) }
   const forger = answerHostMeasurements({ ...stranger, redis: testRedis.connection(), look, log: { warn: () => {} } })
   expect(await asking.ask('main', ['pve3'], signal)).toBeUndefined()
   await Promise.all([forger.close(), asking.close()])

@@ -116,17 +116,17 @@ describe('a power device', () => {
   }
 
   test('serves only the cluster that it names', () => {
-    expect(openFor('main', 'main/pve2').means('pve2').restore).toBe('webhook')
-    expect(openFor('test', 'main/pve2').means('pve2').restore).toBe('person')
+    expect(openFor('main', 'main/pve2').powerControl('pve2').restore).toBe('webhook')
+    expect(openFor('test', 'main/pve2').powerControl('pve2').restore).toBe('person')
   })
 
   test('needs no cluster if no other has its name', () => {
-    expect(openFor('test', 'pve9').means('pve9').restore).toBe('webhook')
+    expect(openFor('test', 'pve9').powerControl('pve9').restore).toBe('webhook')
   })
 
   test.each(['pve2', 'PVE2'])('%s is not switched, since both clusters have that name', async (key) => {
     const drills = openFor('test', key)
-    expect(drills.means('pve2').power).toBe(false)
+    expect(drills.powerControl('pve2').power).toBe(false)
     await expect(drills.power('pve2', 'off')).rejects.toMatchObject({ code: 'ambiguous-entry' })
     expect(sims.main.cluster.nodes[1]!.power).toBe('on')
   })
@@ -134,7 +134,7 @@ describe('a power device', () => {
   test('is ambiguous while the other cluster was never read', () => {
     const config = configure({ power: { pve9: { mac: '02:00:00:00:00:09' } } })
     const devices = openDevices(config.power, undefined, scopeOfNodes({ config, nodes: new Map() }, 'test'))
-    expect(devices.means('pve9').ambiguity?.rivals).toEqual(['main'])
+    expect(devices.powerControl('pve9').ambiguity?.rivals).toEqual(['main'])
   })
 
   test('is judged after a restart without asking a cluster', () => {

@@ -1,10 +1,10 @@
 /** Storages added by real jobs on a real Redis: what was typed, planned and confirmed, on the simulated cluster. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { Refused } from '../../../src/core/errors.ts'
+import { UserError } from '../../../src/core/errors.ts'
 import type { Worker } from '../../../src/core/worker.ts'
 import type { ProxmoxWriter } from '../../../src/proxmox/port.ts'
 import { toMessageError } from '../../../src/syntax/refusal.ts'
-import { CommandHarness, catalogue, words } from '../../commands/fixtures/harness.ts'
+import { CommandHarness, catalogue, strings } from '../../commands/fixtures/harness.ts'
 import { gate, TestRedis } from '../../fixtures/test-redis.ts'
 import { type Order as Ordered, toyInstallation } from '../../fixtures/toy-installation.ts'
 import { until } from '../../until.ts'
@@ -407,8 +407,8 @@ describe('errors, in the language of the reader', () => {
     expect(card.error?.hint).toMatch(hint)
     // The same end as another reader has it.
     const { error } = await installation.runs.view(id)
-    const own = (catalogue.worker(order.worker) as Worker).text.en.refusals
-    const told = toMessageError(words.en, own, new Refused(error!.code, error!.values), { job: id })
+    const own = (catalogue.worker(order.worker) as Worker).text.en.errors
+    const told = toMessageError(strings.en, own, new UserError(error!.code, error!.values), { job: id })
     expect(told.says).toMatch(en)
     expect(told.hint).toMatch(hint)
     expect(section('bad')).toBeUndefined()

@@ -3,10 +3,10 @@ import { describe, expect, test } from 'vitest'
 import {
   formatDuration,
   formatTime,
-  moment,
-  plainMoments,
-  replaceMomentMarks,
-  splitMoments,
+  replaceTimestampMarks,
+  splitTimestamps,
+  timestampMarkup,
+  timestampsAsText,
 } from '../../../src/core/time.ts'
 import { arg, describeArg, formatSize, parseSize } from '../../../src/core/values/args.ts'
 
@@ -116,14 +116,14 @@ describe('times', () => {
   })
 
   test('a time in a card is found again; cut in the middle it leaves nothing behind', () => {
-    const text = `until ${moment(Date.UTC(2025, 0, 2, 3, 4, 5), { language: 'en', tz: 'UTC' }, 'time')} or later`
-    expect(splitMoments(text)).toEqual([
+    const text = `until ${timestampMarkup(Date.UTC(2025, 0, 2, 3, 4, 5), { language: 'en', tz: 'UTC' }, 'time')} or later`
+    expect(splitTimestamps(text)).toEqual([
       'until ',
       { seconds: 1_735_787_045, style: 'time', text: '03:04 UTC' },
       ' or later',
     ])
-    expect(plainMoments(text)).toBe('until 03:04 UTC or later')
-    expect(plainMoments(text.slice(0, 20))).toBe('until ')
+    expect(timestampsAsText(text)).toBe('until 03:04 UTC or later')
+    expect(timestampsAsText(text.slice(0, 20))).toBe('until ')
   })
 
   test.each([
@@ -133,11 +133,11 @@ describe('times', () => {
     ['in the name of a field', JSON.stringify({ [forged]: 1 })],
   ])('nobody can write a time into a card: %s', (_, json) => {
     expect(JSON.stringify(JSON.parse(json))).toMatch(/[\uFDD0\uFDD1]/)
-    expect(JSON.stringify(JSON.parse(replaceMomentMarks(json)))).not.toMatch(/[\uFDD0\uFDD1]/)
+    expect(JSON.stringify(JSON.parse(replaceTimestampMarks(json)))).not.toMatch(/[\uFDD0\uFDD1]/)
   })
 
   test('an escape that is put together by taking marks out is no JSON', () => {
-    expect(() => JSON.parse(replaceMomentMarks(String.raw`"\ufdd\ufdd000"`))).toThrow(SyntaxError)
-    expect(JSON.parse(replaceMomentMarks(String.raw`"C:\\ufdd0\n"`))).toBe('C:\\ufdd0\n')
+    expect(() => JSON.parse(replaceTimestampMarks(String.raw`"\ufdd\ufdd000"`))).toThrow(SyntaxError)
+    expect(JSON.parse(replaceTimestampMarks(String.raw`"C:\\ufdd0\n"`))).toBe('C:\\ufdd0\n')
   })
 })

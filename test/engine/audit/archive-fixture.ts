@@ -31,7 +31,7 @@ export async function createTrail(testRedis: TestRedis, { entries = 12 } = {}) {
   return { redis, stream, main, host }
 }
 
-export const move = ({ trail }: Audit) => trail.moveToFiles({ before, most: 1000 })
+export const move = ({ trail }: Audit) => trail.moveToFiles({ before, limit: 1000 })
 
 /** The checksum of gzip does not cover its header, whose time stamp and system say nothing about the trail. */
 const gzipHeaderBytes = 10

@@ -204,9 +204,9 @@ test('once a day a process moves old entries, and records what somebody has modi
 
 test('Redis keeps only as many entries as allowed', async () => {
   const { redis, stream, main } = await createTrail(testRedis)
-  await main.trail.moveToFiles({ before: 0, most: 10 })
+  await main.trail.moveToFiles({ before: 0, limit: 10 })
   expect(await redis.xlen(stream)).toBe(9)
-  await main.trail.moveToFiles({ before: 0, most: 10 })
+  await main.trail.moveToFiles({ before: 0, limit: 10 })
   expect(await redis.xlen(stream)).toBe(9)
   expect(await main.trail.verify()).toMatchObject({ entries: 12, faults: [] })
 })

@@ -158,7 +158,7 @@ test('what was moved from Redis to files is verified, listed and exported with t
   const audit = openAudit({ redis, prefix, key, dataDir: installation.folder })
   const all = await trail()
   const { job } = all.find(({ path, job }) => path === 'vm create' && job !== undefined)!
-  await audit.trail.moveToFiles({ before: Date.now() - 1000, most: 3 })
+  await audit.trail.moveToFiles({ before: Date.now() - 1000, limit: 3 })
   expect(await redis.xlen(`${prefix}:audit`)).toBeLessThan(4)
   expect((await verify()).out).toContain(`is intact: ${all.length} entries`)
   expect(

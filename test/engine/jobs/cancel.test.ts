@@ -155,11 +155,11 @@ describe.concurrent('cancelling', () => {
 
   test('that nobody of ours has wished is not believed', async () => {
     const middle = gate()
-    const { worker, order, ended, redis, prefix, seal, runs } = installationWith({ look: () => middle.pass() })
+    const { worker, order, ended, redis, prefix, recordCrypto, runs } = installationWith({ look: () => middle.pass() })
     worker()
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
     await middle.arrived
-    const forged = seal.wrap('run cancel', 'another job', { value: 'web:eve' })
+    const forged = recordCrypto.wrap('run cancel', 'another job', { value: 'web:eve' })
     for (const wish of [forged, 'x', '.{}', JSON.stringify({ value: 'web:eve' })]) {
       await redis.hset(`${prefix}:run:${id}`, 'cancel', wish)
       expect(await redis.publish(`${prefix}:cancel`, id)).toBeGreaterThan(0)

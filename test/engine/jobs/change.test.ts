@@ -36,12 +36,12 @@ const switcher = (setting: Setting) =>
     payload: z.object({}),
     locks: () => ['setting'],
     text: { en: { steps, done: '{how}' }, es: { steps, done: '{how}' } },
-    async run({ change }) {
-      const how = await change('change', {
+    async run({ applyOnce }) {
+      const how = await applyOnce('change', {
         call: 'PUT /setting',
         isDone: async () => setting.on,
         send: () => setting.switchOn(),
-        showsWithinMs: 300,
+        appearTimeoutMs: 300,
       })
       return { verified: known(setting.on), values: { how } }
     },

@@ -74,13 +74,18 @@ describe('somebody who can write to Redis', () => {
       payload: z.object({}),
       locks: () => [],
       text: { en: { steps, done: 'Counted' }, es: { steps, done: 'Contado' } },
-      run: async ({ step, job }) => {
-        await step('work', async () => done.push(job.id))
+      run: async ({ runStep, job }) => {
+        await runStep('work', async () => done.push(job.id))
         return { verified: known(done.length) }
       },
     })
-    const { prefix, seal } = testRedis.newKeyspace()
-    const place = oneWorker({ connection: () => testRedis.connection(), prefix, seal, workers: { count: worker } })
+    const { prefix, recordCrypto } = testRedis.newKeyspace()
+    const place = oneWorker({
+      connection: () => testRedis.connection(),
+      prefix,
+      recordCrypto,
+      workers: { count: worker },
+    })
     testRedis.onClose(place.close)
     const queuedAgain = async (record: JobRecord, sealed: string) => {
       // Everything but the signed order is taken back, and the job put into the queue.
@@ -134,19 +139,19 @@ describe('somebody who can write to Redis', () => {
   })
 
   test('cannot bring back what was typed long ago', async () => {
-    const { prefix, seal } = testRedis.newKeyspace()
+    const { prefix, recordCrypto } = testRedis.newKeyspace()
     const event = { event: 'e1', identity: 'web:ana', target: 'web:x', text: 'vm start 100', locales: [] }
     const inboxes = [Date.now() - 2 * dayMs, Date.now()].map(
-      (at) => new Inbox(testRedis.connection(), prefix, seal, () => at),
+      (at) => new Inbox(testRedis.connection(), prefix, recordCrypto, () => at),
     )
     const heard: string[] = []
     const ignored: string[] = []
     const worker = startInbox({
       redis: testRedis.connection(),
       prefix,
-      seal,
+      recordCrypto,
       audit: async () => {},
-      dispatch: { say: async (said) => void heard.push(said.event), click: async () => {} },
+      dispatch: { handleLine: async (said) => void heard.push(said.event), click: async () => {} },
       log: { error: (_about, text) => void ignored.push(text) },
     })
     await inboxes[0]!.said(event)

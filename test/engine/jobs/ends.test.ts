@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
-import { Refused, Unavailable } from '../../../src/core/errors.ts'
+import { Unavailable, UserError } from '../../../src/core/errors.ts'
 import { Runs } from '../../../src/engine/jobs/runs.ts'
 import { OutcomeUnknown } from '../../../src/proxmox/errors/errors.ts'
 import { gate, TestRedis } from '../../fixtures/test-redis.ts'
@@ -61,7 +61,7 @@ describe.concurrent('a job that meets', () => {
     const { worker, order, ended, card } = installationWith({
       look: () => {
         tries += 1
-        throw new Refused('no-such', { vmid: 100 })
+        throw new UserError('no-such', { vmid: 100 })
       },
     })
     worker()
@@ -104,7 +104,7 @@ describe.concurrent('a job that meets', () => {
     const { worker, order, ended } = installationWith()
     worker({
       proxmox: () => {
-        throw new Refused('unknown-cluster', { given: 'main', clusters: 'other', first: 'other' })
+        throw new UserError('unknown-cluster', { given: 'main', clusters: 'other', first: 'other' })
       },
     })
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
@@ -114,7 +114,7 @@ describe.concurrent('a job that meets', () => {
   test('a right that was taken away while it waited does nothing', async () => {
     const { worker, order, ended, cluster } = installationWith()
     worker({
-      whyNotAllowed: async () => new Refused('not-allowed', { command: 'x', needs: 'admin', have: '-', who: 'ana' }),
+      whyNotAllowed: async () => new UserError('not-allowed', { command: 'x', needs: 'admin', have: '-', who: 'ana' }),
     })
     const id = await order({ worker: 'start', payload: { vmid: 100 } })
     expect(await ended(id)).toMatchObject({ state: 'failed', error: { code: 'not-allowed' } })
@@ -198,7 +198,7 @@ describe.concurrent('a job whose process', () => {
         looks += 1
         if (looks > 1) return
         await frozen.pass()
-        throw new Refused('no-such', { vmid: 100 })
+        throw new UserError('no-such', { vmid: 100 })
       },
     })
     worker()
@@ -301,7 +301,7 @@ describe.concurrent('the retry button', () => {
 test('as soon as a card says that its job failed, the job no longer counts as running and can be retried', async () => {
   const { worker, order, jobService, ended, waitForCardText } = installationWith({
     look: () => {
-      throw new Refused('unknown-node')
+      throw new UserError('unknown-node')
     },
   })
   // The worker stands still between storing the card and storing the end of the job.

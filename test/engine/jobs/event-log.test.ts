@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { ClusterEvent } from '../../../src/core/cluster-events.ts'
-import { Seal } from '../../../src/engine/store/seal.ts'
+import { RecordCrypto } from '../../../src/engine/store/seal.ts'
 import { EventLog } from '../../../src/features/watch/event-log.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 
@@ -82,7 +82,7 @@ describe('the log of a cluster', () => {
     const [, [, sealed]] = (await redis.xrange(`${prefix}:watch:main:stream`, '-', '+'))[0]!
     await redis.xadd(`${prefix}:watch:main:stream`, '2-0', 'sealed', sealed!) // moved to another place
     await redis.xadd(`${prefix}:watch:main:stream`, '3-0', 'sealed', JSON.stringify(event('invented')))
-    const theirs = new Seal(randomBytes(32)).wrap('watch-memory', `${prefix}:watch:main#1.1`, { n: 9 })
+    const theirs = new RecordCrypto(randomBytes(32)).wrap('watch-memory', `${prefix}:watch:main#1.1`, { n: 9 })
     await redis.hset(`${prefix}:watch:main:kept`, 'memory', theirs)
     expect((await ours.read(0, 1)).map(({ event }) => event.key)).toEqual(['one'])
     expect(await ours.read(1, 1)).toEqual([])

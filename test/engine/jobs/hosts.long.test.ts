@@ -57,7 +57,7 @@ test('node wake by its power device, and no packet is sent', async () => {
   const told: string[] = []
   const device = await simInstallation(harness, {
     drills: {
-      means: () => ({ power: true, network: false, storage: false, restore: 'webhook' }),
+      powerControl: () => ({ power: true, network: false, storage: false, restore: 'webhook' }),
       power: async (node, to) => {
         told.push(`${node} ${to}`)
         powerOn(cluster, host(node))

@@ -1,10 +1,10 @@
 import { readFile } from 'node:fs/promises'
 import { describe, expect, test } from 'vitest'
-import { Refused, Unavailable } from '../../../src/core/errors.ts'
+import { Unavailable, UserError } from '../../../src/core/errors.ts'
 import { known, unobserved } from '../../../src/core/observed.ts'
 import { attemptsAllowed, type JobEvent, type JobState, transition } from '../../../src/engine/jobs/job-state.ts'
 
-const refused = new Refused('no-space')
+const refused = new UserError('no-space')
 const unavailable = new Unavailable('proxmox-unreachable', { service: 'Proxmox main' })
 
 const cases: [from: string, event: JobEvent, to: JobState['name'], attempt?: number][] = [

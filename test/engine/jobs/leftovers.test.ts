@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { z } from 'zod'
 import { PowerDeviceError, switchOnByDevice } from '../../../src/cluster/nodes/power-device.ts'
-import { Refused } from '../../../src/core/errors.ts'
+import { UserError } from '../../../src/core/errors.ts'
 import { known, unobserved } from '../../../src/core/observed.ts'
-import { type ChangeEffect, defineWorker, type Worker, type WorkerWords } from '../../../src/core/worker.ts'
+import { type ChangeEffect, defineWorker, type Worker, type WorkerStrings } from '../../../src/core/worker.ts'
 import { recordLoss } from '../../../src/engine/store/data-loss.ts'
 import { OutcomeUnknown, PveError } from '../../../src/proxmox/errors/errors.ts'
 import { currentSendCheck } from '../../../src/proxmox/http/send-check.ts'
@@ -23,10 +23,10 @@ afterAll(() => testRedis.close())
 type Context = Parameters<Worker['run']>[0]
 type Installation = ReturnType<typeof toyInstallation>
 
-const texts: WorkerWords = { steps: { set: 'Set it' }, done: 'It is set' }
+const texts: WorkerStrings = { steps: { set: 'Set it' }, done: 'It is set' }
 const call = { method: 'PUT', path: '/setting' } as const
 const lostAnswer = new OutcomeUnknown(call, 'https://pve1', new Error('hang up'))
-const refusal = new Refused('not-there-after', { what: 'it' })
+const refusal = new UserError('not-there-after', { what: 'it' })
 const answerWith = (status: number) => new PveError(call, { endpoint: '', status, reason: '', text: 'no', fields: {} })
 const proveUndone = async () => [{ undone: 'set' }]
 
@@ -72,8 +72,8 @@ describe.concurrent('the card of a failed job', () => {
     ['login', 'nothing'],
   ] as const)('tells of a power device whose error is %s', async (reason, left) => {
     const drills = { power: () => Promise.reject(new PowerDeviceError(reason)) }
-    const switchOn = ({ change, words }: Context) =>
-      change('set', { ...buildChange(), send: () => switchOnByDevice({ drills, words }, 'pve1') })
+    const switchOn = ({ applyOnce, strings }: Context) =>
+      applyOnce('set', { ...buildChange(), send: () => switchOnByDevice({ drills, strings }, 'pve1') })
     expect(await readLeft(switchOn)).toBe(left)
   })
 
@@ -83,43 +83,45 @@ describe.concurrent('the card of a failed job', () => {
     ['was saved before a 500', { error: answerWith(500) }, 'Failed, perhaps done in part: Set it (x)'],
     ['failed after an accepted request', { error: refusal }, 'Failed, perhaps done in part: Set it (x)'],
   ])('tells of a change that %s', async (_, how, left) => {
-    expect(await readLeft(({ change }) => change('set', buildChange(how)))).toBe(left)
+    expect(await readLeft(({ applyOnce }) => applyOnce('set', buildChange(how)))).toBe(left)
   })
 
   test('leaves out a write that its worker proves undone', async () => {
-    expect(await readLeft(({ change }) => change('set', buildChange(), 2), proveUndone)).toBe('nothing')
+    expect(await readLeft(({ applyOnce }) => applyOnce('set', buildChange(), 2), proveUndone)).toBe('nothing')
   })
 
   test('keeps a write whose answer was lost, which may still arrive', async () => {
     const lost = buildChange({ takesEffect: false, error: lostAnswer })
-    expect(await readLeft(({ change }) => change('set', lost), proveUndone)).toBe(
+    expect(await readLeft(({ applyOnce }) => applyOnce('set', lost), proveUndone)).toBe(
       'Perhaps done, result unknown: Set it (x)',
     )
   })
 
   test('lists its writes also if its worker cannot read the cluster', async () => {
     const left = await readLeft(
-      ({ change }) => change('set', buildChange()),
+      ({ applyOnce }) => applyOnce('set', buildChange()),
       () => Promise.reject(new Error('no answer')),
     )
     expect(left).toBe('unknown: no answer\nSteps done: Set it (x)')
   })
 
   test('lists lines that a person may have pasted', async () => {
-    const left = await readLeft(({ says }) => says('paste', { title: 'Paste', state: 'waiting', log: ['true'] }))
+    const left = await readLeft(({ postInThread }) =>
+      postInThread('paste', { title: 'Paste', state: 'waiting', log: ['true'] }),
+    )
     expect(left).toBe('Perhaps done, result unknown: Run the lines in the thread')
   })
 
   test('lists the tasks of its parts by their own labels', async () => {
     const starts = [100, 101].map((vmid) => startGuestWorker().job({ vmid }))
-    expect(await readLeft(({ parallelParts }) => parallelParts('set', starts, 1))).toBe('Steps done: Act (100, 101)')
+    expect(await readLeft(({ runChildren }) => runChildren('set', starts, 1))).toBe('Steps done: Act (100, 101)')
   })
 
   test('lists a change that an earlier release sent before a crash', async () => {
     const found = { ...buildChange(), isDone: async () => true }
-    const toy = toWorker(({ change }) => change('set', found).then(() => Promise.reject(refusal)))
-    const { readCard } = await runJob(toy, ({ redis, prefix, seal }, id) => {
-      const intent = seal.wrap('run intent:set', id, { value: { sentAt: Date.now(), state: 'sent' } })
+    const toy = toWorker(({ applyOnce }) => applyOnce('set', found).then(() => Promise.reject(refusal)))
+    const { readCard } = await runJob(toy, ({ redis, prefix, recordCrypto }, id) => {
+      const intent = recordCrypto.wrap('run intent:set', id, { value: { sentAt: Date.now(), state: 'sent' } })
       return redis.hset(`${prefix}:run:${id}`, 'intent:set', intent)
     })
     expect((await readCard()).fields?.at(-1)?.value).toBe('Steps done: Set it')
@@ -133,7 +135,7 @@ describe.concurrent('the card of a failed job', () => {
 
   test('still lists the first run’s writes after a retry that wrote nothing', async () => {
     const setting = buildChange()
-    const toy = toWorker(({ change }) => change('set', setting).then(() => Promise.reject(refusal)))
+    const toy = toWorker(({ applyOnce }) => applyOnce('set', setting).then(() => Promise.reject(refusal)))
     const { id, jobService, ended, readCard } = await runJob(toy)
 
     await ended((await jobService.retry(id, 'web:ana'))!.id)
@@ -147,7 +149,9 @@ describe.concurrent('the card of a failed job', () => {
 describe.concurrent('a result that could not be read back', () => {
   const unverified = toWorker(async () => ({ title: 'It runs', verified: unobserved('error', 'got timeout') }))
   const warning = { name: 'Warning', value: expect.stringContaining('got timeout') }
-  const whole = toWorker(({ part }) => part({ n: 1, of: 1 }, unverified.job({})).then(() => ({ verified: known(1) })))
+  const whole = toWorker(({ runChild }) =>
+    runChild({ n: 1, of: 1 }, unverified.job({})).then(() => ({ verified: known(1) })),
+  )
 
   test.each([
     ['a job', unverified],
@@ -158,8 +162,8 @@ describe.concurrent('a result that could not be read back', () => {
   })
 
   test('by one of several parallel parts is a warning of that part', async () => {
-    const bulk = toWorker(async ({ parallelParts }) => {
-      const [result] = await parallelParts('set', [unverified.job({})], 1)
+    const bulk = toWorker(async ({ runChildren }) => {
+      const [result] = await runChildren('set', [unverified.job({})], 1)
       return { ...result, verified: known(result) }
     })
     expect(await (await runJob(bulk)).readCard()).toMatchObject({ state: 'warning', fields: [warning] })

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { z } from 'zod'
-import { Refused } from '../../../src/core/errors.ts'
+import { UserError } from '../../../src/core/errors.ts'
 import { known } from '../../../src/core/observed.ts'
 import { defineWorker } from '../../../src/core/worker.ts'
 import { Expectations } from '../../../src/engine/jobs/expectations.ts'
@@ -18,12 +18,12 @@ const clone = defineWorker({
   payload: z.enum(['succeeds', 'fails', 'waits']),
   locks: () => [],
   text: { en: text, es: text },
-  async run({ payload, says }) {
-    if (payload === 'fails') throw new Refused('nothing-waits')
+  async run({ payload, postInThread }) {
+    if (payload === 'fails') throw new UserError('nothing-waits')
     if (payload === 'waits') {
-      await says('first', { title: 'Power on pve2', state: 'waiting' })
-      await says('second', { title: 'pve2 is still off', state: 'waiting' }, { isReminder: true })
-      await says('third', { title: 'pve2 is back', state: 'ok' })
+      await postInThread('first', { title: 'Power on pve2', state: 'waiting' })
+      await postInThread('second', { title: 'pve2 is still off', state: 'waiting' }, { isReminder: true })
+      await postInThread('third', { title: 'pve2 is back', state: 'ok' })
     }
     return { verified: known(payload), values: {} }
   },

@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { Refused } from '../../../src/core/errors.ts'
+import { UserError } from '../../../src/core/errors.ts'
 import { EndedJobs } from '../../../src/engine/jobs/ended-jobs.ts'
 import { findJob } from '../../../src/orders/job.ts'
 import { replan } from '../../../src/orders/replan.ts'
@@ -53,8 +53,8 @@ test('a scheduled job is in no line for a lock, and in no list of jobs that run'
   expect(await message(card)).toMatchObject({ title: 'Scheduled: changes 100', actions: [{ id: 'cancel' }] })
   expect(await jobService.queue.getJobState(job.id)).toBe('delayed')
   expect(await locks.firstInLine(jobService.lockNames(job)[0]!)).toBeUndefined()
-  expect(await jobService.list({ live: true, most: 10 })).toEqual([])
-  expect(await jobService.list({ scheduled: true, most: 10 })).toMatchObject([{ id: job.id, isScheduled: true }])
+  expect(await jobService.list({ live: true, limit: 10 })).toEqual([])
+  expect(await jobService.list({ scheduled: true, limit: 10 })).toMatchObject([{ id: job.id, isScheduled: true }])
 })
 
 test('the record and the card of a job in 300 days outlive that time', async () => {
@@ -67,15 +67,15 @@ test('the record and the card of a job in 300 days outlive that time', async () 
 
 test('a scheduled job is found by the beginning of its id, and cancelled for good', async () => {
   const { card, job, jobService, message, services } = await schedule('toy change 100 at:in 2h')
-  const asker = { identity: 'web:ana', role: 'operator', language: 'en', tz: 'UTC' } as const
-  expect((await findJob({ services, asker, channel: 'web:room' }, job.id.slice(0, 6))).id).toBe(job.id)
+  const caller = { identity: 'web:ana', role: 'operator', language: 'en', tz: 'UTC' } as const
+  expect((await findJob({ services, caller, channel: 'web:room' }, job.id.slice(0, 6))).id).toBe(job.id)
 
   expect(await jobService.cancel(job.id, 'web:luis')).toBe('left-queue')
 
   expect((await message(card))?.title).toBe('Cancelled: changes 100')
   expect((await message(`n-${card}.due`))?.text).toContain('web:luis')
   expect(await jobService.queue.getDelayedCount()).toBe(0)
-  expect(await jobService.list({ scheduled: true, most: 10 })).toEqual([])
+  expect(await jobService.list({ scheduled: true, limit: 10 })).toEqual([])
   await expect(jobService.retry(job.id, 'web:ana')).rejects.toMatchObject({ code: 'decide-again' })
 })
 
@@ -168,7 +168,7 @@ test('a scheduled job that fails mentions its requester below a new message, and
   const { id } = (await jobOf(card))!
   const refusing = worker({
     now: () => Date.now() + 2 * hourMs,
-    whyNotAllowed: async () => new Refused('nothing-waits'),
+    whyNotAllowed: async () => new UserError('nothing-waits'),
   })
   await jobService.wakeNext(id)
   await ended(id)

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { Refused } from '../../../src/core/errors.ts'
+import { UserError } from '../../../src/core/errors.ts'
 import { waitFor } from '../../../src/engine/jobs/wait-for.ts'
 import { PveError, Unreachable } from '../../../src/proxmox/errors/errors.ts'
 
@@ -16,7 +16,7 @@ function waitThrough(results: unknown[]) {
     if (result instanceof Error) throw result
     return result
   }
-  const times = { everyMs: 0, withinMs: results.length * 1000 }
+  const times = { intervalMs: 0, timeoutMs: results.length * 1000 }
   return waitFor(read, times, { signal: new AbortController().signal, now: () => reads * 1000 })
 }
 
@@ -38,7 +38,7 @@ test('a wait whose last read succeeded ends without the earlier error', async ()
 
 test.each([
   ['a missing privilege', answered(403, 'Permission check failed (/nodes/pve1, Sys.Audit)')],
-  ['a refusal of the worker', new Refused('unknown-node')],
+  ['a refusal of the worker', new UserError('unknown-node')],
   ['a bug', new TypeError('not a function')],
 ])('%s ends the wait at once', async (_, error) => {
   await expect(waitThrough([error, 'back'])).rejects.toBe(error)

@@ -1,11 +1,14 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { BurstGate } from '../../../src/engine/messaging/burst-gate.ts'
 
-/** Counts one event every `everyMs`, for `forMs`. */
-async function sendEvents(gate: BurstGate, { everyMs, forMs }: { everyMs: number; forMs: number }): Promise<void> {
-  for (let elapsedMs = 0; elapsedMs < forMs; elapsedMs += everyMs) {
+/** Counts one event every `intervalMs`, for `forMs`. */
+async function sendEvents(
+  gate: BurstGate,
+  { intervalMs, forMs }: { intervalMs: number; forMs: number },
+): Promise<void> {
+  for (let elapsedMs = 0; elapsedMs < forMs; elapsedMs += intervalMs) {
     gate.countEvent()
-    await vi.advanceTimersByTimeAsync(everyMs)
+    await vi.advanceTimersByTimeAsync(intervalMs)
   }
 }
 
@@ -24,7 +27,7 @@ describe('answers during a burst of events', () => {
     const gate = new BurstGate()
 
     for (let i = 0; i < 20; i++) {
-      await sendEvents(gate, { everyMs: 20, forMs: 20 })
+      await sendEvents(gate, { intervalMs: 20, forMs: 20 })
       expect(await isOpen(gate)).toBe(true)
     }
   })
@@ -34,7 +37,7 @@ describe('answers during a burst of events', () => {
     const answered: string[] = []
 
     for (const name of ['first', 'second']) {
-      await sendEvents(gate, { everyMs: 5, forMs: 500 })
+      await sendEvents(gate, { intervalMs: 5, forMs: 500 })
       void gate.waitUntilOpen().then(() => answered.push(name))
     }
     await vi.advanceTimersByTimeAsync(0)
@@ -47,15 +50,15 @@ describe('answers during a burst of events', () => {
   it('wait for at most 1.5 s while the burst goes on, and again in the next burst', async () => {
     const gate = new BurstGate()
 
-    await sendEvents(gate, { everyMs: 5, forMs: 1450 })
+    await sendEvents(gate, { intervalMs: 5, forMs: 1450 })
     expect(await isOpen(gate)).toBe(false)
-    await sendEvents(gate, { everyMs: 5, forMs: 50 })
+    await sendEvents(gate, { intervalMs: 5, forMs: 50 })
     expect(await isOpen(gate)).toBe(true)
-    await sendEvents(gate, { everyMs: 5, forMs: 3000 })
+    await sendEvents(gate, { intervalMs: 5, forMs: 3000 })
     expect(await isOpen(gate)).toBe(true)
 
     await vi.advanceTimersByTimeAsync(100)
-    await sendEvents(gate, { everyMs: 5, forMs: 30 })
+    await sendEvents(gate, { intervalMs: 5, forMs: 30 })
     expect(await isOpen(gate)).toBe(false)
   })
 })

@@ -3,7 +3,7 @@ import { CardStage } from '../../../src/core/cards/outbox.ts'
 import { Gone, startDelivery, Throttled } from '../../../src/engine/messaging/delivery.ts'
 import { DeliveryMonitor } from '../../../src/engine/messaging/delivery-monitor.ts'
 import { BullOutbox, CardStore } from '../../../src/engine/messaging/outbox.ts'
-import { FakeCarrier } from '../../fixtures/fake-carrier.ts'
+import { FakeSender } from '../../fixtures/fake-carrier.ts'
 import { gate, TestRedis } from '../../fixtures/test-redis.ts'
 import { until } from '../../until.ts'
 
@@ -19,20 +19,20 @@ const quiet = { warn: () => {}, error: () => {} }
 
 /** An outbox, and as many delivering processes as a story starts. */
 function office(on = testRedis) {
-  const { redis, prefix, seal } = on.newKeyspace()
-  const outbox = new BullOutbox(redis, prefix, seal)
-  const cards = new CardStore(redis, prefix, seal)
-  const chat = new FakeCarrier()
+  const { redis, prefix, recordCrypto } = on.newKeyspace()
+  const outbox = new BullOutbox(redis, prefix, recordCrypto)
+  const cards = new CardStore(redis, prefix, recordCrypto)
+  const chat = new FakeSender()
   on.onClose(() => outbox.close())
   /** A process with connections of its own. `die` leaves everything as a crash would. */
-  const deliver = (carrier = chat) => {
+  const deliver = (sender = chat) => {
     const own = on.connection()
     const worker = startDelivery({
       redis: own,
       prefix,
-      cards: new CardStore(own, prefix, seal),
-      outbox: new BullOutbox(own, prefix, seal),
-      carrier,
+      cards: new CardStore(own, prefix, recordCrypto),
+      outbox: new BullOutbox(own, prefix, recordCrypto),
+      sender,
       log: quiet,
     })
     on.onClose(() => worker.close(true))
@@ -302,7 +302,7 @@ describe.concurrent('the outbox', () => {
       }),
     )
     await until(() => chat.titles().filter((title) => title === '24').length === lanes.length, 'all lanes')
-    expect(chat.mostAtOnce).toBe(1)
+    expect(chat.maxConcurrent).toBe(1)
     expect(chat.shown.size).toBe(lanes.length)
     for (const lane of lanes) {
       const states = chat.sends.filter(({ key }) => key === lane).map(({ title }) => Number(title))

@@ -82,18 +82,18 @@ test("a job's time limit neither ends with a step forward nor grows with a step 
     setClock(offsetMs)
     return answers.shift()
   }
-  expect(await waitFor(stepAndRead(hourMs), { everyMs: 1, withinMs: hourMs / 2 }, { signal })).toBe('done')
-  expect(await waitFor(stepAndRead(-hourMs), { everyMs: 1, withinMs: 10 }, { signal })).toBeUndefined()
+  expect(await waitFor(stepAndRead(hourMs), { intervalMs: 1, timeoutMs: hourMs / 2 }, { signal })).toBe('done')
+  expect(await waitFor(stepAndRead(-hourMs), { intervalMs: 1, timeoutMs: 10 }, { signal })).toBeUndefined()
 })
 
 test('the heartbeat goes on after a step back, and still stops when its probes no longer arrive', async () => {
-  const { redis, prefix, seal } = testRedis.newKeyspace()
-  const cards = new CardStore(redis, prefix, seal)
-  const outbox = new BullOutbox(redis, prefix, seal)
+  const { redis, prefix, recordCrypto } = testRedis.newKeyspace()
+  const cards = new CardStore(redis, prefix, recordCrypto)
+  const outbox = new BullOutbox(redis, prefix, recordCrypto)
   testRedis.onClose(() => outbox.close())
   let nowMs = Date.now()
   const ports = { watched: async () => [], send: async () => {}, now: () => nowMs }
-  const heartbeat = new Heartbeat({ redis, prefix, outbox, cards, everyMs: 100, ...ports })
+  const heartbeat = new Heartbeat({ redis, prefix, outbox, cards, intervalMs: 100, ...ports })
   await heartbeat.sendIfDue()
   await cards.sent((await cards.get('heartbeat'))!, 'delivered')
 

@@ -1,6 +1,6 @@
 /** Redis loses its newest writes while a process keeps running. Jobs are in test/proof/scenarios/rollback.ts. */
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { webCarrier } from '../../../src/chat/web/carrier.ts'
+import { webSender } from '../../../src/chat/web/carrier.ts'
 import { ChannelLog } from '../../../src/engine/messaging/channel-log.ts'
 import { startDelivery } from '../../../src/engine/messaging/delivery.ts'
 import { Inbox, startInbox } from '../../../src/engine/messaging/inbox.ts'
@@ -34,20 +34,20 @@ function loseFirst<A extends unknown[]>(write: (...args: A) => Promise<unknown>)
 }
 
 test('a message of the web chat that Redis loses before it counts as sent is written again', async () => {
-  const { redis, prefix, seal } = testRedis.newKeyspace()
-  const channels = new ChannelLog(redis, testRedis.connection(), prefix, seal, Date.now)
-  const [cards, outbox] = [new CardStore(redis, prefix, seal), new BullOutbox(redis, prefix, seal)]
+  const { redis, prefix, recordCrypto } = testRedis.newKeyspace()
+  const channels = new ChannelLog(redis, testRedis.connection(), prefix, recordCrypto, Date.now)
+  const [cards, outbox] = [new CardStore(redis, prefix, recordCrypto), new BullOutbox(redis, prefix, recordCrypto)]
   await outbox.put({ key: 'a', target: 'web:general', order: 0, message })
-  const carrier = webCarrier(loseFirst(channels.write.bind(channels)))
-  const worker = startDelivery({ redis, prefix, cards, outbox, carrier, log })
+  const sender = webSender(loseFirst(channels.write.bind(channels)))
+  const worker = startDelivery({ redis, prefix, cards, outbox, sender, log })
   testRedis.onClose(() => Promise.all([worker.close(true), outbox.close()]))
   await until(async () => (await cards.lanes('web')).length === 0, 'the delivery')
   expect(await channels.after('general', 0)).toMatchObject([{ id: 'a', message }])
 })
 
 test('a page that has seen messages which Redis has lost gets the next one', async () => {
-  const { redis, prefix, seal } = testRedis.newKeyspace()
-  const channels = new ChannelLog(redis, testRedis.connection(), prefix, seal, Date.now)
+  const { redis, prefix, recordCrypto } = testRedis.newKeyspace()
+  const channels = new ChannelLog(redis, testRedis.connection(), prefix, recordCrypto, Date.now)
   const write = (id: string) => channels.write('general', { id, author: 'quorum', message })
   await write('first')
   await loseFirst(write).write('lost')
@@ -56,12 +56,12 @@ test('a page that has seen messages which Redis has lost gets the next one', asy
 })
 
 test('a typed line whose answer Redis has lost is handled again', async () => {
-  const { redis, prefix, seal } = testRedis.newKeyspace()
-  const inbox = new Inbox(redis, prefix, seal)
+  const { redis, prefix, recordCrypto } = testRedis.newKeyspace()
+  const inbox = new Inbox(redis, prefix, recordCrypto)
   await inbox.said({ event: 'e1', identity: 'web:ana', target: 'web:general', text: 'help', locales: [] })
   const answer = loseFirst(() => redis.set('answer', 'stored'))
-  const dispatch = { say: answer.write, click: answer.write }
-  const worker = startInbox({ redis, prefix, seal, audit: async () => {}, dispatch, log })
+  const dispatch = { handleLine: answer.write, click: answer.write }
+  const worker = startInbox({ redis, prefix, recordCrypto, audit: async () => {}, dispatch, log })
   testRedis.onClose(() => Promise.all([worker.close(true), inbox.close()]))
   await until(async () => answer.isLost && (await redis.get('answer')) === 'stored', 'the answer')
 })

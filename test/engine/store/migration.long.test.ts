@@ -11,7 +11,7 @@ import { checkKeyFit } from '../../../src/engine/store/key-fit.ts'
 import { openStore } from '../../../src/engine/store/open-store.ts'
 import { recordDefinitions, type UnreadableRecord } from '../../../src/engine/store/records.ts'
 import type { Redis } from '../../../src/engine/store/redis.ts'
-import { Seal } from '../../../src/engine/store/seal.ts'
+import { RecordCrypto } from '../../../src/engine/store/seal.ts'
 import { readSnapshot, writeSnapshot } from '../../../src/engine/store/snapshot.ts'
 import { readLine } from '../../../src/orders/read-order.ts'
 import { assignArguments, convertArguments } from '../../../src/syntax/parse.ts'
@@ -29,7 +29,7 @@ let migrationCount: number
 const newDataDir = () => join(testRedis.folder, randomBytes(6).toString('hex'))
 
 async function load(fixture: string) {
-  const { key, seal, keys, createdAt } = await openFixture(fixture)
+  const { key, recordCrypto, keys, createdAt } = await openFixture(fixture)
   vi.spyOn(Date, 'now').mockReturnValue(Date.parse(createdAt))
   const lasting = keys.filter(({ expiresAtMs = Infinity }) => expiresAtMs > Date.now() + 120_000)
   await writeSnapshot(redis, prefix, lasting)
@@ -39,7 +39,7 @@ async function load(fixture: string) {
     redis,
     prefix,
     key,
-    seal,
+    recordCrypto,
     tz: 'UTC',
     dataDir: newDataDir(),
     log: { info() {}, warn() {} },
@@ -62,7 +62,7 @@ const plantCard = (message: object) =>
     target: 'web:general',
     message: JSON.stringify({ title: 'Planted', state: 'info', ...message }),
   })
-const plantedCard = () => new CardStore(redis, prefix, store.seal).get('c-planted')
+const plantedCard = () => new CardStore(redis, prefix, store.recordCrypto).get('c-planted')
 
 beforeAll(async () => {
   testRedis = await TestRedis.start()
@@ -110,7 +110,7 @@ test('data of format 2 only gets the mark', async () => {
   expect(await contents()).toEqual({ ...before, 'quorum:format': expect.anything() })
 })
 
-const readMark = async () => store.seal.verify('format', '', (await redis.get('quorum:format'))!)
+const readMark = async () => store.recordCrypto.verify('format', '', (await redis.get('quorum:format'))!)
 
 // The first is from 3ba1838, and the others are from da049b8a.
 test.each(['format-3-records', 'format-3-team', 'format-3-outage'])(
@@ -131,7 +131,7 @@ test.each(['format-3-records', 'format-3-team', 'format-3-outage'])(
 )
 
 test('format 4 remembers that the unsigned data of format 1 was adopted', async () => {
-  await redis.set('quorum:format', store.seal.wrap('format', '', { format: 3, hasAdopted: true }))
+  await redis.set('quorum:format', store.recordCrypto.wrap('format', '', { format: 3, hasAdopted: true }))
   await openStore(store)
   expect(await readMark()).toEqual({ format: 4, hasAdopted: true })
 })
@@ -146,7 +146,7 @@ test('unsigned data grants nothing: no command on a button, no job, no approval'
   await redis.hset(pendingKey!, 'sealed', approval)
   await openStore(store)
   expect((await plantedCard())?.message.actions).toEqual([{ id: 'retry', label: 'Retry' }])
-  expect(await new Runs(redis, prefix, store.seal).record('j-planted')).toBeUndefined()
+  expect(await new Runs(redis, prefix, store.recordCrypto).record('j-planted')).toBeUndefined()
   expect(await redis.hget(pendingKey!, 'sealed')).toBe(approval)
 })
 
@@ -161,7 +161,7 @@ test('a host does not adopt unsigned data again after all of Redis was rolled ba
 
 test('a new host does not adopt unsigned data after the mark was rolled back', async () => {
   await openStore(store)
-  await redis.set('quorum:format', store.seal.wrap('format', '', { format: 1, hasAdopted: false }))
+  await redis.set('quorum:format', store.recordCrypto.wrap('format', '', { format: 1, hasAdopted: false }))
   await plantCard({})
   await openStore({ ...store, dataDir: newDataDir() })
   expect(await plantedCard()).toBeUndefined()
@@ -188,7 +188,7 @@ test('a damaged record is reported and kept, and all others are migrated', async
 })
 
 test('a newer format is refused, and nothing is changed', async () => {
-  await redis.set('quorum:format', store.seal.wrap('format', '', { format: 5 }))
+  await redis.set('quorum:format', store.recordCrypto.wrap('format', '', { format: 5 }))
   const before = await contents()
   await expect(openStore(store)).rejects.toThrow(/format 5.*Install the newer version/)
   expect(await contents()).toEqual(before)
@@ -200,7 +200,9 @@ test.each(['format-1', 'format-2', 'format-3-team'])(
     await load(fixture)
     const key = randomBytes(32)
     const before = await contents()
-    await expect(openStore({ ...store, key, seal: new Seal(key) })).rejects.toThrow('signed with another key')
+    await expect(openStore({ ...store, key, recordCrypto: new RecordCrypto(key) })).rejects.toThrow(
+      'signed with another key',
+    )
     expect(await contents()).toEqual(before)
     expect(await checkKeyFit(store)).toBe('fits')
     expect(await checkKeyFit({ redis, key, prefix: 'unused' })).toBe('no-data')

@@ -4,7 +4,7 @@ import { RedisDrafts } from '../../../src/cluster/ha/drafts.ts'
 import type { PendingOrder } from '../../../src/core/order.ts'
 import { RedisPendingOrders } from '../../../src/engine/jobs/pending-orders.ts'
 import { monitorForMs, RecordMonitor } from '../../../src/engine/store/record-monitor.ts'
-import { Seal } from '../../../src/engine/store/seal.ts'
+import { RecordCrypto } from '../../../src/engine/store/seal.ts'
 import { SealedHash } from '../../../src/engine/store/sealed-hash.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { toyInstallation } from '../../fixtures/toy-installation.ts'
@@ -23,11 +23,18 @@ function openProcesses() {
   const { redis, prefix } = testRedis.newKeyspace()
   const secret = randomBytes(32)
   const key = `${prefix}:expiries`
-  const open = (redis = testRedis.connection(), seal = new Seal(secret)) => ({
-    seal,
-    monitor: seal.monitor,
-    hash: new SealedHash<{ days: number }>({ redis, seal, key, kind: 'expiry', purpose: 'expiry', cluster: 'main' }),
-    orders: new RedisPendingOrders(redis, prefix, seal),
+  const open = (redis = testRedis.connection(), recordCrypto = new RecordCrypto(secret)) => ({
+    recordCrypto,
+    monitor: recordCrypto.monitor,
+    hash: new SealedHash<{ days: number }>({
+      redis,
+      recordCrypto,
+      key,
+      kind: 'expiry',
+      purpose: 'expiry',
+      cluster: 'main',
+    }),
+    orders: new RedisPendingOrders(redis, prefix, recordCrypto),
   })
   return { redis, prefix, key, bot: open(), worker: open() }
 }
@@ -86,7 +93,7 @@ describe('a record in a sealed hash', () => {
 
   test('is read if an earlier version stored it, and overwritten if it is garbage', async () => {
     const { redis, key, bot } = openProcesses()
-    await redis.hset(key, 'a', bot.seal.wrap('expiry', 'main/a', { days: 1 }), 'b', Buffer.from([0xff, 0xfe]))
+    await redis.hset(key, 'a', bot.recordCrypto.wrap('expiry', 'main/a', { days: 1 }), 'b', Buffer.from([0xff, 0xfe]))
     expect(await bot.hash.values()).toEqual([{ days: 1 }])
     await bot.hash.set('b', { days: 2 })
     expect(await bot.hash.get('b')).toEqual({ days: 2 })
@@ -94,14 +101,14 @@ describe('a record in a sealed hash', () => {
 })
 
 test('an HA group without guests is still there after a month', async () => {
-  const { redis, prefix, seal } = testRedis.newKeyspace()
-  const drafts = new RedisDrafts(redis, prefix, seal)
+  const { redis, prefix, recordCrypto } = testRedis.newKeyspace()
+  const drafts = new RedisDrafts(redis, prefix, recordCrypto)
   await drafts.keep('main', { name: 'spare', nodes: [], strict: false })
   const later = Date.now() + 31 * 24 * 3600_000
   const clock = vi.spyOn(Date, 'now').mockReturnValue(later)
   onTestFinished(() => clock.mockRestore())
   expect(await drafts.list('main')).toMatchObject([{ name: 'spare' }])
-  expect(await seal.monitor.check()).toEqual([])
+  expect(await recordCrypto.monitor.check()).toEqual([])
 })
 
 const question = (expiresAt: number, version = 1) => ({ order: { card: 'c-1' }, version, expiresAt }) as PendingOrder

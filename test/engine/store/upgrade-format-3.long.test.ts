@@ -8,7 +8,7 @@ import { askAsStudent, isUnderWay } from './releases/student.ts'
 
 type Upgraded = Awaited<ReturnType<typeof upgradeFrom>>
 
-const jobWithinMs = 120_000
+const jobTimeoutMs = 120_000
 
 /** Confirms and approves a card until its job has ended. A card asks again if today's version plans its order differently. */
 async function carryOut({ chat }: Upgraded, channel: string) {
@@ -17,7 +17,7 @@ async function carryOut({ chat }: Upgraded, channel: string) {
       (shown, card) => card.seq > seenSeq && isAnswer(card) && !isUnderWay(shown),
       'a question or the end',
       channel,
-      jobWithinMs,
+      jobTimeoutMs,
     )
     if (message.state !== 'waiting') return message
 
@@ -91,7 +91,7 @@ describe('after an upgrade from format 3', () => {
 
   test.each(Object.keys(maintenanceLines))(
     'the pending order in #%s is carried out from its old card',
-    { timeout: jobWithinMs },
+    { timeout: jobTimeoutMs },
     async (channel) => {
       const end = await carryOut(quorum, channel)
       expect(end.state, JSON.stringify(end)).toMatch(/^(ok|warning)$/)
@@ -101,7 +101,7 @@ describe('after an upgrade from format 3', () => {
   test('nothing is reported as forged, lost or unreadable', () => expectWholeAuditTrail(quorum))
 })
 
-test('a queued update, reboot and setup of Ceph all run', { timeout: 2 * jobWithinMs }, async () => {
+test('a queued update, reboot and setup of Ceph all run', { timeout: 2 * jobTimeoutMs }, async () => {
   const quorum = await upgradeFrom('format-3-maintenance', { hasRootWorker: true })
   onTestFinished(quorum.close)
   const ends: Message[] = []
@@ -117,7 +117,7 @@ test('a queued update, reboot and setup of Ceph all run', { timeout: 2 * jobWith
 })
 
 test('an update whose node was rebooting ends without a second reboot, and its guest goes back', {
-  timeout: jobWithinMs,
+  timeout: jobTimeoutMs,
 }, async () => {
   const quorum = await upgradeFrom('format-3-update', { hasRootWorker: true })
   onTestFinished(quorum.close)
@@ -195,7 +195,7 @@ test('a cluster that da049b8a shut down on battery is started with its guests wh
 
   const isEndOfStart = (shown: Message): boolean =>
     shown.request?.line === 'cluster start' && !isUnderWay(shown) && shown.state !== 'waiting'
-  const { message } = await quorum.chat.card(isEndOfStart, 'the start', 'alerts', jobWithinMs)
+  const { message } = await quorum.chat.card(isEndOfStart, 'the start', 'alerts', jobTimeoutMs)
   expect(message, JSON.stringify(message)).toMatchObject({ state: 'ok', request: { by: 'UPS' } })
   expect(quorum.sim.cluster.nodes.flatMap(({ processes }) => [...processes.keys()]).sort()).toEqual([100, 102])
   await expectWholeAuditTrail(quorum)

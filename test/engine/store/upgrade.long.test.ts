@@ -35,7 +35,7 @@ describe.each(['format-1', 'format-2', 'format-1-then-2', 'format-3'])('after an
   test('the drill schedule keeps its skipped run, and the maintenance window stays', async () => {
     const [[id, sealed] = []] = Object.entries(await quorum.redis.hgetall('quorum:drill-schedules:main'))
     expect(await quorum.ask('drill schedule')).toContain(id)
-    expect(quorum.seal.unwrap('drill-schedule', `main/${id}`, sealed)).toMatchObject({
+    expect(quorum.recordCrypto.unwrap('drill-schedule', `main/${id}`, sealed)).toMatchObject({
       approved: { predictions: [{ sid: 'vm:100' }] },
       runs: [{ outcome: { type: 'cancelled', by: 'web:admin' } }],
     })
@@ -128,7 +128,7 @@ describe('with damaged data', () => {
     await quorum.redis.hset(
       'quorum:incidents:one:i-odd',
       'sealed',
-      quorum.seal.wrap('incident', 'i-odd', { id: 'i-odd' }),
+      quorum.recordCrypto.wrap('incident', 'i-odd', { id: 'i-odd' }),
     )
     await quorum.redis.sadd('quorum:incidents:live:main', 'i-odd')
     await quorum.redis.zadd('quorum:incidents:all', 1, 'i-odd')

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { languages } from '../../../src/core/language.ts'
 import { drawPicture, pictureNames } from '../../../src/features/course/pictures/pictures.ts'
 
-const mostBytes = 30_000
+const maxBytes = 30_000
 
 describe.each(pictureNames)('the picture %s', (name) => {
   test.each(languages)('is a small PNG that fits a phone and has a description, in %s', async (language) => {
@@ -12,7 +12,7 @@ describe.each(pictureNames)('the picture %s', (name) => {
 
     expect(prefix).toBe('data:image/png;base64')
     expect(png.toString('latin1', 1, 4)).toBe('PNG')
-    expect(png.length).toBeLessThan(mostBytes)
+    expect(png.length).toBeLessThan(maxBytes)
     expect(png.readUInt32BE(20) / png.readUInt32BE(16), 'height by width').toBeLessThanOrEqual(1.1)
     expect(alt).toMatch(/^.{40,}\.$/)
   })

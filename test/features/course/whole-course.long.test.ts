@@ -29,9 +29,9 @@ const readers = [
   },
 ]
 
-describe.each(readers)('a student who knows only what the cards say ($language)', (words) => {
+describe.each(readers)('a student who knows only what the cards say ($language)', (strings) => {
   // The browser is English in both cases, so Spanish has to follow from what is typed.
-  const student = () => reader(course.student(`student-${words.language}`, 'en'))
+  const student = () => reader(course.student(`student-${strings.language}`, 'en'))
   const press = (card: ListedMessage, label: string) => student().press(card, label)
   const listSteps = ({ message }: ListedMessage) => commandsIn(message.text!.match(/^\d\. .*/gm)?.join('\n'))
   let shown: ListedMessage
@@ -39,22 +39,22 @@ describe.each(readers)('a student who knows only what the cards say ($language)'
   /** Follows the steps, and then the last hint until it has nothing more to type. */
   async function doTask(lesson: ListedMessage) {
     await student().run(...listSteps(lesson))
-    await press(lesson, words.hint)
-    for (let round = 0; round < 3; round++) await student().run(...listSteps(await press(lesson, words.hint)))
+    await press(lesson, strings.hint)
+    for (let round = 0; round < 3; round++) await student().run(...listSteps(await press(lesson, strings.hint)))
     return student().reachQuestion()
   }
 
   async function pass(lesson: ListedMessage) {
-    const { message: untouched } = await press(lesson, words.check)
+    const { message: untouched } = await press(lesson, strings.check)
     expect(untouched.state, untouched.title).toBe('warning')
     let card = await doTask(lesson)
     for (const letter of ['A', 'B', 'C']) if (buttonOf(card, letter)) card = await press(card, letter)
     expect(card.message.text).toMatch(/```\n(?:qm|pct|pve\w+|ha-manager) .*Cli(?:ck|c)s: /s)
-    return press(card, words.next)
+    return press(card, strings.next)
   }
 
   test('finds the course by saying hello', async () => {
-    const greeting = await course.student(`student-${words.language}`, 'en', 'general').say(words.hello)
+    const greeting = await course.student(`student-${strings.language}`, 'en', 'general').say(strings.hello)
     shown = await student().say(commandsIn(greeting.message.text)[0]!)
     expect(shown.message.title).toMatch(/ 1 (?:of|de) 12/)
   })
@@ -64,7 +64,7 @@ describe.each(readers)('a student who knows only what the cards say ($language)'
     shown = await pass(shown)
   })
 
-  test('is told that the course is complete', () => expect(shown.message.title).toBe(words.end))
+  test('is told that the course is complete', () => expect(shown.message.title).toBe(strings.end))
 
   test('passes the optional lesson that the last card offers', async () => {
     const end = await pass(await student().say(commandsIn(shown.message.text)[0]!))

@@ -4,8 +4,8 @@ import { tableLines } from '../../../src/app/cli/doctor.ts'
 import { reportRights } from '../../../src/app/doctor.ts'
 import { olderRoleLines, privilegeScript } from '../../../src/cluster/access/least-privilege.ts'
 import { loadConfig, parseRedisUrl } from '../../../src/config.ts'
-import { lookAtRedis } from '../../../src/engine/store/redis-look.ts'
-import { Seal } from '../../../src/engine/store/seal.ts'
+import { inspectRedis } from '../../../src/engine/store/redis-look.ts'
+import { RecordCrypto } from '../../../src/engine/store/seal.ts'
 import { worstOf } from '../../../src/features/doctor/port.ts'
 import { redisChecks } from '../../../src/features/doctor/redis-checks.ts'
 import { summaryLines } from '../../../src/features/doctor/report.ts'
@@ -218,7 +218,7 @@ describe('Redis', () => {
     const {
       info: { run_id: _, ...info },
       config,
-    } = await lookAtRedis(connection)
+    } = await inspectRedis(connection)
     const checks = await redisChecks(parseRedisUrl(redis.url), true, async () => ({ info, config }), speaker('en'))
     expect(checks.filter(({ verdict }) => verdict !== 'pass')).toMatchObject([
       { what: 'Redis: restarts', verdict: 'warn' },
@@ -227,7 +227,7 @@ describe('Redis', () => {
 
   test('on another machine without TLS and password: worth a look', async () => {
     const address = parseRedisUrl('redis://192.0.2.1:6379')
-    const checks = await redisChecks(address, false, () => lookAtRedis(connection), speaker('en'))
+    const checks = await redisChecks(address, false, () => inspectRedis(connection), speaker('en'))
     expect(checks.find(({ what }) => what === 'Redis: access')).toMatchObject({
       verdict: 'warn',
       found: '192.0.2.1:6379 is on another machine, without TLS, user and password',
@@ -236,7 +236,7 @@ describe('Redis', () => {
 })
 
 describe('what a process does not hold itself, others report', () => {
-  const board = (bytes = key) => new RightsBoard(connection, 'doctor', new Seal(Buffer.from(bytes, 'hex')))
+  const board = (bytes = key) => new RightsBoard(connection, 'doctor', new RecordCrypto(Buffer.from(bytes, 'hex')))
   const bare = { env: { ACT: undefined } }
 
   beforeEach(() => connection.flushdb())

@@ -12,11 +12,11 @@ import { connect, type Redis } from '../../../src/engine/store/redis.ts'
 import type { Check } from '../../../src/features/doctor/port.ts'
 import type { ClusterConfig } from '../../../src/simulator/model/model.ts'
 import { type RunningSim, startSim } from '../../../src/simulator/sim.ts'
-import { everyPrivilege, needsOf } from '../../../src/syntax/command-needs.ts'
+import { listAllPrivileges, permissionsOf } from '../../../src/syntax/command-needs.ts'
 import { Shell } from '../../fixtures/pveum.ts'
 
 export const catalogue = await loadCatalogue()
-export const everything = everyPrivilege(catalogue, 'act', 9)
+export const everything = listAllPrivileges(catalogue, 'act', 9)
 export const key = randomBytes(32).toString('hex')
 export const secret = '11111111-2222-4333-8444-555555555555'
 
@@ -133,7 +133,9 @@ export async function expectMissingPrivilegeToBeFound(
   const wanting = catalogue.entries.filter(
     (entry) =>
       entry.path === entry.file &&
-      needsOf(entry, catalogue).act.some((need) => 'path' in need && need.privileges.includes(missing)),
+      permissionsOf(entry, catalogue).act.some(
+        (permission) => 'path' in permission && permission.privileges.includes(missing),
+      ),
   )
   expect(failed.map(({ what }) => what)).toEqual(wanting.map(({ path }) => path))
   for (const { found, next: lines } of failed) {

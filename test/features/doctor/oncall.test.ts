@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { openToolDoctor } from '../../../src/app/cli/doctor.ts'
 import type { Language } from '../../../src/core/language.ts'
-import { type OncallLook, oncallChecks } from '../../../src/features/doctor/oncall-checks.ts'
+import { type OncallFacts, oncallChecks } from '../../../src/features/doctor/oncall-checks.ts'
 import { speaker } from '../../../src/features/doctor/say.ts'
 import { listenAndHangUp } from '../../fixtures/tcp.ts'
 
@@ -48,8 +48,8 @@ test('nobody would learn of it: said, with what to write, in both languages', as
 })
 
 test('the bot, which holds its secret, says whether the pager is heard', () => {
-  const say = speaker('en')
-  const of = (pager: OncallLook['pager']) => oncallChecks({ people: [], pager, hasHeartbeat: true }, say)[1]
+  const translate = speaker('en')
+  const of = (pager: OncallFacts['pager']) => oncallChecks({ people: [], pager, hasHeartbeat: true }, translate)[1]
   expect(of('one-way')).toMatchObject({ verdict: 'warn', found: expect.stringContaining('hookSecret') })
   expect(of('both-ways')).toMatchObject({ verdict: 'pass' })
 })

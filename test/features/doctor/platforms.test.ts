@@ -3,16 +3,16 @@ import { expect, onTestFinished, test } from 'vitest'
 import { lookAtPermissions } from '../../../src/chat/discord/permissions.ts'
 import { openClients } from '../../../src/chat/slack/clients.ts'
 import { botScopes } from '../../../src/chat/slack/manifest.ts'
-import { lookAtScopes, lookAtTokens } from '../../../src/chat/slack/scopes.ts'
+import { inspectScopes, inspectTokens } from '../../../src/chat/slack/scopes.ts'
 import { Secret } from '../../../src/core/secret.ts'
-import { type ChatLook, chatChecks } from '../../../src/features/doctor/chat-checks.ts'
+import { type ChatInspector, chatChecks } from '../../../src/features/doctor/chat-checks.ts'
 import { speaker } from '../../../src/features/doctor/say.ts'
 import { startDiscord } from '../../stand-ins/discord/index.ts'
 import { startSlack } from '../../stand-ins/slack/index.ts'
 
 const log = { info: () => {}, warn: () => {}, error: () => {} }
 
-async function slackWith(scopes: readonly string[]): Promise<ChatLook> {
+async function slackWith(scopes: readonly string[]): Promise<ChatInspector> {
   const slack = await startSlack({ users: [], channels: [], scopes: [...scopes] })
   onTestFinished(() => slack.close())
   const { botToken, apiUrl } = slack
@@ -22,10 +22,10 @@ async function slackWith(scopes: readonly string[]): Promise<ChatLook> {
     log,
     names: { members: false, groups: false },
   })
-  return () => lookAtScopes(interactive)
+  return () => inspectScopes(interactive)
 }
 
-async function discordWith(lacking: readonly bigint[], guilds?: string[]): Promise<ChatLook> {
+async function discordWith(lacking: readonly bigint[], guilds?: string[]): Promise<ChatInspector> {
   const { Administrator, ...others } = PermissionFlagsBits
   const allowed = Object.values(others).filter((bit) => !lacking.includes(bit))
   const botPermissions = String(allowed.reduce((all, bit) => all | bit, 0n))
@@ -35,7 +35,7 @@ async function discordWith(lacking: readonly bigint[], guilds?: string[]): Promi
   return () => lookAtPermissions({ token: new Secret(token), guilds: guilds ?? [guildId], apiUrl })
 }
 
-const checked = (slack: ChatLook, discord: ChatLook, language: 'en' | 'es' = 'en') =>
+const checked = (slack: ChatInspector, discord: ChatInspector, language: 'en' | 'es' = 'en') =>
   chatChecks({ slack, discord }, speaker(language))
 
 test('with what the manifest and the invitation ask for, both pass', async () => {
@@ -62,7 +62,7 @@ test('a bot that is in none of its servers, and a revoked Slack token: both fail
   slack.error('auth.test', 'token_revoked')
   const access = { botToken: new Secret(slack.botToken), apiUrl: slack.apiUrl, log }
   const { interactive } = openClients({ ...access, names: { members: false, groups: false } })
-  const found = await checked(() => lookAtScopes(interactive), await discordWith([], ['1']))
+  const found = await checked(() => inspectScopes(interactive), await discordWith([], ['1']))
   expect(found.map(({ verdict }) => verdict)).toEqual(['fail', 'fail'])
   expect(found[0]!.found).toContain('token_revoked')
   expect(found[1]!.found).toContain('none of the servers')
@@ -72,7 +72,7 @@ async function slackWithRotation() {
   const slack = await startSlack({ users: [], channels: [], scopes: [...botScopes], tokenExpiresInSeconds: 43_200 })
   onTestFinished(() => slack.close())
   const tokens = { botToken: new Secret(slack.botToken), appToken: new Secret(slack.appToken), apiUrl: slack.apiUrl }
-  return { slack, look: () => lookAtTokens(tokens) }
+  return { slack, look: () => inspectTokens(tokens) }
 }
 
 test.each([

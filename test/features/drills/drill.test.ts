@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { words } from '../../../src/app/runtime.ts'
+import { strings } from '../../../src/app/runtime.ts'
 import type { ClusterModel } from '../../../src/cluster/ha/cluster-model.ts'
 import { type Prediction, predictNodeLoss } from '../../../src/cluster/ha/prediction/impact.ts'
 import { judgeHa } from '../../../src/core/evidence/ha-protection.ts'
@@ -30,11 +30,11 @@ const site = (more: Partial<ClusterModel> = {}): ClusterModel => ({
 })
 
 function facts(more: Partial<NodeFaultFacts> = {}): NodeFaultFacts {
-  const { kind = 'shutdown', site: of = site() } = more
+  const { kind = 'shutdown', model: of = site() } = more
   return {
     ...{
       kind,
-      site: of,
+      model: of,
       impact: predictNodeLoss(of, { node: 'pve1', kind }),
       lrm: 'active',
       haVerdict: judgeHa([]),
@@ -48,7 +48,7 @@ function facts(more: Partial<NodeFaultFacts> = {}): NodeFaultFacts {
       accepted: [],
       lives: [],
       isOnlyWay: false,
-      means: { power: true, network: true, storage: true, restore: 'lab' },
+      powerControl: { power: true, network: true, storage: true, restore: 'lab' },
       incidents: [],
     },
     expectsNothing: false,
@@ -71,16 +71,16 @@ test.each<[string, Partial<NodeFaultFacts>, CheckCode[]]>([
   ['unless that is the hypothesis', { kind: 'reboot', expectsNothing: true }, []],
   [
     'a guest that is not under HA',
-    { site: site({ guests: [guest('vm:100'), guest('vm:7', { name: 'alone' })] }) },
+    { model: site({ guests: [guest('vm:100'), guest('vm:7', { name: 'alone' })] }) },
     ['not-ha'],
   ],
   [
     'accepted by name',
-    { site: site({ guests: [guest('vm:100'), guest('vm:7', { name: 'alone' })] }), accepted: ['Alone'] },
+    { model: site({ guests: [guest('vm:100'), guest('vm:7', { name: 'alone' })] }), accepted: ['Alone'] },
     [],
   ],
   ['migrate without its policy', { kind: 'migrate' }, ['policy']],
-  ['disarmed', { site: site({ disarmed: true }) }, ['armed']],
+  ['disarmed', { model: site({ disarmed: true }) }, ['armed']],
   ['an agent that has no lock', { lrm: 'wait_for_agent_lock' }, ['lrm']],
   ['a backup', { tasks: ['vzdump 100'] }, ['busy']],
   ['another job', { jobs: ['j-1'] }, ['jobs']],
@@ -88,16 +88,16 @@ test.each<[string, Partial<NodeFaultFacts>, CheckCode[]]>([
   ['no other node that answers us', { isOnlyWay: true }, ['only-way']],
   [
     'no hand at the plug',
-    { kind: 'power', means: { power: false, network: false, storage: false, restore: 'person' } },
+    { kind: 'power', powerControl: { power: false, network: false, storage: false, restore: 'person' } },
     ['means'],
   ],
-  ['two nodes', { site: site({ nodes: nodes.slice(0, 2) }) }, ['quorum']],
+  ['two nodes', { model: site({ nodes: nodes.slice(0, 2) }) }, ['quorum']],
 ])('failed checks: %s', (_, more, codes) => expect(codesOf(facts(more))).toEqual(codes))
 
 test('what warns: the last margin, what hears no request, a person who must start the node', () => {
   const of = facts({
-    site: site({ guests: [guest('vm:100', { listens: false })] }),
-    means: { power: false, network: false, storage: false, restore: 'person' },
+    model: site({ guests: [guest('vm:100', { listens: false })] }),
+    powerControl: { power: false, network: false, storage: false, restore: 'person' },
   })
   expect(codesOf(of, 'warn')).toEqual(['margin', 'acpi', 'restore'])
 })
@@ -230,15 +230,15 @@ const report: DrillReport = {
 }
 
 test('a report in both languages, as Markdown, and as what a picture of it shows', () => {
-  const reader = { words: words.es, language: 'es', tz: 'UTC' } as const
+  const reader = { strings: strings.es, language: 'es', tz: 'UTC' } as const
   expect(reportCard(report, reader)).toMatchObject({
     title: 'Simulacro superado: nodo pve1 apagado, Win|11 recuperada en 70 s',
     state: 'ok',
   })
-  expect(reportMarkdown(report, { ...reader, words: words.en, language: 'en' })).toContain(
+  expect(reportMarkdown(report, { ...reader, strings: strings.en, language: 'en' })).toContain(
     '| Win\\|11 (vm:100) | restarts on pve2 | pve2 ✅ | 70 s (± 2 s) |',
   )
-  const { rows, to } = drillBands(report, words.en)
+  const { rows, to } = drillBands(report, strings.en)
   expect(to).toBe(240_000)
   expect(rows.map(({ name, spans }) => [name, spans.map(({ state }) => state)])).toEqual([
     ['pve1', ['leaving', 'down', 'up']],
@@ -248,7 +248,7 @@ test('a report in both languages, as Markdown, and as what a picture of it shows
 
 test('a plan says which configuration cannot be read, and does not guess at onboot', () => {
   const unread = guest('vm:7', { running: false, startBlockers: [{ code: 'ha-start-unknown', values: {} }] })
-  const blind = facts({ site: site({ scheduler: 'unknown', guests: [guest('vm:100'), unread] }) })
+  const blind = facts({ model: site({ scheduler: 'unknown', guests: [guest('vm:100'), unread] }) })
 
   expect(codesOf(blind)).toEqual(['read'])
   expect(codesOf(blind, 'warn')).toEqual(['margin', 'options'])

@@ -9,7 +9,7 @@ import { ProxmoxClock } from '../../../src/features/drills/proxmox-clock.ts'
 
 afterEach(() => vi.useRealTimers())
 
-const realCluster = { everyMs: 1050, hasRealClock: true }
+const realCluster = { intervalMs: 1050, hasRealClock: true }
 
 /** An observer of a cluster that notes each request. The guests 1 to 30 run on pve2. */
 function observe(
@@ -63,7 +63,7 @@ test('a guest whose start task still runs or has failed has not recovered', asyn
     { ...start, id: '3', exit: 'OK' },
   ]
   const seen = { quorate: true, online: ['pve2'], leaving: [], services }
-  const { observer } = observe(seen, { ...realCluster, everyMs: 0 }, () => 1000, tasks)
+  const { observer } = observe(seen, { ...realCluster, intervalMs: 0 }, () => 1000, tasks)
 
   for (let round = 0; round < 200; round++) await observer.takeSnapshot()
 
@@ -111,7 +111,7 @@ test('the uptime of a guest is right although the simulated clock has changed it
   const times = [1000, 1600]
   const one = { 'vm:1': { node: 'pve2', state: 'started' } }
   const seen = { quorate: true, online: ['pve2'], leaving: [], services: one }
-  const { observer } = observe(seen, { everyMs: 150, hasRealClock: false }, () => times.shift()!)
+  const { observer } = observe(seen, { intervalMs: 150, hasRealClock: false }, () => times.shift()!)
   await observer.takeSnapshot()
   vi.advanceTimersByTime(300)
   expect(await observer.takeSnapshot()).toMatchObject({ now: 1600, running: { 'vm:1': { uptime: 5 } } })

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { openDrillSchedules, openDrills } from '../../../src/app/drills.ts'
 import { localMembership } from '../../../src/app/membership.ts'
-import { openRuntime, words } from '../../../src/app/runtime.ts'
+import { openRuntime, strings } from '../../../src/app/runtime.ts'
 import { loadConfig, parseRedisUrl, readEnvironment } from '../../../src/config.ts'
 import { CardStage } from '../../../src/core/cards/outbox.ts'
 import type { Language } from '../../../src/core/language.ts'
@@ -62,15 +62,15 @@ const report: DrillReport = {
 /** Posts the report of a drill in the thread of its card. */
 async function postIn(target: string, card: string, language: Language): Promise<void> {
   const own = { ...report, id: `j-${card}` }
-  const message = { title: words[language].ha.drill.labels.drill, state: 'ok', job: own.id } as const
+  const message = { title: strings[language].ha.drill.labels.drill, state: 'ok', job: own.id } as const
   await runtime.outbox.put({ key: card, target, message, language, order: CardStage.final })
   let count = 0
-  const says = (name: string, line: object) => {
+  const postInThread = (name: string, line: object) => {
     const threaded = { ...line, title: (line as { title: string }).title, state: 'info', thread: card } as const
     const key = `${card}.${own.id}.${name}`
     return runtime.outbox.put({ key, target, thread: card, language, order: ++count, message: threaded })
   }
-  const context = { says, words: words[language], job: { language }, drills }
+  const context = { postInThread, strings: strings[language], job: { language }, drills }
   await postReport(context as unknown as Parameters<typeof postReport>[0], own)
 }
 

@@ -49,7 +49,7 @@ test.each([
   ['Off', 'accepted'],
 ])('a node whose BMC reports %s, taken for dead: %s', async (state, expected) => {
   bmc.powerState = state
-  const drills = { means: () => ({ restore: 'redfish' }), readPower: () => device().readState() }
+  const drills = { powerControl: () => ({ restore: 'redfish' }), readPower: () => device().readState() }
   const result = await refuseIfPowered(drills as never, ['pve1']).then(
     () => 'accepted',
     ({ code }) => code,

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { words } from '../../../src/app/runtime.ts'
+import { strings } from '../../../src/app/runtime.ts'
 import type { Outcome, Prediction } from '../../../src/cluster/ha/prediction/impact.ts'
 import { draw } from '../../../src/features/charts/draw.ts'
 import type { CheckCode } from '../../../src/features/drills/check.ts'
@@ -58,35 +58,37 @@ test('a HA group was last tested when its oldest guest was; a guest that only st
     ['web', false, 'j-2'],
     [undefined, true, undefined],
   ])
-  const en = overdueCard(groups, 90 * day * 1000, { words: words.en, language: 'en', tz: 'UTC' })
+  const en = overdueCard(groups, 90 * day * 1000, { strings: strings.en, language: 'en', tz: 'UTC' })
   expect(en).toMatchObject({ state: 'warning', title: '2 HA groups were not tested in the last 90 days' })
   expect(en.table?.rows.map(([name, , proven]) => [name, proven])).toEqual([
     ['grupoHA', expect.stringContaining('graceful shutdown (j-1)')],
     ['in no group', 'never: m103'],
   ])
   const es = overdueCard(findProvenGroups(site, [], within), 90 * day * 1000, {
-    words: words.es,
+    strings: strings.es,
     language: 'es',
     tz: 'UTC',
   })
   expect(es.title).toBe('3 grupos de HA no se probaron en los últimos 90 días')
-  expect(overdueCard([groups[1]!], 90 * day * 1000, { words: words.en, language: 'en', tz: 'UTC' }).state).toBe('ok')
+  expect(overdueCard([groups[1]!], 90 * day * 1000, { strings: strings.en, language: 'en', tz: 'UTC' }).state).toBe(
+    'ok',
+  )
 })
 
 test('a HA group is not tested as long as one of its guests was never tested', () => {
   const reports = [drill({ startedAt: now - day, guests: [guest('vm:100')] })]
   const [group] = findProvenGroups(site, reports, within)
   expect(group).toMatchObject({ name: 'grupoHA', proof: undefined, overdue: true })
-  const card = overdueCard([group!], 90 * day * 1000, { words: words.en, language: 'en', tz: 'UTC' })
+  const card = overdueCard([group!], 90 * day * 1000, { strings: strings.en, language: 'en', tz: 'UTC' })
   expect(card.table?.rows[0]?.[2]).toBe('never: m101')
 })
 
 test.each(['en', 'es'] as const)('the trend is a picture that begins with the oldest drill: %s', async (language) => {
-  const reader = { words: words[language], language, tz: 'UTC' }
+  const renderContext = { strings: strings[language], language, tz: 'UTC' }
   const reports = Array.from({ length: 12 }, (_, i) =>
     drill({ startedAt: now - i * day, verdict: i ? 'passed' : 'failed' }),
   )
-  const trend = drillTrend([...reports, drill({ guests: [] })], reader)!
+  const trend = drillTrend([...reports, drill({ guests: [] })], renderContext)!
   expect(trend.bars).toHaveLength(8)
   expect(trend.bars.map(({ ok }) => ok)).toEqual([...Array(7).fill(true), false])
   expect(trend.bars.at(-1)?.label).toContain(language === 'en' ? 'graceful shutdown' : 'apagado ordenado')
@@ -94,13 +96,13 @@ test.each(['en', 'es'] as const)('the trend is a picture that begins with the ol
   const png = await draw({ kind: 'trend', trend })
   expect(png.subarray(1, 4).toString()).toBe('PNG')
   expect(png.readUInt32BE(16)).toBe(1920)
-  expect(drillTrend([], reader)).toBeUndefined()
+  expect(drillTrend([], renderContext)).toBeUndefined()
 })
 
 test('the report says when incidents were acknowledged, and what HA did', () => {
   const answered = [{ incident: 'i-1', ackSeconds: 42 }, { incident: 'i-2' }]
   const report = drill({ answered, mttaSeconds: 42 })
-  const reader = { words: words.en, language: 'en', tz: 'UTC' } as const
+  const reader = { strings: strings.en, language: 'en', tz: 'UTC' } as const
   const fields = Object.fromEntries(reportCard(report, reader).fields!.map(({ name, value }) => [name, value]))
   expect(fields['Incidents that were not predicted']).toBe('i-1: acknowledged after 42 s; i-2: not acknowledged')
   expect(fields['HA states']).toBe('m100: +60 s starting @ pve2 → +72 s started @ pve2')
@@ -110,12 +112,12 @@ test('the report says when incidents were acknowledged, and what HA did', () => 
     mttaSeconds: 42,
     answered,
   })
-  const crash = reportCard(drill({ kind: 'power' }), { words: words.es, language: 'es', tz: 'UTC' })
+  const crash = reportCard(drill({ kind: 'power' }), { strings: strings.es, language: 'es', tz: 'UTC' })
   expect(crash.text).toContain('cuando vence el bloqueo de su nodo, a los 120 s')
   expect(crash.fields).toContainEqual({ name: 'Incidentes no previstos', value: 'ninguno', weight: 'detail' })
 })
 
-const english = { words: words.en, language: 'en', tz: 'UTC' } as const
+const english = { strings: strings.en, language: 'en', tz: 'UTC' } as const
 const downFor = (downSeconds: number, daysAgo: number, more: Partial<DrillReport> = {}): DrillReport =>
   drill({ id: `j-${downSeconds}`, startedAt: now - daysAgo * day, guests: [guest('vm:100', { downSeconds })], ...more })
 const comparisonOf = (report: DrillReport, history: DrillReport[]) =>
@@ -171,14 +173,14 @@ test('a scheduled drill must not do more than was approved', () => {
     ),
   )
   const same = [prediction('vm:100', 'moves')]
-  expect(reasonsAgainst(plan(same), approved, words.en)).toEqual([])
+  expect(reasonsAgainst(plan(same), approved, strings.en)).toEqual([])
   const newEffects = (sid: string) => findNewEffects(approved, plan([prediction(sid, 'down')]), (name) => name)
   expect(newEffects('vm:105')).toEqual(['m105 (vm:105): down'])
   expect(newEffects('vm:100')).toEqual(['m100 (vm:100): moves → down'])
   // It was stopped when the schedule was approved.
   expect(newEffects('vm:9')).toEqual(['m9 (vm:9): down'])
   const against = (...checks: [CheckCode, 'warn' | 'fail', string?][]) =>
-    reasonsAgainst(plan(same, checks), approved, words.en)
+    reasonsAgainst(plan(same, checks), approved, strings.en)
   // These two warnings were approved: a cluster of three nodes cannot lose another one during a drill.
   expect(against(['margin', 'warn'], ['master', 'warn'])).toEqual([])
   expect(against(['quorum', 'fail'], ['busy', 'fail', 'vzdump 100'], ['incidents', 'warn', 'i-1'])).toEqual([

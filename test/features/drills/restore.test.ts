@@ -1,5 +1,5 @@
 import { afterEach, expect, test, vi } from 'vitest'
-import type { DrillMeans } from '../../../src/cluster/nodes/power-device.ts'
+import type { PowerControl } from '../../../src/cluster/nodes/power-device.ts'
 import { restoreWhileRedisFails } from '../../../src/features/drills/job/dead-man-switch.ts'
 import type { Measurements } from '../../../src/features/drills/job/measure.ts'
 import type { Snapshot } from '../../../src/features/drills/job/observe.ts'
@@ -12,24 +12,24 @@ const fault = { from: 1000, to: 1000, isCertain: true, isResumed: false }
 const aborted: Measurements = { guests: {}, timeline: [], stop: { code: 'aborted', about: 'web:ana' } }
 
 /** Restores pve1 after a drill, of which each look at the cluster is given. Returns how it ended and what people were asked. */
-async function restoreAfter(kind: string, means: DrillMeans['restore'], looks: Partial<Snapshot>[]) {
+async function restoreAfter(kind: string, means: PowerControl['restore'], looks: Partial<Snapshot>[]) {
   const asked: string[] = []
   const context = {
     payload: { node: 'pve1', kind },
     job: { id: 'j-1' },
-    step: (_: string, work: () => Promise<unknown>) => work(),
-    change: (_: string, { send }: { send: () => Promise<unknown> }) => send(),
-    until: async (look: () => Promise<unknown>) => {
+    runStep: (_: string, work: () => Promise<unknown>) => work(),
+    applyOnce: (_: string, { send }: { send: () => Promise<unknown> }) => send(),
+    pollUntil: async (look: () => Promise<unknown>) => {
       for (;;) {
         const found = await look()
         if (found !== undefined) return found
       }
     },
-    say: (key: string) => key,
-    says: async (_: string, { title }: { title: string }) => void asked.push(title),
+    translate: (key: string) => key,
+    postInThread: async (_: string, { title }: { title: string }) => void asked.push(title),
     endExpectation: async () => {},
     drills: {
-      means: () => ({ restore: means }),
+      powerControl: () => ({ restore: means }),
       power: async () => {},
       handledBy: async () => undefined,
       noteHelpAsked: async () => {},

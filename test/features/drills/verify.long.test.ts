@@ -14,9 +14,9 @@ async function openCluster() {
   const { harness, cluster, installation } = await openSimulator(
     {},
     {
-      means: () => ({ power: true, network: true, storage: true, restore: 'lab' }),
+      powerControl: () => ({ power: true, network: true, storage: true, restore: 'lab' }),
       power: async (node): Promise<void> => powerOn(cluster, nodeByName(cluster, node)!),
-      polling: { everyMs: 20, hasRealClock: false },
+      polling: { intervalMs: 20, hasRealClock: false },
       tz: 'UTC',
       watcherSnapshot: async () => undefined,
       probe: async () => ({}),

@@ -105,7 +105,7 @@ export class DrillWorld {
   async #ask(line: string, language?: string): Promise<string> {
     const typed = await this.chat.say('operator', line, 'ops', language)
     // The newest waiting card may be another one, such as a late request to approve the previous drill.
-    const cardId = `c-${this.installation.seal.name(typed)}`
+    const cardId = `c-${this.installation.recordCrypto.name(typed)}`
     const asked = await this.chat.card(
       ({ state }, { id }) => id === cardId && (state === 'waiting' || state === 'refused'),
       line,

@@ -11,7 +11,7 @@ test('a brief in direct messages ends with the role of its reader', async () => 
   grants.push({ role: 'operator', who: ['slack:UEVA'] })
 
   const said = { event: 'e1', identity: 'slack:UEVA', target: 'slack:D1', text: 'brief 07:00', locales: [] }
-  await new Dispatch(services).say(said)
+  await new Dispatch(services).handleLine(said)
   const [brief] = await services.health.briefs()
   await postBrief(services, brief!, 'monday')
   expect(countBriefs()).toBe(1)

@@ -188,9 +188,9 @@ describe('rounds', () => {
     const opened = await open()
     const { harness, services, sim } = opened
     const { signal } = new AbortController()
-    const check = async (mostCount: number, agentSignal = signal) => {
+    const check = async (maxCount: number, agentSignal = signal) => {
       await sim.clock.advance(40)
-      const budget = { mostGuests: 0, agents: { mostCount, signal: agentSignal }, gate: untilAborted(signal), signal }
+      const budget = { maxGuests: 0, agents: { maxCount, signal: agentSignal }, gate: untilAborted(signal), signal }
       const report = await runChecks({ proxmox: harness.proxmox, services, cluster: 'main' }, budget)
       return checkCard(await summarize(services.health, 'main', report), fileSystems, { language: 'en', tz: 'UTC' })
     }

@@ -312,7 +312,7 @@ describe('what cannot be read', () => {
     const { signal } = timeout
     const report = await runChecks(
       { proxmox: harness.proxmox, services, cluster: 'main' },
-      { mostGuests: 1, agents: { mostCount: 1, signal }, gate: untilAborted(signal), signal },
+      { maxGuests: 1, agents: { maxCount: 1, signal }, gate: untilAborted(signal), signal },
     )
     expect(report.ofChecks['reboots pve3']!.unknowns).toMatchObject([{ reason: 'no-answer' }])
   })

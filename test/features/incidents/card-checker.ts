@@ -7,7 +7,7 @@ import type { LabGuest, OutageLab } from './outage-lab.ts'
 const lagMs = 24_000
 
 /** The simulator's truth after one poll. */
-interface Moment {
+interface TimestampPart {
   at: number
   /** The node of each running guest, by name. */
   running: Map<string, string>
@@ -20,7 +20,7 @@ export class CardChecker {
   readonly failures: string[] = []
   readonly #lab: OutageLab
   readonly #guests: readonly LabGuest[]
-  readonly #history: Moment[] = []
+  readonly #history: TimestampPart[] = []
   readonly #shown = new Map<string, { version: number; card: Message }>()
 
   constructor(lab: OutageLab, guests: readonly LabGuest[]) {
@@ -42,8 +42,8 @@ export class CardChecker {
     }
   }
 
-  #readTruth(): Moment {
-    const moment: Moment = { at: this.#lab.now(), running: new Map(), unavailable: new Set() }
+  #readTruth(): TimestampPart {
+    const moment: TimestampPart = { at: this.#lab.now(), running: new Map(), unavailable: new Set() }
     for (const { vmid, name } of this.#guests) {
       const node = this.#lab.runningOn(vmid)
       if (node) moment.running.set(name, node.name)
@@ -88,7 +88,7 @@ export class CardChecker {
     }
     for (const { name = '', downSeconds = 0 } of incident.affected) {
       // A guest that came to the node later had its earlier downtime in the incident of another node.
-      const isOnNode = ({ running }: Moment) => running.get(name) === incident.node
+      const isOnNode = ({ running }: TimestampPart) => running.get(name) === incident.node
       const cameLater = incident.node !== undefined && before!.running.has(name) && !isOnNode(before!)
       const cameAt = cameLater ? this.#since(beganAt).find(isOnNode)?.at : undefined
       const stopped = measure(this.#since(cameAt ?? beganAt), ({ running }) => !running.has(name))
@@ -100,7 +100,7 @@ export class CardChecker {
 }
 
 /** For how long something held, with the lag of cards as the tolerance for each time that it began. */
-function measure(moments: readonly Moment[], holds: (moment: Moment) => boolean) {
+function measure(moments: readonly TimestampPart[], holds: (moment: TimestampPart) => boolean) {
   let totalMs = 0
   let toleranceMs = 0
   for (const [i, moment] of moments.entries()) {

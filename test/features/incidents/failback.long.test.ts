@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test, vi } from 'vitest'
-import { words } from '../../../src/app/runtime.ts'
-import { moment } from '../../../src/core/time.ts'
+import { strings } from '../../../src/app/runtime.ts'
+import { timestampMarkup } from '../../../src/core/time.ts'
 import { GiB } from '../../../src/core/values/args.ts'
 import { offerFailback } from '../../../src/features/incidents/failback/displaced-guests.ts'
 import type { Incident } from '../../../src/features/incidents/incidents.ts'
@@ -103,7 +103,7 @@ test('the plan says how old the incident is', async () => {
   // Guests that were created after an incident are not the ones that it has moved.
   incidents[0]!.affected[0]!.createdAtMs = cluster().clock.now() * 1000
 
-  const expected = moment(openedAtMs, { language: 'en', tz: 'UTC' }, 'minute')
+  const expected = timestampMarkup(openedAtMs, { language: 'en', tz: 'UTC' }, 'minute')
   expect(fieldOf(await ask('ha failback'), 'Displaced since')).toBe(expected)
 })
 
@@ -194,11 +194,11 @@ test.each([
 test('a resolved card has the button only while a guest is elsewhere and its node is back', async () => {
   await recordFailure('pve3', { 'vm:100': 'pve1', 'vm:101': 'pve3' })
   const incident = incidents[0]!
-  expect(offerFailback(incident, words.es)).toEqual({ id: 'run.ha.failback.i-a0', label: 'Regresar 1 guest a pve3' })
-  expect(offerFailback({ ...incident, affected: incident.affected.slice(1) }, words.en)).toBeUndefined()
+  expect(offerFailback(incident, strings.es)).toEqual({ id: 'run.ha.failback.i-a0', label: 'Regresar 1 guest a pve3' })
+  expect(offerFailback({ ...incident, affected: incident.affected.slice(1) }, strings.en)).toBeUndefined()
 
   delete incident.problems[0]!.over
-  expect(offerFailback(incident, words.en)).toBeUndefined()
+  expect(offerFailback(incident, strings.en)).toBeUndefined()
 })
 
 test('no guest returns to a node that is offline', async () => {

@@ -50,7 +50,7 @@ describe('guests that die or freeze on a watched cluster', () => {
     await testRedis.close()
   })
 
-  const listOpen = () => cluster.incidents.list({ live: true, most: 10 })
+  const listOpen = () => cluster.incidents.list({ live: true, limit: 10 })
 
   /** Waits for the one open incident and its diagnosis. */
   async function awaitIncident() {

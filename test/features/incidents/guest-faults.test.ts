@@ -77,7 +77,7 @@ class Cluster {
   }
 }
 
-const reader = { words: en, language: 'en', tz: 'UTC', nameOf: String } as const
+const reader = { strings: en, language: 'en', tz: 'UTC', nameOf: String } as const
 
 const listStates = ({ all }: Cluster) => all.map(({ kind, state }) => `${kind} ${state}`)
 

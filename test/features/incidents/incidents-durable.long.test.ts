@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest'
-import { words } from '../../../src/app/runtime.ts'
+import { strings } from '../../../src/app/runtime.ts'
 import type { ClusterEvent, EventKind } from '../../../src/core/cluster-events.ts'
 import { Access } from '../../../src/core/roles.ts'
 import type { Redis } from '../../../src/engine/store/redis.ts'
 import type { ObservedGuest } from '../../../src/features/incidents/affected.ts'
-import { createReader } from '../../../src/features/incidents/cards/incident-lines.ts'
+import { createRenderContext } from '../../../src/features/incidents/cards/incident-lines.ts'
 import { cardKey } from '../../../src/features/incidents/cards/post-incident.ts'
 import { IncidentService } from '../../../src/features/incidents/incident-service.ts'
 import { IncidentUpdater } from '../../../src/features/incidents/incident-updater.ts'
@@ -28,7 +28,7 @@ const places = [
 ] as const
 const posts = places.map(([target, language]) => ({
   target,
-  reader: createReader(words, access, { language, tz: 'America/Guayaquil' }),
+  renderContext: createRenderContext(strings, access, { language, tz: 'America/Guayaquil' }),
 }))
 const keysOf = (id: string) => places.map(([target]) => cardKey(id, target))
 
@@ -59,7 +59,7 @@ class WatchedInstallation extends Installation {
       cluster: 'main',
       events: this.log,
       severities: {},
-      makeId: (value) => services.seal.name(value),
+      makeId: (value) => services.recordCrypto.name(value),
       posts,
       expectations: async () => [],
       showExpected: async () => {},
@@ -92,7 +92,7 @@ async function startWithFailedNode() {
   const { updater, incidents, store } = installation.process()
   await installation.report(failover[0]!)
   await updater.processEvents()
-  const [incident] = await incidents.list({ most: 1 })
+  const [incident] = await incidents.list({ limit: 1 })
   return { installation, updater, incidents, store, id: incident!.id }
 }
 
@@ -118,7 +118,7 @@ test('an incident has a card in every channel of its cluster, in its language, w
   const { updater, incidents } = installation.process()
   await installation.report(...failover)
   await updater.processEvents()
-  const [incident] = await incidents.list({ most: 5 })
+  const [incident] = await incidents.list({ limit: 5 })
   const [english, spanish] = keysOf(incident!.id)
   expect(await installation.shownCards()).toEqual({
     [english!]: 'failed Node pve1 offline: 1 VM affected',
@@ -149,7 +149,7 @@ test('the line for a recovered guest has no `event`, since the contract has no s
   installation.guests = [win11, win12]
   const { updater, incidents } = installation.process()
   const lines = async () => {
-    const [incident] = await incidents.list({ most: 1 })
+    const [incident] = await incidents.list({ limit: 1 })
     const [english] = keysOf(incident!.id)
     const found = incident!.timeline.filter(({ event }) => event?.kind === 'guest.running')
     return Promise.all(found.map(async ({ line }) => (await installation.cards.get(`${english}.${line}`))!.message))
@@ -177,7 +177,7 @@ test('several workers read the same events: each event has one entry', async () 
   await Promise.all(processes.map(({ updater }) => updater.processEvents()))
   await installation.report(['node.back', { node: 'pve1' }])
   await Promise.all(processes.map(({ updater }) => updater.processEvents()))
-  const incidents = await processes[0]!.incidents.list({ most: 5 })
+  const incidents = await processes[0]!.incidents.list({ limit: 5 })
   expect(incidents).toHaveLength(1)
   const kinds = incidents[0]!.timeline.flatMap(({ event }) => event?.kind ?? [])
   expect(kinds).toEqual(['node.lost', 'node.fencing', 'guest.recovered', 'node.back'])
@@ -337,7 +337,7 @@ describe('somebody who can write to Redis', () => {
     expect(await store.readPosition('main')).toMatchObject({ cursor: 1 })
     await redis.del(`${base}:cursor:main`)
     await updater.processEvents()
-    expect((await incidents.list({ most: 5 })).map(({ version }) => version)).toEqual([1])
+    expect((await incidents.list({ limit: 5 })).map(({ version }) => version)).toEqual([1])
   })
 })
 
@@ -352,7 +352,7 @@ test('while the cluster cannot be read its cards say so, and no incident is reso
   await installation.log.recordPoll(lease, { at: installation.now, watchedMs: 0, view: { state: 'unseen', since } })
   installation.now += 3_600_000
   await updater.refresh()
-  const [one, two] = await incidents.list({ most: 5 })
+  const [one, two] = await incidents.list({ limit: 5 })
   for (const incident of [one!, two!]) {
     expect(incident).toMatchObject({ state: 'open', staleSince: since })
     expect((await installation.cards.get(keysOf(incident.id)[0]!))!.message.state).toBe('stale')
@@ -363,7 +363,7 @@ test('while the cluster cannot be read its cards say so, and no incident is reso
     view: { state: 'fresh', since, clock: new Date(installation.now).toISOString() },
   })
   await updater.refresh()
-  expect((await incidents.list({ most: 5 })).map(({ staleSince }) => staleSince)).toEqual([undefined, undefined])
+  expect((await incidents.list({ limit: 5 })).map(({ staleSince }) => staleSince)).toEqual([undefined, undefined])
 })
 
 test.each(['problems', 'affected', 'timeline'])(

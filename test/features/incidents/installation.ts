@@ -19,7 +19,7 @@ export class Installation {
 
   constructor(testRedis: TestRedis, access: Access, posts: readonly Post[], now: number) {
     this.keyspace = testRedis.newKeyspace()
-    this.cards = new CardStore(this.keyspace.redis, this.keyspace.prefix, this.keyspace.seal)
+    this.cards = new CardStore(this.keyspace.redis, this.keyspace.prefix, this.keyspace.recordCrypto)
     this.now = now
     this.#access = access
     this.#posts = posts
@@ -27,17 +27,17 @@ export class Installation {
 
   /** What one process has, with its own connection to Redis. */
   openProcess(redis = this.keyspace.redis) {
-    const { prefix, seal } = this.keyspace
+    const { prefix, recordCrypto } = this.keyspace
     const now = () => this.now
-    const store = new IncidentStore(redis, prefix, seal, now)
-    const cards = new CardStore(redis, prefix, seal)
+    const store = new IncidentStore(redis, prefix, recordCrypto, now)
+    const cards = new CardStore(redis, prefix, recordCrypto)
     const outbox: Outbox = { put: async (card) => (await cards.put(card)).stored }
     const audit = async (entry: AuditEntry) => void this.audited.push(entry)
     const posts = () => this.#posts
     const samePerson = (a: string, b: string) => this.#access.samePerson(a, b)
     const incidents = new IncidentService({ store, outbox, posts, audit, samePerson, now })
     const log = { error: () => {} }
-    return { redis, prefix, seal, store, cards, outbox, audit, posts, incidents, now, log }
+    return { redis, prefix, recordCrypto, store, cards, outbox, audit, posts, incidents, now, log }
   }
 
   async cardKeys(): Promise<string[]> {

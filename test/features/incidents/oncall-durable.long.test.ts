@@ -4,14 +4,14 @@ import type { AddressInfo } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { Hono } from 'hono'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { words } from '../../../src/app/runtime.ts'
+import { strings } from '../../../src/app/runtime.ts'
 import type { OncallPlan } from '../../../src/cluster/access/oncall-plan.ts'
 import { Access } from '../../../src/core/roles.ts'
 import { Secret } from '../../../src/core/secret.ts'
 import type { Redis } from '../../../src/engine/store/redis.ts'
 import { applyEvents } from '../../../src/features/incidents/apply-events.ts'
 import { incidentCard } from '../../../src/features/incidents/cards/incident-card.ts'
-import { createReader } from '../../../src/features/incidents/cards/incident-lines.ts'
+import { createRenderContext } from '../../../src/features/incidents/cards/incident-lines.ts'
 import type { Incident, Incidents } from '../../../src/features/incidents/incidents.ts'
 import { Heartbeat } from '../../../src/features/incidents/oncall/heartbeat.ts'
 import { OncallNotifier } from '../../../src/features/incidents/oncall/oncall-notifier.ts'
@@ -36,8 +36,8 @@ const people = [
   { name: 'luis', ids: ['web:luis'] },
 ]
 const access = new Access([], people, { groupsOf: async () => [] })
-const reader = createReader(words, access, { language: 'en', tz: 'UTC' })
-const posts = [{ target: 'web:general', reader }]
+const renderContext = createRenderContext(strings, access, { language: 'en', tz: 'UTC' })
+const posts = [{ target: 'web:general', renderContext }]
 const plan: OncallPlan = {
   tz: 'UTC',
   rotation: { everyone: ['ana', 'luis'], handoff: { weekday: 1, minute: 0 } },
@@ -87,14 +87,18 @@ class OncallInstallation extends Installation {
     const services = this.openProcess(redis)
     const oncall = new OncallStore({ ...services, plan })
     const accountsOf = (person: string) => people.find(({ name }) => name === person)?.ids ?? []
-    const options = { ...services, oncall, accountsOf, readerOf: async () => reader }
+    const options = { ...services, oncall, accountsOf, renderContextOf: async () => renderContext }
     return { ...services, oncall, notifier: (more = {}) => new OncallNotifier({ ...options, ...more }) }
   }
 
   async openIncident(): Promise<Incident> {
     const at = new Date(this.now).toISOString()
     const event = { kind: 'node.lost', cluster: 'main', key: 'k1', severity: 'critical', at, node: 'pve1' } as const
-    const context = { now: this.now, severities: {}, makeId: (value: unknown) => this.keyspace.seal.name(value) }
+    const context = {
+      now: this.now,
+      severities: {},
+      makeId: (value: unknown) => this.keyspace.recordCrypto.name(value),
+    }
     const [incident] = applyEvents([], [event], context)
     expect(await this.process().store.commit('main', [{ before: undefined, after: incident! }])).toBe(true)
     return incident!
@@ -140,7 +144,7 @@ describe('notifying people', () => {
     await installation.deliver(/web.luis$/)
     await one.notify()
     const field = (card: ReturnType<typeof incidentCard>) => card.fields?.find(({ name }) => name === 'On call')?.value
-    expect(field(incidentCard((await incidents.get(id))!, reader))).toBe(
+    expect(field(incidentCard((await incidents.get(id))!, renderContext))).toBe(
       'Notified: ana (slack) (direct message)\nNotified: luis (web) (direct message)',
     )
     await incidents.act(id, { kind: 'ack', by: 'web:luis' }, {})
@@ -190,7 +194,7 @@ describe('notifying people', () => {
       installation.now += 30_000
     }
     expect(await installation.pages()).toEqual(['1.0.ana.discord.7', '1.0.ana.slack.UANA'])
-    const shown = async () => JSON.stringify(incidentCard((await incidents.get(id))!, reader).fields)
+    const shown = async () => JSON.stringify(incidentCard((await incidents.get(id))!, renderContext).fields)
     expect(await shown()).toContain('NOT notified: ana')
     await installation.deliver(/discord.7$/)
     await one.notify()
@@ -251,7 +255,7 @@ describe('the pager', () => {
         await send(event)
         await afterSending(incidents, id)
       },
-      reader,
+      renderContext,
       speed: 1000,
     })
     testRedis.onClose(() => pagerSync.close())
@@ -328,7 +332,7 @@ describe('the pager', () => {
     await until(() => hasRecorded('pager.1.trigger.failed'), 'the refusal')
     await hasRecorded('')
     expect(pager.requests).toBe(1)
-    const card = incidentCard((await incidents.get(id))!, reader)
+    const card = incidentCard((await incidents.get(id))!, renderContext)
     expect(JSON.stringify(card.fields)).toContain('NOT notified: pager (pager): trigger: HTTP 400')
   })
 
@@ -373,7 +377,7 @@ test('the heartbeat is sent once per period while watcher and delivery work, and
   let sent = 0
   const options = {
     ...services,
-    everyMs: 60_000,
+    intervalMs: 60_000,
     watched: async () => [{ polledAt, pollMs: 2000 }],
     send: async () => {
       sent += 1

@@ -1,11 +1,11 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { words } from '../../../src/app/runtime.ts'
+import { strings } from '../../../src/app/runtime.ts'
 import type { OncallPlan } from '../../../src/cluster/access/oncall-plan.ts'
 import { Access } from '../../../src/core/roles.ts'
 import { incidentCard } from '../../../src/features/incidents/cards/incident-card.ts'
 import { channelsOf } from '../../../src/features/incidents/cards/incident-clicks.ts'
-import { createReader } from '../../../src/features/incidents/cards/incident-lines.ts'
+import { createRenderContext } from '../../../src/features/incidents/cards/incident-lines.ts'
 import type { Incident } from '../../../src/features/incidents/incidents.ts'
 import { findMaintenance, labelMaintenance } from '../../../src/features/incidents/maintenance.ts'
 import type { Window } from '../../../src/features/incidents/oncall/oncall.ts'
@@ -197,7 +197,10 @@ describe('escalation', () => {
     const described = { ...window, why: 'new memory' }
     const incident = labelMaintenance(incidentAt(began), [described], at(began))
     const shown = (language: 'en' | 'es', one = incident) => {
-      const { fields } = incidentCard(one, createReader(words, new Access([], [], noGroups), { language, tz: 'UTC' }))
+      const { fields } = incidentCard(
+        one,
+        createRenderContext(strings, new Access([], [], noGroups), { language, tz: 'UTC' }),
+      )
       return fields?.find(({ name }) => ['Maintenance', 'Mantenimiento'].includes(name))?.value
     }
     expect(shown('en')).toMatch(/^new memory \(maintenance window w1 until .*\): no alerts are sent$/)

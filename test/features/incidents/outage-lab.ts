@@ -137,7 +137,7 @@ export class OutageLab {
   }
 
   card(incident = this.incidents[0]!, language: Language = 'en'): Message {
-    const message = incidentCard(incident, { words: { en, es }[language], language, tz: 'UTC', nameOf: String })
+    const message = incidentCard(incident, { strings: { en, es }[language], language, tz: 'UTC', nameOf: String })
     return withPlainTimes({ message }).message
   }
 

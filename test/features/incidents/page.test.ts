@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
 import type { OncallPlan } from '../../../src/cluster/access/oncall-plan.ts'
 import { Access, type Grant } from '../../../src/core/roles.ts'
-import { createReader } from '../../../src/features/incidents/cards/incident-lines.ts'
+import { createRenderContext } from '../../../src/features/incidents/cards/incident-lines.ts'
 import type { Incident } from '../../../src/features/incidents/incidents.ts'
 import { pagesDue } from '../../../src/features/incidents/oncall/paging.ts'
 import { readIncidentSubject } from '../../../src/features/incidents/oncall/push/incident-subject.ts'
 import { mayAcknowledgeByReceipt } from '../../../src/features/incidents/oncall/push/receipt-rights.ts'
-import { CommandHarness, words } from '../../commands/fixtures/harness.ts'
+import { CommandHarness, strings } from '../../commands/fixtures/harness.ts'
 
 let harness: CommandHarness
 
@@ -89,7 +89,7 @@ function openIncident(id: string) {
 
   return (alerts = 1) =>
     readIncidentSubject({ id, alerts }, incidents, {
-      readerOf: async () => createReader(words, access, { language: 'en', tz: 'UTC' }),
+      renderContextOf: async () => createRenderContext(strings, access, { language: 'en', tz: 'UTC' }),
       identityOf: (person) => `web:${person}`,
       mayAcknowledge: (person, cluster) => mayAcknowledgeByReceipt(person, { cluster, channels: [] }, access),
     })

@@ -65,7 +65,7 @@ test.each([240, -240])('clocks that differ by %i s make no reboot a cut, and no 
   await cluster.pass(30, 5)
   await poster.postDue()
 
-  const incidents = await cluster.incidents.list({ most: 10 })
+  const incidents = await cluster.incidents.list({ limit: 10 })
   const causes = incidents.toReversed().flatMap(({ verdicts = [] }) => verdicts.map(({ cause }) => cause))
   expect(causes).toEqual(['log-ends', 'cut-off'])
 })

@@ -117,7 +117,7 @@ test('a node that stays off and a guest that does not start become incidents a m
 
   await site.startWeb()
   await site.powerOn('pve3')
-  expect(await site.cluster.incidents.list({ live: true, most: 10 })).toEqual([])
+  expect(await site.cluster.incidents.list({ live: true, limit: 10 })).toEqual([])
 })
 
 test('a guest that somebody stops right after the start is no incident', async () => {

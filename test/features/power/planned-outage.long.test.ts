@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { splitMoments } from '../../../src/core/time.ts'
+import { splitTimestamps } from '../../../src/core/time.ts'
 import { postBrief } from '../../../src/features/health/brief.ts'
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
@@ -19,7 +19,7 @@ function switchOff(): void {
 }
 
 const toPlainText = (text = ''): string =>
-  splitMoments(text)
+  splitTimestamps(text)
     .map((part) => (typeof part === 'string' ? part : part.text))
     .join('')
 

@@ -17,7 +17,7 @@ const prefix = 'cut'
 const speed = 15
 /** At this speed a worker can stall for 20 s, and the guide's `forceAfter` has not passed. */
 const shutdownSpeed = 5
-const jobEndsWithinMs = 240_000
+const jobEndTimeoutMs = 240_000
 
 async function openSite(pve: Version, { onTestFinished }: TestContext) {
   const installation = await TestInstallation.start({ pve, speed: 0 })
@@ -25,7 +25,7 @@ async function openSite(pve: Version, { onTestFinished }: TestContext) {
   const cut = await PowerCut.prepare(installation, prefix)
   onTestFinished(() => cut.close())
 
-  const awaitLastCard = (bot: Chat) => until(() => cut.findLastCard(bot), 'the end of the start', jobEndsWithinMs)
+  const awaitLastCard = (bot: Chat) => until(() => cut.findLastCard(bot), 'the end of the start', jobEndTimeoutMs)
   return { installation, cut, cluster: installation.sim.cluster, awaitLastCard }
 }
 
@@ -117,7 +117,7 @@ test.concurrent.for(stories)(
     cluster.clock.setSpeed(shutdownSpeed)
 
     await story.begin(machine, cut)
-    await until(() => cut.isClusterOff() || upsmon.hasHalted(), 'all nodes to be off', jobEndsWithinMs)
+    await until(() => cut.isClusterOff() || upsmon.hasHalted(), 'all nodes to be off', jobEndTimeoutMs)
     expect(upsmon.hasHalted()).toBe(false)
     expect((await nut.ask('GET VAR ups ups.status')).includes('FSD')).toBe(story.firstToAct === 'upsmon')
 

@@ -82,8 +82,8 @@ export class PowerCut {
   restoreMains = () => this.#ups.change({ mains: 'on', runtimeSeconds: fullRuntimeSeconds })
 
   isClusterOff = (): boolean => this.#installation.sim.cluster.nodes.every(({ power }) => power === 'off')
-  readRecord = () => new ShutdownStore(this.#redis, this.#prefix, this.#installation.seal).readNewest('main')
-  readUpsState = () => new UpsStore(this.#redis, this.#prefix, this.#installation.seal).read('main')
+  readRecord = () => new ShutdownStore(this.#redis, this.#prefix, this.#installation.recordCrypto).readNewest('main')
+  readUpsState = () => new UpsStore(this.#redis, this.#prefix, this.#installation.recordCrypto).read('main')
 
   /** The card of the start, once its job has ended. */
   async findLastCard(bot: Chat): Promise<Message | undefined> {
@@ -121,7 +121,7 @@ export class PowerCut {
 
   /** An expected problem that is not over would become an incident a minute later, so it is awaited. */
   async #listIncidents(): Promise<string[]> {
-    const store = new IncidentStore(this.#redis, this.#prefix, this.#installation.seal)
+    const store = new IncidentStore(this.#redis, this.#prefix, this.#installation.recordCrypto)
     const isNothingPending = async () => (await store.readPosition('main')).pending.length === 0
     await until(isNothingPending, 'the end of all expected problems', 90_000)
 

@@ -2,11 +2,11 @@ import { randomBytes } from 'node:crypto'
 import { describe, expect, test } from 'vitest'
 import type { OncallPlan } from '../../../src/cluster/access/oncall-plan.ts'
 import type { Card } from '../../../src/core/cards/outbox.ts'
-import { plainMoments } from '../../../src/core/time.ts'
+import { timestampsAsText } from '../../../src/core/time.ts'
 import { Chain } from '../../../src/engine/audit/chain.ts'
 import { Trail } from '../../../src/engine/audit/trail.ts'
 import type { Redis } from '../../../src/engine/store/redis.ts'
-import { Seal } from '../../../src/engine/store/seal.ts'
+import { RecordCrypto } from '../../../src/engine/store/seal.ts'
 import { startingWith } from '../../../src/features/incidents/oncall/rotation.ts'
 import { Handovers } from '../../../src/features/recap/handovers.ts'
 import type { DispatchServices } from '../../../src/orders/events.ts'
@@ -48,11 +48,11 @@ function startTeam(changes: Partial<OncallPlan> = {}) {
   const options = {
     redis: redis as unknown as Redis,
     prefix: 'test',
-    seal: new Seal(randomBytes(32)),
+    recordCrypto: new RecordCrypto(randomBytes(32)),
     services: services as unknown as DispatchServices,
-    posts: () => [{ target: 'slack:C1', reader: readerIn('en') }],
+    posts: () => [{ target: 'slack:C1', renderContext: readerIn('en') }],
     accountsOf: (person: string) => [`slack:${person}`],
-    readerOf: async () => readerIn('en'),
+    renderContextOf: async () => readerIn('en'),
   }
 
   /** Two workers that have just started look at the same time. */
@@ -61,7 +61,7 @@ function startTeam(changes: Partial<OncallPlan> = {}) {
       oncall.now = () => nowMs
       await Promise.all([new Handovers(options).postIfDue(), new Handovers(options).postIfDue()])
     }
-    return [...cards.values()].map(({ target, message }) => `${target} ${plainMoments(message.title)}`)
+    return [...cards.values()].map(({ target, message }) => `${target} ${timestampsAsText(message.title)}`)
   }
   return { oncall, cards, lookAt }
 }
@@ -79,7 +79,9 @@ describe('a handover', () => {
 
     const [card] = cards.values()
     expect(card?.mentions).toEqual(['slack:luis'])
-    expect(plainMoments(card!.message.text!)).toMatch(/^The shift of ana ended at 09:00 UTC\. main since 21 Dec, 09:00/)
+    expect(timestampsAsText(card!.message.text!)).toMatch(
+      /^The shift of ana ended at 09:00 UTC\. main since 21 Dec, 09:00/,
+    )
     expect(card?.message.fields?.[0]?.value).toContain('The cluster does not answer')
   })
 

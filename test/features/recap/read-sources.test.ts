@@ -2,11 +2,11 @@ import { expect, test } from 'vitest'
 import { type RecapContext, readSources } from '../../../src/features/recap/read-sources.ts'
 import type { TaskFilter } from '../../../src/proxmox/calls/task.ts'
 import type { Resources } from '../../../src/proxmox/port.ts'
-import { Night, timeMs } from './sources.ts'
+import { ExamScenario, timeMs } from './sources.ts'
 
 test('the nodes of a large cluster share a fixed number of tasks, and the time before them is unknown', async () => {
-  const { sinceMs, nowMs } = new Night().sources
-  const newest = new Night().task('07:00', 'qmstart 100')
+  const { sinceMs, nowMs } = new ExamScenario().sources
+  const newest = new ExamScenario().task('07:00', 'qmstart 100')
   const nodes = Array.from({ length: 64 }, (_, i) => ({ name: `pve${i}`, status: 'online' }))
 
   const proxmox = {

@@ -1,18 +1,18 @@
 import { randomBytes } from 'node:crypto'
 import { describe, expect, test } from 'vitest'
-import { plainMoments } from '../../../src/core/time.ts'
+import { timestampsAsText } from '../../../src/core/time.ts'
 import { Chain } from '../../../src/engine/audit/chain.ts'
 import { Trail } from '../../../src/engine/audit/trail.ts'
 import type { Incident } from '../../../src/features/incidents/incidents.ts'
 import type { Guest } from '../../../src/proxmox/port.ts'
 import { MemoryLog } from '../../fixtures/memory-log.ts'
-import { Night, ownToken, timeMs } from './sources.ts'
+import { ExamScenario, ownToken, timeMs } from './sources.ts'
 
 const byQuorum = { user: ownToken }
 
 describe('changes', () => {
   test('a job is told once, with the person behind the token and who approved', () => {
-    const night = new Night()
+    const night = new ExamScenario()
     const task = night.task('02:14', 'qmshutdown 100', byQuorum)
     const approvals = [{ identity: 'slack:U2', person: 'luis' }]
     night.job('02:14', 'vm shutdown web1', 'Shut down VM 100 (web1)', [task], { approvals })
@@ -26,7 +26,7 @@ describe('changes', () => {
   test.each(['dropped', 'rejected', 'expired', 'confirmed'] as const)(
     'a question that was only %s is no change',
     (kind) => {
-      const night = new Night()
+      const night = new ExamScenario()
       const who = { identity: 'slack:U1', person: 'ana' }
       night.record('01:00', { kind: 'asked', job: 'j-stop', path: 'vm stop', who })
       night.record('01:01', { kind, job: 'j-stop', path: 'vm stop', who })
@@ -36,7 +36,7 @@ describe('changes', () => {
   )
 
   test('an abort of the countdown is told, unless it came too late', () => {
-    const night = new Night()
+    const night = new ExamScenario()
     const abort = { path: 'cluster shutdown', line: 'abort cluster shutdown' }
     night.record('01:00', { ...abort, kind: 'rejected' })
     night.record('03:00', { ...abort, kind: 'rejected' })
@@ -46,7 +46,7 @@ describe('changes', () => {
   })
 
   test('a failure is told as an attempt, with one line of the reason', () => {
-    const night = new Night()
+    const night = new ExamScenario()
     const task = night.task('02:14', 'qmstart 100', { ...byQuorum, exit: 'no `space`\n\u001b left' })
     night.job('02:14', 'vm start web1', 'Start VM 100 (web1)', [task], { result: 'task-failed' })
 
@@ -54,7 +54,7 @@ describe('changes', () => {
   })
 
   test('a job without a task keeps its time when the clock of the cluster has run ahead since', () => {
-    const night = new Night()
+    const night = new ExamScenario()
     const { upid } = night.task('01:00', 'qmstart 100', byQuorum)
     night.record('01:00', { kind: 'upid', job: 'j-start', path: 'vm start', upids: [upid] })
     night.job('01:01', 'ha add web1', 'Add VM 100 (web1) to HA', [])
@@ -64,7 +64,7 @@ describe('changes', () => {
   })
 
   test('a rare command is told by the title that `job list` shows, and never by its typed line', () => {
-    const night = new Night()
+    const night = new ExamScenario()
     night.job('01:00', 'ha apart web1,db', 'Keep web1, db apart', [])
     night.job('02:00', 'storage add nas server:10.0.0.9', 'Add storage nas', [], { target: 'slack:D1' })
 
@@ -73,7 +73,7 @@ describe('changes', () => {
   })
 
   test('refused lines, other clusters, pages and changes of access are not shown', () => {
-    const night = new Night()
+    const night = new ExamScenario()
     night.record('01:00', { kind: 'refused', path: 'vm stop', line: 'vm stop web1' })
     night.record('01:01', { kind: 'asked', path: 'vm delete', line: 'vm delete web1' })
     night.job('01:02', 'vm stop other', 'Stop VM 100 (other)', [], { cluster: 'second' })
@@ -85,7 +85,7 @@ describe('changes', () => {
   })
 
   test('a migration outside Quorum is one change, and routine tasks are none', () => {
-    const night = new Night()
+    const night = new ExamScenario()
     night.task('03:00:00', 'qmigrate 100', { user: 'eva@pve', seconds: 30 })
     night.task('03:00:02', 'qmstart 100', { node: 'pve2' })
     night.task('03:00:25', 'qmresume 100', { node: 'pve2' })
@@ -96,7 +96,7 @@ describe('changes', () => {
   })
 
   test('what HA does on request belongs to who asked, and what it does by itself to HA', () => {
-    const night = new Night()
+    const night = new ExamScenario()
     night.job('01:00', 'vm stop db', 'Stop VM 101 (db)', [night.task('01:00:00', 'hastop 101', byQuorum)])
     night.task('01:00:15', 'qmstop 101')
     night.task('02:00:00', 'hastart 101')
@@ -113,7 +113,7 @@ describe('changes', () => {
   })
 
   test('repetitions are summed up unless something else happened to the guest in between', () => {
-    const night = new Night()
+    const night = new ExamScenario()
     for (const time of ['01:00', '01:01', '01:02']) night.task(time, 'qmreset 100')
     night.task('01:03', 'qmstop 100')
     night.task('01:04', 'qmreset 100')
@@ -126,7 +126,7 @@ describe('changes', () => {
   })
 
   test('10,000 guests take one line', () => {
-    const night = new Night()
+    const night = new ExamScenario()
     night.task('01:00', 'startall', { seconds: 60 })
     for (let vmid = 1000; vmid < 11_000; vmid++) {
       night.sources.resources.guests.push({ vmid, name: `g${vmid}` } as Guest)
@@ -137,7 +137,7 @@ describe('changes', () => {
   })
 
   test('a long list keeps its newest lines, and offers the rest as a file', () => {
-    const night = new Night()
+    const night = new ExamScenario()
     for (let minute = 10; minute < 50; minute++) night.task(`01:${minute}`, minute % 2 ? 'qmstart 100' : 'qmstop 100')
 
     expect(night.lines().at(-1)).toMatch(/^At 01:49/)
@@ -150,8 +150,8 @@ describe('changes', () => {
 describe('incidents', () => {
   const at = (time: string): string => new Date(timeMs(time)).toISOString()
 
-  function withIncident(kind: string, problem: object, more: object): Night {
-    const night = new Night()
+  function withIncident(kind: string, problem: object, more: object): ExamScenario {
+    const night = new ExamScenario()
     const event = { kind, at: at('03:00'), node: 'pve2' }
     const incident = {
       id: 'i-1',
@@ -191,14 +191,14 @@ describe('incidents', () => {
 })
 
 describe('a VMID that was used again', () => {
-  const night = new Night()
+  const night = new ExamScenario()
   night.task('01:00', 'qmstop 100')
   night.job('02:00', 'vm delete old', 'Delete VM 100 (old)', [night.task('02:00', 'qmdestroy 100', byQuorum)])
   night.task('03:00', 'qmcreate 100')
 
   test('means the guest that has it now', () => {
     expect(night.lines('100')).toEqual(['At 03:00 root@pam (outside Quorum) created web1.'])
-    expect(plainMoments(night.card('100').fields![0]!.value)).toContain('until it was deleted at 02:00')
+    expect(timestampsAsText(night.card('100').fields![0]!.value)).toContain('until it was deleted at 02:00')
   })
 
   test('leaves the deleted guest to be found by its name', () => {
@@ -208,8 +208,8 @@ describe('a VMID that was used again', () => {
 })
 
 describe('failed backups', () => {
-  function failBackups(): Night {
-    const night = new Night()
+  function failBackups(): ExamScenario {
+    const night = new ExamScenario()
     const { upid } = night.task('01:00', 'vzdump', { exit: 'job errors' })
     const failures = ['100', '101'].map((vmid) => ({ vmid, outcome: 'failed', error: 'no space' }) as const)
     night.sources.backupLogs = new Map([[upid, failures]])
@@ -236,7 +236,7 @@ describe('failed backups', () => {
 
 describe('what could not be read', () => {
   test('keeps a period from being called quiet', () => {
-    const night = new Night()
+    const night = new ExamScenario()
     night.sources.gaps.push({ kind: 'nodes', nodes: ['pve2'] })
 
     expect(night.card()).toMatchObject({ state: 'stale', title: expect.stringMatching(/some of it is unknown$/) })

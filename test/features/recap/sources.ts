@@ -1,7 +1,7 @@
 import type { AuditRecord } from '../../../src/core/audit.ts'
 import type { Language } from '../../../src/core/language.ts'
-import { plainMoments } from '../../../src/core/time.ts'
-import type { Reader } from '../../../src/features/incidents/cards/incident-lines.ts'
+import { timestampsAsText } from '../../../src/core/time.ts'
+import type { RenderContext } from '../../../src/features/incidents/cards/incident-lines.ts'
 import { buildRecap } from '../../../src/features/recap/build-recap.ts'
 import type { Sources } from '../../../src/features/recap/read-sources.ts'
 import { type CardOptions, recapCard } from '../../../src/features/recap/recap-card.ts'
@@ -10,8 +10,8 @@ import { parseUpid } from '../../../src/proxmox/replies/upid.ts'
 import { en } from '../../../src/text/en.ts'
 import { es } from '../../../src/text/es.ts'
 
-export const readerIn = (language: Language): Reader => ({
-  words: { en, es }[language],
+export const readerIn = (language: Language): RenderContext => ({
+  strings: { en, es }[language],
   language,
   tz: 'UTC',
   nameOf: (identity) => identity.replace('web:', ''),
@@ -29,7 +29,7 @@ interface TaskOptions {
 }
 
 /** The sources of one night, to which a test adds what happened. It is 08:00. */
-export class Night {
+export class ExamScenario {
   readonly sources: Sources = {
     cluster: 'main',
     sinceMs: timeMs('00:00'),
@@ -92,7 +92,7 @@ export class Night {
 
   /** The sentences of the card's lists, without the name of the zone. */
   lines(subject?: string, language: Language = 'en'): string[] {
-    const text = plainMoments(this.card(subject, language).text!).replaceAll(' UTC', '')
+    const text = timestampsAsText(this.card(subject, language).text!).replaceAll(' UTC', '')
     return [...text.matchAll(/^• (.*)$/gm)].map(([, line]) => line!)
   }
 }

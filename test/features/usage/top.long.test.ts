@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import type { Message } from '../../../src/core/message.ts'
-import { plainMoments } from '../../../src/core/time.ts'
+import { timestampsAsText } from '../../../src/core/time.ts'
 import { takeReading } from '../../../src/features/usage/counters.ts'
 import { MIB } from '../../../src/simulator/base/sizes.ts'
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
@@ -39,7 +39,7 @@ describe.each(['8.4', '9.2'] as const)('top on Proxmox VE %s', (pve) => {
   const advance = (seconds: number) => harness.sim.cluster.clock.advance(seconds)
   const ask = async (line: string, who = 'viewer', language = 'en'): Promise<Message> => {
     const card = await harness.say(line, who, language)
-    return { ...card, title: plainMoments(card.title), text: plainMoments(card.text ?? '') }
+    return { ...card, title: timestampsAsText(card.title), text: timestampsAsText(card.text ?? '') }
   }
 
   /** Lets the history catch up, and keeps a reading as the watcher does. */

@@ -12,7 +12,7 @@ interface Answer {
 }
 
 /** What a trace has of one moment; each has something else. */
-interface Moment {
+interface TimestampPart {
   t: number
   ha?: Answer & Fields
   manager?: Answer
@@ -50,7 +50,7 @@ export function traceFrames(name: string, t0: number): Frame[] {
   const raw = gunzipSync(readFileSync(new URL(`../../recordings/trace-${name}.json.gz`, import.meta.url))).toString()
   const all: Frame[] = []
   let known: Known = { t: 0, ha: calm(), nodes: Object.fromEntries(names.map((node) => [node, 'online'])) }
-  for (const moment of JSON.parse(raw) as Moment[]) {
+  for (const moment of JSON.parse(raw) as TimestampPart[]) {
     const news = learnt(moment, known)
     // Before the first answer nothing is known.
     if (all.length === 0 && Object.keys(news).length === 0) continue
@@ -85,7 +85,7 @@ const replaced = (was: Fields[], now: readonly Fields[]) => [
   ...now,
 ]
 
-function learnt(moment: Moment, { ha, nodes }: Known): Partial<Known> {
+function learnt(moment: TimestampPart, { ha, nodes }: Known): Partial<Known> {
   const { what, body, via = '', error } = moment
   if (what === 'ha-current' && body) return { ha: body.data }
   if (what === 'cluster-status' && error) return { nodes: { ...nodes, [via]: 'offline' } }

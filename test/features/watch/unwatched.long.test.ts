@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { plainMoments } from '../../../src/core/time.ts'
+import { timestampsAsText } from '../../../src/core/time.ts'
 import { compareSnapshot } from '../../../src/features/watch/compare.ts'
 import { EventLog } from '../../../src/features/watch/event-log.ts'
 import type { WatchState } from '../../../src/features/watch/state.ts'
@@ -97,7 +97,7 @@ describe('after an hour without a watcher', () => {
       periods
         .slice(-1)
         .flatMap((period) => describeUnwatched(period, { language: 'en', tz: 'UTC' }))
-        .map(plainMoments)
+        .map(timestampsAsText)
         .slice(1)
     const untilReported = (text: string) => cluster.until(text, () => report().join().includes(text))
     const untilCard = (title: RegExp) =>

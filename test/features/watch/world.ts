@@ -5,7 +5,7 @@
 import { type Crm, createCrm } from '../../../src/simulator/ha/crm.ts'
 import type { GuestAction, HaEnvironment, ShutdownPolicy } from '../../../src/simulator/ha/environment.ts'
 import { createLocks } from '../../../src/simulator/ha/locks.ts'
-import { createLrm, type Leave, type Lrm } from '../../../src/simulator/ha/lrm.ts'
+import { createLrm, type ExitReason, type Lrm } from '../../../src/simulator/ha/lrm.ts'
 import type { HaConfig } from '../../../src/simulator/model/ha.ts'
 
 const ROUND = 20
@@ -150,7 +150,7 @@ export class World {
     throw new Error(`unknown command ${what}`)
   }
 
-  private leave(node: WorldNode, how: Leave) {
+  private leave(node: WorldNode, how: ExitReason) {
     if (how !== 'restart') node.goesDown = how
     node.lrm?.leave(how)
   }

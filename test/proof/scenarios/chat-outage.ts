@@ -20,7 +20,7 @@ const outages: Record<string, Outage> = {
 const prefix = 'proof'
 const place = { user: 'luis', channel: 'ops' }
 /** More than a request that still hangs, the longest backoff and the rate limits take together. */
-const recoversWithinMs = 180_000
+const recoveryTimeoutMs = 180_000
 
 /** The minutes are real ones, since the timeouts and reconnects of both SDKs follow no other clock. A point is a job. */
 export const chatOutage: Scenario = {
@@ -93,7 +93,7 @@ async function tryOutage(
     await pause(minutes * 60_000)
     await until(() => orders.every(({ vm }) => vmsNamed(vm).length > 0), 'the jobs to run during the outage')
     for (const { standIn } of platforms) standIn.outage(false)
-    await until(() => failures().length === 0, 'the final cards', recoversWithinMs).catch(() => {})
+    await until(() => failures().length === 0, 'the final cards', recoveryTimeoutMs).catch(() => {})
     // A retry that is still waiting could post a second card.
     if (minutes > 0) await pause(45_000)
     return { points: orders.length, failures: [...failures(), ...slack.violations, ...discord.violations] }

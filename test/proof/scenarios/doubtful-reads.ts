@@ -7,7 +7,7 @@
  */
 
 import { createHash } from 'node:crypto'
-import { Refused } from '../../../src/core/errors.ts'
+import { UserError } from '../../../src/core/errors.ts'
 import type { Message } from '../../../src/core/message.ts'
 import { observe } from '../../../src/core/observed.ts'
 import { planOrder } from '../../../src/orders/planning.ts'
@@ -50,7 +50,7 @@ export const doubtfulReads: Scenario = {
   async run(name) {
     const [cluster = '', extent] = name.split(' ')
     const examples = catalogue.entries.flatMap(({ command }) => (command.cluster === false ? [] : command.examples))
-    const lines = [...new Set(examples.filter(({ asks }) => !asks).map(({ say }) => say))]
+    const lines = [...new Set(examples.filter(({ asks }) => !asks).map(({ input }) => input))]
     return tryLines(cluster, extent === 'all' ? lines : lines.filter((line) => isSampled(cluster, line)))
   },
 }
@@ -147,9 +147,9 @@ async function readClaims(harness: CommandHarness, text: string): Promise<Claims
 
     const { value } = planned
     if (value.kind === 'answer') return toClaims({ state: 'info', ...value.answer })
-    return { ...toClaims({ title: value.title, state: 'info', fields: value.shows }, value.warnings), state: 'plan' }
+    return { ...toClaims({ title: value.title, state: 'info', fields: value.fields }, value.warnings), state: 'plan' }
   } catch (error) {
-    if (!(error instanceof Refused)) throw error
+    if (!(error instanceof UserError)) throw error
     harness.forgetLanguages()
     return toClaims(await harness.say(text, 'admin'))
   }

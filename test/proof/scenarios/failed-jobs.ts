@@ -112,17 +112,17 @@ function listTrials({ writes }: Traffic): Trial[] {
 const isOutage = ({ fault }: Trial): boolean => fault === 'later calls fail' || fault === 'the answer is lost'
 
 function findProblems({ card, hasChanged, writes, failedCalls, errors }: Ran, trial: Trial): string[] {
-  const left = card.fields?.find(({ name }) => name === en.say.left)?.value
+  const left = card.fields?.find(({ name }) => name === en.common.left)?.value
   const problems = errors.map((error) => `unexpected error: ${error}`)
 
-  if (hasChanged && left === en.say.nothingLeft) problems.push('says "nothing", but the cluster has changed')
+  if (hasChanged && left === en.common.nothingLeft) problems.push('says "nothing", but the cluster has changed')
   if (card.state === 'failed' && left === undefined) problems.push('does not say what is left')
   if (card.state === 'ok' && isOutage(trial))
     problems.push(`is green without a read-back (failed: ${[...new Set(failedCalls)]})`)
 
   // In these cases the trial would pass without having tried anything.
   if (writes.length <= trial.write) problems.push('never came to that write')
-  if (left?.includes(en.say.journalLost)) problems.push('took the rewind for a loss of data')
+  if (left?.includes(en.common.journalLost)) problems.push('took the rewind for a loss of data')
   return problems
 }
 

@@ -94,7 +94,7 @@ async function createState(opened: Installation, web: string, isShort: boolean) 
     if (method !== 'GET') effects.push(path.replace('/nodes/pve1/qemu/', ''))
     return carryOut()
   }
-  const inbox = new Inbox(runtime.queueRedis, prefix, runtime.seal)
+  const inbox = new Inbox(runtime.queueRedis, prefix, runtime.recordCrypto)
   const shows = (card: string, fits: (message: Message) => boolean | undefined) =>
     until(async () => runtime.cards.get(card).then((one) => one && fits(one.message)), `${card} to fit ${fits}`)
   const offers = (card: string, action: ActionId) =>
@@ -105,7 +105,7 @@ async function createState(opened: Installation, web: string, isShort: boolean) 
   }
   const order = async (text: string, ...actions: ActionId[]) => {
     const said = { ...from('admin'), text }
-    const card = `c-${runtime.seal.name(said.event)}`
+    const card = `c-${runtime.recordCrypto.name(said.event)}`
     await inbox.said(said)
     for (const action of actions) await click(card, action)
     return card
@@ -129,7 +129,9 @@ async function createState(opened: Installation, web: string, isShort: boolean) 
       ({ state }) => state === 'ok',
     )
     cutPower(cluster, cluster.nodes[2]!)
-    await whileTimePasses(until(async () => (await services.incidents.list({ live: true, most: 1 }))[0], 'an incident'))
+    await whileTimePasses(
+      until(async () => (await services.incidents.list({ live: true, limit: 1 }))[0], 'an incident'),
+    )
   }
   const pending = await order('vm delete db1', 'confirm')
   const rejected = await order('vm delete db1', 'confirm')
@@ -254,7 +256,7 @@ async function check(state: State): Promise<string[]> {
   const mustNotBeAdmin = (what: string) => (found: unknown) =>
     JSON.stringify([found]).includes('web:admin') && faults.push(`${what} signs in`)
   await Promise.allSettled([
-    ...readingLines.map((text) => dispatch.say({ ...from('admin'), text })),
+    ...readingLines.map((text) => dispatch.handleLine({ ...from('admin'), text })),
     ...['admin', 'stranger'].map((who) => dispatch.click({ ...from(who), card: pending, action: 'approve' })),
     dispatch.click({ ...from('second'), card: rejected, action: 'approve' }),
     ...[get('/api/messages?channel=general'), get('/api/channels'), runtime.cards.get(pending)].map(async (read) =>

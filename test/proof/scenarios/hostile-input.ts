@@ -2,8 +2,8 @@ import { render as renderDiscord } from '../../../src/chat/discord/render.ts'
 import { render as renderSlack } from '../../../src/chat/slack/render.ts'
 import type { Card } from '../../../src/core/cards/outbox.ts'
 import { actionIds } from '../../../src/core/message.ts'
-import { holds, type Role } from '../../../src/core/roles.ts'
-import { replaceMomentMarks } from '../../../src/core/time.ts'
+import { isRoleAtLeast, type Role } from '../../../src/core/roles.ts'
+import { replaceTimestampMarks } from '../../../src/core/time.ts'
 import { Dispatch } from '../../../src/dialog/dispatch.ts'
 import { interpret } from '../../../src/dialog/resolver/interpret.ts'
 import { draw } from '../../../src/features/charts/draw.ts'
@@ -20,7 +20,7 @@ import { openServices } from '../services.ts'
 const roles: Record<string, Role> = { 'web:admin': 'admin', 'web:operator': 'operator', 'web:viewer': 'viewer' }
 const identities = [...Object.keys(roles), 'web:stranger']
 /** Processor time, which grows less on a busy machine than the time does. It includes that of the simulator and the garbage collector. */
-const mostCpuMs = 1000
+const maxCpuMs = 1000
 
 /** Jobs are queued but not run, and cards are rendered for Slack and Discord but not sent. A case is `COUNT with seed SEED`. */
 export const hostileInput: Scenario = {
@@ -43,8 +43,8 @@ export const hostileInput: Scenario = {
     const dispatch = new Dispatch(withChecks(services, () => input, faults, cards))
     const send = (event: TypedLine | Click) => {
       // As the inbox does.
-      input = JSON.parse(replaceMomentMarks(JSON.stringify(event)))
-      return 'text' in input ? dispatch.say(input) : dispatch.click(input)
+      input = JSON.parse(replaceTimestampMarks(JSON.stringify(event)))
+      return 'text' in input ? dispatch.handleLine(input) : dispatch.click(input)
     }
 
     async function sendOne(i: number): Promise<void> {
@@ -62,7 +62,7 @@ export const hostileInput: Scenario = {
           language: 'en',
           proxmox: undefined,
           may: () => true,
-          most: 20,
+          limit: 20,
         }))
       }
       if (percent < 91) return send({ ...from, text: hostileLine(random, entry, catalogue) })
@@ -80,11 +80,11 @@ export const hostileInput: Scenario = {
       }
       // Its own generator, since the order of requests differs from run to run.
       installation.sim.cluster.intercept = hostileAnswers(createRandom(seed + i))
-      await send({ ...from, identity: 'web:admin', text: pick(random, entry.command.examples).say })
+      await send({ ...from, identity: 'web:admin', text: pick(random, entry.command.examples).input })
     }
 
     // Starting the thread for charts takes processor time, but does not block the process.
-    await draw({ kind: 'usage', samples: [], labels: services.words.en.guests.chart })
+    await draw({ kind: 'usage', samples: [], labels: services.strings.en.guests.chart })
     // The first sentence builds the resolver's index, which costs the same whatever the sentence is.
     interpret('hello', catalogue)
     // The first lines open connections and compile the code on their way, in the bot and in the simulator.
@@ -102,7 +102,7 @@ export const hostileInput: Scenario = {
     for (let i = 0; i < points; i++) {
       const start = process.cpuUsage()
       await sendOne(i).catch((error) => faults.push(`not answered: ${error.stack}`))
-      if (process.cpuUsage(start).user > mostCpuMs * 1000) faults.push('it blocked the process')
+      if (process.cpuUsage(start).user > maxCpuMs * 1000) faults.push('it blocked the process')
       if (faults.length > 0) failures.push(`${JSON.stringify(input!).slice(0, 300)}: ${faults.splice(0).join('; ')}`)
       delete installation.sim.cluster.intercept
     }
@@ -120,7 +120,7 @@ function withChecks(
 ): DispatchServices {
   const shown = new Map<string, Card>()
   const checkRole = (path: string) => {
-    if (!holds(roles[input().identity], services.catalogue.commandAt(path).role))
+    if (!isRoleAtLeast(roles[input().identity], services.catalogue.commandAt(path).role))
       faults.push(`${path} without its role`)
   }
   return {

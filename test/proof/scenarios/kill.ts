@@ -16,7 +16,7 @@ import type { Scenario, Tried } from '../scenario.ts'
 const catalogue = await loadCatalogue()
 const declared = declaredExamples(catalogue)
 /** Some jobs end early when they are killed at one point, so that the points after it need another try. */
-const mostRounds = 16
+const maxRounds = 16
 
 /**
  * Kills the worker process right before and right after everything that a job stores and every change that it sends to
@@ -47,7 +47,7 @@ async function killEverywhere(example: Typed): Promise<Tried> {
   const points = [...new Set(calm.points)].flatMap((point) => [`before ${point}`, `after ${point}`]).filter(isTried)
   const tried = new Set<string>()
   const failures = new Set<string>()
-  for (let round = 0; round < mostRounds && points.some((point) => !tried.has(point)); round++) {
+  for (let round = 0; round < maxRounds && points.some((point) => !tried.has(point)); round++) {
     const { before, outcome } = await runExample(example, (proof) => killOnceAt(proof, tried))
     for (const fault of faultsOf(outcome, calm.outcome, before)) failures.add(`${example.line}: ${fault}`)
     // An interrupted drill restores the cluster and stops. Every other job must end as if nothing had happened.

@@ -31,11 +31,11 @@ const stories: Record<string, Story> = {
 const sample: Story = { pve: '9.2', deaths: 'sample' }
 
 /** A job that goes on after a kill passes some points by, which the next round then comes to. */
-const mostRounds = 16
+const maxRounds = 16
 /** The sample is killed at one of so many points. */
 const sampledEvery = 25
 /** A job is ended after five deaths without a stored step, and the points of nodes or guests that it handles at once add up to more. */
-const mostDeathsInRow = 4
+const maxDeathsInRow = 4
 /** Before 9.2, a node that is left without quorum resets itself after a minute. One takeover fits into that, and two do not. */
 const pauseSeconds = 120
 /** A job's own pauses are real, so a fast clock would stretch them beyond the minute of the watchdog. */
@@ -54,7 +54,7 @@ export const powerCut: Scenario = {
     const points: Points = { tried: new Set(), postponed: new Set() }
     const failures = new Set<string>()
 
-    for (let round = 0; round < (story.deaths === 'everywhere' ? mostRounds : 1); round++) {
+    for (let round = 0; round < (story.deaths === 'everywhere' ? maxRounds : 1); round++) {
       const triedBefore = points.tried.size
       for (const fault of await runStory(story, points)) failures.add(`${name}: ${fault}`)
       if (points.tried.size === triedBefore) break
@@ -164,7 +164,7 @@ class Deaths {
   }
 
   #isTooSoon(): boolean {
-    if (this.#hasJob && this.#deathsInRow >= mostDeathsInRow) return true
+    if (this.#hasJob && this.#deathsInRow >= maxDeathsInRow) return true
     return this.#isWatchdogAtRisk() && this.#cluster.clock.now() < this.#lastDeathAtSeconds + pauseSeconds
   }
 

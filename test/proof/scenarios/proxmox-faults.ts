@@ -12,10 +12,10 @@ import type { Scenario } from '../scenario.ts'
  * `before`, `after`: a change fails before or after Proxmox has carried it out. `late`: Proxmox carries it out after the client has
  * seen it fail. `reads`: for a while after the first change, each read fails at first.
  */
-type Moment = 'before' | 'after' | 'late' | 'reads'
+type TimestampPart = 'before' | 'after' | 'late' | 'reads'
 
 interface Fault {
-  moments: Moment[]
+  moments: TimestampPart[]
   /** How many requests must fail for a read to fail: the client asks all three nodes, and one twice. @default 1 */
   requests?: number
   answer(socket: Duplex): Promise<Reply>
@@ -88,7 +88,7 @@ export const proxmoxFaults: Scenario = {
   },
 }
 
-function failChange(proof: ProofInstallation, answer: Fault['answer'], moment: Moment, change: number): void {
+function failChange(proof: ProofInstallation, answer: Fault['answer'], moment: TimestampPart, change: number): void {
   let count = 0
   proof.intercept = async ({ socket }, carryOut) => {
     if (count++ !== change) return carryOut()

@@ -119,7 +119,7 @@ async function tryLoss(line: string, loss: Loss, point: string, calm: Ran): Prom
 
 /** Such a card has other words than without the loss. The cluster is compared all the same. */
 const saysDoneBefore = ({ message: { text, title } }: Listed): boolean =>
-  text === en.say.endedBefore || title.includes('is already in the drive')
+  text === en.common.endedBefore || title.includes('is already in the drive')
 
 /** Calls `act` once, when the point is stored or carried out and before the worker learns that. */
 function after<T>(proof: ProofInstallation, point: string, act: () => Promise<T>): Promise<T> {

@@ -1,7 +1,7 @@
 import { inspect } from 'node:util'
 import fc from 'fast-check'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
-import { Refused, Unavailable } from '../../../src/core/errors.ts'
+import { Unavailable, UserError } from '../../../src/core/errors.ts'
 import { createProxmox, createProxmoxWriter } from '../../../src/proxmox/client.ts'
 import { createClusters } from '../../../src/proxmox/clusters.ts'
 import { BadReply } from '../../../src/proxmox/errors/errors.ts'
@@ -345,7 +345,7 @@ describe('a client', () => {
     const clusters = createClusters([writer])
     expect(clusters.names).toEqual(['main'])
     expect(clusters.get('main')).toBe(writer)
-    expect(() => clusters.get('constructor')).toThrow(Refused)
+    expect(() => clusters.get('constructor')).toThrow(UserError)
     expect(() => clusters.get('other')).toThrow(expect.objectContaining({ code: 'unknown-cluster' }))
   })
 })

@@ -1,6 +1,6 @@
 /** Realms of the simulated cluster: texts of Proxmox's API, its task's lines, and who may. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { everyPrivilege } from '../../../src/syntax/command-needs.ts'
+import { listAllPrivileges } from '../../../src/syntax/command-needs.ts'
 import { catalogue } from '../../commands/fixtures/harness.ts'
 import { Caller } from '../calls.ts'
 import { startTestSim } from '../test-sim.ts'
@@ -16,7 +16,7 @@ beforeAll(async () => {
 afterAll(() => lab.close())
 
 test('the account for access has in the lab what its script gives it', () => {
-  expect([...access().roles.get('QuorumAccess')!].sort()).toEqual(everyPrivilege(catalogue, 'access', 9))
+  expect([...access().roles.get('QuorumAccess')!].sort()).toEqual(listAllPrivileges(catalogue, 'access', 9))
 })
 
 test('adding, changing and removing, refused as Proxmox words it; no answer has the password', async () => {

@@ -156,7 +156,7 @@ test('a node can be shut down by its power key', async () => {
 })
 
 test('what cannot be done is refused with the reason', async () => {
-  const refusals = [
+  const errors = [
     await cause('melt'),
     await cause('crash', 999),
     await cause('io-error', CONTAINER),
@@ -165,7 +165,7 @@ test('what cannot be done is refused with the reason', async () => {
     await lab.control('/nodes/pve1/storages/none', { action: 'fill' }),
   ]
 
-  expect(refusals).toMatchObject([
+  expect(errors).toMatchObject([
     { status: 400, body: { error: { hint: expect.stringContaining('crash|out-of-memory') } } },
     { status: 409, body: { error: { says: 'No guest 999 is running.' } } },
     { status: 409, body: { error: { says: expect.stringContaining('is a container') } } },

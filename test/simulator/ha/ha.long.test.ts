@@ -54,7 +54,7 @@ async function watch(seconds: number, look: () => Promise<string> | string): Pro
   return told
 }
 
-const between = (least: number, most: number) => (seconds: number) => seconds >= least && seconds <= most
+const between = (least: number, limit: number) => (seconds: number) => seconds >= least && seconds <= limit
 
 const whats = (told: Told[]) => told.map(({ what }) => what)
 const when = (told: Told[], what: string) => told.find((one) => one.what === what)?.at ?? Number.NaN

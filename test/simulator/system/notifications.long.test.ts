@@ -3,7 +3,7 @@ import { createWatcher } from '../../../src/app/watch.ts'
 import { parseRedisUrl } from '../../../src/config.ts'
 import { Secret } from '../../../src/core/secret.ts'
 import { connect } from '../../../src/engine/store/redis.ts'
-import { Seal } from '../../../src/engine/store/seal.ts'
+import { RecordCrypto } from '../../../src/engine/store/seal.ts'
 import { EventLog } from '../../../src/features/watch/event-log.ts'
 import type { WatchState } from '../../../src/features/watch/state.ts'
 import { createProxmox } from '../../../src/proxmox/client.ts'
@@ -84,7 +84,7 @@ test('a watcher that would look in ten minutes looks when Proxmox says that it f
     subscriber,
     prefix: 'hook',
     cluster: 'main',
-    seal: new Seal(Buffer.alloc(32)),
+    recordCrypto: new RecordCrypto(Buffer.alloc(32)),
   })
   const { id, secret: token } = sim.readToken
   const auth = { token: { id, secret: new Secret(token) } }

@@ -52,8 +52,8 @@ export async function startDiscord(options: DiscordStandInOptions): Promise<Disc
     violations: transcript.violations,
   })
   const dispatch = (payload: Fields) => gateway.dispatch('INTERACTION_CREATE', payload)
-  const ackWithinMs = options.ackWithinMs ?? 3000
-  const interactions = createInteractions({ transcript, now, newId, ackWithinMs, dispatch })
+  const ackTimeoutMs = options.ackTimeoutMs ?? 3000
+  const interactions = createInteractions({ transcript, now, newId, ackTimeoutMs, dispatch })
   const threadCreated = (thread: Fields) => gateway.dispatch('THREAD_CREATE', { ...thread, newly_created: true })
   const handle = createRest({
     transcript,

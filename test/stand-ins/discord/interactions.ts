@@ -46,7 +46,7 @@ export interface InteractionParts {
   transcript: Transcript
   now: () => number
   newId: () => string
-  ackWithinMs: number
+  ackTimeoutMs: number
   dispatch: (payload: Fields) => void
 }
 
@@ -115,9 +115,9 @@ export function createInteractions(parts: InteractionParts): Interactions {
       const rest = { answered: undefined, original: undefined, followUps: [], issuedAtMs: now() }
       return new Promise((resolve) => {
         const timer = setTimeout(() => {
-          transcript.violations.push(`${nameOf(payload)}: no response within ${parts.ackWithinMs} ms`)
+          transcript.violations.push(`${nameOf(payload)}: no response within ${parts.ackTimeoutMs} ms`)
           settle(undefined)
-        }, parts.ackWithinMs)
+        }, parts.ackTimeoutMs)
         timers.add(timer)
         const settle = (response: Fields | undefined) => {
           clearTimeout(timer)
@@ -132,7 +132,7 @@ export function createInteractions(parts: InteractionParts): Interactions {
       const entry = entries.get(interaction_id ?? '')
       if (entry?.token !== interaction_token || !entry) throw new ApiError(10062)
       if (entry.answered) throw new ApiError(40060)
-      if (now() - entry.issuedAtMs > parts.ackWithinMs) throw new ApiError(10062)
+      if (now() - entry.issuedAtMs > parts.ackTimeoutMs) throw new ApiError(10062)
       check(fitProblems(entry.type, Number(body.type), entry.message !== undefined))
       effects[Number(body.type)]?.(entry, fields(body.data), files)
       entry.answered = body

@@ -7,7 +7,7 @@ import type { ApiCall, DiscordMessage } from './transcript.ts'
 
 export interface DiscordStandInOptions extends GuildOptions {
   /** Discord gives an app 3 s; tests of an app that does not answer may take less. */
-  ackWithinMs?: number
+  ackTimeoutMs?: number
   /** How often the bot is to send a heartbeat; Discord's own 41.25 s when left out. */
   heartbeatMs?: number
 }

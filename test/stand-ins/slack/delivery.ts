@@ -19,7 +19,7 @@ export interface Envelope {
 }
 
 /** Brings one envelope to the app and resolves with what it acknowledged; rejects when nobody could take it. */
-export type Carrier = (envelope: Envelope) => Promise<Fields>
+export type ChatSender = (envelope: Envelope) => Promise<Fields>
 
 /** What became of one envelope. */
 export interface Delivery {
@@ -38,10 +38,10 @@ function nameOf({ kind, payload }: Envelope): string {
 }
 
 /**
- * Delivers and times the answer: nothing within `ackWithinMs`, a late ack and an app that cannot be reached are
+ * Delivers and times the answer: nothing within `ackTimeoutMs`, a late ack and an app that cannot be reached are
  * recorded as violations, because a person would see "did not respond". Never rejects.
  */
-export function createDeliverer(carrier: () => Carrier, transcript: Transcript, ackWithinMs: number) {
+export function createDeliverer(sender: () => ChatSender, transcript: Transcript, ackTimeoutMs: number) {
   const timers = new Set<NodeJS.Timeout>()
 
   function deliver(kind: DeliveryKind, payload: Fields, retry?: Retry): Promise<Delivery> {
@@ -50,9 +50,9 @@ export function createDeliverer(carrier: () => Carrier, transcript: Transcript, 
     const elapsed = () => Math.round(performance.now() - startedMs)
     return new Promise((resolve) => {
       const timer = setTimeout(() => {
-        transcript.violations.push(`${nameOf(envelope)}: no ack within ${ackWithinMs} ms`)
+        transcript.violations.push(`${nameOf(envelope)}: no ack within ${ackTimeoutMs} ms`)
         finish(undefined)
-      }, ackWithinMs)
+      }, ackTimeoutMs)
       timers.add(timer)
       const finish = (ack: Fields | undefined) => {
         clearTimeout(timer)
@@ -60,9 +60,9 @@ export function createDeliverer(carrier: () => Carrier, transcript: Transcript, 
         resolve({ kind, payload, ack, elapsedMs: elapsed() })
         transcript.changed()
       }
-      carrier()(envelope).then(
+      sender()(envelope).then(
         (ack) => {
-          if (elapsed() > ackWithinMs) transcript.violations.push(`${nameOf(envelope)}: ack after ${elapsed()} ms`)
+          if (elapsed() > ackTimeoutMs) transcript.violations.push(`${nameOf(envelope)}: ack after ${elapsed()} ms`)
           finish(ack)
         },
         (error: Error) => {

@@ -1,5 +1,5 @@
 import { createHmac, randomUUID } from 'node:crypto'
-import type { Carrier, Envelope } from './delivery.ts'
+import type { ChatSender, Envelope } from './delivery.ts'
 import { fields } from './fields.ts'
 
 function encode({ kind, payload }: Envelope): { type: string; body: string } {
@@ -23,7 +23,7 @@ function readAck(text: string, type: string | null) {
  * Posts to the app's request URL, signed as docs.slack.dev/authentication/verifying-requests-from-slack says;
  * whatever is not 200 is a failure to the person.
  */
-export function httpCarrier(url: string, signingSecret: string): Carrier {
+export function httpCarrier(url: string, signingSecret: string): ChatSender {
   return async (envelope) => {
     const { type, body } = encode(envelope)
     const timestamp = String(Math.floor(Date.now() / 1000))

@@ -2,7 +2,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { AddressInfo } from 'node:net'
 import { buffer, text } from 'node:stream/consumers'
 import { createClosures } from './closures.ts'
-import { type Carrier, createDeliverer } from './delivery.ts'
+import { type ChatSender, createDeliverer } from './delivery.ts'
 import { createFaults } from './faults.ts'
 import { httpCarrier } from './http-delivery.ts'
 import { createModal } from './modal.ts'
@@ -50,8 +50,8 @@ export async function startSlack(options: SlackStandInOptions): Promise<SlackSta
   const closures = createClosures()
   const socketMode = createSocketMode(port, transcript.changed)
   const responseUrls = createResponseUrls({ transcript, act, now, publicUrl })
-  let carrier: Carrier = socketMode.carrier
-  const deliverer = createDeliverer(() => carrier, transcript, options.ackWithinMs ?? 3000)
+  let sender: ChatSender = socketMode.sender
+  const deliverer = createDeliverer(() => sender, transcript, options.ackTimeoutMs ?? 3000)
   const parts = { workspace, transcript, triggers, responseUrls, deliver: deliverer.deliver, now }
   const front = { ...parts, faults, socketMode, record, usergroups, scopes, strictScopes, appToken, publicUrl }
   const { tokenExpiresInSeconds, unsupportedBlocks = [] } = options
@@ -118,7 +118,7 @@ export async function startSlack(options: SlackStandInOptions): Promise<SlackSta
     refresh: socketMode.refresh,
     dropSockets: socketMode.dropSockets,
     deliverTo(url) {
-      carrier = url === undefined ? socketMode.carrier : httpCarrier(url, signingSecret)
+      sender = url === undefined ? socketMode.sender : httpCarrier(url, signingSecret)
     },
     messages: (channel) => transcript.messages(workspace.channelId(channel)),
     deleteMessage: async ({ channel, ts }) => void (await act('chat.delete', { channel, ts })),

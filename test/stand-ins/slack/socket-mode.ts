@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { type WebSocket, WebSocketServer } from 'ws'
-import type { Carrier } from './delivery.ts'
+import type { ChatSender } from './delivery.ts'
 import { type Fields, fields, string } from './fields.ts'
 import { APP_ID } from './workspace.ts'
 
@@ -25,7 +25,7 @@ export interface SocketMode extends SocketModeControls {
   /** The answer to apps.connections.open: a URL that opens one socket, once. */
   open(): Fields
   upgrade(request: IncomingMessage, socket: Duplex, head: Buffer): void
-  carrier: Carrier
+  sender: ChatSender
   close(): void
 }
 
@@ -90,7 +90,7 @@ export function createSocketMode(port: () => number, changed: () => void): Socke
       if (known) server.handleUpgrade(request, socket, head, accept)
       else socket.end('HTTP/1.1 404 Not Found\r\nconnection: close\r\n\r\n')
     },
-    carrier({ id, kind, payload, retry }) {
+    sender({ id, kind, payload, retry }) {
       const ws = live.shift()
       if (!ws) return Promise.reject(new Error('dispatch_failed, no socket is connected'))
       live.push(ws)

@@ -25,7 +25,7 @@ export interface SlackStandInOptions {
   /** false: every method is allowed, whatever the scopes. */
   strictScopes?: boolean
   /** Slack gives an app 3 s; tests of an app that does not answer may take less. */
-  ackWithinMs?: number
+  ackTimeoutMs?: number
   /** The app has token rotation: `auth.test` gives this as `expires_in`. */
   tokenExpiresInSeconds?: number
   /** Types of block that `blocks.validate` refuses. */

@@ -22,13 +22,13 @@ const newestShown = 2
 
 /** A message with its replies; `isOpen` shows all of them. */
 export function Thread({ card, replies, isEcho, isOpen }: ThreadOf & { isOpen: boolean }): VNode {
-  const { words, channel } = usePage()
+  const { strings, channel } = usePage()
   const isWhole = isOpen || replies.length <= wholeUpTo
   const shown = isWhole ? replies : replies.slice(-newestShown)
   const reply = (listed: Listed) => html`<li key=${listed.id}><${Entry} listed=${listed} replies=${0} /></li>`
   return html`<li class="thread">
     <${Entry} listed=${card} replies=${replies.length} isEcho=${isEcho} />
-    ${!isWhole && html`<a class="all-replies" href=${hrefOf(channel, addressOf(card))}>${words.allReplies(replies.length)}<${Icon} name="chevron" /></a>`}
+    ${!isWhole && html`<a class="all-replies" href=${hrefOf(channel, addressOf(card))}>${strings.allReplies(replies.length)}<${Icon} name="chevron" /></a>`}
     ${shown.length > 0 && html`<ol class="replies">${shown.map(reply)}</ol>`}
   </li>`
 }
@@ -61,12 +61,12 @@ function TypedLine({ listed }: { listed: Listed }): VNode {
 const passing: ReadonlySet<State> = new Set(['queued', 'running', 'waiting', 'stale'])
 
 function Card({ listed, replies, isEcho }: EntryProps): VNode {
-  const { words } = usePage()
+  const { strings } = usePage()
   const clicks = useClicks(listed, replies)
   const message = forPeople(isEcho ? withFaultAsTitle(listed.message) : listed.message)
   // For a program an offer is a refusal, but a person is asked a question.
   const isOffer = message.error?.code === offerCode
-  const state = words.states[isOffer ? 'info' : message.state]
+  const state = strings.states[isOffer ? 'info' : message.state]
   return html`<article class="card state-${isOffer ? 'offer' : message.state}" data-id=${listed.id} data-revision=${listed.revision} data-lesson=${message.lesson}>
     <header class="card-head">
       <${Icon} name=${isOffer ? 'unknown' : message.state} />
@@ -124,12 +124,12 @@ function Actions({ actions, clicks }: { actions: Action[]; clicks: Clicks }): VN
 
 /** Without a percent the bar shows the finished steps. */
 function ProgressPart({ progress, title }: { progress: NonNullable<Message['progress']>; title: string }): VNode {
-  const { words, language } = usePage()
+  const { strings, language } = usePage()
   const { step, of, label } = progress
   // The number of the running task is the one that its log shows.
   const percent = progress.stepPercent ?? progress.percent
   const stepsDone = of > 0 ? ((step - 1) / of) * 100 : 0
-  const steps = words.step(step, of)
+  const steps = strings.step(step, of)
   const done = percentText(percent, language)
   return html`<div class="progress">
     <div class="progress-words">
@@ -140,8 +140,8 @@ function ProgressPart({ progress, title }: { progress: NonNullable<Message['prog
 }
 
 function Log({ lines }: { lines: string[] }): VNode {
-  const { words } = usePage()
-  return html`<pre class="log" role="group" aria-label=${words.log} tabindex="0">${lines.join('\n')}</pre>`
+  const { strings } = usePage()
+  return html`<pre class="log" role="group" aria-label=${strings.log} tabindex="0">${lines.join('\n')}</pre>`
 }
 
 /** Pictures from elsewhere are not loaded; the Content-Security-Policy would block them too. */
@@ -152,7 +152,7 @@ function Picture({ image }: { image: { alt: string; url: string } }): VNode {
 
 /** Who asked with which line, and the job or incident that the card is about. */
 function Footer({ message }: { message: Message }): VNode | null {
-  const { words, studentName } = usePage()
+  const { strings, studentName } = usePage()
   const { request, thread, state, job, incident } = message
   const isDone = state === 'ok' || state === 'info'
   const hasReference = !thread && (incident || (job && !isDone))
@@ -160,8 +160,8 @@ function Footer({ message }: { message: Message }): VNode | null {
 
   const showLine = incident ? `incident show ${incident}` : `job show ${job}`
   return html`<footer class="marks">
-    ${request && html`<span class="request">${words.requestedBy(studentName ?? request.by)} <${Command} text=${request.line} /></span>`}
-    ${hasReference && html`<span>${incident ? words.incident : words.job} <${Command} text=${showLine} label=${incident ?? shortJobId(job!)} /></span>`}
+    ${request && html`<span class="request">${strings.requestedBy(studentName ?? request.by)} <${Command} text=${request.line} /></span>`}
+    ${hasReference && html`<span>${incident ? strings.incident : strings.job} <${Command} text=${showLine} label=${incident ?? shortJobId(job!)} /></span>`}
   </footer>`
 }
 

@@ -17,7 +17,7 @@ interface ComposerProps {
 
 /** The input line, with completion, history and the error of the last line. */
 export function Composer({ draft, history, ask, onSend }: ComposerProps): VNode {
-  const { words } = usePage()
+  const { strings } = usePage()
   const input = useRef<HTMLInputElement>(null)
   const [text, setText] = useState('')
   const [query, setQuery] = useState<string>()
@@ -97,13 +97,13 @@ export function Composer({ draft, history, ask, onSend }: ComposerProps): VNode 
     <div class="line">
       <input
         ref=${input} class="entry" type="text" value=${text} autocomplete="off" autocapitalize="none" spellcheck=${false}
-        enterkeyhint="send" placeholder=${words.placeholder} role="combobox" aria-label=${words.type}
+        enterkeyhint="send" placeholder=${strings.placeholder} role="combobox" aria-label=${strings.type}
         aria-autocomplete="list" aria-expanded=${items.length > 0} aria-controls="suggestions"
         aria-activedescendant=${items[active] ? `suggestion-${active}` : undefined}
         onInput=${(event: Event) => write((event.currentTarget as HTMLInputElement).value, true)}
         onKeyDown=${keyDown} onBlur=${() => setQuery(undefined)}
       />
-      <button type="submit" class="button primary send" aria-label=${words.send} disabled=${text.trim() === ''}><${Icon} name="send" /></button>
+      <button type="submit" class="button primary send" aria-label=${strings.send} disabled=${text.trim() === ''}><${Icon} name="send" /></button>
     </div>
   </form>`
 }
@@ -115,7 +115,7 @@ interface SuggestionsProps {
 }
 
 function Suggestions({ items, active, onPick }: SuggestionsProps): VNode {
-  const { words } = usePage()
+  const { strings } = usePage()
   const list = useRef<HTMLUListElement>(null)
   useEffect(() => list.current?.children[active]?.scrollIntoView({ block: 'nearest' }), [active])
   // mousedown would move the focus, which closes the list before the click
@@ -124,7 +124,7 @@ function Suggestions({ items, active, onPick }: SuggestionsProps): VNode {
       onMouseDown=${(event: Event) => event.preventDefault()} onClick=${() => onPick(index)}>
       <span class="suggested">${label}</span>${note && html`<span class="note">${note}</span>`}
     </li>`
-  return html`<ul ref=${list} id="suggestions" class="suggestions" role="listbox" aria-label=${words.suggestions} hidden=${items.length === 0}>
+  return html`<ul ref=${list} id="suggestions" class="suggestions" role="listbox" aria-label=${strings.suggestions} hidden=${items.length === 0}>
     ${items.map(option)}
   </ul>`
 }

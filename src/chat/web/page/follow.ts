@@ -13,7 +13,7 @@ interface Listener {
   onFault(error: ApiError | undefined): void
 }
 
-const retryMs = { first: 500, most: 8000 }
+const retryMs = { first: 500, max: 8000 }
 /** The server sends a heartbeat every 15 seconds. */
 const longestSilenceMs = 40_000
 
@@ -110,7 +110,7 @@ export function follow(channel: string, listener: Listener): { stop(): void; rec
   function retry(action: () => void): void {
     clearTimeout(timer)
     timer = setTimeout(action, waitMs)
-    waitMs = Math.min(waitMs * 2, retryMs.most)
+    waitMs = Math.min(waitMs * 2, retryMs.max)
   }
 
   function stop(): void {

@@ -24,7 +24,7 @@ interface FormPartProps {
  * `false` for a box), an optional field left empty does not go out, and a secret is forgotten once sent.
  */
 export function FormPart({ form, actions, faults = {}, clicks }: FormPartProps): VNode {
-  const { words } = usePage()
+  const { strings } = usePage()
   const element = useRef<HTMLFormElement>(null)
   const label = (id: string, fallback: string) => actions.find((action) => action.id === id)?.label ?? fallback
   const [values, setValues] = useState(() => initial(form))
@@ -48,12 +48,12 @@ export function FormPart({ form, actions, faults = {}, clicks }: FormPartProps):
       ${
         folded.length > 0 &&
         html`<details class="more" open=${folded.some(({ name }) => faults[name])}>
-          <summary>${words.moreFields(folded.length)}</summary><div class="more-fields">${folded.map(field)}</div>
+          <summary>${strings.moreFields(folded.length)}</summary><div class="more-fields">${folded.map(field)}</div>
         </details>`
       }
       <div class="actions">
-        <button type="submit" class="button primary">${label('form.submit', words.submit)}</button>
-        <button type="button" class="button" onClick=${() => clicks.click('form.cancel')}>${label('form.cancel', words.cancel)}</button>
+        <button type="submit" class="button primary">${label('form.submit', strings.submit)}</button>
+        <button type="button" class="button" onClick=${() => clicks.click('form.cancel')}>${label('form.cancel', strings.cancel)}</button>
       </div>
     </fieldset>
   </form>`
@@ -74,11 +74,11 @@ interface FieldProps {
 }
 
 function Field({ field, value, fault, onChange }: FieldProps): VNode {
-  const { words } = usePage()
+  const { strings } = usePage()
   const id = useId()
   // `Memory. Default: 2G` is a name and an explanation.
   const [name, help] = field.label.split(/[;.] (.*)/s)
-  const label = html`<label for=${id}><span>${name}${help && html` <span class="help">${help}</span>`}</span>${field.required && field.type !== 'boolean' && html`<span class="required">${words.required}</span>`}</label>`
+  const label = html`<label for=${id}><span>${name}${help && html` <span class="help">${help}</span>`}</span>${field.required && field.type !== 'boolean' && html`<span class="required">${strings.required}</span>`}</label>`
   const wrong = fault && html`<p class="fault" id=${`${id}-fault`}>${fault}</p>`
   const aria = fault ? { 'aria-invalid': 'true', 'aria-describedby': `${id}-fault` } : {}
   if (isCheckbox(field)) {
@@ -93,7 +93,7 @@ interface ControlProps extends Omit<FieldProps, 'fault'> {
 }
 
 function Control({ field, value, onChange, aria }: ControlProps): VNode {
-  const { words } = usePage()
+  const { strings } = usePage()
   const change = (event: Event) => onChange((event.currentTarget as HTMLInputElement).value)
   const common = { ...aria, name: field.name, required: field.required, value }
   if (field.type !== 'select' && field.type !== 'boolean') {
@@ -102,12 +102,12 @@ function Control({ field, value, onChange, aria }: ControlProps): VNode {
     return html`<input ...${common} ...${secret} type=${type} step=${type === 'number' ? 'any' : undefined} onInput=${change} />`
   }
   const yesOrNo = [
-    { value: 'true', label: words.yes },
-    { value: 'false', label: words.no },
+    { value: 'true', label: strings.yes },
+    { value: 'false', label: strings.no },
   ]
   const options = field.type === 'boolean' ? yesOrNo : field.options
   return html`<select ...${common} onChange=${change}>
-    ${(value === '' || !field.required) && html`<option value="">${field.required ? words.choose : words.byDefault}</option>`}
+    ${(value === '' || !field.required) && html`<option value="">${field.required ? strings.choose : strings.byDefault}</option>`}
     ${options?.map((option) => html`<option value=${option.value} selected=${option.value === value}>${option.label}</option>`)}
   </select>`
 }

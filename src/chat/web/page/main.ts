@@ -18,7 +18,7 @@ import { type Page, PageContext } from './page-context.ts'
 import { hrefOf, type Route, useRoute } from './route.ts'
 import { remember, useSettings } from './settings.ts'
 import { Sidebar } from './sidebar.ts'
-import { type Words, wordsOf } from './texts.ts'
+import { type Strings, wordsOf } from './texts.ts'
 import { findThread, threads } from './timeline.ts'
 
 const signedIn = document.documentElement.dataset.signIn === 'link'
@@ -55,7 +55,7 @@ function App(): VNode {
 
   const page = useMemo<Page>(
     () => ({
-      words: wordsOf[language],
+      strings: wordsOf[language],
       language,
       channel,
       studentName: isPractice ? course.name : undefined,
@@ -67,7 +67,7 @@ function App(): VNode {
     }),
     [speaker, language, channel, route, course],
   )
-  const { words } = page
+  const { strings } = page
 
   const all = useMemo(() => threads(withLocalTimes(chat.timeline, language)), [chat.timeline, language])
   const thread = route.thread === undefined ? undefined : findThread(all, route.thread)
@@ -84,7 +84,7 @@ function App(): VNode {
     return postMessage(speaker, channel, text, thread?.card.id).then(sent, errorOf)
   }
 
-  const starters = room?.starters ?? panel.starters ?? words.starters
+  const starters = room?.starters ?? panel.starters ?? strings.starters
   const { summary } = panel
   // The lab is rendered every second; the messages only when they change.
   const messages = useMemo(() => {
@@ -97,7 +97,7 @@ function App(): VNode {
 
   const hasCluster = panel.view !== undefined
   const hasLab = hasCluster && panel.isSimulated
-  const tabs = { panel: room?.tab, chat: words.chat, cluster: hasCluster && words.cluster }
+  const tabs = { panel: room?.tab, chat: strings.chat, cluster: hasCluster && strings.cluster }
   const tab = route.tab && tabs[route.tab] ? route.tab : 'chat'
   const classes = [
     'app',
@@ -112,27 +112,27 @@ function App(): VNode {
       <${Sidebar} settings=${settings} change=${change} channel=${channel} channels=${channels} course=${course} session=${sessionParts && html`<${sessionParts.SignedIn} studentName=${course?.name} />`} open=${drawer} onClose=${closeDrawer} />
       <div class="veil" onClick=${closeDrawer}></div>
       <header class="top">
-        <button type="button" class="icon-button menu" ref=${menu} aria-label=${words.menu} aria-expanded=${drawer} aria-controls="sidebar" onClick=${() => setDrawer(!drawer)}>
+        <button type="button" class="icon-button menu" ref=${menu} aria-label=${strings.menu} aria-expanded=${drawer} aria-controls="sidebar" onClick=${() => setDrawer(!drawer)}>
           <${Icon} name="menu" />${channels.some(({ unread }) => unread) && html`<span class="unread"></span>`}
         </button>
-        <${Heading} route=${route} room=${room} words=${words} />
-        ${hasLab && html`<span class="badge">${words.simulated}</span>`}
+        <${Heading} route=${route} room=${room} words=${strings} />
+        ${hasLab && html`<span class="badge">${strings.simulated}</span>`}
         ${(hasCluster || room) && html`<${Tabs} channel=${channel} names=${tabs} open=${tab} />`}
         ${
           hasCluster &&
-          html`<button type="button" class="button small show-cluster" aria-pressed=${settings.cluster} onClick=${() => change({ cluster: !settings.cluster })}><${Icon} name="nodes" />${words.cluster}</button>`
+          html`<button type="button" class="button small show-cluster" aria-pressed=${settings.cluster} onClick=${() => change({ cluster: !settings.cluster })}><${Icon} name="nodes" />${strings.cluster}</button>`
         }
       </header>
       <${OpenIncidents} threads=${all} />
       ${course && room && html`<${course.parts.Panel} member=${course} room=${room} speaker=${speaker} lab=${panel.lab} threads=${all} post=${postAndShow} />`}
-      <main class="chat" aria-label=${words.chat}>
+      <main class="chat" aria-label=${strings.chat}>
         ${messages}
-        <${LinkLine} chat=${chat} words=${words} />
+        <${LinkLine} chat=${chat} words=${strings} />
         <${Composer} key=${channel} draft=${draft} history=${history} onSend=${send}
           ask=${(text: string, signal: AbortSignal) => complete(speaker, channel, text, signal)} />
       </main>
       ${panel.view}
-      <${Announcement} chat=${chat} words=${words} />
+      <${Announcement} chat=${chat} words=${strings} />
     </div>
   <//>`
 }
@@ -141,16 +141,16 @@ function App(): VNode {
 function Heading({
   route: { channel, thread },
   room,
-  words,
+  strings,
 }: {
   route: Route
   room: Room | undefined
-  words: Words
+  strings: Strings
 }): VNode {
   const name =
     room?.title ?? html`<span class="hash" aria-hidden="true">#</span><span class="channel-name">${channel}</span>`
   if (thread === undefined) return html`<h1>${name}</h1>`
-  return html`<h1><a href=${hrefOf(channel)}><${Icon} name="back" />${name}</a><span class="where">${words.thread}</span></h1>`
+  return html`<h1><a href=${hrefOf(channel)}><${Icon} name="back" />${name}</a><span class="where">${strings.thread}</span></h1>`
 }
 
 /** On a phone: the lesson, the chat or the cluster. A tab without a name is left out. */
@@ -162,20 +162,20 @@ function Tabs({ channel, names, open }: { channel: string; names: object; open: 
   return html`<nav class="tabs">${links}</nav>`
 }
 
-function LinkLine({ chat, words }: { chat: Channel; words: Words }): VNode | null {
+function LinkLine({ chat, strings }: { chat: Channel; strings: Strings }): VNode | null {
   const note = (icon: string, text: string): VNode =>
     html`<p class="line-note" role="status"><${Icon} name=${icon} />${text}</p>`
-  if (chat.link === 'live') return chat.isHistoryReplaced ? note('info', words.historyReplaced) : null
+  if (chat.link === 'live') return chat.isHistoryReplaced ? note('info', strings.historyReplaced) : null
   // A server that does not answer is tried again, which the warning below says.
   if (chat.fault && chat.fault.code !== 'unreachable') return html`<${ErrorPart} error=${chat.fault} alert=${true} />`
-  if (chat.link === 'connecting') return note('running', words.connecting)
-  return html`<p class="line-note is-warning" role="alert"><${Icon} name="running" />${words.reconnecting}</p>`
+  if (chat.link === 'connecting') return note('running', strings.connecting)
+  return html`<p class="line-note is-warning" role="alert"><${Icon} name="running" />${strings.reconnecting}</p>`
 }
 
 /** For screen readers: the newest message or change of state, not every percent. */
-function Announcement({ chat, words }: { chat: Channel; words: Words }): VNode {
+function Announcement({ chat, strings }: { chat: Channel; strings: Strings }): VNode {
   const message = chat.news?.message
-  return html`<div class="unseen" role="status" aria-live="polite" id="aloud">${message && `${message.title}: ${words.states[message.state]}`}</div>`
+  return html`<div class="unseen" role="status" aria-live="polite" id="aloud">${message && `${message.title}: ${strings.states[message.state]}`}</div>`
 }
 
 function useDocument(language: string, theme: string, title: string): void {

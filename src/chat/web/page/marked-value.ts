@@ -17,7 +17,7 @@ interface MarkedValueProps {
 
 /** A value with its tone and its bar. A shortened one shows its full text when it is clicked. */
 export function MarkedValue({ mark: { tone, percent, short }, name, text, children }: MarkedValueProps): VNode {
-  const { words } = usePage()
+  const { strings } = usePage()
   const [isExpanded, setExpanded] = useState(false)
   const isShortened = short !== undefined && short !== text && !isExpanded
   const value = isShortened
@@ -26,7 +26,7 @@ export function MarkedValue({ mark: { tone, percent, short }, name, text, childr
   if (tone === undefined && percent === undefined) return html`${value}`
 
   return html`<div class="marked tone-${tone ?? 'none'}">
-    ${tone && html`<span class="tone" role="img" aria-label=${words.tones[tone]}><${Icon} name=${tone} /></span>`}
+    ${tone && html`<span class="tone" role="img" aria-label=${strings.tones[tone]}><${Icon} name=${tone} /></span>`}
     ${percent !== undefined && html`<${Meter} label=${name} percent=${percent} />`}
     <div>${value}</div>
   </div>`

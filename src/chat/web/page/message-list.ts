@@ -5,7 +5,7 @@ import { html } from './html.ts'
 import { Icon } from './icons.ts'
 import { usePage } from './page-context.ts'
 import { Command } from './rich-text.ts'
-import type { Words } from './texts.ts'
+import type { Strings } from './texts.ts'
 import type { Thread as ThreadOf } from './timeline.ts'
 
 const shownAtFirst = 150
@@ -26,28 +26,36 @@ interface MessageListProps {
 
 /** The messages, newest at the bottom. It follows new ones as long as the person has not scrolled away. */
 export function MessageList({ threads, isThread, loaded, firstUnread, starters, summary }: MessageListProps): VNode {
-  const { words } = usePage()
+  const { strings } = usePage()
   const [shown, setShown] = useState(shownAtFirst)
   const { box, content, pinned, toEnd } = useFollowing(isThread)
   const visible = threads.slice(-shown)
   return html`<div class="messages-box">
-    <div class="messages" ref=${box} tabindex="0" role="region" aria-label=${words.messages}>
+    <div class="messages" ref=${box} tabindex="0" role="region" aria-label=${strings.messages}>
       <ol ref=${content}>
-        ${threads.length > shown && html`<li class="earlier"><button type="button" class="button" onClick=${() => setShown(shown + shownAtFirst)}>${words.earlier}</button></li>`}
+        ${threads.length > shown && html`<li class="earlier"><button type="button" class="button" onClick=${() => setShown(shown + shownAtFirst)}>${strings.earlier}</button></li>`}
         ${visible.flatMap((thread, index) => [
           html`<${Day} key=${`day ${thread.card.id}`} at=${thread.card.at} before=${visible[index - 1]?.card.at} />`,
-          thread.card.id === firstUnread && html`<li key="new" class="rule new"><span>${words.newSince}</span></li>`,
+          thread.card.id === firstUnread && html`<li key="new" class="rule new"><span>${strings.newSince}</span></li>`,
           html`<${Thread} key=${thread.card.id} ...${thread} isOpen=${isThread} />`,
         ])}
-        ${loaded && threads.length === 0 && (isThread ? html`<li class="empty"><p>${words.noThread}</p></li>` : html`<${Empty} words=${words} starters=${starters} summary=${summary} />`)}
+        ${loaded && threads.length === 0 && (isThread ? html`<li class="empty"><p>${strings.noThread}</p></li>` : html`<${Empty} words=${strings} starters=${starters} summary=${summary} />`)}
       </ol>
     </div>
-    ${!pinned && html`<button type="button" class="to-end" aria-label=${words.newest} title=${words.newest} onClick=${toEnd}><${Icon} name="down" /></button>`}
+    ${!pinned && html`<button type="button" class="to-end" aria-label=${strings.newest} title=${strings.newest} onClick=${toEnd}><${Icon} name="down" /></button>`}
   </div>`
 }
 
-function Empty({ words, starters, summary }: { words: Words; starters: readonly string[]; summary: string }): VNode {
-  return html`<li class="empty">${summary && html`<p class="summary">${summary}</p>`}<p>${words.empty}</p>${starters.map((text) => html`<${Command} text=${text} />`)}</li>`
+function Empty({
+  strings,
+  starters,
+  summary,
+}: {
+  strings: Strings
+  starters: readonly string[]
+  summary: string
+}): VNode {
+  return html`<li class="empty">${summary && html`<p class="summary">${summary}</p>`}<p>${strings.empty}</p>${starters.map((text) => html`<${Command} text=${text} />`)}</li>`
 }
 
 /** The date above the first message of a day. */

@@ -27,13 +27,13 @@ function rankUrgency({ card: { message } }: Thread): number {
 
 /** Links to the open incidents of the channel, which stay in view however many messages follow. */
 export function OpenIncidents({ threads }: { threads: readonly Thread[] }): VNode | null {
-  const { words } = usePage()
+  const { strings } = usePage()
   const newestByIncident = new Map(threads.filter(isOpen).map((thread) => [thread.card.message.incident, thread]))
   const open = [...newestByIncident.values()].sort((a, b) => rankUrgency(b) - rankUrgency(a))
   if (open.length === 0) return null
 
   const rows = open.map((thread) => html`<${OpenIncident} key=${thread.card.id} ...${thread} />`)
-  return html`<nav class="open-incidents" aria-label=${words.openIncidents}>${rows}</nav>`
+  return html`<nav class="open-incidents" aria-label=${strings.openIncidents}>${rows}</nav>`
 }
 
 function OpenIncident({ card, replies }: Thread): VNode {

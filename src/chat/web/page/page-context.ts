@@ -2,12 +2,12 @@ import { createContext } from 'preact'
 import { useContext } from 'preact/hooks'
 import type { Language } from '../../../core/language.ts'
 import type { Click } from './api.ts'
-import { type Words, wordsOf } from './texts.ts'
+import { type Strings, wordsOf } from './texts.ts'
 import type { ApiError } from './wire.ts'
 
 /** What every part of the page may use. */
 export interface Page {
-  words: Words
+  strings: Strings
   language: Language
   /** The open channel. */
   channel: string
@@ -22,7 +22,7 @@ export interface Page {
 }
 
 export const PageContext = createContext<Page>({
-  words: wordsOf.en,
+  strings: wordsOf.en,
   language: 'en',
   channel: '',
   act: async () => undefined,

@@ -29,9 +29,9 @@ function Span({ kind, value }: Piece): VNode | string {
 
 /** A command that goes into the input line when clicked. */
 export function Command({ text, label = text }: { text: string; label?: string }): VNode {
-  const { words, suggest, isReadOnly } = usePage()
+  const { strings, suggest, isReadOnly } = usePage()
   if (isReadOnly) return html`<code>${label}</code>`
-  return html`<button type="button" class="command" title=${words.useThis} onClick=${() => suggest(text)}>${label}</button>`
+  return html`<button type="button" class="command" title=${strings.useThis} onClick=${() => suggest(text)}>${label}</button>`
 }
 
 /**

@@ -35,7 +35,7 @@ const wordsOf = { en, es }
 /** Who is signed in, and the button to sign out. */
 export function SignedIn({ studentName }: { studentName: string | undefined }): VNode {
   const { language } = usePage()
-  const words = wordsOf[language]
+  const strings = wordsOf[language]
   const [name, setName] = useState<string>()
   // If nobody is signed in, the chat says so.
   useEffect(() => {
@@ -49,17 +49,17 @@ export function SignedIn({ studentName }: { studentName: string | undefined }): 
       () => location.reload(),
       () => undefined,
     )
-  return html`<p class="signed-in">${name === undefined ? words.signedIn : words.signedInAs(studentName ?? name)}</p>
-    ${name !== undefined && html`<button type="button" class="button" onClick=${leave}>${words.signOut}</button>`}`
+  return html`<p class="signed-in">${name === undefined ? strings.signedIn : strings.signedInAs(studentName ?? name)}</p>
+    ${name !== undefined && html`<button type="button" class="button" onClick=${leave}>${strings.signOut}</button>`}`
 }
 
 /** The whole page for somebody without a session. Most such people have no shell, so the command comes last. */
 export function SignedOut({ language }: { language: Language }): VNode {
-  const words = wordsOf[language]
+  const strings = wordsOf[language]
   const help =
     courseKind === 'class'
-      ? html`<p><a href="join">${words.joinAgain}</a></p>`
-      : html`<p>${words.askForLink}</p><p>${words.useOtherChat}</p>
-          <p class="for-admins">${words.makeLink} <code>quorum web-login NAME</code></p>`
-  return html`<main class="signed-out"><h1>${words.signedOut}</h1>${help}</main>`
+      ? html`<p><a href="join">${strings.joinAgain}</a></p>`
+      : html`<p>${strings.askForLink}</p><p>${strings.useOtherChat}</p>
+          <p class="for-admins">${strings.makeLink} <code>quorum web-login NAME</code></p>`
+  return html`<main class="signed-out"><h1>${strings.signedOut}</h1>${help}</main>`
 }

@@ -23,7 +23,7 @@ interface SidebarProps {
 
 /** Channels, the person, and settings of the page. */
 export function Sidebar({ settings, change, channel, channels, course, session, open, onClose }: SidebarProps): VNode {
-  const { words } = usePage()
+  const { strings } = usePage()
   const aside = useRef<HTMLElement>(null)
   useEffect(() => {
     if (open) aside.current?.querySelector<HTMLElement>('[aria-current]')?.focus()
@@ -32,16 +32,16 @@ export function Sidebar({ settings, change, channel, channels, course, session, 
   return html`<aside class="sidebar" id="sidebar" ref=${aside} onKeyDown=${leave}>
     <div class="brand">
       <img src="/page/icon.svg" alt="" width="20" height="20" /><strong>Quorum</strong>
-      <button type="button" class="icon-button close" aria-label=${words.close} onClick=${onClose}><${Icon} name="close" /></button>
+      <button type="button" class="icon-button close" aria-label=${strings.close} onClick=${onClose}><${Icon} name="close" /></button>
     </div>
     ${courseKind !== 'class' && html`<${Channels} open=${channel} channels=${channels} onClose=${onClose} />`}
     ${course && html`<${course.parts.Links} member=${course} onClose=${onClose} />`}
     <div class="preferences">
       ${session ?? html`<${Person} user=${settings.user} onChange=${(user: string) => change({ user })} />`}
-      <${Segments} label=${words.language} value=${settings.language} onChange=${(language: 'en' | 'es') => change({ language })}
+      <${Segments} label=${strings.language} value=${settings.language} onChange=${(language: 'en' | 'es') => change({ language })}
         options=${[{ value: 'en', label: 'English' }, { value: 'es', label: 'Español' }]} />
-      <${Segments} label=${words.theme} value=${settings.theme} onChange=${(theme: Theme) => change({ theme })}
-        options=${[{ value: 'system', label: words.system }, { value: 'light', label: words.light }, { value: 'dark', label: words.dark }]} />
+      <${Segments} label=${strings.theme} value=${settings.theme} onChange=${(theme: Theme) => change({ theme })}
+        options=${[{ value: 'system', label: strings.system }, { value: 'light', label: strings.light }, { value: 'dark', label: strings.dark }]} />
     </div>
   </aside>`
 }
@@ -53,7 +53,7 @@ interface ChannelsProps {
 }
 
 function Channels({ open, channels, onClose }: ChannelsProps): VNode {
-  const { words } = usePage()
+  const { strings } = usePage()
   const [name, setName] = useState('')
   const add = (event: Event) => {
     event.preventDefault()
@@ -67,16 +67,16 @@ function Channels({ open, channels, onClose }: ChannelsProps): VNode {
     html`<li key=${name}>
       <a href=${hrefOf(name)} class=${unread ? 'has-unread' : ''} aria-current=${name === open ? 'page' : undefined} onClick=${onClose}>
         <span class="hash" aria-hidden="true">#</span><span class="channel-name">${name}</span>
-        ${unread && html`<span class="unread"><span class="unseen">${words.unread}</span></span>`}
+        ${unread && html`<span class="unread"><span class="unseen">${strings.unread}</span></span>`}
       </a>
     </li>`
-  return html`<nav class="channels" aria-label=${words.channels}>
-    <h2>${words.channels}</h2>
+  return html`<nav class="channels" aria-label=${strings.channels}>
+    <h2>${strings.channels}</h2>
     <ul>${channels.map(link)}</ul>
     <form class="new-channel" onSubmit=${add}>
-      <input type="text" value=${name} maxlength="64" placeholder=${words.newChannel} aria-label=${words.newChannel}
+      <input type="text" value=${name} maxlength="64" placeholder=${strings.newChannel} aria-label=${strings.newChannel}
         onInput=${(event: Event) => setName((event.currentTarget as HTMLInputElement).value)} />
-      ${name.trim() !== '' && html`<button type="submit" class="button">${words.add}</button>`}
+      ${name.trim() !== '' && html`<button type="submit" class="button">${strings.add}</button>`}
     </form>
   </nav>`
 }
@@ -84,7 +84,7 @@ function Channels({ open, channels, onClose }: ChannelsProps): VNode {
 const people = ['viewer', 'operator', 'admin', 'student']
 
 function Person({ user, onChange }: { user: string; onChange: (user: string) => void }): VNode {
-  const { words } = usePage()
+  const { strings } = usePage()
   const [other, setOther] = useState(!people.includes(user))
   const choose = (event: Event) => {
     const { value } = event.currentTarget as HTMLSelectElement
@@ -96,12 +96,12 @@ function Person({ user, onChange }: { user: string; onChange: (user: string) => 
     if (typed !== '') onChange(typed)
   }
   return html`<div class="person">
-    <label for="person">${words.speakAs}</label>
+    <label for="person">${strings.speakAs}</label>
     <select id="person" value=${other ? '' : user} onChange=${choose}>
       ${people.map((person) => html`<option value=${person} selected=${!other && person === user}>${person}</option>`)}
-      <option value="" selected=${other}>${words.otherName}</option>
+      <option value="" selected=${other}>${strings.otherName}</option>
     </select>
-    ${other && html`<input type="text" class="other-name" aria-label=${words.name} placeholder=${words.name} maxlength="64" defaultValue=${people.includes(user) ? '' : user} onInput=${name} />`}
+    ${other && html`<input type="text" class="other-name" aria-label=${strings.name} placeholder=${strings.name} maxlength="64" defaultValue=${people.includes(user) ? '' : user} onInput=${name} />`}
   </div>`
 }
 

@@ -21,7 +21,7 @@ const shownText = ({ short, text }: Cell): string => short ?? text
 
 /** A table shows every column. Where they do not fit side by side, each row becomes a block with the headings in it. */
 export function TablePart({ table, showsAllRows = false }: { table: Table; showsAllRows?: boolean }): VNode {
-  const { words } = usePage()
+  const { strings } = usePage()
   const box = useLayout()
   const [isUnfolded, setUnfolded] = useState(showsAllRows)
   const { columns, rows } = arrangeTable(table)
@@ -46,7 +46,7 @@ export function TablePart({ table, showsAllRows = false }: { table: Table; shows
         <tbody>${shownRows.map((cells) => html`<tr>${cells.map(renderCell)}</tr>`)}</tbody>
       </table>
     </div>
-    ${isFolded && html`<button type="button" class="all-rows" onClick=${() => setUnfolded(true)}>${words.allRows(rows.length)}</button>`}
+    ${isFolded && html`<button type="button" class="all-rows" onClick=${() => setUnfolded(true)}>${strings.allRows(rows.length)}</button>`}
   </div>`
 }
 

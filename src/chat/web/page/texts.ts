@@ -2,7 +2,7 @@ import type { Language } from '../../../core/language.ts'
 import type { State, Tone } from '../../../core/message.ts'
 
 /** The words of the page itself. */
-export type Words = typeof en
+export type Strings = typeof en
 
 const states: Record<State, string> = {
   info: 'info',
@@ -83,7 +83,7 @@ const en = {
   historyReplaced: 'Connected again. Messages that the server no longer has were removed.',
 }
 
-const es: Words = {
+const es: Strings = {
   states: {
     info: 'info',
     queued: 'en cola',
@@ -151,4 +151,4 @@ const es: Words = {
   historyReplaced: 'Conectado otra vez. Se quitaron los mensajes que el servidor ya no tiene.',
 }
 
-export const wordsOf: Record<Language, Words> = { en, es }
+export const wordsOf: Record<Language, Strings> = { en, es }

@@ -1,6 +1,6 @@
 /** Plans the replacement of an OSD. */
 import { z } from 'zod'
-import { Refused } from '../../../core/errors.ts'
+import { UserError } from '../../../core/errors.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import type { Language } from '../../../core/language.ts'
 import { requestEach } from '../../../core/parallel.ts'
@@ -50,23 +50,23 @@ export async function planReplacement(
   options: CallOptions,
 ): Promise<Replacement> {
   const [reading, { members }] = await Promise.all([readCeph(proxmox, options), proxmox.clusterStatus(options)])
-  if (reading.state === 'absent') throw new Refused('ceph-no-osds')
+  if (reading.state === 'absent') throw new UserError('ceph-no-osds')
   const facts =
     reading.state === 'running' && (await readOsdFacts(proxmox, chooseCephNode(reading.status, members), options))
-  if (!facts) throw new Refused('ceph-not-answering')
+  if (!facts) throw new UserError('ceph-not-answering')
 
   const osd = findOsd(facts.osds, given.osd)
   const placements = requirePoolsOn(facts, osd, language)
   const onlineNodes = listUpNodes(members)
-  if (!onlineNodes.includes(osd.node)) throw new Refused('node-offline', { node: osd.node })
+  if (!onlineNodes.includes(osd.node)) throw new UserError('node-offline', { node: osd.node })
   const flag = (await proxmox.cephFlags(options)).find((name) => pausingFlags.includes(name))
-  if (flag) throw new Refused('ceph-recovery-paused', { flag })
+  if (flag) throw new UserError('ceph-recovery-paused', { flag })
 
   const allDisks = await requestEach(onlineNodes, (node) => readDisks(proxmox, node, options))
   const disks = markSharedDisks(allDisks.flat()).filter(({ node }) => node === osd.node)
   const oldDisk = disks.find(({ osdIds }) => osdIds.includes(osd.id))
   if (oldDisk && oldDisk.osdIds.length > 1)
-    throw new Refused('ceph-disk-has-osds', { disk: describeDisk(oldDisk), node: osd.node })
+    throw new UserError('ceph-disk-has-osds', { disk: describeDisk(oldDisk), node: osd.node })
 
   const wanted: WantedDisk = { minSizeBytes: Math.floor(osdSizeBytes(osd) * minSizeShare) }
   if (placements.some(({ isBoundToClass }) => isBoundToClass))
@@ -108,10 +108,10 @@ export const isSuitedSpare = (disk: Disk, wanted: WantedDisk): boolean =>
   disk.state === 'empty' && disk.sizeBytes >= wanted.minSizeBytes && suitsClass(disk, wanted)
 
 function findOsd(osds: readonly CephOsd[], given: string): LocatedOsd {
-  if (osds.length === 0) throw new Refused('ceph-no-osds')
+  if (osds.length === 0) throw new UserError('ceph-no-osds')
   const osd = osds.find(({ id }) => String(id) === given.replace(/^osd\.?/i, ''))
-  if (!osd) throw new Refused('ceph-unknown-osd', { given, osds: osds.map(({ id }) => id).join(', ') })
-  if (!isLocated(osd)) throw new Refused('ceph-osd-unlocated', { osd: `osd.${osd.id}` })
+  if (!osd) throw new UserError('ceph-unknown-osd', { given, osds: osds.map(({ id }) => id).join(', ') })
+  if (!isLocated(osd)) throw new UserError('ceph-osd-unlocated', { osd: `osd.${osd.id}` })
   return osd
 }
 
@@ -128,8 +128,8 @@ function findNamedDisk(disks: Disk[], osd: CephOsd, wanted: WantedDisk, name: st
 
   const values = { disk: describeDisk(disk), osd: `osd.${osd.id}` }
   if (disk.sizeBytes < wanted.minSizeBytes)
-    throw new Refused('ceph-disk-too-small', { ...values, size: formatSize(osdSizeBytes(osd)) })
+    throw new UserError('ceph-disk-too-small', { ...values, size: formatSize(osdSizeBytes(osd)) })
   if (!suitsClass(disk, wanted))
-    throw new Refused('ceph-disk-other-class', { ...values, type: disk.type, deviceClass: osd.deviceClass })
+    throw new UserError('ceph-disk-other-class', { ...values, type: disk.type, deviceClass: osd.deviceClass })
   return disk
 }

@@ -1,6 +1,6 @@
 /** Decides how an OSD can be replaced without losing data. Proxmox itself destroys any OSD that is out and down. */
-import { Refused } from '../../../core/errors.ts'
-import { fill, type Language } from '../../../core/language.ts'
+import { UserError } from '../../../core/errors.ts'
+import { interpolate, type Language } from '../../../core/language.ts'
 import { PveError } from '../../../proxmox/errors/errors.ts'
 import type { CallOptions } from '../../../proxmox/http/call-options.ts'
 import type { Proxmox } from '../../../proxmox/port.ts'
@@ -47,12 +47,12 @@ export async function readOsdFacts(
   return { ...(await readLayout(proxmox, node, nodeNames, options)), status }
 }
 
-/** The pools that can have data on the OSD. @throws Refused `ceph-layout-unknown` */
+/** The pools that can have data on the OSD. @throws UserError `ceph-layout-unknown` */
 export function requirePoolsOn(facts: OsdFacts, osd: CephOsd, language: Language): Placement[] {
   const affected = findUnlocatedOsd(facts) ?? findAffectedPools(facts, facts.status, [osd])
   if (!('reason' in affected)) return affected
-  const reason = fill(lossTexts[language][affected.reason], { ...affected.values, target: `osd.${osd.id}` })
-  throw new Refused('ceph-layout-unknown', { reason })
+  const reason = interpolate(lossTexts[language][affected.reason], { ...affected.values, target: `osd.${osd.id}` })
+  throw new UserError('ceph-layout-unknown', { reason })
 }
 
 const findReceivers = ({ osds }: Placement, osdId: number): PlacedOsd[] =>
@@ -115,7 +115,7 @@ function hasRoomWithout(facts: OsdFacts, placement: Placement, osdId: number): b
   return estimateRawBytesOn(facts, placement) < nearFullRatio * size * usableBytes(receivers, size)
 }
 
-/** @throws Refused if no method is safe */
+/** @throws UserError if no method is safe */
 export function chooseMethod(
   facts: OsdFacts,
   osd: LocatedOsd,
@@ -124,7 +124,7 @@ export function chooseMethod(
   const { status } = facts
   const values = { osd: `osd.${osd.id}`, node: osd.node }
   if (judgeRedundancy(status) === 'unavailable' || hasFailureElsewhere(facts, osd.id))
-    throw new Refused('ceph-last-copy', values)
+    throw new UserError('ceph-last-copy', values)
 
   const crowded = placements.filter((placement) => !hasRoomWithout(facts, placement, osd.id))
   const hasRoom = crowded.length === 0 && !isTooFullToRecover(status)
@@ -137,14 +137,14 @@ export function chooseMethod(
   const wouldOverfill = crowded.some(
     (placement) => countFailureDomains(findReceivers(placement, osd.id)) >= placement.pool.size,
   )
-  if (wouldOverfill || isTooFullToRecover(status)) throw new Refused('ceph-no-room', values)
+  if (wouldOverfill || isTooFullToRecover(status)) throw new UserError('ceph-no-room', values)
 
   const fragile = placements.find(isFragile)?.pool
   if (fragile) {
     const settings = { ...values, pool: fragile.name, size: fragile.size, minSize: fragile.minSize }
-    throw new Refused(fragile.type === 'erasure' ? 'ceph-few-chunks' : 'ceph-few-copies', settings)
+    throw new UserError(fragile.type === 'erasure' ? 'ceph-few-chunks' : 'ceph-few-copies', settings)
   }
-  if (!hasOtherCopies(facts, osd)) throw new Refused('ceph-last-copy', values)
+  if (!hasOtherCopies(facts, osd)) throw new UserError('ceph-last-copy', values)
   return 'fewer-copies'
 }
 

@@ -1,5 +1,5 @@
 /** The steps of replacing an OSD. Hours can pass between them, so each one checks the copies again. */
-import { Refused } from '../../../core/errors.ts'
+import { UserError } from '../../../core/errors.ts'
 import { shellLine } from '../../../core/shell.ts'
 import type { Proxmox } from '../../../proxmox/port.ts'
 import type { CephOsd, LocatedOsd } from '../../../proxmox/replies/ceph.ts'
@@ -9,7 +9,7 @@ import { describeRedundancy, hasPgState, judgeRedundancy } from '../redundancy.t
 import { ChosenDisk, describeDisk, hasUniqueSerial, isSameDisk, readDisks, rereadDisk } from '../setup/disks.ts'
 import { createOsd } from '../setup/osds.ts'
 import { type PastedTask, runPastedTask, runRootTask } from '../setup/root-task.ts'
-import { areAllPgs, readStatus, type StepContext, startsWithinMs, waitFor } from '../setup/wait.ts'
+import { areAllPgs, readStatus, type StepContext, startTimeoutMs, waitFor } from '../setup/wait.ts'
 import { isSuitedSpare, type Replacement } from './replacement.ts'
 import { hasOtherCopies, isDrained, isTooFullToRecover, readOsdFacts } from './safety.ts'
 
@@ -40,19 +40,19 @@ async function readOsd(proxmox: Proxmox, { node, osdId }: Replacement): Promise<
   return osd && !isElsewhere ? { ...osd, node } : undefined
 }
 
-const showRedundancy = ({ shows, job }: Context, status: CephStatus): Promise<void> =>
-  shows([{ name: 'Ceph', value: describeRedundancy(status, job.language) }])
+const showRedundancy = ({ addCardFields, job }: Context, status: CephStatus): Promise<void> =>
+  addCardFields([{ name: 'Ceph', value: describeRedundancy(status, job.language) }])
 
-export async function markOut({ change, proxmox, payload }: Context): Promise<void> {
+export async function markOut({ applyOnce, proxmox, payload }: Context): Promise<void> {
   const { node, osdId } = payload
-  await change('out', {
+  await applyOnce('out', {
     call: `POST /nodes/${node}/ceph/osd/${osdId}/out`,
     isDone: async () => (await readOsd(proxmox, payload))?.isIn === false,
     send: () => proxmox.markOsdOut(node, osdId),
   })
 }
 
-/** @throws Refused if the data cannot be copied to other OSDs */
+/** @throws UserError if the data cannot be copied to other OSDs */
 export async function waitUntilDrained(context: Context): Promise<void> {
   const { proxmox, payload } = context
   const isDone = await waitFor(context, weekMs, async () => {
@@ -61,14 +61,14 @@ export async function waitUntilDrained(context: Context): Promise<void> {
     await showRedundancy(context, status)
 
     const osd = await readOsd(proxmox, payload)
-    if (!osd || osd.isIn) throw new Refused('ceph-osd-changed', nameOsdAndNode(payload))
+    if (!osd || osd.isIn) throw new UserError('ceph-osd-changed', nameOsdAndNode(payload))
     if (await isDrained(proxmox, status, osd)) return true
 
     const isStuck = status.recoveryObjectsPerSecond === 0 && hasPgState(status, 'backfill_toofull', 'recovery_toofull')
-    if (isStuck) throw new Refused('ceph-no-room', nameOsdAndNode(payload))
+    if (isStuck) throw new UserError('ceph-no-room', nameOsdAndNode(payload))
     return false
   })
-  if (!isDone) throw new Refused('ceph-recovery-unfinished', nameOsdAndNode(payload))
+  if (!isDone) throw new UserError('ceph-recovery-unfinished', nameOsdAndNode(payload))
 }
 
 type Removal = 'safe' | 'unsafe' | 'gone'
@@ -89,17 +89,17 @@ async function judgeRemoval({ proxmox, payload: { node, osdId, method } }: Conte
   return isSafeLoss(loss) ? 'safe' : 'unsafe'
 }
 
-/** @throws Refused `ceph-not-answering` if Ceph does not answer for minutes */
+/** @throws UserError `ceph-not-answering` if Ceph does not answer for minutes */
 async function waitForVerdict(context: Context): Promise<Removal> {
-  const verdict = await waitFor(context, startsWithinMs, () => judgeRemoval(context))
-  if (!verdict) throw new Refused('ceph-not-answering')
+  const verdict = await waitFor(context, startTimeoutMs, () => judgeRemoval(context))
+  if (!verdict) throw new UserError('ceph-not-answering')
   return verdict
 }
 
 /** It waits a little, because placement groups peer for some seconds after each change. */
 async function requireRemovable(context: Context): Promise<void> {
-  if (await waitFor(context, startsWithinMs, async () => (await judgeRemoval(context)) === 'safe')) return
-  if ((await waitForVerdict(context)) !== 'safe') throw new Refused('ceph-last-copy', nameOsdAndNode(context.payload))
+  if (await waitFor(context, startTimeoutMs, async () => (await judgeRemoval(context)) === 'safe')) return
+  if ((await waitForVerdict(context)) !== 'safe') throw new UserError('ceph-last-copy', nameOsdAndNode(context.payload))
 }
 
 /** Even if one pool has nowhere to go, Ceph moves those whose rules allow other OSDs. */
@@ -114,7 +114,7 @@ async function waitForOtherPools(context: Context): Promise<void> {
 
 /** The service of a dead disk is stopped too, so that it cannot start again while it is destroyed. */
 export async function stopOsd(context: Context): Promise<void> {
-  const { proxmox, payload, effect, follow, expectChanges } = context
+  const { proxmox, payload, startTaskOnce, waitForTask, expectChanges } = context
   const { node, osd } = nameOsdAndNode(payload)
   if (payload.method === 'fewer-copies') await waitForOtherPools(context)
   await requireRemovable(context)
@@ -123,10 +123,10 @@ export async function stopOsd(context: Context): Promise<void> {
     forMs: degradedForMs,
   })
   const send = (): Promise<string> => proxmox.stopCephService(node, osd)
-  await follow('stop', await effect('stop', { node, types: ['srvstop'], id: osd, send }))
+  await waitForTask('stop', await startTaskOnce('stop', { node, types: ['srvstop'], id: osd, send }))
 
-  const isDown = await waitFor(context, startsWithinMs, async () => (await readOsd(proxmox, payload))?.isUp === false)
-  if (!isDown) throw new Refused('ceph-no-result', { node, action: `pveceph stop --service ${osd}` })
+  const isDown = await waitFor(context, startTimeoutMs, async () => (await readOsd(proxmox, payload))?.isUp === false)
+  if (!isDown) throw new UserError('ceph-no-result', { node, action: `pveceph stop --service ${osd}` })
   await requireRemovable(context)
 }
 
@@ -135,12 +135,12 @@ export function destroyOsd(context: Context): Promise<void> {
   const { node, osdId } = payload
   const isGone = async (): Promise<boolean> => (await readOsd(proxmox, payload)) === undefined
   async function check(): Promise<void> {
-    if ((await waitForVerdict(context)) === 'unsafe') throw new Refused('ceph-last-copy', nameOsdAndNode(payload))
+    if ((await waitForVerdict(context)) === 'unsafe') throw new UserError('ceph-last-copy', nameOsdAndNode(payload))
   }
 
   const task: PastedTask<'destroy'> = {
     step: 'destroy',
-    round: 1,
+    iteration: 1,
     node,
     shellLine: destroyOsdLine(payload),
     check,
@@ -168,20 +168,20 @@ export async function addOsd(context: Context, step: 'addFirst' | 'osd', disk: C
   if (!customBucket) return
 
   async function readNewId(): Promise<number> {
-    const currentDisk = await waitFor(context, startsWithinMs, () => rereadDisk(proxmox, disk))
-    if (!currentDisk) throw new Refused('ceph-not-answering')
+    const currentDisk = await waitFor(context, startTimeoutMs, () => rereadDisk(proxmox, disk))
+    if (!currentDisk) throw new UserError('ceph-not-answering')
     const [id] = currentDisk.osdIds
-    if (id === undefined) throw new Refused('ceph-disk-changed', { node, disk: describeDisk(disk) })
+    if (id === undefined) throw new UserError('ceph-disk-changed', { node, disk: describeDisk(disk) })
     return id
   }
-  const newId = await context.step('place', readNewId, 1)
+  const newId = await context.runStep('place', readNewId, 1)
 
   const isInBucket = ({ id, isUp, bucket }: CephOsd): boolean =>
     id === newId && isUp && bucket.name === customBucket.name
   const isPlaced = async (): Promise<boolean> => (await proxmox.cephOsds(node)).some(isInBucket)
   await runPastedTask(context, {
     step: 'place',
-    round: 2,
+    iteration: 2,
     node,
     shellLine: placeOsdLine(`osd.${newId}`, disk.sizeBytes, customBucket),
     check: () => rereadDisk(proxmox, disk),
@@ -190,7 +190,7 @@ export async function addOsd(context: Context, step: 'addFirst' | 'osd', disk: C
   })
 }
 
-/** @throws Refused `ceph-no-new-disk` after a week */
+/** @throws UserError `ceph-no-new-disk` after a week */
 export async function waitForNewDisk(context: Context): Promise<ChosenDisk> {
   const { node, knownDisks } = context.payload
   // A reboot can rename the disks, so the serial number decides where there is one.
@@ -203,7 +203,7 @@ export async function waitForNewDisk(context: Context): Promise<ChosenDisk> {
     const disks = await readDisks(context.proxmox, node)
     return disks.find((disk) => isSuitedSpare(disk, context.payload) && !isKnown(disk))
   })
-  if (!newDisk) throw new Refused('ceph-no-new-disk', nameOsdAndNode(context.payload))
+  if (!newDisk) throw new UserError('ceph-no-new-disk', nameOsdAndNode(context.payload))
   return ChosenDisk.parse(newDisk)
 }
 
@@ -214,27 +214,27 @@ export async function waitUntilWhole(context: Context): Promise<'whole'> {
     await showRedundancy(context, status)
     return judgeRedundancy(status) === 'whole' && areAllPgs(status, 'clean')
   })
-  if (!isWhole) throw new Refused('ceph-recovery-unfinished', nameOsdAndNode(context.payload))
+  if (!isWhole) throw new UserError('ceph-recovery-unfinished', nameOsdAndNode(context.payload))
   return 'whole'
 }
 
 /** Undoes `stopOsd` and `markOut`, as the second round of their steps. */
 export async function restoreOsd(context: Context): Promise<void> {
-  const { proxmox, payload, change, effect, follow } = context
+  const { proxmox, payload, applyOnce, startTaskOnce, waitForTask } = context
   const { node, osdId } = payload
-  const reading = await waitFor(context, startsWithinMs, async () => ({ osd: await readOsd(proxmox, payload) }))
-  if (!reading) throw new Refused('ceph-not-answering')
+  const reading = await waitFor(context, startTimeoutMs, async () => ({ osd: await readOsd(proxmox, payload) }))
+  if (!reading) throw new UserError('ceph-not-answering')
   if (!reading.osd || reading.osd.isIn) return
 
   // Ceph lists a stopped OSD as up for some seconds, and starting one that runs does no harm.
   const send = (): Promise<string> => proxmox.startCephService(node, `osd.${osdId}`)
-  await follow('stop', await effect('stop', { node, types: ['srvstart'], id: `osd.${osdId}`, send }, 2))
+  await waitForTask('stop', await startTaskOnce('stop', { node, types: ['srvstart'], id: `osd.${osdId}`, send }, 2))
 
   const markIn = {
     call: `POST /nodes/${node}/ceph/osd/${osdId}/in`,
     isDone: async (): Promise<boolean> => (await readOsd(proxmox, payload))?.isIn === true,
     send: (): Promise<unknown> => proxmox.markOsdIn(node, osdId),
   }
-  await change('out', markIn, 2)
-  await waitFor(context, startsWithinMs, async () => (await readOsd(proxmox, payload))?.isUp)
+  await applyOnce('out', markIn, 2)
+  await waitFor(context, startTimeoutMs, async () => (await readOsd(proxmox, payload))?.isUp)
 }

@@ -1,6 +1,6 @@
 /** Says in words what Ceph on these disks would give and cost, and whether another storage suits better. */
 
-import { fill } from '../../../core/language.ts'
+import { interpolate } from '../../../core/language.ts'
 import type { Field } from '../../../core/message.ts'
 import { formatSize } from '../../../core/values/args.ts'
 import type { StorageConfig } from '../../../proxmox/port.ts'
@@ -42,7 +42,7 @@ export function describeSpace(osds: SizedOsd[], texts: SetupTexts): Field {
     raw: formatSize(rawBytes(osds)),
     limit: formatSize(usable * nearFullRatio),
   }
-  return { name: texts.fields.space, value: fill(texts.space, sizes) }
+  return { name: texts.fields.space, value: interpolate(texts.space, sizes) }
 }
 
 /** Describes the loss of a node and of a disk. It promises nothing if some existing data has fewer than three copies. */
@@ -55,7 +55,7 @@ export function describeLosses(survey: Survey, osds: SizedOsd[], texts: SetupTex
   if (!survey.hasPlainLayout) return [{ name: texts.fields.nodeLoss, value: texts.dependsOnPools }]
 
   const describeRecovery = (bytes: number): string =>
-    bytes > 0 ? fill(texts.recovers, { size: formatSize(bytes) }) : texts.staysDegraded
+    bytes > 0 ? interpolate(texts.recovers, { size: formatSize(bytes) }) : texts.staysDegraded
   return [
     { name: texts.fields.nodeLoss, value: describeRecovery(recoverableBytesWithoutNode(osds)) },
     { name: texts.fields.diskLoss, value: describeRecovery(recoverableBytesWithoutDisk(osds)) },
@@ -65,7 +65,11 @@ export function describeLosses(survey: Survey, osds: SizedOsd[], texts: SetupTex
 export function describeMemory({ nodes }: Survey, osds: SizedOsd[], texts: SetupTexts): Field {
   const lines = nodes.map((node) => {
     const { neededBytes, spareBytes } = estimateMemory(node, osds)
-    return fill(texts.memory, { node: node.name, needed: formatSize(neededBytes), spare: formatSize(spareBytes) })
+    return interpolate(texts.memory, {
+      node: node.name,
+      needed: formatSize(neededBytes),
+      spare: formatSize(spareBytes),
+    })
   })
   return { name: texts.fields.memory, value: lines.join('\n') }
 }
@@ -80,20 +84,20 @@ export function describeNetwork({ nodes }: Survey, network: string, texts: Setup
 export function findShortages(survey: Survey, osds: SizedOsd[], { shortages }: SetupTexts): string[] {
   const osdNodes = listOsdNodes(osds)
   if (osdNodes.length < copyCount) {
-    if (survey.nodes.length < copyCount) return [fill(shortages.nodes, { count: survey.nodes.length })]
+    if (survey.nodes.length < copyCount) return [interpolate(shortages.nodes, { count: survey.nodes.length })]
     const nodesWithoutOsd = survey.nodes.filter(({ name }) => !osdNodes.includes(name))
-    return [fill(shortages.disks, { nodes: joinNodeNames(nodesWithoutOsd) })]
+    return [interpolate(shortages.disks, { nodes: joinNodeNames(nodesWithoutOsd) })]
   }
 
   const sentences: string[] = []
   const slowNodes = survey.nodes.filter((node) => judgeCardSpeed(node) === 'slow')
-  if (slowNodes.length > 0) sentences.push(fill(shortages.network, { nodes: joinNodeNames(slowNodes) }))
+  if (slowNodes.length > 0) sentences.push(interpolate(shortages.network, { nodes: joinNodeNames(slowNodes) }))
 
   const lowMemoryNodes = survey.nodes.filter((node) => {
     const { neededBytes, spareBytes } = estimateMemory(node, osds)
     return neededBytes > spareBytes
   })
-  if (lowMemoryNodes.length > 0) sentences.push(fill(shortages.memory, { nodes: joinNodeNames(lowMemoryNodes) }))
+  if (lowMemoryNodes.length > 0) sentences.push(interpolate(shortages.memory, { nodes: joinNodeNames(lowMemoryNodes) }))
   return sentences
 }
 
@@ -105,7 +109,7 @@ export function findRisks(survey: Survey, disks: ChosenDisk[], network: string, 
 
   const warnings: string[] = []
   if (!survey.hasPlainLayout) warnings.push(risks.customLayout)
-  if (carriesCorosync(survey, network)) warnings.push(fill(risks.corosync, { network }))
+  if (carriesCorosync(survey, network)) warnings.push(interpolate(risks.corosync, { network }))
   if (usesHdd) warnings.push(risks.hdd)
   if (areNodesUneven) warnings.push(risks.uneven)
   return warnings

@@ -1,6 +1,6 @@
 /** Decides which disks of a node can become OSDs. */
 import { z } from 'zod'
-import { Refused } from '../../../core/errors.ts'
+import { UserError } from '../../../core/errors.ts'
 import { formatSize } from '../../../core/values/args.ts'
 import type { CallOptions } from '../../../proxmox/http/call-options.ts'
 import type { Proxmox } from '../../../proxmox/port.ts'
@@ -96,32 +96,32 @@ export const isSameDisk = (a: ChosenDisk, b: ChosenDisk): boolean =>
 
 /**
  * `pve1:sdb` is one disk; `sdb` is that disk on every node that has it. Both may be written with `/dev/`.
- * @throws Refused `ceph-unknown-disk`
+ * @throws UserError `ceph-unknown-disk`
  */
 export function findDisks(disks: Disk[], given: string): Disk[] {
   const name = given.toLowerCase().replace('/dev/', '')
   const found = disks.filter((disk) => [diskName(disk).toLowerCase(), deviceName(disk)].includes(name))
-  if (found.length === 0) throw new Refused('ceph-unknown-disk', { given })
+  if (found.length === 0) throw new UserError('ceph-unknown-disk', { given })
   return found
 }
 
-/** @throws Refused unless the disk is empty and suited */
+/** @throws UserError unless the disk is empty and suited */
 export function requireEmpty(disk: Disk): void {
   if (disk.state === 'empty') return
 
   const values = { node: disk.node, disk: describeDisk(disk) }
-  if (disk.state === 'has-data') throw new Refused('ceph-disk-has-data', values)
-  if (disk.state === 'in-use' || disk.state === 'osd') throw new Refused('ceph-disk-in-use', values)
-  throw new Refused('ceph-disk-unsuited', values)
+  if (disk.state === 'has-data') throw new UserError('ceph-disk-has-data', values)
+  if (disk.state === 'in-use' || disk.state === 'osd') throw new UserError('ceph-disk-in-use', values)
+  throw new UserError('ceph-disk-unsuited', values)
 }
 
 /**
  * Reads a disk again, because a reboot or a swap can give its name to another one.
- * @throws Refused `ceph-disk-changed`
+ * @throws UserError `ceph-disk-changed`
  */
 export async function rereadDisk(proxmox: Proxmox, chosen: ChosenDisk): Promise<Disk> {
   const currentDisks = await readDisks(proxmox, chosen.node)
   const disk = currentDisks.find((current) => isSameDisk(current, chosen))
-  if (!disk) throw new Refused('ceph-disk-changed', { node: chosen.node, disk: describeDisk(chosen) })
+  if (!disk) throw new UserError('ceph-disk-changed', { node: chosen.node, disk: describeDisk(chosen) })
   return disk
 }

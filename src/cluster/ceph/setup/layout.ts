@@ -1,6 +1,6 @@
 /** Decides what `ceph setup` creates, and refuses beforehand what Proxmox would refuse halfway. */
 import { z } from 'zod'
-import { Refused } from '../../../core/errors.ts'
+import { UserError } from '../../../core/errors.ts'
 import type { StorageConfig } from '../../../proxmox/port.ts'
 import { isInNetwork, networkOf } from '../../hosts/ipv4.ts'
 import { ChosenDisk, type Disk, findDisks, requireEmpty } from './disks.ts'
@@ -39,16 +39,16 @@ export function planLayout(survey: Survey, request: SetupRequest): Layout {
   const { nodes, monitors, managers, osds } = survey
   const nodeNames = nodes.map(({ name }) => name)
   const nodeCount = new Set([...nodeNames, ...osds.map(({ node }) => node)]).size
-  if (nodeCount < copyCount) throw new Refused('ceph-few-nodes', { count: nodeCount })
+  if (nodeCount < copyCount) throw new UserError('ceph-few-nodes', { count: nodeCount })
 
   const monitorWithoutQuorum = monitors.find(({ node, isInQuorum }) => !isInQuorum && nodeNames.includes(node))
-  if (monitorWithoutQuorum) throw new Refused('ceph-monitor-outside', { node: monitorWithoutQuorum.node })
+  if (monitorWithoutQuorum) throw new UserError('ceph-monitor-outside', { node: monitorWithoutQuorum.node })
 
   const disks = chooseDisks(survey, request)
   const osdNodes = new Set([...osds, ...disks].map(({ node }) => node))
   if (osdNodes.size < copyCount) {
     const nodesWithoutOsd = nodeNames.filter((name) => !osdNodes.has(name))
-    throw new Refused('ceph-few-disks', { nodes: nodesWithoutOsd.join(', ') })
+    throw new UserError('ceph-few-disks', { nodes: nodesWithoutOsd.join(', ') })
   }
 
   const daemonCandidates = nodeNames.filter((name) => osdNodes.has(name))
@@ -93,7 +93,7 @@ export const isOwnCephStorage = ({ type, options }: StorageConfig): boolean => t
 /** The named disks, or else all empty ones. Those that are OSDs already are left out, so that a setup can be repeated. */
 export function chooseDisks({ disks, osds }: Survey, request: SetupRequest): Disk[] {
   if (request.disks.length === 0) {
-    if (request.mayWipe) throw new Refused('ceph-wipe-unnamed')
+    if (request.mayWipe) throw new UserError('ceph-wipe-unnamed')
     return disks.filter(({ state }) => state === 'empty')
   }
 
@@ -119,9 +119,9 @@ const countAddresses = ({ addresses }: SurveyedNode, network: string): number =>
 function requirePublicNetwork({ nodes }: Survey, network: string, monitorNodes: string[]): void {
   for (const node of nodes) {
     const addressCount = countAddresses(node, network)
-    if (addressCount === 0) throw new Refused('ceph-no-address', { node: node.name, network })
+    if (addressCount === 0) throw new UserError('ceph-no-address', { node: node.name, network })
     if (addressCount > 1 && monitorNodes.includes(node.name))
-      throw new Refused('ceph-several-addresses', { node: node.name, network })
+      throw new UserError('ceph-several-addresses', { node: node.name, network })
   }
 }
 
@@ -132,7 +132,7 @@ function requireClusterNetwork({ nodes, clusterNetwork }: Survey, disks: ChosenD
   const osdNodes = nodes.filter(({ name }) => disks.some(({ node }) => node === name))
   const nodeWithoutAddress = osdNodes.find((node) => countAddresses(node, clusterNetwork) === 0)
   if (nodeWithoutAddress)
-    throw new Refused('ceph-no-address', { node: nodeWithoutAddress.name, network: clusterNetwork })
+    throw new UserError('ceph-no-address', { node: nodeWithoutAddress.name, network: clusterNetwork })
 }
 
 export const carriesCorosync = ({ corosyncAddresses }: Survey, network: string): boolean =>
@@ -150,11 +150,11 @@ export function chooseNetwork(survey: Survey, request: SetupRequest): string {
 
   if (request.network !== undefined) {
     const wanted = networkOf(request.network)
-    if (!wanted) throw new Refused('ceph-bad-network', { given: request.network })
-    if (existing && existing !== wanted) throw new Refused('ceph-other-network', { network: existing })
+    if (!wanted) throw new UserError('ceph-bad-network', { given: request.network })
+    if (existing && existing !== wanted) throw new UserError('ceph-other-network', { network: existing })
 
     const nodeWithoutAddress = survey.nodes.find((node) => countAddresses(node, wanted) === 0)
-    if (nodeWithoutAddress) throw new Refused('ceph-no-address', { node: nodeWithoutAddress.name, network: wanted })
+    if (nodeWithoutAddress) throw new UserError('ceph-no-address', { node: nodeWithoutAddress.name, network: wanted })
     return wanted
   }
 
@@ -162,18 +162,18 @@ export function chooseNetwork(survey: Survey, request: SetupRequest): string {
 
   const commonNetworks = findCommonNetworks(survey)
   const chosen = commonNetworks.find((network) => !carriesCorosync(survey, network)) ?? commonNetworks[0]
-  if (!chosen) throw new Refused('ceph-no-network')
+  if (!chosen) throw new UserError('ceph-no-network')
   return chosen
 }
 
 function chooseStorageStep({ storages, pools }: Survey, name: string): Layout['storageStep'] {
-  if (!/^[a-z][\w.-]*[a-z0-9]$/i.test(name)) throw new Refused('ceph-bad-name', { name })
+  if (!/^[a-z][\w.-]*[a-z0-9]$/i.test(name)) throw new UserError('ceph-bad-name', { name })
 
   const storage = storages.find((config) => config.storage.toLowerCase() === name.toLowerCase())
   if (storage) {
     const hasPool = pools.some((pool) => pool.name === (storage.options.pool ?? 'rbd'))
     if (storage.storage === name && isOwnCephStorage(storage) && hasPool) return 'none'
-    throw new Refused('ceph-name-taken', { name })
+    throw new UserError('ceph-name-taken', { name })
   }
 
   const pool = pools.find((candidate) => candidate.name === name)
@@ -183,6 +183,6 @@ function chooseStorageStep({ storages, pools }: Survey, name: string): Layout['s
   const hasStorage = storages.some((config) => isOwnCephStorage(config) && config.options.pool === name)
   const hasEnoughCopies = pool.type === 'replicated' && pool.size >= copyCount && pool.minSize >= minCopyCount
   const isSuited = hasEnoughCopies && pool.applications.includes('rbd')
-  if (hasStorage || !isSuited) throw new Refused('ceph-name-taken', { name })
+  if (hasStorage || !isSuited) throw new UserError('ceph-name-taken', { name })
   return 'add-storage'
 }

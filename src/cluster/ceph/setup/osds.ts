@@ -1,11 +1,11 @@
 /** Turns disks into OSDs. */
-import type { Need } from '../../../core/needs.ts'
+import type { Permission } from '../../../core/needs.ts'
 import { shellLine } from '../../../core/shell.ts'
 import { type ChosenDisk, deviceName, requireEmpty, rereadDisk } from './disks.ts'
 import { runRootTask } from './root-task.ts'
 import type { StepContext } from './wait.ts'
 
-export const createOsdNeed: Need = { rootOnly: 'POST /nodes/{node}/ceph/osd' }
+export const createOsdPermission: Permission = { rootOnly: 'POST /nodes/{node}/ceph/osd' }
 
 /** The line names its node, so it wipes the right disk in any node's shell. */
 export const wipeLine = ({ node, devpath }: ChosenDisk): string =>
@@ -16,11 +16,11 @@ export function createOsdLine({ devpath }: Pick<ChosenDisk, 'devpath'>, deviceCl
   return shellLine`pveceph osd create ${devpath} --crush-device-class ${deviceClass}`
 }
 
-export function wipeDisk(context: StepContext<'wipe'>, disk: ChosenDisk, round: number): Promise<void> {
+export function wipeDisk(context: StepContext<'wipe'>, disk: ChosenDisk, iteration: number): Promise<void> {
   const isEmpty = async (): Promise<boolean> => (await rereadDisk(context.proxmox, disk)).state === 'empty'
   return runRootTask(context, {
     step: 'wipe',
-    round,
+    iteration,
     node: disk.node,
     type: 'wipedisk',
     id: deviceName(disk),
@@ -46,7 +46,7 @@ export function createOsd<Step extends string>(
   context: StepContext<NoInfer<Step>>,
   step: Step,
   disk: ChosenDisk,
-  round: number,
+  iteration: number,
   { deviceClass, awaited }: OsdOptions = { awaited: 'service' },
 ): Promise<void> {
   const { proxmox } = context
@@ -62,7 +62,7 @@ export function createOsd<Step extends string>(
 
   return runRootTask(context, {
     step,
-    round,
+    iteration,
     node,
     type: 'cephcreateosd',
     id: deviceName(disk),

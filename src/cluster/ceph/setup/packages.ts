@@ -34,7 +34,7 @@ export async function installCeph(
   for (const [i, node] of nodes.entries()) {
     await install(context, {
       node,
-      round: i + 1,
+      iteration: i + 1,
       retryLine,
       program: { command: 'ceph_install', options },
       lines: [installLine(options)],

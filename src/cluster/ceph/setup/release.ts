@@ -1,5 +1,5 @@
 /** Chooses the release of Ceph to install. */
-import { Refused } from '../../../core/errors.ts'
+import { UserError } from '../../../core/errors.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import { PveError } from '../../../proxmox/errors/errors.ts'
 import type { CallOptions } from '../../../proxmox/http/call-options.ts'
@@ -24,7 +24,7 @@ interface Offer {
 
 /**
  * The release that the cluster has already, or else the wanted one, or else the one that Proxmox recommends.
- * @throws Refused if that differs from the wanted one, or a node without Ceph cannot install it
+ * @throws UserError if that differs from the wanted one, or a node without Ceph cannot install it
  */
 export async function chooseRelease(
   proxmox: Proxmox,
@@ -40,7 +40,7 @@ export async function chooseRelease(
 
   const wantedName = wanted && toReleaseName(wanted)
   if (wantedName && installed && wantedName !== installed)
-    throw new Refused('ceph-other-release', { release: installed })
+    throw new UserError('ceph-other-release', { release: installed })
 
   // Nodes can be at different versions of Proxmox, so the recommendation of one may not suit all.
   const recommended = offers.flatMap((offer) => offer.recommended ?? [])
@@ -50,10 +50,10 @@ export async function chooseRelease(
   const lackingOffer = offers.find(({ releases }) => !releases.includes(release))
   if (!lackingOffer) return release
   const values = { node: lackingOffer.node, release, releases: lackingOffer.releases.join(', ') || '-' }
-  throw new Refused(installed ? 'ceph-release-behind' : 'ceph-no-release', values)
+  throw new UserError(installed ? 'ceph-release-behind' : 'ceph-no-release', values)
 }
 
-/** @throws Refused `ceph-no-release` */
+/** @throws UserError `ceph-no-release` */
 export async function requireOffered(
   proxmox: Proxmox,
   node: string,
@@ -62,7 +62,7 @@ export async function requireOffered(
 ): Promise<void> {
   const { releases } = await readOffer(proxmox, node, options)
   if (releases.includes(toReleaseName(wanted))) return
-  throw new Refused('ceph-no-release', { node, release: wanted, releases: releases.join(', ') })
+  throw new UserError('ceph-no-release', { node, release: wanted, releases: releases.join(', ') })
 }
 
 /** `squid` for `Squid`, `19` and `19.2`. */

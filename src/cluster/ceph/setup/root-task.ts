@@ -1,12 +1,12 @@
 /** Proxmox lets only root@pam wipe disks and create or destroy OSDs. Without a root worker, a person pastes the line. */
-import { Refused } from '../../../core/errors.ts'
-import { fill } from '../../../core/language.ts'
+import { UserError } from '../../../core/errors.ts'
+import { interpolate } from '../../../core/language.ts'
 import { logInAsRoot, type RootClient, readRootPassword } from '../../hosts/root-login.ts'
-import { type StepContext, startsWithinMs, waitFor } from './wait.ts'
+import { type StepContext, startTimeoutMs, waitFor } from './wait.ts'
 
 export interface PastedTask<Step extends string> {
   step: Step
-  round: number
+  iteration: number
   node: string
   shellLine: string
   /** Throws if the change is no longer safe. */
@@ -24,9 +24,9 @@ export interface RootTask<Step extends string> extends PastedTask<Step> {
   send(root: RootClient): Promise<string>
 }
 
-const pasteWithinMs = 24 * 3600_000
+const pasteTimeoutMs = 24 * 3600_000
 
-/** @throws Refused `ceph-no-result` if the cluster does not show the result in time */
+/** @throws UserError `ceph-no-result` if the cluster does not show the result in time */
 export function runRootTask<Step extends string>(context: StepContext<Step>, task: RootTask<Step>): Promise<void> {
   if (!context.payload.hasRoot) return runPastedTask(context, task)
   return runAsStep(context, task, () => runAsRoot(context, task))
@@ -43,14 +43,14 @@ async function runAsStep<Step extends string>(
 ): Promise<void> {
   async function runAndVerify(): Promise<void> {
     await run()
-    if (await waitFor(context, startsWithinMs, task.isDone)) return
-    throw new Refused('ceph-no-result', { node: task.node, action: task.shellLine })
+    if (await waitFor(context, startTimeoutMs, task.isDone)) return
+    throw new UserError('ceph-no-result', { node: task.node, action: task.shellLine })
   }
-  await context.step(task.step, runAndVerify, task.round)
+  await context.runStep(task.step, runAndVerify, task.iteration)
 }
 
 async function runAsRoot<Step extends string>(context: StepContext<Step>, task: RootTask<Step>): Promise<void> {
-  const { step, round, node, type, id } = task
+  const { step, iteration, node, type, id } = task
   const place = { host: node, cluster: context.job.cluster }
   const root = await logInAsRoot(context.root, place, await readRootPassword(context, step, place))
 
@@ -60,8 +60,8 @@ async function runAsRoot<Step extends string>(context: StepContext<Step>, task: 
   }
 
   try {
-    const startedTask = await context.effect(step, { node, types: [type], id, by: root, send }, round)
-    await context.follow(step, startedTask)
+    const startedTask = await context.startTaskOnce(step, { node, types: [type], id, by: root, send }, iteration)
+    await context.waitForTask(step, startedTask)
   } finally {
     await root.close()
   }
@@ -69,22 +69,22 @@ async function runAsRoot<Step extends string>(context: StepContext<Step>, task: 
 
 async function runByPaste<Step extends string>(context: StepContext<Step>, task: PastedTask<Step>): Promise<void> {
   // The line is shown only after a check has passed, so a read that fails is repeated.
-  const isChecked = await waitFor(context, startsWithinMs, async () => {
+  const isChecked = await waitFor(context, startTimeoutMs, async () => {
     if (!(await task.hasBegun())) await task.check()
     return true
   })
-  if (!isChecked) throw new Refused('ceph-not-answering')
+  if (!isChecked) throw new UserError('ceph-not-answering')
 
-  const { says, words } = context
+  const { postInThread, strings } = context
   // Each line gets a message of its own, because an edited one notifies nobody.
-  const messageName = `paste-${task.step}-${task.round}`
-  const title = fill(words.hosts.paste.title, { node: task.node })
-  await says(messageName, { title, state: 'waiting', text: words.cephSetup.pasteHow, log: [task.shellLine] })
+  const messageName = `paste-${task.step}-${task.iteration}`
+  const title = interpolate(strings.hosts.paste.title, { node: task.node })
+  await postInThread(messageName, { title, state: 'waiting', text: strings.cephSetup.pasteHow, log: [task.shellLine] })
 
   try {
-    await waitFor(context, pasteWithinMs, task.hasBegun)
+    await waitFor(context, pasteTimeoutMs, task.hasBegun)
   } finally {
     // The line is safe only while the job checks the cluster.
-    await says(messageName, { title: words.hosts.paste.ended, state: 'info' })
+    await postInThread(messageName, { title: strings.hosts.paste.ended, state: 'info' })
   }
 }

@@ -1,20 +1,20 @@
 /** The steps of a Ceph setup that need only an API token, not root: configuration, monitors, managers, pool and storage. */
-import { Refused } from '../../../core/errors.ts'
+import { UserError } from '../../../core/errors.ts'
 import { shellLine } from '../../../core/shell.ts'
 import { copyCount, type Layout, minCopyCount } from './layout.ts'
 import { createOsdLine, wipeLine } from './osds.ts'
 import { installLine } from './packages.ts'
-import { areAllPgs, readStatus, type StepContext, startsWithinMs, waitFor } from './wait.ts'
+import { areAllPgs, readStatus, type StepContext, startTimeoutMs, waitFor } from './wait.ts'
 
 const poolSizes = { size: copyCount, min_size: minCopyCount }
 /** Proxmox's default of 128 causes a health warning on a small cluster. The autoscaler raises the number later. */
 const firstPgCount = 32
 
 export async function initCeph(
-  { change, proxmox }: StepContext<'init'>,
+  { applyOnce, proxmox }: StepContext<'init'>,
   { firstNode, network }: Layout,
 ): Promise<void> {
-  await change('init', {
+  await applyOnce('init', {
     call: `POST /nodes/${firstNode}/ceph/init`,
     isDone: async () => (await proxmox.cephState(firstNode)).state !== 'not-initialized',
     send: () => proxmox.initCeph(firstNode, { network, ...poolSizes }),
@@ -22,23 +22,23 @@ export async function initCeph(
 }
 
 /** Returns when the monitor is in the quorum. Two first monitors at once would found two clusters. */
-export async function createMonitor(context: StepContext<'monitor'>, node: string, round: number): Promise<void> {
-  const { proxmox, effect, follow, step } = context
+export async function createMonitor(context: StepContext<'monitor'>, node: string, iteration: number): Promise<void> {
+  const { proxmox, startTaskOnce, waitForTask, runStep } = context
   const send = (): Promise<string> => proxmox.createCephMonitor(node, {})
   const hasJoined = async (): Promise<boolean | undefined> =>
     (await readStatus(proxmox, node))?.monitors.some(({ name, isInQuorum }) => name === node && isInQuorum)
 
   async function create(): Promise<void> {
-    const task = await effect('monitor', { node, types: ['cephcreatemon'], id: `mon.${node}`, send }, round)
-    await follow('monitor', task)
-    if (!(await waitFor(context, startsWithinMs, hasJoined))) throw new Refused('ceph-monitor-outside', { node })
+    const task = await startTaskOnce('monitor', { node, types: ['cephcreatemon'], id: `mon.${node}`, send }, iteration)
+    await waitForTask('monitor', task)
+    if (!(await waitFor(context, startTimeoutMs, hasJoined))) throw new UserError('ceph-monitor-outside', { node })
   }
 
-  await step('monitor', create, round)
+  await runStep('monitor', create, iteration)
 }
 
-export async function createManager(context: StepContext<'manager'>, node: string, round: number): Promise<void> {
-  const { proxmox, effect, follow, step } = context
+export async function createManager(context: StepContext<'manager'>, node: string, iteration: number): Promise<void> {
+  const { proxmox, startTaskOnce, waitForTask, runStep } = context
   const send = (): Promise<string> => proxmox.createCephManager(node)
   const isRunning = async (): Promise<boolean> =>
     (await proxmox.cephManagers(node)).some(
@@ -46,13 +46,13 @@ export async function createManager(context: StepContext<'manager'>, node: strin
     )
 
   async function create(): Promise<void> {
-    const task = await effect('manager', { node, types: ['cephcreatemgr'], id: `mgr.${node}`, send }, round)
-    await follow('manager', task)
-    if (!(await waitFor(context, startsWithinMs, isRunning)))
-      throw new Refused('ceph-no-result', { node, action: 'pveceph mgr create' })
+    const task = await startTaskOnce('manager', { node, types: ['cephcreatemgr'], id: `mgr.${node}`, send }, iteration)
+    await waitForTask('manager', task)
+    if (!(await waitFor(context, startTimeoutMs, isRunning)))
+      throw new UserError('ceph-no-result', { node, action: 'pveceph mgr create' })
   }
 
-  await step('manager', create, round)
+  await runStep('manager', create, iteration)
 }
 
 /** Creates the pool with its storage, and returns when it can take data. */
@@ -60,12 +60,12 @@ export async function createPool(
   context: StepContext<'pool'>,
   { firstNode: node, storage: name }: Layout,
 ): Promise<void> {
-  const { proxmox, effect, follow, step } = context
+  const { proxmox, startTaskOnce, waitForTask, runStep } = context
 
   async function send(): Promise<string> {
     // Proxmox would change the settings of an existing pool and report success.
     if ((await proxmox.cephPools(node)).some((pool) => pool.name === name))
-      throw new Refused('ceph-name-taken', { name })
+      throw new UserError('ceph-name-taken', { name })
 
     return proxmox.createCephPool(node, {
       name,
@@ -84,16 +84,16 @@ export async function createPool(
     return isAsPlanned && status?.poolCount === pools.length && areAllPgs(status, 'active')
   }
 
-  await step('pool', async () => {
-    const task = await effect('pool', { node, types: ['cephcreatepool'], id: name, send })
-    await follow('pool', task)
-    if (!(await waitFor(context, startsWithinMs, isActive)))
-      throw new Refused('ceph-no-result', { node, action: poolLine(name) })
+  await runStep('pool', async () => {
+    const task = await startTaskOnce('pool', { node, types: ['cephcreatepool'], id: name, send })
+    await waitForTask('pool', task)
+    if (!(await waitFor(context, startTimeoutMs, isActive)))
+      throw new UserError('ceph-no-result', { node, action: poolLine(name) })
   })
 }
 
-export async function addStorage({ change, proxmox }: StepContext<'pool'>, { storage }: Layout): Promise<void> {
-  await change('pool', {
+export async function addStorage({ applyOnce, proxmox }: StepContext<'pool'>, { storage }: Layout): Promise<void> {
+  await applyOnce('pool', {
     call: 'POST /storage',
     id: storage,
     isDone: async () => (await proxmox.storageConfig()).some((config) => config.storage === storage),

@@ -1,5 +1,5 @@
 /** Reads the disks, networks and memory of the nodes, and the parts of Ceph that exist already. */
-import { Refused } from '../../../core/errors.ts'
+import { UserError } from '../../../core/errors.ts'
 import { findAnyNode } from '../../../core/guests/find.ts'
 import { bestEffort } from '../../../core/observed.ts'
 import { requestEach } from '../../../core/parallel.ts'
@@ -50,7 +50,7 @@ export interface Survey extends ExistingCeph {
 
 /**
  * @param nodeNames the nodes to read; an empty list means all nodes
- * @throws Refused if the cluster or Ceph has no quorum, or a node is unknown or offline
+ * @throws UserError if the cluster or Ceph has no quorum, or a node is unknown or offline
  */
 export async function readSurvey(
   proxmox: Proxmox,
@@ -64,12 +64,12 @@ export async function readSurvey(
     proxmox.corosyncNodes({ signal }),
     proxmox.storageConfig({ signal }),
   ])
-  if (status.cluster?.quorate === false) throw new Refused('no-quorum', { cluster })
+  if (status.cluster?.quorate === false) throw new UserError('no-quorum', { cluster })
 
   const namedMembers = nodeNames.map((name) => findAnyNode(status.members, name, cluster))
   const members = status.members.filter((member) => namedMembers.length === 0 || namedMembers.includes(member))
   const offlineMember = members.find(({ online }) => !online)
-  if (offlineMember) throw new Refused('ceph-node-offline', { node: offlineMember.name })
+  if (offlineMember) throw new UserError('ceph-node-offline', { node: offlineMember.name })
 
   const nodes = await requestEach(members.map(({ name }) => name).sort(), async (name) => {
     // Node.js warns about a signal with too many listeners.
@@ -111,7 +111,7 @@ async function readExistingCeph(
   memberNames: string[],
   options: CallOptions,
 ): Promise<ExistingCeph> {
-  if (nodes.some(({ cephState }) => cephState === 'no-quorum')) throw new Refused('ceph-not-answering')
+  if (nodes.some(({ cephState }) => cephState === 'no-quorum')) throw new UserError('ceph-not-answering')
 
   const noCeph = {
     isInitialized: false,

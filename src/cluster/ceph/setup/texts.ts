@@ -1,7 +1,7 @@
-import type { Same } from '../../../core/language.ts'
+import type { Translation } from '../../../core/language.ts'
 import { translateErrors } from '../../../core/translate.ts'
 
-export type SetupTexts = Same<typeof cephSetupEn>
+export type SetupTexts = Translation<typeof cephSetupEn>
 
 export const cephSetupEn = {
   args: {

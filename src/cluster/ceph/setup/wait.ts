@@ -1,17 +1,17 @@
 /** Waits for Ceph to show the result of a step of a job. */
-import { Refused } from '../../../core/errors.ts'
-import type { RunContext, WorkerWords } from '../../../core/worker.ts'
+import { UserError } from '../../../core/errors.ts'
+import type { RunContext, WorkerStrings } from '../../../core/worker.ts'
 import type { Proxmox } from '../../../proxmox/port.ts'
 import type { CephStatus } from '../../../proxmox/replies/ceph-status.ts'
 
 /** The context of a worker that has at least these steps. */
 export type StepContext<Step extends string> = Omit<
-  RunContext<{ hasRoot: boolean }, Omit<WorkerWords, 'steps'> & { steps: Record<Step, string> }>,
-  'say'
+  RunContext<{ hasRoot: boolean }, Omit<WorkerStrings, 'steps'> & { steps: Record<Step, string> }>,
+  'translate'
 >
 
 /** How long a daemon may take to join after its task has ended. */
-export const startsWithinMs = 180_000
+export const startTimeoutMs = 180_000
 /** Ceph is asked every second for this long, and less often afterwards. */
 const quickPhaseMs = 60_000
 
@@ -20,21 +20,21 @@ const quickPhaseMs = 60_000
  * does not answer during an election, and a wait of hours must outlast a restart of the API.
  */
 export async function waitFor<T>(
-  { until }: Pick<StepContext<never>, 'until'>,
-  withinMs: number,
+  { pollUntil }: Pick<StepContext<never>, 'pollUntil'>,
+  timeoutMs: number,
   probe: () => Promise<T | false | undefined>,
 ): Promise<T | false> {
   async function tryProbe(): Promise<T | undefined> {
     try {
       return (await probe()) || undefined
     } catch (error) {
-      if (error instanceof Refused) throw error
+      if (error instanceof UserError) throw error
       return undefined
     }
   }
 
-  const earlyResult = await until(tryProbe, { everyMs: 1000, withinMs: quickPhaseMs })
-  return earlyResult ?? (await until(tryProbe, { everyMs: 5000, withinMs: withinMs - quickPhaseMs })) ?? false
+  const earlyResult = await pollUntil(tryProbe, { intervalMs: 1000, timeoutMs: quickPhaseMs })
+  return earlyResult ?? (await pollUntil(tryProbe, { intervalMs: 5000, timeoutMs: timeoutMs - quickPhaseMs })) ?? false
 }
 
 /** Reads the status of Ceph. There is none while the monitors do not answer. */

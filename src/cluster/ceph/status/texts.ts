@@ -1,4 +1,4 @@
-import type { Language, Same } from '../../../core/language.ts'
+import type { Language, Translation } from '../../../core/language.ts'
 
 const statusEn = {
   health: { ok: 'healthy', warning: 'needs attention', failed: 'critical' },
@@ -33,7 +33,7 @@ const statusEn = {
   unnamed: 'see `/usr/bin/ceph health detail` on a node',
 }
 
-const statusEs: Same<typeof statusEn> = {
+const statusEs: Translation<typeof statusEn> = {
   health: { ok: 'funciona bien', warning: 'necesita atención', failed: 'estado crítico' },
   redundancy: {
     whole: 'La redundancia está completa: todos los datos tienen todas sus copias.',
@@ -177,7 +177,7 @@ const checkEn = {
   },
 }
 
-const checkEs: Same<typeof checkEn> = {
+const checkEs: Translation<typeof checkEn> = {
   AUTH_INSECURE_GLOBAL_ID_RECLAIM_ALLOWED: {
     cause: 'Los monitores aún aceptan el inicio de sesión inseguro de clientes antiguos.',
     next: 'Con todos los clientes actualizados, ejecuta en un nodo: `/usr/bin/ceph config set mon auth_allow_insecure_global_id_reclaim false`',

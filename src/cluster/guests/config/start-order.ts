@@ -1,8 +1,8 @@
 /** The argument `startup` of `vm set`: how people type it, and how cards show it. */
 
-import { Refused } from '../../../core/errors.ts'
-import { type Bilingual, fill, type Language } from '../../../core/language.ts'
-import { plain } from '../../../core/plain.ts'
+import { UserError } from '../../../core/errors.ts'
+import { type Bilingual, interpolate, type Language } from '../../../core/language.ts'
+import { normalizeWord } from '../../../core/plain.ts'
 import { parseOptions, printOptions } from './grammar.ts'
 import { parseStartup } from './startup.ts'
 
@@ -25,16 +25,16 @@ const partPattern = /^(?:(?<name>order|orden|up|down)=)?(?<value>\w+)$/
 /**
  * The value to store after `2`, `order=2,up=30,down=60` or `up=none`. Parts that are left out stay as they are.
  * Undefined if no part is left, as after `none`.
- * @throws Refused `bad-startup`
+ * @throws UserError `bad-startup`
  */
 export function changeStartup(stored: string | undefined, typed: string): string | undefined {
-  const text = plain(typed.trim())
+  const text = normalizeWord(typed.trim())
   if (none.test(text)) return undefined
 
   const changes = new Map<string, number | undefined>()
   for (const typedPart of text.split(/[,\s]+/)) {
     const part = parsePart(typedPart)
-    if (!part || changes.has(part.name)) throw new Refused('bad-startup', { given: typed })
+    if (!part || changes.has(part.name)) throw new UserError('bad-startup', { given: typed })
     changes.set(part.name, part.value)
   }
 
@@ -58,8 +58,8 @@ export function describeStartup(stored: string | undefined, language: Language):
   const texts = partTexts[language]
 
   const parts: string[] = []
-  if (order !== undefined) parts.push(fill(texts.order, { order }))
-  if (upSeconds !== undefined) parts.push(fill(texts.up, { seconds: upSeconds }))
-  if (downSeconds !== undefined) parts.push(fill(texts.down, { seconds: downSeconds }))
+  if (order !== undefined) parts.push(interpolate(texts.order, { order }))
+  if (upSeconds !== undefined) parts.push(interpolate(texts.up, { seconds: upSeconds }))
+  if (downSeconds !== undefined) parts.push(interpolate(texts.down, { seconds: downSeconds }))
   return parts.join(', ')
 }

@@ -1,4 +1,4 @@
-import { Refused } from '../../../core/errors.ts'
+import { UserError } from '../../../core/errors.ts'
 import { isUp } from '../../../core/evidence/node-liveness.ts'
 import { findNode } from '../../../core/guests/find.ts'
 import type { Node, Proxmox, Resources, StorageOnNode } from '../../../proxmox/port.ts'
@@ -22,7 +22,7 @@ interface Requirements {
  *
  * A node is closed if it is drained or in maintenance mode. Unless a person names it, a drained node is chosen only if no other
  * one fits, and one in maintenance mode never.
- * @throws Refused `no-online-node`, `node-too-small`, `no-node-large-enough`, `iso-elsewhere`, `only-closed-node`, and as `findNode` and `findIso`
+ * @throws UserError `no-online-node`, `node-too-small`, `no-node-large-enough`, `iso-elsewhere`, `only-closed-node`, and as `findNode` and `findIso`
  */
 export async function chooseNode(
   proxmox: Proxmox,
@@ -43,7 +43,7 @@ export async function chooseNode(
   }
 
   const [best] = candidates
-  if (!best) throw new Refused('no-online-node', { cluster })
+  if (!best) throw new UserError('no-online-node', { cluster })
 
   const chosen =
     required.iso === undefined ? { node: best } : await findWithIso(proxmox, resources, candidates, required.iso)
@@ -73,10 +73,10 @@ const describeSizes = (node: Node, { cores, memoryBytes }: Requirements) => ({
 /** The nodes that are large enough, sorted by free memory. */
 function listLargeEnough(online: readonly Node[], required: Requirements, cluster: string): Node[] {
   const biggest = findLargest(online)
-  if (!biggest) throw new Refused('no-online-node', { cluster })
+  if (!biggest) throw new UserError('no-online-node', { cluster })
 
   const fitting = online.filter((node) => isLargeEnough(node, required))
-  if (fitting.length === 0) throw new Refused('no-node-large-enough', describeSizes(biggest, required))
+  if (fitting.length === 0) throw new UserError('no-node-large-enough', describeSizes(biggest, required))
 
   return fitting.sort(byFreeMemory)
 }
@@ -86,8 +86,8 @@ function refuseTooSmall(node: Node, online: readonly Node[], required: Requireme
 
   const fitting = online.filter((other) => isLargeEnough(other, required))
   const suggested = findLargest(fitting.filter(({ name }) => !closed.has(name))) ?? findLargest(fitting)
-  if (suggested) throw new Refused('node-too-small', { ...describeSizes(node, required), other: suggested.name })
-  throw new Refused('no-node-large-enough', describeSizes(findLargest(online) ?? node, required))
+  if (suggested) throw new UserError('node-too-small', { ...describeSizes(node, required), other: suggested.name })
+  throw new UserError('no-node-large-enough', describeSizes(findLargest(online) ?? node, required))
 }
 
 /** If no node can reach the storage, all are returned: the later check of the storage explains the reason. */
@@ -121,5 +121,5 @@ async function findWithIso(
   // No candidate has the image. If no other node has it either, `findIso` throws the refusal that lists similar names.
   const [first] = nodesWithImage
   if (first === undefined) return { node: best, iso: findIso(images, isoName, best.name) }
-  throw new Refused('iso-elsewhere', { given: isoName, node: best.name, nodes: nodesWithImage.join(', '), first })
+  throw new UserError('iso-elsewhere', { given: isoName, node: best.name, nodes: nodesWithImage.join(', '), first })
 }

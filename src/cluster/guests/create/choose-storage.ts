@@ -1,4 +1,4 @@
-import { Refused } from '../../../core/errors.ts'
+import { UserError } from '../../../core/errors.ts'
 import type { GuestRef, StorageOnNode } from '../../../proxmox/port.ts'
 import { snapshotSupport } from '../../storage/storage-features.ts'
 
@@ -26,12 +26,12 @@ export const storagesFor = (storages: readonly StorageOnNode[], node: string, co
     .filter((entry) => entry.node === node && entry.status === 'available' && entry.content.includes(content))
     .sort((a, b) => Number(b.shared) - Number(a.shared) || a.storage.localeCompare(b.storage))
 
-/** @throws Refused `not-for-images`, `too-little-space`. While its size is unknown, a storage is not refused. */
+/** @throws UserError `not-for-images`, `too-little-space`. While its size is unknown, a storage is not refused. */
 export function refuseUnfitStorage(onNode: StorageOnNode, needBytes: number, kind?: GuestRef['kind']): void {
   const { storage, node, content } = onNode
-  if (!content.includes(diskContent(kind))) throw new Refused('not-for-images', { storage, node })
+  if (!content.includes(diskContent(kind))) throw new UserError('not-for-images', { storage, node })
   const freeBytes = freeBytesOn(onNode)
-  if (freeBytes < needBytes) throw new Refused('too-little-space', { storage, freeBytes, needBytes })
+  if (freeBytes < needBytes) throw new UserError('too-little-space', { storage, freeBytes, needBytes })
 }
 
 /** Infinite while the size is unknown. */
@@ -54,7 +54,7 @@ export function suggestStorage(
 
 /**
  * The storage for a new disk: the given one, else a shared one, if possible with snapshots.
- * @throws Refused `two-storages`, `no-images-storage`, `unknown-storage`, and as `refuseUnfitStorage`
+ * @throws UserError `two-storages`, `no-images-storage`, `unknown-storage`, and as `refuseUnfitStorage`
  */
 export function chooseStorage(
   storages: readonly StorageOnNode[],
@@ -62,7 +62,7 @@ export function chooseStorage(
   { kind, storage, disk }: NewDisk,
 ): StorageOnNode {
   const namesTwoStorages = disk.storage !== undefined && storage !== undefined && disk.storage !== storage
-  if (namesTwoStorages) throw new Refused('two-storages', { inDisk: disk.storage, given: storage })
+  if (namesTwoStorages) throw new UserError('two-storages', { inDisk: disk.storage, given: storage })
 
   const given = disk.storage ?? storage
   const chosen =
@@ -71,9 +71,9 @@ export function chooseStorage(
       : findStorage(storages, node, given)
 
   if (!chosen) {
-    if (given === undefined) throw new Refused('no-images-storage', { node })
+    if (given === undefined) throw new UserError('no-images-storage', { node })
     const names = storages.filter((entry) => entry.node === node).map((entry) => entry.storage)
-    throw new Refused('unknown-storage', { given, node, storages: names.join(', ') })
+    throw new UserError('unknown-storage', { given, node, storages: names.join(', ') })
   }
 
   refuseUnfitStorage(chosen, disk.bytes, kind)

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { findGuest } from '../../../core/guests/find.ts'
-import { type Need, reads } from '../../../core/needs.ts'
+import { type Permission, readPermissions } from '../../../core/needs.ts'
 import type { Params } from '../../../proxmox/http/params.ts'
 import type { GuestRef, Proxmox, Task } from '../../../proxmox/port.ts'
 import { expiryOf, withExpiry } from '../expiry/expiry.ts'
@@ -27,9 +27,9 @@ export const CloneOrder = z.object({
 })
 export type CloneOrder = z.output<typeof CloneOrder>
 
-export const cloneNeeds: Need[] = [
+export const clonePermissions: Permission[] = [
   // Without these, Proxmox silently leaves the disks of a failed clone out of a storage's contents.
-  reads.storages,
+  readPermissions.storages,
   { path: '/vms/{vmid}', privileges: ['VM.Config.Disk'] },
   { path: '/vms/{vmid}', privileges: ['VM.Clone', 'VM.Allocate'] },
   { path: '/storage/{storage}', privileges: ['Datastore.AllocateSpace'] },
@@ -42,28 +42,28 @@ type CloneContext = WithSteps<'find' | 'choose' | 'clone' | 'check', CloneOrder>
  * Clones a guest or template. Proxmox's clone task is filed under the VMID of the source, so several tasks can look alike.
  * After a crash the job recognises its own by the new VMID in the task's log, and a finished clone by the job id in its
  * description.
- * @throws Refused `vmid-taken`, or why Proxmox could not clone it
+ * @throws UserError `vmid-taken`, or why Proxmox could not clone it
  */
 export async function cloneGuest(context: CloneContext): Promise<GuestRef> {
-  const { payload, proxmox, step, effect, follow, job } = context
+  const { payload, proxmox, runStep, startTaskOnce, waitForTask, job } = context
   const { name, node, kind = 'qemu' } = payload
 
-  const from = await step('find', async () => {
+  const from = await runStep('find', async () => {
     const { guests } = await proxmox.resources()
     return { node: findGuest(guests, String(payload.source), job.cluster).node }
   })
   const source = { node: from.node, kind, vmid: payload.source }
 
   const description = withExpiry(jobMarker(job.id), expiryOf(context))
-  const choose = async (round: number) => ({
-    vmid: (await findStartedClone(context, from.node)) ?? (await chooseVmid(context, payload.vmid, round)),
+  const choose = async (iteration: number) => ({
+    vmid: (await findStartedClone(context, from.node)) ?? (await chooseVmid(context, payload.vmid, iteration)),
     node,
   })
 
   return retryTakenVmid(
     context,
-    (round) => step('choose', () => choose(round), round),
-    async ({ vmid }, round) => {
+    (iteration) => runStep('choose', () => choose(iteration), iteration),
+    async ({ vmid }, iteration) => {
       const cloneTask = {
         node: from.node,
         types: [taskType(source, 'clone')],
@@ -71,8 +71,8 @@ export async function cloneGuest(context: CloneContext): Promise<GuestRef> {
         isOurs: (task: { upid: string; running: boolean }) => createsChosenVmid(context, from.node, vmid, task),
         send: () => proxmox.cloneGuest(source, { newid: vmid, description, ...cloneOptions(payload, from.node) }),
       }
-      await follow('clone', await effect('clone', cloneTask, round))
-      await step('check', () => checkNewGuest(context, { node, kind, vmid, name }), round)
+      await waitForTask('clone', await startTaskOnce('clone', cloneTask, iteration))
+      await runStep('check', () => checkNewGuest(context, { node, kind, vmid, name }), iteration)
       return { node, kind, vmid }
     },
   )
@@ -126,9 +126,9 @@ async function findStartedClone(context: CloneContext, from: string): Promise<nu
 }
 
 /** The new VMID of a clone task. Waits up to 5 s if the task is running and has logged nothing yet. */
-async function waitForNewVmid({ payload, proxmox, until }: CloneContext, task: { upid: string; running: boolean }) {
+async function waitForNewVmid({ payload, proxmox, pollUntil }: CloneContext, task: { upid: string; running: boolean }) {
   const readVmid = () => readNewVmidFromLog(proxmox, task.upid, payload.source)
-  return task.running ? until(readVmid, { everyMs: 500, withinMs: 5000 }) : readVmid()
+  return task.running ? pollUntil(readVmid, { intervalMs: 500, timeoutMs: 5000 }) : readVmid()
 }
 
 /** Whether a clone task of this source creates the VMID that this job has chosen. */

@@ -1,7 +1,7 @@
 import type { RunPlan } from '../../../core/command.ts'
-import { Refused } from '../../../core/errors.ts'
+import { UserError } from '../../../core/errors.ts'
 import { findNode } from '../../../core/guests/find.ts'
-import { fill } from '../../../core/language.ts'
+import { interpolate } from '../../../core/language.ts'
 import { optionalField } from '../../../core/message.ts'
 import { shellOptions } from '../../../core/shell.ts'
 import { formatSize } from '../../../core/values/args.ts'
@@ -10,7 +10,7 @@ import { lacksLinkedClones, snapshotSupport } from '../../storage/storage-featur
 import type { Disk } from '../config/drives.ts'
 import { parseConfig } from '../config/parse.ts'
 import { type GuestFacts, refuseLocked } from '../guest.ts'
-import { type WithWords, warnOfNamesakes } from '../guest-command.ts'
+import { type WithStrings, warnOfNamesakes } from '../guest-command.ts'
 import { findStorage, refuseUnfitStorage } from './choose-storage.ts'
 import { type CloneOrder, cloneOptions } from './clone-guest.ts'
 import { type ClosedNodes, warnOfClosedNode } from './closed-nodes.ts'
@@ -29,21 +29,21 @@ interface WantedClone {
 interface PlannedClone {
   order: CloneOrder
   /** The part of the card that all clones have. */
-  plan: Pick<RunPlan, 'node' | 'shows' | 'warnings' | 'risk'>
+  plan: Pick<RunPlan, 'node' | 'fields' | 'warnings' | 'risk'>
   shellLine: string
 }
 
 /**
  * Decides the kind and the storage of a clone of `source`.
- * @throws Refused if Proxmox could not make it
+ * @throws UserError if Proxmox could not make it
  */
 export async function planClone(
-  { proxmox, cluster, services, asker, signal }: WithWords<never>,
+  { proxmox, cluster, services, caller, signal }: WithStrings<never>,
   source: GuestFacts,
   wanted: WantedClone,
   closed: ClosedNodes,
 ): Promise<PlannedClone> {
-  const words = services.words[asker.language]
+  const strings = services.strings[caller.language]
   const { guest } = source
   const { name, vmid, pool } = wanted
 
@@ -69,23 +69,25 @@ export async function planClone(
   const leftSnippets = parseConfig(source.config).snippets.filter(
     ({ storage }) => node !== guest.node && !findStorage(source.storages, node, storage)?.shared,
   )
-  const nameWarnings = warnOfNamesakes(source.guests, name, words)
+  const nameWarnings = warnOfNamesakes(source.guests, name, strings)
   const plan: PlannedClone['plan'] = {
     node: guest.node,
-    shows: [
+    fields: [
       ...optionalField('VMID', vmid?.toString()),
-      { name: words.newGuest.source, value: `${guest.name} (${guest.vmid})` },
-      { name: words.labels.node, value: node },
-      { name: words.newGuest.clone, value: full ? words.newGuest.full : words.newGuest.linked },
-      ...optionalField(words.labels.storage, storages.map(({ storage }) => storage).join(', ')),
-      ...optionalField(words.newGuest.copies, full && formatSize(sumBytes(parseConfig(source.config).disks))),
+      { name: strings.newGuest.source, value: `${guest.name} (${guest.vmid})` },
+      { name: strings.labels.node, value: node },
+      { name: strings.newGuest.clone, value: full ? strings.newGuest.full : strings.newGuest.linked },
+      ...optionalField(strings.labels.storage, storages.map(({ storage }) => storage).join(', ')),
+      ...optionalField(strings.newGuest.copies, full && formatSize(sumBytes(parseConfig(source.config).disks))),
       ...optionalField('Pool', pool),
     ],
     warnings: [
       ...nameWarnings,
-      ...leftSnippets.map(({ volid }) => fill(words.newGuest.needsSnippet, { snippet: volid, node })),
-      ...warnOfClosedNode(node, closed, words),
-      ...storages.filter(({ shared }) => !shared).map(({ storage }) => fill(words.guests.notShared, { storage })),
+      ...leftSnippets.map(({ volid }) => interpolate(strings.newGuest.needsSnippet, { snippet: volid, node })),
+      ...warnOfClosedNode(node, closed, strings),
+      ...storages
+        .filter(({ shared }) => !shared)
+        .map(({ storage }) => interpolate(strings.guests.notShared, { storage })),
     ],
   }
   if (nameWarnings.length > 0) plan.risk = 'endangers'
@@ -119,10 +121,10 @@ const listStoragesOfDrives = ({ config }: GuestFacts): string[] =>
 
 function refuseNodePaths({ config, called }: GuestFacts): void {
   const [first] = parseConfig(config).hostPaths
-  if (first) throw new Refused('clone-of-node-path', { source: called, key: first.key, path: first.path })
+  if (first) throw new UserError('clone-of-node-path', { source: called, key: first.key, path: first.path })
 }
 
-/** A template gets a linked clone where that works. @throws Refused if one was asked for and is not possible */
+/** A template gets a linked clone where that works. @throws UserError if one was asked for and is not possible */
 function isFullClone({ guest, called, config, storages }: GuestFacts, wanted: WantedClone): boolean {
   if (wanted.full === true) return true
 
@@ -133,18 +135,18 @@ function isFullClone({ guest, called, config, storages }: GuestFacts, wanted: Wa
 
   // A linked clone was asked for.
   const values = { source: called, new: wanted.name }
-  if (!guest.template) throw new Refused('not-a-template', values)
-  if (wanted.storage !== undefined) throw new Refused('linked-stays', { ...values, storage: wanted.storage })
-  if (unlinkable) throw new Refused('no-links', { ...values, storage: unlinkable.storage, type: unlinkable.type })
+  if (!guest.template) throw new UserError('not-a-template', values)
+  if (wanted.storage !== undefined) throw new UserError('linked-stays', { ...values, storage: wanted.storage })
+  if (unlinkable) throw new UserError('no-links', { ...values, storage: unlinkable.storage, type: unlinkable.type })
   return false
 }
 
 function refuseOtherNode(source: GuestFacts, { name, node, storage }: WantedClone): void {
   const from = source.guest.node
   const local = listStoragesOfDrives(source).find((used) => findStorage(source.storages, from, used)?.shared === false)
-  if (local) throw new Refused('source-is-local', { source: source.called, from, new: name, storage: local })
+  if (local) throw new UserError('source-is-local', { source: source.called, from, new: name, storage: local })
   if (storage !== undefined && findStorage(source.storages, node, storage)?.shared === false) {
-    throw new Refused('clone-to-local-storage', { storage, node })
+    throw new UserError('clone-to-local-storage', { storage, node })
   }
 }
 
@@ -158,7 +160,7 @@ function findTargetStorages(
   const findTarget = (disk: Disk): string => given ?? disk.storage
   return [...new Set(disks.map(findTarget))].map((name) => {
     const storage = findStorage(storages, node, name)
-    if (!storage) throw new Refused('not-on-target', { storage: name, node })
+    if (!storage) throw new UserError('not-on-target', { storage: name, node })
     return { storage, disks: disks.filter((disk) => findTarget(disk) === name) }
   })
 }

@@ -1,9 +1,9 @@
 /** Keeps new guests off closed nodes: those that are in maintenance, not ready for HA, or drained. */
 
-import { Refused } from '../../../core/errors.ts'
-import { fill } from '../../../core/language.ts'
+import { UserError } from '../../../core/errors.ts'
+import { interpolate } from '../../../core/language.ts'
 import { bestEffort } from '../../../core/observed.ts'
-import type { Words } from '../../../core/ports.ts'
+import type { Strings } from '../../../core/ports.ts'
 import type { Services } from '../../../core/services.ts'
 import type { Proxmox } from '../../../proxmox/port.ts'
 import { type IntakeFacts, judgeIntake } from '../receiving-nodes.ts'
@@ -53,15 +53,15 @@ export function openFirst<T extends { name: string }>(nodes: readonly T[], close
 
 /**
  * Checks a node that Quorum has chosen. Only a person can put a guest on a node that HA has closed, by naming it.
- * @throws Refused `only-closed-node`
+ * @throws UserError `only-closed-node`
  */
 export function refuseClosedChoice(node: string, closed: ClosedNodes): void {
   const reason = closed.get(node)
-  if (reason === 'maintenance' || reason === 'not-ready') throw new Refused('only-closed-node', { node })
+  if (reason === 'maintenance' || reason === 'not-ready') throw new UserError('only-closed-node', { node })
 }
 
-export function warnOfClosedNode(node: string, closed: ClosedNodes, { hosts }: Words): string[] {
+export function warnOfClosedNode(node: string, closed: ClosedNodes, { hosts }: Strings): string[] {
   const reason = closed.get(node)
   if (reason === undefined) return []
-  return [fill(reason === 'drained' ? hosts.drained : hosts.closed[reason], { node })]
+  return [interpolate(reason === 'drained' ? hosts.drained : hosts.closed[reason], { node })]
 }

@@ -1,6 +1,6 @@
 /** What VMs with cloud-init need: the official cloud images, and the public SSH keys that people paste. */
 
-import { Refused } from '../../../core/errors.ts'
+import { UserError } from '../../../core/errors.ts'
 import { parseConfig } from '../config/parse.ts'
 import { type GuestFacts, guestTitle } from '../guest.ts'
 
@@ -30,17 +30,17 @@ export const cloudImageNames = Object.keys(cloudImages) as [CloudImage, ...Cloud
 
 /**
  * Checks that Proxmox will pass this part of the settings on. A snippet replaces all that it would generate for its part.
- * @throws Refused `no-cloud-init`, `user-from-snippet`, `network-from-snippet`
+ * @throws UserError `no-cloud-init`, `user-from-snippet`, `network-from-snippet`
  */
 export function requireCloudInit({ config, guest }: GuestFacts, part: 'user' | 'network'): void {
   const { cloudInit, snippets } = parseConfig(config)
-  if (!cloudInit) throw new Refused('no-cloud-init', { guest: guestTitle(guest) })
+  if (!cloudInit) throw new UserError('no-cloud-init', { guest: guestTitle(guest) })
 
   const snippet = snippets.find((candidate) => candidate.part === part)
   if (!snippet) return
 
   const values = { guest: guestTitle(guest), snippet: snippet.volid }
-  throw new Refused(part === 'user' ? 'user-from-snippet' : 'network-from-snippet', values)
+  throw new UserError(part === 'user' ? 'user-from-snippet' : 'network-from-snippet', values)
 }
 
 /** Keys of the configuration that cloud-init reads when the VM starts. Proxmox does not list them as pending. */
@@ -59,10 +59,10 @@ const fieldCounts: Record<string, number> = {
 
 /**
  * The public SSH keys in a text, one on each line and without their comments.
- * @throws Refused `private-key`; `bad-key` if there is none, or if one was cut off
+ * @throws UserError `private-key`; `bad-key` if there is none, or if one was cut off
  */
 export function parseSshKeys(text: string): string {
-  if (text.includes('PRIVATE KEY')) throw new Refused('private-key', { arg: 'key' })
+  if (text.includes('PRIVATE KEY')) throw new UserError('private-key', { arg: 'key' })
 
   // A text without any key is treated like one empty key, which is refused.
   const encodedKeys = text.match(/\bAAAA[A-Za-z0-9+/]+={0,2}/g) ?? ['']
@@ -73,7 +73,7 @@ export function parseSshKeys(text: string): string {
 function formatSshKey(encoded: string): string {
   const fields = splitFields(Buffer.from(encoded, 'base64'))
   const type = String(fields[0])
-  if (fields.length !== fieldCounts[type]) throw new Refused('bad-key', { arg: 'key' })
+  if (fields.length !== fieldCounts[type]) throw new UserError('bad-key', { arg: 'key' })
 
   return `${type} ${encoded}`
 }

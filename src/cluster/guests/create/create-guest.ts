@@ -1,5 +1,5 @@
-import { Refused } from '../../../core/errors.ts'
-import { fill } from '../../../core/language.ts'
+import { UserError } from '../../../core/errors.ts'
+import { interpolate } from '../../../core/language.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { Leftover, Results, RunContext } from '../../../core/worker.ts'
 import { firstJobOf } from '../../../engine/jobs/runs.ts'
@@ -15,7 +15,7 @@ import { taskType, type WithSteps } from '../guest-job.ts'
 /** The description that a job gives to the VM that it creates. After a crash it proves whose VM that is. */
 export const jobMarker = (job: string): string => `Quorum job ${job}`
 
-type Context = Pick<RunContext<unknown, never>, 'proxmox' | 'job' | 'claim' | 'shows'>
+type Context = Pick<RunContext<unknown, never>, 'proxmox' | 'job' | 'claim' | 'addCardFields'>
 
 /** In a shell command: the lowest free VMID. */
 export const nextVmid = '$(pvesh get /cluster/nextid)'
@@ -26,65 +26,67 @@ interface NewGuest {
   node: string
 }
 
-/** @throws Refused `vmid-taken` */
+/** @throws UserError `vmid-taken` */
 export async function refuseTakenVmid(proxmox: Proxmox, vmid: number | undefined, signal?: AbortSignal): Promise<void> {
   if (vmid === undefined) return
   const { free } = await proxmox.nextId(vmid, signal ? { signal } : {})
-  if (!free) throw new Refused('vmid-taken', { vmid })
+  if (!free) throw new UserError('vmid-taken', { vmid })
 }
 
 /**
  * Chooses a VMID and claims it, so that no other job uses it.
- * @param round counts the attempts of this job to create its VM, from 1
- * @throws Refused `vmid-taken` if `wanted` belongs to another guest or job
+ * @param iteration counts the attempts of this job to create its VM, from 1
+ * @throws UserError `vmid-taken` if `wanted` belongs to another guest or job
  */
 export async function chooseVmid(
   { proxmox, job, claim }: Pick<Context, 'proxmox' | 'job' | 'claim'>,
   wanted: number | undefined,
-  round: number,
+  iteration: number,
 ): Promise<number> {
   if (wanted !== undefined) {
     await refuseTakenVmid(proxmox, wanted)
     if (await claim(`vmid:${wanted}`)) return wanted
-    throw new Refused('vmid-taken', { vmid: wanted })
+    throw new UserError('vmid-taken', { vmid: wanted })
   }
   const { vmid: lowest } = await proxmox.nextId()
-  for (let candidate = lowest + offsetFor(job.id, round); ; candidate++) {
+  for (let candidate = lowest + offsetFor(job.id, iteration); ; candidate++) {
     if (!(await claim(`vmid:${candidate}`))) continue
     if (candidate === lowest || (await proxmox.nextId(candidate)).free) return candidate
   }
 }
 
 /** 0 in the first round. After a lost race a different number for each job, so that they do not collide again. */
-const offsetFor = (job: string, round: number): number =>
-  round === 1 ? 0 : [...job].reduce((sum, letter) => (sum * 31 + letter.charCodeAt(0)) % 9973, round) % (round * 8)
+const offsetFor = (job: string, iteration: number): number =>
+  iteration === 1
+    ? 0
+    : [...job].reduce((sum, letter) => (sum * 31 + letter.charCodeAt(0)) % 9973, iteration) % (iteration * 8)
 
-const mostRounds = 20
+const maxRounds = 20
 
 /**
  * Proxmox cannot reserve a VMID, so another client may take it after it was chosen: then both functions are
  * called again, unless a person gave the VMID.
  */
 export async function retryTakenVmid<T>(
-  { payload, shows }: { payload: { vmid?: number | undefined } } & Pick<Context, 'shows'>,
-  choose: (round: number) => Promise<NewGuest>,
-  create: (vm: NewGuest, round: number) => Promise<T>,
+  { payload, addCardFields }: { payload: { vmid?: number | undefined } } & Pick<Context, 'addCardFields'>,
+  choose: (iteration: number) => Promise<NewGuest>,
+  create: (vm: NewGuest, iteration: number) => Promise<T>,
 ): Promise<T> {
-  for (let round = 1; ; round++) {
-    const vm = await choose(round)
-    await shows([{ name: 'VMID', value: String(vm.vmid) }])
+  for (let iteration = 1; ; iteration++) {
+    const vm = await choose(iteration)
+    await addCardFields([{ name: 'VMID', value: String(vm.vmid) }])
     try {
-      return await create(vm, round)
+      return await create(vm, iteration)
     } catch (error) {
-      const isTaken = error instanceof Refused && error.code === 'vmid-taken' && payload.vmid === undefined
-      if (!isTaken || round >= mostRounds) throw error
+      const isTaken = error instanceof UserError && error.code === 'vmid-taken' && payload.vmid === undefined
+      if (!isTaken || iteration >= maxRounds) throw error
     }
   }
 }
 
 /**
  * Reads a new VM back. Somebody may have changed its description already, so its name proves enough if no other job is named.
- * @throws Refused `vmid-taken` if the VM belongs to another job or client
+ * @throws UserError `vmid-taken` if the VM belongs to another job or client
  */
 export async function checkNewGuest(
   { proxmox, job }: Pick<Context, 'proxmox' | 'job'>,
@@ -92,7 +94,7 @@ export async function checkNewGuest(
 ): Promise<void> {
   const { description = '', [nameKey(kind)]: found } = await proxmox.guestConfig({ node, kind, vmid })
   const isOurs = description.includes(jobMarker(job.id)) || (found === name && !description.includes(jobMarker('')))
-  if (!isOurs) throw new Refused('vmid-taken', { vmid })
+  if (!isOurs) throw new UserError('vmid-taken', { vmid })
 }
 
 interface NewGuestOrder {
@@ -106,24 +108,24 @@ interface NewGuestOrder {
 /**
  * Creates or restores a new guest, in the steps `choose` and `create`. Its description carries the job id, so that after a crash
  * the job finds the guest instead of creating a second one.
- * @throws Refused `vmid-taken`, or why Proxmox could not create it
+ * @throws UserError `vmid-taken`, or why Proxmox could not create it
  */
 export function createGuest(
   context: WithSteps<'choose' | 'create', NewGuestOrder>,
   { kind, action, params }: { kind: GuestRef['kind']; action: 'create' | 'restore'; params: Params },
 ): Promise<GuestRef> {
-  const { payload, proxmox, job, step, effect, follow } = context
+  const { payload, proxmox, job, runStep, startTaskOnce, waitForTask } = context
   const type = taskType({ kind }, action)
   const description = withExpiry(jobMarker(job.id), expiryOf(context))
-  const choose = async (round: number) =>
+  const choose = async (iteration: number) =>
     (await findCreatedGuest(context, type)) ?? {
-      vmid: await chooseVmid(context, payload.vmid, round),
+      vmid: await chooseVmid(context, payload.vmid, iteration),
       node: payload.node,
     }
   return retryTakenVmid(
     context,
-    (round) => step('choose', () => choose(round), round),
-    async ({ vmid, node }, round) => {
+    (iteration) => runStep('choose', () => choose(iteration), iteration),
+    async ({ vmid, node }, iteration) => {
       const guest = { node, kind, vmid }
       const look = {
         node,
@@ -133,8 +135,8 @@ export function createGuest(
           mayBeCreatedBy(proxmox, { ...guest, isRunning: running }, job.id),
         send: () => proxmox.createGuest(node, kind, { vmid, ...params, description }),
       }
-      await follow('create', await effect('create', look, round))
-      await step('create', () => checkNewGuest(context, { ...guest, name: payload.name }), round)
+      await waitForTask('create', await startTaskOnce('create', look, iteration))
+      await runStep('create', () => checkNewGuest(context, { ...guest, name: payload.name }), iteration)
       return guest
     },
   )
@@ -174,10 +176,10 @@ export async function resumeOrCreate(
   context: WithSteps<'choose', NewGuestOrder>,
   create: () => Promise<GuestRef>,
 ): Promise<GuestRef> {
-  const { job, step } = context
+  const { job, runStep } = context
   const isRetry = job.id !== firstJobOf(job.id)
   if (!isRetry) return create()
-  return (await step('choose', () => findGuestOfEarlierRun(context), 0)) ?? create()
+  return (await runStep('choose', () => findGuestOfEarlierRun(context), 0)) ?? create()
 }
 
 /** The guest with the mark of this job, or else one that a task of this type is still restoring: the description comes last. */
@@ -236,10 +238,10 @@ async function readConfig(proxmox: Proxmox, guest: GuestRef) {
 
 /** The guests that a job has chosen in its step `choose`, the newest last. Steps are stored as `{ result }`. */
 function chosenGuests(results: Results): NewGuest[] {
-  const roundOf = (step: string) => Number(step.split('#')[1] ?? 1)
+  const iterationOf = (step: string) => Number(step.split('#')[1] ?? 1)
   const chosen = Object.entries(results).filter(([step]) => /^choose(?:#\d+)?$/.test(step))
   return chosen
-    .sort(([a], [b]) => roundOf(a) - roundOf(b))
+    .sort(([a], [b]) => iterationOf(a) - iterationOf(b))
     .flatMap(([, stored]) => (stored as { result: NewGuest | null }).result ?? [])
 }
 
@@ -254,14 +256,14 @@ interface FailedOrder {
   mounts?: object | undefined
 }
 
-type FailedJob = Pick<RunContext<FailedOrder, never>, 'payload' | 'proxmox' | 'job' | 'words'> & { results: Results }
+type FailedJob = Pick<RunContext<FailedOrder, never>, 'payload' | 'proxmox' | 'job' | 'strings'> & { results: Results }
 
 /** The steps that write only to the new guest, so that nothing but its disks can remain of them without it. */
 const newGuestSteps = ['create', 'clone', 'configure', 'resize', 'isolate', 'start', 'stop', 'delete']
 
 /** The `leftovers` of a job that creates a guest: the guest, or the disks that have remained without it. */
 export async function describeLeftGuests(context: FailedJob): Promise<Leftover[]> {
-  const { payload, proxmox, job, results, words } = context
+  const { payload, proxmox, job, results, strings } = context
   // Earlier VMIDs were given up because they belong to somebody else.
   const chosen = chosenGuests(results).at(-1)
   if (!chosen) return []
@@ -274,12 +276,15 @@ export async function describeLeftGuests(context: FailedJob): Promise<Leftover[]
   if (config && !isLeftByJob(config, job.id)) return []
 
   const values = { guest: guestTitle({ kind, vmid, name: payload.name }), node, vmid }
-  const guestLines = config ? [fill(words.guests.leftGuest, values)] : newGuestSteps.map((undone) => ({ undone }))
+  const guestLines = config
+    ? [interpolate(strings.guests.leftGuest, values)]
+    : newGuestSteps.map((undone) => ({ undone }))
   const isComplete = config !== undefined && config.lock === undefined && !isEmpty(config)
   if (isComplete) return guestLines
 
   const isTakenElsewhere = !config && !(await proxmox.nextId(vmid)).free
-  if (isTakenElsewhere) return [fill(words.say.leftUnknown, { reason: fill(words.say.vmidInUse, { vmid }) })]
+  if (isTakenElsewhere)
+    return [interpolate(strings.common.leftUnknown, { reason: interpolate(strings.common.vmidInUse, { vmid }) })]
 
   const storage = payload.mounts ? undefined : payload.storage
   const search = { vmid, node, storage, configs: config ? [config] : [] }

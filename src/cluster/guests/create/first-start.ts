@@ -1,12 +1,12 @@
 /** Starts a guest that a job has just created, and describes the result. */
 
-import { Refused } from '../../../core/errors.ts'
-import { fill } from '../../../core/language.ts'
+import { UserError } from '../../../core/errors.ts'
+import { interpolate } from '../../../core/language.ts'
 import { optionalField } from '../../../core/message.ts'
 import { known } from '../../../core/observed.ts'
-import type { Words } from '../../../core/ports.ts'
+import type { Strings } from '../../../core/ports.ts'
 import { quoteForShell } from '../../../core/shell.ts'
-import { inRound, type Outcome, type Results } from '../../../core/worker.ts'
+import { type Outcome, type Results, toStepId } from '../../../core/worker.ts'
 import type { GuestRef } from '../../../proxmox/port.ts'
 import { describeStatus } from '../describe-guest.ts'
 import { runTask, taskType, type WithSteps } from '../guest-job.ts'
@@ -16,10 +16,10 @@ import { chosenVmids } from './create-guest.ts'
 
 const addressTimeoutMs = 60_000
 
-/** Runs the step `start`. Before a retry, somebody may have started the guest by hand. @throws Refused if the start fails */
+/** Runs the step `start`. Before a retry, somebody may have started the guest by hand. @throws UserError if the start fails */
 export async function startNewGuest(context: WithSteps<'start'>, guest: GuestRef): Promise<void> {
-  const { proxmox, step } = context
-  const hasProcess = await step('start', async () => (await proxmox.guestState(guest)).status !== 'stopped', 0)
+  const { proxmox, runStep } = context
+  const hasProcess = await runStep('start', async () => (await proxmox.guestState(guest)).status !== 'stopped', 0)
   if (hasProcess) return
 
   await runTask(context, 'start', {
@@ -30,43 +30,46 @@ export async function startNewGuest(context: WithSteps<'start'>, guest: GuestRef
 }
 
 /** The first address that the guest reports within a minute. */
-export const waitForAddress = ({ proxmox, until }: WithSteps<never>, guest: GuestRef): Promise<string | undefined> =>
-  until(async () => (await readAddresses(proxmox, guest))?.[0], { everyMs: 2000, withinMs: addressTimeoutMs })
+export const waitForAddress = (
+  { proxmox, pollUntil }: WithSteps<never>,
+  guest: GuestRef,
+): Promise<string | undefined> =>
+  pollUntil(async () => (await readAddresses(proxmox, guest))?.[0], { intervalMs: 2000, timeoutMs: addressTimeoutMs })
 
 type StartedGuest = Required<Pick<Outcome, 'verified' | 'fields' | 'warnings'>>
 
-/** The guest's state as Proxmox shows it now. @throws Refused `stopped-after-start` */
+/** The guest's state as Proxmox shows it now. @throws UserError `stopped-after-start` */
 export async function readStartedState(
-  context: WithSteps<never, { name: string }> & { words: Words },
+  context: WithSteps<never, { name: string }> & { strings: Strings },
   guest: GuestRef,
 ): Promise<StartedGuest> {
-  const { payload, proxmox, words } = context
+  const { payload, proxmox, strings } = context
   const reading = await readCondition(proxmox, guest)
-  if (reading.condition === 'stopped') throw new Refused('stopped-after-start', { vmid: guest.vmid })
+  if (reading.condition === 'stopped') throw new UserError('stopped-after-start', { vmid: guest.vmid })
 
   const warnings = warnOfCondition(context, { ...guest, name: payload.name }, reading)
-  const fields = optionalField(words.labels.status, warnings.length === 0 && describeStatus(reading.status, words))
+  const fields = optionalField(strings.labels.status, warnings.length === 0 && describeStatus(reading.status, strings))
   return { verified: known(reading), fields, warnings }
 }
 
-/** The guest's state as Proxmox shows it now, its address, and how to log in. @throws Refused `stopped-after-start` */
+/** The guest's state as Proxmox shows it now, its address, and how to log in. @throws UserError `stopped-after-start` */
 export async function describeStartedGuest(
-  context: WithSteps<never, { name: string }> & { words: Words },
+  context: WithSteps<never, { name: string }> & { strings: Strings },
   guest: GuestRef,
   { address, user }: { address: string | undefined; user: string | undefined },
 ): Promise<StartedGuest> {
-  const { words } = context
+  const { strings } = context
   const started = await readStartedState(context, guest)
   const fields = [
     ...started.fields,
-    { name: words.guests.address, value: address ?? words.say.unknown },
-    ...optionalField(words.newGuest.login, address && user && `\`ssh ${quoteForShell(`${user}@${address}`)}\``),
+    { name: strings.guests.address, value: address ?? strings.common.unknown },
+    ...optionalField(strings.newGuest.login, address && user && `\`ssh ${quoteForShell(`${user}@${address}`)}\``),
   ]
   return { ...started, fields }
 }
 
 /** Tells the user that only the start is missing if a job failed after creating the guest, so that they do not create it again. */
-export function describeMissingStart(results: Results, words: Words): string[] {
+export function describeMissingStart(results: Results, strings: Strings): string[] {
   const vmid = chosenVmids(results).at(-1)
-  return inRound('start', 0) in results ? [fill(words.newGuest.onlyStartLeft, { vmid })] : []
+  return toStepId('start', 0) in results ? [interpolate(strings.newGuest.onlyStartLeft, { vmid })] : []
 }

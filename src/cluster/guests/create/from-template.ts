@@ -1,8 +1,8 @@
 import { z } from 'zod'
-import { type Plan, run } from '../../../core/command.ts'
-import { Refused } from '../../../core/errors.ts'
+import { type Plan, planJob } from '../../../core/command.ts'
+import { UserError } from '../../../core/errors.ts'
 import { type Field, optionalField } from '../../../core/message.ts'
-import type { Words } from '../../../core/ports.ts'
+import type { Strings } from '../../../core/ports.ts'
 import { shellOptions } from '../../../core/shell.ts'
 import { type Disk, formatSize, MiB } from '../../../core/values/args.ts'
 import type { JobRequest } from '../../../core/worker.ts'
@@ -10,7 +10,7 @@ import { parseOptions, printOptions } from '../config/grammar.ts'
 import { parseConfig } from '../config/parse.ts'
 import { lifetimeField } from '../expiry/expiry.ts'
 import { type GuestFacts, readGuest } from '../guest.ts'
-import type { WithWords } from '../guest-command.ts'
+import type { WithStrings } from '../guest-command.ts'
 import { addressOptions, chooseBridge, describeNic, refuseUnknownBridge } from '../network.ts'
 import { formatTags } from '../tags.ts'
 import { chooseNode } from './choose-node.ts'
@@ -44,23 +44,23 @@ interface TemplateArgs extends NewGuestArgs {
   user?: string | undefined
 }
 
-type Context = WithWords<'title' | 'running' | 'clickTemplate', TemplateArgs>
+type Context = WithStrings<'title' | 'running' | 'clickTemplate', TemplateArgs>
 type Settings = TemplateOrder['settings']
 
 /**
  * The plan of a VM that is a clone of a template, with its own sizes, network and cloud-init settings.
  * @param worker `vm-from-template`
- * @throws Refused `not-a-vm-template`, `smaller-than-template`, `no-cloud-init`, and as `planClone`
+ * @throws UserError `not-a-vm-template`, `smaller-than-template`, `no-cloud-init`, and as `planClone`
  */
 export async function planFromTemplate(
   context: Context,
   given: string,
   worker: { job(order: TemplateOrder): JobRequest },
 ): Promise<Plan> {
-  const { args, proxmox, cluster, say, services, asker, signal } = context
+  const { args, proxmox, cluster, translate, services, caller, signal } = context
   const template = await readGuest(proxmox, given, cluster, signal, args.node)
   if (template.guest.kind !== 'qemu' || !template.guest.template) {
-    throw new Refused('not-a-vm-template', { source: template.called, new: args.name })
+    throw new UserError('not-a-vm-template', { source: template.called, new: args.name })
   }
 
   const settings = { ...planSizeSettings(args, template), ...planCloudInitSettings(args, template) }
@@ -87,14 +87,14 @@ export async function planFromTemplate(
   }
 
   const values = { name: args.name, node, source: template.guest.name }
-  return run(worker.job(order), {
+  return planJob(worker.job(order), {
     ...clone.plan,
-    title: say('title', values),
-    running: say('running', values),
-    shows: [...clone.plan.shows, ...describeOrder(order, template, services.words[asker.language])],
+    title: translate('title', values),
+    running: translate('running', values),
+    fields: [...clone.plan.fields, ...describeOrder(order, template, services.strings[caller.language])],
     explain: {
       shell: [clone.shellLine, ...listShellLinesAfterClone(order, template)],
-      clicks: [say('clickTemplate', values)],
+      clicks: [translate('clickTemplate', values)],
     },
   })
 }
@@ -110,7 +110,7 @@ function planSizeSettings({ cores, memory }: TemplateArgs, { config }: GuestFact
   if (memory === undefined) return settings
 
   const memoryMiB = Math.floor(memory / MiB)
-  if (memoryMiB < 16) throw new Refused('too-little-memory')
+  if (memoryMiB < 16) throw new UserError('too-little-memory')
 
   settings.memory = String(memoryMiB)
   if (Number(config.balloon) > memoryMiB) settings.balloon = settings.memory
@@ -157,7 +157,7 @@ async function chooseCloneNode(
   return node.name
 }
 
-/** @throws Refused `unknown-bridge`, also if the node lacks the bridge of the template */
+/** @throws UserError `unknown-bridge`, also if the node lacks the bridge of the template */
 async function planNic(
   { args, proxmox, signal }: Context,
   template: GuestFacts,
@@ -184,9 +184,9 @@ function planResize(
   if (disk === undefined) return undefined
 
   const { systemDisk } = parseConfig(config)
-  if (!systemDisk) throw new Refused('template-without-disk', { source: called })
+  if (!systemDisk) throw new UserError('template-without-disk', { source: called })
   const { key, bytes = 0 } = systemDisk
-  if (disk.bytes < bytes) throw new Refused('smaller-than-template', { source: called, size: formatSize(bytes) })
+  if (disk.bytes < bytes) throw new UserError('smaller-than-template', { source: called, size: formatSize(bytes) })
 
   // This refuses a storage without room for the larger disk.
   chooseStorage(storages, node, { storage: storage ?? disk.storage ?? systemDisk.storage, disk })
@@ -196,7 +196,7 @@ function planResize(
 function describeOrder(
   { settings, nic, resize, lifetime }: TemplateOrder,
   template: GuestFacts,
-  words: Words,
+  strings: Strings,
 ): Field[] {
   const { cores, memoryBytes } = calculateSizes(template, settings)
   const { systemDisk, tags } = parseConfig({ ...template.config, ...settings })
@@ -207,13 +207,13 @@ function describeOrder(
   const ipOptions = settings[findAddressKey(template)]
 
   return [
-    { name: words.guests.cores, value: String(cores) },
-    { name: words.labels.memory, value: formatSize(memoryBytes) },
-    ...optionalField(words.guests.disk, diskBytes && formatSize(diskBytes)),
-    { name: words.guests.network, value: describeNic([nicOptions, ipOptions].join(), words) },
-    ...optionalField(words.guests.sshKey, settings.sshkeys && describeSshKeys(decodeURIComponent(settings.sshkeys))),
-    ...optionalField(words.guests.tags, tags.join(', ')),
-    ...lifetimeField(lifetime, words),
+    { name: strings.guests.cores, value: String(cores) },
+    { name: strings.labels.memory, value: formatSize(memoryBytes) },
+    ...optionalField(strings.guests.disk, diskBytes && formatSize(diskBytes)),
+    { name: strings.guests.network, value: describeNic([nicOptions, ipOptions].join(), strings) },
+    ...optionalField(strings.guests.sshKey, settings.sshkeys && describeSshKeys(decodeURIComponent(settings.sshkeys))),
+    ...optionalField(strings.guests.tags, tags.join(', ')),
+    ...lifetimeField(lifetime, strings),
   ]
 }
 

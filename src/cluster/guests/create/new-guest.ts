@@ -1,17 +1,17 @@
 import type { z } from 'zod'
 import type { RunPlan } from '../../../core/command.ts'
-import { Refused } from '../../../core/errors.ts'
+import { UserError } from '../../../core/errors.ts'
 import { readResources } from '../../../core/guests/find.ts'
-import { fill } from '../../../core/language.ts'
+import { interpolate } from '../../../core/language.ts'
 import { type Field, optionalField } from '../../../core/message.ts'
-import type { Words } from '../../../core/ports.ts'
+import type { Strings } from '../../../core/ports.ts'
 import { arg, type Disk, formatSize, GiB, MiB } from '../../../core/values/args.ts'
 import type { GuestRef, Node, StorageOnNode } from '../../../proxmox/port.ts'
 import type { Iso } from '../../storage/iso.ts'
 import { printOptions } from '../config/grammar.ts'
 import { lifetimeField } from '../expiry/expiry.ts'
 import { freeMemoryOf } from '../free-memory.ts'
-import { type WithWords, warnOfNamesakes } from '../guest-command.ts'
+import { type WithStrings, warnOfNamesakes } from '../guest-command.ts'
 import { chooseBridge, describeNic, nicArgs, refuseUnknownBridge } from '../network.ts'
 import { formatTags } from '../tags.ts'
 import { chooseNode } from './choose-node.ts'
@@ -66,25 +66,25 @@ export interface PlannedGuest extends GuestLayout {
   /** All storages of the cluster. */
   storages: StorageOnNode[]
   /** The part of the card that all new guests have. */
-  plan: Pick<RunPlan, 'title' | 'running' | 'node' | 'shows' | 'warnings' | 'risk'>
+  plan: Pick<RunPlan, 'title' | 'running' | 'node' | 'fields' | 'warnings' | 'risk'>
 }
 
 /**
  * Chooses the node, the storage and the bridge of a new guest.
- * @throws Refused if it fits nowhere, or if its VMID, bridge or SSH key cannot be used
+ * @throws UserError if it fits nowhere, or if its VMID, bridge or SSH key cannot be used
  */
 export async function planNewGuest(
-  context: WithWords<'title' | 'running', NewGuestArgs>,
+  context: WithStrings<'title' | 'running', NewGuestArgs>,
   kind: GuestRef['kind'],
   { cores, memory, disk, iso }: WantedHardware,
 ): Promise<PlannedGuest> {
-  const { args, proxmox, cluster, say, services, asker, signal } = context
-  const words = services.words[asker.language]
+  const { args, proxmox, cluster, translate, services, caller, signal } = context
+  const strings = services.strings[caller.language]
   const { name } = args
 
   const sshKeys = args.key && parseSshKeys(args.key)
   const memoryMiB = Math.floor(memory / MiB)
-  if (memoryMiB < 16) throw new Refused('too-little-memory')
+  if (memoryMiB < 16) throw new UserError('too-little-memory')
 
   const resources = await readResources(proxmox, signal)
   const closed = await readClosedNodes(context, resources.nodes)
@@ -112,17 +112,17 @@ export async function planNewGuest(
     sshKeys,
   }
 
-  const nameWarnings = warnOfNamesakes(resources.guests, name, words)
-  const warnings = [...nameWarnings, ...warnOfClosedNode(node, closed, words)]
-  if (!shared) warnings.push(fill(words.guests.notShared, { storage }))
-  warnings.push(...warnOfLittleMemory(chosen.node, required.memoryBytes, words))
-  if (bridges.length === 0) warnings.push(fill(words.newGuest.bridgesUnknown, { node, bridge }))
+  const nameWarnings = warnOfNamesakes(resources.guests, name, strings)
+  const warnings = [...nameWarnings, ...warnOfClosedNode(node, closed, strings)]
+  if (!shared) warnings.push(interpolate(strings.guests.notShared, { storage }))
+  warnings.push(...warnOfLittleMemory(chosen.node, required.memoryBytes, strings))
+  if (bridges.length === 0) warnings.push(interpolate(strings.newGuest.bridgesUnknown, { node, bridge }))
 
   const plan: PlannedGuest['plan'] = {
-    title: say('title', { name, node }),
-    running: say('running', { name, node }),
+    title: translate('title', { name, node }),
+    running: translate('running', { name, node }),
     node,
-    shows: describeLayout(layout, args, words),
+    fields: describeLayout(layout, args, strings),
     warnings,
   }
   if (nameWarnings.length > 0) plan.risk = 'endangers'
@@ -134,22 +134,22 @@ export async function planNewGuest(
  * Proxmox lets memory be overcommitted, so this is no refusal. A node without statistics has a size of 0. The free memory is
  * not named, because roles that are limited to pools read this too.
  */
-function warnOfLittleMemory(node: Node, needBytes: number, words: Words): string[] {
+function warnOfLittleMemory(node: Node, needBytes: number, strings: Strings): string[] {
   if (node.maxMemory === 0 || freeMemoryOf(node) >= needBytes) return []
-  return [fill(words.newGuest.lacksMemory, { node: node.name })]
+  return [interpolate(strings.newGuest.lacksMemory, { node: node.name })]
 }
 
-function describeLayout(layout: GuestLayout, args: NewGuestArgs, words: Words): Field[] {
+function describeLayout(layout: GuestLayout, args: NewGuestArgs, strings: Strings): Field[] {
   const nic = printOptions({ bridge: layout.bridge, tag: layout.vlan, ip: args.ip, gw: args.gateway })
   return [
     ...optionalField('VMID', args.vmid?.toString()),
-    { name: words.labels.node, value: layout.node },
-    { name: words.guests.cores, value: String(layout.cores) },
-    { name: words.labels.memory, value: formatSize(layout.memoryMiB * MiB) },
-    { name: words.guests.disk, value: `${layout.storage}, ${formatSize(layout.diskGiB * GiB)}` },
-    { name: words.guests.network, value: describeNic(nic, words) },
+    { name: strings.labels.node, value: layout.node },
+    { name: strings.guests.cores, value: String(layout.cores) },
+    { name: strings.labels.memory, value: formatSize(layout.memoryMiB * MiB) },
+    { name: strings.guests.disk, value: `${layout.storage}, ${formatSize(layout.diskGiB * GiB)}` },
+    { name: strings.guests.network, value: describeNic(nic, strings) },
     ...optionalField('Pool', args.pool),
-    ...optionalField(words.guests.tags, layout.tags?.replaceAll(';', ', ')),
-    ...lifetimeField(args.for, words),
+    ...optionalField(strings.guests.tags, layout.tags?.replaceAll(';', ', ')),
+    ...lifetimeField(args.for, strings),
   ]
 }

@@ -1,9 +1,9 @@
 /** Plans guests that need no installation: a VM from a cloud image, and a container from a template. */
 
-import { type Plan, run } from '../../../core/command.ts'
-import { Refused } from '../../../core/errors.ts'
+import { type Plan, planJob } from '../../../core/command.ts'
+import { UserError } from '../../../core/errors.ts'
 import { optionalField } from '../../../core/message.ts'
-import type { Words } from '../../../core/ports.ts'
+import type { Strings } from '../../../core/ports.ts'
 import { shellOptions } from '../../../core/shell.ts'
 import { GiB } from '../../../core/values/args.ts'
 import type { JobRequest } from '../../../core/worker.ts'
@@ -12,7 +12,7 @@ import type { Proxmox } from '../../../proxmox/port.ts'
 import { downloadLine } from '../../storage/download.ts'
 import { readVolumes } from '../../storage/volumes.ts'
 import { printOptions } from '../config/grammar.ts'
-import type { WithWords } from '../guest-command.ts'
+import type { WithStrings } from '../guest-command.ts'
 import { addressOptions } from '../network.ts'
 import { storagesFor } from './choose-storage.ts'
 import { type CloudImage, cloudImages, describeSshKeys } from './cloud-init.ts'
@@ -43,19 +43,19 @@ type ProvisionOrder = ReturnType<typeof planProvisioning>['order']
 /**
  * The plan of a VM from a cloud image.
  * @param worker `guest-provision`
- * @throws Refused `no-import`, `no-storage-for`
+ * @throws UserError `no-import`, `no-storage-for`
  */
 export async function planFromImage(
-  context: WithWords<'noAgent' | 'clickImage', NewGuestArgs & { user?: string | undefined }>,
+  context: WithStrings<'noAgent' | 'clickImage', NewGuestArgs & { user?: string | undefined }>,
   planned: PlannedGuest,
   imageName: CloudImage,
   worker: { job(order: ProvisionOrder & { params: Params; diskBytes: number }): JobRequest },
 ): Promise<Plan> {
-  const { args, proxmox, say, services, asker } = context
+  const { args, proxmox, translate, services, caller } = context
   const { storage, sshKeys, diskGiB } = planned
   const { version } = await proxmox.capabilities()
   const canImport = version.major > 8 || (version.major === 8 && version.minor >= 4)
-  if (!canImport) throw new Refused('no-import')
+  if (!canImport) throw new UserError('no-import')
 
   const image = cloudImages[imageName]
   // Ubuntu's .img is a qcow2 file, and Proxmox goes by the ending.
@@ -78,8 +78,13 @@ export async function planFromImage(
     sshkeys: sshKeys && encodeURIComponent(sshKeys),
   }
 
-  const { order, shows, warnings } = planProvisioning(args, planned, { ...file, user }, services.words[asker.language])
-  if (!image.hasAgent && !order.address) warnings.push(say('noAgent'))
+  const { order, fields, warnings } = planProvisioning(
+    args,
+    planned,
+    { ...file, user },
+    services.strings[caller.language],
+  )
+  if (!image.hasAgent && !order.address) warnings.push(translate('noAgent'))
 
   const shell: string[] = []
   if (file.download) shell.push(downloadLine({ ...file.download, url: image.url }))
@@ -89,11 +94,11 @@ export async function planFromImage(
   shell.push(`qm resize VMID scsi0 ${diskGiB}G`)
   if (order.start) shell.push('qm start VMID')
 
-  return run(worker.job({ ...order, params, diskBytes: diskGiB * GiB }), {
+  return planJob(worker.job({ ...order, params, diskBytes: diskGiB * GiB }), {
     ...planned.plan,
-    shows,
+    fields,
     warnings,
-    explain: { shell, clicks: [say('clickImage', { volid: file.volid })] },
+    explain: { shell, clicks: [translate('clickImage', { volid: file.volid })] },
   })
 }
 
@@ -102,29 +107,29 @@ export function planProvisioning(
   args: NewGuestArgs,
   { kind, node, sshKeys, plan }: PlannedGuest,
   { volid, download, user }: SystemFile & { user: string },
-  { guests: texts }: Words,
+  { guests: texts }: Strings,
 ) {
   const { name, vmid, ip = 'dhcp', start = true } = args
   const address = ip === 'dhcp' ? undefined : ip.split('/')[0]
   const order = { kind, node, name, vmid, download, start, address, user: sshKeys && user, lifetime: args.for }
 
-  const shows = [...plan.shows, { name: texts.system, value: basename(volid) }]
+  const fields = [...plan.fields, { name: texts.system, value: basename(volid) }]
   if (download) {
     const origin = 'url' in download.from ? new URL(download.from.url).host : 'Proxmox'
-    shows.push({ name: texts.download, value: `${origin} → ${download.storage}` })
+    fields.push({ name: texts.download, value: `${origin} → ${download.storage}` })
   }
-  shows.push(...optionalField(texts.sshKey, sshKeys && describeSshKeys(sshKeys)))
+  fields.push(...optionalField(texts.sshKey, sshKeys && describeSshKeys(sshKeys)))
 
   const warnings = [...plan.warnings]
   if (!sshKeys) warnings.push(texts.noKey)
 
-  return { order, shows, warnings }
+  return { order, fields, warnings }
 }
 
 /**
  * The newest container template whose name begins with `given`: among those that the node has, else among those that Proxmox
  * offers.
- * @throws Refused `unknown-template`, `no-storage-for`
+ * @throws UserError `unknown-template`, `no-storage-for`
  */
 export async function findTemplate(proxmox: Proxmox, planned: PlannedGuest, given: string): Promise<SystemFile> {
   const wanted = basename(given)
@@ -135,7 +140,7 @@ export async function findTemplate(proxmox: Proxmox, planned: PlannedGuest, give
     const offered = (await proxmox.appliances(planned.node)).map((appliance) => appliance.template)
     template = findNewestMatch(offered, wanted)
   }
-  if (template === undefined) throw new Refused('unknown-template', { given })
+  if (template === undefined) throw new UserError('unknown-template', { given })
 
   return findOrPlanDownload(files, template, { template })
 }
@@ -151,7 +156,7 @@ function findNewestMatch(names: readonly string[], wanted: string): string | und
   return matches.sort((a, b) => b.localeCompare(a, 'en', { numeric: true }))[0]
 }
 
-/** @throws Refused `no-storage-for` */
+/** @throws UserError `no-storage-for` */
 async function readFiles(
   proxmox: Proxmox,
   { node, storages }: PlannedGuest,
@@ -159,7 +164,7 @@ async function readFiles(
 ): Promise<NodeFiles> {
   const candidates = storagesFor(storages, node, content)
   const storage = candidates[0]?.storage
-  if (storage === undefined) throw new Refused('no-storage-for', { node, content })
+  if (storage === undefined) throw new UserError('no-storage-for', { node, content })
 
   const { volumes } = await readVolumes(proxmox, candidates, { content })
   return { node, content, storage, volids: volumes.map(({ volume }) => volume.volid) }

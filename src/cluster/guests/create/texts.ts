@@ -1,4 +1,4 @@
-import type { Same } from '../../../core/language.ts'
+import type { Translation } from '../../../core/language.ts'
 import { translateErrors } from '../../../core/translate.ts'
 
 /** Texts that the commands which create or clone a guest share. */
@@ -17,7 +17,7 @@ export const newGuestEn = {
   onlyStartLeft: 'It is complete. If it is not running: `vm start {vmid}`',
 } as const
 
-export const newGuestEs: Same<typeof newGuestEn> = {
+export const newGuestEs: Translation<typeof newGuestEn> = {
   bridgesUnknown:
     'El nodo {node} no le muestra ningún bridge a Quorum. Si no tiene {bridge}, el guest no podrá iniciar.',
   lacksMemory: 'El nodo {node} tiene menos memoria libre de la que puede usar este guest.',
@@ -84,7 +84,7 @@ export const newGuestErrorsEn = {
   },
 } as const
 
-export const newGuestErrorsEs: Same<typeof newGuestErrorsEn> = translateErrors(newGuestErrorsEn, {
+export const newGuestErrorsEs: Translation<typeof newGuestErrorsEn> = translateErrors(newGuestErrorsEn, {
   'guest-names-unknown':
     'Se desconocen los nombres de los guests de {nodes} (fuera de línea o sin respuesta), así que «{given}» puede ser uno de ellos. Sus VMID: {vmids}. Ningún otro guest tiene ese nombre.',
   'guest-names-unknown-near':

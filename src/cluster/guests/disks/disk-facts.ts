@@ -1,13 +1,13 @@
 /** What a guest's configuration does not say about its volumes: their owner, sometimes their size, and their snapshots. */
-import { Refused } from '../../../core/errors.ts'
+import { UserError } from '../../../core/errors.ts'
 import { bestEffort } from '../../../core/observed.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { GuestRef, Volume } from '../../../proxmox/port.ts'
 import { sourceOf, type VolumeDrive } from '../config/drives.ts'
 import { parseConfig } from '../config/parse.ts'
-import type { WithWords } from '../guest-command.ts'
+import type { WithStrings } from '../guest-command.ts'
 
-type Context = Pick<WithWords<never>, 'proxmox' | 'services' | 'cluster' | 'signal'>
+type Context = Pick<WithStrings<never>, 'proxmox' | 'services' | 'cluster' | 'signal'>
 
 /** A worker reads the list, because Proxmox shows no disks to the read token. Undefined if the volume does not exist. */
 async function readVolume(
@@ -19,10 +19,10 @@ async function readVolume(
   return volumes.find((volume) => volume.volid === volid)
 }
 
-/** @throws Refused `disk-not-listed`, `storages-unread` */
+/** @throws UserError `disk-not-listed`, `storages-unread` */
 export async function readDiskBytes(context: Context, guest: GuestRef, drive: VolumeDrive): Promise<number> {
   const bytes = drive.bytes ?? (await readVolume(context, guest, drive))?.size
-  if (bytes === undefined) throw new Refused('disk-not-listed', { disk: drive.key, storage: drive.storage })
+  if (bytes === undefined) throw new UserError('disk-not-listed', { disk: drive.key, storage: drive.storage })
   return bytes
 }
 
@@ -46,7 +46,7 @@ export function ownerInName(volid: string): number | undefined {
   return match ? Number(match[1]) : undefined
 }
 
-/** Proxmox deletes no volume that a snapshot has. @throws Refused `has-snapshots` */
+/** Proxmox deletes no volume that a snapshot has. @throws UserError `has-snapshots` */
 export async function refuseDiskInSnapshot(
   { proxmox, signal }: Context,
   guest: GuestRef,
@@ -57,5 +57,5 @@ export async function refuseDiskInSnapshot(
   const drives = configs.flatMap((config) => parseConfig(config).drives)
 
   const isInSnapshot = drives.some((drive) => drive.kind !== 'unused' && sourceOf(drive) === volid)
-  if (isInSnapshot) throw new Refused('has-snapshots', { vmid: guest.vmid })
+  if (isInSnapshot) throw new UserError('has-snapshots', { vmid: guest.vmid })
 }

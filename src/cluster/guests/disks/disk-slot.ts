@@ -1,4 +1,4 @@
-import { Refused } from '../../../core/errors.ts'
+import { UserError } from '../../../core/errors.ts'
 import { parseConfig } from '../config/parse.ts'
 import { freeSlot } from '../config-change.ts'
 import type { GuestFacts } from '../guest.ts'
@@ -16,12 +16,12 @@ interface WantedSlot {
   path?: string | undefined
 }
 
-/** @throws Refused `bad-path`, `path-in-use`, `not-for-containers`, `no-free-slot` */
+/** @throws UserError `bad-path`, `path-in-use`, `not-for-containers`, `no-free-slot` */
 export const chooseDiskSlot = (facts: GuestFacts, wanted: WantedSlot): DiskSlot =>
   facts.guest.kind === 'qemu' ? chooseDrive(facts, wanted) : chooseMountPoint(facts, wanted)
 
 function chooseDrive(facts: GuestFacts, wanted: WantedSlot): DiskSlot {
-  if (wanted.path !== undefined) throw new Refused('bad-path')
+  if (wanted.path !== undefined) throw new UserError('bad-path')
 
   const { systemDisk } = parseConfig(facts.config)
   // The system has a driver for the bus that it boots from.
@@ -31,14 +31,14 @@ function chooseDrive(facts: GuestFacts, wanted: WantedSlot): DiskSlot {
 }
 
 function chooseMountPoint(facts: GuestFacts, wanted: WantedSlot): DiskSlot {
-  if (wanted.bus !== undefined) throw new Refused('not-for-containers', { arg: 'bus' })
+  if (wanted.bus !== undefined) throw new UserError('not-for-containers', { arg: 'bus' })
 
   const key = freeSlot(facts, 'mp')
   const path = wanted.path ?? `/mnt/${key}`
-  if (!/^(?:\/[\w-][\w.-]*)+$/.test(path)) throw new Refused('bad-path')
+  if (!/^(?:\/[\w-][\w.-]*)+$/.test(path)) throw new UserError('bad-path')
 
   const mounted = parseConfig(facts.config).drives.find(({ options }) => options.mp === path)
-  if (mounted) throw new Refused('path-in-use', { path, disk: mounted.key, vmid: facts.guest.vmid })
+  if (mounted) throw new UserError('path-in-use', { path, disk: mounted.key, vmid: facts.guest.vmid })
 
   // By default, backups leave out a mount point.
   return { key, options: { mp: path, backup: '1' } }

@@ -1,41 +1,42 @@
-import { Refused } from '../../../core/errors.ts'
-import { fill } from '../../../core/language.ts'
+import { UserError } from '../../../core/errors.ts'
+import { interpolate } from '../../../core/language.ts'
 import { formatSize, MiB } from '../../../core/values/args.ts'
 import type { ChangeEffect } from '../../../core/worker.ts'
 import type { GuestRef } from '../../../proxmox/port.ts'
 import { type Drive, type HostPath, sourceOf, type UnusedDisk, type VolumeDrive } from '../config/drives.ts'
 import { parseConfig } from '../config/parse.ts'
 import type { GuestFacts } from '../guest.ts'
-import type { GuestPlan, WithWords } from '../guest-command.ts'
+import type { GuestPlan, WithStrings } from '../guest-command.ts'
 import { runTask, type WithSteps } from '../guest-job.ts'
 import { findStartBlockers } from '../start-blockers.ts'
 import { readStartFacts } from '../start-facts.ts'
 
 /**
  * The drive with this key, or without one the only disk. Unused disks and those for UEFI, the TPM and cloud-init have to be named.
- * @throws Refused `which-disk`
+ * @throws UserError `which-disk`
  */
 export function findDisk({ config, guest }: GuestFacts, given: string | undefined): VolumeDrive | HostPath {
   const drives = parseConfig(config).drives.filter((drive) => drive.kind !== 'cdrom')
   const [disk, other] = drives.filter(({ key, kind }) => (given === undefined ? kind === 'disk' : key === given))
   if (disk && !other) return disk
-  throw new Refused('which-disk', { vmid: guest.vmid, disks: drives.map(({ key }) => key).join(', ') || '-' })
+  throw new UserError('which-disk', { vmid: guest.vmid, disks: drives.map(({ key }) => key).join(', ') || '-' })
 }
 
-/** The same for what only a volume on a storage can do. @throws Refused `which-disk`, `not-a-volume` */
+/** The same for what only a volume on a storage can do. @throws UserError `which-disk`, `not-a-volume` */
 export function findVolumeDrive(facts: GuestFacts, given: string | undefined): VolumeDrive {
   const drive = findDisk(facts, given)
-  if ('path' in drive) throw new Refused('not-a-volume', { disk: drive.key, path: drive.path, vmid: facts.guest.vmid })
+  if ('path' in drive)
+    throw new UserError('not-a-volume', { disk: drive.key, path: drive.path, vmid: facts.guest.vmid })
   return drive
 }
 
-/** The unused disk with this key, or the only one. @throws Refused `no-unused-disk`, `which-unused-disk` */
+/** The unused disk with this key, or the only one. @throws UserError `no-unused-disk`, `which-unused-disk` */
 export function findUnusedDisk({ config, guest: { vmid } }: GuestFacts, given: string | undefined): UnusedDisk {
   const { unusedDisks } = parseConfig(config)
-  if (unusedDisks.length === 0) throw new Refused('no-unused-disk', { vmid })
+  if (unusedDisks.length === 0) throw new UserError('no-unused-disk', { vmid })
   const [disk, other] = unusedDisks.filter(({ key }) => given === undefined || key === given)
   if (disk && !other) return disk
-  throw new Refused('which-unused-disk', {
+  throw new UserError('which-unused-disk', {
     vmid,
     disks: unusedDisks.map(({ key, volid }) => `${key} (${volid})`).join(', '),
   })
@@ -50,25 +51,25 @@ export const describeDrive = (drive: Drive): string =>
  * @returns the size in bytes that the configuration was read to have at least
  */
 export async function growDisk(
-  context: WithSteps<'resize'> & { change(step: 'resize', look: ChangeEffect): Promise<unknown> },
+  context: WithSteps<'resize'> & { applyOnce(step: 'resize', look: ChangeEffect): Promise<unknown> },
   guest: GuestRef,
   { disk, bytes, digest }: { disk: string; bytes: number; digest?: string | undefined },
 ): Promise<number> {
-  const { proxmox, step, change } = context
+  const { proxmox, runStep, applyOnce } = context
   const isDone = async () =>
     (parseConfig(await proxmox.guestConfig(guest)).disks.find(({ key }) => key === disk)?.bytes ?? 0) >= bytes
-  if (await step('resize', isDone, 0)) return bytes
+  if (await runStep('resize', isDone, 0)) return bytes
   const send = () => proxmox.resizeDisk(guest, { disk, size: `${Math.ceil(bytes / MiB)}M`, digest })
   const hasTask = guest.kind === 'lxc' || (await proxmox.capabilities()).version.major >= 8
   if (hasTask) await runTask(context, 'resize', { guest, type: 'resize', send: async () => (await send())! })
-  else await change('resize', { call: 'PUT /nodes/{node}/qemu/{vmid}/resize', id: String(guest.vmid), isDone, send })
-  if (!(await isDone())) throw new Refused('not-there-after', { what: `${disk}: ${formatSize(bytes)}` })
+  else await applyOnce('resize', { call: 'PUT /nodes/{node}/qemu/{vmid}/resize', id: String(guest.vmid), isDone, send })
+  if (!(await isDone())) throw new UserError('not-there-after', { what: `${disk}: ${formatSize(bytes)}` })
   return bytes
 }
 
 /** A new value of a drive needs a confirmation if it keeps HA from starting the guest on other nodes. */
 export async function readFailoverRisk(
-  { proxmox, signal, services, asker }: WithWords<never>,
+  { proxmox, signal, services, caller }: WithStrings<never>,
   { guest, state, nodes }: GuestFacts,
   { key, value }: { key: string; value: string },
 ): Promise<Pick<GuestPlan, 'warnings' | 'risk'>> {
@@ -80,7 +81,7 @@ export async function readFailoverRisk(
   const [blocker] = findStartBlockers(guest, config, startFacts, nodeNames)
   if (!blocker) return {}
 
-  const { guests, errors } = services.words[asker.language]
+  const { guests, errors } = services.strings[caller.language]
   const text = blocker.code === 'ha-local-disk' ? guests.notShared : errors[blocker.code].says
-  return { warnings: [fill(text, { ...blocker.values, name: guest.name })], risk: 'endangers' }
+  return { warnings: [interpolate(text, { ...blocker.values, name: guest.name })], risk: 'endangers' }
 }

@@ -1,4 +1,4 @@
-import { type Bilingual, fill, type Language } from '../../../core/language.ts'
+import { type Bilingual, interpolate, type Language } from '../../../core/language.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { RunContext } from '../../../core/worker.ts'
 import type { GuestConfig, Proxmox } from '../../../proxmox/port.ts'
@@ -11,7 +11,7 @@ const en = {
   unread: 'unknown whether a disk is left: {storages} could not be read',
 }
 
-const words: Bilingual<typeof en> = {
+const strings: Bilingual<typeof en> = {
   en,
   es: {
     detached: 'Disco {volid}, que no está en la configuración de su guest',
@@ -43,15 +43,15 @@ export async function describeLeftDisks(proxmox: Proxmox, search: DiskSearch, la
   const { volumes, unread } = await readVolumes(proxmox, storages)
 
   const usedVolids = configs.flatMap(listVolids)
-  const text = configs.length === 0 ? words[language].orphaned : words[language].detached
+  const text = configs.length === 0 ? strings[language].orphaned : strings[language].detached
   const lines = volumes
     .filter(({ volume }) => volume.vmid === vmid && isDiskContent(volume.content) && !usedVolids.includes(volume.volid))
-    .map(({ volume }) => fill(text, { volid: volume.volid, node }))
+    .map(({ volume }) => interpolate(text, { volid: volume.volid, node }))
     .sort()
 
   const unreadNames = [...unread.keys()].sort()
   if (search.storage !== undefined && storages.length === 0) unreadNames.push(search.storage)
-  if (unreadNames.length > 0) lines.push(fill(words[language].unread, { storages: unreadNames.join(', ') }))
+  if (unreadNames.length > 0) lines.push(interpolate(strings[language].unread, { storages: unreadNames.join(', ') }))
   return lines
 }
 

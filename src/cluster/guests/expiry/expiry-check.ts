@@ -1,13 +1,13 @@
 import { CardStage } from '../../../core/cards/outbox.ts'
-import { Refused } from '../../../core/errors.ts'
+import { UserError } from '../../../core/errors.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { isSameGuestSince, readVmidEvents } from '../../../core/guests/guest-history.ts'
 import { dateButtons } from '../../../core/guests/guest-identity.ts'
-import { fill } from '../../../core/language.ts'
+import { interpolate } from '../../../core/language.ts'
 import { commandButton, type Message } from '../../../core/message.ts'
 import type { Order } from '../../../core/order.ts'
 import { requestEach } from '../../../core/parallel.ts'
-import { moment } from '../../../core/time.ts'
+import { timestampMarkup } from '../../../core/time.ts'
 import type { DispatchServices } from '../../../orders/events.ts'
 import { startJob } from '../../../orders/execute.ts'
 import { planOrder } from '../../../orders/planning.ts'
@@ -88,14 +88,14 @@ async function ask(expiries: ScheduledExpiry[], store: ExpiryStore, services: Di
   if (!first) return
 
   const { snapshot, order } = first
-  const words = services.words[order.language]
-  const { expiry: texts } = words.guests
+  const strings = services.strings[order.language]
+  const { expiry: texts } = strings.guests
 
   // Guests are selected by VMID, because tags and nodes may have changed since the order.
   const selector = filterText({ pool: first.pool, vmids: expiries.map(({ vmid }) => vmid).join() })
   const isSingle = expiries.length === 1
   const subject = isSingle ? first.vmid : selector
-  const guest = isSingle ? guestTitle(first) : listNames(expiries, words)
+  const guest = isSingle ? guestTitle(first) : listNames(expiries, strings)
 
   const keep = `vm keep ${subject}${snapshot === undefined ? '' : ` snapshot:${snapshot}`}`
   const actions = [commandButton(`${keep} for:7d`, texts.keepWeek), commandButton(keep, texts.keepForever)]
@@ -103,12 +103,12 @@ async function ask(expiries: ScheduledExpiry[], store: ExpiryStore, services: Di
   if (snapshot === undefined) {
     // People get at least half of the notice, also if no worker was running when the question was due.
     const dueAt = Math.max(first.at, Math.ceil(now + noticeSeconds(first) / 2))
-    const text = fill(texts.guestText, { time: moment(dueAt * 1000, order) })
-    await post(first, { title: fill(texts.guestTitle, { guest }), state: 'waiting', text, actions }, services)
+    const text = interpolate(texts.guestText, { time: timestampMarkup(dueAt * 1000, order) })
+    await post(first, { title: interpolate(texts.guestTitle, { guest }), state: 'waiting', text, actions }, services)
     for (const expiry of expiries) await store.save({ ...expiry, next: 'shut-down', dueAt })
   } else {
-    actions.push(commandButton(`vm delsnapshot ${subject} name:${snapshot}`, words.guests.buttons['vm delete']))
-    const title = fill(texts.snapshotTitle, { snapshot, guest })
+    actions.push(commandButton(`vm delsnapshot ${subject} name:${snapshot}`, strings.guests.buttons['vm delete']))
+    const title = interpolate(texts.snapshotTitle, { snapshot, guest })
     await post(first, { title, state: 'waiting', text: texts.snapshotText, actions }, services)
     for (const expiry of expiries) await store.save({ ...expiry, dueAt: Math.ceil(now) + askAgainSeconds })
   }
@@ -117,7 +117,7 @@ async function ask(expiries: ScheduledExpiry[], store: ExpiryStore, services: Di
 /** Orders `vm shutdown` in the name of the person who set the date. If they may no longer do that, the card says so. */
 async function shutDown(expiry: ScheduledExpiry, store: ExpiryStore, services: DispatchServices) {
   const { vmid, order } = expiry
-  const words = services.words[order.language]
+  const strings = services.strings[order.language]
   const shutdown: Order = {
     ...order,
     card: `c-${services.hash(['expired', order.card, vmid])}`,
@@ -127,10 +127,10 @@ async function shutDown(expiry: ScheduledExpiry, store: ExpiryStore, services: D
     askedAt: services.now(),
   }
   const message: Message = {
-    title: fill(words.guests.expiry.expiredTitle, { guest: guestTitle(expiry) }),
+    title: interpolate(strings.guests.expiry.expiredTitle, { guest: guestTitle(expiry) }),
     state: 'info',
-    text: words.guests.expiry.expiredText,
-    actions: [guestButton('vm delete', vmid, words), guestButton('vm show', vmid, words)],
+    text: strings.guests.expiry.expiredText,
+    actions: [guestButton('vm delete', vmid, strings), guestButton('vm show', vmid, strings)],
   }
 
   try {
@@ -139,15 +139,15 @@ async function shutDown(expiry: ScheduledExpiry, store: ExpiryStore, services: D
     const plan = await planOrder(located, services)
     if (plan.kind === 'run') await startJob(located, plan, services)
   } catch (error) {
-    if (!(error instanceof Refused)) throw error
+    if (!(error instanceof UserError)) throw error
 
     // The guest is locked by a backup, for example. The next check tries again.
     if (error.code === 'guest-locked') return
     if (error.code !== 'not-running') {
       message.state = 'warning'
-      message.text = words.guests.expiry.notShutDown
-      const { refusals } = services.catalogue.commandAt(shutdown.path).text[order.language]
-      message.error = toMessageError(words, refusals, error)
+      message.text = strings.guests.expiry.notShutDown
+      const { errors } = services.catalogue.commandAt(shutdown.path).text[order.language]
+      message.error = toMessageError(strings, errors, error)
     }
   }
 
@@ -158,7 +158,7 @@ async function shutDown(expiry: ScheduledExpiry, store: ExpiryStore, services: D
 async function post({ order, vmid, dueAt }: ScheduledExpiry, message: Message, services: DispatchServices) {
   const { target, language, cluster, requester } = order
   const key = `e-${services.hash([order.card, vmid, dueAt])}`
-  const fields = [{ name: services.words[language].say.asker, value: services.access.nameOf(requester) }]
+  const fields = [{ name: services.strings[language].common.asker, value: services.access.nameOf(requester) }]
   const seenAtSeconds = await dateButtons(message, () => services.clusters.get(cluster))
 
   await services.outbox.put({

@@ -26,9 +26,9 @@ export class ExpiryStore {
   readonly #runs: Runs
   readonly #hash: SealedHash<ScheduledExpiry>
 
-  constructor({ redis, seal, runs, prefix }: Omit<Installation, 'now'> & { runs: Runs }) {
+  constructor({ redis, recordCrypto, runs, prefix }: Omit<Installation, 'now'> & { runs: Runs }) {
     this.#runs = runs
-    this.#hash = new SealedHash({ redis, seal, key: `${prefix}:expiries`, kind: 'expiry', purpose: 'expiry' })
+    this.#hash = new SealedHash({ redis, recordCrypto, key: `${prefix}:expiries`, kind: 'expiry', purpose: 'expiry' })
   }
 
   /** @throws LostJob if Redis no longer has the job */

@@ -1,7 +1,7 @@
-import { fill } from '../../../core/language.ts'
+import { interpolate } from '../../../core/language.ts'
 import { type Field, optionalField } from '../../../core/message.ts'
-import type { Words } from '../../../core/ports.ts'
-import { formatDuration, moment } from '../../../core/time.ts'
+import type { Strings } from '../../../core/ports.ts'
+import { formatDuration, timestampMarkup } from '../../../core/time.ts'
 import { type ChangeEffect, type RunContext, wholeJobId } from '../../../core/worker.ts'
 import type { GuestRef, ProxmoxWriter } from '../../../proxmox/port.ts'
 import { type GuestId, toGuestId } from '../guest-job.ts'
@@ -50,11 +50,11 @@ export const expiryOf = ({ payload: { lifetime }, job }: Context): number | unde
 
 /** Schedules the question, if the job has a lifetime. Returns the field for its card. */
 export async function scheduleExpiry(
-  context: Context & Pick<RunContext<unknown, never>, 'expiries' | 'words' | 'proxmox'>,
+  context: Context & Pick<RunContext<unknown, never>, 'expiries' | 'strings' | 'proxmox'>,
   guest: GuestId,
   snapshot?: string,
 ): Promise<Field[]> {
-  const { payload, job, expiries, words, proxmox } = context
+  const { payload, job, expiries, strings, proxmox } = context
   const at = expiryOf(context)
   if (at === undefined) return []
   const seenAtSeconds = await proxmox.nodeTime('localhost')
@@ -65,9 +65,9 @@ export async function scheduleExpiry(
     lifetime: payload.lifetime!,
     seenAtSeconds,
   })
-  return [{ name: words.guests.expires, value: moment(at * 1000, job) }]
+  return [{ name: strings.guests.expires, value: timestampMarkup(at * 1000, job) }]
 }
 
 /** The same field in a plan. */
-export const lifetimeField = (lifetime: number | undefined, { guests }: Words): Field[] =>
-  optionalField(guests.expires, lifetime && fill(guests.expiresIn, { duration: formatDuration(lifetime) }))
+export const lifetimeField = (lifetime: number | undefined, { guests }: Strings): Field[] =>
+  optionalField(guests.expires, lifetime && interpolate(guests.expiresIn, { duration: formatDuration(lifetime) }))

@@ -1,4 +1,4 @@
-import { Refused } from '../../../core/errors.ts'
+import { UserError } from '../../../core/errors.ts'
 import type { Version } from '../../../proxmox/port.ts'
 import { prefersQcow2, snapshotSupport } from '../../storage/storage-features.ts'
 import { type Disk, formatOf } from '../config/drives.ts'
@@ -10,7 +10,7 @@ import type { GuestFacts } from '../guest.ts'
  * Why Proxmox cannot take a snapshot of this guest, with the smallest change that would allow it. A guest under HA is never
  * advised to use local storage, because HA could then not recover it.
  */
-export function whyNoSnapshots({ guest, config, state, storages }: GuestFacts, version: Version): Refused {
+export function whyNoSnapshots({ guest, config, state, storages }: GuestFacts, version: Version): UserError {
   const { vmid, node, kind } = guest
   const { disks, hostPaths } = parseConfig(config)
   const getStorageType = ({ storage }: Disk): string => findStorage(storages, node, storage)?.type ?? 'unknown'
@@ -20,12 +20,12 @@ export function whyNoSnapshots({ guest, config, state, storages }: GuestFacts, v
     (disk) => snapshotSupport(getStorageType(disk)) !== 'always' && formatOf(disk) !== 'qcow2',
   )
   const [firstObstacle] = obstacles
-  if (!firstObstacle || hostPaths.length > 0) return new Refused('snapshots-unsupported', { vmid })
+  if (!firstObstacle || hostPaths.length > 0) return new UserError('snapshots-unsupported', { vmid })
 
   const diskToMove = obstacles.find((disk) => !canBeQcow2(disk, getStorageType(disk)))
   if (!diskToMove) {
     const keys = obstacles.map(({ key }) => key).join(', ')
-    return new Refused('raw-disk-without-snapshots', {
+    return new UserError('raw-disk-without-snapshots', {
       vmid,
       disk: firstObstacle.key,
       storage: firstObstacle.storage,
@@ -38,9 +38,9 @@ export function whyNoSnapshots({ guest, config, state, storages }: GuestFacts, v
     .filter(({ type }) => snapshotSupport(type) === 'always' || canBeQcow2(diskToMove, type))
     .filter(({ shared }) => shared || !state.haManaged)
   const [target] = suitable
-  if (!target) return new Refused(state.haManaged ? 'no-shared-snapshot-storage' : 'snapshots-unsupported', values)
+  if (!target) return new UserError(state.haManaged ? 'no-shared-snapshot-storage' : 'snapshots-unsupported', values)
 
   const to = canBeQcow2(diskToMove, target.type) ? `${target.storage} format:qcow2` : target.storage
   const suitableNames = suitable.map(({ storage }) => storage).join(', ')
-  return new Refused('disk-without-snapshots', { ...values, able: suitableNames, to })
+  return new UserError('disk-without-snapshots', { ...values, able: suitableNames, to })
 }

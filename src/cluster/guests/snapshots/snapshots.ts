@@ -1,9 +1,9 @@
-import { Refused } from '../../../core/errors.ts'
+import { UserError } from '../../../core/errors.ts'
 import type { GuestRef, GuestSnapshot, Proxmox } from '../../../proxmox/port.ts'
 
 /**
  * Finds a snapshot by name. Without a name it is the one that the guest is based on now, or else the newest.
- * @throws Refused `no-snapshots`, `unknown-snapshot`
+ * @throws UserError `no-snapshots`, `unknown-snapshot`
  */
 export function findSnapshot(
   snapshots: readonly GuestSnapshot[],
@@ -14,7 +14,7 @@ export function findSnapshot(
   if (found) return found
   if (given === undefined && snapshots.length > 0) return snapshots.at(-1)!
 
-  throw new Refused(snapshots.length === 0 ? 'no-snapshots' : 'unknown-snapshot', { snapshot: given ?? '', vmid })
+  throw new UserError(snapshots.length === 0 ? 'no-snapshots' : 'unknown-snapshot', { snapshot: given ?? '', vmid })
 }
 
 /** Undefined if the guest has no snapshot of this name. */

@@ -5,7 +5,7 @@ import { seenNow } from '../../../core/guests/find.ts'
 import type { Guest, Node, Proxmox, StorageConfig, StorageOnNode } from '../../../proxmox/port.ts'
 import { type ClosedNodes, findClosedNodes } from '../../guests/create/closed-nodes.ts'
 import type { ZfsCaches } from '../../guests/free-memory.ts'
-import { readSite } from '../../guests/prediction.ts'
+import { readPlacementFacts } from '../../guests/prediction.ts'
 import { type ClusterModel, modelCluster } from '../cluster-model.ts'
 
 export interface CapacityFacts {
@@ -35,17 +35,17 @@ export async function readCapacityFacts(
   drainedNodes: readonly string[],
   signal: AbortSignal,
 ): Promise<CapacityFacts> {
-  const site = await readSite(proxmox, () => false, signal)
-  const { nodes, guests } = site.ha
-  const storages = seenNow(site.ha.storages, nodes)
+  const snapshot = await readPlacementFacts(proxmox, () => false, signal)
+  const { nodes, guests } = snapshot.ha
+  const storages = seenNow(snapshot.ha.storages, nodes)
 
   return {
     nodes,
     guests: guests.filter(({ template }) => !template),
     storages,
-    storageConfigs: site.storages,
-    closed: findClosedNodes(site.ha, drainedNodes),
-    model: modelCluster(site),
-    zfsCaches: site.zfsCaches,
+    storageConfigs: snapshot.storages,
+    closed: findClosedNodes(snapshot.ha, drainedNodes),
+    model: modelCluster(snapshot),
+    zfsCaches: snapshot.zfsCaches,
   }
 }

@@ -1,10 +1,10 @@
 /** The card of `capacity` with a size: whether such VMs fit, and where. */
 
 import { cellToField, usageCell } from '../../../core/cards/marks.ts'
-import type { Answer, Asker } from '../../../core/command.ts'
-import { fill } from '../../../core/language.ts'
+import type { Answer, Caller } from '../../../core/command.ts'
+import { interpolate } from '../../../core/language.ts'
 import { type Action, commandButton, type Field } from '../../../core/message.ts'
-import { holds } from '../../../core/roles.ts'
+import { isRoleAtLeast } from '../../../core/roles.ts'
 import { formatSize, GiB, MiB } from '../../../core/values/args.ts'
 import type { CapacityFacts } from './facts.ts'
 import { type Fit, type NewPlace, placeNewGuests, type WantedGuests } from './new-guests.ts'
@@ -21,15 +21,15 @@ import {
 import { type CapacityTexts, capacityTexts } from './texts.ts'
 import { type NodeUsage, sumNodeUsages } from './usage.ts'
 
-export function fitCard(facts: CapacityFacts, wanted: WantedGuests, asker: Asker): Answer {
-  const texts = capacityTexts[asker.language]
+export function fitCard(facts: CapacityFacts, wanted: WantedGuests, caller: Caller): Answer {
+  const texts = capacityTexts[caller.language]
   const fit = placeNewGuests(facts, wanted)
   const title = chooseTitle(fit, wanted, texts)
   const fields = listPlaceFields(fit, wanted, texts)
-  const actions = offerCreation(fit, wanted, asker, texts)
+  const actions = offerCreation(fit, wanted, caller, texts)
 
   // A role that is limited to pools learns what `vm create` would tell it, and nothing about other guests.
-  if (asker.pools) return { title, state: fit.verdict === 'fits' ? 'ok' : 'warning', fields, actions }
+  if (caller.pools) return { title, state: fit.verdict === 'fits' ? 'ok' : 'warning', fields, actions }
 
   const leftOut = describeLeftOutNodes(facts, texts)
   if (!hasPlaces(fit)) {
@@ -48,7 +48,7 @@ export function fitCard(facts: CapacityFacts, wanted: WantedGuests, asker: Asker
   const usages = listUsagesAfterwards(facts, fit, wanted)
   if (usages.length === 1 && fit.verdict === 'fits') {
     const { name, memory, maxMemory } = usages[0]!.node
-    fields.push(cellToField(fill(texts.fit.memoryAfter, { node: name }), usageCell(memory, maxMemory)))
+    fields.push(cellToField(interpolate(texts.fit.memoryAfter, { node: name }), usageCell(memory, maxMemory)))
   }
   fields.push(...listMemoryNotes(usages, facts, texts))
 
@@ -68,10 +68,10 @@ const allSizes = ['memory', 'cores', 'disk'] as const
 
 function describeSize(wanted: WantedGuests, sizes: WantedGuests['given'], texts: CapacityTexts): string {
   const values = { memory: formatSize(wanted.memoryBytes), cores: wanted.cores, disk: formatSize(wanted.diskBytes) }
-  const parts = sizes.map((size) => fill(texts.fit.sizes[size], values))
+  const parts = sizes.map((size) => interpolate(texts.fit.sizes[size], values))
 
   const last = parts.pop()!
-  return parts.length === 0 ? last : fill(texts.fit.and, { first: parts.join(', '), last })
+  return parts.length === 0 ? last : interpolate(texts.fit.and, { first: parts.join(', '), last })
 }
 
 /** The title repeats the sizes that were asked about. A plain no names all, because a default may be the reason. */
@@ -81,21 +81,24 @@ function chooseTitle({ verdict, places }: Fit, wanted: WantedGuests, texts: Capa
   const size = describeSize(wanted, given.length > 0 ? given : ['memory'], texts)
   const values = { count, size, fitting: places.length, node: places[0]?.node }
 
-  if (verdict === 'unknown') return fill(titles.unknown, values)
-  if (verdict === 'needs-cache') return fill(titles.needsCache, values)
-  if (verdict === 'fits') return fill(count === 1 ? titles.fits : titles.fitsMany, values)
-  if (places.length > 0) return fill(titles.fitsSome, values)
-  return fill(titles.fitsNot, { size: describeSize(wanted, allSizes, texts) })
+  if (verdict === 'unknown') return interpolate(titles.unknown, values)
+  if (verdict === 'needs-cache') return interpolate(titles.needsCache, values)
+  if (verdict === 'fits') return interpolate(count === 1 ? titles.fits : titles.fitsMany, values)
+  if (places.length > 0) return interpolate(titles.fitsSome, values)
+  return interpolate(titles.fitsNot, { size: describeSize(wanted, allSizes, texts) })
 }
 
 function addLossVerdict(title: string, loss: NodeLoss, { fit }: CapacityTexts): string {
   if (!('node' in loss) || loss.verdict === 'fits' || loss.verdict === 'only-node' || isLossUnknown(loss)) return title
-  return fill(loss.verdict === 'needs-cache' ? fit.butUnsureReserve : fit.butNoReserve, { title, node: loss.node })
+  return interpolate(loss.verdict === 'needs-cache' ? fit.butUnsureReserve : fit.butNoReserve, {
+    title,
+    node: loss.node,
+  })
 }
 
 function describeSpares({ spareCount, mayFitMore }: Fit, { fit }: CapacityTexts): string {
   if (spareCount === 0) return mayFitMore ? fit.spareUnknown : fit.spareNone
-  return fill(mayFitMore ? fit.spareMany : fit.spare, { count: spareCount })
+  return interpolate(mayFitMore ? fit.spareMany : fit.spare, { count: spareCount })
 }
 
 function describeShortage({ shortage, unmeasured }: Fit, texts: CapacityTexts): string[] {
@@ -105,8 +108,8 @@ function describeShortage({ shortage, unmeasured }: Fit, texts: CapacityTexts): 
   if ('freeBytes' in shortage) values.free = formatSize(shortage.freeBytes)
   if ('mostCores' in shortage) values.cores = shortage.mostCores
 
-  const sentences = [fill(texts.fit.shortages[shortage.of], values)]
-  if (unmeasured.length > 0) sentences.push(fill(texts.fit.unmeasured, { names: listNames(unmeasured, texts) }))
+  const sentences = [interpolate(texts.fit.shortages[shortage.of], values)]
+  if (unmeasured.length > 0) sentences.push(interpolate(texts.fit.unmeasured, { names: listNames(unmeasured, texts) }))
   return sentences
 }
 
@@ -122,7 +125,7 @@ function listPlaceFields({ places, verdict }: Fit, wanted: WantedGuests, texts: 
   }
 
   const template = wanted.count === 1 ? texts.fit.placeIs : texts.fit.placeOfMany
-  const lines = [...groups.values()].map((group) => fill(template, group))
+  const lines = [...groups.values()].map((group) => interpolate(template, group))
   return [...fields, { name: texts.fit.place, value: listNames(lines, texts) }]
 }
 
@@ -137,10 +140,10 @@ function warnOfPlaces(
   const local = places.find(({ storage }) => !storage.shared)
   const isSaidAlready = loss.verdict === 'local-disk'
   if (local && nodes.length > 1 && !isSaidAlready)
-    warnings.push(fill(texts.fit.localDisk, { storage: local.storage.storage }))
+    warnings.push(interpolate(texts.fit.localDisk, { storage: local.storage.storage }))
 
   const drained = places.find(({ node }) => closed.has(node))
-  if (drained) warnings.push(fill(texts.fit.drained, { node: drained.node }))
+  if (drained) warnings.push(interpolate(texts.fit.drained, { node: drained.node }))
   return warnings
 }
 
@@ -154,9 +157,9 @@ function listUsagesAfterwards(facts: CapacityFacts, { places }: Fit, { memoryByt
 }
 
 /** The line has no name, so the button opens the form of `vm create`. */
-function offerCreation(fit: Fit, wanted: WantedGuests, { role, pools }: Asker, texts: CapacityTexts): Action[] {
+function offerCreation(fit: Fit, wanted: WantedGuests, { role, pools }: Caller, texts: CapacityTexts): Action[] {
   const [place] = fit.places
-  if (!place || !hasPlaces(fit) || !holds(role, 'operator')) return []
+  if (!place || !hasPlaces(fit) || !isRoleAtLeast(role, 'operator')) return []
 
   const { cores, memoryBytes, diskBytes } = wanted
   const memory = memoryBytes % GiB === 0 ? `${memoryBytes / GiB}G` : `${memoryBytes / MiB}M`

@@ -50,7 +50,7 @@ export interface Fit {
   unmeasured: string[]
 }
 
-const mostCountedSpares = 100
+const maxCountedSpares = 100
 
 /** A node that may get VMs. Its figures are copies, which grow with each VM that is placed. */
 interface Host extends Node {
@@ -85,7 +85,7 @@ function fillNodes(facts: CapacityFacts, wanted: WantedGuests): Pick<Fit, 'place
   const storagesBySpace = groupBySpace(hosts, facts)
 
   const places: NewPlace[] = []
-  while (places.length < wanted.count + mostCountedSpares) {
+  while (places.length < wanted.count + maxCountedSpares) {
     const next = findPlace(openFirst(hosts.toSorted(byFreeMemory), facts.closed), wanted)
     if ('of' in next) return { places, shortage: next }
 

@@ -3,9 +3,9 @@
 import { cellToField, nearlyFullPercent, percentOf, usageCell } from '../../../core/cards/marks.ts'
 import type { Answer } from '../../../core/command.ts'
 import { hasLeftCluster, hasStatistics } from '../../../core/evidence/node-liveness.ts'
-import { fill } from '../../../core/language.ts'
+import { interpolate } from '../../../core/language.ts'
 import type { Field, Table } from '../../../core/message.ts'
-import type { Words } from '../../../core/ports.ts'
+import type { Strings } from '../../../core/ports.ts'
 import { type Cell, tableOf } from '../../../core/table.ts'
 import { formatSize } from '../../../core/values/args.ts'
 import type { Node } from '../../../proxmox/port.ts'
@@ -25,20 +25,20 @@ import {
 import type { CapacityTexts } from './texts.ts'
 import { listStorageUsages, type NodeUsage, type StorageUsage, sumNodeUsages } from './usage.ts'
 
-interface Reader {
-  words: Words
+interface RenderContext {
+  strings: Strings
   texts: CapacityTexts
 }
 
-const mostShownNodes = 6
-const mostShownStorages = 4
+const maxShownNodes = 6
+const maxShownStorages = 4
 
-export function overviewCard(facts: CapacityFacts, cluster: string, reader: Reader): Answer {
-  const { texts, words } = reader
+export function overviewCard(facts: CapacityFacts, cluster: string, context: RenderContext): Answer {
+  const { texts, strings } = context
   const measured = facts.nodes.filter(hasStatistics)
   const usages = sumNodeUsages(facts)
-  const table = tabulateNodes(usages, facts, reader)
-  if (measured.length === 0) return { title: fill(texts.titleUnknown, { cluster }), state: 'warning', table }
+  const table = tabulateNodes(usages, facts, context)
+  if (measured.length === 0) return { title: interpolate(texts.titleUnknown, { cluster }), state: 'warning', table }
 
   const loss = judgeNodeLoss(facts)
   const storages = listStorageUsages(facts.storages)
@@ -49,29 +49,29 @@ export function overviewCard(facts: CapacityFacts, cluster: string, reader: Read
   const leftOut = describeLeftOutNodes(facts, texts)
   const lines = [describeLoss(loss, texts), ...describeMostFree(facts, texts), ...leftOut]
   const fields = [
-    cellToField(words.labels.memory, memory),
-    cellToField(words.labels.cpu, sumCpu(measured, texts)),
-    ...listStorageFields(storages, reader),
+    cellToField(strings.labels.memory, memory),
+    cellToField(strings.labels.cpu, sumCpu(measured, texts)),
+    ...listStorageFields(storages, context),
     ...listMemoryNotes(usages, facts, texts),
   ]
 
   const isNearlyFull = storageVerdicts.length > 0 || measured.some((node) => isShortOfMemory(node, facts))
   const card: Answer = {
-    title: [fill(texts.title, { cluster, percent: memory.percent }), ...verdicts].join('; '),
+    title: [interpolate(texts.title, { cluster, percent: memory.percent }), ...verdicts].join('; '),
     state: isLossAWarning(loss, facts) || isNearlyFull || leftOut.length > 0 ? 'warning' : 'ok',
     text: lines.join('\n'),
     fields,
     table,
     actions: offerImpact(loss, texts),
   }
-  if (usages.length <= mostShownNodes) return card
+  if (usages.length <= maxShownNodes) return card
 
   const fullest = usages
     .filter(({ node }) => hasStatistics(node))
     .sort((a, b) => usedPercentOf(b.node) - usedPercentOf(a.node))
-    .slice(0, mostShownNodes)
-  const remark = fill(texts.fullestNodes, { shown: fullest.length, count: usages.length })
-  card.abridged = { text: [...lines, remark].join('\n'), fields, table: tabulateNodes(fullest, facts, reader) }
+    .slice(0, maxShownNodes)
+  const remark = interpolate(texts.fullestNodes, { shown: fullest.length, count: usages.length })
+  card.abridged = { text: [...lines, remark].join('\n'), fields, table: tabulateNodes(fullest, facts, context) }
   return card
 }
 
@@ -97,14 +97,14 @@ function sumCpu(nodes: readonly Node[], texts: CapacityTexts): Cell {
   const cores = sumOf(nodes, ({ cpus }) => cpus)
   const busyCores = sumOf(nodes, ({ cpu, cpus }) => cpu * cpus)
   const percent = percentOf(busyCores, Math.max(1, cores))
-  return { text: fill(texts.cpuIs, { percent, cores }), percent }
+  return { text: interpolate(texts.cpuIs, { percent, cores }), percent }
 }
 
 function summarizeLoss(loss: NodeLoss, { titleLoss }: CapacityTexts): string[] {
   if (!('node' in loss) || isLossUnknown(loss) || loss.verdict === 'only-node') return []
 
   const { verdict, node } = loss
-  return [fill(verdict === 'fits' || verdict === 'needs-cache' ? titleLoss[verdict] : titleLoss.lacks, { node })]
+  return [interpolate(verdict === 'fits' || verdict === 'needs-cache' ? titleLoss[verdict] : titleLoss.lacks, { node })]
 }
 
 function describeFullStorage({ storage, shared, fullest }: StorageUsage, texts: CapacityTexts): string[] {
@@ -112,30 +112,39 @@ function describeFullStorage({ storage, shared, fullest }: StorageUsage, texts: 
 
   const percent = percentOf(fullest.used, fullest.total)
   const label = shared ? storage : `${storage} (${fullest.node})`
-  return percent >= nearlyFullPercent ? [fill(texts.titleStorage, { storage: label, percent })] : []
+  return percent >= nearlyFullPercent ? [interpolate(texts.titleStorage, { storage: label, percent })] : []
 }
 
 function describeMostFree({ nodes, closed }: CapacityFacts, texts: CapacityTexts): string[] {
   const [emptiest] = nodes.filter((node) => hasStatistics(node) && !closed.has(node.name)).sort(byFreeMemory)
-  return emptiest ? [fill(texts.mostFree, { node: emptiest.name, free: formatSize(freeMemoryOf(emptiest)) })] : []
+  return emptiest
+    ? [interpolate(texts.mostFree, { node: emptiest.name, free: formatSize(freeMemoryOf(emptiest)) })]
+    : []
 }
 
-function listStorageFields(storages: readonly StorageUsage[], { words, texts }: Reader): Field[] {
-  const shown = storages.slice(0, mostShownStorages)
+function listStorageFields(storages: readonly StorageUsage[], { strings, texts }: RenderContext): Field[] {
+  const shown = storages.slice(0, maxShownStorages)
   const fields = shown.map(({ storage, shared, nodeCount, fullest }): Field => {
-    if (!fullest) return { name: storage, value: words.say.unknown, tone: 'unknown' }
+    if (!fullest) return { name: storage, value: strings.common.unknown, tone: 'unknown' }
 
     const isOnSeveralNodes = !shared && nodeCount > 1
-    const name = isOnSeveralNodes ? fill(texts.fullestOf, { storage, node: fullest.node, count: nodeCount }) : storage
+    const name = isOnSeveralNodes
+      ? interpolate(texts.fullestOf, { storage, node: fullest.node, count: nodeCount })
+      : storage
     return cellToField(name, usageCell(fullest.used, fullest.total))
   })
 
   const hiddenCount = storages.length - shown.length
-  if (hiddenCount > 0) fields.push(toNote(words.labels.storage, fill(texts.moreStorages, { count: hiddenCount })))
+  if (hiddenCount > 0)
+    fields.push(toNote(strings.labels.storage, interpolate(texts.moreStorages, { count: hiddenCount })))
   return fields
 }
 
-function tabulateNodes(usages: readonly NodeUsage[], { closed }: CapacityFacts, { words, texts }: Reader): Table {
+function tabulateNodes(
+  usages: readonly NodeUsage[],
+  { closed }: CapacityFacts,
+  { strings, texts }: RenderContext,
+): Table {
   const rows = usages.map(({ node, assignedBytes, assignedCores }): (string | Cell)[] => {
     if (hasLeftCluster(node)) return [node.name, { text: texts.nodeStates.offline, tone: 'bad' }, '', '']
     if (!hasStatistics(node)) return [node.name, { text: texts.nodeStates.unmeasured, tone: 'unknown' }, '', '']
@@ -145,8 +154,10 @@ function tabulateNodes(usages: readonly NodeUsage[], { closed }: CapacityFacts, 
       reason === undefined ? node.name : `${node.name} (${texts.nodeStates[reason]})`,
       usageCell(node.memory, node.maxMemory),
       sumCpu([node], texts),
-      assignedCores === 0 ? '-' : fill(texts.assignedIs, { memory: formatSize(assignedBytes), cores: assignedCores }),
+      assignedCores === 0
+        ? '-'
+        : interpolate(texts.assignedIs, { memory: formatSize(assignedBytes), cores: assignedCores }),
     ]
   })
-  return tableOf([words.labels.node, words.labels.memory, words.labels.cpu, texts.assigned], rows)
+  return tableOf([strings.labels.node, strings.labels.memory, strings.labels.cpu, texts.assigned], rows)
 }

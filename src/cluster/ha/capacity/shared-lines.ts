@@ -1,7 +1,7 @@
 /** The sentences and remarks that both cards of `capacity` have. */
 
 import { hasStatistics, listAbsentNodes } from '../../../core/evidence/node-liveness.ts'
-import { fill } from '../../../core/language.ts'
+import { interpolate } from '../../../core/language.ts'
 import { type Action, commandButton, type Field } from '../../../core/message.ts'
 import { formatSize, GiB } from '../../../core/values/args.ts'
 import { freeMemoryOf } from '../../guests/free-memory.ts'
@@ -10,11 +10,11 @@ import type { NodeLoss } from './node-loss.ts'
 import type { CapacityTexts } from './texts.ts'
 import type { NodeUsage } from './usage.ts'
 
-const mostNames = 4
+const maxNames = 4
 
 export function listNames(names: readonly string[], texts: CapacityTexts): string {
-  const shown = names.slice(0, mostNames).join(', ')
-  return names.length > mostNames ? fill(texts.andMore, { names: shown, count: names.length - mostNames }) : shown
+  const shown = names.slice(0, maxNames).join(', ')
+  return names.length > maxNames ? interpolate(texts.andMore, { names: shown, count: names.length - maxNames }) : shown
 }
 
 export const toNote = (name: string, value: string): Field => ({ name, value, weight: 'detail' })
@@ -30,23 +30,23 @@ export function describeLoss(loss: NodeLoss, texts: CapacityTexts): string {
   if (loss.verdict === 'unknown') return sentence
 
   const { node } = loss
-  if ('names' in loss) return fill(sentence, { node, names: listNames(loss.names, texts) })
+  if ('names' in loss) return interpolate(sentence, { node, names: listNames(loss.names, texts) })
   if (loss.verdict === 'overfills') {
-    return fill(sentence, { node, target: loss.target, missing: formatSize(loss.missingBytes) })
+    return interpolate(sentence, { node, target: loss.target, missing: formatSize(loss.missingBytes) })
   }
-  if (loss.verdict !== 'fits') return fill(sentence, { node })
-  if (loss.guestCount === 0) return fill(texts.loss.empty, { node })
+  if (loss.verdict !== 'fits') return interpolate(sentence, { node })
+  if (loss.guestCount === 0) return interpolate(texts.loss.empty, { node })
 
-  const fits = fill(sentence, { node, count: loss.guestCount })
+  const fits = interpolate(sentence, { node, count: loss.guestCount })
   if (loss.manualCount === 'unknown') return `${fits} ${texts.loss.haUnknown}`
   if (loss.manualCount === 0) return fits
   if (loss.manualCount === loss.guestCount) return `${fits} ${texts.loss.allManual}`
-  return `${fits} ${fill(texts.loss.manual, { count: loss.manualCount })}`
+  return `${fits} ${interpolate(texts.loss.manual, { count: loss.manualCount })}`
 }
 
 export function offerImpact(loss: NodeLoss, texts: CapacityTexts): Action[] {
   if (loss.verdict === 'unknown') return []
-  return [commandButton(`impact ${loss.node}`, fill(texts.showImpact, { node: loss.node }))]
+  return [commandButton(`impact ${loss.node}`, interpolate(texts.showImpact, { node: loss.node }))]
 }
 
 /** A sentence for each reason for which nodes do not count. */
@@ -59,7 +59,7 @@ export function describeLeftOutNodes({ nodes, closed }: CapacityFacts, texts: Ca
 
   return (['offline', 'unmeasured', 'closed'] as const)
     .filter((reason) => namesByReason[reason].length > 0)
-    .map((reason) => fill(texts.leftOut[reason], { nodes: listNames(namesByReason[reason], texts) }))
+    .map((reason) => interpolate(texts.leftOut[reason], { nodes: listNames(namesByReason[reason], texts) }))
 }
 
 /** What may take the free memory of these nodes later, or give some back. */
@@ -72,15 +72,15 @@ export function listMemoryNotes(allUsages: readonly NodeUsage[], facts: Capacity
 
   const overcommitted = listShortNodes(({ growthBytes }) => growthBytes)
   if (overcommitted.length > 0) {
-    fields.push({ name: notes.growth, value: fill(notes.growthIs, { nodes: listNames(overcommitted, texts) }) })
+    fields.push({ name: notes.growth, value: interpolate(notes.growthIs, { nodes: listNames(overcommitted, texts) }) })
   }
 
   const stoppedCount = usages.reduce((sum, usage) => sum + usage.stoppedCount, 0)
   if (stoppedCount > 0) {
     const memory = formatSize(usages.reduce((sum, usage) => sum + usage.stoppedBytes, 0))
-    const sentences = [fill(notes.stoppedIs, { count: stoppedCount, memory })]
+    const sentences = [interpolate(notes.stoppedIs, { count: stoppedCount, memory })]
     const short = listShortNodes(({ stoppedBytes }) => stoppedBytes)
-    if (short.length > 0) sentences.push(fill(notes.stoppedShort, { nodes: listNames(short, texts) }))
+    if (short.length > 0) sentences.push(interpolate(notes.stoppedShort, { nodes: listNames(short, texts) }))
     fields.push(toNote(notes.stopped, sentences.join(' ')))
   }
 
@@ -88,7 +88,7 @@ export function listMemoryNotes(allUsages: readonly NodeUsage[], facts: Capacity
 }
 
 /** Caches below this size change no decision. */
-const leastNotedCacheBytes = GiB
+const minNotedCacheBytes = GiB
 
 function noteZfsCaches(usages: readonly NodeUsage[], { zfsCaches }: CapacityFacts, texts: CapacityTexts): Field[] {
   const { notes } = texts
@@ -97,10 +97,12 @@ function noteZfsCaches(usages: readonly NodeUsage[], { zfsCaches }: CapacityFact
   for (const { node } of usages) {
     const cache = zfsCaches.get(node.name) ?? 0
     if (cache === 'unknown') unknownNodes.push(node.name)
-    else if (cache >= leastNotedCacheBytes)
-      sizes.push(fill(notes.zfsSize, { node: node.name, memory: formatSize(cache) }))
+    else if (cache >= minNotedCacheBytes)
+      sizes.push(interpolate(notes.zfsSize, { node: node.name, memory: formatSize(cache) }))
   }
 
-  if (unknownNodes.length > 0) sizes.unshift(fill(notes.zfsUnknown, { nodes: listNames(unknownNodes, texts) }))
-  return sizes.length === 0 ? [] : [{ name: notes.zfs, value: fill(notes.zfsIs, { sizes: listNames(sizes, texts) }) }]
+  if (unknownNodes.length > 0) sizes.unshift(interpolate(notes.zfsUnknown, { nodes: listNames(unknownNodes, texts) }))
+  return sizes.length === 0
+    ? []
+    : [{ name: notes.zfs, value: interpolate(notes.zfsIs, { sizes: listNames(sizes, texts) }) }]
 }

@@ -1,11 +1,11 @@
 /** The answer to "will we survive losing a node?": the prediction of `impact` for every node, the worst first. */
 import type { Answer } from '../../../core/command.ts'
 import { listAbsentNodes } from '../../../core/evidence/node-liveness.ts'
-import { type Bilingual, fill } from '../../../core/language.ts'
+import { type Bilingual, interpolate } from '../../../core/language.ts'
 import { commandButton, type Field } from '../../../core/message.ts'
 import type { NodeStop } from '../node-stop.ts'
 import { listVerdicts, type NodeFacts, rateSurvival } from './impact-card.ts'
-import { listNames, type Reader } from './outlook.ts'
+import { listNames, type RenderContext } from './outlook.ts'
 
 const en = {
   survives: 'The cluster survives the loss of any one node: no guest stays down',
@@ -46,50 +46,50 @@ export interface NodeLoss {
 }
 
 /** @param losses one for each node that has not left the cluster */
-export function anyNodeImpactCard(losses: readonly NodeLoss[], reader: Reader): Answer {
-  const say = texts[reader.language]
+export function anyNodeImpactCard(losses: readonly NodeLoss[], context: RenderContext): Answer {
+  const strings = texts[context.language]
   const rated = losses
-    .map((loss) => rateLoss(loss, reader))
+    .map((loss) => rateLoss(loss, context))
     .sort((a, b) => ranks[a.state] - ranks[b.state] || b.harmedCount - a.harmedCount)
   const worst = rated[0]!
   const { stop, facts } = losses[0]!
   const { kind } = stop.impact
 
-  const loss = fill(reader.words.ha.impact.titles[kind], { node: worst.node })
+  const loss = interpolate(context.strings.ha.impact.titles[kind], { node: worst.node })
   const kindArgument = kind === 'power' ? '' : ` kind:${kind}`
   const card: Answer = {
-    title: fill(say.worst, { loss, verdicts: worst.verdicts }),
+    title: interpolate(strings.worst, { loss, verdicts: worst.verdicts }),
     state: worst.state,
     fields: rated.map(({ field }) => field),
     actions: rated
       .slice(0, maxButtons)
-      .map(({ node }) => commandButton(`impact ${node}${kindArgument}`, fill(say.details, { node }))),
+      .map(({ node }) => commandButton(`impact ${node}${kindArgument}`, interpolate(strings.details, { node }))),
   }
 
   const absentNodes = listAbsentNodes(facts.look.ha.nodes)
-  if (absentNodes.length > 0) card.text = fill(say.offline, { nodes: absentNodes.join(', ') })
+  if (absentNodes.length > 0) card.text = interpolate(strings.offline, { nodes: absentNodes.join(', ') })
   if (worst.state !== 'ok') return card
-  return absentNodes.length > 0 ? { ...card, state: 'warning' } : { ...card, title: say.survives }
+  return absentNodes.length > 0 ? { ...card, state: 'warning' } : { ...card, title: strings.survives }
 }
 
-function rateLoss({ stop, facts }: NodeLoss, reader: Reader) {
-  const say = texts[reader.language]
+function rateLoss({ stop, facts }: NodeLoss, context: RenderContext) {
+  const strings = texts[context.language]
   const { node, predictions } = stop.impact
   const { guests, hidden } = facts.look.ha
   const state = rateSurvival(stop, facts)
 
-  const parts = listVerdicts(stop, reader.words)
-  if (stop.objections.includes('only-node')) parts.push(say.onlyNode)
-  if (facts.ownParts.length > 0) parts.push(say.ownPart)
-  if (predictions.some(({ tight }) => tight)) parts.push(say.tight)
-  if (predictions.some(({ replica }) => replica === 'stale')) parts.push(say.stale)
-  const verdicts = parts.join(', ') || (hidden ? reader.words.say.unknown : say.nobody)
+  const parts = listVerdicts(stop, context.strings)
+  if (stop.objections.includes('only-node')) parts.push(strings.onlyNode)
+  if (facts.ownParts.length > 0) parts.push(strings.ownPart)
+  if (predictions.some(({ tight }) => tight)) parts.push(strings.tight)
+  if (predictions.some(({ replica }) => replica === 'stale')) parts.push(strings.stale)
+  const verdicts = parts.join(', ') || (hidden ? context.strings.common.unknown : strings.nobody)
 
   const down = predictions
     .filter(({ outcome }) => outcome === 'down' || outcome === 'waits')
     .map(({ sid, name }) => ({ guest: sid, name }))
   const field: Field = { name: node, value: verdicts, tone: tones[state] }
-  if (down.length > 0) field.value += `\n${fill(say.down, { guests: listNames(down, reader) })}`
+  if (down.length > 0) field.value += `\n${interpolate(strings.down, { guests: listNames(down, context) })}`
 
   const harmsAll = stop.objections.includes('quorum-lost') || stop.objections.includes('ceph-unsafe')
   return { node, state, verdicts, field, harmedCount: down.length + (harmsAll ? guests.length : 0) }

@@ -2,7 +2,7 @@
 import type { GuestCondition } from '../../../core/evidence/guest-condition.ts'
 import { hasGap, type Protection } from '../../../core/evidence/ha-protection.ts'
 import type { Reason } from '../../../core/observed.ts'
-import type { Words } from '../../../core/ports.ts'
+import type { Strings } from '../../../core/ports.ts'
 
 /** A node, as far as the outlook depends on it. */
 export interface OutlookNode {
@@ -70,7 +70,7 @@ export function recoveryTime(isManager?: boolean): RecoveryTime {
 }
 
 /** What will become of a guest that needs something to happen. */
-export type Forecast = keyof Words['ha']['outlook']['forecasts']
+export type Forecast = keyof Strings['ha']['outlook']['forecasts']
 
 /** Guests about which one sentence can be said. */
 export interface ForecastGroup {

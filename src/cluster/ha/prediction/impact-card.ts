@@ -2,25 +2,25 @@
 
 import { percentOf } from '../../../core/cards/marks.ts'
 import type { Answer } from '../../../core/command.ts'
-import { fill } from '../../../core/language.ts'
+import { interpolate } from '../../../core/language.ts'
 import type { Field, State, Table, Tone } from '../../../core/message.ts'
-import type { Words } from '../../../core/ports.ts'
+import type { Strings } from '../../../core/ports.ts'
 import { type Cell, tableOf } from '../../../core/table.ts'
 import { formatDuration } from '../../../core/time.ts'
 import { formatSize } from '../../../core/values/args.ts'
 import { isSafeLoss, lossFields } from '../../ceph/loss.ts'
 import { impactCaveats } from '../../ceph/texts.ts'
-import { describePrediction, describeUnread, type SiteFacts } from '../../guests/prediction.ts'
+import { describePrediction, describeUnread, type PlacementFacts } from '../../guests/prediction.ts'
 import { listStoragesLostWith } from '../../storage/storage-cut.ts'
 import { modelCluster } from '../cluster-model.ts'
 import type { NodeStop } from '../node-stop.ts'
 import { type Impact, type Prediction, toOutlookGuests } from './impact.ts'
-import { describeOutlook, describeQuorum, type Reader } from './outlook.ts'
+import { describeOutlook, describeQuorum, type RenderContext } from './outlook.ts'
 import { hasLoweredVotes } from './quorum-outcome.ts'
 import { predictStorageLoss, storageImpact } from './storage-cut.ts'
 
 export interface NodeFacts {
-  look: SiteFacts
+  look: PlacementFacts
   /** The parts of Quorum itself that run on the node. */
   ownParts: readonly ('bot' | 'redis')[]
   isHaDisarmed: boolean
@@ -30,23 +30,23 @@ const maxVerdictsInTitle = 2
 const seriousObjections: NodeStop['objections'] = ['only-node', 'quorum-lost', 'ceph-unsafe']
 
 /** Shows what would happen if a node failed or was shut down. */
-export function nodeImpactCard(stop: NodeStop, facts: NodeFacts, reader: Reader): Answer {
-  const { words } = reader
-  const { card: labels, titles } = words.ha.impact
+export function nodeImpactCard(stop: NodeStop, facts: NodeFacts, context: RenderContext): Answer {
+  const { strings } = context
+  const { card: labels, titles } = strings.ha.impact
   const { node, kind } = stop.impact
 
   const card: Answer = {
-    title: addVerdicts(fill(titles[kind], { node }), listVerdicts(stop, words)),
+    title: addVerdicts(interpolate(titles[kind], { node }), listVerdicts(stop, strings)),
     state: rateNodeStop(stop, facts),
-    text: summarizeNodeStop(stop, facts, reader),
-    fields: listNodeFields(stop, facts, reader),
+    text: summarizeNodeStop(stop, facts, context),
+    fields: listNodeFields(stop, facts, context),
   }
 
   const rows = listAffected(stop.impact).map((prediction) => [
     nameGuest(prediction),
-    ...predictionCells(prediction, words),
+    ...predictionCells(prediction, strings),
   ])
-  if (rows.length > 0) card.table = tabulate([labels.guest, labels.predicted, labels.why], rows, words)
+  if (rows.length > 0) card.table = tabulate([labels.guest, labels.predicted, labels.why], rows, strings)
 
   return card
 }
@@ -56,8 +56,8 @@ const listAffected = ({ predictions }: Impact): Prediction[] => predictions.filt
 
 const isSudden = ({ kind }: Impact): boolean => kind === 'power' || kind === 'network'
 
-export function listVerdicts({ impact, objections, cephLoss }: NodeStop, words: Words): string[] {
-  const texts = words.ha.impact.verdicts
+export function listVerdicts({ impact, objections, cephLoss }: NodeStop, strings: Strings): string[] {
+  const texts = strings.ha.impact.verdicts
   const verdicts: string[] = []
   if (objections.includes('quorum-lost')) verdicts.push(texts.quorumLost)
   if (objections.includes('quorum-unknown')) verdicts.push(texts.quorumUnknown)
@@ -65,7 +65,7 @@ export function listVerdicts({ impact, objections, cephLoss }: NodeStop, words: 
     verdicts.push(cephLoss.verdict === 'unknown' ? texts.cephUnknown : texts.cephUnsafe)
 
   // Without quorum or Ceph, guests on other nodes are affected too, so a count of this node's would mislead.
-  return verdicts.length > 0 ? verdicts : countOutcomes(listAffected(impact), words)
+  return verdicts.length > 0 ? verdicts : countOutcomes(listAffected(impact), strings)
 }
 
 /** A cluster that survives the loss still gets a warning if it has no reserve afterwards. */
@@ -89,15 +89,19 @@ export function rateSurvival({ impact, objections }: NodeStop, { ownParts }: Nod
   return isQuorumAtRisk || isRecoveryUncertain || isRecoveryFlawed ? 'warning' : 'ok'
 }
 
-function summarizeNodeStop({ impact, cephLoss, objections }: NodeStop, facts: NodeFacts, reader: Reader): string {
-  if (!isSafeLoss(cephLoss)) return impactCaveats[reader.language]
+function summarizeNodeStop(
+  { impact, cephLoss, objections }: NodeStop,
+  facts: NodeFacts,
+  context: RenderContext,
+): string {
+  if (!isSafeLoss(cephLoss)) return impactCaveats[context.language]
 
-  const { card: labels } = reader.words.ha.impact
+  const { card: labels } = context.strings.ha.impact
   const { node, kind, after, isMaster } = impact
   const predictions = listAffected(impact)
   if (predictions.length === 0 && !facts.look.ha.hidden) return labels.nobody
 
-  const disclaimer = fill(labels.prediction, { node, kind })
+  const disclaimer = interpolate(labels.prediction, { node, kind })
   if (!isSudden(impact) || objections.includes('quorum-unknown')) return disclaimer
 
   // These are the same sentences that `why` and the incident card show after the failure.
@@ -108,26 +112,26 @@ function summarizeNodeStop({ impact, cephLoss, objections }: NodeStop, facts: No
       hasQuorum: after.quorate,
       isHaDisarmed: facts.isHaDisarmed,
     },
-    reader,
+    context,
   )
   const summary = [broken, next].filter(Boolean).join(' ')
   return summary === '' ? disclaimer : `${summary}\n${disclaimer}`
 }
 
-function listNodeFields(stop: NodeStop, { look, ownParts }: NodeFacts, { words, language }: Reader): Field[] {
-  const { card: labels } = words.ha.impact
+function listNodeFields(stop: NodeStop, { look, ownParts }: NodeFacts, { strings, language }: RenderContext): Field[] {
+  const { card: labels } = strings.ha.impact
   const { impact, cephLoss } = stop
-  const fields: Field[] = [{ name: labels.quorum, value: describeQuorumAfter(stop, words) }]
+  const fields: Field[] = [{ name: labels.quorum, value: describeQuorumAfter(stop, strings) }]
   fields.push(...lossFields(cephLoss, language))
 
   if (impact.isMaster && impact.after.quorate) {
-    fields.push({ name: labels.manager, value: fill(labels.managerHere, { node: impact.node }) })
+    fields.push({ name: labels.manager, value: interpolate(labels.managerHere, { node: impact.node }) })
   }
 
   const hasPlannedDowntime = !isSudden(impact) && impact.predictions.some(({ outcome }) => outcome === 'moves')
   if (hasPlannedDowntime) {
     const downtime = { from: formatDuration(impact.down.from), to: formatDuration(impact.down.to) }
-    fields.push({ name: labels.downtime, value: fill(labels.downtimeIs, downtime) })
+    fields.push({ name: labels.downtime, value: interpolate(labels.downtimeIs, downtime) })
   }
 
   for (const part of ownParts) {
@@ -135,27 +139,28 @@ function listNodeFields(stop: NodeStop, { look, ownParts }: NodeFacts, { words, 
   }
 
   for (const nodeMemory of impact.memory) {
-    if (nodeMemory.after > nodeMemory.before) fields.push(describeMemory(nodeMemory, words))
+    if (nodeMemory.after > nodeMemory.before) fields.push(describeMemory(nodeMemory, strings))
   }
 
-  if (!look.options) fields.push({ name: words.say.warning, value: fill(labels.unread, { what: 'datacenter.cfg' }) })
+  if (!look.options)
+    fields.push({ name: strings.common.warning, value: interpolate(labels.unread, { what: 'datacenter.cfg' }) })
 
   return fields
 }
 
-function describeQuorumAfter({ impact: { before, after }, objections }: NodeStop, words: Words): string {
-  if (before.unread) return `${words.ha.impact.card.votesUnread} ${describeUnread(before.unread, words)}`
-  if (!hasLoweredVotes(before)) return describeQuorum(after, words)
+function describeQuorumAfter({ impact: { before, after }, objections }: NodeStop, strings: Strings): string {
+  if (before.unread) return `${strings.ha.impact.card.votesUnread} ${describeUnread(before.unread, strings)}`
+  if (!hasLoweredVotes(before)) return describeQuorum(after, strings)
 
-  const { loweredLost, loweredUnknown } = words.ha.impact.card
-  return fill(objections.includes('quorum-unknown') ? loweredUnknown : loweredLost, { present: after.present })
+  const { loweredLost, loweredUnknown } = strings.ha.impact.card
+  return interpolate(objections.includes('quorum-unknown') ? loweredUnknown : loweredLost, { present: after.present })
 }
 
-function describeMemory({ node, before, after, max }: Impact['memory'][number], words: Words): Field {
-  const { memory, memoryIs, over } = words.ha.impact.card
-  const usage = fill(memoryIs, { before: formatSize(before), after: formatSize(after), max: formatSize(max) })
+function describeMemory({ node, before, after, max }: Impact['memory'][number], strings: Strings): Field {
+  const { memory, memoryIs, over } = strings.ha.impact.card
+  const usage = interpolate(memoryIs, { before: formatSize(before), after: formatSize(after), max: formatSize(max) })
 
-  const field: Field = { name: fill(memory, { node }), value: after > max ? `${usage}${over}` : usage }
+  const field: Field = { name: interpolate(memory, { node }), value: after > max ? `${usage}${over}` : usage }
   if (max > 0) field.percent = percentOf(after, max)
   return field
 }
@@ -174,25 +179,25 @@ export const outcomeTones: Record<Prediction['outcome'], Tone> = {
   unknown: 'unknown',
 }
 
-function predictionCells(prediction: Prediction, words: Words): [Cell, string] {
-  const [text, why] = describePrediction(prediction, words)
+function predictionCells(prediction: Prediction, strings: Strings): [Cell, string] {
+  const [text, why] = describePrediction(prediction, strings)
   return [{ text, tone: outcomeTones[prediction.outcome] }, why]
 }
 
 /** People see the columns with the guest and its predicted outcome first. */
-function tabulate(columns: string[], rows: (string | Cell)[][], words: Words): Table {
-  const { guest, predicted } = words.ha.impact.card
+function tabulate(columns: string[], rows: (string | Cell)[][], strings: Strings): Table {
+  const { guest, predicted } = strings.ha.impact.card
   return tableOf(columns, rows, [guest, predicted])
 }
 
 /** Says how many guests each outcome has, the worst first. */
-function countOutcomes(predictions: readonly Prediction[], words: Words): string[] {
+function countOutcomes(predictions: readonly Prediction[], strings: Strings): string[] {
   const outcomes = predictions.map(({ outcome }) => (['migrates', 'relocates'].includes(outcome) ? 'moves' : outcome))
 
   const verdicts: string[] = []
   for (const outcome of ['down', 'stalls', 'waits', 'unknown', 'moves'] as const) {
     const count = outcomes.filter((candidate) => candidate === outcome).length
-    if (count > 0) verdicts.push(fill(words.ha.impact.verdicts[outcome], { count }))
+    if (count > 0) verdicts.push(interpolate(strings.ha.impact.verdicts[outcome], { count }))
   }
   return verdicts
 }
@@ -203,8 +208,13 @@ function addVerdicts(title: string, verdicts: readonly string[]): string {
 }
 
 /** Shows what would happen if a storage failed: for one node, which alone loses it, or for all. */
-export function storageImpactCard(storage: string, node: string | undefined, look: SiteFacts, words: Words): Answer {
-  const { card: labels, titles } = words.ha.impact
+export function storageImpactCard(
+  storage: string,
+  node: string | undefined,
+  look: PlacementFacts,
+  strings: Strings,
+): Answer {
+  const { card: labels, titles } = strings.ha.impact
   const model = modelCluster(look)
   const lostStorages = listStoragesLostWith(look.storages, storage)
 
@@ -215,9 +225,9 @@ export function storageImpactCard(storage: string, node: string | undefined, loo
   if (node !== undefined) {
     const { predictions } = storageImpact(model, { storage, gone: lostStorages, node })
     return {
-      ...describeGuests(predictions, look, words),
-      title: addVerdicts(fill(titles.storage, { node, storage }), countOutcomes(predictions, words)),
-      text: fill(labels.storageHolds, { node, storage }),
+      ...describeGuests(predictions, look, strings),
+      title: addVerdicts(interpolate(titles.storage, { node, storage }), countOutcomes(predictions, strings)),
+      text: interpolate(labels.storageHolds, { node, storage }),
       fields,
     }
   }
@@ -228,8 +238,8 @@ export function storageImpactCard(storage: string, node: string | undefined, loo
   const storageConfig = look.storages.find((config) => config.storage === storage)
   const nodeNames = storageConfig?.nodes ?? look.ha.nodes.map(({ name }) => name)
   return {
-    ...describeGuests(predictions, look, words),
-    title: addVerdicts(fill(labels.storageTitle, { storage }), countOutcomes(predictions, words)),
+    ...describeGuests(predictions, look, strings),
+    title: addVerdicts(interpolate(labels.storageTitle, { storage }), countOutcomes(predictions, strings)),
     text: predictions.length > 0 || look.ha.hidden ? labels.storageHint : labels.storageNobody,
     fields: [{ name: labels.storageSeen, value: nodeNames.join(', ') }, ...fields],
   }
@@ -237,8 +247,8 @@ export function storageImpactCard(storage: string, node: string | undefined, loo
 
 function describeGuests(
   predictions: readonly Prediction[],
-  { ha }: SiteFacts,
-  words: Words,
+  { ha }: PlacementFacts,
+  strings: Strings,
 ): Pick<Answer, 'state' | 'table'> {
   if (predictions.length === 0) return { state: 'ok' }
 
@@ -246,15 +256,15 @@ function describeGuests(
     ({ outcome, code }) => outcome === 'stalls' || outcome === 'unknown' || /^(?:iso|off)-/.test(code),
   )
 
-  const { card: labels } = words.ha.impact
+  const { card: labels } = strings.ha.impact
   const managedSids = new Set(ha.managed.map(({ sid }) => sid))
-  const columns = [labels.guest, words.labels.node, 'HA', labels.predicted, labels.why]
+  const columns = [labels.guest, strings.labels.node, 'HA', labels.predicted, labels.why]
   const rows = predictions.map((prediction) => [
     nameGuest(prediction),
     prediction.from,
-    managedSids.has(prediction.sid) ? words.say.yes : '',
-    ...predictionCells(prediction, words),
+    managedSids.has(prediction.sid) ? strings.common.yes : '',
+    ...predictionCells(prediction, strings),
   ])
 
-  return { state: isAnyAffected ? 'warning' : 'ok', table: tabulate(columns, rows, words) }
+  return { state: isAnyAffected ? 'warning' : 'ok', table: tabulate(columns, rows, strings) }
 }

@@ -1,4 +1,4 @@
-import type { Same } from '../../../core/language.ts'
+import type { Translation } from '../../../core/language.ts'
 import { reasonTexts } from '../../../core/observed.ts'
 
 /** What happens to guests after a failure, and what to do about it. */
@@ -91,7 +91,7 @@ export const outlookEn = {
   },
 }
 
-export const outlookEs: Same<typeof outlookEn> = {
+export const outlookEs: Translation<typeof outlookEn> = {
   labels: { next: 'Qué pasará', action: 'Qué hacer' },
   down: '{guests} no funciona.',
   downMany: '{guests} no funcionan.',

@@ -1,7 +1,7 @@
-import { fill, type Language, type Values } from '../../../core/language.ts'
+import { interpolate, type Language, type Values } from '../../../core/language.ts'
 import type { Field } from '../../../core/message.ts'
 import { conclude, known } from '../../../core/observed.ts'
-import type { Words } from '../../../core/ports.ts'
+import type { Strings } from '../../../core/ports.ts'
 import { describeUnread } from '../../guests/prediction.ts'
 import type { Quorum } from '../../hosts/quorum.ts'
 import {
@@ -28,8 +28,8 @@ export interface Outlook {
   commands: string[]
 }
 
-export interface Reader {
-  words: Words
+export interface RenderContext {
+  strings: Strings
   language: Language
 }
 
@@ -40,9 +40,9 @@ interface Advice {
 }
 
 /** Incident cards, `why` and `impact` all describe a node and its guests with this function, so that they agree. */
-export function describeOutlook(facts: OutlookFacts, reader: Reader): Outlook {
+export function describeOutlook(facts: OutlookFacts, context: RenderContext): Outlook {
   const { node, hasQuorum } = facts
-  const texts = reader.words.ha.outlook
+  const texts = context.strings.ha.outlook
   const groups = groupByForecast(facts)
 
   const nextSentences: string[] = []
@@ -54,63 +54,63 @@ export function describeOutlook(facts: OutlookFacts, reader: Reader): Outlook {
   }
 
   for (const group of groups) {
-    const { sentence, action } = describeGroup(group, facts, reader)
+    const { sentence, action } = describeGroup(group, facts, context)
     nextSentences.push(sentence)
     if (action !== undefined) advice.actions.push(action)
     advice.commands.push(...listCommands(group, node))
   }
 
-  const { actions, commands } = addNodeAdvice(advice, facts, groups, reader)
+  const { actions, commands } = addNodeAdvice(advice, facts, groups, context)
   return {
-    broken: describeDownGuests(facts, reader),
+    broken: describeDownGuests(facts, context),
     next: nextSentences.join(' '),
-    action: concludeAction(actions, facts, reader),
+    action: concludeAction(actions, facts, context),
     commands: [...new Set(commands)],
   }
 }
 
-function concludeAction(actions: readonly string[], { unread }: OutlookFacts, { words }: Reader): string {
-  const texts = words.ha.outlook
+function concludeAction(actions: readonly string[], { unread }: OutlookFacts, { strings }: RenderContext): string {
+  const texts = strings.ha.outlook
   const conclusion = conclude(known(actions), unread ? { isKnown: false, reason: unread } : known([]))
 
   if (conclusion.verdict === 'problems') return conclusion.problems.join(' ')
   return conclusion.verdict === 'clear'
     ? texts.nothingToDo
-    : `${texts.unchecked} ${describeUnread(conclusion.reason, words)}`
+    : `${texts.unchecked} ${describeUnread(conclusion.reason, strings)}`
 }
 
-function describeDownGuests({ node, guests }: OutlookFacts, reader: Reader): string {
+function describeDownGuests({ node, guests }: OutlookFacts, context: RenderContext): string {
   const downGuests = guests.filter((guest) => isDown(guest, node))
   if (downGuests.length === 0) return ''
 
-  const texts = reader.words.ha.outlook
-  const values = { guests: listNames(downGuests, reader) }
+  const texts = context.strings.ha.outlook
+  const values = { guests: listNames(downGuests, context) }
   const isSingle = downGuests.length === 1
-  if (mayStillRun(node)) return fill(isSingle ? texts.unknown : texts.unknownMany, values)
-  return fill(isSingle ? texts.down : texts.downMany, values)
+  if (mayStillRun(node)) return interpolate(isSingle ? texts.unknown : texts.unknownMany, values)
+  return interpolate(isSingle ? texts.down : texts.downMany, values)
 }
 
-function describeGroup({ forecast, target, guests }: ForecastGroup, facts: OutlookFacts, reader: Reader) {
+function describeGroup({ forecast, target, guests }: ForecastGroup, facts: OutlookFacts, context: RenderContext) {
   const { node, deadLrmNodes = [] } = facts
-  const texts = reader.words.ha.outlook
+  const texts = context.strings.ha.outlook
   const values: Values = {
-    guests: listNames(guests, reader),
+    guests: listNames(guests, context),
     node: node.name,
     target: target ?? texts.anotherNode,
     dead: deadLrmNodes.filter((name) => name !== node.name).join(', '),
-    when: describeWait(secondsToRecovery(node), reader.words),
+    when: describeWait(secondsToRecovery(node), context.strings),
   }
 
   const pluralTexts: Partial<Record<Forecast, string>> = texts.forecastsMany
   const pluralText = guests.length > 1 ? pluralTexts[forecast] : undefined
-  let sentence = fill(pluralText ?? texts.forecasts[forecast], values)
+  let sentence = interpolate(pluralText ?? texts.forecasts[forecast], values)
 
   const protection = guests[0]?.protection
-  if (protection?.verdict === 'unknown') sentence += ` ${describeUnread(protection.reason, reader.words)}`
+  if (protection?.verdict === 'unknown') sentence += ` ${describeUnread(protection.reason, context.strings)}`
 
   const actionTexts: Partial<Record<Forecast, string>> = texts.actions
   const actionText = actionTexts[forecast]
-  return { sentence, action: actionText === undefined ? undefined : fill(actionText, values) }
+  return { sentence, action: actionText === undefined ? undefined : interpolate(actionText, values) }
 }
 
 /** What to type for each guest, in this order. */
@@ -137,7 +137,7 @@ function listCommands({ forecast, guests }: ForecastGroup, node: OutlookNode): s
   const templates = commandsByForecast[forecast] ?? []
   return guests.flatMap(({ guest }) => {
     const [type, vmid] = guest.split(':')
-    return templates.map((template) => fill(template, { type, vmid, node: node.name }))
+    return templates.map((template) => interpolate(template, { type, vmid, node: node.name }))
   })
 }
 
@@ -146,10 +146,10 @@ function addNodeAdvice(
   advice: Advice,
   facts: OutlookFacts,
   groups: readonly ForecastGroup[],
-  { words }: Reader,
+  { strings }: RenderContext,
 ): Advice {
   const { node, hasQuorum, manualPowerNodes = [] } = facts
-  const texts = words.ha.outlook
+  const texts = strings.ha.outlook
   const values = { node: node.name }
   const wakeCommand = `node wake ${node.name}`
 
@@ -161,14 +161,14 @@ function addNodeAdvice(
   if (!shouldPowerOn) return advice
 
   const actions = [...advice.actions]
-  if (mayStillRun(node)) actions.unshift(fill(texts.checkNode, values))
-  else if (hasQuorum && !isRebooting) actions.unshift(fill(texts.powerOn, values))
+  if (mayStillRun(node)) actions.unshift(interpolate(texts.checkNode, values))
+  else if (hasQuorum && !isRebooting) actions.unshift(interpolate(texts.powerOn, values))
 
   const commands = [...advice.commands, wakeCommand]
   if (guestsNeedNode) commands.push(`node recover ${node.name}`)
   if (!manualPowerNodes.includes(node.name)) return { actions, commands }
 
-  if (!isRebooting) actions.push(fill(texts.powerOnByHand, values))
+  if (!isRebooting) actions.push(interpolate(texts.powerOnByHand, values))
   return { actions, commands: commands.filter((command) => command !== wakeCommand) }
 }
 
@@ -176,7 +176,7 @@ function addNodeAdvice(
 const mayStillRun = (node: OutlookNode): boolean => node.state !== 'online' && !node.isOff
 
 /** Lays out `next` and `action` as the fields of a card, with the commands below the action. */
-export function outlookFields({ next, action, commands }: Outlook, { ha }: Words): Field[] {
+export function outlookFields({ next, action, commands }: Outlook, { ha }: Strings): Field[] {
   const { labels } = ha.outlook
   const commandLines = commands.map((command) => `\`/pve ${command}\``)
 
@@ -187,39 +187,39 @@ export function outlookFields({ next, action, commands }: Outlook, { ha }: Words
 }
 
 /** Words a wait like this: `in 2 to 4 minutes`, `within 3 minutes`, `within a minute`. */
-export function describeWait({ from, to }: RecoveryTime, { ha }: Words): string {
+export function describeWait({ from, to }: RecoveryTime, { ha }: Strings): string {
   const { inMinutes, withinMinutes, withinOneMinute } = ha.outlook
-  const least = Math.round(from / 60)
-  const most = Math.ceil(to / 60)
+  const min = Math.round(from / 60)
+  const max = Math.ceil(to / 60)
 
-  if (most <= 1) return withinOneMinute
-  if (least < 1 || least >= most) return fill(withinMinutes, { most })
-  return fill(inMinutes, { least, most })
+  if (max <= 1) return withinOneMinute
+  if (min < 1 || min >= max) return interpolate(withinMinutes, { most: max })
+  return interpolate(inMinutes, { least: min, most: max })
 }
 
 /** Words the votes like this: `Quorate: 3 of 3 votes, can lose 1 more node`. */
 export function describeQuorum(
   { expected, present, needed, quorate, margin, unread }: Omit<Quorum, 'offline'>,
-  { ha }: Words,
+  { ha }: Strings,
 ): string {
   const { quorum } = ha.outlook
   const values = { expected, present, needed, margin }
 
   if (unread) return quorate ? quorum.unread : quorum.lostUnread
-  if (!quorate) return fill(present < needed ? quorum.lost : quorum.lostUnclear, values)
-  if (margin === undefined) return fill(quorum.unclear, values)
-  if (margin === 0) return fill(quorum.canLoseNone, values)
-  return fill(margin === 1 ? quorum.canLoseOne : quorum.canLoseMany, values)
+  if (!quorate) return interpolate(present < needed ? quorum.lost : quorum.lostUnclear, values)
+  if (margin === undefined) return interpolate(quorum.unclear, values)
+  if (margin === 0) return interpolate(quorum.canLoseNone, values)
+  return interpolate(margin === 1 ? quorum.canLoseOne : quorum.canLoseMany, values)
 }
 
 const maxNameCount = 6
 
 /** Lists guests like this: `web1, db1 and 3 more`. */
-export function listNames(guests: readonly OutlookGuest[], { words, language }: Reader): string {
+export function listNames(guests: readonly OutlookGuest[], { strings, language }: RenderContext): string {
   const items = guests.slice(0, maxNameCount).map(({ guest, name }) => name ?? guest)
 
   const hiddenCount = guests.length - maxNameCount
-  if (hiddenCount > 0) items.push(fill(words.ha.outlook.more, { count: hiddenCount }))
+  if (hiddenCount > 0) items.push(interpolate(strings.ha.outlook.more, { count: hiddenCount }))
 
   return new Intl.ListFormat(language, { type: 'conjunction' }).format(items)
 }

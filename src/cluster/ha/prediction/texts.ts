@@ -1,4 +1,4 @@
-import type { Same } from '../../../core/language.ts'
+import type { Translation } from '../../../core/language.ts'
 import type { DrillKind, Outcome } from './impact.ts'
 
 /** What is predicted for a guest when its node fails, and why. */
@@ -137,7 +137,7 @@ export const impactEn = {
   },
 }
 
-export const impactEs: Same<typeof impactEn> = {
+export const impactEs: Translation<typeof impactEn> = {
   outcomes: {
     moves: 'se reinicia en {to}',
     migrates: 'migra en caliente a {to}',

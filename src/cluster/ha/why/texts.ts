@@ -1,4 +1,4 @@
-import type { Same } from '../../../core/language.ts'
+import type { Translation } from '../../../core/language.ts'
 
 /** Why a guest is in its state, or on its node. What happens next and what to do is in `../prediction/outlook-texts.ts`. */
 export const reasonsEn = {
@@ -84,7 +84,7 @@ export const reasonsEn = {
   'last-failure': 'Its last task failed: {type} on {node}. {cause}',
 }
 
-export const reasonsEs: Same<typeof reasonsEn> = {
+export const reasonsEs: Translation<typeof reasonsEn> = {
   'no-guest': '{sid} no existe en este clúster.',
   'no-quorum':
     'El nodo {node}, que respondió, no tiene quórum. Nada se inicia, se migra ni se cambia hasta que el clúster vuelva a tener quórum. Mira: quorum',

@@ -5,7 +5,7 @@ import type { ProxmoxPort } from '../../../core/ports.ts'
 import type { Guest, GuestConfig, HaEntry, HaResource, ManagerStatus, Task } from '../../../proxmox/port.ts'
 import { type CephReading, isOnOwnCeph, readCeph } from '../../ceph/read.ts'
 import { parseConfig } from '../../guests/config/parse.ts'
-import type { HaSite } from '../../guests/ha-state.ts'
+import type { HaSnapshot } from '../../guests/ha-state.ts'
 import { findStartBlockers, type StartBlocker } from '../../guests/start-blockers.ts'
 import { readStartFacts } from '../../guests/start-facts.ts'
 import { type Affinities, toAffinities } from '../affinity.ts'
@@ -88,31 +88,31 @@ const nodeTimeoutMs = 2000
 /** Adds what the guest's node, the storages and the task list report to the HA state of the cluster. */
 export async function readWhyFacts(
   proxmox: ProxmoxPort,
-  site: HaSite,
+  snapshot: HaSnapshot,
   { sid, vmid, guest }: { sid: string; vmid: number; guest?: Guest | undefined },
   { signal, explainError }: ReadOptions,
 ): Promise<WhyFacts> {
-  const nodes = site.nodes.map(({ name, status }) => ({ name, online: !hasLeftCluster({ status }) }))
+  const nodes = snapshot.nodes.map(({ name, status }) => ({ name, online: !hasLeftCluster({ status }) }))
   const isNodeOnline = nodes.some(({ name, online }) => name === guest?.node && online)
 
   const [ofNode, tasks] = await Promise.all([
-    guest && isNodeOnline ? readFromGuestNode(proxmox, site, guest, signal) : undefined,
+    guest && isNodeOnline ? readFromGuestNode(proxmox, snapshot, guest, signal) : undefined,
     observe(proxmox.clusterTasks({ signal })),
   ])
 
   const facts: WhyFacts = {
     sid,
-    entries: site.entries,
-    affinities: toAffinities(site),
-    ignored: listIgnoredRules(site),
+    entries: snapshot.entries,
+    affinities: toAffinities(snapshot),
+    ignored: listIgnoredRules(snapshot),
     nodes,
     lost: [],
     startBlockers: [],
   }
 
-  const resource = site.managed.find((managed) => managed.sid === sid)
+  const resource = snapshot.managed.find((managed) => managed.sid === sid)
   if (resource) facts.resource = resource
-  if (site.manager) facts.manager = site.manager
+  if (snapshot.manager) facts.manager = snapshot.manager
 
   if (guest) facts.guest = { ...guest, status: 'unknown' }
   Object.assign(facts, ofNode)
@@ -130,7 +130,7 @@ export async function readWhyFacts(
 
 async function readFromGuestNode(
   proxmox: ProxmoxPort,
-  site: HaSite,
+  snapshot: HaSnapshot,
   guest: Guest,
   signal: AbortSignal,
 ): Promise<Partial<WhyFacts>> {
@@ -141,7 +141,7 @@ async function readFromGuestNode(
     stateReading,
     configReading,
     configReading.then((read): Promise<Partial<WhyFacts>> | Partial<WhyFacts> =>
-      read.isKnown ? readDependencies(proxmox, site, guest, read.value, signal) : { unread: read.reason },
+      read.isKnown ? readDependencies(proxmox, snapshot, guest, read.value, signal) : { unread: read.reason },
     ),
   ])
 
@@ -158,17 +158,17 @@ async function readFromGuestNode(
 /** Reads the state of the storages and devices that the configuration names. */
 async function readDependencies(
   proxmox: ProxmoxPort,
-  site: HaSite,
+  snapshot: HaSnapshot,
   guest: Guest,
   config: GuestConfig,
   signal: AbortSignal,
 ): Promise<Partial<WhyFacts>> {
   const { disks } = parseConfig(config)
-  const lost = findUnreachableDisks(site, guest.node, disks)
+  const lost = findUnreachableDisks(snapshot, guest.node, disks)
   const startFacts = await observe(readStartFacts(proxmox, [config], signal))
   if (!startFacts.isKnown) return { lost, unread: startFacts.reason }
 
-  const nodeNames = site.nodes.map(({ name }) => name)
+  const nodeNames = snapshot.nodes.map(({ name }) => name)
   const startBlockers = findStartBlockers(guest, config, startFacts.value, nodeNames)
   const usesCeph = startFacts.value.storages.some(
     (row) => isOnOwnCeph(row) && disks.some(({ storage }) => storage === row.storage),
@@ -195,7 +195,7 @@ function findFailure(task: Task, explainError: ReadOptions['explainError']): Fai
   return failure
 }
 
-function listIgnoredRules({ rules = [] }: HaSite): IgnoredRule[] {
+function listIgnoredRules({ rules = [] }: HaSnapshot): IgnoredRule[] {
   return rules
     .filter(({ errors }) => Object.keys(errors).length > 0)
     .map(({ rule, resources, errors }) => ({ rule, sids: resources, raw: Object.values(errors).flat().join('; ') }))
@@ -203,7 +203,7 @@ function listIgnoredRules({ rules = [] }: HaSite): IgnoredRule[] {
 
 /** Proxmox lists a storage as `unknown` on a node that cannot reach it. */
 export function findUnreachableDisks(
-  { storages }: Pick<HaSite, 'storages'>,
+  { storages }: Pick<HaSnapshot, 'storages'>,
   nodeName: string,
   disks: readonly Disk[],
 ): Disk[] {

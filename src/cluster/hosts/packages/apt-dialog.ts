@@ -24,10 +24,10 @@ const questionPrompt = /(?:\? |[[(]y(?:es)?\/no?[\])]:? ?|\(END\)|\(press q to q
 const questionAfterMs = 3000
 /** Building kernel modules prints nothing for many minutes. */
 const stalledAfterMs = 30 * 60_000
-const probeEveryMs = 1000
-const echoWithinMs = 3000
+const probeIntervalMs = 1000
+const echoTimeoutMs = 3000
 const maxProbeCount = 120
-const auditWithinMs = 60_000
+const auditTimeoutMs = 60_000
 const shownLineCount = 12
 const shownLineLength = 200
 
@@ -79,12 +79,12 @@ export async function followApt(terminal: Terminal, signal: AbortSignal): Promis
  */
 async function waitForProgramEnd(terminal: Terminal): Promise<void> {
   for (let count = 0; count < maxProbeCount; count++) {
-    const event = await terminal.waitForOutput(probeEveryMs)
+    const event = await terminal.waitForOutput(probeIntervalMs)
     if (event === 'closed') return
     if (event === 'output') continue
 
     terminal.typeLine('')
-    if ((await terminal.waitForOutput(echoWithinMs)) !== 'output') return
+    if ((await terminal.waitForOutput(echoTimeoutMs)) !== 'output') return
   }
 }
 
@@ -104,13 +104,13 @@ export function findLockHolder(lines: readonly string[]): string | undefined {
 export async function auditPackages(terminal: Terminal): Promise<string[] | undefined> {
   // What is typed before the shell has started can be lost.
   while (terminal.output.trim() === '') {
-    if ((await terminal.waitForOutput(auditWithinMs)) !== 'output') return undefined
+    if ((await terminal.waitForOutput(auditTimeoutMs)) !== 'output') return undefined
   }
 
   terminal.clear()
   terminal.typeLine('echo AUDIT; LC_ALL=C apt-get -qq check && dpkg --audit; echo DONE')
 
-  while ((await terminal.waitForOutput(auditWithinMs)) === 'output') {
+  while ((await terminal.waitForOutput(auditTimeoutMs)) === 'output') {
     const report = /AUDIT\n(.*)^DONE\n/ms.exec(terminal.output)?.[1]
     if (report !== undefined) return extractLastLines(report).filter((line) => !/^[WN]: /.test(line))
   }

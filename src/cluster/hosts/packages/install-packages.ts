@@ -1,24 +1,24 @@
 /** Installs packages on a node. Proxmox has no API call for that: it takes root's terminal, or a person with a shell. */
-import { Refused } from '../../../core/errors.ts'
-import { fill } from '../../../core/language.ts'
-import type { Need } from '../../../core/needs.ts'
+import { UserError } from '../../../core/errors.ts'
+import { interpolate } from '../../../core/language.ts'
+import type { Permission } from '../../../core/needs.ts'
 import { bestEffort } from '../../../core/observed.ts'
-import type { RunContext, WorkerWords } from '../../../core/worker.ts'
+import type { RunContext, WorkerStrings } from '../../../core/worker.ts'
 import type { Terminal, TerminalProgram } from '../../../proxmox/calls/terminal.ts'
 import { askToPaste } from '../paste.ts'
 import { logInAsRoot, type RootClient, readRootPassword } from '../root-login.ts'
 import { auditPackages, findLockHolder, followApt } from './apt-dialog.ts'
 import { aptStateTexts } from './texts.ts'
 
-export const terminalNeed: Need = { rootOnly: 'POST /nodes/{node}/termproxy cmd' }
+export const terminalPermission: Permission = { rootOnly: 'POST /nodes/{node}/termproxy cmd' }
 
 /** The worker has a step `install`, which it uses for nothing else. */
-export type InstallContext = Omit<RunContext<unknown, WorkerWords & { steps: { install: string } }>, 'say'>
+export type InstallContext = Omit<RunContext<unknown, WorkerStrings & { steps: { install: string } }>, 'translate'>
 
 export interface Installation {
   node: string
   /** Counts the installations of one job, from 1. */
-  round: number
+  iteration: number
   program: TerminalProgram
   /** The shell lines that do the same as `program`, for a person to paste. */
   lines: string[]
@@ -30,55 +30,60 @@ export interface Installation {
   hasEndedWell?(): Promise<boolean>
 }
 
-const checkEveryMs = 3000
-const installsWithinMs = 3600_000
+const checkIntervalMs = 3000
+const installTimeoutMs = 3600_000
 /** The wait is limited, because other jobs wait meanwhile and an apt that has asked a question never ends. */
-const ownAptEndsWithinMs = 15 * 60_000
-const otherAptEndsWithinMs = 30_000
+const ownAptTimeoutMs = 15 * 60_000
+const otherAptTimeoutMs = 30_000
 /** The API restarts after an installation. */
-const resultShowsWithinMs = 60_000
+const resultTimeoutMs = 60_000
 
 /**
  * Shows the lines to paste, and returns when the cluster shows the result.
- * @throws Refused `packages-not-installed` after an hour
+ * @throws UserError `packages-not-installed` after an hour
  */
 export async function installByPaste(context: InstallContext, installation: Installation): Promise<void> {
-  const { node, lines, round } = installation
+  const { node, lines, iteration } = installation
   // Each node gets a message of its own, because an edited one notifies nobody.
-  const says: InstallContext['says'] = (name, message) => context.says(`${name}-${node}`, message)
-  const wait = (): Promise<void> => requireDone(context, installation, installsWithinMs)
-  await context.step('install', () => askToPaste({ says, words: context.words }, node, lines, wait), round)
+  const postInThread: InstallContext['postInThread'] = (name, message) =>
+    context.postInThread(`${name}-${node}`, message)
+  const wait = (): Promise<void> => requireDone(context, installation, installTimeoutMs)
+  await context.runStep(
+    'install',
+    () => askToPaste({ postInThread, strings: context.strings }, node, lines, wait),
+    iteration,
+  )
 }
 
 /**
  * Runs the program in root's terminal and reads the result back. After a crash it is run again only if the node shows that
  * apt does not run, has left nothing unfinished, and has not installed the packages.
- * @throws Refused with a code of `installRefusals`
+ * @throws UserError with a code of `installErrors`
  */
 export async function installAsRoot(context: InstallContext, installation: Installation): Promise<void> {
-  const { node, program, round, isDone, hasEndedWell = isDone } = installation
+  const { node, program, iteration, isDone, hasEndedWell = isDone } = installation
 
   // A step runs once for each round number. `2 * round - 1` is the whole installation, `2 * round` is the call to Proxmox, and
   // `-round` notes that the job has been here.
   async function install(): Promise<void> {
     // Only a job that comes here again after a crash can meet its own apt, which is probably still at work.
-    let aptEndsWithinMs = ownAptEndsWithinMs
+    let aptTimeoutMs = ownAptTimeoutMs
     const noteFirstVisit = async (): Promise<void> => {
-      aptEndsWithinMs = otherAptEndsWithinMs
+      aptTimeoutMs = otherAptTimeoutMs
     }
-    await context.step('install', noteFirstVisit, -round)
-    if (context.job.mayHaveActed) await requireAptFinished(context, installation, aptEndsWithinMs)
+    await context.runStep('install', noteFirstVisit, -iteration)
+    if (context.job.mayHaveActed) await requireAptFinished(context, installation, aptTimeoutMs)
 
     const send = (): Promise<void> => runProgram(context, installation)
-    await context.change(
+    await context.applyOnce(
       'install',
       { call: `POST /nodes/${node}/termproxy`, id: program.command, isDone, send },
-      2 * round,
+      2 * iteration,
     )
-    await requireDone(context, { ...installation, isDone: hasEndedWell }, resultShowsWithinMs)
+    await requireDone(context, { ...installation, isDone: hasEndedWell }, resultTimeoutMs)
   }
 
-  await context.step('install', install, 2 * round - 1)
+  await context.runStep('install', install, 2 * iteration - 1)
 }
 
 /** Once apt is confirmed, a cancelled job waits for its end too, because closing the terminal would interrupt dpkg. */
@@ -96,7 +101,7 @@ async function runProgram(context: InstallContext, { node, program, retryLine }:
       )
       await showRunningApt(context, node, report)
     }
-    throw new Refused(`apt-${end}`, { node, retryLine }, { raw: lastLines.join('\n') })
+    throw new UserError(`apt-${end}`, { node, retryLine }, { raw: lastLines.join('\n') })
   })
 }
 
@@ -105,7 +110,7 @@ async function runProgram(context: InstallContext, { node, program, retryLine }:
  * @param report the complaints of apt, or undefined if it could not be asked
  */
 async function showRunningApt(
-  { job, shows }: InstallContext,
+  { job, addCardFields }: InstallContext,
   node: string,
   report: readonly string[] | undefined,
 ): Promise<void> {
@@ -114,24 +119,24 @@ async function showRunningApt(
   let text = holder === undefined ? texts.ended : texts.running
   if (report === undefined) text = texts.unknown
 
-  await shows([{ name: fill(texts.name, { node }), value: fill(text, { holder }) }])
+  await addCardFields([{ name: interpolate(texts.name, { node }), value: interpolate(text, { holder }) }])
 }
 
 /**
  * Waits until apt no longer runs on the node. The API cannot tell: a package leaves its list of updates when it is unpacked.
- * @throws Refused `apt-locked` if it keeps running, `apt-unfinished` if a package is not configured
+ * @throws UserError `apt-locked` if it keeps running, `apt-unfinished` if a package is not configured
  */
 export async function requireAptFinished(
   context: InstallContext,
   { node, retryLine }: Installation,
-  withinMs = otherAptEndsWithinMs,
+  timeoutMs = otherAptTimeoutMs,
 ): Promise<void> {
   let report: string[] = []
   let wasLocked = false
 
   async function checkUnlocked(terminal: Terminal): Promise<true | undefined> {
     const lines = await auditPackages(terminal)
-    if (!lines) throw new Refused('apt-disconnected', { node, retryLine })
+    if (!lines) throw new UserError('apt-disconnected', { node, retryLine })
     report = lines
 
     const isLocked = findLockHolder(lines) !== undefined
@@ -142,13 +147,13 @@ export async function requireAptFinished(
 
   const isUnlocked = await asRoot(context, node, (root) =>
     inTerminal(root, node, { command: 'login' }, (terminal) =>
-      context.until(() => checkUnlocked(terminal), { everyMs: checkEveryMs, withinMs }),
+      context.pollUntil(() => checkUnlocked(terminal), { intervalMs: checkIntervalMs, timeoutMs }),
     ),
   )
 
   const raw = report.join('\n')
-  if (!isUnlocked) throw new Refused('apt-locked', { node, retryLine }, { raw })
-  if (report.length > 0) throw new Refused('apt-unfinished', { node, retryLine }, { raw })
+  if (!isUnlocked) throw new UserError('apt-locked', { node, retryLine }, { raw })
+  if (report.length > 0) throw new UserError('apt-unfinished', { node, retryLine }, { raw })
 }
 
 async function asRoot<T>(context: InstallContext, node: string, use: (root: RootClient) => Promise<T>): Promise<T> {
@@ -167,19 +172,23 @@ async function inTerminal<T>(
   return use(terminal).finally(() => terminal.close())
 }
 
-async function requireDone({ until }: InstallContext, installation: Installation, withinMs: number): Promise<void> {
+async function requireDone(
+  { pollUntil }: InstallContext,
+  installation: Installation,
+  timeoutMs: number,
+): Promise<void> {
   const { node, isDone, retryLine } = installation
 
   async function checkDone(): Promise<true | undefined> {
     try {
       return (await isDone()) || undefined
     } catch (error) {
-      if (error instanceof Refused) throw error
+      if (error instanceof UserError) throw error
       // Packages restart the API while they are installed.
       return undefined
     }
   }
 
-  if (!(await until(checkDone, { everyMs: checkEveryMs, withinMs })))
-    throw new Refused('packages-not-installed', { node, retryLine })
+  if (!(await pollUntil(checkDone, { intervalMs: checkIntervalMs, timeoutMs })))
+    throw new UserError('packages-not-installed', { node, retryLine })
 }

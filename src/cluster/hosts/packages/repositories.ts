@@ -1,6 +1,6 @@
 /** Whether a node can get updates from its repositories. `node check`, `health`, `node set` and the plans all ask here. */
-import { Refused } from '../../../core/errors.ts'
-import { fill, type Language } from '../../../core/language.ts'
+import { UserError } from '../../../core/errors.ts'
+import { interpolate, type Language } from '../../../core/language.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { CallOptions } from '../../../proxmox/http/call-options.ts'
 import type { Proxmox } from '../../../proxmox/port.ts'
@@ -68,7 +68,7 @@ const texts = {
 }
 
 /** For the texts of a command that calls `requireRepositories`. */
-export const repositoryRefusals = { 'update-repositories': { says: '{reason}', hint: '{next}' } }
+export const repositoryErrors = { 'update-repositories': { says: '{reason}', hint: '{next}' } }
 
 type Problem = Exclude<RepositoryVerdict, { state: 'working' }>
 
@@ -77,17 +77,17 @@ function describeProblem(node: string, problem: Problem, language: Language): { 
   const text = texts[language][problem.state]
   if (problem.state === 'malformed') {
     const paths = problem.errors.map(({ path }) => path).join(', ')
-    return { reason: fill(text, { node, paths }), next: 'health repositories' }
+    return { reason: interpolate(text, { node, paths }), next: 'health repositories' }
   }
 
   const uris = problem.state === 'unsubscribed' ? problem.uris.join(', ') : ''
-  return { reason: fill(text, { node, uris }), next: `node set ${node} repository:no-subscription` }
+  return { reason: interpolate(text, { node, uris }), next: `node set ${node} repository:no-subscription` }
 }
 
 /**
  * For the plan of an update, which needs `apt-get update` to work on each node.
  * @returns the plan's warnings
- * @throws Refused `update-repositories`, for all such nodes at once
+ * @throws UserError `update-repositories`, for all such nodes at once
  */
 export async function requireRepositories(
   proxmox: Reader,
@@ -108,7 +108,7 @@ export async function requireRepositories(
   const [firstFault, ...otherFaults] = faults
   if (!firstFault) return warnings
   const reasons = [firstFault.reason, ...otherFaults.map(({ reason, next }) => `${reason} \`${next}\``)]
-  throw new Refused('update-repositories', { ...firstFault, reason: reasons.join('\n') })
+  throw new UserError('update-repositories', { ...firstFault, reason: reasons.join('\n') })
 }
 
 /**

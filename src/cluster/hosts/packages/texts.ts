@@ -21,7 +21,7 @@ export const aptStateTexts = {
   },
 }
 
-export const installRefusals = {
+export const installErrors = {
   en: {
     'apt-failed': {
       says: 'apt failed on {node}. Fix the cause in its shell and run `apt-get -f install` there, then continue.',

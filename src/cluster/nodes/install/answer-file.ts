@@ -1,7 +1,7 @@
 import { stringify } from 'smol-toml'
 import { z } from 'zod'
 import { type Filesystem, keyboards } from '../../../config/install-kinds.ts'
-import { Refused } from '../../../core/errors.ts'
+import { UserError } from '../../../core/errors.ts'
 import type { Secret } from '../../../core/secret.ts'
 import { isTimeZone } from '../../../core/time.ts'
 import type { InstallSettings } from './install.ts'
@@ -27,7 +27,7 @@ interface ReportTarget {
  * number or WWN and the network interface by its MAC, so that a host with other hardware reports an error instead of
  * erasing the wrong disk.
  * @param release absent if the installer does not report it
- * @throws Refused `installer-too-old`, and `answer-misfit` for what this release does not take
+ * @throws UserError `installer-too-old`, and `answer-misfit` for what this release does not take
  */
 export function answerFile(
   install: Install,
@@ -36,7 +36,7 @@ export function answerFile(
 ): string {
   // Older installers do not accept a password hash, but only the password itself, which Quorum never sends.
   if (release.major < 8 || (release.major === 8 && release.minor < 3)) {
-    throw new Refused('installer-too-old', { release: `${release.major}.${release.minor}`, oldest: '8.3' })
+    throw new UserError('installer-too-old', { release: `${release.major}.${release.minor}`, oldest: '8.3' })
   }
 
   const { fqdn, keyboard, country, timezone, mailto, passwordHash } = install
@@ -60,7 +60,7 @@ export function answerFile(
 
   // The refusal names only the key, because the value may be the password hash.
   const [issue] = validation.error.issues
-  throw new Refused('answer-misfit', { place: issue?.path.join('.') || (issue?.message ?? '') })
+  throw new UserError('answer-misfit', { place: issue?.path.join('.') || (issue?.message ?? '') })
 }
 
 type Section = Record<string, unknown>

@@ -1,9 +1,9 @@
 import type { Redis } from '../../../engine/store/redis.ts'
-import type { Seal } from '../../../engine/store/seal.ts'
+import type { RecordCrypto } from '../../../engine/store/seal.ts'
 import type { Window } from './install.ts'
 
 /** After fetching the answer file, a host has this long to report its installation, in ms. */
-const installedWithinMs = 6 * 3600_000
+const installTimeoutMs = 6 * 3600_000
 
 /**
  * Returns 1 for the first request only, and extends the window until the host reports its installation.
@@ -29,7 +29,7 @@ return 1`
 const closeScript = `return redis.call('DEL', KEYS[1], KEYS[2])`
 
 /** The token on the installation medium. It is derived from `QUORUM_KEY` and never stored in Redis. */
-export const installToken = (seal: Seal, name: string): string => seal.name(['install', name])
+export const installToken = (recordCrypto: RecordCrypto, name: string): string => recordCrypto.name(['install', name])
 
 export type State = { window: Window; served: boolean }
 
@@ -38,9 +38,9 @@ export type State = { window: Window; served: boolean }
  * that nobody with access to Redis can open or extend one.
  */
 export class InstallWindows {
-  readonly #options: { redis: Redis; prefix: string; seal: Seal; now: () => number }
+  readonly #options: { redis: Redis; prefix: string; recordCrypto: RecordCrypto; now: () => number }
 
-  constructor(options: { redis: Redis; prefix: string; seal: Seal; now: () => number }) {
+  constructor(options: { redis: Redis; prefix: string; recordCrypto: RecordCrypto; now: () => number }) {
     this.#options = options
   }
 
@@ -48,7 +48,7 @@ export class InstallWindows {
   #refusalsKey = (name: string) => `${this.#options.prefix}:install-refused:${name}`
   #servedKey = (name: string) => `${this.#options.prefix}:install-served:${name}`
 
-  tokenOf = (name: string): string => installToken(this.#options.seal, name)
+  tokenOf = (name: string): string => installToken(this.#options.recordCrypto, name)
 
   async open(name: string, window: Window, once: string): Promise<void> {
     const remainingMs = Math.max(1, window.until - this.#options.now())
@@ -58,14 +58,14 @@ export class InstallWindows {
       this.#servedKey(name),
       this.#refusalsKey(name),
     ]
-    const sealed = this.#options.seal.wrap('install window', name, window)
-    await this.#options.redis.eval(openScript, keys.length, ...keys, sealed, remainingMs, installedWithinMs)
+    const sealed = this.#options.recordCrypto.wrap('install window', name, window)
+    await this.#options.redis.eval(openScript, keys.length, ...keys, sealed, remainingMs, installTimeoutMs)
   }
 
   /** Undefined when no window is open and no installation is running. */
   async state(name: string): Promise<State | undefined> {
     const [raw, served] = await this.#options.redis.mget(this.#windowKey(name), this.#servedKey(name))
-    const window = this.#options.seal.unwrap<Window>('install window', name, raw ?? undefined)
+    const window = this.#options.recordCrypto.unwrap<Window>('install window', name, raw ?? undefined)
     if (!window) return undefined
 
     const wasServed = served !== null
@@ -79,7 +79,7 @@ export class InstallWindows {
       2,
       this.#servedKey(name),
       this.#windowKey(name),
-      installedWithinMs,
+      installTimeoutMs,
     )
     return reply === 1
   }
@@ -87,7 +87,7 @@ export class InstallWindows {
   /** Counts a refused request, and returns their number in this window. */
   async refused(name: string): Promise<number> {
     const key = this.#refusalsKey(name)
-    const [[, count] = []] = (await this.#options.redis.multi().incr(key).pexpire(key, installedWithinMs).exec()) ?? []
+    const [[, count] = []] = (await this.#options.redis.multi().incr(key).pexpire(key, installTimeoutMs).exec()) ?? []
     return Number(count ?? 1)
   }
 

@@ -1,4 +1,4 @@
-import type { Same } from '../../../core/language.ts'
+import type { Translation } from '../../../core/language.ts'
 
 /** Messages about unattended installations. */
 export const installEn = {
@@ -19,7 +19,7 @@ export const installEn = {
   doneText: 'After its first boot it answers at {address}. Next step: `node check`, then `cluster join {host}`',
 }
 
-export const installEs: Same<typeof installEn> = {
+export const installEs: Translation<typeof installEn> = {
   served: 'Comenzó la instalación de {host}: se está borrando el disco {disk}',
   servedText:
     'El equipo en {from} descargó su archivo de respuestas con el token, el número de serie DMI y la MAC correctos.',

@@ -1,39 +1,39 @@
 /** Puts a verdict into words: one sentence for lists, and the parts of a card. */
 import { asDetail } from '../../../core/cards/marks.ts'
-import { fill, type Locale } from '../../../core/language.ts'
+import { interpolate, type Locale } from '../../../core/language.ts'
 import type { Field, Message } from '../../../core/message.ts'
-import type { Words } from '../../../core/ports.ts'
+import type { Strings } from '../../../core/ports.ts'
 import type { Identity } from '../../../core/roles.ts'
-import { moment } from '../../../core/time.ts'
+import { timestampMarkup } from '../../../core/time.ts'
 import { describeLogZone, describeMissingPrivilege, formatLogLines } from './show-log.ts'
 import { kernelTrouble, signs } from './signs.ts'
 import { verdictTexts } from './texts.ts'
 import { type Cause, hasRebooted, lacksRequester, type Requester, type Verdict } from './verdict.ts'
 
-interface VerdictReader extends Locale {
-  words: Words
+interface VerdictContext extends Locale {
+  strings: Strings
   nameOf(identity: Identity): string
 }
 
 type Texts = typeof verdictTexts.en
 
 /** One sentence without its full stop: `pve3 was rebooted in an orderly way by Ana through Quorum`. */
-export function summarizeVerdict(verdict: Verdict, reader: Pick<VerdictReader, 'language' | 'nameOf'>): string {
+export function summarizeVerdict(verdict: Verdict, context: Pick<VerdictContext, 'language' | 'nameOf'>): string {
   const { node, cause, nic, fencing, requester } = verdict
-  const texts = verdictTexts[reader.language]
+  const texts = verdictTexts[context.language]
 
   const isLikelyFenced = cause === 'self-fenced' && fencing === 'likely'
-  let sentence = fill(isLikelyFenced ? texts.likelyFenced : texts.causes[cause], { node, nic })
-  if (requester) sentence += ` ${describeRequester(requester, reader)}`
-  if (nic !== undefined && cause !== 'hung-nic') sentence += fill(texts.afterHang, { nic })
+  let sentence = interpolate(isLikelyFenced ? texts.likelyFenced : texts.causes[cause], { node, nic })
+  if (requester) sentence += ` ${describeRequester(requester, context)}`
+  if (nic !== undefined && cause !== 'hung-nic') sentence += interpolate(texts.afterHang, { nic })
   return sentence
 }
 
-function describeRequester(requester: Requester, reader: Pick<VerdictReader, 'language' | 'nameOf'>): string {
-  const { requesters, byShellUser } = verdictTexts[reader.language]
-  if (requester.via === 'quorum') return fill(requesters.quorum, { person: reader.nameOf(requester.person) })
-  if (requester.via === 'shell' && requester.user !== undefined) return fill(byShellUser, requester)
-  return fill(requesters[requester.via], requester)
+function describeRequester(requester: Requester, context: Pick<VerdictContext, 'language' | 'nameOf'>): string {
+  const { requesters, byShellUser } = verdictTexts[context.language]
+  if (requester.via === 'quorum') return interpolate(requesters.quorum, { person: context.nameOf(requester.person) })
+  if (requester.via === 'shell' && requester.user !== undefined) return interpolate(byShellUser, requester)
+  return interpolate(requesters[requester.via], requester)
 }
 
 /** The sentences that follow the summary. There may be none. */
@@ -55,7 +55,8 @@ export function listVerdictDetails(verdict: Verdict, reader: Locale): string[] {
   if (cause === 'ambiguous') keys.push('ambiguous')
 
   const sentences = keys.map((key) => details[key])
-  if (endedAtSeconds !== undefined) sentences.push(fill(lastLine, { at: moment(endedAtSeconds * 1000, reader) }))
+  if (endedAtSeconds !== undefined)
+    sentences.push(interpolate(lastLine, { at: timestampMarkup(endedAtSeconds * 1000, reader) }))
   return sentences
 }
 
@@ -88,7 +89,7 @@ export function adviseOn(verdict: Verdict, { language }: Locale): string | undef
   if (nic !== undefined) key = 'nic'
   if (key === undefined) return undefined
 
-  const advice = fill(verdictTexts[language].advice[key], { node, nic })
+  const advice = interpolate(verdictTexts[language].advice[key], { node, nic })
   return cause === 'no-log' ? advice : `${advice}\n\`/pve ${suggestLogCommand(verdict)}\``
 }
 
@@ -111,13 +112,13 @@ export function describeBasis({ evidence, token }: Verdict, reader: Locale): { f
 }
 
 /** The verdict as a message of its own, for the thread of an incident. */
-export function verdictMessage(verdict: Verdict, reader: VerdictReader): Message {
-  const advice = adviseOn(verdict, reader)
-  const basis = describeBasis(verdict, reader)
-  if (advice !== undefined) basis.fields.unshift({ name: reader.words.ha.outlook.labels.action, value: advice })
+export function verdictMessage(verdict: Verdict, context: VerdictContext): Message {
+  const advice = adviseOn(verdict, context)
+  const basis = describeBasis(verdict, context)
+  if (advice !== undefined) basis.fields.unshift({ name: context.strings.ha.outlook.labels.action, value: advice })
 
-  const message: Message = { title: summarizeVerdict(verdict, reader), state: 'info', ...basis }
-  const details = listVerdictDetails(verdict, reader)
+  const message: Message = { title: summarizeVerdict(verdict, context), state: 'info', ...basis }
+  const details = listVerdictDetails(verdict, context)
   if (details.length > 0) message.text = details.join(' ')
   return message
 }

@@ -28,10 +28,10 @@ interface Entry {
   startsBoot: boolean
 }
 
-const mostTextCharacters = 400
+const maxTextCharacters = 400
 /** More is searched than is kept, so that a secret which the cut would divide is still recognised. */
-const mostSearchedCharacters = 1_000
-const mostProgramCharacters = 40
+const maxSearchedCharacters = 1_000
+const maxProgramCharacters = 40
 /** Programs date their own messages, so the order of the journal is not exactly that of the times. */
 const disorderSeconds = 60
 const daySeconds = 86_400
@@ -73,7 +73,7 @@ function splitEntries(rows: readonly string[]): Entry[] {
   let startsBoot = false
 
   for (const wholeRow of rows) {
-    const row = wholeRow.slice(0, mostSearchedCharacters)
+    const row = wholeRow.slice(0, maxSearchedCharacters)
     const match = entryPattern.exec(row)
     const previous = entries.at(-1)
 
@@ -86,7 +86,7 @@ function splitEntries(rows: readonly string[]): Entry[] {
       startsBoot = true
     } else if (previous && row.startsWith(' ')) {
       // The journal indents the further lines of a message, so none of them can pass for a message of its own.
-      previous.message = `${previous.message} ${row.trim().replace(/ +/g, ' ')}`.slice(0, mostSearchedCharacters)
+      previous.message = `${previous.message} ${row.trim().replace(/ +/g, ' ')}`.slice(0, maxSearchedCharacters)
     }
   }
 
@@ -117,8 +117,8 @@ function addYear({ month, day, secondOfDay }: Entry, localUntil: number): number
 function toLine(entry: Entry, atSeconds: number): LogLine {
   const line: LogLine = {
     atSeconds,
-    program: clean(entry.program, mostProgramCharacters),
-    text: clean(entry.message, mostTextCharacters),
+    program: clean(entry.program, maxProgramCharacters),
+    text: clean(entry.message, maxTextCharacters),
   }
   if (entry.pid !== undefined) line.pid = Number(entry.pid)
   if (entry.startsBoot) line.startsBoot = true
@@ -126,16 +126,16 @@ function toLine(entry: Entry, atSeconds: number): LogLine {
 }
 
 /** Invisible characters go first, since one inside the word `password` would keep its value from being found. */
-function clean(text: string, mostCharacters: number): string {
+function clean(text: string, maxCharacters: number): string {
   const visible = stripVTControlCharacters(text)
     .replace(/[\t\n\r\p{Zl}\p{Zp}]/gu, ' ')
     .replace(/[\p{Cc}\p{Cf}\p{Cs}\p{Noncharacter_Code_Point}]/gu, '')
-  return cutText(redactLogLine(visible).trim(), mostCharacters)
+  return cutText(redactLogLine(visible).trim(), maxCharacters)
 }
 
 /** It leaves no half of a character behind. */
-export function cutText(text: string, mostCharacters: number): string {
-  if (text.length <= mostCharacters) return text
+export function cutText(text: string, maxCharacters: number): string {
+  if (text.length <= maxCharacters) return text
 
-  return `${text.slice(0, mostCharacters - 1).replace(/\p{Cs}$/u, '')}…`
+  return `${text.slice(0, maxCharacters - 1).replace(/\p{Cs}$/u, '')}…`
 }

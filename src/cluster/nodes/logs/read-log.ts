@@ -14,8 +14,8 @@ type LogWindow = { sinceSeconds: number; untilSeconds?: number } | { lastSeconds
 export type LogQuery = LogWindow & {
   /** A systemd unit, such as `corosync`. The kernel is none. */
   service?: string | undefined
-  /** @default mostLogLines, which is also the limit */
-  mostLines?: number
+  /** @default maxLogLines, which is also the limit */
+  maxLines?: number
 }
 
 export type NodeLog =
@@ -29,7 +29,7 @@ export type NodeLog =
 
 export type LogSource = Pick<Proxmox, 'nodeClock' | 'syslog'>
 
-export const mostLogLines = 2_000
+export const maxLogLines = 2_000
 
 /** The last lines of the window, in at most three requests whatever the size of the log. */
 export async function readNodeLog(
@@ -56,7 +56,7 @@ async function readWindow(proxmox: LogSource, node: string, query: LogQuery, opt
   // journalctl fails on a window that ends before it begins.
   if (sinceSeconds > untilSeconds) return { outcome: 'empty' }
 
-  const limit = Math.min(query.mostLines ?? mostLogLines, mostLogLines)
+  const limit = Math.min(query.maxLines ?? maxLogLines, maxLogLines)
   // journalctl stops at the beginning of the last second.
   const request = {
     ...new LocalTime(clock).formatWindow(sinceSeconds, untilSeconds + 1),

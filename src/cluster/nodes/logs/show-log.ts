@@ -1,6 +1,6 @@
 /** The parts of a card that show lines of a node's log, or say why there are none. */
 import { asDetail } from '../../../core/cards/marks.ts'
-import { fill, type Language, type Locale } from '../../../core/language.ts'
+import { interpolate, type Language, type Locale } from '../../../core/language.ts'
 import type { Field } from '../../../core/message.ts'
 import type { Proxmox } from '../../../proxmox/port.ts'
 import { listLogGrantLines } from '../../access/log-access.ts'
@@ -46,7 +46,7 @@ export const formatTokenId = ({ user, tokenid }: Proxmox['identity']): string =>
 export function describeMissingPrivilege(token: string, language: Language): Field[] {
   const { missing, lacks, asRoot } = texts[language]
   return [
-    { name: missing, value: fill(lacks, { token }) },
+    { name: missing, value: interpolate(lacks, { token }) },
     { name: asRoot, value: listLogGrantLines(token).join('\n') },
   ]
 }

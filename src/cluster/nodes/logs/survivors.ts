@@ -20,9 +20,9 @@ export interface Departure {
 }
 
 /** However large the cluster is. */
-const mostSurvivors = 2
+const maxSurvivors = 2
 /** The beginning of a message tells what happened. The rest can be a dump of registers, which fills a phone's screen. */
-const mostEvidenceCharacters = 140
+const maxEvidenceCharacters = 140
 /** Corosync forms the new membership this long after the link went down, at most. */
 const membershipSeconds = 60
 
@@ -33,7 +33,7 @@ export function readSurvivorLogs(
   window: LogQuery,
   options?: CallOptions,
 ): Promise<SurvivorLog[]> {
-  const survivors = members.filter(({ name, online }) => online && name !== node).slice(0, mostSurvivors)
+  const survivors = members.filter(({ name, online }) => online && name !== node).slice(0, maxSurvivors)
   const query = { ...window, service: 'corosync' }
   return Promise.all(
     survivors.map(async ({ name }) => ({ node: name, log: await readNodeLog(proxmox, name, query, options) })),
@@ -44,7 +44,7 @@ export const toEvidence = (node: string, { atSeconds, program, text }: LogLine):
   node,
   atSeconds,
   program,
-  text: cutText(text, mostEvidenceCharacters),
+  text: cutText(text, maxEvidenceCharacters),
 })
 
 /** The last time that the node left without joining again, according to the first survivor that saw it. */

@@ -1,6 +1,6 @@
 import { ClusterRecords } from '../../../engine/store/cluster-records.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
-import type { Seal } from '../../../engine/store/seal.ts'
+import type { RecordCrypto } from '../../../engine/store/seal.ts'
 
 /** A node that `node drain` has emptied. It gets no new guests until `node undrain`. */
 export interface DrainedNode {
@@ -19,10 +19,10 @@ export interface Drains {
 
 /** Drains are stored in Redis, because the API has no maintenance mode and cannot read the notes of a node that is off. */
 export class RedisDrains extends ClusterRecords<DrainedNode> implements Drains {
-  constructor(redis: Redis, prefix: string, seal: Seal) {
+  constructor(redis: Redis, prefix: string, recordCrypto: RecordCrypto) {
     super({
       redis,
-      seal,
+      recordCrypto,
       keyPrefix: `${prefix}:drains`,
       kind: 'drain',
       purpose: 'drain',

@@ -1,7 +1,7 @@
 // With failback, HA migrates a guest back to its preferred node at once. So a drain disables it, and notes that in a comment.
 import { z } from 'zod'
 import type { ProxmoxPort, ProxmoxWriterPort } from '../../../core/ports.ts'
-import type { HaSite } from '../../guests/ha-state.ts'
+import type { HaSnapshot } from '../../guests/ha-state.ts'
 import { type Move, unmarked } from '../../ha/drain.ts'
 
 /** Where HA stores whether a guest fails back: in its HA resource, before Proxmox VE 9 in its HA group. */
@@ -44,7 +44,7 @@ export function failbackLine({ what, id }: FailbackPlace, { isOn }: { isOn: bool
 }
 
 /** Finds where failback must be disabled so that HA does not reverse these migrations at once. */
-export function findFailbacksToDisable({ managed, groups }: HaSite, moves: readonly Move[]): FailbackPlace[] {
+export function findFailbacksToDisable({ managed, groups }: HaSnapshot, moves: readonly Move[]): FailbackPlace[] {
   const returningGuests = managed.filter(({ sid }) => moves.some((move) => move.sid === sid && move.bounces))
   if (!groups) return returningGuests.map(({ sid }) => ({ what: 'resource', id: sid }))
 
@@ -55,7 +55,7 @@ export function findFailbacksToDisable({ managed, groups }: HaSite, moves: reado
 
 /** Where the drain of this node has disabled failback, and for which guests. */
 export function findDisabledFailbacks(
-  { managed, groups = [] }: HaSite,
+  { managed, groups = [] }: HaSnapshot,
   node: string,
 ): { failbacks: FailbackPlace[]; failbackSids: string[] } {
   const isMarked = ({ comment }: { comment?: string }): boolean => unmarked(comment, node) !== undefined

@@ -1,10 +1,10 @@
 /** Guests of a dead node that HA manages but will never recover, and the steps that free them. */
-import { Refused } from '../../../core/errors.ts'
-import { fill, type Language } from '../../../core/language.ts'
+import { UserError } from '../../../core/errors.ts'
+import { interpolate, type Language } from '../../../core/language.ts'
 import type { Field } from '../../../core/message.ts'
 import type { Guest, HaResource } from '../../../proxmox/port.ts'
 import { guestTitle } from '../../guests/guest.ts'
-import { disarmedState, type HaSite, sidOf } from '../../guests/ha-state.ts'
+import { disarmedState, type HaSnapshot, sidOf } from '../../guests/ha-state.ts'
 
 const reasons = ['frozen', 'error', 'disabled', 'disarmed'] as const
 type Reason = (typeof reasons)[number]
@@ -46,27 +46,27 @@ const texts: Record<Language, typeof en> = { en, es }
 /** The lines of this many guests fit into one field on every chat platform. */
 const maxListedCount = 5
 
-export function findHeldGuests(site: HaSite, node: string): HeldGuest[] {
-  const guests = site.guests.filter((guest) => guest.node === node).sort((a, b) => a.vmid - b.vmid)
+export function findHeldGuests(snapshot: HaSnapshot, node: string): HeldGuest[] {
+  const guests = snapshot.guests.filter((guest) => guest.node === node).sort((a, b) => a.vmid - b.vmid)
   return guests.flatMap((guest) => {
-    const resource = site.managed.find(({ sid }) => sid === sidOf(guest))
-    const reason = resource && findReason(site, resource, node)
+    const resource = snapshot.managed.find(({ sid }) => sid === sidOf(guest))
+    const reason = resource && findReason(snapshot, resource, node)
     return reason ? [{ guest, reason }] : []
   })
 }
 
 /** Follows the states of Proxmox's HA manager (`manage` in PVE/HA/Manager.pm). Undefined if HA recovers or ignores the guest. */
-function findReason(site: HaSite, { sid, state: requested }: HaResource, node: string): Reason | undefined {
+function findReason(snapshot: HaSnapshot, { sid, state: requested }: HaResource, node: string): Reason | undefined {
   if (requested === 'ignored') return undefined
 
-  const entry = site.entries.find((candidate) => candidate.sid === sid)
+  const entry = snapshot.entries.find((candidate) => candidate.sid === sid)
   const state = entry?.crmState ?? entry?.state
   if (state === 'error') return 'error'
-  if (disarmedState(site) !== undefined) return 'disarmed'
+  if (disarmedState(snapshot) !== undefined) return 'disarmed'
   if (state === 'fence' || state === 'recovery') return undefined
 
   // Without quorum the manager has not yet acted on the node's last report.
-  const hasAnnouncedReboot = site.manager?.lrms[node]?.mode === 'restart'
+  const hasAnnouncedReboot = snapshot.manager?.lrms[node]?.mode === 'restart'
   if (state === 'freeze' || hasAnnouncedReboot) return 'frozen'
   return requested === 'disabled' ? 'disabled' : undefined
 }
@@ -76,23 +76,23 @@ const statesThatFree = (reason: Reason): string[] => (reason === 'error' ? ['dis
 
 /** One field for each reason, with the commands for each guest. */
 export function describeHeldGuests(held: readonly HeldGuest[], node: string, language: Language): Field[] {
-  const words = texts[language]
+  const strings = texts[language]
   return reasons.flatMap((reason) => {
     const guests = held.filter((heldGuest) => heldGuest.reason === reason).map(({ guest }) => guest)
     if (guests.length === 0) return []
 
-    const lines = [fill(words[reason].why, { node })]
+    const lines = [interpolate(strings[reason].why, { node })]
     for (const guest of guests.slice(0, maxListedCount)) {
       const commands = statesThatFree(reason).map((state) => `\`ha set ${guest.vmid} state:${state}\``)
       lines.push(`${guestTitle(guest)}: ${commands.join(' → ')}`)
     }
-    if (guests.length > maxListedCount) lines.push(fill(words.more, { count: guests.length - maxListedCount }))
-    lines.push(fill(words.rescue, { node }))
-    return [{ name: words[reason].name, value: lines.join('\n') }]
+    if (guests.length > maxListedCount) lines.push(interpolate(strings.more, { count: guests.length - maxListedCount }))
+    lines.push(interpolate(strings.rescue, { node }))
+    return [{ name: strings[reason].name, value: lines.join('\n') }]
   })
 }
 
-/** @throws Refused `rescue-held-by-ha`, with the first step for the first guest, if there is one */
+/** @throws UserError `rescue-held-by-ha`, with the first step for the first guest, if there is one */
 export function refuseHeldGuests(held: readonly HeldGuest[], node: string): void {
   const [first] = held
   if (!first) return
@@ -100,5 +100,5 @@ export function refuseHeldGuests(held: readonly HeldGuest[], node: string): void
   const listed = held.slice(0, maxListedCount).map(({ guest }) => guestTitle(guest))
   if (held.length > maxListedCount) listed.push('…')
   const [state] = statesThatFree(first.reason)
-  throw new Refused('rescue-held-by-ha', { node, guests: listed.join(', '), guest: first.guest.vmid, state })
+  throw new UserError('rescue-held-by-ha', { node, guests: listed.join(', '), guest: first.guest.vmid, state })
 }

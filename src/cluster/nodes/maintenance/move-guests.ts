@@ -1,19 +1,22 @@
-import { Refused } from '../../../core/errors.ts'
-import { fill } from '../../../core/language.ts'
+import { UserError } from '../../../core/errors.ts'
+import { interpolate } from '../../../core/language.ts'
 import type { Field } from '../../../core/message.ts'
-import type { Words } from '../../../core/ports.ts'
+import type { Strings } from '../../../core/ports.ts'
 import type { RunContext } from '../../../core/worker.ts'
 import { kindOfSid, vmidOfSid } from '../../guests/ha-state.ts'
 import { warnUnlessWorking } from '../../guests/read-condition.ts'
-import type { Stay } from '../../ha/drain.ts'
+import type { StayingGuest } from '../../ha/drain.ts'
 import { migrateGuest, migrationLine } from '../../ha/migration.ts'
 import { readHaPlace } from '../../ha/place.ts'
 import type { MoveFromNode, PlannedMove } from '../../ha/planned-move.ts'
 
-const startedWithinMs = 60_000
-export const movedWithinMs = 6 * 3600_000
+const startTimeoutMs = 60_000
+export const moveTimeoutMs = 6 * 3600_000
 
-type MoveContext = Omit<RunContext<unknown, { steps: Record<'look' | 'move' | 'moved', string>; done: string }>, 'say'>
+type MoveContext = Omit<
+  RunContext<unknown, { steps: Record<'look' | 'move' | 'moved', string>; done: string }>,
+  'translate'
+>
 
 /**
  * Migrates guests one by one, skipping those that have left their source node. One that fails does not stop the others.
@@ -22,22 +25,22 @@ type MoveContext = Omit<RunContext<unknown, { steps: Record<'look' | 'move' | 'm
 export async function moveGuests(context: MoveContext, moves: readonly MoveFromNode[]): Promise<Map<string, string>> {
   const failures = new Map<string, string>()
   for (const [i, move] of moves.entries()) {
-    const round = i + 1
+    const iteration = i + 1
     const guest = { node: move.source, kind: kindOfSid(move.sid), vmid: vmidOfSid(move.sid) }
     const readNode = async (): Promise<string> =>
       (await context.proxmox.resources()).guests.find(({ vmid }) => vmid === guest.vmid)?.node ?? ''
-    const currentNode = await context.step('look', readNode, round)
+    const currentNode = await context.runStep('look', readNode, iteration)
     if (currentNode !== move.source) continue
 
     try {
       if (move.ha) {
-        const reason = await migrateByHa(context, move, round)
+        const reason = await migrateByHa(context, move, iteration)
         if (reason) failures.set(move.sid, reason)
       } else {
-        await migrateGuest(context, guest, move, round)
+        await migrateGuest(context, guest, move, iteration)
       }
     } catch (error) {
-      if (!(error instanceof Refused)) throw error
+      if (!(error instanceof UserError)) throw error
       failures.set(move.sid, error.raw ?? error.code)
     }
   }
@@ -54,10 +57,10 @@ export function warnOfMovedGuests(context: MoveContext, moved: readonly PlannedM
 async function migrateByHa(
   context: MoveContext,
   { sid, target }: PlannedMove,
-  round: number,
+  iteration: number,
 ): Promise<string | undefined> {
-  const { proxmox, change, step, until } = context
-  const texts = context.words.hosts.moves
+  const { proxmox, applyOnce, runStep, pollUntil } = context
+  const texts = context.strings.hosts.moves
 
   let blockingSids: string[] = []
   const request = {
@@ -68,10 +71,10 @@ async function migrateByHa(
       const { blocking } = await proxmox.moveHaResource(sid, 'migrate', target)
       blockingSids = blocking.map((other) => other.sid)
     },
-    showsWithinMs: startedWithinMs,
+    appearTimeoutMs: startTimeoutMs,
   }
-  await change('move', request, round)
-  if (blockingSids.length > 0) return fill(texts.blocked, { sids: blockingSids.join(', ') })
+  await applyOnce('move', request, iteration)
+  if (blockingSids.length > 0) return interpolate(texts.blocked, { sids: blockingSids.join(', ') })
 
   const readPlace = () => readHaPlace(proxmox, sid)
   const hasStarted = async () => (await readPlace())?.heading === target || undefined
@@ -81,18 +84,18 @@ async function migrateByHa(
   }
 
   const waitForMove = async (): Promise<string | undefined> => {
-    if (!(await until(hasStarted, { everyMs: 1000, withinMs: startedWithinMs }))) return texts.dropped
-    const end = await until(findFinalPlace, { everyMs: 1000, withinMs: movedWithinMs })
+    if (!(await pollUntil(hasStarted, { intervalMs: 1000, timeoutMs: startTimeoutMs }))) return texts.dropped
+    const end = await pollUntil(findFinalPlace, { intervalMs: 1000, timeoutMs: moveTimeoutMs })
     if (!end) return texts.slow
-    return end.node === target ? undefined : fill(texts.failed, { guest: vmidOfSid(sid) })
+    return end.node === target ? undefined : interpolate(texts.failed, { guest: vmidOfSid(sid) })
   }
-  return step('moved', waitForMove, round)
+  return runStep('moved', waitForMove, iteration)
 }
 
 /** Where a guest goes and what its users notice. */
-export function describeMove(move: PlannedMove, { hosts }: Words): Field {
-  const how = fill(hosts.moves[kindOfMove(move)], { target: move.target })
-  return { name: `${move.name} (${move.sid})`, value: move.ha ? fill(hosts.moves.byHa, { how }) : how }
+export function describeMove(move: PlannedMove, { hosts }: Strings): Field {
+  const how = interpolate(hosts.moves[kindOfMove(move)], { target: move.target })
+  return { name: `${move.name} (${move.sid})`, value: move.ha ? interpolate(hosts.moves.byHa, { how }) : how }
 }
 
 export function kindOfMove({ sid, running, localDisks }: PlannedMove): 'cold' | 'restarts' | 'copied' | 'live' {
@@ -101,9 +104,9 @@ export function kindOfMove({ sid, running, localDisks }: PlannedMove): 'cold' | 
   return localDisks ? 'copied' : 'live'
 }
 
-export function describeStay({ sid, name, why, key }: Stay, node: string, { hosts }: Words): Field {
-  const reason = fill(hosts.stays[why], { key, node, guest: vmidOfSid(sid) })
-  return { name: `${name} (${sid})`, value: fill(hosts.moves.stays, { why: reason }) }
+export function describeStay({ sid, name, why, key }: StayingGuest, node: string, { hosts }: Strings): Field {
+  const reason = interpolate(hosts.stays[why], { key, node, guest: vmidOfSid(sid) })
+  return { name: `${name} (${sid})`, value: interpolate(hosts.moves.stays, { why: reason }) }
 }
 
 /** The same migration in a shell. */

@@ -1,12 +1,12 @@
-import { Refused } from '../../../core/errors.ts'
-import { type Bilingual, fill, type Language } from '../../../core/language.ts'
+import { UserError } from '../../../core/errors.ts'
+import { type Bilingual, interpolate, type Language } from '../../../core/language.ts'
 import type { Guest, Proxmox } from '../../../proxmox/port.ts'
-import { type HaSite, sidOf } from '../../guests/ha-state.ts'
+import { type HaSnapshot, sidOf } from '../../guests/ha-state.ts'
 import type { PowerReader } from '../power-device.ts'
 import { refuseAmbiguousDevice } from '../power-device.ts'
 
 /** How long a job waits for a person to paste its lines, and how often it looks for their result. */
-export const pasteTimes = { everyMs: 2000, withinMs: 15 * 60_000 }
+export const pasteTimes = { intervalMs: 2000, timeoutMs: 15 * 60_000 }
 
 const answerTimeoutMs = 2000
 
@@ -26,7 +26,7 @@ export async function findAnswering(
 
 /**
  * A node that its cluster calls offline may only be cut off from the others, and still run its guests.
- * @throws Refused `node-still-answers` if one of the nodes answers Quorum directly
+ * @throws UserError `node-still-answers` if one of the nodes answers Quorum directly
  */
 export async function refuseIfAnswering(
   proxmox: Proxmox,
@@ -34,7 +34,7 @@ export async function refuseIfAnswering(
   signal: AbortSignal,
 ): Promise<void> {
   const node = await findAnswering(proxmox, nodes, signal)
-  if (node !== undefined) throw new Refused('node-still-answers', { node })
+  if (node !== undefined) throw new UserError('node-still-answers', { node })
 }
 
 const unreadBmcTexts: Bilingual<string> = {
@@ -44,28 +44,28 @@ const unreadBmcTexts: Bilingual<string> = {
 
 /** @param nodes the result of `refuseIfPowered`, which a job of an earlier release has not stored */
 export const warnOfUnreadBmcs = (nodes: readonly string[] | undefined, language: Language): string[] =>
-  (nodes ?? []).map((node) => fill(unreadBmcTexts[language], { node }))
+  (nodes ?? []).map((node) => interpolate(unreadBmcTexts[language], { node }))
 
 /**
  * @returns the nodes whose BMC could not be read. They are not refused, because a BMC loses its power with its node.
- * @throws Refused `node-still-powered` if the BMC of one of the nodes reports any state but off
+ * @throws UserError `node-still-powered` if the BMC of one of the nodes reports any state but off
  */
 export async function refuseIfPowered(devices: PowerReader, nodes: readonly string[]): Promise<string[]> {
-  for (const means of nodes.map((node) => devices.means(node))) {
-    if (means.ambiguity?.restore === 'redfish') refuseAmbiguousDevice(means)
+  for (const powerControl of nodes.map((node) => devices.powerControl(node))) {
+    if (powerControl.ambiguity?.restore === 'redfish') refuseAmbiguousDevice(powerControl)
   }
 
   const unreadNodes: string[] = []
-  for (const node of nodes.filter((name) => devices.means(name).restore === 'redfish')) {
+  for (const node of nodes.filter((name) => devices.powerControl(name).restore === 'redfish')) {
     const state = await devices.readPower(node)
     if (state === 'unknown') unreadNodes.push(node)
-    else if (state !== 'off') throw new Refused('node-still-powered', { node })
+    else if (state !== 'off') throw new UserError('node-still-powered', { node })
   }
   return unreadNodes
 }
 
 /** The guests and templates of a failed node that HA does not manage, or is told to ignore. */
-export function findStrandedGuests({ guests, managed }: HaSite, node: string): Guest[] {
+export function findStrandedGuests({ guests, managed }: HaSnapshot, node: string): Guest[] {
   const recovered = managed.filter(({ state }) => state !== 'ignored').map(({ sid }) => sid)
   return guests.filter((guest) => guest.node === node && !recovered.includes(sidOf(guest)))
 }

@@ -1,5 +1,5 @@
-import type { CommandWords, PlanContext } from '../../../core/command.ts'
-import { Refused } from '../../../core/errors.ts'
+import type { CommandStrings, PlanContext } from '../../../core/command.ts'
+import { UserError } from '../../../core/errors.ts'
 import { endpointOrigin } from '../../../proxmox/http/endpoints.ts'
 import type { JoinInfo } from '../../../proxmox/replies/cluster.ts'
 import {
@@ -15,8 +15,8 @@ import { readMembership, readTargetCluster } from './join-facts.ts'
 import { refuseUnfitCluster, refuseUnfitLinks, type TargetCluster } from './join-rules.ts'
 
 type Context = Pick<
-  PlanContext<unknown, CommandWords>,
-  'proxmox' | 'services' | 'asker' | 'cluster' | 'channel' | 'path' | 'signal'
+  PlanContext<unknown, CommandStrings>,
+  'proxmox' | 'services' | 'caller' | 'cluster' | 'channel' | 'path' | 'signal'
 >
 
 interface Request {
@@ -30,7 +30,7 @@ interface Request {
 /**
  * Finds out what the plan of a join can know about a host that was named in the chat. This is the only place where a typed
  * address makes Quorum connect before anybody has agreed, and it does so last, when nothing else refuses the join.
- * @throws Refused
+ * @throws UserError
  */
 export async function inspectNewHost(
   context: Context,
@@ -64,19 +64,19 @@ export async function inspectNewHost(
   return { newHost: { endpoint, fingerprint: certificate.fingerprint, reservedNames }, target, info }
 }
 
-/** @throws Refused `not-allowed`, `join-not-simulated` */
-function refuseToConnect({ asker, cluster, channel, path, services }: Context, origin: string): void {
+/** @throws UserError `not-allowed`, `join-not-simulated` */
+function refuseToConnect({ caller, cluster, channel, path, services }: Context, origin: string): void {
   // A line is also planned later, such as when its form is sent. Its requester may have lost the role by then.
-  if (asker.role !== 'admin') {
-    const { none } = services.words[asker.language].say
+  if (caller.role !== 'admin') {
+    const { none } = services.strings[caller.language].common
     const who = services.access.whoMay('admin', { cluster, channel }).join(', ') || none
-    throw new Refused('not-allowed', { command: path, needs: 'admin', have: asker.role ?? none, who })
+    throw new UserError('not-allowed', { command: path, needs: 'admin', have: caller.role ?? none, who })
   }
 
   // Every student is the admin of a simulated cluster.
   const listed = services.hosts.map(({ endpoint }) => endpointOrigin(endpoint))
   if (services.isSimulated && !listed.includes(origin)) {
-    throw new Refused('join-not-simulated', { addresses: listed.map(formatAddress).join(', ') })
+    throw new UserError('join-not-simulated', { addresses: listed.map(formatAddress).join(', ') })
   }
 }
 
@@ -85,5 +85,5 @@ async function refuseMember(
   values: { address: string; node: string; cluster: string },
 ): Promise<never> {
   const membership = await readMembership(proxmox, values.node, { signal })
-  throw new Refused(membership?.online === false ? 'join-offline-member' : 'join-already-member', values)
+  throw new UserError(membership?.online === false ? 'join-offline-member' : 'join-already-member', values)
 }

@@ -3,7 +3,7 @@ import { lookup } from 'node:dns/promises'
 import { BlockList, isIP } from 'node:net'
 import { z } from 'zod'
 import { hostOf, isLinkLocal, isLoopback } from '../../../config/address.ts'
-import { Refused } from '../../../core/errors.ts'
+import { UserError } from '../../../core/errors.ts'
 import { type Certificate, readCertificate } from '../../../proxmox/http/certificate.ts'
 import { endpointOrigin } from '../../../proxmox/http/endpoints.ts'
 
@@ -32,15 +32,15 @@ export const isNodeName = (text: string): boolean => /^[a-z\d](?:[a-z\d-]{0,61}[
 
 /**
  * Reads `10.0.0.4`, `fd00::4`, `pve4.example.com:8006` or `https://10.0.0.4:8006/` as `https://HOST:PORT`.
- * @throws Refused `join-bad-address`, which does not repeat the text, since it may contain a password
+ * @throws UserError `join-bad-address`, which does not repeat the text, since it may contain a password
  */
 export function parseAddress(typed: string): string {
-  if (/[\s\\?#]/.test(typed)) throw new Refused('join-bad-address')
+  if (/[\s\\?#]/.test(typed)) throw new UserError('join-bad-address')
 
   try {
     return endpointOrigin(isIP(typed) === 6 ? `[${typed}]` : typed)
   } catch {
-    throw new Refused('join-bad-address')
+    throw new UserError('join-bad-address')
   }
 }
 
@@ -52,17 +52,18 @@ export const ipOf = (endpoint: string): string => hostOf(new URL(endpoint))
 /**
  * The endpoint with an IP address in the place of its name.
  * @param clusterUrl an endpoint of the cluster
- * @throws Refused `join-unknown-name`, `join-local-address`
+ * @throws UserError `join-unknown-name`, `join-local-address`
  */
 export async function resolveAddress(endpoint: string, clusterUrl: string): Promise<string> {
   const address = formatAddress(endpoint)
   const addresses = await lookup(hostOf(new URL(endpoint)), { all: true }).catch((cause: unknown) => {
-    throw new Refused('join-unknown-name', { address }, { cause })
+    throw new UserError('join-unknown-name', { address }, { cause })
   })
   // Sorted, because the plan must be the same when it is confirmed and approved.
   const [resolved] = addresses.toSorted((a, b) => a.family - b.family || a.address.localeCompare(b.address))
-  if (!resolved) throw new Refused('join-unknown-name', { address })
-  if (!mayHaveNode(resolved.address, hostOf(new URL(clusterUrl)))) throw new Refused('join-local-address', { address })
+  if (!resolved) throw new UserError('join-unknown-name', { address })
+  if (!mayHaveNode(resolved.address, hostOf(new URL(clusterUrl))))
+    throw new UserError('join-local-address', { address })
 
   const port = endpoint.slice(endpoint.lastIndexOf(':'))
   return resolved.family === 6 ? `https://[${resolved.address}]${port}` : `https://${resolved.address}${port}`
@@ -75,18 +76,18 @@ function mayHaveNode(ip: string, clusterHost: string): boolean {
   return !isLinkLocal(ip) || isLinkLocal(clusterHost)
 }
 
-/** @throws Refused `join-no-answer` */
+/** @throws UserError `join-no-answer` */
 export async function readHostCertificate(endpoint: string): Promise<Certificate> {
   const certificate = await readCertificate(endpoint, connectTimeoutMs)
   if ('fingerprint' in certificate) return certificate
 
-  throw new Refused('join-no-answer', { address: formatAddress(endpoint) }, { raw: certificate.why })
+  throw new UserError('join-no-answer', { address: formatAddress(endpoint) }, { raw: certificate.why })
 }
 
 /**
  * Accepts the certificate that a person has named by its fingerprint. Without one, it must look like the certificate that
  * Proxmox VE generates. That proves nothing, but it tells a mistyped address from a host.
- * @throws Refused `join-other-fingerprint`, `join-foreign-certificate`
+ * @throws UserError `join-other-fingerprint`, `join-foreign-certificate`
  */
 export function refuseUnfitCertificate(
   endpoint: string,
@@ -96,10 +97,10 @@ export function refuseUnfitCertificate(
   const address = formatAddress(endpoint)
   if (expected === undefined) {
     if (subject.includes('OU=PVE Cluster Node')) return
-    throw new Refused('join-foreign-certificate', { address }, { raw: subject || undefined })
+    throw new UserError('join-foreign-certificate', { address }, { raw: subject || undefined })
   }
 
   const normalizeFingerprint = (text: string): string => text.replaceAll(':', '').toUpperCase()
   if (normalizeFingerprint(expected) !== normalizeFingerprint(fingerprint))
-    throw new Refused('join-other-fingerprint', { address, fingerprint })
+    throw new UserError('join-other-fingerprint', { address, fingerprint })
 }

@@ -1,4 +1,4 @@
-import { Refused } from '../../../core/errors.ts'
+import { UserError } from '../../../core/errors.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import type { ProxmoxPort } from '../../../core/ports.ts'
 import { computeQuorum } from '../../hosts/quorum.ts'
@@ -62,13 +62,13 @@ export async function readMembership(
 
 /**
  * Reads the facts of the cluster that a host joins.
- * @throws Refused `no-own-cluster` if the node that answers is in no cluster
+ * @throws UserError `no-own-cluster` if the node that answers is in no cluster
  */
 export async function readTargetCluster(proxmox: ProxmoxPort, options: Options = {}): Promise<TargetCluster> {
   const status = await proxmox.clusterStatus(options)
   const member = status.members.find(({ local }) => local)?.name ?? ''
   const info = await proxmox.joinInfo(member || undefined, options)
-  if (!status.cluster || !info) throw new Refused('no-own-cluster', { node: member })
+  if (!status.cluster || !info) throw new UserError('no-own-cluster', { node: member })
 
   const [{ addresses, ...facts }, voters] = await Promise.all([
     readHost(proxmox, member, options),
@@ -121,7 +121,7 @@ async function readHost(proxmox: ProxmoxPort, node: string, options: Options = {
 /**
  * Compares the clocks of the host and a member. The member is read before and after the host, so that slow answers do
  * not count as a difference.
- * @throws Refused `join-clock`
+ * @throws UserError `join-clock`
  */
 export async function refuseOtherClock(
   host: { name: string; proxmox: Pick<ProxmoxPort, 'nodeTime'> },
@@ -133,6 +133,6 @@ export async function refuseOtherClock(
 
   const seconds = Math.max(memberTimeBefore - hostTime, hostTime - memberTimeAfter, 0)
   if (seconds > maxClockDifferenceSeconds) {
-    throw new Refused('join-clock', { host: host.name, seconds, most: maxClockDifferenceSeconds })
+    throw new UserError('join-clock', { host: host.name, seconds, most: maxClockDifferenceSeconds })
   }
 }

@@ -1,5 +1,5 @@
 // Decides whether a host can join a cluster, and with which addresses. A link is one of corosync's networks between the nodes.
-import { Refused } from '../../../core/errors.ts'
+import { UserError } from '../../../core/errors.ts'
 import type { Values } from '../../../core/language.ts'
 import { isInNetwork } from '../../hosts/ipv4.ts'
 import type { Links } from './links.ts'
@@ -57,39 +57,40 @@ export function refuseForeignLinks({ name, addresses }: Pick<JoiningHost, 'name'
 
   for (const [link, address] of Object.entries(links)) {
     if (address === undefined || hostAddresses.includes(String(address))) continue
-    throw new Refused('join-link', { host: name, link, address, addresses: hostAddresses.join(', ') })
+    throw new UserError('join-link', { host: name, link, address, addresses: hostAddresses.join(', ') })
   }
 }
 
-/** @throws Refused `no-quorum`, `join-lowered-votes` */
+/** @throws UserError `no-quorum`, `join-lowered-votes` */
 export function refuseUnfitCluster({ name, quorate, needsLoweredVotes }: TargetCluster): void {
-  if (!quorate) throw new Refused('no-quorum', { cluster: name })
-  if (needsLoweredVotes) throw new Refused('join-lowered-votes', { cluster: name })
+  if (!quorate) throw new UserError('no-quorum', { cluster: name })
+  if (needsLoweredVotes) throw new UserError('join-lowered-votes', { cluster: name })
 }
 
-/** @throws Refused if Proxmox would refuse the host, or if the host would lose data and `lose` does not allow that */
+/** @throws UserError if Proxmox would refuse the host, or if the host would lose data and `lose` does not allow that */
 export function refuseUnfitHost(
   host: JoiningHost,
   cluster: TargetCluster,
   request: { name: string; lose: boolean },
 ): void {
   const values = { host: request.name, cluster: cluster.name }
-  if (host.name !== request.name) throw new Refused('join-other-host', { ...values, now: host.name })
-  if (host.cluster !== undefined) throw new Refused('join-in-cluster', { ...values, other: host.cluster })
-  if (cluster.members.includes(host.name)) throw new Refused('join-name-taken', values)
+  if (host.name !== request.name) throw new UserError('join-other-host', { ...values, now: host.name })
+  if (host.cluster !== undefined) throw new UserError('join-in-cluster', { ...values, other: host.cluster })
+  if (cluster.members.includes(host.name)) throw new UserError('join-name-taken', values)
 
   refuseUnfitCluster(cluster)
 
-  if (host.guests > 0) throw new Refused('join-guests', { ...values, count: host.guests })
+  if (host.guests > 0) throw new UserError('join-guests', { ...values, count: host.guests })
   if (host.version !== cluster.version) {
-    throw new Refused('join-version', { ...values, its: host.version, theirs: cluster.version })
+    throw new UserError('join-version', { ...values, its: host.version, theirs: cluster.version })
   }
 
   const wrongAddress = wrongHostsEntry(host)
-  if (wrongAddress !== undefined) throw new Refused('join-hosts-file', { ...values, address: wrongAddress })
+  if (wrongAddress !== undefined) throw new UserError('join-hosts-file', { ...values, address: wrongAddress })
 
   const lostIds = lostOnJoin(host, cluster)
-  if (lostIds.length > 0 && !request.lose) throw new Refused('join-would-lose', { ...values, lost: lostIds.join(', ') })
+  if (lostIds.length > 0 && !request.lose)
+    throw new UserError('join-would-lose', { ...values, lost: lostIds.join(', ') })
 }
 
 /** Lists the users, tokens and storages of the host that the cluster does not have. A join deletes them. */
@@ -113,7 +114,7 @@ export function nameLinks(cluster: TargetCluster, addresses: readonly (string | 
 /**
  * Compares the typed addresses with the links of the cluster. It needs no facts about the host.
  * @param typedLinks indexed by the number of the link
- * @throws Refused `join-no-such-link`, `join-range`, `join-address-taken`, `same-link-address`
+ * @throws UserError `join-no-such-link`, `join-range`, `join-address-taken`, `same-link-address`
  */
 export function refuseUnfitLinks(
   host: string,
@@ -129,19 +130,19 @@ export function refuseUnfitLinks(
     const clusterLink = cluster.links[linkNumbers.indexOf(number)]
     if (!clusterLink) {
       const links = linkNumbers.map((linkNumber) => `link${linkNumber}`).join(', ')
-      throw new Refused('join-no-such-link', { host, cluster: cluster.name, link, links })
+      throw new UserError('join-no-such-link', { host, cluster: cluster.name, link, links })
     }
 
     const { cidr } = clusterLink
     if (cidr !== undefined && isInNetwork(address, cidr) === false) {
-      throw new Refused('join-range', { host, link, addresses: address, range: cidr })
+      throw new UserError('join-range', { host, link, addresses: address, range: cidr })
     }
 
     const owner = cluster.usedAddresses?.find((used) => used.address === address && used.node !== host)
-    if (owner) throw new Refused('join-address-taken', { host, link, address, node: owner.node })
+    if (owner) throw new UserError('join-address-taken', { host, link, address, node: owner.node })
 
     const isTypedTwice = typedLinks.indexOf(address) < number
-    if (isTypedTwice) throw new Refused('same-link-address', { host, address })
+    if (isTypedTwice) throw new UserError('same-link-address', { host, address })
   }
 }
 
@@ -169,7 +170,7 @@ export function chooseLinks(
     const address = typedLinks[number] ?? freeAddresses.find((free) => cidr !== undefined && isInNetwork(free, cidr))
     if (address === undefined) {
       const range = cidr ?? memberAddress
-      throw new Refused('join-range', {
+      throw new UserError('join-range', {
         host: host.name,
         link: `link${number}`,
         addresses: hostAddresses.join(', '),

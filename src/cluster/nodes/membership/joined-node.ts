@@ -1,5 +1,5 @@
 // The second half of a join: waits until the new node has a vote and a certificate, and repairs a missing certificate.
-import { Refused } from '../../../core/errors.ts'
+import { UserError } from '../../../core/errors.ts'
 import { hasSucceeded } from '../../../core/evidence/task-exit.ts'
 import { bestEffort, describeReason, observe } from '../../../core/observed.ts'
 import { requireSameCluster } from '../../../proxmox/cluster-identity.ts'
@@ -9,16 +9,16 @@ import { explainJoinFailure, findJoinReasons, maxClockDifferenceSeconds } from '
 import type { JoinContext, JoinNames, JoinTask } from './start-join.ts'
 
 /** On real hardware it takes 8 to 14 s until the members see the vote of a new node. */
-const voteWithinMs = 180_000
+const voteTimeoutMs = 180_000
 /** After the vote Proxmox creates the node's certificate and restarts its API. */
-export const completeWithinMs = 60_000
+export const completeTimeoutMs = 60_000
 
 /**
  * Waits until another member sees the vote of the node. The node itself cannot be asked, since the join replaces its tokens.
- * @throws Refused with the reason if the Proxmox task fails, `join-no-vote`
+ * @throws UserError with the reason if the Proxmox task fails, `join-no-vote`
  */
 export async function waitForVote(context: JoinContext, names: JoinNames, task: JoinTask | undefined) {
-  const { payload, proxmox, until } = context
+  const { payload, proxmox, pollUntil } = context
   let log: readonly string[] = []
   let unreadReason: string | undefined
 
@@ -36,10 +36,10 @@ export async function waitForVote(context: JoinContext, names: JoinNames, task: 
     return undefined
   }
 
-  const membership = await until(checkVote, { everyMs: 1000, withinMs: voteWithinMs })
+  const membership = await pollUntil(checkVote, { intervalMs: 1000, timeoutMs: voteTimeoutMs })
   if (membership) return membership
 
-  throw new Refused('join-no-vote', { ...names, seconds: voteWithinMs / 1000 }, { raw: unreadReason })
+  throw new UserError('join-no-vote', { ...names, seconds: voteTimeoutMs / 1000 }, { raw: unreadReason })
 }
 
 /** The cluster cannot read the task's log unless the join succeeds, so the job stores it. Returns the latest lines. */
@@ -63,13 +63,13 @@ function explainFailure(
   log: readonly string[],
   membership: Membership | undefined,
   names: JoinNames,
-): Refused {
+): UserError {
   const messages = [failure, ...findJoinReasons(log)]
   const raw = messages.join('; ')
-  if (membership?.listed) return new Refused('join-half-done', names, { raw })
+  if (membership?.listed) return new UserError('join-half-done', names, { raw })
 
   const { code, values } = explainJoinFailure(messages)
-  return new Refused(code, { ...names, place: names.member, ...values }, { raw })
+  return new UserError(code, { ...names, place: names.member, ...values }, { raw })
 }
 
 /** What a node with a vote needs to be complete. */
@@ -87,7 +87,7 @@ export interface JoinedNode {
 /** Waits until the node is complete. With `watchesTask`, no longer than until the Proxmox task of the join has failed. */
 export async function waitUntilComplete(
   context: JoinContext,
-  withinMs: number,
+  timeoutMs: number,
   { watchesTask = true } = {},
 ): Promise<JoinedNode> {
   let node: JoinedNode = { answers: false, shown: false }
@@ -105,7 +105,7 @@ export async function waitUntilComplete(
     return node.answers && node.shown ? true : undefined
   }
 
-  await context.until(checkComplete, { everyMs: 1000, withinMs })
+  await context.pollUntil(checkComplete, { intervalMs: 1000, timeoutMs })
   return node
 }
 
@@ -136,16 +136,16 @@ async function readTaskStatus({ payload: { host }, proxmox, job }: JoinContext):
 
 /**
  * Restarts pveproxy on the node, which creates its missing certificate.
- * @throws Refused `join-without-certificate`, with the commands to paste, if that does not help
+ * @throws UserError `join-without-certificate`, with the commands to paste, if that does not help
  */
 export async function createCertificate(
   context: JoinContext,
   names: JoinNames,
   { task, failure }: { task: JoinTask | undefined; failure: string | undefined },
 ): Promise<JoinedNode> {
-  const { change, step, root } = context
+  const { applyOnce, runStep, root } = context
   const { host } = names
-  const refusal = new Refused('join-without-certificate', names, { raw: failure })
+  const refusal = new UserError('join-without-certificate', names, { raw: failure })
 
   const password = root.password({ host })
   if (!task && !password) throw refusal
@@ -162,18 +162,18 @@ export async function createCertificate(
   }
 
   try {
-    await change('repair', {
+    await applyOnce('repair', {
       call: `POST /nodes/${host}/services/pveproxy/restart`,
       id: host,
       isDone: async () => (await readJoinedNode(context)).answers,
       send: restartProxy,
-      showsWithinMs: completeWithinMs,
+      appearTimeoutMs: completeTimeoutMs,
     })
   } catch (error) {
-    throw error instanceof Refused ? refusal : error
+    throw error instanceof UserError ? refusal : error
   }
 
-  const node = await step('repaired', () => waitUntilComplete(context, completeWithinMs, { watchesTask: false }))
+  const node = await runStep('repaired', () => waitUntilComplete(context, completeTimeoutMs, { watchesTask: false }))
   if (!node.answers) throw refusal
   return node
 }

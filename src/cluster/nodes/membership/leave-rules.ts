@@ -1,4 +1,4 @@
-import { Refused } from '../../../core/errors.ts'
+import { UserError } from '../../../core/errors.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import type { ProxmoxPort } from '../../../core/ports.ts'
 import { readCeph } from '../../ceph/read.ts'
@@ -22,7 +22,7 @@ type Options = { signal?: AbortSignal }
 
 /**
  * Checks that a node can be removed from its cluster.
- * @throws Refused with the reason if it cannot
+ * @throws UserError with the reason if it cannot
  */
 export async function checkRemoval(
   proxmox: ProxmoxPort,
@@ -38,17 +38,18 @@ export async function checkRemoval(
 
   // The QDevice is checked first, because with its vote these counts would be wrong.
   const qdevice = await proxmox.qdevice(options)
-  if (qdevice.state !== undefined) throw new Refused('leave-qdevice', { node })
+  if (qdevice.state !== undefined) throw new UserError('leave-qdevice', { node })
 
   const keepsMajority = onlineVotes * 2 > remainingVotes
-  if (!keepsMajority) throw new Refused('leave-no-majority', { node, cluster, here: onlineVotes, all: remainingVotes })
+  if (!keepsMajority)
+    throw new UserError('leave-no-majority', { node, cluster, here: onlineVotes, all: remainingVotes })
 
   await refuseIfStillInUse(proxmox, node, options)
 
   const allReplicationJobs = await proxmox.replicationPlans(options)
   const replicationJobs = allReplicationJobs.filter(({ target }) => target === node).map(({ id }) => id)
   if (replicationJobs.length > 0 && replication !== 'delete') {
-    throw new Refused('leave-replication', { node, jobs: replicationJobs.join(', ') })
+    throw new UserError('leave-replication', { node, jobs: replicationJobs.join(', ') })
   }
 
   const allStorages = await proxmox.storageConfig(options)
@@ -65,31 +66,31 @@ async function confirmOffline(proxmox: ProxmoxPort, node: string, options: Optio
   const second = await askMember(proxmox, node, { ...options, avoid: [node, first.witness] })
 
   const { cluster, witness, onlineNodes } = first
-  if (second.witness === witness) throw new Refused('leave-one-witness', { node, by: witness, cluster })
+  if (second.witness === witness) throw new UserError('leave-one-witness', { node, by: witness, cluster })
 
   const witnesses: [string, string] = [witness, second.witness]
   return { cluster, witnesses, onlineNodes }
 }
 
-/** @throws Refused unless the member that answers has quorum and sees the node offline */
+/** @throws UserError unless the member that answers has quorum and sees the node offline */
 async function askMember(proxmox: ProxmoxPort, node: string, options: Options & { avoid: string[] }) {
   const { cluster, members } = await proxmox.clusterStatus(options)
   const witness = members.find(({ local }) => local)?.name ?? ''
-  if (!cluster) throw new Refused('no-own-cluster', { node: witness })
+  if (!cluster) throw new UserError('no-own-cluster', { node: witness })
 
   const allNodes = members.map(({ name }) => name)
   if (!allNodes.includes(node)) {
-    throw new Refused('unknown-node', { given: node, cluster: cluster.name, nodes: allNodes.join(', ') })
+    throw new UserError('unknown-node', { given: node, cluster: cluster.name, nodes: allNodes.join(', ') })
   }
 
   const onlineNodes = listUpNodes(members)
-  if (onlineNodes.includes(node)) throw new Refused('leave-online', { node, by: witness, cluster: cluster.name })
-  if (!cluster.quorate) throw new Refused('no-quorum', { cluster: cluster.name })
+  if (onlineNodes.includes(node)) throw new UserError('leave-online', { node, by: witness, cluster: cluster.name })
+  if (!cluster.quorate) throw new UserError('no-quorum', { cluster: cluster.name })
 
   return { cluster: cluster.name, witness, onlineNodes }
 }
 
-/** @throws Refused if the node still has guests, is named by an HA rule or group, or belongs to Ceph */
+/** @throws UserError if the node still has guests, is named by an HA rule or group, or belongs to Ceph */
 async function refuseIfStillInUse(proxmox: ProxmoxPort, node: string, options: Options): Promise<void> {
   const { haRules, haGroups } = await proxmox.capabilities()
   const [{ guests }, rules, groups, cephNodes] = await Promise.all([
@@ -100,18 +101,18 @@ async function refuseIfStillInUse(proxmox: ProxmoxPort, node: string, options: O
   ])
 
   const vmids = guests.filter((guest) => guest.node === node).map(({ vmid }) => vmid)
-  if (vmids.length > 0) throw new Refused('leave-guests', { node, guests: vmids.join(', ') })
+  if (vmids.length > 0) throw new UserError('leave-guests', { node, guests: vmids.join(', ') })
 
   const namesNode = ({ nodes }: { nodes: { node: string }[] }) => nodes.some((ranked) => ranked.node === node)
   const ruleNames = rules.filter(namesNode).map(({ rule }) => rule)
   const groupNames = groups.filter(namesNode).map(({ group }) => group)
   const haNames = [...ruleNames, ...groupNames]
-  if (haNames.length > 0) throw new Refused('leave-ha', { node, rules: haNames.join(', '), first: haNames[0] })
+  if (haNames.length > 0) throw new UserError('leave-ha', { node, rules: haNames.join(', '), first: haNames[0] })
 
   if (cephNodes.includes(node)) {
     // The advice to destroy its OSDs is safe only when other nodes have all copies.
     const ceph = await readCeph(proxmox, options)
     const mayLackCopies = ceph.state === 'running' ? judgeRedundancy(ceph.status) !== 'whole' : ceph.state !== 'absent'
-    throw new Refused(mayLackCopies ? 'leave-ceph-copies' : 'leave-ceph', { node })
+    throw new UserError(mayLackCopies ? 'leave-ceph-copies' : 'leave-ceph', { node })
   }
 }

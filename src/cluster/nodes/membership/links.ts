@@ -1,5 +1,5 @@
 /** The corosync links of a new cluster and of a joining host. A link has the same number on every node. */
-import { Refused } from '../../../core/errors.ts'
+import { UserError } from '../../../core/errors.ts'
 import { shellOptions } from '../../../core/shell.ts'
 
 export const linkNames = ['link0', 'link1', 'link2', 'link3', 'link4', 'link5', 'link6', 'link7'] as const
@@ -33,11 +33,11 @@ export const linkOptions = (links: Links): string =>
 /**
  * The links to create a cluster with. Proxmox takes the host's own address for link 0 only if no link is given at all, so
  * it is added here when a second link is. If that second link is the host's own address, it stays the only one.
- * @throws Refused `same-link-address`
+ * @throws UserError `same-link-address`
  */
 export function completeLinks({ link0, link1 }: Links, host: { name: string; ip: string | undefined }): Links {
   if (link1 === undefined) return { link0 }
-  if (link0 === link1) throw new Refused('same-link-address', { host: host.name, address: link1 })
+  if (link0 === link1) throw new UserError('same-link-address', { host: host.name, address: link1 })
   if (link0 !== undefined) return { link0, link1 }
   return host.ip === link1 ? { link1 } : { link0: host.ip, link1 }
 }

@@ -7,7 +7,7 @@ import {
 } from '../../../engine/messaging/remote-answers.ts'
 
 /** Waits long enough for a bot that restarts. */
-const topic: Topic = { queue: 'membership', freshMs: 5 * 60_000, waitMs: 15_000, checkEveryMs: 200 }
+const topic: Topic = { queue: 'membership', freshMs: 5 * 60_000, waitMs: 15_000, checkIntervalMs: 200 }
 
 type AnsweringBot = Installation & {
   membership: Membership

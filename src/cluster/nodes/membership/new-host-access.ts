@@ -1,6 +1,6 @@
 import type { Secret } from '../../../core/secret.ts'
 import { createProxmoxRoot } from '../../../proxmox/client.ts'
-import { lookAtCertificate } from '../../../proxmox/http/certificate.ts'
+import { inspectCertificate } from '../../../proxmox/http/certificate.ts'
 import type { TlsTrust } from '../../../proxmox/http/tls.ts'
 import type { ProxmoxWriter, RootAccess } from '../../../proxmox/port.ts'
 import type { NewHost } from './join-address.ts'
@@ -45,7 +45,7 @@ export function openNewHostAccess(
       })
     },
     async shows(_host, reportedFingerprint) {
-      const certificate = await lookAtCertificate(endpoint, { fingerprints: [reportedFingerprint] }, connectTimeoutMs)
+      const certificate = await inspectCertificate(endpoint, { fingerprints: [reportedFingerprint] }, connectTimeoutMs)
       return certificate.kind === 'trusted'
     },
   }

@@ -1,5 +1,5 @@
-import { Refused } from '../../../core/errors.ts'
-import { membershipChanges, membershipWithinMs } from '../../../core/expected.ts'
+import { UserError } from '../../../core/errors.ts'
+import { membershipChanges, membershipTimeoutMs } from '../../../core/expected.ts'
 import { bestEffort } from '../../../core/observed.ts'
 import type { RunContext } from '../../../core/worker.ts'
 import { logInAsRoot, type RootClient, readRootPassword } from '../../hosts/root-login.ts'
@@ -12,7 +12,7 @@ export type JoinContext = RunContext<
   {
     done: string
     steps: Record<'cluster' | 'host' | 'password' | 'join' | 'vote' | 'complete' | 'repair' | 'repaired', string>
-    words: Record<'fingerprint' | 'links', string>
+    strings: Record<'fingerprint' | 'links', string>
   }
 >
 
@@ -33,14 +33,14 @@ export interface JoinTask {
 
 /**
  * Checks whether the host can join, then starts the join. There is no task if an earlier attempt has already added the host.
- * @throws Refused if it cannot join; nothing was changed then
+ * @throws UserError if it cannot join; nothing was changed then
  */
 export async function startJoin(
   context: JoinContext,
   cluster: TargetCluster,
   names: JoinNames,
 ): Promise<JoinTask | undefined> {
-  const { payload, proxmox, root, job, step, effect, shows, say } = context
+  const { payload, proxmox, root, job, runStep, startTaskOnce, addCardFields, translate } = context
   const { host } = payload
   const isInCorosync = async () => (await readMembership(proxmox, host))?.listed === true
 
@@ -53,21 +53,21 @@ export async function startJoin(
 
   try {
     const hasSecondFactor = await bestEffort(proxmox.hasSecondFactor('root@pam'), 'with one, the login fails instead')
-    if (hasSecondFactor) throw new Refused('root-second-factor', { ...names, place: cluster.name })
+    if (hasSecondFactor) throw new UserError('root-second-factor', { ...names, place: cluster.name })
 
-    const hostCheck = await step('host', async () => checkHost(context, cluster, await logInToHost()))
+    const hostCheck = await runStep('host', async () => checkHost(context, cluster, await logInToHost()))
     if (hostCheck.links === null || (await isInCorosync())) return undefined
     const links = nameLinks(cluster, hostCheck.links)
 
     const memberLogin = { host: cluster.member, cluster: job.cluster }
     const password = await readRootPassword(context, 'password', memberLogin)
-    const { node, hostname, fingerprint } = await step('password', async () => {
+    const { node, hostname, fingerprint } = await runStep('password', async () => {
       const memberClient = await logInAsRoot(root, memberLogin, password, names)
       return readMember(memberClient, cluster.member).finally(() => memberClient.close())
     })
-    await shows([
-      { name: say('links'), value: describeLinks(links) },
-      { name: say('fingerprint', { node }), value: fingerprint },
+    await addCardFields([
+      { name: translate('links'), value: describeLinks(links) },
+      { name: translate('fingerprint', { node }), value: fingerprint },
     ])
 
     const client = await logInToHost().catch(async (error) => {
@@ -77,8 +77,8 @@ export async function startJoin(
     })
     if (!client) return undefined
 
-    await context.expectChanges(membershipChanges(host), { forMs: membershipWithinMs })
-    const upid = await effect('join', {
+    await context.expectChanges(membershipChanges(host), { forMs: membershipTimeoutMs })
+    const upid = await startTaskOnce('join', {
       node: host,
       types: ['clusterjoin'],
       by: client,
@@ -93,7 +93,7 @@ export async function startJoin(
 
 /**
  * Chooses the host's addresses for the links. A member that was only offline needs none, which is stored as null.
- * @throws Refused if the host cannot join
+ * @throws UserError if the host cannot join
  */
 async function checkHost(
   { payload, proxmox }: JoinContext,
@@ -121,7 +121,7 @@ async function readMember(client: RootClient, expectedName: string) {
   const info = await client.joinInfo(node)
   const member = info?.members.find(({ name }) => name === node)
   const hostname = member?.address ?? member?.links[0]
-  if (!member?.fingerprint || hostname === undefined) throw new Refused('no-own-cluster', { node })
+  if (!member?.fingerprint || hostname === undefined) throw new UserError('no-own-cluster', { node })
 
   return { node, hostname, fingerprint: member.fingerprint }
 }

@@ -1,4 +1,4 @@
-import { Refused } from '../../../core/errors.ts'
+import { UserError } from '../../../core/errors.ts'
 import type { ProxmoxPort } from '../../../core/ports.ts'
 import { quoteForShell, shellOptions } from '../../../core/shell.ts'
 import type { HostInterface } from '../../../proxmox/replies/network.ts'
@@ -28,7 +28,7 @@ export interface InterfaceRequest {
 /**
  * Plans the change of one interface on one node.
  * @param addresses the node's management address and those of its corosync links
- * @throws Refused if the change is not possible there, or could disconnect the node
+ * @throws UserError if the change is not possible there, or could disconnect the node
  */
 export function planInterface(network: NodeNetwork, request: InterfaceRequest, addresses: readonly string[]) {
   const { node, interfaces } = network
@@ -36,15 +36,15 @@ export function planInterface(network: NodeNetwork, request: InterfaceRequest, a
   const { iface, ports = [] } = settings
   const current = interfaces.find((entry) => entry.iface === iface)
 
-  if (network.changes !== undefined) throw new Refused('network-pending', { node, iface })
+  if (network.changes !== undefined) throw new UserError('network-pending', { node, iface })
   refuseUnknownInterfaces(network, request)
   const type = resolveType(node, request, current)
 
-  const carriers = interfacesCarrying(interfaces, addresses)
-  const criticalNames = [iface, ...ports].filter((name) => carriers.has(name))
+  const senders = interfacesCarrying(interfaces, addresses)
+  const criticalNames = [iface, ...ports].filter((name) => senders.has(name))
   const isCritical = criticalNames.length > 0
   if (isCritical && !isAtConsole) {
-    throw new Refused('network-carries', { node, iface, carries: criticalNames.join(', ') })
+    throw new UserError('network-carries', { node, iface, carries: criticalNames.join(', ') })
   }
 
   refuseTakenPorts(network, iface, ports)
@@ -72,7 +72,7 @@ function refuseUnknownInterfaces({ node, interfaces }: NodeNetwork, { settings, 
   const knownNames = interfaces.map((entry) => entry.iface)
   const unknownName = neededNames.find((name) => !knownNames.includes(name))
   if (unknownName !== undefined) {
-    throw new Refused('network-no-port', { node, iface, port: unknownName, known: knownNames.join(', ') })
+    throw new UserError('network-no-port', { node, iface, port: unknownName, known: knownNames.join(', ') })
   }
 }
 
@@ -84,9 +84,9 @@ function resolveType(
   const values = { node, iface: request.settings.iface }
   const type = request.type ?? current?.type
 
-  if (type === undefined) throw new Refused('network-type', values)
-  if (current && current.type !== type) throw new Refused('network-other-type', { ...values, type: current.type })
-  if (!isChangeable(type)) throw new Refused('network-other-type', { ...values, type })
+  if (type === undefined) throw new UserError('network-type', values)
+  if (current && current.type !== type) throw new UserError('network-other-type', { ...values, type: current.type })
+  if (!isChangeable(type)) throw new UserError('network-other-type', { ...values, type })
   return type
 }
 
@@ -95,7 +95,7 @@ function refuseTakenPorts({ node, interfaces }: NodeNetwork, iface: string, port
 
   for (const port of ports) {
     const owner = otherInterfaces.find((other) => other.ports.includes(port) || other.slaves.includes(port))
-    if (owner) throw new Refused('network-port-taken', { node, iface, port, owner: owner.iface })
+    if (owner) throw new UserError('network-port-taken', { node, iface, port, owner: owner.iface })
   }
 }
 

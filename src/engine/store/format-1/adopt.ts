@@ -60,7 +60,7 @@ export async function* findUnsignedRecords(migration: Migration): AsyncGenerator
 }
 
 /** What format 2 has signed in the same card since is newer, and stays. */
-async function adoptCard(key: string, id: string, hash: Hash, { redis, seal }: Migration): Promise<void> {
+async function adoptCard(key: string, id: string, hash: Hash, { redis, recordCrypto }: Migration): Promise<void> {
   const card = {
     target: text.parse(hash.target),
     thread: hash.thread || undefined,
@@ -69,15 +69,16 @@ async function adoptCard(key: string, id: string, hash: Hash, { redis, seal }: M
     onlyTo: hash.onlyTo || undefined,
   }
   const set: Hash = {}
-  if (!hash.sealed) set.sealed = seal.wrap('card', id, card)
-  if (hash.posted && !seal.verify('posted', id, hash.posted)) set.posted = seal.wrap('posted', id, hash.posted)
+  if (!hash.sealed) set.sealed = recordCrypto.wrap('card', id, card)
+  if (hash.posted && !recordCrypto.verify('posted', id, hash.posted))
+    set.posted = recordCrypto.wrap('posted', id, hash.posted)
   await rewriteHash(redis, key, { onlyIf: ['message', hash.message!], set, remove: ['key', ...Object.keys(card)] })
 }
 
-async function adoptView(key: string, id: string, hash: Hash, { redis, seal }: Migration): Promise<void> {
+async function adoptView(key: string, id: string, hash: Hash, { redis, recordCrypto }: Migration): Promise<void> {
   const names = ['state', 'progress', 'error', 'endedAt'].filter((name) => hash[`view:${name}`])
   const view = oldView.parse(Object.fromEntries(names.map((name) => [name, JSON.parse(hash[`view:${name}`]!)])))
-  const adopted = { view: seal.wrap('run view', id, view), ended: view.endedAt === undefined ? '0' : '1' }
+  const adopted = { view: recordCrypto.wrap('run view', id, view), ended: view.endedAt === undefined ? '0' : '1' }
   await rewriteHash(redis, key, {
     onlyIf: ['view:state', hash['view:state']!],
     set: hash.view ? {} : adopted,
@@ -85,7 +86,10 @@ async function adoptView(key: string, id: string, hash: Hash, { redis, seal }: M
   })
 }
 
-async function* findWebMessages(channel: string, { redis, prefix, seal }: Migration): AsyncGenerator<Conversion> {
+async function* findWebMessages(
+  channel: string,
+  { redis, prefix, recordCrypto }: Migration,
+): AsyncGenerator<Conversion> {
   const key = `${prefix}:chan:${channel}:bodies`
   const bodies = await redis.hgetall(key)
   const times = await redis.hgetall(`${prefix}:chan:${channel}:times`)
@@ -97,8 +101,8 @@ async function* findWebMessages(channel: string, { redis, prefix, seal }: Migrat
     const apply = async (): Promise<void> => {
       const body = oldWebMessage.parse(JSON.parse(json))
       if (!body.onlyTo)
-        await redis.hsetnx(`${prefix}:channel-times`, channel, seal.wrap('channel', channel, timeOf(field)))
-      await rewriteHash(redis, key, { onlyIf: [field, json], set: { [field]: seal.wrap('message', id, body) } })
+        await redis.hsetnx(`${prefix}:channel-times`, channel, recordCrypto.wrap('channel', channel, timeOf(field)))
+      await rewriteHash(redis, key, { onlyIf: [field, json], set: { [field]: recordCrypto.wrap('message', id, body) } })
     }
     yield { kind: 'message', id, apply }
   }

@@ -12,10 +12,11 @@ import { upgradeProgress } from './steps.ts'
 export async function* findSignedRecords(migration: Migration): AsyncGenerator<Conversion> {
   yield* findJobs(migration)
   yield* findSchedules(migration)
-  const { seal } = migration
+  const { recordCrypto } = migration
   for await (const { kind, id, sealed, replace } of findSingleValues(migration)) {
-    const reading = readRecord(kind, id, seal.verify(kind, id, sealed))
-    if (reading.state === 'upgraded') yield { kind, id, apply: () => replace(seal.wrap(kind, id, reading.value)) }
+    const reading = readRecord(kind, id, recordCrypto.verify(kind, id, sealed))
+    if (reading.state === 'upgraded')
+      yield { kind, id, apply: () => replace(recordCrypto.wrap(kind, id, reading.value)) }
   }
 }
 
@@ -58,10 +59,10 @@ async function* findSingleValues({ redis, prefix }: Migration): AsyncGenerator<S
 }
 
 async function* findJobs(migration: Migration): AsyncGenerator<Conversion> {
-  const { redis, prefix, seal } = migration
+  const { redis, prefix, recordCrypto } = migration
   for await (const { key, id } of scanKeys(redis, `${prefix}:run:`, 'hash')) {
     const hash = await redis.hgetall(key)
-    const { data: job } = oldJob.safeParse(seal.verify('record', id, hash.record ?? ''))
+    const { data: job } = oldJob.safeParse(recordCrypto.verify('record', id, hash.record ?? ''))
     if (job) yield { kind: 'record', id, apply: () => convertJob({ key, id, hash, job }, migration) }
   }
 }
@@ -69,32 +70,35 @@ async function* findJobs(migration: Migration): AsyncGenerator<Conversion> {
 /** A job and its steps change in one write, since the shape of the job is what says which format its steps have. */
 async function convertJob(
   { key, id, hash, job }: { key: string; id: string; hash: Record<string, string>; job: OldJob },
-  { redis, seal, tz }: Migration,
+  { redis, recordCrypto, tz }: Migration,
 ): Promise<void> {
   const progress: Fields = {}
   for (const [field, sealed] of Object.entries(hash)) {
-    const stored = /^(step|intent|upid):/.test(field) && seal.verify(`run ${field}`, id, sealed)
+    const stored = /^(step|intent|upid):/.test(field) && recordCrypto.verify(`run ${field}`, id, sealed)
     if (stored) progress[field] = fieldsOf(stored).value
   }
-  const set: Record<string, string> = { record: seal.wrap('record', id, upgradeJob(job, tz)) }
+  const set: Record<string, string> = { record: recordCrypto.wrap('record', id, upgradeJob(job, tz)) }
   for (const [field, value] of Object.entries(upgradeProgress(job, progress, Date.now()))) {
-    set[field] = seal.wrap(`run ${field}`, id, { value })
+    set[field] = recordCrypto.wrap(`run ${field}`, id, { value })
   }
   await rewriteHash(redis, key, { onlyIf: ['record', hash.record!], set, remove: Object.keys(progress) })
 }
 
 async function* findSchedules(migration: Migration): AsyncGenerator<Conversion> {
-  const { redis, prefix, seal } = migration
+  const { redis, prefix, recordCrypto } = migration
   const kind = 'drill-schedule'
   for await (const { key, id: cluster } of scanKeys(redis, `${prefix}:drill-schedules:`, 'hash')) {
     for (const [field, sealed] of Object.entries(await redis.hgetall(key))) {
       const id = `${cluster}/${field}`
-      const { data: schedule } = oldSchedule.safeParse(seal.verify(kind, id, sealed))
+      const { data: schedule } = oldSchedule.safeParse(recordCrypto.verify(kind, id, sealed))
       if (!schedule) continue
       const ticksKey = `${prefix}:drill-ticks:${cluster}:${field}`
       const apply = async (): Promise<void> => {
         const upgraded = upgradeSchedule(schedule, await readTicks(ticksKey, id, migration))
-        await rewriteHash(redis, key, { onlyIf: [field, sealed], set: { [field]: seal.wrap(kind, id, upgraded) } })
+        await rewriteHash(redis, key, {
+          onlyIf: [field, sealed],
+          set: { [field]: recordCrypto.wrap(kind, id, upgraded) },
+        })
         await redis.del(ticksKey)
       }
       yield { kind, id, apply }
@@ -102,10 +106,10 @@ async function* findSchedules(migration: Migration): AsyncGenerator<Conversion> 
   }
 }
 
-async function readTicks(key: string, scheduleId: string, { redis, seal }: Migration): Promise<Fields> {
+async function readTicks(key: string, scheduleId: string, { redis, recordCrypto }: Migration): Promise<Fields> {
   const ticks: Fields = {}
   for (const [name, sealed] of Object.entries(await redis.hgetall(key))) {
-    const tick = seal.verify('drill-tick', `${scheduleId}/${name}`, sealed)
+    const tick = recordCrypto.verify('drill-tick', `${scheduleId}/${name}`, sealed)
     if (tick) ticks[name] = fieldsOf(tick).value
   }
   return ticks

@@ -1,4 +1,4 @@
-import { fill, type Values } from '../../../core/language.ts'
+import { interpolate, type Values } from '../../../core/language.ts'
 import type { Text } from '../lesson.ts'
 import { findingTexts } from './texts.ts'
 
@@ -10,5 +10,8 @@ export interface Finding {
 }
 
 export function missing(code: keyof typeof findingTexts.en, values: Values, ...commands: string[]): Finding {
-  return { says: { en: fill(findingTexts.en[code], values), es: fill(findingTexts.es[code], values) }, commands }
+  return {
+    says: { en: interpolate(findingTexts.en[code], values), es: interpolate(findingTexts.es[code], values) },
+    commands,
+  }
 }

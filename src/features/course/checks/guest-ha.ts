@@ -1,5 +1,5 @@
 /** Judges what HA does for a guest. */
-import { type HaSite, readHa, sidOf } from '../../../cluster/guests/ha-state.ts'
+import { type HaSnapshot, readHa, sidOf } from '../../../cluster/guests/ha-state.ts'
 import { findStartBlockers } from '../../../cluster/guests/start-blockers.ts'
 import { readStartFacts } from '../../../cluster/guests/start-facts.ts'
 import { type Group, listGroups } from '../../../cluster/ha/groups.ts'
@@ -16,12 +16,12 @@ export async function checkHa(check: GuestCheck, guest: Guest, facts: LessonFact
   const { ha, prefers, startsAnywhere } = check
   if (ha === undefined && prefers === undefined && !startsAnywhere) return []
 
-  const site = await readHa(facts.proxmox, facts.signal)
-  const group = listGroups(site, []).find(({ sids }) => sids.includes(sidOf(guest)))
+  const snapshot = await readHa(facts.proxmox, facts.signal)
+  const group = listGroups(snapshot, []).find(({ sids }) => sids.includes(sidOf(guest)))
 
   const findings: Finding[] = []
   if (startsAnywhere) findings.push(...(await checkDevices(guest, facts)), ...checkRestriction(guest, group))
-  if (ha !== undefined || prefers !== undefined) findings.push(...checkManaged(check, guest, site))
+  if (ha !== undefined || prefers !== undefined) findings.push(...checkManaged(check, guest, snapshot))
   if (prefers !== undefined) findings.push(...checkPriorities(prefers, guest, group))
   return findings
 }
@@ -50,7 +50,7 @@ function checkRestriction({ name }: Guest, group: Group | undefined): Finding[] 
   return [missing('strict', values, `ha group set ${group.name} restricted:false`)]
 }
 
-function checkManaged({ ha = true }: GuestCheck, guest: Guest, { managed }: HaSite): Finding[] {
+function checkManaged({ ha = true }: GuestCheck, guest: Guest, { managed }: HaSnapshot): Finding[] {
   const { name } = guest
   const resource = managed.find(({ sid }) => sid === sidOf(guest))
 

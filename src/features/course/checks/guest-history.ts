@@ -1,6 +1,6 @@
 /** Judges how the state of a guest came about. */
 import type { Guest } from '../../../proxmox/port.ts'
-import type { ClusterHappening } from '../classroom/student.ts'
+import type { StudentClusterEvent } from '../classroom/student.ts'
 import type { LessonFacts } from '../lesson.ts'
 import { type Finding, missing } from './finding.ts'
 import { any, type CheckOf } from './schema.ts'
@@ -28,7 +28,7 @@ export function checkHistory(check: CheckOf<'guest'>, guest: Guest, { history }:
   return findings
 }
 
-function wasStartedWithout(node: string, happenings: readonly ClusterHappening[]): boolean {
+function wasStartedWithout(node: string, happenings: readonly StudentClusterEvent[]): boolean {
   const lastStart = happenings.findLast((happening) => happening.kind === 'guest-started')
   const offlineNodes = lastStart?.offlineNodes ?? []
   return node === any ? offlineNodes.length > 0 : offlineNodes.includes(node)
@@ -36,8 +36,8 @@ function wasStartedWithout(node: string, happenings: readonly ClusterHappening[]
 
 /** Whether the guest has ended in one of these ways, and has then started elsewhere while its node was still away. */
 function wasRecoveredAfter(
-  ends: readonly ClusterHappening['kind'][],
-  happenings: readonly ClusterHappening[],
+  ends: readonly StudentClusterEvent['kind'][],
+  happenings: readonly StudentClusterEvent[],
 ): boolean {
   return happenings.some((end, index) => {
     const next = happenings[index + 1]

@@ -2,7 +2,7 @@
 
 import type { Locale } from '../../../core/language.ts'
 import { iconOf, type ListedMessage } from '../../../core/message.ts'
-import { formatTime, plainMoments } from '../../../core/time.ts'
+import { formatTime, timestampsAsText } from '../../../core/time.ts'
 import { shortTitle } from '../../../orders/order-card.ts'
 
 /** Discord takes 4,000 characters in a message, and Slack 3,000 in a block. */
@@ -26,4 +26,4 @@ function describeMessage({ author, at, message }: ListedMessage, studentName: st
   return body ? `${heading}\n    ${shorten(body)}` : heading
 }
 
-const shorten = (text: string): string => shortTitle(plainMoments(text)).replaceAll('`', "'")
+const shorten = (text: string): string => shortTitle(timestampsAsText(text)).replaceAll('`', "'")

@@ -1,31 +1,32 @@
-import { Refused } from '../../../core/errors.ts'
-import { plain } from '../../../core/plain.ts'
+import { UserError } from '../../../core/errors.ts'
+import { normalizeWord } from '../../../core/plain.ts'
 import type { StudentRecord } from './student-files.ts'
-import { type Teaching, teacherRefusals } from './teaching.ts'
+import { type Teaching, teacherErrors } from './teaching.ts'
 
 const maxListedMatches = 8
 
 /**
  * Finds a student by account, by name, or by a part of the name that no other student has. Case and accents do not count.
- * @throws Refused `unknown-student`, `several-students`
+ * @throws UserError `unknown-student`, `several-students`
  */
 export function findStudent(teaching: Teaching, given: string): StudentRecord {
   const students = teaching.students()
   const byAccount = students.find(({ identity }) => identity === given)
   if (byAccount) return byAccount
 
-  const byName = students.filter(({ name }) => plain(name) === plain(given))
-  const matches = byName.length > 0 ? byName : students.filter(({ name }) => plain(name).includes(plain(given)))
+  const byName = students.filter(({ name }) => normalizeWord(name) === normalizeWord(given))
+  const matches =
+    byName.length > 0 ? byName : students.filter(({ name }) => normalizeWord(name).includes(normalizeWord(given)))
   if (matches.length === 1) return matches[0]!
-  if (matches.length === 0) throw new Refused('unknown-student', { given })
+  if (matches.length === 0) throw new UserError('unknown-student', { given })
 
   const names = matches.slice(0, maxListedMatches).map(({ name, identity }) => `${name} (${identity})`)
-  throw new Refused('several-students', { given, names: names.join(', ') })
+  throw new UserError('several-students', { given, names: names.join(', ') })
 }
 
-export const studentRefusals = {
+export const studentErrors = {
   en: {
-    ...teacherRefusals.en,
+    ...teacherErrors.en,
     'unknown-student': { says: 'The class has no student {given}.', hint: '/pve class progress' },
     'several-students': {
       says: 'Several students match {given}, such as: {names}',
@@ -33,7 +34,7 @@ export const studentRefusals = {
     },
   },
   es: {
-    ...teacherRefusals.es,
+    ...teacherErrors.es,
     'unknown-student': { says: 'En la clase no está {given}.', hint: '/pve class progress' },
     'several-students': {
       says: 'Varios estudiantes coinciden con {given}, por ejemplo: {names}',

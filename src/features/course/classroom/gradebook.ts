@@ -28,7 +28,7 @@ export interface GradebookRow {
   mean: number
 }
 
-export const gradebookWords = {
+export const gradebookStrings = {
   en: {
     student: 'Student',
     lesson: 'Lesson',
@@ -110,14 +110,14 @@ export const abbreviateEntry = ({ grade, stage }: Entry): string => String(grade
 /** Says what the signs of `abbreviateEntry` mean. */
 export function explainSigns(language: Language): string[] {
   const stages = ['not-begun', 'begun', 'guided-passed', 'in-challenge'] as const
-  return stages.map((stage) => `${stageSigns[stage]} ${gradebookWords[language].stages[stage]}`)
+  return stages.map((stage) => `${stageSigns[stage]} ${gradebookStrings[language].stages[stage]}`)
 }
 
 /** The lessons share one column, because a phone has no room for more, and Slack takes 20 at most. */
 export function classGradesTable(rows: readonly GradebookRow[], language: Language): Table {
-  const words = gradebookWords[language]
+  const strings = gradebookStrings[language]
   return {
-    columns: [words.student, words.mean, words.exam, words.grades],
+    columns: [strings.student, strings.mean, strings.exam, strings.grades],
     rows: rows.map(({ name, mean, exam, lessons }) => [
       name,
       mean.toFixed(1),
@@ -128,12 +128,12 @@ export function classGradesTable(rows: readonly GradebookRow[], language: Langua
 }
 
 export function studentGradesTable(row: GradebookRow, lessons: readonly Lesson[], language: Language): Table {
-  const words = gradebookWords[language]
-  const titles = [...numberTitles(lessons, language), words.exam]
+  const strings = gradebookStrings[language]
+  const titles = [...numberTitles(lessons, language), strings.exam]
 
   const rows = [...row.lessons, row.exam].map(({ stage, grade, hintCount, wrongAnswerCount, minutes }, index) => {
     const counts = [hintCount, wrongAnswerCount, minutes].map((count) => (stage === 'not-begun' ? '' : String(count)))
-    return [titles[index]!, String(grade ?? words.stages[stage]), ...counts]
+    return [titles[index]!, String(grade ?? strings.stages[stage]), ...counts]
   })
-  return { columns: [words.lesson, words.grade, words.hints, words.wrongAnswers, words.minutes], rows }
+  return { columns: [strings.lesson, strings.grade, strings.hints, strings.wrongAnswers, strings.minutes], rows }
 }

@@ -1,5 +1,5 @@
 /** What the classroom says by itself, outside of any command. */
-import { type Bilingual, fill, type Language, type Values } from '../../../core/language.ts'
+import { type Bilingual, interpolate, type Language, type Values } from '../../../core/language.ts'
 import type { Message } from '../../../core/message.ts'
 
 const en = {
@@ -139,7 +139,7 @@ export type NoticeCode = keyof typeof en
 
 export function notice(code: NoticeCode, language: Language, values: Values = {}): Message & { text: string } {
   const { says, hint } = texts[language][code]
-  return { title: fill(says, values), state: 'info', text: fill(hint, values) }
+  return { title: interpolate(says, values), state: 'info', text: interpolate(hint, values) }
 }
 
 export function refusal(code: NoticeCode, language: Language, values: Values = {}): Message {

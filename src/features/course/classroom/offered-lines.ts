@@ -1,6 +1,6 @@
 /** Finds out which commands a student has taken from a card instead of knowing them. */
 import type { Card } from '../../../core/cards/outbox.ts'
-import { Refused } from '../../../core/errors.ts'
+import { UserError } from '../../../core/errors.ts'
 import { type Message, offerCode } from '../../../core/message.ts'
 import { tryReadLine } from '../../../orders/read-order.ts'
 import type { Catalogue } from '../../../syntax/catalogue.ts'
@@ -51,7 +51,7 @@ export function normalizeLine(line: string, catalogue: Catalogue): string {
     const pairs = Object.entries(values).map(([name, value]) => `${name}:${value}`)
     return [read.entry.path, ...pairs.sort()].join(' ').toLowerCase()
   } catch (error) {
-    if (error instanceof Refused) return line
+    if (error instanceof UserError) return line
     throw error
   }
 }

@@ -1,4 +1,4 @@
-import { fill, type Language } from '../../../core/language.ts'
+import { interpolate, type Language } from '../../../core/language.ts'
 import type { Table } from '../../../core/message.ts'
 import { type Cell, tableOf } from '../../../core/table.ts'
 import { countChallengeHints } from '../grades.ts'
@@ -18,7 +18,7 @@ const columns = {
   },
 }
 
-const words = {
+const strings = {
   en: {
     guided: 'guided',
     challenge: 'challenge',
@@ -71,7 +71,7 @@ export function progressTable(
       `${countPassed(progress, lessons)}/${countRequired(lessons)}`,
       String(progress.results[progress.lessonId ?? '']?.checkCount ?? 0),
       String(countOpenHints(progress)),
-      part ? words[language][part] : '-',
+      part ? strings[language][part] : '-',
       describeRecovery(student, language),
     ]
   })
@@ -92,7 +92,7 @@ function describeRecovery(student: StudentRecord, language: Language): Cell | st
   if (recovery === 'not-cut') return '-'
 
   const nodes = student.classCut?.downNodes.join(', ')
-  return { text: fill(words[language][recovery], { nodes }), tone: recoveryTones[recovery] }
+  return { text: interpolate(strings[language][recovery], { nodes }), tone: recoveryTones[recovery] }
 }
 
 /** Excel reads a file as UTF-8 only if it begins with this mark. */

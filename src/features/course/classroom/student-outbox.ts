@@ -2,7 +2,7 @@ import type { Card } from '../../../core/cards/outbox.ts'
 import type { Message } from '../../../core/message.ts'
 import { BullOutbox } from '../../../engine/messaging/outbox.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
-import type { Seal } from '../../../engine/store/seal.ts'
+import type { RecordCrypto } from '../../../engine/store/seal.ts'
 import { conversationOf } from './conversation.ts'
 import { languageOf, type StudentRecord } from './student-files.ts'
 import { wordForStudent } from './student-wording.ts'
@@ -15,11 +15,11 @@ export class StudentOutbox extends BullOutbox {
 
   constructor(
     student: StudentRecord,
-    { queueRedis, prefix, seal }: { queueRedis: Redis; prefix: string; seal: Seal },
+    { queueRedis, prefix, recordCrypto }: { queueRedis: Redis; prefix: string; recordCrypto: RecordCrypto },
     observe: (card: Card) => void,
     present: (message: Message) => Message,
   ) {
-    super(queueRedis, prefix, seal)
+    super(queueRedis, prefix, recordCrypto)
     this.#student = student
     this.#observe = observe
     this.#present = present

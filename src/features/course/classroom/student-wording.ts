@@ -62,25 +62,25 @@ const fileBeforeList = /(?<=Hosts|Equipos) (?:in|en) quorum\.yaml(?=:)/
 const betweenSentences = /((?<=\.) +(?=[\p{Lu}¿`])|\n+)/u
 
 export function wordForStudent(message: Message, language: Language): Message {
-  const say = texts[language]
+  const strings = texts[language]
 
   // A cell that is only `doctor` or `quorum.yaml` is a name in a list, not advice.
-  const reword = (text: string): string => (text.includes(' ') ? replaceAdvice(text, say) : text)
+  const reword = (text: string): string => (text.includes(' ') ? replaceAdvice(text, strings) : text)
 
   const worded = { ...message, ...rewriteParts(message, reword) }
   if (message.abridged) worded.abridged = rewriteParts(message.abridged, reword)
   if (message.actions) worded.actions = message.actions.filter(({ line }) => line !== 'doctor')
   if (!message.error) return worded
 
-  worded.error = rewordError(message.error, say)
+  worded.error = rewordError(message.error, strings)
   if (worded.error.hint !== message.error.hint) worded.actions = withFirstStep(worded.actions ?? [], worded.error)
   return worded
 }
 
-function rewordError(error: MessageError, say: Texts): MessageError {
+function rewordError(error: MessageError, texts: Texts): MessageError {
   const wording = wordingByCode[error.code]
-  const says = wording?.says ? say[wording.says] : replaceAdvice(error.says.replace(fileBeforeList, ''), say)
-  const hint = wording ? say[wording.hint] : replaceAdvice(error.hint, say)
+  const says = wording?.says ? texts[wording.says] : replaceAdvice(error.says.replace(fileBeforeList, ''), texts)
+  const hint = wording ? texts[wording.hint] : replaceAdvice(error.hint, texts)
   if (hint === error.hint) return { ...error, says }
 
   const keptCommands = (error.commands ?? []).filter((line) => hint.includes(line))
@@ -94,7 +94,7 @@ function withFirstStep(actions: Action[], { commands: [line] = [] }: MessageErro
   return line === undefined || isOffered ? actions : [commandButton(line, line), ...actions]
 }
 
-function replaceAdvice(text: string, say: Texts): string {
+function replaceAdvice(text: string, texts: Texts): string {
   if (chooseReplacement(text) === undefined) return text
 
   const used = new Set<keyof Texts>()
@@ -104,7 +104,7 @@ function replaceAdvice(text: string, say: Texts): string {
     if (used.has(replacement)) return ''
 
     used.add(replacement)
-    return say[replacement]
+    return texts[replacement]
   })
   return parts.join('').trimEnd()
 }

@@ -26,7 +26,7 @@ export interface StudentCluster {
   /** What the student has ordered since the last reset, oldest first. */
   changes(): readonly OrderedChange[]
   /** What has happened to guests since the last reset, oldest first. A live migration is no stop and no start. */
-  history(): readonly ClusterHappening[]
+  history(): readonly StudentClusterEvent[]
   /** Replaces the cluster, its clock, jobs, incidents and drill reports, after this command and before the next one. */
   reset(state: StartingState): Promise<void>
   /** @throws Error if the cluster has no such node */
@@ -56,7 +56,7 @@ export interface OrderedChange {
 }
 
 /** Something that happened in the cluster after the student got it. */
-export type ClusterHappening =
+export type StudentClusterEvent =
   | { kind: 'guest-started'; vmid: number; node: string; offlineNodes: string[] }
   | { kind: 'guest-shut-down' | 'guest-killed' | 'guest-lost-with-node'; vmid: number; node: string }
 

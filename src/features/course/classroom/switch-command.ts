@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { act, type Command, defineCommand } from '../../../core/command.ts'
+import { type Command, defineCommand, planAction } from '../../../core/command.ts'
 import type { Bilingual, Language } from '../../../core/language.ts'
 import { commandButton, type Field, optionalField } from '../../../core/message.ts'
 import { arg } from '../../../core/values/args.ts'
@@ -7,7 +7,7 @@ import type { Lesson } from '../lesson.ts'
 import { isBeingGraded } from './class-cut.ts'
 import { findOpenTitle, numberTitles } from './results.ts'
 import type { StudentRecord } from './student-files.ts'
-import { requireTeacher, teacherRefusals } from './teaching.ts'
+import { requireTeacher, teacherErrors } from './teaching.ts'
 
 interface SwitchCommand {
   verb: 'cut' | 'restore'
@@ -40,7 +40,7 @@ export function defineSwitchCommand({ verb, opposite, spanishVerb, text }: Switc
       en: {
         summary: text.en.summary,
         args: { node: 'Node of the practice clusters', what: 'power or network' },
-        words: {
+        strings: {
           ...text.en,
           lessons: 'Open lessons (students)',
           leftOut: 'Left out, because they are in a challenge or an exam',
@@ -48,12 +48,12 @@ export function defineSwitchCommand({ verb, opposite, spanishVerb, text }: Switc
           count: 'Practice clusters',
           failed: 'Not changed, because the cluster did not start: {names}',
         },
-        refusals: teacherRefusals.en,
+        errors: teacherErrors.en,
       },
       es: {
         summary: text.es.summary,
         args: { node: 'Nodo de los clústeres de práctica', what: 'power (energía) o network (red)' },
-        words: {
+        strings: {
           ...text.es,
           lessons: 'Lecciones abiertas (estudiantes)',
           leftOut: 'No se incluyen, porque están en un reto o un examen',
@@ -61,39 +61,39 @@ export function defineSwitchCommand({ verb, opposite, spanishVerb, text }: Switc
           count: 'Clústeres de práctica',
           failed: 'Sin cambios, porque el clúster no inició: {names}',
         },
-        refusals: teacherRefusals.es,
+        errors: teacherErrors.es,
       },
     },
     examples: [
-      { say: `class ${verb} pve1`, refuses: 'no-class' },
-      { say: `class ${verb} pve2 network`, refuses: 'no-class' },
+      { input: `class ${verb} pve1`, refuses: 'no-class' },
+      { input: `class ${verb} pve2 network`, refuses: 'no-class' },
     ],
-    async plan({ args: { node, what }, asker, say, services }) {
-      const teaching = await requireTeacher(services, asker)
+    async plan({ args: { node, what }, caller, translate, services }) {
+      const teaching = await requireTeacher(services, caller)
       const students = teaching.students()
       const affected = students.filter(({ progress }) => !isBeingGraded(progress))
       const gradedNames = students.filter(({ progress }) => isBeingGraded(progress)).map(({ name }) => name)
-      const describeLeftOut = (names: string[]): Field[] => optionalField(say('leftOut'), names.join(', '))
+      const describeLeftOut = (names: string[]): Field[] => optionalField(translate('leftOut'), names.join(', '))
 
       // The plan has no state: students change their lessons all the time, and each change would ask the teacher again.
-      return act({
-        title: say(`plan-${what}`, { node, count: affected.length }),
-        shows: [
-          ...optionalField(say('lessons'), listOpenLessons(affected, teaching.lessons, asker.language)),
+      return planAction({
+        title: translate(`plan-${what}`, { node, count: affected.length }),
+        fields: [
+          ...optionalField(translate('lessons'), listOpenLessons(affected, teaching.lessons, caller.language)),
           ...describeLeftOut(gradedNames),
         ],
-        warnings: verb === 'cut' ? [say('interrupts', { node })] : [],
+        warnings: verb === 'cut' ? [translate('interrupts', { node })] : [],
         explain: { shell: [], clicks: [] },
         async act(once) {
-          const result = await teaching.switchAll({ verb, what, node }, { teacher: asker.identity, once })
+          const result = await teaching.switchAll({ verb, what, node }, { teacher: caller.identity, once })
           const { changedCount, leftOutNames, failedNames } = result
           const card = {
-            title: say(what, { node }),
-            fields: [{ name: say('count'), value: String(changedCount) }, ...describeLeftOut(leftOutNames)],
-            actions: [commandButton(`class ${opposite} ${node} ${what}`, say('button'))],
+            title: translate(what, { node }),
+            fields: [{ name: translate('count'), value: String(changedCount) }, ...describeLeftOut(leftOutNames)],
+            actions: [commandButton(`class ${opposite} ${node} ${what}`, translate('button'))],
           }
           if (failedNames.length === 0) return { state: 'ok', ...card }
-          return { ...card, state: 'warning', text: say('failed', { names: failedNames.join(', ') }) }
+          return { ...card, state: 'warning', text: translate('failed', { names: failedNames.join(', ') }) }
         },
       })
     },

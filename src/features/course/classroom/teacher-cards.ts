@@ -1,5 +1,5 @@
 /** The cards that students get when their teacher does something to the whole class. */
-import { fill, type Language } from '../../../core/language.ts'
+import { interpolate, type Language } from '../../../core/language.ts'
 import type { Message } from '../../../core/message.ts'
 import type { ClassSwitch } from './teaching.ts'
 
@@ -33,7 +33,7 @@ export type TeacherCard = (language: Language, teacherName: string | undefined) 
 
 export function announcementCard(quote: string): TeacherCard {
   return (language, teacher = texts[language].unnamed) => ({
-    title: fill(texts[language].message, { teacher }),
+    title: interpolate(texts[language].message, { teacher }),
     state: 'info',
     quote,
   })
@@ -41,8 +41,8 @@ export function announcementCard(quote: string): TeacherCard {
 
 export function switchCard({ verb, what, node }: ClassSwitch): TeacherCard {
   return (language, teacher = texts[language].unnamed) => ({
-    title: fill(texts[language][`${verb}-${what}`], { node, teacher }),
+    title: interpolate(texts[language][`${verb}-${what}`], { node, teacher }),
     state: verb === 'cut' ? 'warning' : 'info',
-    text: fill(texts[language][verb], { node }),
+    text: interpolate(texts[language][verb], { node }),
   })
 }

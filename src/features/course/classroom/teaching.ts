@@ -1,7 +1,7 @@
 /** What the `class` commands share. */
 
-import type { Asker, Services } from '../../../core/command.ts'
-import { Refused } from '../../../core/errors.ts'
+import type { Caller, Services } from '../../../core/command.ts'
+import { UserError } from '../../../core/errors.ts'
 import type { ListedMessage } from '../../../core/message.ts'
 import type { Identity } from '../../../core/roles.ts'
 import type { Lesson } from '../lesson.ts'
@@ -44,13 +44,13 @@ export interface Teaching {
   remove(identity: Identity): Promise<void>
 }
 
-export async function requireTeacher({ teaching }: Services, { identity }: Asker): Promise<Teaching> {
-  if (!teaching) throw new Refused('no-class')
-  if (!(await teaching.isTeacher(identity))) throw new Refused('not-a-teacher', { identity })
+export async function requireTeacher({ teaching }: Services, { identity }: Caller): Promise<Teaching> {
+  if (!teaching) throw new UserError('no-class')
+  if (!(await teaching.isTeacher(identity))) throw new UserError('not-a-teacher', { identity })
   return teaching
 }
 
-export const teacherRefusals = {
+export const teacherErrors = {
   en: {
     'no-class': {
       says: 'The course is switched off.',

@@ -3,13 +3,13 @@
  * their computer, and a spreadsheet guesses the type of each cell. A workbook states the types.
  */
 import type { Cell, Row } from 'write-excel-file/node'
-import { fill, type Locale } from '../../../core/language.ts'
+import { interpolate, type Locale } from '../../../core/language.ts'
 import { toWallClock } from '../../../core/values/wall-clock.ts'
 import type { Lesson } from '../lesson.ts'
-import { type Entry, type GradebookRow, gradebookWords } from './gradebook.ts'
+import { type Entry, type GradebookRow, gradebookStrings } from './gradebook.ts'
 import { numberTitles } from './results.ts'
 
-const sheetWords = {
+const sheetStrings = {
   en: { details: 'Details', account: 'Account', stage: 'State', passedAt: 'Guided part passed ({tz})' },
   es: { details: 'Detalle', account: 'Cuenta', stage: 'Estado', passedAt: 'Parte guiada aprobada ({tz})' },
 }
@@ -20,23 +20,29 @@ export async function writeWorkbook(
   lessons: readonly Lesson[],
   { language, tz }: Locale,
 ): Promise<Buffer> {
-  const words = { ...gradebookWords[language], ...sheetWords[language] }
+  const strings = { ...gradebookStrings[language], ...sheetStrings[language] }
   const titles = numberTitles(lessons, language)
 
-  const gradeHeadings = [words.student, words.account, words.mean, words.exam, ...titles]
+  const gradeHeadings = [strings.student, strings.account, strings.mean, strings.exam, ...titles]
   const gradeRows = students.map(({ name, identity, mean, exam, lessons: entries }) => [
     textCell(name),
     textCell(identity),
     ...[mean, exam.grade, ...entries.map(({ grade }) => grade)].map(gradeCell),
   ])
 
-  const countHeadings = [words.grade, words.hints, words.wrongAnswers, words.minutes]
-  const detailHeadings = [words.student, words.lesson, words.stage, ...countHeadings, fill(words.passedAt, { tz })]
+  const countHeadings = [strings.grade, strings.hints, strings.wrongAnswers, strings.minutes]
+  const detailHeadings = [
+    strings.student,
+    strings.lesson,
+    strings.stage,
+    ...countHeadings,
+    interpolate(strings.passedAt, { tz }),
+  ]
   const detailRows = students.flatMap(({ name, lessons: entries, exam }) =>
     [...entries, exam].map((entry, index) => [
       textCell(name),
-      textCell(titles[index] ?? words.exam),
-      textCell(words.stages[entry.stage]),
+      textCell(titles[index] ?? strings.exam),
+      textCell(strings.stages[entry.stage]),
       ...entryCells(entry, tz),
     ]),
   )
@@ -44,8 +50,8 @@ export async function writeWorkbook(
   // The library is loaded with the first export, so that it costs no memory in a class that makes none.
   const { default: writeExcelFile } = await import('write-excel-file/node')
   return writeExcelFile([
-    layOutSheet(words.grades, gradeHeadings, gradeRows, [32, 28]),
-    layOutSheet(words.details, detailHeadings, detailRows, [32, 44, 36]),
+    layOutSheet(strings.grades, gradeHeadings, gradeRows, [32, 28]),
+    layOutSheet(strings.details, detailHeadings, detailRows, [32, 44, 36]),
   ]).toBuffer()
 }
 

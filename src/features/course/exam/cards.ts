@@ -1,4 +1,4 @@
-import { fill, type Language } from '../../../core/language.ts'
+import { interpolate, type Language } from '../../../core/language.ts'
 import { type Action, commandButton, type Message } from '../../../core/message.ts'
 import { spellOption } from '../../../syntax/spanish-arguments.ts'
 import type { Progress } from '../classroom/student.ts'
@@ -6,7 +6,7 @@ import type { ExamAttempt } from './attempt.ts'
 import { causes, type Diagnosis, maxDiagnoses, type SubjectKind, subjectKinds } from './diagnosis.ts'
 import { examPoints } from './grading.ts'
 import { drawNight } from './night.ts'
-import { backupStorage, type Shop } from './shop.ts'
+import { backupStorage, type ExamCluster } from './shop.ts'
 import { examTexts } from './texts.ts'
 
 const buttonLines = {
@@ -30,14 +30,14 @@ export const listAsBullets = (lines: readonly string[]): string => lines.map((li
 export const describeDiagnosis = ({ cause, subject }: Diagnosis, language: Language): string =>
   `${spellOption(cause, language)} ${subject}`
 
-export const describeScoring = (language: Language): string => fill(examTexts[language].scoring, examPoints)
+export const describeScoring = (language: Language): string => interpolate(examTexts[language].scoring, examPoints)
 
 export function titleOfExam({ exams = [] }: Progress, language: Language): string {
   const { title, practiceTitle } = examTexts[language]
   return exams.length > 1 ? practiceTitle : title
 }
 
-export function describeShop({ services, hasCeph }: Shop, language: Language): string {
+export function describeShop({ services, hasCeph }: ExamCluster, language: Language): string {
   const { story, expects, expectations } = examTexts[language]
   const critical = services.filter(({ isCritical }) => isCritical)
   const values = {
@@ -48,7 +48,7 @@ export function describeShop({ services, hasCeph }: Shop, language: Language): s
 
   const nodes = hasCeph ? expectations.nodesAndCeph : expectations.nodes
   const lines = [expectations.running, expectations.critical, nodes, expectations.backups]
-  return `${story}\n\n${expects}\n${listAsBullets(lines.map((line) => fill(line, values)))}`
+  return `${story}\n\n${expects}\n${listAsBullets(lines.map((line) => interpolate(line, values)))}`
 }
 
 export function describeWork(language: Language): string {
@@ -80,10 +80,10 @@ export function sheetCard({ diagnoses = [], activeSeconds, hintCount }: ExamAtte
   const { sheet, handIn } = examTexts[language]
   const reports = listAsBullets(diagnoses.map((diagnosis) => describeDiagnosis(diagnosis, language)))
   const paragraphs = diagnoses.length === 0 ? [sheet.none] : [reports, sheet.noFeedback]
-  paragraphs.push(`${fill(sheet.effort, { minutes: Math.ceil(activeSeconds / 60), hintCount })} ${handIn}`)
+  paragraphs.push(`${interpolate(sheet.effort, { minutes: Math.ceil(activeSeconds / 60), hintCount })} ${handIn}`)
 
   return {
-    title: fill(sheet.title, { count: diagnoses.length, max: maxDiagnoses }),
+    title: interpolate(sheet.title, { count: diagnoses.length, max: maxDiagnoses }),
     state: 'info',
     text: paragraphs.join('\n\n'),
     actions: examButtons(['task', 'finish'], language),

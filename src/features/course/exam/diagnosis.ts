@@ -1,7 +1,7 @@
 /** What a student reports, and whether it is right. */
 import { nodeNames } from '../starting-steps.ts'
-import { type Fault, losesNodes, type Night } from './night.ts'
-import { backupStorage, osdsPerNode, ruleOf, type Shop } from './shop.ts'
+import { type ExamScenario, type Fault, losesNodes } from './night.ts'
+import { backupStorage, type ExamCluster, osdsPerNode, ruleOf } from './shop.ts'
 
 export const causes = [
   'offline',
@@ -56,7 +56,7 @@ export interface Subject {
   aliases: string[]
 }
 
-export function listSubjects({ services, hasCeph }: Shop): Subject[] {
+export function listSubjects({ services, hasCeph }: ExamCluster): Subject[] {
   const guests = services.map((service): Subject => {
     const { name, vmid } = service
     return { kind: 'guest', name, aliases: [String(vmid), `vm:${vmid}`, ruleOf(service)] }
@@ -87,7 +87,10 @@ export function isDiagnosisOf(fault: Fault, { cause, subject }: Diagnosis): bool
 }
 
 /** `consequence`: it is true, but only because a node is lost. It earns nothing and costs nothing. */
-export function judgeDiagnosis({ faults, services }: Night, diagnosis: Diagnosis): 'right' | 'consequence' | 'wrong' {
+export function judgeDiagnosis(
+  { faults, services }: ExamScenario,
+  diagnosis: Diagnosis,
+): 'right' | 'consequence' | 'wrong' {
   if (faults.some((fault) => isDiagnosisOf(fault, diagnosis))) return 'right'
 
   const outage = faults.find(losesNodes)

@@ -11,8 +11,9 @@ import { resultCard, summarizeResult } from './result-card.ts'
 
 /** What the `learn` commands do while the student's cluster is that of an exam. */
 export const examPart: CoursePart = {
-  show: (context) => untilHandedIn(context, (_attempt, progress) => answer(examCard(progress, context.asker.language))),
-  check: (context) => untilHandedIn(context, (attempt) => answer(sheetCard(attempt, context.asker.language))),
+  show: (context) =>
+    untilHandedIn(context, (_attempt, progress) => answer(examCard(progress, context.caller.language))),
+  check: (context) => untilHandedIn(context, (attempt) => answer(sheetCard(attempt, context.caller.language))),
   hint: (context) => untilHandedIn(context, (attempt) => planHint(attempt, context)),
   reset: (context) => planReset(findOpenAttempt(requireStudent(context.services).progress())!, context),
   view: (progress, _lessons, language) => viewExam(progress, language),
@@ -22,7 +23,7 @@ export const examPart: CoursePart = {
 function untilHandedIn(context: PartContext, plan: (attempt: ExamAttempt, progress: Progress) => Plan): Plan {
   const progress = requireStudent(context.services).progress()
   const attempt = findOpenAttempt(progress)!
-  return isHandedIn(attempt) ? answer(resultCard(progress.exams!, context.asker.language)) : plan(attempt, progress)
+  return isHandedIn(attempt) ? answer(resultCard(progress.exams!, context.caller.language)) : plan(attempt, progress)
 }
 
 function viewExam(progress: Progress, language: Language): LessonView | undefined {

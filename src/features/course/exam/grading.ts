@@ -2,8 +2,8 @@
 import type { OrderedChange } from '../classroom/student.ts'
 import type { ExamAttempt, Repair } from './attempt.ts'
 import { isDiagnosisOf, judgeDiagnosis } from './diagnosis.ts'
-import { type Fault, losesNodes, type Night } from './night.ts'
-import { isDataLoss, keepGravest, type Problem, type ProblemKind } from './problem.ts'
+import { type ExamScenario, type Fault, losesNodes } from './night.ts'
+import { isDataLoss, keepMostSevere, type Problem, type ProblemKind } from './problem.ts'
 import { ruleOf } from './shop.ts'
 
 /** Repairs without a diagnosis give at most 2.5 points with the bonus, since buttons alone can make them. */
@@ -23,29 +23,33 @@ function isSymptom(fault: Fault, { kind, subject }: Problem): boolean {
 }
 
 /** A guest that has never run is down because of its own fault, or else because nodes were lost. */
-function findCause({ faults }: Night, problem: Problem): Fault | undefined {
+function findCause({ faults }: ExamScenario, problem: Problem): Fault | undefined {
   const ownFault = faults.find((fault) => isSymptom(fault, problem))
   return ownFault ?? (problem.kind === 'down' ? faults.find(losesNodes) : undefined)
 }
 
-export function isRepaired(fault: Fault, night: Night, problems: readonly Problem[]): boolean {
+export function isRepaired(fault: Fault, night: ExamScenario, problems: readonly Problem[]): boolean {
   const hidingKinds: ProblemKind[] = ['deleted', 'unreachable', ...(fault.hiddenBy ?? [])]
   const isHidden = problems.some(({ kind, subject }) => fault.subjects.includes(subject) && hidingKinds.includes(kind))
   return !isHidden && !problems.some((problem) => findCause(night, problem) === fault)
 }
 
 /** Adds the problems that no fault explains to the damage from before a reset. */
-export function addDamage({ damage = [] }: ExamAttempt, night: Night, problems: readonly Problem[]): Problem[] {
+export function addDamage({ damage = [] }: ExamAttempt, night: ExamScenario, problems: readonly Problem[]): Problem[] {
   const isSideEffect = ({ kind, subject }: Problem): boolean =>
     night.faults.some(({ subjects, sideEffects }) => subjects.includes(subject) && sideEffects?.includes(kind))
 
   const newDamage = problems.filter(
     (problem) => problem.kind !== 'unreachable' && !findCause(night, problem) && !isSideEffect(problem),
   )
-  return keepGravest([...damage, ...newDamage])
+  return keepMostSevere([...damage, ...newDamage])
 }
 
-export function listRepairs(night: Night, problems: readonly Problem[], changes: readonly OrderedChange[]): Repair[] {
+export function listRepairs(
+  night: ExamScenario,
+  problems: readonly Problem[],
+  changes: readonly OrderedChange[],
+): Repair[] {
   const repairedFaults = night.faults.filter((fault) => isRepaired(fault, night, problems))
   return repairedFaults.map((fault): Repair => {
     const change = changes.findLast((candidate) => isRepairOf(fault, candidate))
@@ -77,16 +81,16 @@ export function scoreFault(fault: Fault, attempt: ExamAttempt): number {
 export const priceDamage = (problem: Problem): number =>
   isDataLoss(problem) ? examPoints.perDataLoss : examPoints.perDamage
 
-export const earnsBonus = ({ faults }: Night, { repairs = [], damage = [] }: ExamAttempt): boolean =>
+export const earnsBonus = ({ faults }: ExamScenario, { repairs = [], damage = [] }: ExamAttempt): boolean =>
   repairs.length === faults.length && damage.length === 0
 
-export const countWrongDiagnoses = (night: Night, { diagnoses = [] }: ExamAttempt): number =>
+export const countWrongDiagnoses = (night: ExamScenario, { diagnoses = [] }: ExamAttempt): number =>
   diagnoses.filter((diagnosis) => judgeDiagnosis(night, diagnosis) === 'wrong').length
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, number) => total + number, 0)
 
 /** @param attempt with its repairs and all its damage */
-export function gradeAttempt(night: Night, attempt: ExamAttempt): number {
+export function gradeAttempt(night: ExamScenario, attempt: ExamAttempt): number {
   const gains = night.faults.map((fault) => scoreFault(fault, attempt))
   if (earnsBonus(night, attempt)) gains.push(examPoints.bonus)
 

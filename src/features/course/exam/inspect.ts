@@ -7,12 +7,12 @@ import type { Services } from '../../../core/services.ts'
 import { PveError } from '../../../proxmox/errors/errors.ts'
 import type { CallOptions } from '../../../proxmox/http/call-options.ts'
 import type { Guest, HaResource, HaRule, StorageConfig, Task } from '../../../proxmox/port.ts'
-import { type ClusterHappening, practiceCluster, type Student } from '../classroom/student.ts'
+import { practiceCluster, type Student, type StudentClusterEvent } from '../classroom/student.ts'
 import type { LessonFacts } from '../lesson.ts'
 import { isDisconnected, readFacts } from '../run-check.ts'
 import { nodeNames } from '../starting-steps.ts'
 import type { Problem, ProblemKind } from './problem.ts'
-import { backupNote, backupStorage, osdsPerNode, type Service, type Shop } from './shop.ts'
+import { backupNote, backupStorage, type ExamCluster, osdsPerNode, type Service } from './shop.ts'
 
 export interface Inspection {
   problems: Problem[]
@@ -38,8 +38,8 @@ const restingHaStates = ['started', 'stopped', 'disabled', 'ignored', 'error']
 const localStorageTypes = ['dir', 'lvmthin', 'zfspool']
 
 /** A grade must not depend on a slow answer, so a cluster that should answer and does not is `unreadable`. */
-export async function inspectShop(
-  shop: Shop,
+export async function inspectExamCluster(
+  shop: ExamCluster,
   student: Student,
   services: Services,
 ): Promise<Inspection | 'unreadable'> {
@@ -72,18 +72,18 @@ export async function inspectShop(
 }
 
 /** Lists the damage that is known without asking the cluster. */
-export function listInterruptions({ services }: Shop, { cluster }: Student): Problem[] {
+export function listInterruptions({ services }: ExamCluster, { cluster }: Student): Problem[] {
   const interrupted = services.filter((service) => hasStopped(service, cluster.history()))
   return interrupted.map(({ name }) => ({ kind: 'interrupted', subject: name }))
 }
 
-const hasStopped = (guest: Pick<Guest, 'vmid'>, history: readonly ClusterHappening[]): boolean =>
+const hasStopped = (guest: Pick<Guest, 'vmid'>, history: readonly StudentClusterEvent[]): boolean =>
   history.some(({ kind, vmid }) => vmid === guest.vmid && kind !== 'guest-started')
 
 const isAnyTaskRunning = ({ tasks, onlineNodes }: ExamFacts): boolean =>
   tasks.some(({ node, endtime }) => endtime === undefined && onlineNodes.includes(node))
 
-const listProblemsWithoutNodes = ({ services }: Shop): Problem[] => [
+const listProblemsWithoutNodes = ({ services }: ExamCluster): Problem[] => [
   ...nodeNames.map((subject): Problem => ({ kind: 'offline', subject })),
   ...[...services.map(({ name }) => name), backupStorage].map((subject): Problem => ({ kind: 'unreachable', subject })),
 ]
@@ -104,7 +104,10 @@ async function readExamFacts(student: Student, services: Services, signal: Abort
   return { ...facts, volumes, options, managed, rules, sections, tasks }
 }
 
-async function inspectNodes({ hasCeph }: Shop, { proxmox, onlineNodes, options }: ExamFacts): Promise<Problem[]> {
+async function inspectNodes(
+  { hasCeph }: ExamCluster,
+  { proxmox, onlineNodes, options }: ExamFacts,
+): Promise<Problem[]> {
   const offlineNodes = nodeNames.filter((node) => !onlineNodes.includes(node))
   const problems = offlineNodes.map((subject): Problem => ({ kind: 'offline', subject }))
   if (!hasCeph) return problems
@@ -120,7 +123,7 @@ async function inspectNodes({ hasCeph }: Shop, { proxmox, onlineNodes, options }
   return problems
 }
 
-async function inspectBackups({ services }: Shop, facts: ExamFacts): Promise<Problem[]> {
+async function inspectBackups({ services }: ExamCluster, facts: ExamFacts): Promise<Problem[]> {
   const { proxmox, volumes, onlineNodes, sections, options } = facts
   const section = sections.find(({ storage }) => storage === backupStorage)
   const isOnAllNodes = nodeNames.every((node) => section?.nodes?.includes(node) ?? true)

@@ -1,5 +1,5 @@
 /** Draws the shop and its faults from the seed of an attempt. */
-import { fill, type Language } from '../../../core/language.ts'
+import { interpolate, type Language } from '../../../core/language.ts'
 import type { StartingState } from '../classroom/starting-state.ts'
 import { shuffle } from '../seeded.ts'
 import { nodeNames } from '../starting-steps.ts'
@@ -7,7 +7,7 @@ import { clusterFaults } from './faults/cluster-faults.ts'
 import type { FaultRecipe, Target } from './faults/fault.ts'
 import { guestFaults } from './faults/guest-faults.ts'
 import { haFaults } from './faults/ha-faults.ts'
-import { backupStorage, buildShop, drawServices, ruleOf, type Service, type Shop } from './shop.ts'
+import { backupStorage, buildShop, drawServices, type ExamCluster, ruleOf, type Service } from './shop.ts'
 
 export const faultCount = 3
 
@@ -28,7 +28,7 @@ export interface Fault extends FaultRecipe {
   subjects: readonly string[]
 }
 
-export interface Night extends Shop {
+export interface ExamScenario extends ExamCluster {
   /** A fault that takes nodes away is the last. */
   faults: Fault[]
 }
@@ -58,7 +58,7 @@ function drawKinds(seed: number): FaultKind[] {
   return kinds.slice(0, faultCount)
 }
 
-export function drawNight(seed: number, kinds: readonly FaultKind[] = drawKinds(seed)): Night {
+export function drawNight(seed: number, kinds: readonly FaultKind[] = drawKinds(seed)): ExamScenario {
   const services = drawServices(seed)
   // The labels are hashed with the seed, so other words would give every stored attempt another night.
   const nodes = shuffle(nodeNames, seed, 'struck nodes')
@@ -91,7 +91,7 @@ function listSubjects(recipe: FaultRecipe, { service, nodes }: Target): readonly
 }
 
 /** HA has acted on the settings before a node fails, and has fenced that node before the student arrives. */
-export function startingStateOf(night: Night): StartingState {
+export function startingStateOf(night: ExamScenario): StartingState {
   const steps = buildShop(night)
   for (const fault of night.faults) {
     steps.push(...fault.steps(fault.target), { kind: 'wait', seconds: losesNodes(fault) ? 240 : 30 })
@@ -102,5 +102,5 @@ export function startingStateOf(night: Night): StartingState {
 export function describeFault(fault: Fault, part: keyof FaultRecipe['text']['en'], language: Language): string {
   const { service } = fault.target
   const values = { subject: fault.subjects.join(', '), node: service.node, rule: ruleOf(service) }
-  return fill(fault.text[language][part], values)
+  return interpolate(fault.text[language][part], values)
 }

@@ -1,6 +1,6 @@
 /** The steps of an exam that cannot be taken back. Each waits for a confirmation. */
 import { type Answer, answer, type Plan } from '../../../core/command.ts'
-import { fill } from '../../../core/language.ts'
+import { interpolate } from '../../../core/language.ts'
 import type { Student } from '../classroom/student.ts'
 import type { PartContext } from '../parts/part.ts'
 import { afterConfirmation, changeLab } from '../plans.ts'
@@ -9,7 +9,7 @@ import { newSeed } from '../seeded.ts'
 import { type ExamAttempt, isHandedIn, saveAttempt } from './attempt.ts'
 import { describeScoring, examButtons, examCard, listAsBullets } from './cards.ts'
 import { addDamage, countWrongDiagnoses, examPoints, gradeAttempt, isFound, listRepairs } from './grading.ts'
-import { inspectShop, listInterruptions } from './inspect.ts'
+import { inspectExamCluster, listInterruptions } from './inspect.ts'
 import { describeFault, drawNight, faultCount, startingStateOf } from './night.ts'
 import { resultCard } from './result-card.ts'
 import { examTexts } from './texts.ts'
@@ -23,7 +23,7 @@ export async function startExam(student: Student, seed: number): Promise<void> {
   await student.saveProgress({ ...progress, part: 'exam', exams: [...(progress.exams ?? []), attempt] })
 }
 
-export function planStart({ asker: { identity, language }, services }: PartContext): Plan {
+export function planStart({ caller: { identity, language }, services }: PartContext): Plan {
   const student = requireStudent(services)
   const { start } = examTexts[language]
   const grade = student.progress().exams?.[0]?.grade
@@ -31,11 +31,11 @@ export function planStart({ asker: { identity, language }, services }: PartConte
 
   return afterConfirmation({
     title: isPractice ? start.practiceTitle : start.title,
-    shows: [
+    fields: [
       { name: start.task, value: start.summary },
       { name: start.grade, value: describeScoring(language) },
     ],
-    warnings: [isPractice ? fill(start.gradeStays, { grade }) : start.counts, start.replaces],
+    warnings: [isPractice ? interpolate(start.gradeStays, { grade }) : start.counts, start.replaces],
     async act() {
       await services.preferences.setLanguage(identity, language)
       await startExam(student, newSeed())
@@ -45,7 +45,7 @@ export function planStart({ asker: { identity, language }, services }: PartConte
 }
 
 /** There is a hint for every fault, reported or not, since running out of hints would prove the reports right. */
-export function planHint(attempt: ExamAttempt, { asker: { language }, services }: PartContext): Plan {
+export function planHint(attempt: ExamAttempt, { caller: { language }, services }: PartContext): Plan {
   const { hint } = examTexts[language]
   const { faults } = drawNight(attempt.seed)
   const { hintedFaults = [] } = attempt
@@ -53,7 +53,7 @@ export function planHint(attempt: ExamAttempt, { asker: { language }, services }
   const hintsCard = (kinds: readonly string[]): Answer => {
     const hinted = kinds.flatMap((hintedKind) => faults.filter(({ kind }) => kind === hintedKind))
     return {
-      title: fill(hint.title, { number: kinds.length, count: faults.length }),
+      title: interpolate(hint.title, { number: kinds.length, count: faults.length }),
       state: 'info',
       text: listAsBullets(hinted.map((fault) => describeFault(fault, 'hint', language))),
     }
@@ -66,7 +66,7 @@ export function planHint(attempt: ExamAttempt, { asker: { language }, services }
 
   return afterConfirmation({
     title: hint.ask,
-    warnings: [fill(hint.price, examPoints)],
+    warnings: [interpolate(hint.price, examPoints)],
     async act() {
       const kinds = [...hintedFaults, next.kind]
       await saveAttempt(requireStudent(services), { hintedFaults: kinds, hintCount: kinds.length })
@@ -75,7 +75,7 @@ export function planHint(attempt: ExamAttempt, { asker: { language }, services }
   })
 }
 
-export function planReset(attempt: ExamAttempt, { asker: { language }, services }: PartContext): Plan {
+export function planReset(attempt: ExamAttempt, { caller: { language }, services }: PartContext): Plan {
   const student = requireStudent(services)
   const { reset } = examTexts[language]
   const night = drawNight(attempt.seed)
@@ -92,7 +92,7 @@ export function planReset(attempt: ExamAttempt, { asker: { language }, services 
     warnings: [reset.warning],
     async act() {
       // A reset is the way out of a cluster that is broken beyond reading, so it does not depend on an answer.
-      const inspection = await inspectShop(night, student, services)
+      const inspection = await inspectExamCluster(night, student, services)
       const problems = inspection === 'unreadable' ? listInterruptions(night, student) : inspection.problems
 
       await saveAttempt(student, { damage: addDamage(attempt, night, problems) })
@@ -103,20 +103,20 @@ export function planReset(attempt: ExamAttempt, { asker: { language }, services 
 }
 
 export async function planFinish(attempt: ExamAttempt, context: PartContext): Promise<Plan> {
-  const { asker, services } = context
+  const { caller, services } = context
   const student = requireStudent(services)
-  const { finish, unreadable } = examTexts[asker.language]
+  const { finish, unreadable } = examTexts[caller.language]
   const night = drawNight(attempt.seed)
 
-  const inspection = await inspectShop(night, student, services)
+  const inspection = await inspectExamCluster(night, student, services)
   if (inspection === 'unreadable') return answer({ ...unreadable, state: 'warning' })
 
-  const jobs = await services.jobs.list({ live: true, most: 3 })
-  const warnings = jobs.map(({ title }) => fill(finish.busy, { job: title }))
+  const jobs = await services.jobs.list({ live: true, limit: 3 })
+  const warnings = jobs.map(({ title }) => interpolate(finish.busy, { job: title }))
   if (jobs.length === 0 && inspection.isSettling) warnings.push(finish.settling)
 
   const count = attempt.diagnoses?.length ?? 0
-  if (count < faultCount) warnings.push(fill(finish.fewReports, { count }))
+  if (count < faultCount) warnings.push(interpolate(finish.fewReports, { count }))
 
   // A confirmation makes the plan again, so the inspection is from that moment.
   return afterConfirmation({
@@ -129,7 +129,7 @@ export async function planFinish(attempt: ExamAttempt, context: PartContext): Pr
       const wrongAnswerCount = countWrongDiagnoses(night, attempt)
 
       const { exams = [] } = await saveAttempt(student, { repairs, damage, grade, wrongAnswerCount })
-      return { state: 'ok', ...resultCard(exams, asker.language) }
+      return { state: 'ok', ...resultCard(exams, caller.language) }
     },
   })
 }

@@ -36,7 +36,7 @@ const losses: readonly ProblemKind[] = ['deleted', 'no-disk', 'no-backup']
 export const isDataLoss = ({ kind }: Problem): boolean => losses.includes(kind)
 
 /** One mistake causes several problems of a guest, and is to be paid for once. */
-export function keepGravest(problems: readonly Problem[]): Problem[] {
+export function keepMostSevere(problems: readonly Problem[]): Problem[] {
   const ranked = problems.toSorted((a, b) => problemKinds.indexOf(a.kind) - problemKinds.indexOf(b.kind))
   return ranked.filter((problem) => ranked.find(({ subject }) => subject === problem.subject) === problem)
 }

@@ -1,10 +1,10 @@
 import type { Answer } from '../../../core/command.ts'
-import { fill, type Language } from '../../../core/language.ts'
+import { interpolate, type Language } from '../../../core/language.ts'
 import { type ExamAttempt, isHandedIn } from './attempt.ts'
 import { describeDiagnosis, examButtons, listAsBullets } from './cards.ts'
 import { judgeDiagnosis } from './diagnosis.ts'
 import { earnsBonus, examPoints, findRepair, isFound, priceDamage, scoreFault } from './grading.ts'
-import { describeFault, drawNight, type Fault, type Night } from './night.ts'
+import { describeFault, drawNight, type ExamScenario, type Fault } from './night.ts'
 import { resultTexts } from './result-texts.ts'
 
 const goodGrade = 7
@@ -23,11 +23,11 @@ export function resultCard(exams: readonly ExamAttempt[], language: Language): A
 
   const adjustments = listAdjustments(night, attempt, language)
   if (adjustments.length > 0) paragraphs.push(listAsBullets(adjustments))
-  if (isPractice) paragraphs.push(fill(texts.gradeStays, { grade: exams[0]!.grade }))
+  if (isPractice) paragraphs.push(interpolate(texts.gradeStays, { grade: exams[0]!.grade }))
   paragraphs.push(texts.again)
 
   return {
-    title: fill(isPractice ? texts.practiceTitle : texts.title, { grade: attempt.grade }),
+    title: interpolate(isPractice ? texts.practiceTitle : texts.title, { grade: attempt.grade }),
     state: attempt.grade! >= goodGrade ? 'ok' : 'warning',
     text: paragraphs.join('\n\n'),
     actions: examButtons(['progress'], language),
@@ -36,7 +36,7 @@ export function resultCard(exams: readonly ExamAttempt[], language: Language): A
 
 export function summarizeResult(attempt: ExamAttempt, language: Language): string {
   const { faults } = drawNight(attempt.seed)
-  return fill(resultTexts[language].summary, {
+  return interpolate(resultTexts[language].summary, {
     count: faults.length,
     foundCount: faults.filter((fault) => isFound(fault, attempt)).length,
     repairedCount: attempt.repairs?.length ?? 0,
@@ -49,7 +49,7 @@ function describeOutcome(fault: Fault, number: number, attempt: ExamAttempt, lan
   const wasFound = isFound(fault, attempt)
   const repair = findRepair(fault, attempt)
 
-  const heading = fill(texts.fault, {
+  const heading = interpolate(texts.fault, {
     number,
     found: wasFound ? texts.found : texts.notFound,
     repaired: repair ? texts.repaired : texts.notRepaired,
@@ -58,29 +58,29 @@ function describeOutcome(fault: Fault, number: number, attempt: ExamAttempt, lan
   const lines = [heading, describeFault(fault, 'cause', language)]
 
   const diagnosis = describeDiagnosis({ cause: fault.causes[0], subject: fault.subjects[0]! }, language)
-  if (!wasFound) lines.push(fill(texts.report, { diagnosis: `«${diagnosis}»` }))
-  lines.push(fill(texts.repair, { repair: describeFault(fault, 'repair', language) }))
-  if (repair?.givenLine !== undefined) lines.push(fill(texts.givenLine, { line: repair.givenLine }))
+  if (!wasFound) lines.push(interpolate(texts.report, { diagnosis: `«${diagnosis}»` }))
+  lines.push(interpolate(texts.repair, { repair: describeFault(fault, 'repair', language) }))
+  if (repair?.givenLine !== undefined) lines.push(interpolate(texts.givenLine, { line: repair.givenLine }))
   return lines.join('\n')
 }
 
 /** Lists all that the grade has beyond the points of the faults. */
-function listAdjustments(night: Night, attempt: ExamAttempt, language: Language): string[] {
+function listAdjustments(night: ExamScenario, attempt: ExamAttempt, language: Language): string[] {
   const texts = resultTexts[language]
   const { damage = [], diagnoses = [], hintCount } = attempt
 
   const lines = damage.map((problem) => {
-    const description = fill(texts.problems[problem.kind], { subject: problem.subject })
-    return fill(texts.broken, { problem: description, points: priceDamage(problem) })
+    const description = interpolate(texts.problems[problem.kind], { subject: problem.subject })
+    return interpolate(texts.broken, { problem: description, points: priceDamage(problem) })
   })
 
   for (const diagnosis of diagnoses) {
     const verdict = judgeDiagnosis(night, diagnosis)
     const values = { diagnosis: `«${describeDiagnosis(diagnosis, language)}»`, points: examPoints.perWrongDiagnosis }
-    if (verdict !== 'right') lines.push(fill(texts[verdict], values))
+    if (verdict !== 'right') lines.push(interpolate(texts[verdict], values))
   }
 
-  if (hintCount > 0) lines.push(fill(texts.hints, { count: hintCount, points: hintCount * examPoints.perHint }))
-  if (earnsBonus(night, attempt)) lines.push(fill(texts.bonus, { points: examPoints.bonus }))
+  if (hintCount > 0) lines.push(interpolate(texts.hints, { count: hintCount, points: hintCount * examPoints.perHint }))
+  if (earnsBonus(night, attempt)) lines.push(interpolate(texts.bonus, { points: examPoints.bonus }))
   return lines
 }

@@ -9,7 +9,7 @@ export interface Service extends LessonVm {
   isCritical: boolean
 }
 
-export interface Shop {
+export interface ExamCluster {
   services: Service[]
   hasCeph: boolean
 }
@@ -41,7 +41,7 @@ export function drawServices(seed: number): Service[] {
 
 export const ruleOf = ({ name }: Service): string => `prefer-${name}`
 
-export function buildShop({ services, hasCeph }: Shop): StartingStep[] {
+export function buildShop({ services, hasCeph }: ExamCluster): StartingStep[] {
   const steps: StartingStep[] = hasCeph ? [{ kind: 'add-ceph' }] : []
 
   for (const service of services) {

@@ -5,7 +5,7 @@ import { shuffle } from '../seeded.ts'
 import { isMap, refuse } from './values.ts'
 
 /** Each name gets another one of the values. */
-export interface Lot {
+export interface DrawPool {
   names: string[]
   values: string[]
 }
@@ -18,7 +18,7 @@ const maxValueLength = 100
 const place = /\$\{([^{}\n]*)\}/g
 
 /** `shop: [blog, wiki]`, `cores: 2..6`, or `from, to: [pve1, pve2, pve3]`. */
-export const drawSchema: z.ZodType<Lot[]> = z.record(z.string(), z.unknown()).transform((entries, context) => {
+export const drawSchema: z.ZodType<DrawPool[]> = z.record(z.string(), z.unknown()).transform((entries, context) => {
   if (Object.keys(entries).length > maxLots) return refuse(context, 'too-many', { limit: maxLots })
 
   return Object.entries(entries).map(([key, written]) => {
@@ -49,7 +49,7 @@ function listValues(written: unknown): string[] {
   return Array.from({ length: count }, (_, index) => String(least + index))
 }
 
-export function drawValues(lots: readonly Lot[], seed: number): Drawn {
+export function drawValues(lots: readonly DrawPool[], seed: number): Drawn {
   return new Map(
     lots.flatMap(({ names, values }) => {
       const shuffled = shuffle(values, seed, names.join())
@@ -59,7 +59,7 @@ export function drawValues(lots: readonly Lot[], seed: number): Drawn {
 }
 
 /** Lists draws in which each name gets each of its values at least once, so that no student meets a fault first. */
-export function listCoveringDraws(lots: readonly Lot[]): Drawn[] {
+export function listCoveringDraws(lots: readonly DrawPool[]): Drawn[] {
   const drawCount = Math.max(1, ...lots.map(({ values }) => values.length))
   return Array.from({ length: drawCount }, (_, turn) => {
     const pairs = lots.flatMap(({ names, values }) =>

@@ -6,9 +6,9 @@ import { readYaml, translateIssue } from '../../blueprints/blueprint.ts'
 import { describeFault } from '../../blueprints/describe.ts'
 import type { BlueprintFault } from '../../blueprints/schema.ts'
 import { blueprintEn, blueprintEs } from '../../blueprints/texts.ts'
-import type { Lesson, ProxmoxWay, Task, Text } from '../lesson.ts'
+import type { Lesson, ManualSteps, Task, Text } from '../lesson.ts'
 import { shuffle } from '../seeded.ts'
-import { type Drawn, drawSchema, drawValues, fillPlaces, type Lot, listCoveringDraws, listPlaces } from './draw.ts'
+import { type Drawn, type DrawPool, drawSchema, drawValues, fillPlaces, listCoveringDraws, listPlaces } from './draw.ts'
 import { type ChallengeFile, challengeSchema, type LessonFile, lessonSchema } from './schema.ts'
 import type { Start } from './start-schema.ts'
 import { toStartingState } from './start-steps.ts'
@@ -82,7 +82,7 @@ class FileReader {
   }
 
   /** There is no result if `draw` has faults, or lacks a name that the challenge uses. */
-  readLots(challenge: unknown): Lot[] | undefined {
+  readLots(challenge: unknown): DrawPool[] | undefined {
     const { draw = {} } = challenge as { draw?: unknown }
     const lots = this.parse(drawSchema, draw, ['challenge', 'draw'])
     if (!lots) return undefined
@@ -93,7 +93,7 @@ class FileReader {
   }
 
   /** Refuses each `${name}` that the lots do not draw. */
-  refusePlaces(data: unknown, path: Path, lots: readonly Lot[]): void {
+  refusePlaces(data: unknown, path: Path, lots: readonly DrawPool[]): void {
     const drawnNames = lots.flatMap(({ names }) => names)
     for (const place of listPlaces(data, path).filter(({ name }) => !drawnNames.includes(name))) {
       this.#faults.push(this.#locate(place.path, describeLessonFault('not-drawn', { name: `\${${place.name}}` })))
@@ -126,7 +126,7 @@ export function toLessonFault(fault: BlueprintFault & { says?: Text }): LessonFa
   return { line: fault.line, path: fault.path, says }
 }
 
-function toLesson(file: LessonFile, lots: readonly Lot[], identity: Identity): Lesson {
+function toLesson(file: LessonFile, lots: readonly DrawPool[], identity: Identity): Lesson {
   const { title, explanation, picture, terms, steps, start, challenge } = file
   const readChallenge = (drawn: Drawn): ChallengeFile => challengeSchema.parse(fillPlaces(challenge, drawn))
 
@@ -161,7 +161,7 @@ function shuffleAnswers(task: Task, seed: number): Task {
   return { ...task, question: { ...task.question, answers: shuffle(task.question.answers, seed, 'answers') } }
 }
 
-function toProxmoxWay({ title, shell, clicks }: LessonFile['proxmox'][number]): ProxmoxWay {
+function toProxmoxWay({ title, shell, clicks }: LessonFile['proxmox'][number]): ManualSteps {
   const en = { shell, clicks: clicks.map((click) => click.en) }
   const es = { shell, clicks: clicks.map((click) => click.es) }
   return { title, explain: { en, es } }

@@ -14,7 +14,7 @@ const question: z.ZodType<Question> = map({ text: text(500), answers: listOf(ans
   ({ text, answers }, context) => {
     const rightCount = answers.filter(({ right }) => right).length
     if (answers.length < 2 || rightCount !== 1) return refuse(context, 'one-right-answer', {}, ['answers'])
-    return { text, answers: answers.map(({ right, ...words }) => ({ ...words, isRight: right })) }
+    return { text, answers: answers.map(({ right, ...strings }) => ({ ...strings, isRight: right })) }
   },
 )
 

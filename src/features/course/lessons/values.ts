@@ -1,6 +1,6 @@
 /** The kinds of value in a lesson file, beyond those of a blueprint. */
 import { z } from 'zod'
-import { fill, languages, type Values } from '../../../core/language.ts'
+import { interpolate, languages, type Values } from '../../../core/language.ts'
 import { map } from '../../blueprints/schema.ts'
 import type { Text } from '../lesson.ts'
 import { nodeNames } from '../starting-steps.ts'
@@ -9,7 +9,7 @@ import { type LessonFaultCode, lessonFaultTexts } from './texts.ts'
 type Context = Pick<z.RefinementCtx, 'addIssue' | 'issues'>
 
 export function describeLessonFault(code: LessonFaultCode, values: Values = {}): Text {
-  return { en: fill(lessonFaultTexts.en[code], values), es: fill(lessonFaultTexts.es[code], values) }
+  return { en: interpolate(lessonFaultTexts.en[code], values), es: interpolate(lessonFaultTexts.es[code], values) }
 }
 
 /** Reports a fault of the value that is being parsed, or of the one at `path` below it. */

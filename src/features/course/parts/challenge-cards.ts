@@ -1,4 +1,4 @@
-import { fill, type Language } from '../../../core/language.ts'
+import { interpolate, type Language } from '../../../core/language.ts'
 import type { Message } from '../../../core/message.ts'
 import { describeQuestion, learnButtons } from '../cards.ts'
 import type { ChallengeResult } from '../classroom/student.ts'
@@ -23,11 +23,11 @@ export function challengeCard(challenge: Challenge, language: Language): Message
   const texts = courseTexts[language]
   const paragraphs = [
     toCardText(writeGoal(challenge, language)),
-    `${fill(texts.challenge.rules, points)} ${describeStanding(challenge, language)}`,
+    `${interpolate(texts.challenge.rules, points)} ${describeStanding(challenge, language)}`,
     texts.whenDone,
   ]
   return {
-    title: fill(texts.challenge.title, { number, title: lesson.title[language] }),
+    title: interpolate(texts.challenge.title, { number, title: lesson.title[language] }),
     state: 'info',
     text: paragraphs.join('\n\n'),
     actions: learnButtons(['check', 'hint'], language),
@@ -38,8 +38,8 @@ export function challengeCard(challenge: Challenge, language: Language): Message
 /** Says how many points can still be reached, or that the grade is final. */
 export function describeStanding({ result }: Challenge, language: Language): string {
   const texts = courseTexts[language].challenge
-  if (result.firstAnswer !== undefined) return fill(texts.isGraded, { grade: gradeChallenge(result) })
-  return fill(texts.standing, { used: countChallengeHints(result), best: scoreGoal(result) + points.question })
+  if (result.firstAnswer !== undefined) return interpolate(texts.isGraded, { grade: gradeChallenge(result) })
+  return interpolate(texts.standing, { used: countChallengeHints(result), best: scoreGoal(result) + points.question })
 }
 
 export function challengeQuestionCard({ number, task }: Challenge, language: Language): Message {
@@ -60,7 +60,7 @@ export function gradeCard({ number, result }: Challenge, paragraphs: readonly st
   if (result.givenLines.length > 0) fields.push({ name: texts.givenField, value: String(result.givenLines.length) })
 
   return {
-    title: fill(texts.gradeTitle, { number, grade }),
+    title: interpolate(texts.gradeTitle, { number, grade }),
     state: result.firstAnswer === 'right' ? 'ok' : 'warning',
     text: paragraphs.filter(Boolean).join('\n\n'),
     fields,

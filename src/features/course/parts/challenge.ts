@@ -1,7 +1,7 @@
 /** The graded part of a lesson: a goal without steps, drawn for each student, and a question with one try. */
 import { type Answer, answer, type Plan } from '../../../core/command.ts'
-import { Refused } from '../../../core/errors.ts'
-import { fill, type Language } from '../../../core/language.ts'
+import { UserError } from '../../../core/errors.ts'
+import { interpolate, type Language } from '../../../core/language.ts'
 import { describeSolution, learnButtons, listCommands, notDoneCard, requireAnswer, viewButtons } from '../cards.ts'
 import { normalizeLine } from '../classroom/offered-lines.ts'
 import type { ChallengeResult, LessonView, Progress, Student } from '../classroom/student.ts'
@@ -56,7 +56,7 @@ export function findChallenge(
 
 function requireOpenChallenge(student: Student): Challenge {
   const challenge = findChallenge(student.progress(), student.lessons, requireOpenLesson(student))
-  if (!challenge) throw new Refused('no-lesson')
+  if (!challenge) throw new UserError('no-lesson')
   return challenge
 }
 
@@ -68,14 +68,14 @@ async function save(student: Student, challenge: Challenge, change: Partial<Chal
 }
 
 /** Shows the challenge of a lesson, and opens it unless it is open. A student has one draw, whatever they reset. */
-export function planChallenge(lesson: Lesson, { asker: { language }, services }: PartContext): Plan {
+export function planChallenge(lesson: Lesson, { caller: { language }, services }: PartContext): Plan {
   const student = requireStudent(services)
   const progress = student.progress()
   const number = lessonNumber(lesson, student.lessons)
 
   refuseDuringExam(progress)
-  if (!lesson.drawChallenge) throw new Refused('no-challenge', { number })
-  if (!hasPassed(progress, lesson)) throw new Refused('guided-part-first', { number })
+  if (!lesson.drawChallenge) throw new UserError('no-challenge', { number })
+  if (!hasPassed(progress, lesson)) throw new UserError('guided-part-first', { number })
 
   const result = resultOf(progress, lesson).challenge ?? { seed: newSeed(), hintCount: 0, givenLines: [] }
   const challenge = { lesson, number, task: lesson.drawChallenge(result.seed), result }
@@ -88,7 +88,7 @@ export function planChallenge(lesson: Lesson, { asker: { language }, services }:
   })
 }
 
-function check({ asker: { language }, services }: PartContext): Plan {
+function check({ caller: { language }, services }: PartContext): Plan {
   const student = requireStudent(services)
   const challenge = requireOpenChallenge(student)
   const { number, task, result } = challenge
@@ -98,9 +98,10 @@ function check({ asker: { language }, services }: PartContext): Plan {
   const waitsForAnswer = result.isGoalMet && result.firstAnswer === undefined
   if (waitsForAnswer) return answer(challengeQuestionCard(challenge, language))
 
-  return changeLab(fill(texts.checkTitle, { number }), async () => {
+  return changeLab(interpolate(texts.checkTitle, { number }), async () => {
     const findings = await runCheck(task, student)
-    if (findings.length > 0) return notDoneCard(fill(texts.challenge.notYet, { number }), findings, services, language)
+    if (findings.length > 0)
+      return notDoneCard(interpolate(texts.challenge.notYet, { number }), findings, services, language)
 
     if (result.firstAnswer !== undefined) return gradeCard(challenge, [texts.challenge.practiceDone], language)
     return challengeQuestionCard(await save(student, challenge, { isGoalMet: true }), language)
@@ -109,7 +110,7 @@ function check({ asker: { language }, services }: PartContext): Plan {
 
 async function hint(context: PartContext): Promise<Plan> {
   const {
-    asker: { language },
+    caller: { language },
     services,
   } = context
   const student = requireStudent(services)
@@ -121,10 +122,10 @@ async function hint(context: PartContext): Promise<Plan> {
 
   const texts = courseTexts[language]
   const hintCount = result.hintCount + 1
-  const title = fill(texts.hintTitle, { number: hintCount, count: task.hints.length + 1 })
+  const title = interpolate(texts.hintTitle, { number: hintCount, count: task.hints.length + 1 })
   return afterConfirmation({
     title,
-    warnings: [fill(texts.challenge.hintPrice, points)],
+    warnings: [interpolate(texts.challenge.hintPrice, points)],
     async act() {
       const standing = describeStanding(await save(student, challenge, { hintCount }), language)
       const text = `${toCardText(written[language])}\n\n${standing}`
@@ -134,14 +135,14 @@ async function hint(context: PartContext): Promise<Plan> {
 }
 
 /** The last hint. Its commands count when they are shown, because each can be typed in many other ways. */
-async function planSolution(challenge: Challenge, { asker: { language }, services }: PartContext): Promise<Plan> {
+async function planSolution(challenge: Challenge, { caller: { language }, services }: PartContext): Promise<Plan> {
   const student = requireStudent(services)
   const { task, result } = challenge
   const texts = courseTexts[language]
 
   const findings = await runCheck(task, student)
   const hintCount = task.hints.length + 1
-  const title = fill(texts.hintTitle, { number: hintCount, count: hintCount })
+  const title = interpolate(texts.hintTitle, { number: hintCount, count: hintCount })
   const solution = describeSolution(findings, language)
   const card: Answer = { title, state: 'info', text: solution, actions: learnButtons(['check'], language) }
 
@@ -153,7 +154,7 @@ async function planSolution(challenge: Challenge, { asker: { language }, service
 
   return afterConfirmation({
     title,
-    warnings: [fill(texts.challenge.solutionPrice, points)],
+    warnings: [interpolate(texts.challenge.solutionPrice, points)],
     async act() {
       const saved = await save(student, challenge, { hintCount, givenLines: [...result.givenLines, ...newLines] })
       return { state: 'ok', ...card, text: `${solution}\n\n${describeStanding(saved, language)}` }
@@ -161,7 +162,7 @@ async function planSolution(challenge: Challenge, { asker: { language }, service
   })
 }
 
-function reset({ asker: { language }, services }: PartContext): Plan {
+function reset({ caller: { language }, services }: PartContext): Plan {
   const student = requireStudent(services)
   const challenge = requireOpenChallenge(student)
   const texts = courseTexts[language]
@@ -170,35 +171,35 @@ function reset({ asker: { language }, services }: PartContext): Plan {
     await openPart(student, challenge.lesson, 'challenge', challenge.task)
     return {
       ...challengeCard(challenge, language),
-      title: fill(texts.challenge.resetDone, { number: challenge.number }),
+      title: interpolate(texts.challenge.resetDone, { number: challenge.number }),
       state: 'ok',
     }
   })
 }
 
-/** @throws Refused `task-not-done`, `already-answered` */
+/** @throws UserError `task-not-done`, `already-answered` */
 export function planChallengeAnswer(
   lesson: Lesson,
   letter: AnswerLetter,
-  { asker: { language }, services }: PartContext,
+  { caller: { language }, services }: PartContext,
 ): Plan {
   const student = requireStudent(services)
   const texts = courseTexts[language]
   const number = lessonNumber(lesson, student.lessons)
 
   const challenge = findChallenge(student.progress(), student.lessons, lesson)
-  if (!challenge?.result.isGoalMet) throw new Refused('task-not-done', { number })
-  if (challenge.result.firstAnswer !== undefined) throw new Refused('already-answered', { number })
+  if (!challenge?.result.isGoalMet) throw new UserError('task-not-done', { number })
+  if (challenge.result.firstAnswer !== undefined) throw new UserError('already-answered', { number })
 
   const { question } = challenge.task
   const chosen = requireAnswer(question, letter)
-  return changeLab(fill(texts.answerTitle, { number }), async () => {
+  return changeLab(interpolate(texts.answerTitle, { number }), async () => {
     const graded = await save(student, challenge, { firstAnswer: chosen.isRight ? 'right' : 'wrong' })
 
     const paragraphs = [toCardText(chosen.feedback[language])]
     if (!chosen.isRight) {
       const right = question.answers.find(({ isRight }) => isRight)!
-      paragraphs.push(fill(texts.challenge.rightAnswerWas, { answer: toCardText(right.text[language]) }))
+      paragraphs.push(interpolate(texts.challenge.rightAnswerWas, { answer: toCardText(right.text[language]) }))
     }
 
     const changes = isOpen(student.progress(), lesson, 'challenge') ? student.cluster.changes() : []
@@ -215,8 +216,8 @@ function view(progress: Progress, lessons: readonly Lesson[], language: Language
   const task = writeGoal(challenge, language)
   return {
     number: challenge.number,
-    title: fill(texts.viewTitle, { title: challenge.lesson.title[language] }),
-    explanation: [fill(texts.rules, points), describeStanding(challenge, language)].join('\n\n'),
+    title: interpolate(texts.viewTitle, { title: challenge.lesson.title[language] }),
+    explanation: [interpolate(texts.rules, points), describeStanding(challenge, language)].join('\n\n'),
     task: toCardText(task),
     formatted: { task: parseMarkdown(task) },
     isPassed,

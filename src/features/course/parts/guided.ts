@@ -1,7 +1,7 @@
 /** The first part of a lesson: an explanation, steps to follow, and a question that may be answered again. */
 import type { Plan } from '../../../core/command.ts'
-import { Refused } from '../../../core/errors.ts'
-import { fill, type Language } from '../../../core/language.ts'
+import { UserError } from '../../../core/errors.ts'
+import { interpolate, type Language } from '../../../core/language.ts'
 import type { Message } from '../../../core/message.ts'
 import {
   describeQuestion,
@@ -48,7 +48,7 @@ const findOpenOrFirst = (student: Student): Lesson =>
   findOpenLesson(student.progress(), student.lessons) ?? student.lessons[0]!
 
 /** Shows a lesson, and opens it unless it is open. Buttons and incidents use its language from then on. */
-export function planLesson(lesson: Lesson, { asker: { identity, language }, services }: PartContext): Plan {
+export function planLesson(lesson: Lesson, { caller: { identity, language }, services }: PartContext): Plan {
   const student = requireStudent(services)
   refuseDuringExam(student.progress())
 
@@ -76,8 +76,8 @@ function describeTitle(lesson: Lesson, lessons: readonly Lesson[], language: Lan
   const count = listRequired(lessons).length
   const values = { number: lessonNumber(lesson, lessons), count, title: lesson.title[language] }
 
-  if (lesson.isOptional) return fill(texts.optionalTitle, values)
-  return fill(lesson.isBuiltIn ? texts.title : texts.ownTitle, values)
+  if (lesson.isOptional) return interpolate(texts.optionalTitle, values)
+  return interpolate(lesson.isBuiltIn ? texts.title : texts.ownTitle, values)
 }
 
 /** Writes the explanation and the new terms as Markdown. */
@@ -85,45 +85,48 @@ function writeTopic({ explanation, terms }: Lesson, language: Language): string 
   const names = terms.map((name) => findTerm(name)![language].name)
   if (names.length === 0) return explanation[language]
 
-  const termsLine = fill(courseTexts[language].terms, { terms: names.join(', '), first: names[0]!.toLowerCase() })
+  const termsLine = interpolate(courseTexts[language].terms, {
+    terms: names.join(', '),
+    first: names[0]!.toLowerCase(),
+  })
   return `${explanation[language]}\n\n${termsLine}`
 }
 
 /** Writes the goal and the steps as Markdown. */
 function writeTask({ guided: { goal, steps } }: Lesson, language: Language): string {
   const items = steps.map((step, index) => `${index + 1}. ${step[language].replaceAll('\n', '\n    ')}`)
-  return [fill(courseTexts[language].goal, { goal: goal[language] }), '', ...items].join('\n')
+  return [interpolate(courseTexts[language].goal, { goal: goal[language] }), '', ...items].join('\n')
 }
 
 export function guidedQuestionCard(lesson: Lesson, lessons: readonly Lesson[], language: Language): Message {
   const number = lessonNumber(lesson, lessons)
-  const title = fill(courseTexts[language].taskDone, { number })
+  const title = interpolate(courseTexts[language].taskDone, { number })
   return { title, state: 'ok', ...describeQuestion(lesson.guided.question, String(number), language) }
 }
 
-function check({ asker: { language }, services }: PartContext): Plan {
+function check({ caller: { language }, services }: PartContext): Plan {
   const student = requireStudent(services)
   const lesson = requireOpenLesson(student)
   const texts = courseTexts[language]
   const number = lessonNumber(lesson, student.lessons)
 
-  return changeLab(fill(texts.checkTitle, { number }), async () => {
+  return changeLab(interpolate(texts.checkTitle, { number }), async () => {
     const findings = await runCheck(lesson.guided, student)
     const checkCount = resultOf(student.progress(), lesson).checkCount + 1
     await saveResult(student, lesson, { checkCount, isTaskDone: findings.length === 0 })
 
     if (findings.length === 0) return guidedQuestionCard(lesson, student.lessons, language)
-    return notDoneCard(fill(texts.notYet, { number }), findings, services, language)
+    return notDoneCard(interpolate(texts.notYet, { number }), findings, services, language)
   })
 }
 
-function hint({ asker: { language }, services }: PartContext): Plan {
+function hint({ caller: { language }, services }: PartContext): Plan {
   const student = requireStudent(services)
   const lesson = requireOpenLesson(student)
 
   const { hints } = lesson.guided
   const hintCount = Math.min(resultOf(student.progress(), lesson).hintCount + 1, hints.length + 1)
-  const title = fill(courseTexts[language].hintTitle, { number: hintCount, count: hints.length + 1 })
+  const title = interpolate(courseTexts[language].hintTitle, { number: hintCount, count: hints.length + 1 })
 
   return changeLab(title, async () => {
     await saveResult(student, lesson, { hintCount })
@@ -143,7 +146,7 @@ function hint({ asker: { language }, services }: PartContext): Plan {
   })
 }
 
-function reset({ asker: { language }, services }: PartContext): Plan {
+function reset({ caller: { language }, services }: PartContext): Plan {
   const student = requireStudent(services)
   const lesson = findOpenOrFirst(student)
   const texts = courseTexts[language]
@@ -153,7 +156,7 @@ function reset({ asker: { language }, services }: PartContext): Plan {
 
     const number = lessonNumber(lesson, student.lessons)
     return {
-      title: fill(texts.resetDone, { number }),
+      title: interpolate(texts.resetDone, { number }),
       state: 'ok',
       text: toCardText(writeTask(lesson, language)),
       actions: learnButtons(['check', 'hint', 'start'], language),
@@ -162,22 +165,22 @@ function reset({ asker: { language }, services }: PartContext): Plan {
   })
 }
 
-/** @throws Refused `task-not-done` */
+/** @throws UserError `task-not-done` */
 export function planGuidedAnswer(
   lesson: Lesson,
   letter: AnswerLetter,
-  { asker: { language }, services }: PartContext,
+  { caller: { language }, services }: PartContext,
 ): Plan {
   const student = requireStudent(services)
   const texts = courseTexts[language]
   const number = lessonNumber(lesson, student.lessons)
 
   const { isTaskDone, passedAt, wrongAnswerCount = 0 } = resultOf(student.progress(), lesson)
-  if (!isTaskDone) throw new Refused('task-not-done', { number })
+  if (!isTaskDone) throw new UserError('task-not-done', { number })
 
   const answer = requireAnswer(lesson.guided.question, letter)
   const feedback = toCardText(answer.feedback[language])
-  return changeLab(fill(texts.answerTitle, { number }), async () => {
+  return changeLab(interpolate(texts.answerTitle, { number }), async () => {
     if (!answer.isRight) {
       if (!passedAt) await saveResult(student, lesson, { wrongAnswerCount: wrongAnswerCount + 1 })
       const question = guidedQuestionCard(lesson, student.lessons, language)
@@ -190,7 +193,7 @@ export function planGuidedAnswer(
     const changes = isOpen(student.progress(), lesson, 'guided') ? student.cluster.changes() : []
     const nextStep = lesson.drawChallenge ? texts.goOnToChallenge : texts.goOn
     return {
-      title: fill(texts.right, { number }),
+      title: interpolate(texts.right, { number }),
       state: 'ok',
       text: [feedback, describeInProxmox(lesson, changes, language), nextStep].filter(Boolean).join('\n\n'),
       actions: learnButtons(listButtonsAfterPassing(lesson), language),

@@ -16,7 +16,7 @@ function choosePart(progress: Progress, lessons: readonly Lesson[]): CoursePart 
   return progress.part === 'challenge' && hasChallenge ? challengePart : guidedPart
 }
 
-/** @throws Refused `course-off` */
+/** @throws UserError `course-off` */
 export function requireOpenPart(services: Services): CoursePart {
   const student = requireStudent(services)
   return choosePart(student.progress(), student.lessons)

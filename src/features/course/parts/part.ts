@@ -1,9 +1,9 @@
-import type { CommandWords, Plan, PlanContext } from '../../../core/command.ts'
+import type { CommandStrings, Plan, PlanContext } from '../../../core/command.ts'
 import type { Language } from '../../../core/language.ts'
 import type { LessonView, Progress } from '../classroom/student.ts'
 import type { Lesson } from '../lesson.ts'
 
-export type PartContext = Pick<PlanContext<unknown, CommandWords>, 'asker' | 'services'>
+export type PartContext = Pick<PlanContext<unknown, CommandStrings>, 'caller' | 'services'>
 
 /** The guided part of a lesson, its challenge, or the exam. The `learn` commands act on the one that is open. */
 export interface CoursePart {

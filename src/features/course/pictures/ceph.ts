@@ -22,18 +22,18 @@ const texts = {
 const healthyDisks: DiskState[] = ['filled', 'empty']
 
 export function layOutCeph(language: Language): Drawing {
-  const words = texts[language]
+  const strings = texts[language]
   const shapes = [
-    heading(words.healthy, 24),
+    heading(strings.healthy, 24),
     nodeRow(46, healthyDisks),
 
-    heading(words.lost, 182),
+    heading(strings.lost, 182),
     nodeRow(204, ['lost', 'filled']),
     arrow('M302 309V320Q302 334 288 334H241Q227 334 227 321V320', colors.green),
-    text(words.rebuilt, { x: 212, y: 329 }, { weight: 'bold', color: colors.green, anchor: 'end' }),
-    verdict('good', words.verdict, 350),
+    text(strings.rebuilt, { x: 212, y: 329 }, { weight: 'bold', color: colors.green, anchor: 'end' }),
+    verdict('good', strings.verdict, 350),
   ]
-  return { alt: words.alt, height: 398, shapes }
+  return { alt: strings.alt, height: 398, shapes }
 }
 
 /** Three nodes with two disks each. "A" stands for one piece of data. */

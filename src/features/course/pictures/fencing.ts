@@ -52,12 +52,12 @@ const right = 386
 const toX = (seconds: number): number => Math.round(left + seconds * 2.2)
 
 export function layOutFencing(language: Language): Drawing {
-  const words = texts[language]
-  const shapes = [heading(words.heading, 24)]
+  const strings = texts[language]
+  const shapes = [heading(strings.heading, 24)]
 
   for (const { cause, label, seconds, y } of downtimes) {
     shapes.push(
-      text(words[cause], { x: left, y }, { size: 17, anchor: 'start' }),
+      text(strings[cause], { x: left, y }, { size: 17, anchor: 'start' }),
       text(label, { x: right, y }, { size: 18, weight: 'bold', color: colors.red, anchor: 'end' }),
       timeBar(seconds, y + 15),
     )
@@ -65,8 +65,8 @@ export function layOutFencing(language: Language): Drawing {
 
   const shutdownBarY = downtimes[1].y + 28
   shapes.push(
-    text(words.down, { x: toX(32), y: shutdownBarY }, { weight: 'bold', color: colors.white }),
-    text(words.running, { x: toX(84), y: shutdownBarY }, { weight: 'bold', color: colors.green, anchor: 'start' }),
+    text(strings.down, { x: toX(32), y: shutdownBarY }, { weight: 'bold', color: colors.white }),
+    text(strings.running, { x: toX(84), y: shutdownBarY }, { weight: 'bold', color: colors.green, anchor: 'start' }),
   )
 
   for (const [index, { step, seconds, label }] of cutSteps.entries()) {
@@ -75,15 +75,15 @@ export function layOutFencing(language: Language): Drawing {
       stepNumber(index + 1, { x: toX(seconds), y: 210 }),
       text(label, { x: toX(seconds), y: 238 }, { weight: 'bold' }),
       stepNumber(index + 1, { x: left + 12, y: legendY }),
-      text(words[step], { x: left + 34, y: legendY }, { size: 17, anchor: 'start' }),
+      text(strings[step], { x: left + 34, y: legendY }, { size: 17, anchor: 'start' }),
     )
   }
 
   shapes.push(
     path(`M${left} 353H${right}`, { stroke: colors.gray }, 1),
-    text(words.source, { x: centerX, y: 371 }, { color: colors.slate }),
+    text(strings.source, { x: centerX, y: 371 }, { color: colors.slate }),
   )
-  return { alt: words.alt, height: 390, shapes }
+  return { alt: strings.alt, height: 390, shapes }
 }
 
 /** Dark while the VM is down, and pale with the sign of a running VM from then on. */

@@ -22,21 +22,21 @@ const texts = {
 }
 
 export function layOutMigration(language: Language): Drawing {
-  const words = texts[language]
+  const strings = texts[language]
   const shapes = [
-    heading(words.heading, 24),
+    heading(strings.heading, 24),
 
     node('pve1', { x: 13, y: 50, width: 128, height: 120 }),
     vm('web1', { x: 77, y: 114 }, 'absent'),
-    text(words.before, { x: 77, y: 151 }, { color: colors.slate }),
+    text(strings.before, { x: 77, y: 151 }, { color: colors.slate }),
 
     node('pve2', { x: 259, y: 50, width: 128, height: 120 }),
     vm('web1', { x: 323, y: 114 }, 'running'),
-    text(words.after, { x: 323, y: 151 }, { color: colors.slate }),
+    text(strings.after, { x: 323, y: 151 }, { color: colors.slate }),
 
     arrow('M148 114H243', colors.blue),
-    text(words.migration, { x: centerX, y: 94 }, { weight: 'bold', color: colors.blue }),
-    verdict('good', words.verdict, 186),
+    text(strings.migration, { x: centerX, y: 94 }, { weight: 'bold', color: colors.blue }),
+    verdict('good', strings.verdict, 186),
   ]
-  return { alt: words.alt, height: 234, shapes }
+  return { alt: strings.alt, height: 234, shapes }
 }

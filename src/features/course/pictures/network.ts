@@ -31,12 +31,12 @@ const nodes = [
 const cableOffset = 63
 
 export function layOutNetwork(language: Language): Drawing {
-  const words = texts[language]
+  const strings = texts[language]
   const shapes = [
-    text(words.nodes, { x: 30, y: 20 }, { size: 17, weight: 'bold', color: colors.amber, anchor: 'start' }),
-    text(words.corosync, { x: 30, y: 42 }, { color: colors.amber, anchor: 'start' }),
-    text(words.guests, { x: 370, y: 20 }, { size: 17, weight: 'bold', color: colors.blue, anchor: 'end' }),
-    text(words.ownCable, { x: 370, y: 42 }, { color: colors.blue, anchor: 'end' }),
+    text(strings.nodes, { x: 30, y: 20 }, { size: 17, weight: 'bold', color: colors.amber, anchor: 'start' }),
+    text(strings.corosync, { x: 30, y: 42 }, { color: colors.amber, anchor: 'start' }),
+    text(strings.guests, { x: 370, y: 20 }, { size: 17, weight: 'bold', color: colors.blue, anchor: 'end' }),
+    text(strings.ownCable, { x: 370, y: 42 }, { color: colors.blue, anchor: 'end' }),
   ]
 
   for (const { name, address, y } of nodes) {
@@ -48,10 +48,10 @@ export function layOutNetwork(language: Language): Drawing {
       bridge('vmbr0', address, { x: 86, y: cableY, width: 124, fill: colors.paleAmber, stroke: colors.amber }),
       path(`M378 20H388V${cableY}H300`, { stroke: colors.blue }, 4),
       card('eno2', 324, cableY, colors.blue),
-      bridge('vmbr1', words.vms, { x: 228, y: cableY, width: 86, fill: colors.paleBlue, stroke: colors.blue }),
+      bridge('vmbr1', strings.vms, { x: 228, y: cableY, width: 86, fill: colors.paleBlue, stroke: colors.blue }),
     )
   }
-  return { alt: words.alt, height: 388, shapes }
+  return { alt: strings.alt, height: 388, shapes }
 }
 
 function card(name: string, x: number, cableY: number, color: string): string {

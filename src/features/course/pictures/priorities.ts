@@ -28,15 +28,15 @@ const stepHeight = 50
 
 /** The nodes stand on steps that are as high as their priorities. */
 export function layOutPriorities(language: Language): Drawing {
-  const words = texts[language]
-  const shapes = [heading(words.heading, 24)]
+  const strings = texts[language]
+  const shapes = [heading(strings.heading, 24)]
 
   for (const { name, priority, state, x } of nodes) {
     const height = priority * stepHeight + 12
     const y = floorY - height
     shapes.push(
       box({ x: x - 1, y, width: 118, height }, { fill: colors.paleAmber }),
-      text(words.priority, { x: x + 58, y: y + 15 }, { color: colors.amber }),
+      text(strings.priority, { x: x + 58, y: y + 15 }, { color: colors.amber }),
       text(String(priority), { x: x + 58, y: y + 41 }, { size: 28, weight: 'bold', color: colors.amber }),
       node(name, { x, y: y - 94, width: 116, height: 88 }, state),
     )
@@ -47,7 +47,7 @@ export function layOutPriorities(language: Language): Drawing {
     vm('web1', { x: 200, y: 156 }, 'running'),
     arrow('M135 62H176Q200 62 200 84', colors.blue),
     text('failover', { x: 214, y: 68 }, { size: 17, weight: 'bold', color: colors.blue, anchor: 'start' }),
-    verdict('good', words.verdict, floorY + 12),
+    verdict('good', strings.verdict, floorY + 12),
   )
-  return { alt: words.alt, height: floorY + 60, shapes }
+  return { alt: strings.alt, height: floorY + 60, shapes }
 }

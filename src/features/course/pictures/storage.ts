@@ -20,19 +20,19 @@ const texts = {
 }
 
 export function layOutStorage(language: Language): Drawing {
-  const words = texts[language]
+  const strings = texts[language]
   const local = [
-    heading(words.local, 24),
+    heading(strings.local, 24),
     node('pve1', { x: 13, y: 46, width: 108, height: 104 }, 'failed'),
     disk({ x: 31, y: 85, width: 72, height: 54 }, 'filled', 'web1'),
     node('pve2', { x: 279, y: 46, width: 108, height: 104 }),
     vm('web1', { x: 333, y: 112 }, 'absent'),
     path('M272 112H128', { stroke: colors.red, line: 'dashed' }, 3),
     badge('bad', { x: centerX, y: 112 }),
-    verdict('bad', words.outOfReach, 160),
+    verdict('bad', strings.outOfReach, 160),
   ]
   const shared = [
-    heading(words.shared, 230),
+    heading(strings.shared, 230),
     node('pve1', { x: 13, y: 252, width: 108, height: 104 }, 'failed'),
     path('M124 318H164', { stroke: colors.gray, line: 'dashed' }, 3),
     text('NAS', { x: centerX, y: 274 }, { size: 18, weight: 'bold' }),
@@ -40,7 +40,7 @@ export function layOutStorage(language: Language): Drawing {
     node('pve2', { x: 279, y: 252, width: 108, height: 104 }),
     vm('web1', { x: 333, y: 318 }, 'running'),
     arrow('M288 318H249', colors.green),
-    verdict('good', words.withinReach, 366),
+    verdict('good', strings.withinReach, 366),
   ]
-  return { alt: words.alt, height: 414, shapes: [...local, ...shared] }
+  return { alt: strings.alt, height: 414, shapes: [...local, ...shared] }
 }

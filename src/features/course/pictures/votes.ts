@@ -27,8 +27,8 @@ const clusters: NodeState[][] = [
 ]
 
 export function layOutVotes(language: Language): Drawing {
-  const words = texts[language]
-  const shapes = [heading(words.heading, 24)]
+  const strings = texts[language]
+  const shapes = [heading(strings.heading, 24)]
 
   for (const [row, states] of clusters.entries()) {
     const y = 48 + row * 76
@@ -39,11 +39,11 @@ export function layOutVotes(language: Language): Drawing {
       box({ x: 12, y, width: 376, height: 68 }, { fill: pale, radius: 12 }),
       ...states.map((state, column) => voter(state, { x: 24 + column * 56, y: y + 10 })),
       badge(outcome, { x: 218, y: y + 34 }),
-      text(words.count(votes, states.length), { x: 242, y: y + 21 }, { size: 17, anchor: 'start' }),
-      text(words[outcome], { x: 242, y: y + 45 }, { size: 19, weight: 'bold', color: strong, anchor: 'start' }),
+      text(strings.count(votes, states.length), { x: 242, y: y + 21 }, { size: 17, anchor: 'start' }),
+      text(strings[outcome], { x: 242, y: y + 45 }, { size: 19, weight: 'bold', color: strong, anchor: 'start' }),
     )
   }
-  return { alt: words.alt, height: 356, shapes }
+  return { alt: strings.alt, height: 356, shapes }
 }
 
 /** A small server, or a crossed-out place where one is missing. */

@@ -7,23 +7,25 @@ import { undoFault } from './restore.ts'
 
 /** A Redis that restarts or fails over answers again within this time. */
 const toleratedMs = 8_000
-const askEveryMs = 1_000
-const answerWithinMs = 2_000
+const askIntervalMs = 1_000
+const answerTimeoutMs = 2_000
 /** A node needs some time to boot before it makes sense to try again. */
-const restoreEveryMs = 15_000
+const restoreIntervalMs = 15_000
 
 /**
  * Restores the node if Redis fails during the drill: no worker can continue the job then, and the node would stay down. The
  * audit trail has an entry before anything is broken, because it cannot be written while Redis does not answer.
  */
 export async function armDeadManSwitch(drill: Drill): Promise<void> {
-  const { payload, job, drills, change } = drill.context
+  const { payload, job, drills, applyOnce } = drill.context
   const { node, storage } = payload
   const rescue =
-    storage === undefined ? `${drills.means(node).restore} starts ${node}` : `lab gives ${storage} back to ${node}`
+    storage === undefined
+      ? `${drills.powerControl(node).restore} starts ${node}`
+      : `lab gives ${storage} back to ${node}`
 
   const note = { call: `dead-man switch: ${rescue}`, id: node, isDone: async () => false, send: async () => {} }
-  await change('guard', note)
+  await applyOnce('guard', note)
   drills.restoreWithoutRedis({ cluster: job.cluster, node, drill: job.id }, restoreDirectly(drill))
 }
 
@@ -87,21 +89,21 @@ export async function restoreWhileRedisFails({ redis, hasEnded, about, restore, 
     if (answer === 'lost') {
       log.warn(about, 'Redis has lost this drill: restoring without it')
       if (await tryToRestore()) return
-      await pause(restoreEveryMs, new AbortController().signal)
+      await pause(restoreIntervalMs, new AbortController().signal)
     } else if (answer === false) {
       if (restoredAt !== undefined) log.warn(about, 'Redis answers again: the job continues')
       answeredAt = now
       restoredAt = undefined
-    } else if (now - answeredAt >= toleratedMs && (restoredAt === undefined || now - restoredAt >= restoreEveryMs)) {
+    } else if (now - answeredAt >= toleratedMs && (restoredAt === undefined || now - restoredAt >= restoreIntervalMs)) {
       if (restoredAt === undefined) log.warn(about, 'Redis does not answer: restoring without it')
       restoredAt = now
       await tryToRestore()
     }
-    await pause(askEveryMs, new AbortController().signal)
+    await pause(askIntervalMs, new AbortController().signal)
   }
 }
 
 async function answerInTime<T>(answer: Promise<T>): Promise<T | 'no-answer'> {
-  const timeout = pause(answerWithinMs, new AbortController().signal).then(() => 'no-answer' as const)
+  const timeout = pause(answerTimeoutMs, new AbortController().signal).then(() => 'no-answer' as const)
   return (await bestEffort(Promise.race([answer, timeout]), 'a failure is no answer either')) ?? 'no-answer'
 }

@@ -1,7 +1,7 @@
 /** The phase of a drill that breaks the node. */
 import { isSafeLoss, readCephLoss, requireSafeLoss } from '../../../cluster/ceph/loss.ts'
 import { describeDeviceError } from '../../../cluster/nodes/power-device.ts'
-import { Refused } from '../../../core/errors.ts'
+import { UserError } from '../../../core/errors.ts'
 import { bestEffort } from '../../../core/observed.ts'
 import { nameFaultTarget } from '../order.ts'
 import { type StopReason, stopReasonFor } from './measure.ts'
@@ -26,23 +26,23 @@ const redfishSeconds = 60
 
 /** Finds out whether the drill was aborted before the fault. The answer is stored, so that a crash does not mix it up with a later abort. */
 export async function findEarlyStop({ context }: Drill): Promise<StopReason | undefined> {
-  const asked = await context.step('guard', async () => (await context.stopAsked()) ?? null, 2)
+  const asked = await context.runStep('guard', async () => (await context.readStopRequest()) ?? null, 2)
   return asked ? stopReasonFor(asked) : undefined
 }
 
 /**
  * Shuts the node down, or cuts its power, network or storage: at most once. After a crash the command is never repeated,
  * even if the node is online, because it may have been down and come back.
- * @throws Refused `device-failed`, or what Proxmox refuses
+ * @throws UserError `device-failed`, or what Proxmox refuses
  */
 export async function injectFault({ context, clockNode, nooutOwner }: Drill): Promise<InjectedFault> {
-  const { payload, proxmox, drills, step } = context
+  const { payload, proxmox, drills, runStep } = context
   const { node } = payload
   const readTime = () => proxmox.nodeTime(clockNode, { avoid: [node] })
 
   // A step that an earlier attempt has stored does not run again, which leaves this true.
   let isResumed = true
-  const from = await step('inject', async () => {
+  const from = await runStep('inject', async () => {
     const earlierFaultAt = await findUnrecordedFault(context)
     if (earlierFaultAt !== undefined) return earlierFaultAt
 
@@ -55,10 +55,10 @@ export async function injectFault({ context, clockNode, nooutOwner }: Drill): Pr
   const isCertain = result === 'made'
   if (isCausedByProxmox(payload)) return { from, to: from, isCertain, isResumed }
 
-  const latest = from + (drills.means(node).restore === 'redfish' ? redfishSeconds : deviceSeconds)
+  const latest = from + (drills.powerControl(node).restore === 'redfish' ? redfishSeconds : deviceSeconds)
   const readEnd = async () =>
     Math.min(latest, (await bestEffort(readTime(), 'the uncertainty grows instead')) ?? latest)
-  const to = await step('inject', readEnd, 3)
+  const to = await runStep('inject', readEnd, 3)
   return { from, to, isCertain, isResumed }
 }
 
@@ -75,7 +75,7 @@ async function requireSafeCeph(context: DrillContext, readTime: () => Promise<nu
 }
 
 async function sendFault(context: DrillContext, { from, isResumed }: Pick<InjectedFault, 'from' | 'isResumed'>) {
-  const { payload, job, proxmox, drills, change } = context
+  const { payload, job, proxmox, drills, applyOnce } = context
   const { node, kind } = payload
   const isByProxmox = isCausedByProxmox(payload)
   const command = kind === 'reboot' ? 'reboot' : 'shutdown'
@@ -91,14 +91,14 @@ async function sendFault(context: DrillContext, { from, isResumed }: Pick<Inject
       if (isByProxmox) await proxmox.hostPower(node, command)
       else await cutOff(context)
     },
-    showsWithinMs: 30_000,
+    appearTimeoutMs: 30_000,
   }
 
   try {
-    return await change('inject', fault, 2)
+    return await applyOnce('inject', fault, 2)
   } catch (error) {
     // A refusal ends the drill. After any other error the job is tried again.
-    if (error instanceof Refused) {
+    if (error instanceof UserError) {
       // A device that returns an error, or none in time, may still have obeyed.
       if (!isByProxmox) await undoFaultOnce(context)
       await drills.postEvent({ kind: 'drill.ended', node, drill: job.id, at: from }).catch(() => {})
@@ -107,12 +107,12 @@ async function sendFault(context: DrillContext, { from, isResumed }: Pick<Inject
   }
 }
 
-async function cutOff({ drills, words, payload: { node, kind, storage } }: DrillContext): Promise<void> {
+async function cutOff({ drills, strings, payload: { node, kind, storage } }: DrillContext): Promise<void> {
   try {
     if (kind === 'power') await drills.power(node, 'off')
     else await drills.network(node, 'cut', storage)
   } catch (error) {
-    throw new Refused('device-failed', { node }, { raw: describeDeviceError(error, words) })
+    throw new UserError('device-failed', { node }, { raw: describeDeviceError(error, strings) })
   }
 }
 

@@ -1,13 +1,13 @@
 /** The phase of a drill that watches the cluster from the fault until the guests have recovered. */
 import type { Prediction } from '../../../cluster/ha/prediction/impact.ts'
 import { bestEffort } from '../../../core/observed.ts'
-import type { StopAsked } from '../../../core/worker.ts'
+import type { StopRequest } from '../../../core/worker.ts'
 import { type GuestMeasurement, isMoving, measureGuest } from '../downtime.ts'
 import { nameFaultTarget } from '../order.ts'
 import { waitForStorageHold, waitForStorageLoss } from '../storage-fault.ts'
 import type { drillEn } from '../texts.ts'
 import type { InjectedFault } from './inject-fault.ts'
-import { isStuck, maxBlindMs, type Snapshot, snapshotEveryMs } from './observe.ts'
+import { isStuck, maxBlindMs, type Snapshot, snapshotIntervalMs } from './observe.ts'
 import type { Baseline, Drill, DrillContext } from './prepare.ts'
 import { hasRebooted } from './restore.ts'
 
@@ -36,16 +36,16 @@ export type Judge = (snapshot: Snapshot) => Promise<'done' | StopReason | undefi
 
 /** Measures from the fault until every guest that moves runs elsewhere, or until there is a reason to stop. */
 export async function measure(drill: Drill, fault: InjectedFault): Promise<Measurements> {
-  const { step, words } = drill.context
+  const { runStep, strings } = drill.context
 
   // This step is stored as soon as the node is lost, because after a crash it may be back already.
-  const untilLoss = await step('measure', () => waitForLoss(drill, fault), 2)
-  const { stop, ...measurements } = await step('measure', async () =>
+  const untilLoss = await runStep('measure', () => waitForLoss(drill, fault), 2)
+  const { stop, ...measurements } = await runStep('measure', async () =>
     untilLoss.stop ? untilLoss : waitForRecovery(drill, fault, untilLoss),
   )
 
   if (!stop) return measurements
-  return { ...measurements, stop: { ...stop, about: stop.about || words.say.unknown } }
+  return { ...measurements, stop: { ...stop, about: stop.about || strings.common.unknown } }
 }
 
 async function waitForLoss(drill: Drill, fault: InjectedFault): Promise<Measurements> {
@@ -114,7 +114,7 @@ async function observe(
     }
 
     // This comes after the snapshot, so that the report of an aborted drill names the guests that are already down.
-    const stopRequest = await context.stopAsked()
+    const stopRequest = await context.readStopRequest()
     if (stopRequest) return stopReasonFor(stopRequest)
 
     if (!snapshot) {
@@ -133,12 +133,12 @@ async function observe(
     return undefined
   }
 
-  const end = await context.until(observeOnce, { everyMs: snapshotEveryMs, withinMs: timeoutMs })
+  const end = await context.pollUntil(observeOnce, { intervalMs: snapshotIntervalMs, timeoutMs })
   if (end === 'done') return measurements
   return { ...measurements, stop: end ?? { code: 'timeout', about: '' } }
 }
 
-export const stopReasonFor = (asked: StopAsked): StopReason =>
+export const stopReasonFor = (asked: StopRequest): StopReason =>
   'by' in asked ? { code: 'aborted', about: asked.by } : { code: 'not-allowed', about: '' }
 
 function addSnapshot(
@@ -170,8 +170,8 @@ function addSnapshot(
   }
 }
 
-const showHaStates = ({ shows }: DrillContext, { impact }: Baseline, { services }: Snapshot): Promise<void> =>
-  shows(
+const showHaStates = ({ addCardFields }: DrillContext, { impact }: Baseline, { services }: Snapshot): Promise<void> =>
+  addCardFields(
     impact.predictions.flatMap(({ sid, name }) => {
       const service = services[sid]
       return service ? [{ name: `${name} (${sid})`, value: `${service.state} @ ${service.node}` }] : []

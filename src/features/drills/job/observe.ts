@@ -38,7 +38,7 @@ export function isStuck({ conditions }: Snapshot, sid: string): boolean {
 }
 
 /** How often a phase takes a snapshot. */
-export const snapshotEveryMs = 250
+export const snapshotIntervalMs = 250
 /** If nobody can see the cluster for this long, a drill ends and restores the node. */
 export const maxBlindMs = 60_000
 /** Without a watcher the observer reads the cluster itself, but only in every third round: it takes three requests. */
@@ -94,7 +94,7 @@ export class ClusterObserver {
     for (const task of tasks) this.#tasks.set(taskKey(task), task)
     this.#forgetMovedGuests(seen)
 
-    if (performance.now() - this.#askedAt >= drills.polling.everyMs) {
+    if (performance.now() - this.#askedAt >= drills.polling.intervalMs) {
       this.#askedAt = performance.now()
       await bestEffort(this.#askNextQuestion(seen), 'it is asked again, and only an answer counts')
     }
@@ -119,7 +119,7 @@ export class ClusterObserver {
   async #readSnapshot(): Promise<WatcherSnapshot> {
     const { drills, payload, proxmox } = this.#context
     const now = performance.now()
-    if (!this.#ownSnapshot || now - this.#ownSnapshot.at >= drills.polling.everyMs * roundsPerOwnSnapshot) {
+    if (!this.#ownSnapshot || now - this.#ownSnapshot.at >= drills.polling.intervalMs * roundsPerOwnSnapshot) {
       this.#ownSnapshot = { snapshot: await readSnapshot(proxmox, payload.node), at: now }
     }
     return { ...this.#ownSnapshot.snapshot, ageMs: now - this.#ownSnapshot.at }
@@ -137,9 +137,9 @@ export class ClusterObserver {
   /** Of the questions that are due, asks the one that was asked longest ago. */
   async #askNextQuestion(seen: WatcherSnapshot): Promise<void> {
     const now = performance.now()
-    const { everyMs } = this.#context.drills.polling
+    const { intervalMs } = this.#context.drills.polling
     const age = ({ askedAt = Number.NEGATIVE_INFINITY }: Question) => now - askedAt
-    const due = this.#questions.filter((question) => age(question) >= question.everyRounds * everyMs)
+    const due = this.#questions.filter((question) => age(question) >= question.everyRounds * intervalMs)
 
     for (const question of due.sort((a, b) => (a.askedAt ?? 0) - (b.askedAt ?? 0))) {
       const answer = question.ask(seen)

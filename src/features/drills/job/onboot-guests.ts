@@ -6,7 +6,7 @@ import {
   stopUnwantedGuests,
   type UnwantedGuest,
 } from '../../../cluster/nodes/onboot.ts'
-import { Refused } from '../../../core/errors.ts'
+import { UserError } from '../../../core/errors.ts'
 import { known, type Observed, observe } from '../../../core/observed.ts'
 import { PveError } from '../../../proxmox/errors/errors.ts'
 import type { Drill } from './prepare.ts'
@@ -19,21 +19,21 @@ export async function stopGuestsStartedAtBoot({
 }: Drill): Promise<Observed<UnwantedGuest[]>> {
   if (onbootVmids.length === 0) return known([])
 
-  const { proxmox, step, effect, follow, until } = context
+  const { proxmox, runStep, startTaskOnce, waitForTask, pollUntil } = context
   const undo: BootUndo = {
     proxmox,
-    waitUntil: (isMet, withinMs) =>
-      until(async () => ((await isMet()) ? 'met' : undefined), { everyMs: 1000, withinMs }),
-    async shutDown(guest, { timeoutSeconds, round }) {
+    waitUntil: (isMet, timeoutMs) =>
+      pollUntil(async () => ((await isMet()) ? 'met' : undefined), { intervalMs: 1000, timeoutMs }),
+    async shutDown(guest, { timeoutSeconds, iteration }) {
       const send = () => proxmox.guestPower(guest, 'shutdown', { timeout: timeoutSeconds })
       const task = { node: guest.node, types: [taskType(guest, 'shutdown')], id: String(guest.vmid), send }
-      await follow('stop', await effect('stop', task, round))
+      await waitForTask('stop', await startTaskOnce('stop', task, iteration))
     },
-    concernsOneGuest: (error) => error instanceof Refused || error instanceof PveError,
+    concernsOneGuest: (error) => error instanceof UserError || error instanceof PveError,
   }
 
   const before = { offVmids: onbootVmids, seenAtSeconds: baseline.at }
-  const unwanted = await step('stop', () => observe(findUnwantedGuests(undo, before)))
+  const unwanted = await runStep('stop', () => observe(findUnwantedGuests(undo, before)))
   if (unwanted.isKnown) await stopUnwantedGuests(undo, unwanted.value)
   return unwanted
 }

@@ -5,7 +5,7 @@ import { sidOf, vmidOfSid } from '../../../cluster/guests/ha-state.ts'
 import { modelCluster } from '../../../cluster/ha/cluster-model.ts'
 import type { Impact } from '../../../cluster/ha/prediction/impact.ts'
 import { describeDeviceError } from '../../../cluster/nodes/power-device.ts'
-import { Refused } from '../../../core/errors.ts'
+import { UserError } from '../../../core/errors.ts'
 import { isWorking } from '../../../core/evidence/guest-condition.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { withCurrentGuests } from '../../../core/guests/current-guests.ts'
@@ -72,18 +72,18 @@ const expectedForMs = 3600_000
 /**
  * Predicts and checks again, since the approval may be hours old, and tells the watcher which events to
  * expect. Nothing has been broken when it throws.
- * @throws Refused `checks-failed`, `device-test-failed`
+ * @throws UserError `checks-failed`, `device-test-failed`
  */
 export async function prepareDrill(context: DrillContext): Promise<Drill> {
-  const { payload, job, step, drills } = context
-  const { changes, stopsOsds, ...prepared } = await step('check', () => readBaseline(context))
+  const { payload, job, runStep, drills } = context
+  const { changes, stopsOsds, ...prepared } = await runStep('check', () => readBaseline(context))
   const { baseline, guests } = prepared
 
   const nooutOwner = stopsOsds ? await setNoout(context) : 'nobody'
-  await step('expect', () => context.expectChanges(changes, { forMs: expectedForMs }))
+  await runStep('expect', () => context.expectChanges(changes, { forMs: expectedForMs }))
 
   const start = { kind: 'drill.started', node: payload.node, drill: job.id, at: baseline.at } as const
-  await step('announce', () => drills.postEvent(start))
+  await runStep('announce', () => drills.postEvent(start))
 
   const observer = new ClusterObserver(context, guests)
   const failedStarts = new FailedStarts(context, baseline)
@@ -92,16 +92,16 @@ export async function prepareDrill(context: DrillContext): Promise<Drill> {
 }
 
 async function readBaseline(context: DrillContext) {
-  const { payload, proxmox, drills, words, signal } = context
+  const { payload, proxmox, drills, strings, signal } = context
   const { node } = payload
 
   const clusterFacts = await readClusterFacts(withCurrentGuests(proxmox), payload, signal)
   // Jobs, incidents and the hosts of Quorum were checked when the drill was ordered.
-  const facts = { ...clusterFacts, jobs: [], incidents: [], lives: [], means: drills.means(node) }
+  const facts = { ...clusterFacts, jobs: [], incidents: [], lives: [], powerControl: drills.powerControl(node) }
   const { impact, checks, withinSeconds } = planDrill(facts, payload)
 
-  const failure = describeFailure(checks, payload, words)
-  if (failure) throw new Refused('checks-failed', failure)
+  const failure = describeFailure(checks, payload, strings)
+  if (failure) throw new UserError('checks-failed', failure)
   const usesPowerDevice = checks.some(({ code }) => code === 'device')
   if (usesPowerDevice) await testPowerDevice(context)
 
@@ -128,12 +128,12 @@ async function readBaseline(context: DrillContext) {
   return { baseline, guests, withinSeconds, clockNode, onbootVmids, changes, stopsOsds }
 }
 
-async function testPowerDevice({ payload: { node }, drills, words }: DrillContext): Promise<void> {
+async function testPowerDevice({ payload: { node }, drills, strings }: DrillContext): Promise<void> {
   try {
     await drills.testPower(node)
   } catch (error) {
-    const failed = { code: 'device', result: 'fail', about: describeDeviceError(error, words) } as const
-    throw new Refused('device-test-failed', { node, check: describeCheck(failed, node, words.ha.drill) })
+    const failed = { code: 'device', result: 'fail', about: describeDeviceError(error, strings) } as const
+    throw new UserError('device-test-failed', { node, check: describeCheck(failed, node, strings.ha.drill) })
   }
 }
 

@@ -16,42 +16,43 @@ export function listRemains(drill: Drill, guests: readonly DrillGuest[], result:
   const { restored, verification } = result
   if (!restored) return []
 
-  const { say, drills, job } = drill.context
+  const { translate, drills, job } = drill.context
   const { impact, managed, running } = drill.baseline
   const lines = [...(verification.failedStarts ?? [])]
   if (impact.storage === undefined) lines.push(...describeNodeRemains(drill, guests, { ...result, restored }))
   else lines.push(...describeStorageRemains(drill, impact.storage, { ...result, restored }))
 
-  if (restored.by !== undefined) lines.push(say('handled', { by: drills.nameOf(restored.by), node: impact.node }))
+  if (restored.by !== undefined) lines.push(translate('handled', { by: drills.nameOf(restored.by), node: impact.node }))
 
-  if (verification.unread) lines.push(say('unverified', { reason: describeReason(verification.unread, job.language) }))
+  if (verification.unread)
+    lines.push(translate('unverified', { reason: describeReason(verification.unread, job.language) }))
 
   const unsettledGuests = verification.missing.filter((id) => id !== nameFaultTarget(impact))
-  if (unsettledGuests.length > 0) lines.push(say('unsettled', { what: unsettledGuests.join(', ') }))
+  if (unsettledGuests.length > 0) lines.push(translate('unsettled', { what: unsettledGuests.join(', ') }))
 
   for (const sid of unsettledGuests) {
     const needsManualStart = sid in running && !managed.includes(sid) && verification.ends[sid] === undefined
-    if (needsManualStart) lines.push(startLine(sid, say))
+    if (needsManualStart) lines.push(startLine(sid, translate))
   }
   return lines
 }
 
 function describeNodeRemains(drill: Drill, guests: readonly DrillGuest[], result: RestoredResult): string[] {
-  const { say, words } = drill.context
+  const { translate, strings } = drill.context
   const { node } = drill.baseline.impact
 
   const lines: string[] = []
   if (wasStoppedAfterFault(result)) {
     const wentDown = guests.filter(({ downAt }) => downAt !== undefined)
-    lines.push(say('undone', { node, guests: nameGuests(wentDown) || words.ha.drill.labels.none }))
+    lines.push(translate('undone', { node, guests: nameGuests(wentDown) || strings.ha.drill.labels.none }))
   }
-  if (result.restored.node === 'never-down') lines.push(say('neverDown', { node }))
-  if (result.restored.node === 'still-down') lines.push(say('stillDown', { node }))
+  if (result.restored.node === 'never-down') lines.push(translate('neverDown', { node }))
+  if (result.restored.node === 'still-down') lines.push(translate('stillDown', { node }))
   return lines
 }
 
 function describeStorageRemains(drill: Drill, storage: string, result: RestoredResult): string[] {
-  const { say } = drill.context
+  const { translate } = drill.context
   const { impact } = drill.baseline
   const { measurements, restored, verification } = result
 
@@ -59,11 +60,11 @@ function describeStorageRemains(drill: Drill, storage: string, result: RestoredR
   if (wasStoppedAfterFault(result)) {
     const hanging = impact.predictions.filter(({ outcome }) => outcome === 'stalls')
     const lostAt = measurements.lostAt ?? measurements.timeline[0]?.at ?? restored.at
-    lines.push(say('waited', { guests: nameGuests(hanging), storage, seconds: Math.round(restored.at - lostAt) }))
+    lines.push(translate('waited', { guests: nameGuests(hanging), storage, seconds: Math.round(restored.at - lostAt) }))
   }
 
   const isStillCut = restored.node === 'still-down' || verification.missing.includes(nameFaultTarget(impact))
-  if (isStillCut) lines.push(say('stillCut', { node: impact.node, storage }))
+  if (isStillCut) lines.push(translate('stillCut', { node: impact.node, storage }))
   return lines
 }
 
@@ -77,33 +78,36 @@ const nameGuests = (guests: readonly { name: string; sid: string }[]): string =>
   guests.map(({ name, sid }) => `${name} (${sid})`).join(', ')
 
 /** Suggests the command that starts a guest: `vm start 101` for `vm:101`. */
-const startLine = (sid: string, say: DrillContext['say']): string =>
-  say('startLine', { line: sid.replace(':', ' start ') })
+const startLine = (sid: string, translate: DrillContext['translate']): string =>
+  translate('startLine', { line: sid.replace(':', ' start ') })
 
-type EndedDrill = Pick<RunContext<DrillContext['payload'], typeof drillJobTexts.en>, 'payload' | 'proxmox' | 'say'>
+type EndedDrill = Pick<
+  RunContext<DrillContext['payload'], typeof drillJobTexts.en>,
+  'payload' | 'proxmox' | 'translate'
+>
 
 /**
  * Reads how a drill whose job has failed has left the cluster.
  * @param prepared what its first phase has stored, if it got that far
  */
 export async function listLeftovers(
-  { payload: { node, storage }, proxmox, say }: EndedDrill,
+  { payload: { node, storage }, proxmox, translate }: EndedDrill,
   prepared: Prepared | undefined,
 ): Promise<string[]> {
   if (storage !== undefined) {
     const { active } = await proxmox.storageState(node, storage, { avoid: [node] })
-    return [say(active ? 'storageReached' : 'storageLost', { node, storage })]
+    return [translate(active ? 'storageReached' : 'storageLost', { node, storage })]
   }
 
   const { members } = await proxmox.clusterStatus({ avoid: [node] })
   const isOnline = listUpNodes(members).includes(node)
-  const lines = [say(isOnline ? 'nodeOnline' : 'stillDown', { node })]
+  const lines = [translate(isOnline ? 'nodeOnline' : 'stillDown', { node })]
   if (!prepared) return lines
 
   for (const { sid, vmid, kind } of guestsWithoutHa(prepared)) {
     // A guest whose state cannot be read is on a node that is not back.
     const state = await observe(proxmox.guestState({ node, kind, vmid }, { avoid: [node] }))
-    if (!state.isKnown || !isWorking(state.value)) lines.push(startLine(sid, say))
+    if (!state.isKnown || !isWorking(state.value)) lines.push(startLine(sid, translate))
   }
   return lines
 }

@@ -1,10 +1,10 @@
-import { Refused } from '../../../core/errors.ts'
+import { UserError } from '../../../core/errors.ts'
 import type { FailedStart } from '../failed-starts.ts'
 import { type Drill, guestsWithoutHa } from './prepare.ts'
 
 /** Starts the guests on the restored node that HA does not start. Returns those that did not start, which it has announced. */
 export async function startGuestsWithoutHa(drill: Drill): Promise<FailedStart[]> {
-  const { payload, proxmox, effect, follow, step } = drill.context
+  const { payload, proxmox, startTaskOnce, waitForTask, runStep } = drill.context
   const { node } = payload
   const failures: FailedStart[] = []
 
@@ -14,15 +14,15 @@ export async function startGuestsWithoutHa(drill: Drill): Promise<FailedStart[]>
 
     // Each guest has two stored steps, which need numbers of their own: the check and the start.
     const checkNumber = 2 * index + 1
-    const needsStart = await step('restart', isStopped, checkNumber)
+    const needsStart = await runStep('restart', isStopped, checkNumber)
     if (!needsStart) continue
 
     const types = [kind === 'qemu' ? 'qmstart' : 'vzstart']
     const start = { node, types, id: String(vmid), send: () => proxmox.guestPower(guest, 'start') }
     try {
-      await follow('restart', await effect('restart', start, checkNumber + 1))
+      await waitForTask('restart', await startTaskOnce('restart', start, checkNumber + 1))
     } catch (error) {
-      if (!(error instanceof Refused)) throw error
+      if (!(error instanceof UserError)) throw error
       // Proxmox or a person may have started it meanwhile.
       if (!(await isStopped())) continue
 

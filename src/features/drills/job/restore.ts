@@ -2,7 +2,7 @@
 import { bestEffort } from '../../../core/observed.ts'
 import type { InjectedFault } from './inject-fault.ts'
 import type { Measurements } from './measure.ts'
-import { maxBlindMs, type Snapshot, snapshotEveryMs } from './observe.ts'
+import { maxBlindMs, type Snapshot, snapshotIntervalMs } from './observe.ts'
 import type { Drill, DrillContext } from './prepare.ts'
 
 /** How a drill has left its node. */
@@ -34,14 +34,14 @@ const storageLimits = { retryMs: 10_000, incidentAfterSeconds: 3 * 60 }
 /** Brings the node back. Runs however the measuring has ended. */
 export async function restore(drill: Drill, fault: InjectedFault, measurements: Measurements): Promise<Restored> {
   const { context, observer } = drill
-  const { step } = context
+  const { runStep } = context
 
   // The answer is stored: after a crash the node may be back, and nobody must wait for it to go down again.
-  const wentDown = await step('restore', () => waitUntilDown(drill, fault, measurements))
+  const wentDown = await runStep('restore', () => waitUntilDown(drill, fault, measurements))
   if (!wentDown) return { at: observer.clock.now(), node: 'never-down' }
 
   const firstUndo = context.payload.kind === 'reboot' ? 'undone' : await undoFaultOnce(context)
-  return step('restore', () => waitUntilBack(drill, firstUndo), 3)
+  return runStep('restore', () => waitUntilBack(drill, firstUndo), 3)
 }
 
 /** Whether the node went down. If nobody can see the cluster it counts as down, so that it is powered on. */
@@ -68,7 +68,10 @@ async function waitUntilDown(
     return snapshot.now - waitingSince > maxSeconds ? 'still-up' : undefined
   }
 
-  const result = await context.until(checkNode, { everyMs: snapshotEveryMs, withinMs: maxShutdownSeconds * 1000 })
+  const result = await context.pollUntil(checkNode, {
+    intervalMs: snapshotIntervalMs,
+    timeoutMs: maxShutdownSeconds * 1000,
+  })
   return result === 'down'
 }
 
@@ -80,7 +83,7 @@ export const hasRebooted = ({ bootedAt = 0 }: Snapshot, fault: InjectedFault): b
  * time. Asks a person for help if that takes too long.
  */
 async function waitUntilBack({ context, observer }: Drill, firstUndo: UndoResult): Promise<Restored> {
-  const { payload, drills, job, until } = context
+  const { payload, drills, job, pollUntil } = context
   const limits = payload.storage === undefined ? nodeLimits : storageLimits
   const escalate = createEscalation(context, limits.incidentAfterSeconds)
 
@@ -113,7 +116,7 @@ async function waitUntilBack({ context, observer }: Drill, firstUndo: UndoResult
     return undefined
   }
 
-  const restored = await until(checkNode, { everyMs: snapshotEveryMs, withinMs: maxWaitSeconds * 1000 })
+  const restored = await pollUntil(checkNode, { intervalMs: snapshotIntervalMs, timeoutMs: maxWaitSeconds * 1000 })
   return restored ?? { at: now, node: 'still-down' }
 }
 
@@ -128,7 +131,7 @@ function createEscalation(context: DrillContext, incidentAfterSeconds: number) {
     const isHelpNeeded = cannotComeBack || waitedSeconds > bootSeconds
     const timesDue = isHelpNeeded ? Math.floor(waitedSeconds / askAgainSeconds) + 1 : 0
     if (timesDue > timesAsked) {
-      await askForHelp(context, { round: timesDue, lastUndo, isReminder: timesAsked > 0 })
+      await askForHelp(context, { iteration: timesDue, lastUndo, isReminder: timesAsked > 0 })
       timesAsked = timesDue
     }
 
@@ -148,7 +151,7 @@ function isBack({ node, storage }: DrillContext['payload'], snapshot: Snapshot, 
 /** Connects the node again and powers it on. This is harmless if the node is back already. */
 export async function undoFault({ payload, drills, proxmox }: DrillContext): Promise<UndoResult> {
   const { node, kind, storage } = payload
-  const { restore: means } = drills.means(node)
+  const { restore: means } = drills.powerControl(node)
   try {
     if (kind === 'network' || storage !== undefined) await drills.network(node, 'up', storage)
     if (storage !== undefined) return 'undone'
@@ -171,35 +174,35 @@ export async function undoFaultOnce(context: DrillContext): Promise<UndoResult> 
   const send = async () => {
     result = await undoFault(context)
   }
-  await context.change('restore', { call, id: node, isDone: async () => false, send, showsWithinMs: 0 }, 2)
+  await context.applyOnce('restore', { call, id: node, isDone: async () => false, send, appearTimeoutMs: 0 }, 2)
   return result
 }
 
 interface HelpRequest {
   /** Counts from 1. Each round posts a new message; after a crash the message of the same round is edited. */
-  round: number
+  iteration: number
   lastUndo: UndoResult
   isReminder: boolean
 }
 
-async function askForHelp(context: DrillContext, { round, lastUndo, isReminder }: HelpRequest): Promise<void> {
-  const { payload, job, says, say, drills } = context
+async function askForHelp(context: DrillContext, { iteration, lastUndo, isReminder }: HelpRequest): Promise<void> {
+  const { payload, job, postInThread, translate, drills } = context
   const { node, storage } = payload
   await drills.noteHelpAsked(job.id)
 
-  const values = { node, storage, minutes: ((round - 1) * askAgainSeconds) / 60 }
+  const values = { node, storage, minutes: ((iteration - 1) * askAgainSeconds) / 60 }
   let title: string
   let instructions: string
   if (storage === undefined) {
-    const { restore: means } = drills.means(node)
+    const { restore: means } = drills.powerControl(node)
     const wasWakeRefused = means === 'wake' && lastUndo === 'needs-person'
-    title = say(round === 1 ? 'person' : 'personAgain', values)
-    instructions = say(`how-${wasWakeRefused ? 'refused' : means}`, values)
+    title = translate(iteration === 1 ? 'person' : 'personAgain', values)
+    instructions = translate(`how-${wasWakeRefused ? 'refused' : means}`, values)
   } else {
-    title = say('giveBack', values)
-    instructions = say('giveBackText', values)
+    title = translate('giveBack', values)
+    instructions = translate('giveBackText', values)
   }
 
-  const text = `${instructions} ${say('personText')}`
-  await says(`person.${round}`, { title, state: 'waiting', text }, { isReminder })
+  const text = `${instructions} ${translate('personText')}`
+  await postInThread(`person.${iteration}`, { title, state: 'waiting', text }, { isReminder })
 }

@@ -1,5 +1,5 @@
 import { nooutTexts } from '../../../cluster/ceph/noout.ts'
-import { lossRefusals } from '../../../cluster/ceph/texts.ts'
+import { lossErrors } from '../../../cluster/ceph/texts.ts'
 
 /** What the job of a drill says: its steps, what it asks people to do, and why it fails. */
 export const drillJobTexts = {
@@ -21,7 +21,7 @@ export const drillJobTexts = {
       redundancy: nooutTexts.en.redundancy,
     },
     done: '{title}',
-    words: {
+    strings: {
       person: 'Please power on {node}',
       personAgain: '{node} has been off for {minutes} minutes: please power it on',
       personText: 'The drill is waiting. To stop waiting: drill done',
@@ -51,8 +51,8 @@ export const drillJobTexts = {
       storageLost: '{node} cannot reach {storage} because of this drill. See: storage show {storage}',
       storageReached: '{node} can reach {storage}.',
     },
-    refusals: {
-      ...lossRefusals.en,
+    errors: {
+      ...lossErrors.en,
       'checks-failed': {
         says: 'Something has changed since the drill was planned. Nothing was done.\n{checks}',
         hint: 'drill plan {node}',
@@ -90,7 +90,7 @@ export const drillJobTexts = {
       redundancy: nooutTexts.es.redundancy,
     },
     done: '{title}',
-    words: {
+    strings: {
       person: 'Por favor enciende {node}',
       personAgain: '{node} lleva {minutes} minutos apagado: por favor enciéndelo',
       personText: 'El simulacro está esperando. Para que deje de esperar: drill done',
@@ -118,8 +118,8 @@ export const drillJobTexts = {
       storageLost: '{node} no llega a {storage} por este simulacro. Mira: storage show {storage}',
       storageReached: '{node} llega a {storage}.',
     },
-    refusals: {
-      ...lossRefusals.es,
+    errors: {
+      ...lossErrors.es,
       'checks-failed': {
         says: 'Algo cambió desde que se planeó el simulacro. No se hizo nada.\n{checks}',
         hint: 'drill plan {node}',

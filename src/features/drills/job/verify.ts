@@ -17,7 +17,7 @@ import { correctMeasurement } from '../downtime.ts'
 import { nameFaultTarget } from '../order.ts'
 import { verifyStorage } from '../storage-fault.ts'
 import type { Measurements } from './measure.ts'
-import { isStuck, type Snapshot, snapshotEveryMs } from './observe.ts'
+import { isStuck, type Snapshot, snapshotIntervalMs } from './observe.ts'
 import { stopGuestsStartedAtBoot } from './onboot-guests.ts'
 import type { Drill, WatchedGuest } from './prepare.ts'
 import { startGuestsWithoutHa } from './restart-guests.ts'
@@ -44,7 +44,7 @@ export const concludeDrill = ({ missing, unread }: Verification): Conclusion<str
   conclude(known(missing), unread ? { isKnown: false, reason: unread } : known([]))
 
 const timeoutMs = 15 * 60_000
-const lastLookWithinMs = 60_000
+const lastLookTimeoutMs = 60_000
 /** More than a node does during a drill, even with a hundred guests. */
 const maxTasks = 1000
 
@@ -57,22 +57,22 @@ export async function verify(
   measurements: Measurements,
   restored: Restored,
 ): Promise<{ verification: Verification; measurements: Measurements }> {
-  const { step, payload } = drill.context
+  const { runStep, payload } = drill.context
   if (restored.node !== 'back') {
-    const verification = await step('verify', () => waitUntilAsBefore(drill, restored, []))
+    const verification = await runStep('verify', () => waitUntilAsBefore(drill, restored, []))
     return { verification, measurements }
   }
 
   const failedStarts = await startGuestsWithoutHa(drill)
   const failedSids = failedStarts.map(({ sid }) => sid)
   const unwanted = await stopGuestsStartedAtBoot(drill)
-  const ofGuests = await step('verify', () => waitUntilAsBefore(drill, restored, failedSids))
+  const ofGuests = await runStep('verify', () => waitUntilAsBefore(drill, restored, failedSids))
 
   const isStorageDrill = payload.storage !== undefined
-  const awaited = isStorageDrill ? await step('verify', () => verifyStorage(drill, ofGuests), 3) : ofGuests
-  const verification = await step('verify', () => takeLastLook(drill, awaited, unwanted), 4)
+  const awaited = isStorageDrill ? await runStep('verify', () => verifyStorage(drill, ofGuests), 3) : ofGuests
+  const verification = await runStep('verify', () => takeLastLook(drill, awaited, unwanted), 4)
 
-  const corrected = await step('verify', () => correctMeasurements(drill, measurements, verification), 2)
+  const corrected = await runStep('verify', () => correctMeasurements(drill, measurements, verification), 2)
   return { verification, measurements: corrected }
 }
 
@@ -106,7 +106,7 @@ async function waitUntilAsBefore(
     const isHaReady = !snapshot.awaitingLock?.includes(drill.context.payload.node)
     return missing.every(staysDown) && isHaReady ? 'done' : undefined
   }
-  await drill.context.until(checkCluster, { everyMs: snapshotEveryMs, withinMs: timeoutMs })
+  await drill.context.pollUntil(checkCluster, { intervalMs: snapshotIntervalMs, timeoutMs })
 
   const at = lastSnapshot?.now ?? restored.at
   const running = Object.entries(lastSnapshot?.running ?? {})
@@ -141,7 +141,7 @@ async function takeLastLook(
       ? undefined
       : guests
   }
-  const settling = context.until(readSettled, { everyMs: 1000, withinMs: lastLookWithinMs })
+  const settling = context.pollUntil(readSettled, { intervalMs: 1000, timeoutMs: lastLookTimeoutMs })
   const guests = await observe(settling.then((settled) => settled ?? read()))
   if (!guests.isKnown) return { ...found, unread: guests.reason }
 

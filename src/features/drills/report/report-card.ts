@@ -2,19 +2,19 @@ import { describeTarget } from '../../../cluster/guests/prediction.ts'
 import type { DrillKind } from '../../../cluster/ha/prediction/impact.ts'
 import { asDetail } from '../../../core/cards/marks.ts'
 import { shortJobId } from '../../../core/job-id.ts'
-import { fill } from '../../../core/language.ts'
+import { interpolate } from '../../../core/language.ts'
 import { type AttachedFile, type Field, type Message, optionalField } from '../../../core/message.ts'
 import { known } from '../../../core/observed.ts'
-import type { Words } from '../../../core/ports.ts'
-import { formatDay, formatDuration, moment, plainMoments } from '../../../core/time.ts'
+import type { Strings } from '../../../core/ports.ts'
+import { formatDay, formatDuration, timestampMarkup, timestampsAsText } from '../../../core/time.ts'
 import type { Outcome } from '../../../core/worker.ts'
-import type { Reader } from '../../incidents/cards/incident-lines.ts'
+import type { RenderContext } from '../../incidents/cards/incident-lines.ts'
 import { isMoving } from '../downtime.ts'
 import { nameFaultTarget } from '../order.ts'
 import type { DrillGuest, DrillReport } from './report.ts'
 
 /** Language and time zone of the reader of a report. */
-export type ReportReader = Omit<Reader, 'nameOf'>
+export type ReportContext = Omit<RenderContext, 'nameOf'>
 
 /**
  * Programs that were written against earlier releases read these keys of `compared`. They are downtimes after one graceful
@@ -60,10 +60,10 @@ function longestDowntime(report: DrillReport): number | 'none' | 'unknown' {
 }
 
 /** The longest downtime for a cell of a table, which stays empty if no guest was down. */
-export function formatLongestDowntime(report: DrillReport, words: Words): string {
+export function formatLongestDowntime(report: DrillReport, strings: Strings): string {
   const seconds = longestDowntime(report)
   if (seconds === 'none') return ''
-  return seconds === 'unknown' ? words.say.unknown : formatDowntime(seconds)
+  return seconds === 'unknown' ? strings.common.unknown : formatDowntime(seconds)
 }
 
 const findEarlierOfKind = (report: DrillReport, history: readonly DrillReport[]): DrillReport[] =>
@@ -82,123 +82,126 @@ function listComparable(earlier: readonly DrillReport[]) {
   return measured.slice(0, maxComparedDrills)
 }
 
-function comparisonText(report: DrillReport, history: readonly DrillReport[], reader: ReportReader): string {
-  const { labels } = reader.words.ha.drill
+function comparisonText(report: DrillReport, history: readonly DrillReport[], context: ReportContext): string {
+  const { labels } = context.strings.ha.drill
   const earlier = findEarlierOfKind(report, history)
   if (earlier.length === 0) return labels.noEarlier
 
   const drills = listComparable(earlier).map(
     ({ node, startedAt, downSeconds }) =>
-      `${formatDowntime(downSeconds)} (${node}, ${formatDay(startedAt * 1000, reader)})`,
+      `${formatDowntime(downSeconds)} (${node}, ${formatDay(startedAt * 1000, context)})`,
   )
-  return drills.length === 0 ? labels.noEarlierDowntime : fill(labels.compared, { drills: drills.join('; ') })
+  return drills.length === 0 ? labels.noEarlierDowntime : interpolate(labels.compared, { drills: drills.join('; ') })
 }
 
-const describeSubject = (report: DrillReport, words: Words): string =>
-  `${nameFaultTarget(report)} (${words.ha.impact.kinds[report.kind as DrillKind]})`
+const describeSubject = (report: DrillReport, strings: Strings): string =>
+  `${nameFaultTarget(report)} (${strings.ha.impact.kinds[report.kind as DrillKind]})`
 
 /** A title without the result: `Timeline: pve1 (graceful shutdown)`. */
-export const reportHeading = (part: 'report' | 'timeline', report: DrillReport, words: Words): string =>
-  fill(words.ha.drill.headings[part], { subject: describeSubject(report, words) })
+export const reportHeading = (part: 'report' | 'timeline', report: DrillReport, strings: Strings): string =>
+  interpolate(strings.ha.drill.headings[part], { subject: describeSubject(report, strings) })
 
 /** `Drill passed: node pve1 shut down, web1 recovered in 73 s`. */
-function reportTitle(report: DrillReport, words: Words): string {
-  const { titles, faults } = words.ha.drill
+function reportTitle(report: DrillReport, strings: Strings): string {
+  const { titles, faults } = strings.ha.drill
   const kind = report.kind as DrillKind
   const { node, storage = '' } = report
   const hasFaultHappened = report.lostAt !== undefined
-  const subject = hasFaultHappened ? fill(faults[kind], { node, storage }) : describeSubject(report, words)
+  const subject = hasFaultHappened ? interpolate(faults[kind], { node, storage }) : describeSubject(report, strings)
 
   const title = `${titles[report.verdict]}: ${subject}`
-  const detail = titleDetail(report, words)
+  const detail = titleDetail(report, strings)
   return detail === '' ? title : `${title}, ${detail}`
 }
 
-function titleDetail(report: DrillReport, words: Words): string {
-  const texts = words.ha.drill.details
+function titleDetail(report: DrillReport, strings: Strings): string {
+  const texts = strings.ha.drill.details
   if (report.verdict === 'failed' && report.backAt === undefined) {
     return report.storage === undefined ? texts.stillOffline : texts.stillCut
   }
 
   const longest = longestDown(report)
   if (!longest) {
-    const time = formatLongestDowntime(report, words)
-    return time === '' || time === words.say.unknown ? '' : fill(texts.hung, { time })
+    const time = formatLongestDowntime(report, strings)
+    return time === '' || time === strings.common.unknown ? '' : interpolate(texts.hung, { time })
   }
   if (longest.downSeconds === 0) return texts.noDowntime
 
   const count = recoveredGuests(report).length
   const time = formatDowntime(longest.downSeconds)
-  if (count > 1) return fill(texts.manyRecovered, { count, time })
-  return fill(longest.sid.startsWith('ct:') ? texts.containerRecovered : texts.recovered, { name: longest.name, time })
+  if (count > 1) return interpolate(texts.manyRecovered, { count, time })
+  return interpolate(longest.sid.startsWith('ct:') ? texts.containerRecovered : texts.recovered, {
+    name: longest.name,
+    time,
+  })
 }
 
-const describeStoppedAgain = ({ stoppedAgain = [] }: DrillReport, words: Words): Field[] =>
-  optionalField(words.ha.drill.labels.stoppedAgain, stoppedAgain.join(', '))
+const describeStoppedAgain = ({ stoppedAgain = [] }: DrillReport, strings: Strings): Field[] =>
+  optionalField(strings.ha.drill.labels.stoppedAgain, stoppedAgain.join(', '))
 
 /** The end of the job's own card. */
-export function reportOutcome(report: DrillReport, words: Words): Outcome {
+export function reportOutcome(report: DrillReport, strings: Strings): Outcome {
   const fields = report.guests.map(({ name, sid, ...guest }): Field => {
-    const parts = [words.ha.drill.verdicts[guest.verdict], guest.to ?? '', downtimeText(guest, words)]
+    const parts = [strings.ha.drill.verdicts[guest.verdict], guest.to ?? '', downtimeText(guest, strings)]
     const field = { name: `${name} (${sid})`, value: parts.filter((part) => part !== '').join(', ') }
     return badVerdicts.includes(guest.verdict) ? { ...field, tone: 'bad' } : asDetail(field)
   })
 
-  fields.push(...describeStoppedAgain(report, words))
+  fields.push(...describeStoppedAgain(report, strings))
 
   const warnings: string[] = []
   if (report.stop !== undefined) warnings.push(report.stop)
   warnings.push(...(report.left ?? []))
-  if (report.verdict === 'failed' && warnings.length === 0) warnings.push(words.ha.drill.details.notAsPredicted)
+  if (report.verdict === 'failed' && warnings.length === 0) warnings.push(strings.ha.drill.details.notAsPredicted)
 
   // What could not be read is among the warnings, and such a drill has not passed.
-  return { verified: known(report.verdict), values: { title: reportTitle(report, words) }, fields, warnings }
+  return { verified: known(report.verdict), values: { title: reportTitle(report, strings) }, fields, warnings }
 }
 
 /**
  * The whole report: a row for each guest with prediction and measurement, and the timeline.
  * @param history the stored reports of the cluster
  */
-export function reportCard(report: DrillReport, reader: ReportReader, history: readonly DrillReport[] = []): Message {
-  const { words } = reader
-  const { labels, explanations } = words.ha.drill
+export function reportCard(report: DrillReport, context: ReportContext, history: readonly DrillReport[] = []): Message {
+  const { strings } = context
+  const { labels, explanations } = strings.ha.drill
   return {
-    title: reportTitle(report, words),
+    title: reportTitle(report, strings),
     state: cardStates[report.verdict],
     text: explanations[report.kind as DrillKind],
-    fields: reportFields(report, reader, history),
+    fields: reportFields(report, context, history),
     table: {
       columns: [labels.guest, labels.predicted, labels.actual, labels.downtime],
       rows: report.guests.map((guest) => [
         `${guest.name} (${guest.sid})`,
-        predictionText(guest, words),
-        actualText(guest, words),
-        downtimeText(guest, words),
+        predictionText(guest, strings),
+        actualText(guest, strings),
+        downtimeText(guest, strings),
       ]),
     },
     log: timelineLines(report),
   }
 }
 
-function reportFields(report: DrillReport, reader: ReportReader, history: readonly DrillReport[]): Field[] {
-  const { words, language, tz } = reader
-  const { labels } = words.ha.drill
+function reportFields(report: DrillReport, context: ReportContext, history: readonly DrillReport[]): Field[] {
+  const { strings, language, tz } = context
+  const { labels } = strings.ha.drill
   const fields: Field[] = [
     asDetail({ name: labels.drill, value: report.id, short: shortJobId(report.id) }),
-    asDetail({ name: labels.when, value: moment(report.startedAt * 1000, { language, tz }) }),
+    asDetail({ name: labels.when, value: timestampMarkup(report.startedAt * 1000, { language, tz }) }),
   ]
 
   if (report.stop !== undefined) fields.push({ name: labels.stopped, value: report.stop })
   for (const value of report.left ?? []) fields.push({ name: labels.left, value })
-  fields.push(...describeStoppedAgain(report, words))
+  fields.push(...describeStoppedAgain(report, strings))
 
-  const incidents = { name: labels.incidents, value: incidentsText(report, words) }
+  const incidents = { name: labels.incidents, value: incidentsText(report, strings) }
   fields.push(report.answered?.length ? incidents : asDetail(incidents))
 
   const phases = describeHaPhases(report)
   if (phases !== undefined) fields.push(asDetail({ name: labels.phases, value: phases }))
 
-  fields.push(asDetail({ name: labels.comparison, value: comparisonText(report, history, reader) }))
+  fields.push(asDetail({ name: labels.comparison, value: comparisonText(report, history, context) }))
   return fields
 }
 
@@ -209,32 +212,32 @@ function timelineLines({ timeline, startedAt }: DrillReport): string[] {
   })
 }
 
-function predictionText({ from, predicted }: DrillGuest, words: Words): string {
-  const outcomes = { ...words.ha.impact.outcomes, down: words.ha.drill.down }
-  return fill(outcomes[predicted.outcome as keyof typeof outcomes], {
+function predictionText({ from, predicted }: DrillGuest, strings: Strings): string {
+  const outcomes = { ...strings.ha.impact.outcomes, down: strings.ha.drill.down }
+  return interpolate(outcomes[predicted.outcome as keyof typeof outcomes], {
     node: from,
-    to: describeTarget(predicted, words),
+    to: describeTarget(predicted, strings),
   })
 }
 
 /** `pve2 ✅`, or `pve3 ❌ not the predicted node`. */
-function actualText({ to, end = '', verdict }: DrillGuest, words: Words): string {
+function actualText({ to, end = '', verdict }: DrillGuest, strings: Strings): string {
   const node = to ?? end
   if (verdict === 'as-predicted') return `${node} ✅`.trim()
   const isBad = badVerdicts.includes(verdict)
-  return [node, isBad ? '❌' : '', words.ha.drill.verdicts[verdict]].filter((part) => part !== '').join(' ')
+  return [node, isBad ? '❌' : '', strings.ha.drill.verdicts[verdict]].filter((part) => part !== '').join(' ')
 }
 
-function downtimeText(guest: Omit<DrillGuest, 'sid' | 'name'>, words: Words): string {
+function downtimeText(guest: Omit<DrillGuest, 'sid' | 'name'>, strings: Strings): string {
   const { downSeconds, uncertaintySeconds, probeSeconds, probeSilent, predicted } = guest
-  const { labels } = words.ha.drill
+  const { labels } = strings.ha.drill
 
   const parts: string[] = []
   if (downSeconds !== undefined) {
     const uncertainty = uncertaintySeconds ? ` (± ${uncertaintySeconds} s)` : ''
     parts.push(`${formatDowntime(downSeconds)}${uncertainty}`)
   }
-  if (probeSeconds !== undefined) parts.push(fill(labels.noAnswer, { time: formatDowntime(probeSeconds) }))
+  if (probeSeconds !== undefined) parts.push(interpolate(labels.noAnswer, { time: formatDowntime(probeSeconds) }))
   if (probeSilent) parts.push(labels.probeSilent)
 
   const hasNoProbe = probeSeconds === undefined && !probeSilent
@@ -242,12 +245,12 @@ function downtimeText(guest: Omit<DrillGuest, 'sid' | 'name'>, words: Words): st
   return parts.join('; ')
 }
 
-function incidentsText({ answered = [] }: DrillReport, words: Words): string {
-  const { labels } = words.ha.drill
+function incidentsText({ answered = [] }: DrillReport, strings: Strings): string {
+  const { labels } = strings.ha.drill
   const lines = answered.map(({ incident, ackSeconds }) =>
     ackSeconds === undefined
-      ? fill(labels.unacknowledged, { incident })
-      : fill(labels.acknowledged, { incident, time: formatDuration(ackSeconds) }),
+      ? interpolate(labels.unacknowledged, { incident })
+      : interpolate(labels.acknowledged, { incident, time: formatDuration(ackSeconds) }),
   )
   return lines.join('; ') || labels.none
 }
@@ -268,10 +271,10 @@ function describeHaPhases(report: DrillReport): string | undefined {
 /** The report as Markdown for a ticket, and as JSON for programs. */
 export const reportFiles = (
   report: DrillReport,
-  reader: ReportReader,
+  context: ReportContext,
   history: readonly DrillReport[],
 ): AttachedFile[] => [
-  { name: `${report.id}.md`, text: reportMarkdown(report, reader, history) },
+  { name: `${report.id}.md`, text: reportMarkdown(report, context, history) },
   { name: `${report.id}.json`, text: reportJson(report, history) },
 ]
 
@@ -282,10 +285,10 @@ export function reportJson(report: DrillReport, history: readonly DrillReport[] 
 
 export function reportMarkdown(
   report: DrillReport,
-  reader: ReportReader,
+  context: ReportContext,
   history: readonly DrillReport[] = [],
 ): string {
-  const card = reportCard(report, reader, history)
+  const card = reportCard(report, context, history)
   const row = (cells: readonly string[]) => `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`
   const { columns = [], rows = [] } = card.table ?? {}
 
@@ -302,5 +305,5 @@ export function reportMarkdown(
     '',
     ...(card.log ?? []).map((line) => `    ${line}`),
   ]
-  return plainMoments(lines.join('\n'))
+  return timestampsAsText(lines.join('\n'))
 }

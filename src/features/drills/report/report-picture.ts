@@ -1,10 +1,10 @@
 /** Turns reports of drills into the data of two charts: the timeline of one drill, and the trend of several. */
 import type { DrillKind } from '../../../cluster/ha/prediction/impact.ts'
-import type { Words } from '../../../core/ports.ts'
+import type { Strings } from '../../../core/ports.ts'
 import { formatDay } from '../../../core/time.ts'
 import { nameFaultTarget } from '../order.ts'
 import type { DrillGuest, DrillReport } from './report.ts'
-import { formatDowntime, longestDown, type ReportReader, reportHeading } from './report-card.ts'
+import { formatDowntime, longestDown, type ReportContext, reportHeading } from './report-card.ts'
 
 export type Picture = { kind: 'bands'; bands: Bands } | { kind: 'trend'; trend: Trend }
 
@@ -37,13 +37,13 @@ export interface Trend {
   bars: { label: string; seconds: number; ok: boolean }[]
 }
 
-export const drillPicture = (report: DrillReport, words: Words): Picture => ({
+export const drillPicture = (report: DrillReport, strings: Strings): Picture => ({
   kind: 'bands',
-  bands: drillBands(report, words),
+  bands: drillBands(report, strings),
 })
 
 /** The timeline of a drill: the node, or the storage that it lost, above its guests. */
-export function drillBands(report: DrillReport, words: Words): Bands {
+export function drillBands(report: DrillReport, strings: Strings): Bands {
   const { startedAt, endedAt, lostAt, backAt, guests, kind, storage } = report
   const target = nameFaultTarget(report)
 
@@ -66,7 +66,7 @@ export function drillBands(report: DrillReport, words: Words): Bands {
   if (lostAt !== undefined) marks.push({ at: lostMs, label: `${target} ${labels.lost}` })
   if (backAt !== undefined) marks.push({ at: backMs, label: `${target} ${labels.back}` })
 
-  return { title: reportHeading('timeline', report, words), ...words.ha.drill.picture, to: endMs, rows, marks }
+  return { title: reportHeading('timeline', report, strings), ...strings.ha.drill.picture, to: endMs, rows, marks }
 }
 
 /** Each state lasts from one time to the next. Empty spans are left out. */
@@ -114,14 +114,17 @@ export const describePicture = ({ guests }: DrillReport): string =>
 const maxBars = 8
 
 /** The longest downtime of each of the last drills, oldest first. There is no trend until a drill has measured one. */
-export function drillTrend(reports: readonly DrillReport[], { words, language, tz }: ReportReader): Trend | undefined {
-  const { title, axis } = words.ha.drill.trend
+export function drillTrend(
+  reports: readonly DrillReport[],
+  { strings, language, tz }: ReportContext,
+): Trend | undefined {
+  const { title, axis } = strings.ha.drill.trend
   const bars = reports.toReversed().flatMap((report) => {
     const longest = longestDown(report)
     if (!longest) return []
 
     const day = formatDay(report.startedAt * 1000, { language, tz })
-    const label = `${day}\n${report.node}\n${words.ha.impact.kinds[report.kind as DrillKind]}`
+    const label = `${day}\n${report.node}\n${strings.ha.impact.kinds[report.kind as DrillKind]}`
     return [{ label, seconds: longest.downSeconds, ok: report.verdict === 'passed' }]
   })
 

@@ -1,6 +1,6 @@
 import type { Identity } from '../../../core/roles.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
-import type { Seal } from '../../../engine/store/seal.ts'
+import type { RecordCrypto } from '../../../engine/store/seal.ts'
 import { SealedHash } from '../../../engine/store/sealed-hash.ts'
 import type { DrillReport } from './report.ts'
 
@@ -14,12 +14,12 @@ const handledForSeconds = 24 * 3600
 export class ReportStore {
   readonly #redis: Redis
   readonly #prefix: string
-  readonly #seal: Seal
+  readonly #recordCrypto: RecordCrypto
 
-  constructor(redis: Redis, prefix: string, seal: Seal) {
+  constructor(redis: Redis, prefix: string, recordCrypto: RecordCrypto) {
     this.#redis = redis
     this.#prefix = prefix
-    this.#seal = seal
+    this.#recordCrypto = recordCrypto
   }
 
   #helpAskedKey = (drill: string) => `${this.#prefix}:drill-asked:${drill}`
@@ -29,7 +29,7 @@ export class ReportStore {
     const key = `${this.#prefix}:drills:${cluster}`
     return new SealedHash({
       redis: this.#redis,
-      seal: this.#seal,
+      recordCrypto: this.#recordCrypto,
       key,
       cluster,
       kind: 'drill-report',
@@ -50,19 +50,28 @@ export class ReportStore {
   }
 
   async noteHelpAsked(drill: string): Promise<void> {
-    const value = this.#seal.wrap('drill-asked', drill, true)
+    const value = this.#recordCrypto.wrap('drill-asked', drill, true)
     await this.#redis.set(this.#helpAskedKey(drill), value, 'EX', handledForSeconds)
   }
 
   async markHandled(drill: string, by: Identity): Promise<'marked' | 'not-asked'> {
-    const wasAsked = this.#seal.unwrap<true>('drill-asked', drill, await this.#redis.get(this.#helpAskedKey(drill)))
+    const wasAsked = this.#recordCrypto.unwrap<true>(
+      'drill-asked',
+      drill,
+      await this.#redis.get(this.#helpAskedKey(drill)),
+    )
     if (!wasAsked) return 'not-asked'
 
-    await this.#redis.set(this.#handledKey(drill), this.#seal.wrap('drill-seen-to', drill, by), 'EX', handledForSeconds)
+    await this.#redis.set(
+      this.#handledKey(drill),
+      this.#recordCrypto.wrap('drill-seen-to', drill, by),
+      'EX',
+      handledForSeconds,
+    )
     return 'marked'
   }
 
   async handledBy(drill: string): Promise<Identity | undefined> {
-    return this.#seal.unwrap<Identity>('drill-seen-to', drill, await this.#redis.get(this.#handledKey(drill)))
+    return this.#recordCrypto.unwrap<Identity>('drill-seen-to', drill, await this.#redis.get(this.#handledKey(drill)))
   }
 }

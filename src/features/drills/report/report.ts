@@ -1,5 +1,5 @@
 import type { Prediction } from '../../../cluster/ha/prediction/impact.ts'
-import { fill } from '../../../core/language.ts'
+import { interpolate } from '../../../core/language.ts'
 import type { Identity } from '../../../core/roles.ts'
 import { judgeGuest } from '../downtime.ts'
 import type { Measurements, StopReason } from '../job/measure.ts'
@@ -86,19 +86,19 @@ export interface DrillResult {
 const lastTimelineLines = { clear: 'as before', problems: 'not as before', unknown: 'state unknown' }
 
 /** Whatever is not as before opens an incident within this time. */
-const incidentWithinMs = 5000
+const incidentWindowMs = 5000
 
 /** The last phase: ends the expectation of events, stores the report, and posts it with its picture in the thread. */
 export async function reportDrill(drill: Drill, result: DrillResult): Promise<DrillReport> {
   const { context } = drill
-  const { step, drills, job, payload, until, says, words } = context
+  const { runStep, drills, job, payload, pollUntil, postInThread, strings } = context
   const { verification } = result
 
-  const report = await step('report', async () => {
+  const report = await runStep('report', async () => {
     const isAsBefore = concludeDrill(verification).verdict === 'clear'
     await context.endExpectation({ succeeded: isAsBefore })
     const hasIncident = async () => ((await drills.incidentsOf(job.cluster, job.id)).length > 0 ? true : undefined)
-    if (!isAsBefore) await until(hasIncident, { everyMs: 250, withinMs: incidentWithinMs })
+    if (!isAsBefore) await pollUntil(hasIncident, { intervalMs: 250, timeoutMs: incidentWindowMs })
 
     const newReport = buildReport(drill, result, await drills.incidentsOf(job.cluster, job.id))
     await drills.saveReport(newReport)
@@ -106,28 +106,29 @@ export async function reportDrill(drill: Drill, result: DrillResult): Promise<Dr
     return newReport
   })
 
-  await postReport({ says, words, job, drills }, report, await drills.list(job.cluster))
+  await postReport({ postInThread, strings, job, drills }, report, await drills.list(job.cluster))
   return report
 }
 
 /** Posts a report in the thread of its card: as a card, as Markdown, as JSON and as a picture. */
 export async function postReport(
-  { says, words, job, drills }: Pick<Drill['context'], 'says' | 'words' | 'job' | 'drills'>,
+  { postInThread, strings, job, drills }: Pick<Drill['context'], 'postInThread' | 'strings' | 'job' | 'drills'>,
   report: DrillReport,
   history: readonly DrillReport[] = [],
 ): Promise<void> {
-  const reader = { words, language: job.language, tz: drills.tz }
-  const card = { ...reportCard(report, reader, history), files: reportFiles(report, reader, history) }
+  const context = { strings, language: job.language, tz: drills.tz }
+  const card = { ...reportCard(report, context, history), files: reportFiles(report, context, history) }
 
   // The job's own card tells the result, unless the job fails because the node or storage is still down.
   const isStillDown = report.verdict === 'failed' && report.backAt === undefined
-  if (!isStillDown) card.title = reportHeading('report', report, words)
-  await says('report', card)
+  if (!isStillDown) card.title = reportHeading('report', report, strings)
+  await postInThread('report', card)
 
   if (report.guests.every(({ verdict }) => verdict === 'untouched')) return
-  const url = await drills.draw(drillPicture(report, words))
-  const title = reportHeading('timeline', report, words)
-  if (url !== undefined) await says('picture', { title, state: 'info', image: { alt: describePicture(report), url } })
+  const url = await drills.draw(drillPicture(report, strings))
+  const title = reportHeading('timeline', report, strings)
+  if (url !== undefined)
+    await postInThread('picture', { title, state: 'info', image: { alt: describePicture(report), url } })
 }
 
 function buildReport(drill: Drill, result: DrillResult, answered: NonNullable<DrillReport['answered']>): DrillReport {
@@ -170,9 +171,9 @@ function buildReport(drill: Drill, result: DrillResult, answered: NonNullable<Dr
   }
 }
 
-function describeStop({ code, about }: StopReason, { words, drills }: Drill['context']): string {
+function describeStop({ code, about }: StopReason, { strings, drills }: Drill['context']): string {
   const subject = code === 'aborted' ? drills.nameOf(about) : about
-  return fill(words.ha.drill.stops[code], { about: subject })
+  return interpolate(strings.ha.drill.stops[code], { about: subject })
 }
 
 function meanSeconds(durations: readonly number[]): number | undefined {

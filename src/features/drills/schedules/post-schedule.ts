@@ -1,6 +1,6 @@
 import { CardStage, type Outbox } from '../../../core/cards/outbox.ts'
 import type { Message, Target } from '../../../core/message.ts'
-import type { Reader } from '../../incidents/cards/incident-lines.ts'
+import type { RenderContext } from '../../incidents/cards/incident-lines.ts'
 import type { Post } from '../../incidents/cards/post-incident.ts'
 import { type DrillSchedule, nextRunAfter } from './schedule.ts'
 import { announcementCard, announcementId, outcomeCard, scheduleEndCard, waitingCard } from './schedule-cards.ts'
@@ -9,7 +9,7 @@ import type { ScheduleActions } from './schedule-manager.ts'
 interface Options {
   outbox: Outbox
   posts(cluster: string): readonly Post[]
-  readerOf(schedule: DrillSchedule): Reader
+  renderContextOf(schedule: DrillSchedule): RenderContext
   /** Makes a short id from a value, always the same for the same value. */
   makeId(value: unknown): string
   /** Milliseconds since 1970. */
@@ -23,7 +23,7 @@ interface Options {
 export function postSchedules({
   outbox,
   posts,
-  readerOf,
+  renderContextOf,
   makeId,
   now,
 }: Options): Pick<ScheduleActions, 'announce' | 'reportWaiting' | 'reportOutcome' | 'reportEnd'> {
@@ -32,40 +32,45 @@ export function postSchedules({
     const { target } = schedule
     return clusterPosts.some((post) => post.target === target)
       ? clusterPosts
-      : [...clusterPosts, { target, reader: readerOf(schedule) }]
+      : [...clusterPosts, { target, renderContext: renderContextOf(schedule) }]
   }
 
   const toCardKey = (schedule: DrillSchedule, at: number, target: Target) =>
     `${announcementId(schedule, at)}~${makeId(target).slice(0, 8)}`
 
-  const show = async (schedule: DrillSchedule, at: number, order: number, card: (reader: Reader) => Message) => {
-    for (const { target, reader } of listPosts(schedule)) {
+  const show = async (
+    schedule: DrillSchedule,
+    at: number,
+    order: number,
+    card: (context: RenderContext) => Message,
+  ) => {
+    for (const { target, renderContext } of listPosts(schedule)) {
       const key = toCardKey(schedule, at, target)
-      await outbox.put({ key, target, message: card(reader), language: reader.language, order })
+      await outbox.put({ key, target, message: card(renderContext), language: renderContext.language, order })
     }
   }
 
   return {
     announce: (schedule, at) =>
-      show(schedule, at, CardStage.waiting, (reader) => announcementCard(schedule, at, reader)),
+      show(schedule, at, CardStage.waiting, (context) => announcementCard(schedule, at, context)),
     reportWaiting: (schedule, at, reasons) =>
-      show(schedule, at, CardStage.decided, (reader) => waitingCard(schedule, at, reasons, reader)),
+      show(schedule, at, CardStage.decided, (context) => waitingCard(schedule, at, reasons, context)),
     async reportOutcome(schedule, at, outcome) {
       const next = nextRunAfter(schedule, Math.max(at, now()))
-      const card = (reader: Reader) => outcomeCard(schedule, { at, outcome, next }, reader)
+      const card = (context: RenderContext) => outcomeCard(schedule, { at, outcome, next }, context)
       await show(schedule, at, CardStage.final, card)
 
       // An edited card notifies nobody, so the outcome is also a new line in its thread.
-      for (const { target, reader } of listPosts(schedule)) {
+      for (const { target, renderContext } of listPosts(schedule)) {
         const thread = toCardKey(schedule, at, target)
-        const message = { ...card(reader), thread }
-        const { language } = reader
+        const message = { ...card(renderContext), thread }
+        const { language } = renderContext
         await outbox.put({ key: `${thread}.outcome`, target, thread, message, language, order: CardStage.final })
       }
     },
     async reportEnd(schedule) {
       const { id, target, language } = schedule
-      const message = scheduleEndCard(schedule, readerOf(schedule))
+      const message = scheduleEndCard(schedule, renderContextOf(schedule))
       await outbox.put({ key: `over-${id}`, target, message, language, order: CardStage.final })
     },
   }

@@ -1,5 +1,5 @@
-import { fill } from '../../../core/language.ts'
-import type { Words } from '../../../core/ports.ts'
+import { interpolate } from '../../../core/language.ts'
+import type { Strings } from '../../../core/ports.ts'
 import type { Window as MaintenanceWindow } from '../../incidents/oncall/oncall.ts'
 import { type CheckCode, describeCheck } from '../check.ts'
 import type { DrillPlan } from '../predict.ts'
@@ -41,10 +41,10 @@ const temporaryChecks: Partial<Record<CheckCode, SkipCode>> = {
 }
 
 /** Why a scheduled drill must not run now. A warning that nobody has approved counts like a failed check. */
-export function reasonsAgainst(plan: DrillPlan, approved: ApprovedEffects, { ha }: Words): SkipReason[] {
+export function reasonsAgainst(plan: DrillPlan, approved: ApprovedEffects, { ha }: Strings): SkipReason[] {
   const { node } = plan.impact
   const { outcomes } = ha.impact
-  const describe = (outcome: string) => fill(outcomes[outcome as keyof typeof outcomes], { node, to: '…' })
+  const describe = (outcome: string) => interpolate(outcomes[outcome as keyof typeof outcomes], { node, to: '…' })
 
   const newEffects = findNewEffects(approved, plan, describe)
   // A new guest without HA also fails a check; one reason is enough.

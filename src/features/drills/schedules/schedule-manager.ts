@@ -40,7 +40,7 @@ interface Options {
   log: { error(about: object, text: string): void }
 }
 
-const checkEveryMs = 2000
+const checkIntervalMs = 2000
 
 /**
  * Announces and starts scheduled drills. A drill breaks a node on purpose to see whether its guests recover.
@@ -73,7 +73,7 @@ export class ScheduleManager {
           log.error({ cluster, err }, 'drill schedules were not checked'),
         )
       }
-      await pause(checkEveryMs, this.#stop.signal)
+      await pause(checkIntervalMs, this.#stop.signal)
     }
   }
 

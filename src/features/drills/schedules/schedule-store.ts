@@ -1,7 +1,7 @@
 import type { WriteAudit } from '../../../core/audit.ts'
 import type { Identity } from '../../../core/roles.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
-import type { Seal } from '../../../engine/store/seal.ts'
+import type { RecordCrypto } from '../../../engine/store/seal.ts'
 import { SealedHash } from '../../../engine/store/sealed-hash.ts'
 import { type DrillSchedule, nextOpenRun, type RunOutcome, type ScheduledRun } from './schedule.ts'
 
@@ -15,7 +15,7 @@ const reserveForMs = 60_000
 interface Options {
   redis: Redis
   prefix: string
-  seal: Seal
+  recordCrypto: RecordCrypto
   audit: WriteAudit
   /** Notes the end of the audit trail outside of Redis, so that an entry cannot be cut off unnoticed. */
   note(): Promise<void>
@@ -38,9 +38,9 @@ export class ScheduleStore {
   #reservation = ({ cluster, id }: ScheduleKey) => `${this.#key(cluster)}:reserved:${id}`
 
   #hash(cluster: string): SealedHash<DrillSchedule> {
-    const { redis, seal } = this.#options
+    const { redis, recordCrypto } = this.#options
     const key = this.#key(cluster)
-    return new SealedHash({ redis, seal, key, cluster, kind: 'drill-schedule', purpose: 'drill-schedule' })
+    return new SealedHash({ redis, recordCrypto, key, cluster, kind: 'drill-schedule', purpose: 'drill-schedule' })
   }
 
   /** Adding the same schedule twice changes nothing. */

@@ -75,7 +75,7 @@ export type RunOutcome =
   | { type: 'cancelled'; by: Identity }
   | { type: 'skipped'; reasons: SkipReason[] }
 
-/** Why a run does not start. `true`: this can pass by itself, so the run waits for it as long as `withinMs` allows. */
+/** Why a run does not start. `true`: this can pass by itself, so the run waits for it as long as `timeoutMs` allows. */
 export const skipCodes = {
   missed: false,
   'announced-late': false,

@@ -9,9 +9,9 @@ import { type Check, type Finding, finding, type Kind } from '../check.ts'
 const limitPercent = { critical: 95, warning: 90 }
 /** A finding lasts until the usage is this far below its limit, so that it does not come and go. */
 const recoveryPercent = 3
-const mostFindingsPerGuest = 3
+const maxFindingsPerGuest = 3
 const longestMountPoint = 60
-const mostGrowthGiB = 100
+const maxGrowthGiB = 100
 
 const vmNearlyFull: Kind = {
   id: 'vm-file-system-nearly-full',
@@ -88,7 +88,7 @@ export function findFullFileSystems(guest: Guest, usages: readonly Usage[], earl
     const earlierKindId = earlier.find((found) => found.subject === subject)?.kind
     const kind = chooseKind(guest, percentOf(usage), earlierKindId)
     if (kind && !bySubject.has(subject)) bySubject.set(subject, describeUsage(kind, guest, usage))
-    if (bySubject.size === mostFindingsPerGuest) break
+    if (bySubject.size === maxFindingsPerGuest) break
   }
   return [...bySubject.values()]
 }
@@ -137,6 +137,6 @@ function describeUsage(kind: Kind, guest: Guest, usage: Usage): Finding {
   const isBootPartition = /^\/(?:boot|efi)(?:\/|$)/.test(usage.mountPoint)
   if (usage.disk === undefined || isBootPartition) return found
 
-  const growthGiB = Math.min(mostGrowthGiB, Math.ceil(usage.totalBytes / 4 / GiB))
+  const growthGiB = Math.min(maxGrowthGiB, Math.ceil(usage.totalBytes / 4 / GiB))
   return { ...found, fix: `vm disk resize ${vmid} ${usage.disk} +${growthGiB}G` }
 }

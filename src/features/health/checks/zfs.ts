@@ -45,7 +45,7 @@ const statusMessage: Kind = {
 
 /** Messages about features, the format or the block size of a pool. Every other one counts as a fault. */
 const harmlessStatus = /features are (?:not )?enabled|on-disk format|compatibility list|non-native block size/i
-const mostNamedDisks = 3
+const maxNamedDisks = 3
 
 export const zfs: Check = {
   id: 'zfs',
@@ -80,7 +80,7 @@ function judgeDetails(node: string, pool: string, { status, errors, rows }: ZfsD
 
   const faults = rows.flatMap(describeFaults)
   if (faults.length > 0) {
-    const named = faults.slice(0, mostNamedDisks)
+    const named = faults.slice(0, maxNamedDisks)
     if (faults.length > named.length) named.push(`+${faults.length - named.length}`)
     return [finding(diskFaults, subject, { node, pool, disks: named.join(', ') })]
   }

@@ -10,7 +10,7 @@ import type { FileSystemReading, Gap } from '../report.ts'
 
 export interface AgentBudget {
   /** Each costs one request. */
-  mostCount: number
+  maxCount: number
   /** Ends the asking. Agents that were not reached are first in the next round. */
   signal: AbortSignal
 }
@@ -27,14 +27,14 @@ const silentAgentPauseMs = 5 * 60_000
 export async function askAgents(
   context: CheckContext,
   vms: readonly GuestReading[],
-  { mostCount, signal }: AgentBudget,
+  { maxCount, signal }: AgentBudget,
   nowMs: number,
 ): Promise<GuestReading[]> {
   if (vms.length === 0) return []
 
   const gapByNode = await findUnaskableNodes(context)
   const askable = vms.filter(({ guest }) => !gapByNode.has(guest.node))
-  const chosen = chooseAgents(askable, mostCount, nowMs)
+  const chosen = chooseAgents(askable, maxCount, nowMs)
 
   // The node that takes a request checks the privilege too, by the rules of its own version.
   const options = { signal, avoid: [...gapByNode.keys()] }
@@ -73,15 +73,15 @@ async function findUnaskableNodes({ onlineNodes, readNodeVersion }: CheckContext
 }
 
 /** Up to half of a round goes to VMs with findings, and the rest to those that have waited longest. */
-function chooseAgents(vms: readonly GuestReading[], mostCount: number, nowMs: number): GuestReading[] {
+function chooseAgents(vms: readonly GuestReading[], maxCount: number, nowMs: number): GuestReading[] {
   const isSilent = ({ reading }: GuestReading): boolean => reading.gap === 'silent-agent'
   const isPaused = (vm: GuestReading): boolean => isSilent(vm) && nowMs - vm.reading.triedAtMs < silentAgentPauseMs
 
   // An agent serves one caller at a time, and a backup or snapshot needs it to freeze the file systems.
   const due = vms.filter((vm) => vm.guest.lock === undefined && !isPaused(vm))
   const oldestFirst = due.toSorted((a, b) => a.reading.triedAtMs - b.reading.triedAtMs)
-  const withFindings = oldestFirst.filter(({ reading }) => reading.findings.length > 0).slice(0, mostCount / 2)
-  const chosen = [...new Set([...withFindings, ...oldestFirst])].slice(0, mostCount)
+  const withFindings = oldestFirst.filter(({ reading }) => reading.findings.length > 0).slice(0, maxCount / 2)
+  const chosen = [...new Set([...withFindings, ...oldestFirst])].slice(0, maxCount)
 
   // Silent agents come last, so that they do not use up the time of the others.
   return chosen.sort((a, b) => Number(isSilent(a)) - Number(isSilent(b)))

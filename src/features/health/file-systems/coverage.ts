@@ -1,9 +1,9 @@
 /** Says in how many running guests the file systems are known, and why not in the others. */
-import { type Bilingual, fill, type Locale } from '../../../core/language.ts'
-import { moment } from '../../../core/time.ts'
+import { type Bilingual, interpolate, type Locale } from '../../../core/language.ts'
+import { timestampMarkup } from '../../../core/time.ts'
 import { type FileSystemReadings, type Gap, gaps } from '../report.ts'
 
-interface GapWords {
+interface GapStrings {
   /** Follows a count. */
   brief: string
   /** Follows a list of guests. */
@@ -38,7 +38,7 @@ const en = {
     'no-figures': { brief: 'without usable figures', explained: 'no usable figures were reported.' },
     'not-running': { brief: 'paused or in an unknown state', explained: 'paused, or in an unknown state.' },
     'unread-node': { brief: 'whose node does not answer', explained: 'the node does not answer.' },
-  } satisfies Record<Gap, GapWords>,
+  } satisfies Record<Gap, GapStrings>,
 }
 
 const texts: Bilingual<typeof en> = {
@@ -88,7 +88,7 @@ function nameGuest(key: string): string {
 export function listGaps(
   readings: FileSystemReadings,
   { language }: Locale,
-): (GapWords & { guests: readonly string[] })[] {
+): (GapStrings & { guests: readonly string[] })[] {
   const entries = Object.entries(readings)
   return gaps.flatMap((gap) => {
     const guests = entries.filter(([, reading]) => reading.gap === gap).map(([key]) => nameGuest(key))
@@ -98,19 +98,19 @@ export function listGaps(
 
 /** Sentences for a card. There are none while no guest runs. */
 export function describeFileSystemCoverage(readings: FileSystemReadings, nowMs: number, locale: Locale): string[] {
-  const words = texts[locale.language]
+  const strings = texts[locale.language]
   const all = Object.values(readings)
   if (all.length === 0) return []
 
   const checked = all.filter(({ gap }) => gap === undefined)
-  const template = all.length === 1 ? words.checkedOfOne : words.checked
-  const sentences = [fill(template, { checkedCount: checked.length, count: all.length })]
+  const template = all.length === 1 ? strings.checkedOfOne : strings.checked
+  const sentences = [interpolate(template, { checkedCount: checked.length, count: all.length })]
 
   const reasons = listGaps(readings, locale).map(({ guests, brief }) => `${guests.length} ${brief}`)
-  if (reasons.length > 0) sentences.push(fill(words.unknown, { reasons: reasons.join(', ') }))
+  if (reasons.length > 0) sentences.push(interpolate(strings.unknown, { reasons: reasons.join(', ') }))
 
   const oldestMs = checked.reduce((oldest, { readAtMs }) => Math.min(oldest, readAtMs), nowMs)
-  if (oldestMs < nowMs) sentences.push(fill(words.oldest, { time: moment(oldestMs, locale) }))
-  if (checked.some(({ isRootOnly }) => isRootOnly)) sentences.push(words.rootOnly)
+  if (oldestMs < nowMs) sentences.push(interpolate(strings.oldest, { time: timestampMarkup(oldestMs, locale) }))
+  if (checked.some(({ isRootOnly }) => isRootOnly)) sentences.push(strings.rootOnly)
   return sentences
 }

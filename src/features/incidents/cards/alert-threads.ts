@@ -34,14 +34,14 @@ export class AlertThreads {
     if (parseIncidentId(thread) !== undefined) return incidents.ofCard(thread)
 
     // Slack and Discord name a thread by their own id of its first message.
-    const newest = await incidents.list({ most: maxSearched })
+    const newest = await incidents.list({ limit: maxSearched })
     const threads = await Promise.all(newest.map((incident) => this.#listThreads(incident, conversation)))
     return newest.find((_, index) => threads[index]!.includes(thread))
   }
 
   /** The unresolved incidents about which this account has got a direct message, the newest first. */
   async alerting(speaker: Speaker): Promise<Incident[]> {
-    const open = await this.#options.incidents.list({ live: true, most: maxSearched })
+    const open = await this.#options.incidents.list({ live: true, limit: maxSearched })
     const pages = await Promise.all(open.map((incident) => this.#listPages(incident, speaker)))
     return open.filter((_, index) => pages[index]!.length > 0)
   }
@@ -58,7 +58,7 @@ export class AlertThreads {
     const alerting = (await this.alerting(conversation)).find((incident) => incident.cluster === cluster)
     if (alerting) return alerting
 
-    const newest = await incidents.list({ cluster, most: maxSearched })
+    const newest = await incidents.list({ cluster, limit: maxSearched })
     const open = newest.find(({ state }) => state !== 'resolved')
     return open ?? newest.find(({ resolved }) => resolved && now() - Date.parse(resolved.at) < aftermathMs)
   }

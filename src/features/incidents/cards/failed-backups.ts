@@ -1,7 +1,7 @@
-import { fill } from '../../../core/language.ts'
+import { interpolate } from '../../../core/language.ts'
 import type { Incident } from '../incidents.ts'
 import { hasProblem } from '../outage.ts'
-import { guestTitle, type Reader } from './incident-lines.ts'
+import { guestTitle, type RenderContext } from './incident-lines.ts'
 
 interface FailedBackup {
   /** `vm:100`. */
@@ -29,11 +29,12 @@ const maxLines = 8
 const maxReasonLength = 200
 
 /** A line for each guest with its reason; empty if no backup has failed. */
-export function describeFailedBackups(incident: Incident, { words }: Reader): string {
+export function describeFailedBackups(incident: Incident, { strings }: RenderContext): string {
   const failed = failedBackupsOf(incident)
   const lines = failed
     .slice(0, maxLines)
     .map((backup) => `${guestTitle(backup)}: ${backup.reason.slice(0, maxReasonLength)}`)
-  if (failed.length > maxLines) lines.push(fill(words.incidents.moreGuests, { count: failed.length - maxLines }))
+  if (failed.length > maxLines)
+    lines.push(interpolate(strings.incidents.moreGuests, { count: failed.length - maxLines }))
   return lines.join('\n')
 }

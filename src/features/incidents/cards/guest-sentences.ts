@@ -1,19 +1,19 @@
-import { fill, type Values } from '../../../core/language.ts'
+import { interpolate, type Values } from '../../../core/language.ts'
 import { guestsStillDown } from '../affected.ts'
 import { describeMoment, formatDowntime } from '../faults/time-ranges.ts'
 import type { Affected, Incident } from '../incidents.ts'
 import { cephOutageOf } from '../outage.ts'
-import { guestTitle, plural, type Reader } from './incident-lines.ts'
+import { guestTitle, plural, type RenderContext } from './incident-lines.ts'
 
 const maxNames = 6
 
 export const nameOf = (guest: Pick<Affected, 'guest' | 'name'>): string => guest.name ?? guestTitle(guest)
 
 /** `web1, db1 and 3 more`. */
-export function listNames(names: readonly string[], { words, language }: Reader): string {
+export function listNames(names: readonly string[], { strings, language }: RenderContext): string {
   const restCount = names.length - maxNames
   if (restCount <= 0) return new Intl.ListFormat(language, { type: 'conjunction' }).format(names)
-  return `${names.slice(0, maxNames).join(', ')} ${fill(words.incidents.moreGuests, { count: restCount })}`
+  return `${names.slice(0, maxNames).join(', ')} ${interpolate(strings.incidents.moreGuests, { count: restCount })}`
 }
 
 /**
@@ -23,52 +23,52 @@ export function listNames(names: readonly string[], { words, language }: Reader)
 export function aboutGuests(
   texts: readonly string[],
   guests: readonly Pick<Affected, 'guest' | 'name'>[],
-  reader: Reader,
+  context: RenderContext,
   values: Values = {},
 ): string {
   if (guests.length === 0) return ''
-  return fill(plural(texts, guests.length), { ...values, guests: listNames(guests.map(nameOf), reader) })
+  return interpolate(plural(texts, guests.length), { ...values, guests: listNames(guests.map(nameOf), context) })
 }
 
 export const joinSentences = (sentences: readonly (string | false | undefined)[]): string =>
   sentences.filter(Boolean).join(' ')
 
 /** Which guests of an incident are stopped, which cannot be reached, and which run. */
-export function describeGuests(incident: Incident, reader: Reader): string {
-  const { notRunning } = reader.words.incidents
+export function describeGuests(incident: Incident, context: RenderContext): string {
+  const { notRunning } = context.strings.incidents
   const down = guestsStillDown(incident)
   const stopped = down.filter(isKnownStopped)
   const unknown = down.filter((guest) => !isKnownStopped(guest) && !guest.trouble)
   return joinSentences([
-    aboutGuests(notRunning, stopped, reader),
-    ...describeTroubles(down, reader),
-    ...describeUnreachable(unknown, incident, reader),
-    ...describeRunning(incident, reader),
+    aboutGuests(notRunning, stopped, context),
+    ...describeTroubles(down, context),
+    ...describeUnreachable(unknown, incident, context),
+    ...describeRunning(incident, context),
   ])
 }
 
-function describeTroubles(guests: readonly Affected[], reader: Reader): string[] {
-  const { troubles } = reader.words.incidents
+function describeTroubles(guests: readonly Affected[], context: RenderContext): string[] {
+  const { troubles } = context.strings.incidents
   const distinct = new Map(guests.map(({ trouble }) => [JSON.stringify(trouble), trouble]))
   return [...distinct].flatMap(([key, trouble]) => {
     if (!trouble) return []
     const alike = guests.filter((guest) => JSON.stringify(guest.trouble) === key)
-    return aboutGuests(troubles[trouble.kind], alike, reader, trouble)
+    return aboutGuests(troubles[trouble.kind], alike, context, trouble)
   })
 }
 
 const isoMinuteLength = '2026-01-01T00:00'.length
 
 /** One sentence for each minute in which guests went down, the earliest first. */
-function describeUnreachable(guests: readonly Affected[], incident: Incident, reader: Reader): string[] {
+function describeUnreachable(guests: readonly Affected[], incident: Incident, context: RenderContext): string[] {
   const { openedAt } = incident
   const toDownMinute = ({ downSince = openedAt }: Affected): string => downSince.slice(0, isoMinuteLength)
   const minutes = [...new Set(guests.map(toDownMinute))].sort()
   return minutes.map((minute) => {
     const together = guests.filter((guest) => toDownMinute(guest) === minute)
     const [since] = together.map(({ downSince = openedAt }) => downSince).sort()
-    return aboutGuests(reader.words.incidents.unreachable, together, reader, {
-      since: describeMoment(since!, incident, reader),
+    return aboutGuests(context.strings.incidents.unreachable, together, context, {
+      since: describeMoment(since!, incident, context),
     })
   })
 }
@@ -76,23 +76,26 @@ function describeUnreachable(guests: readonly Affected[], incident: Incident, re
 export const isKnownStopped = ({ isSeenStopped, stopped }: Affected): boolean => Boolean(isSeenStopped ?? stopped)
 
 /** One sentence for each node that guests run on now: `web1 runs on pve2 (downtime 2 min 56 s).` */
-function describeRunning(incident: Incident, reader: Reader): string[] {
-  const { mayHang, runningNow, runningAfter, withDowntime } = reader.words.incidents
+function describeRunning(incident: Incident, context: RenderContext): string[] {
+  const { mayHang, runningNow, runningAfter, withDowntime } = context.strings.incidents
   const running = incident.affected.filter(({ state, node }) => state === 'running' && node !== undefined)
-  if (cephOutageOf(incident)) return [aboutGuests(mayHang, running, reader)]
+  if (cephOutageOf(incident)) return [aboutGuests(mayHang, running, context)]
 
   const nodes = [...new Set(running.map(({ node }) => node!))].sort()
   const nameWithDowntime = (guest: Affected): string => {
     if (guest.downSeconds === undefined) return nameOf(guest)
-    return fill(withDowntime, { guest: nameOf(guest), down: formatDowntime(guest, incident) })
+    return interpolate(withDowntime, { guest: nameOf(guest), down: formatDowntime(guest, incident) })
   }
 
   return nodes.map((node) => {
     const guests = running.filter((guest) => guest.node === node)
     const first = guests[0]!
     if (guests.length === 1 && first.downSeconds !== undefined) {
-      return fill(runningAfter, { guests: nameOf(first), node, down: formatDowntime(first, incident) })
+      return interpolate(runningAfter, { guests: nameOf(first), node, down: formatDowntime(first, incident) })
     }
-    return fill(plural(runningNow, guests.length), { guests: listNames(guests.map(nameWithDowntime), reader), node })
+    return interpolate(plural(runningNow, guests.length), {
+      guests: listNames(guests.map(nameWithDowntime), context),
+      node,
+    })
   })
 }

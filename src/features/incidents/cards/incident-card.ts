@@ -1,5 +1,5 @@
 import { asDetail } from '../../../core/cards/marks.ts'
-import { fill } from '../../../core/language.ts'
+import { interpolate } from '../../../core/language.ts'
 import { type Action, type Field, type Message, runAction, type State } from '../../../core/message.ts'
 import { describeReason } from '../../../core/observed.ts'
 import { formatDuration } from '../../../core/time.ts'
@@ -20,92 +20,94 @@ import {
   guestTitle,
   notificationText,
   plural,
-  type Reader,
+  type RenderContext,
   when,
 } from './incident-lines.ts'
 import { describeFailedNode, describeIncidentOutlook, type IncidentOutlook } from './incident-outlook.ts'
 
 /** The card of an incident as it is now: what is broken, what happens next, what to do, and buttons for what can be done. */
-export function incidentCard(incident: Incident, reader: Reader): Message {
-  const card: Message = { title: incidentTitle(incident, reader), state: incidentCardState(incident) }
+export function incidentCard(incident: Incident, context: RenderContext): Message {
+  const card: Message = { title: incidentTitle(incident, context), state: incidentCardState(incident) }
   const event = mainEvent(incident)
   if (event) Object.assign(card, eventOf(event))
   if (incident.isNotice) return card
 
   card.incident = incident.id
   card.incidentState = incident.state
-  const outlook = incident.state === 'resolved' ? undefined : describeIncidentOutlook(incident, reader)
-  const mainText = outlook ? openText(incident, outlook, reader) : resolvedText(incident, reader)
-  const text = joinSentences([mainText, describeHiddenGuests(incident, reader)])
+  const outlook = incident.state === 'resolved' ? undefined : describeIncidentOutlook(incident, context)
+  const mainText = outlook ? openText(incident, outlook, context) : resolvedText(incident, context)
+  const text = joinSentences([mainText, describeHiddenGuests(incident, context)])
   if (text !== '') card.text = text
 
   const evidence = listFaultEvidence(incident)
   if (evidence.length > 0) card.log = evidence
 
-  card.fields = listFields(incident, outlook, reader)
-  if (outlook) card.actions = listActions(incident, outlook, reader)
+  card.fields = listFields(incident, outlook, context)
+  if (outlook) card.actions = listActions(incident, outlook, context)
 
-  const failback = outlook ? undefined : offerFailback(incident, reader.words)
+  const failback = outlook ? undefined : offerFailback(incident, context.strings)
   if (failback) card.actions = [failback]
-  return addPowerCut(card, incident, reader)
+  return addPowerCut(card, incident, context)
 }
 
-function describeHiddenGuests({ hiddenGuests }: Incident, { words, language }: Reader): string {
-  return hiddenGuests ? fill(words.incidents.hiddenGuests, { reason: describeReason(hiddenGuests, language) }) : ''
+function describeHiddenGuests({ hiddenGuests }: Incident, { strings, language }: RenderContext): string {
+  return hiddenGuests
+    ? interpolate(strings.incidents.hiddenGuests, { reason: describeReason(hiddenGuests, language) })
+    : ''
 }
 
 /** The card of a single event that belongs to no incident. */
-export const eventCard = (event: IncidentEvent, reader: Reader): Message => ({
-  title: eventText(event, { affected: [] }, reader),
+export const eventCard = (event: IncidentEvent, context: RenderContext): Message => ({
+  title: eventText(event, { affected: [] }, context),
   state: 'info',
   ...eventOf({ ...event, severity: 'info' }),
 })
 
 /** An event that a job has announced. A join takes the quorum away for seconds, which must not read like a failure. */
-export function expectedEventCard(event: IncidentEvent, reader: Reader): Message {
-  const card = eventCard(event, reader)
-  const { expected } = reader.words.incidents
+export function expectedEventCard(event: IncidentEvent, context: RenderContext): Message {
+  const card = eventCard(event, context)
+  const { expected } = context.strings.incidents
   const template = (expected as Record<string, string>)[event.kind]
-  return template === undefined ? card : { ...card, title: fill(template, { cluster: event.cluster }) }
+  return template === undefined ? card : { ...card, title: interpolate(template, { cluster: event.cluster }) }
 }
 
 /** What and on what: `Node pve1 offline: 1 VM affected, 1 recovered`. */
-export function incidentTitle(incident: Incident, reader: Reader): string {
-  const { more } = reader.words.incidents
+export function incidentTitle(incident: Incident, context: RenderContext): string {
+  const { more } = context.strings.incidents
   const event = mainEvent(incident)
-  const line = event ? eventText(event, incident, reader) : incident.subject
+  const line = event ? eventText(event, incident, context) : incident.subject
 
   if (incident.isNotice) {
     const { timeline, left: omittedEntries = 0 } = incident
     const otherEvents = timeline.length + omittedEntries - 1
-    return otherEvents > 0 ? fill(more.others, { line, count: otherEvents }) : line
+    return otherEvents > 0 ? interpolate(more.others, { line, count: otherEvents }) : line
   }
-  if (incident.powerCut) return incident.powerCut.cards[reader.language].title
-  if (isCephIncident(incident)) return cephTitle(incident, reader)
-  if (isFaultIncident(incident)) return faultIncidentTitle(incident, reader)
-  if (incident.state === 'resolved') return resolvedTitle(incident, line, reader)
-  if (event?.kind === 'node.lost') return nodeTitle(incident, line, reader)
-  if (isOutage(incident)) return outageTitle(incident, reader)
+  if (incident.powerCut) return incident.powerCut.cards[context.language].title
+  if (isCephIncident(incident)) return cephTitle(incident, context)
+  if (isFaultIncident(incident)) return faultIncidentTitle(incident, context)
+  if (incident.state === 'resolved') return resolvedTitle(incident, line, context)
+  if (event?.kind === 'node.lost') return nodeTitle(incident, line, context)
+  if (isOutage(incident)) return outageTitle(incident, context)
 
   const backups = incident.kind === 'backup.failed' ? failedBackupsOf(incident) : []
   if (backups.length > 0) {
-    return fill(more.backups, { guests: listNames(backups.map(guestTitle), reader), node: event?.node })
+    return interpolate(more.backups, { guests: listNames(backups.map(guestTitle), context), node: event?.node })
   }
-  return incident.affected.length > 1 ? `${line}: ${countGuests(incident.affected, reader)}` : line
+  return incident.affected.length > 1 ? `${line}: ${countGuests(incident.affected, context)}` : line
 }
 
-function resolvedTitle(incident: Incident, line: string, reader: Reader): string {
-  const texts = reader.words.incidents
+function resolvedTitle(incident: Incident, line: string, context: RenderContext): string {
+  const texts = context.strings.incidents
   const { node, cluster } = incident
 
   if (mainEvent(incident)?.kind === 'node.lost') {
     const timeOffline = formatProblemDuration(incident, `node ${node}`)
-    if (timeOffline !== undefined) return fill(texts.node.resolved, { node, time: timeOffline })
+    if (timeOffline !== undefined) return interpolate(texts.node.resolved, { node, time: timeOffline })
   }
 
   const timeWithoutQuorum = formatProblemDuration(incident, 'quorum')
-  if (timeWithoutQuorum !== undefined) return fill(texts.outage.resolved, { cluster, time: timeWithoutQuorum })
-  return fill(texts.resolvedTitle, { line })
+  if (timeWithoutQuorum !== undefined) return interpolate(texts.outage.resolved, { cluster, time: timeWithoutQuorum })
+  return interpolate(texts.resolvedTitle, { line })
 }
 
 /** The event that says what state the cluster of an outage is in now. */
@@ -115,32 +117,32 @@ function currentOutageEvent(incident: Incident): IncidentEvent | undefined {
   return newestEvent(incident, 'quorum.back') ?? newestEvent(incident, 'cluster.seen')
 }
 
-function outageTitle(incident: Incident, reader: Reader): string {
+function outageTitle(incident: Incident, context: RenderContext): string {
   const event = currentOutageEvent(incident)
-  const line = event ? eventText(event, incident, reader) : incident.subject
+  const line = event ? eventText(event, incident, context) : incident.subject
   const down = guestsStillDown(incident)
   if (down.length === 0) return line
-  return `${line}; ${fill(reader.words.incidents.node.affected, { guests: countGuests(down, reader) })}`
+  return `${line}; ${interpolate(context.strings.incidents.node.affected, { guests: countGuests(down, context) })}`
 }
 
-function nodeTitle(incident: Incident, offlineTitle: string, reader: Reader): string {
-  const { node: titles } = reader.words.incidents
+function nodeTitle(incident: Incident, offlineTitle: string, context: RenderContext): string {
+  const { node: titles } = context.strings.incidents
   const down = guestsStillDown(incident)
-  const guests = countGuests(down, reader)
+  const guests = countGuests(down, context)
 
   if (describeFailedNode(incident).state === 'online') {
-    const online = fill(titles.online, { node: incident.node })
+    const online = interpolate(titles.online, { node: incident.node })
     if (cephOutageOf(incident)) return `${online}: ${titles.cephUnavailable}`
 
     const template = down.every(({ stopped }) => stopped) ? titles.stopped : titles.notRunning
-    return down.length === 0 ? online : `${online}: ${fill(template, { guests })}`
+    return down.length === 0 ? online : `${online}: ${interpolate(template, { guests })}`
   }
 
   const recoveredCount = incident.affected.filter(({ state }) => state === 'running').length
   const counts: string[] = []
-  if (down.length > 0) counts.push(fill(titles.affected, { guests }))
+  if (down.length > 0) counts.push(interpolate(titles.affected, { guests }))
   if (cephOutageOf(incident)) counts.unshift(titles.cephUnavailable)
-  else if (recoveredCount > 0) counts.push(fill(titles.recovered, { count: recoveredCount }))
+  else if (recoveredCount > 0) counts.push(interpolate(titles.recovered, { count: recoveredCount }))
   return counts.length === 0 ? offlineTitle : `${offlineTitle}: ${counts.join(', ')}`
 }
 
@@ -157,12 +159,12 @@ export function formatProblemDuration({ timeline, problems }: Incident, problemK
   return formatSpan(totalMs / 1000, { at: periods[0]!.at, over: periods.at(-1)!.over }, { timeline })
 }
 
-function countGuests(guests: readonly Affected[], { words }: Reader): string {
-  const { vm, ct, guests: mixed } = words.incidents.counts
+function countGuests(guests: readonly Affected[], { strings }: RenderContext): string {
+  const { vm, ct, guests: mixed } = strings.incidents.counts
   const types = new Set(guests.map(({ guest }) => guest.split(':')[0]))
   const count = guests.length
-  if (types.size > 1) return fill(mixed, { count })
-  return fill(plural(types.has('ct') ? ct : vm, count), { count })
+  if (types.size > 1) return interpolate(mixed, { count })
+  return interpolate(plural(types.has('ct') ? ct : vm, count), { count })
 }
 
 export function incidentCardState({ state, severity, isNotice, staleSince, problems, hiddenGuests }: Incident): State {
@@ -175,19 +177,19 @@ export function incidentCardState({ state, severity, isNotice, staleSince, probl
   return severity === 'critical' && hasFailure ? 'failed' : 'warning'
 }
 
-function openText(incident: Incident, { broken }: IncidentOutlook, reader: Reader): string {
-  const texts = reader.words.incidents
+function openText(incident: Incident, { broken }: IncidentOutlook, context: RenderContext): string {
+  const texts = context.strings.incidents
   const { staleSince, problems, timeline } = incident
 
   const sentences: (string | undefined)[] = []
-  if (staleSince) sentences.push(fill(texts.stale, { since: when(staleSince, reader) }))
-  sentences.push(broken, causeText(explainedEvent(incident), reader))
+  if (staleSince) sentences.push(interpolate(texts.stale, { since: when(staleSince, context) }))
+  sentences.push(broken, causeText(explainedEvent(incident), context))
 
-  const namesBeginning = broken.includes(when(incident.openedAt, reader))
-  if (!namesBeginning) sentences.push(describeUnseenBeginning(incident, reader))
+  const namesBeginning = broken.includes(when(incident.openedAt, context))
+  if (!namesBeginning) sentences.push(describeUnseenBeginning(incident, context))
 
   const unpredicted = timeline.find(({ event }) => event?.beyond)?.event?.beyond
-  if (unpredicted) sentences.push(fill(texts.beyond[unpredicted.why], unpredicted))
+  if (unpredicted) sentences.push(interpolate(texts.beyond[unpredicted.why], unpredicted))
 
   const mustBeResolvedByHand = problems.some((problem) => problem.byHand && isActive(problem))
   if (mustBeResolvedByHand) sentences.push(texts.byHand)
@@ -202,97 +204,99 @@ function explainedEvent(incident: Incident): IncidentEvent | undefined {
   return event?.kind === 'backup.failed' && event.guest !== undefined ? undefined : event
 }
 
-const mostDowntimes = 12
+const maxDowntimes = 12
 
-function resolvedText(incident: Incident, reader: Reader): string {
+function resolvedText(incident: Incident, context: RenderContext): string {
   const sentences = [
-    describeOutcome(incident, reader),
-    describeFaultOutcome(incident, reader),
-    describeDegradedTime(incident, reader),
-    describeDowntimes(incident, reader),
-    describeFirstAck(incident, reader),
+    describeOutcome(incident, context),
+    describeFaultOutcome(incident, context),
+    describeDegradedTime(incident, context),
+    describeDowntimes(incident, context),
+    describeFirstAck(incident, context),
   ]
   return sentences.filter(Boolean).join(' ')
 }
 
-function describeDowntimes(incident: Incident, { words }: Reader): string {
+function describeDowntimes(incident: Incident, { strings }: RenderContext): string {
   const longestFirst = incident.affected
     .filter(({ state, downSeconds }) => state === 'running' && downSeconds !== undefined)
     .toSorted((a, b) => b.downSeconds! - a.downSeconds!)
   if (longestFirst.length === 0) return ''
 
   const parts = longestFirst
-    .slice(0, mostDowntimes)
+    .slice(0, maxDowntimes)
     .map((guest) => `${nameOf(guest)} ${formatDowntime(guest, incident)}`)
   const omittedCount = longestFirst.length - parts.length
-  if (omittedCount > 0) parts.push(fill(words.incidents.moreGuests, { count: omittedCount }))
-  return fill(words.incidents.downtimes, { guests: parts.join(', ') })
+  if (omittedCount > 0) parts.push(interpolate(strings.incidents.moreGuests, { count: omittedCount }))
+  return interpolate(strings.incidents.downtimes, { guests: parts.join(', ') })
 }
 
 /** The time is that of the first acknowledgement, so its person is named and not one who took over later. */
-function describeFirstAck(incident: Incident, reader: Reader): string {
+function describeFirstAck(incident: Incident, context: RenderContext): string {
   const { mtta } = measureResponseTimes(incident)
   const person = incident.timeline.find(({ act }) => act?.kind === 'ack')?.act?.by
   if (mtta === undefined || !person) return ''
-  return fill(reader.words.incidents.ackedAfter, { time: formatDuration(mtta), who: reader.nameOf(person) })
+  return interpolate(context.strings.incidents.ackedAfter, { time: formatDuration(mtta), who: context.nameOf(person) })
 }
 
 /** Guests are named, because an incident knows only its own: others may be down for another reason. */
-function describeOutcome(incident: Incident, reader: Reader): string {
-  const { outcome, leftDown } = reader.words.incidents
+function describeOutcome(incident: Incident, context: RenderContext): string {
+  const { outcome, leftDown } = context.strings.incidents
   const { affected } = incident
   const down = guestsStillDown(incident)
-  if (down.length > 0) return fill(leftDown, { guests: listNames(down.map(nameOf), reader) })
+  if (down.length > 0) return interpolate(leftDown, { guests: listNames(down.map(nameOf), context) })
   if (!followsGuests(incident)) return ''
 
   const running = affected.filter(({ state }) => state === 'running')
   const stopped = affected.filter(({ state, isDeleted }) => state === 'off' && !isDeleted)
   const deleted = affected.filter(({ isDeleted }) => isDeleted)
   return joinSentences([
-    aboutGuests(outcome.running, running, reader),
-    aboutGuests(outcome.stopped, stopped, reader),
-    aboutGuests(outcome.deleted, deleted, reader),
+    aboutGuests(outcome.running, running, context),
+    aboutGuests(outcome.stopped, stopped, context),
+    aboutGuests(outcome.deleted, deleted, context),
   ])
 }
 
 /** `acknowledged by ana until …`, for cards and tables. */
-export function describeState({ state, ack, resolved, lastAt }: Incident, reader: Reader): string {
-  const { isOpen, isAcknowledged, isResolved, isRecovered } = reader.words.incidents
+export function describeState({ state, ack, resolved, lastAt }: Incident, context: RenderContext): string {
+  const { isOpen, isAcknowledged, isResolved, isRecovered } = context.strings.incidents
   if (state === 'resolved') {
-    const at = when(resolved?.at ?? lastAt, reader)
-    return resolved?.by ? fill(isResolved, { who: reader.nameOf(resolved.by), at }) : fill(isRecovered, { at })
+    const at = when(resolved?.at ?? lastAt, context)
+    return resolved?.by
+      ? interpolate(isResolved, { who: context.nameOf(resolved.by), at })
+      : interpolate(isRecovered, { at })
   }
   if (state === 'open' || !ack) return isOpen
-  return fill(isAcknowledged, { who: reader.nameOf(ack.by), until: when(ack.until, reader) })
+  return interpolate(isAcknowledged, { who: context.nameOf(ack.by), until: when(ack.until, context) })
 }
 
 /** The answer to a typed acknowledgement. The incident's own card shows the rest, and nothing is repaired yet. */
-export const acknowledgedAnswer = (incident: Incident, reader: Reader): Message => ({
-  title: fill(reader.words.incidents.acknowledgedTitle, { title: incidentTitle(incident, reader) }),
+export const acknowledgedAnswer = (incident: Incident, context: RenderContext): Message => ({
+  title: interpolate(context.strings.incidents.acknowledgedTitle, { title: incidentTitle(incident, context) }),
   state: 'info',
-  text: describeState(incident, reader),
+  text: describeState(incident, context),
   incident: incident.id,
   incidentState: incident.state,
 })
 
 /** A resolved incident has no outlook. Fields without a value are left out. */
-function listFields(incident: Incident, outlook: IncidentOutlook | undefined, reader: Reader): Field[] {
-  const labels = reader.words.incidents.fields
-  const outlookLabels = reader.words.ha.outlook.labels
+function listFields(incident: Incident, outlook: IncidentOutlook | undefined, context: RenderContext): Field[] {
+  const labels = context.strings.incidents.fields
+  const outlookLabels = context.strings.ha.outlook.labels
 
-  const fields: Field[] = [{ name: labels.failedBackups, value: describeFailedBackups(incident, reader) }]
+  const fields: Field[] = [{ name: labels.failedBackups, value: describeFailedBackups(incident, context) }]
   if (outlook) {
     fields.push({ name: outlookLabels.next, value: outlook.next })
     fields.push({ name: outlookLabels.action, value: outlook.action })
   }
 
-  const state = { name: labels.state, value: describeState(incident, reader) }
+  const state = { name: labels.state, value: describeState(incident, context) }
   fields.push(incident.state === 'open' ? asDetail(state) : state)
-  fields.push({ name: labels.announced, value: describeMaintenance(incident, reader) })
-  const notified = notificationsText(incident, reader)
+  fields.push({ name: labels.announced, value: describeMaintenance(incident, context) })
+  const notified = notificationsText(incident, context)
   fields.push(
     isPowerCut(incident)
-      ? buildOncallField(incident, notified, reader)
+      ? buildOncallField(incident, notified, context)
       : asDetail({ name: labels.told, value: notified }),
   )
 
@@ -304,26 +308,26 @@ function listFields(incident: Incident, outlook: IncidentOutlook | undefined, re
   return fields.filter(({ value }) => value)
 }
 
-function describeMaintenance({ announced: window }: Incident, reader: Reader): string {
+function describeMaintenance({ announced: window }: Incident, context: RenderContext): string {
   if (!window) return ''
-  const texts = reader.words.incidents
+  const texts = context.strings.incidents
   const template = window.why === undefined ? texts.announced : texts.announcedWhy
-  return fill(template, { ...window, until: when(window.until, reader) })
+  return interpolate(template, { ...window, until: when(window.until, context) })
 }
 
-const mostNotified = 6
+const maxNotified = 6
 
 /** Who was notified, each with the newest result. */
-function notificationsText({ timeline }: Incident, reader: Reader): string {
+function notificationsText({ timeline }: Incident, context: RenderContext): string {
   const newest = new Map<string, string>()
   for (const { told } of timeline) {
     if (!told) continue
     // Of a person who is reached on the second platform, the failure on the first one does not matter.
     const who = `${told.how} ${told.to.replace(/ \(.*\)$/, '')}`
     newest.delete(who)
-    newest.set(who, notificationText(told, reader))
+    newest.set(who, notificationText(told, context))
   }
-  return [...newest.values()].slice(-mostNotified).join('\n')
+  return [...newest.values()].slice(-maxNotified).join('\n')
 }
 
 /** Seconds from the creation of the incident until it was acknowledged (MTTA) and resolved (MTTR). */
@@ -337,16 +341,16 @@ export function measureResponseTimes({ learntAt, firstAckAt, resolved }: Inciden
 }
 
 /** Further commands get no button, and only stand in the text. */
-const mostCommands = 5
+const maxCommands = 5
 
 export const takeOverAction = runAction('incident take')
 
-function listActions({ state }: Incident, { commands }: IncidentOutlook, { words }: Reader): Action[] {
+function listActions({ state }: Incident, { commands }: IncidentOutlook, { strings }: RenderContext): Action[] {
   const actions: Action[] = []
-  if (state === 'open') actions.push({ id: 'ack', label: words.actions.ack, style: 'primary' })
-  for (const { line, label } of commands.slice(0, mostCommands)) actions.push({ id: runAction(line), label })
-  actions.push({ id: 'note', label: words.actions.note })
-  actions.push({ id: 'resolve', label: words.actions.resolve })
-  if (state === 'acknowledged') actions.push({ id: takeOverAction, label: words.incidents.takeOver })
+  if (state === 'open') actions.push({ id: 'ack', label: strings.actions.ack, style: 'primary' })
+  for (const { line, label } of commands.slice(0, maxCommands)) actions.push({ id: runAction(line), label })
+  actions.push({ id: 'note', label: strings.actions.note })
+  actions.push({ id: 'resolve', label: strings.actions.resolve })
+  if (state === 'acknowledged') actions.push({ id: takeOverAction, label: strings.incidents.takeOver })
   return actions
 }

@@ -1,7 +1,7 @@
-import { Refused } from '../../../core/errors.ts'
-import { fill, type Locale } from '../../../core/language.ts'
+import { UserError } from '../../../core/errors.ts'
+import { interpolate, type Locale } from '../../../core/language.ts'
 import { lineOfAction, type Target } from '../../../core/message.ts'
-import { holds, type Role } from '../../../core/roles.ts'
+import { isRoleAtLeast, type Role } from '../../../core/roles.ts'
 import type { OpenForm } from '../../../dialog/forms.ts'
 import type { CardClicks, Click, DispatchServices } from '../../../orders/events.ts'
 import { executeLine } from '../../../orders/execute.ts'
@@ -12,7 +12,7 @@ import { changeIncident } from '../incident-commands.ts'
 import { type Incident, isBroken, type PersonAction } from '../incidents.ts'
 import { isPowerCut } from '../power-cut.ts'
 import { incidentTitle, takeOverAction } from './incident-card.ts'
-import { createReader } from './incident-lines.ts'
+import { createRenderContext } from './incident-lines.ts'
 import { describeIncidentOutlook } from './incident-outlook.ts'
 import { askToResolve, closeQuestion, isResolveQuestion } from './resolve-question.ts'
 
@@ -61,7 +61,7 @@ export const incidentClicks: CardClicks = async (clicked, locale, services) => {
 
       const isOffered = command === undefined || isCommandOffered(command, incident, locale, services)
       if (!isOffered || isDoubleClickOnNextButton(incident, clicked, services.oncall.now())) {
-        throw new Refused('card-changed', { incident: id })
+        throw new UserError('card-changed', { incident: id })
       }
 
       if (command !== undefined) return runCommand(command, clicked, incident, locale, services)
@@ -76,7 +76,7 @@ export const incidentClicks: CardClicks = async (clicked, locale, services) => {
         case 'resolve':
           return isBroken(incident) ? askToResolve(clicked, incident, locale, services) : change({ kind: 'resolve' })
         default:
-          throw new Refused('not-a-decision')
+          throw new UserError('not-a-decision')
       }
     },
   }
@@ -108,16 +108,16 @@ async function answerQuestion(
   services: DispatchServices,
 ): Promise<void> {
   const { action, identity } = clicked
-  const { acts, resolveCancelled } = services.words[locale.language].incidents
+  const { acts, resolveCancelled } = services.strings[locale.language].incidents
   if (action === 'cancel') return closeQuestion(clicked, resolveCancelled, locale, services)
-  if (action !== 'confirm') throw new Refused('not-a-decision')
+  if (action !== 'confirm') throw new UserError('not-a-decision')
 
   await resolve()
-  const who = createReader(services.words, services.access, locale).nameOf(identity)
-  await closeQuestion(clicked, fill(acts.resolve, { who }), locale, services)
+  const who = createRenderContext(services.strings, services.access, locale).nameOf(identity)
+  await closeQuestion(clicked, interpolate(acts.resolve, { who }), locale, services)
 }
 
-const isOperator = (role: Role | undefined) => holds(role, 'operator')
+const isOperator = (role: Role | undefined) => isRoleAtLeast(role, 'operator')
 
 /** The person's role in the channel of the click, then in the others that count for it. */
 function rolesFor(click: NoteClick, { id, cluster }: Incident, { access, channels }: DispatchServices) {
@@ -125,7 +125,7 @@ function rolesFor(click: NoteClick, { id, cluster }: Incident, { access, channel
   return Promise.all(places.map((channel) => access.roleOf(click.identity, { cluster, channel })))
 }
 
-/** @throws Refused `not-allowed` unless the person is an operator of the incident's cluster */
+/** @throws UserError `not-allowed` unless the person is an operator of the incident's cluster */
 async function checkRole(clicked: Click, incident: Incident, { language }: Locale, services: DispatchServices) {
   const { action, identity, target } = clicked
   const roles = await rolesFor(clicked, incident, services)
@@ -138,7 +138,7 @@ async function checkRole(clicked: Click, incident: Incident, { language }: Local
 function isCommandOffered(command: string, incident: Incident, locale: Locale, services: DispatchServices): boolean {
   if (incident.state === 'resolved') return command === failbackLineOf(incident)
 
-  const { commands } = describeIncidentOutlook(incident, createReader(services.words, services.access, locale))
+  const { commands } = describeIncidentOutlook(incident, createRenderContext(services.strings, services.access, locale))
   return commands.some(({ line }) => line === command)
 }
 
@@ -167,20 +167,20 @@ export type NoteForm = (click: NoteClick) => Promise<OpenForm | undefined>
  * The click is then handled like any other, and its answer says why.
  */
 export async function noteForm(click: NoteClick, services: DispatchServices): Promise<OpenForm | undefined> {
-  const { access, incidents, words } = services
+  const { access, incidents, strings } = services
   const { card } = click
   const incident = await incidents.ofCard(card)
   if (!incident || !(await rolesFor(click, incident, services)).some(isOperator)) return undefined
 
   const locale = await readLocale(click, services)
-  const { incidents: say, actions } = words[locale.language]
-  const title = incidentTitle(incident, createReader(words, access, locale))
+  const { incidents: texts, actions } = strings[locale.language]
+  const title = incidentTitle(incident, createRenderContext(strings, access, locale))
   return {
     card,
     action: 'note',
-    title: say.note,
-    text: fill(say.noteAsk, { incident: incident.id, title }),
-    fields: [{ name: noteField, label: say.note, type: 'text', required: true }],
+    title: texts.note,
+    text: interpolate(texts.noteAsk, { incident: incident.id, title }),
+    fields: [{ name: noteField, label: texts.note, type: 'text', required: true }],
     completes: [],
     labels: { submit: actions.note, cancel: actions['form.cancel'] },
   }

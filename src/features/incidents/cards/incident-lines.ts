@@ -1,25 +1,29 @@
 /** Puts the entries of an incident's timeline into words, as lines in its thread and as parts of its card. */
 import { summarizeVerdict, verdictMessage } from '../../../cluster/nodes/logs/describe-verdict.ts'
-import { fill, type Language, type Locale, type Values } from '../../../core/language.ts'
+import { interpolate, type Language, type Locale, type Values } from '../../../core/language.ts'
 import type { Message, State } from '../../../core/message.ts'
-import type { Words } from '../../../core/ports.ts'
+import type { Strings } from '../../../core/ports.ts'
 import type { Access, Identity } from '../../../core/roles.ts'
-import { formatDuration, moment } from '../../../core/time.ts'
+import { formatDuration, timestampMarkup } from '../../../core/time.ts'
 import type { Act, Affected, Entry, Incident, IncidentEvent, IncidentVerdict, Notification } from '../incidents.ts'
 import { describePush } from '../oncall/push/describe-push.ts'
 import { isPushService } from '../oncall/push/push.ts'
 
 /** Language and time zone of the channel or person that a card is for. */
-export interface Reader {
-  words: Words
+export interface RenderContext {
+  strings: Strings
   language: Language
   tz: string
   /** The name of a person, as cards show it. */
   nameOf(identity: Identity): string
 }
 
-export const createReader = (words: Record<Language, Words>, access: Access, { language, tz }: Locale): Reader => ({
-  words: words[language],
+export const createRenderContext = (
+  strings: Record<Language, Strings>,
+  access: Access,
+  { language, tz }: Locale,
+): RenderContext => ({
+  strings: strings[language],
   language,
   tz,
   nameOf: (identity) => access.nameOf(identity),
@@ -36,9 +40,9 @@ export function guestTitle({ guest, name }: Pick<Affected, 'guest' | 'name'>): s
 export const plural = ([one, many]: readonly string[], count: number): string => (count === 1 ? one! : many!)
 
 /** An ISO 8601 time, shown in each reader's time zone. */
-export const when = (at: string, reader: Reader): string => moment(Date.parse(at), reader)
+export const when = (at: string, context: RenderContext): string => timestampMarkup(Date.parse(at), context)
 
-const mostLogged = 50
+const maxLogged = 50
 
 /**
  * The lines of the thread in which `entries` appear. An entry may share its line with earlier ones, so `line` identifies it
@@ -47,7 +51,7 @@ const mostLogged = 50
 export function threadLines(
   incident: Incident,
   entries: readonly Entry[],
-  reader: Reader,
+  context: RenderContext,
 ): { line: number; message: Message; order: number }[] {
   const numbers = [...new Set(entries.map(({ line }) => line))]
   return numbers.flatMap((line) => {
@@ -55,42 +59,42 @@ export function threadLines(
     const newest = onLine.at(-1)
     // The card of a notice already shows its first event.
     if (!newest || (incident.isNotice && newest.seq === 1)) return []
-    return [{ line, message: lineMessage(incident, onLine, reader), order: newest.seq }]
+    return [{ line, message: lineMessage(incident, onLine, context), order: newest.seq }]
   })
 }
 
-function lineMessage(incident: Incident, entries: readonly Entry[], reader: Reader): Message {
-  const { beyond, moreGuests } = reader.words.incidents
+function lineMessage(incident: Incident, entries: readonly Entry[], context: RenderContext): Message {
+  const { beyond, moreGuests } = context.strings.incidents
   const first = entries[0]!
   const { event } = first
 
   const verdict = findVerdict(first, incident)
-  if (verdict) return { ...verdictMessage(verdict, reader), incident: incident.id }
+  if (verdict) return { ...verdictMessage(verdict, context), incident: incident.id }
 
-  const message: Message = { title: entryText(first, incident, reader), state: event ? lineState(event) : 'info' }
+  const message: Message = { title: entryText(first, incident, context), state: event ? lineState(event) : 'info' }
   if (!incident.isNotice) message.incident = incident.id
   if (!event) return message
   Object.assign(message, eventOf(event))
 
   const count = entries.at(-1)?.crowd ?? 1
   if (count > 1) {
-    message.title = manyText(event, count, incident, reader)
+    message.title = manyText(event, count, incident, context)
     if (message.event) message.event.guests = entries.flatMap((entry) => entry.event?.guest ?? [])
-    message.log = entries.slice(0, mostLogged).map((entry) => entryText(entry, incident, reader))
-    if (count > mostLogged) message.log.push(fill(moreGuests, { count: count - mostLogged }))
+    message.log = entries.slice(0, maxLogged).map((entry) => entryText(entry, incident, context))
+    if (count > maxLogged) message.log.push(interpolate(moreGuests, { count: count - maxLogged }))
     return message
   }
 
-  const unpredicted = event.beyond && fill(beyond[event.beyond.why], event.beyond)
-  const text = [unpredicted, causeText(event, reader)].filter(Boolean).join(' ')
+  const unpredicted = event.beyond && interpolate(beyond[event.beyond.why], event.beyond)
+  const text = [unpredicted, causeText(event, context)].filter(Boolean).join(' ')
   if (text !== '') message.text = text
   if (event.raw !== undefined) message.log = [event.raw]
   return message
 }
 
 /** The likely cause of an event, where it is known. */
-export const causeText = (event: IncidentEvent | undefined, { words }: Reader): string | undefined =>
-  (words.incidents.causes as Record<string, string>)[event?.cause ?? '']
+export const causeText = (event: IncidentEvent | undefined, { strings }: RenderContext): string | undefined =>
+  (strings.incidents.causes as Record<string, string>)[event?.cause ?? '']
 
 const endsProblem = ({ kind }: IncidentEvent) =>
   kind.startsWith('ceph.') || /\.(back|running|seen|armed|error-cleared|off)$/.test(kind)
@@ -123,27 +127,31 @@ const findVerdict = ({ verdictIndex }: Entry, { verdicts }: Incident): IncidentV
   verdictIndex === undefined ? undefined : verdicts?.[verdictIndex]
 
 /** What one entry of the timeline says, without its time. */
-export function entryText(entry: Entry, incident: Incident, reader: Reader): string {
+export function entryText(entry: Entry, incident: Incident, context: RenderContext): string {
   const { event, act, told } = entry
   const verdict = findVerdict(entry, incident)
-  if (verdict) return summarizeVerdict(verdict, reader)
-  if (event) return eventText(event, incident, reader)
-  if (act) return actText(act, reader)
-  return told ? notificationText(told, reader) : ''
+  if (verdict) return summarizeVerdict(verdict, context)
+  if (event) return eventText(event, incident, context)
+  if (act) return actText(act, context)
+  return told ? notificationText(told, context) : ''
 }
 
 /** What an event says in words. The incident names the guests, and the node to which one fails back. */
-export function eventText(event: IncidentEvent, incident: Pick<Incident, 'node' | 'affected'>, reader: Reader): string {
-  const { more } = reader.words.incidents
-  const line = fill(chooseTemplate(event, incident, reader.words), valuesOf(event, incident, reader))
+export function eventText(
+  event: IncidentEvent,
+  incident: Pick<Incident, 'node' | 'affected'>,
+  context: RenderContext,
+): string {
+  const { more } = context.strings.incidents
+  const line = interpolate(chooseTemplate(event, incident, context.strings), valuesOf(event, incident, context))
 
   const { downSeconds, uncertaintySeconds } = event
   if (downSeconds === undefined) return line
   const template = uncertaintySeconds === undefined ? more.down : more.downAbout
-  return fill(template, { line, down: formatDuration(downSeconds), uncertainty: uncertaintySeconds })
+  return interpolate(template, { line, down: formatDuration(downSeconds), uncertainty: uncertaintySeconds })
 }
 
-function chooseTemplate(event: IncidentEvent, { node }: Pick<Incident, 'node'>, { incidents }: Words): string {
+function chooseTemplate(event: IncidentEvent, { node }: Pick<Incident, 'node'>, { incidents }: Strings): string {
   const { kind, planned, cause, values, to, guest } = event
   const { more } = incidents
   if (cause === 'unfamiliar') return kind === 'guest.stuck' ? more.unfamiliarGuest : more.unfamiliarService
@@ -161,12 +169,16 @@ function chooseTemplate(event: IncidentEvent, { node }: Pick<Incident, 'node'>, 
 }
 
 /** The text for one event of this kind, and the one for many if there is one. */
-const textsFor = (kind: string, { lines }: Words['incidents']): readonly string[] =>
+const textsFor = (kind: string, { lines }: Strings['incidents']): readonly string[] =>
   [(lines as Record<string, string | readonly string[]>)[kind] ?? kind].flat()
 
 /** What the templates of lines and advice may name. */
-export function valuesOf(event: IncidentEvent, { affected }: Pick<Incident, 'affected'>, { words }: Reader): Values {
-  const { unknown } = words.say
+export function valuesOf(
+  event: IncidentEvent,
+  { affected }: Pick<Incident, 'affected'>,
+  { strings }: RenderContext,
+): Values {
+  const { unknown } = strings.common
   const { node, guest, from, to, storage, cluster, values = {} } = event
   const name = affected.find((entry) => entry.guest === guest)?.name ?? values.name
   return {
@@ -182,26 +194,27 @@ export function valuesOf(event: IncidentEvent, { affected }: Pick<Incident, 'aff
   }
 }
 
-function manyText(event: IncidentEvent, count: number, incident: Incident, reader: Reader): string {
-  const [, many] = textsFor(event.kind, reader.words.incidents)
-  const { times } = reader.words.incidents.more
-  return many ? fill(many, { count }) : fill(times, { count, line: eventText(event, incident, reader) })
+function manyText(event: IncidentEvent, count: number, incident: Incident, context: RenderContext): string {
+  const [, many] = textsFor(event.kind, context.strings.incidents)
+  const { times } = context.strings.incidents.more
+  return many ? interpolate(many, { count }) : interpolate(times, { count, line: eventText(event, incident, context) })
 }
 
-function actText({ kind, by, from, text, until }: Act, reader: Reader): string {
-  const { acts } = reader.words.incidents
-  const who = by === undefined ? '' : reader.nameOf(by)
-  if (from !== undefined) return fill(acts.take, { who, from: reader.nameOf(from), until: when(until!, reader) })
+function actText({ kind, by, from, text, until }: Act, context: RenderContext): string {
+  const { acts } = context.strings.incidents
+  const who = by === undefined ? '' : context.nameOf(by)
+  if (from !== undefined)
+    return interpolate(acts.take, { who, from: context.nameOf(from), until: when(until!, context) })
   const template = kind === 'resolve' && text !== undefined ? acts.resolveWhy : acts[kind]
-  return fill(template, { who, text, until: until === undefined ? undefined : when(until, reader) })
+  return interpolate(template, { who, text, until: until === undefined ? undefined : when(until, context) })
 }
 
 export function notificationText(
   { how, to, result, detail, problem }: Notification,
-  { words, language }: Pick<Reader, 'words' | 'language'>,
+  { strings, language }: Pick<RenderContext, 'strings' | 'language'>,
 ): string {
   if (isPushService(how)) return describePush({ to, service: how, problem }, language)
 
-  const text = fill(words.incidents.told[result], { to, how: words.incidents.how[how] })
+  const text = interpolate(strings.incidents.told[result], { to, how: strings.incidents.how[how] })
   return detail === undefined ? text : `${text}: ${detail}`
 }

@@ -2,7 +2,7 @@
 import { describeTokenRepair } from '../../../cluster/access/token-faults.ts'
 import { isManagedState, type OutlookNode } from '../../../cluster/ha/prediction/forecast.ts'
 import { describeOutlook } from '../../../cluster/ha/prediction/outlook.ts'
-import { fill } from '../../../core/language.ts'
+import { interpolate } from '../../../core/language.ts'
 import { guestsStillDown } from '../affected.ts'
 import { cephOutlook, isCephIncident, withCeph } from '../ceph-card.ts'
 import { faultIncidentOutlook, isFaultIncident } from '../faults/fault-card.ts'
@@ -11,7 +11,7 @@ import { findResetNodes, hasProblem, isOutage, newestEvent } from '../outage.ts'
 import { readPowerCutCard } from '../power-cut.ts'
 import { failedBackupsOf } from './failed-backups.ts'
 import { aboutGuests, describeGuests, isKnownStopped, joinSentences, listNames, nameOf } from './guest-sentences.ts'
-import { plural, type Reader, valuesOf } from './incident-lines.ts'
+import { plural, type RenderContext, valuesOf } from './incident-lines.ts'
 
 /** What an incident means for people, in this order. Empty parts are left out. */
 export interface IncidentOutlook {
@@ -25,17 +25,17 @@ export interface IncidentOutlook {
   commands: { line: string; label: string }[]
 }
 
-export function describeIncidentOutlook(incident: Incident, reader: Reader): IncidentOutlook {
-  const powerCut = readPowerCutCard(incident, reader)
+export function describeIncidentOutlook(incident: Incident, context: RenderContext): IncidentOutlook {
+  const powerCut = readPowerCutCard(incident, context)
   if (powerCut) return { broken: powerCut.text, next: '', action: '', commands: [] }
-  if (isCephIncident(incident)) return cephOutlook(incident, reader)
-  if (isFaultIncident(incident)) return faultIncidentOutlook(incident, reader)
-  if (isOutage(incident)) return outageOutlook(incident, reader)
+  if (isCephIncident(incident)) return cephOutlook(incident, context)
+  if (isFaultIncident(incident)) return faultIncidentOutlook(incident, context)
+  if (isOutage(incident)) return outageOutlook(incident, context)
 
   // A node that was removed from the cluster cannot be powered on.
   const isRemoved = incident.timeline.some(({ event }) => event?.kind === 'node.removed')
   const isNodeLost = mainEvent(incident)?.kind === 'node.lost' && !isRemoved
-  return isNodeLost ? withCeph(nodeOutlook(incident, reader), incident, reader) : adviceFor(incident, reader)
+  return isNodeLost ? withCeph(nodeOutlook(incident, context), incident, context) : adviceFor(incident, context)
 }
 
 const nodeStates = {
@@ -61,21 +61,21 @@ export function describeFailedNode(incident: Incident): OutlookNode {
   return { name: node!, state, offlineSeconds, isOff: wasShutDown }
 }
 
-function nodeOutlook(incident: Incident, reader: Reader): IncidentOutlook {
-  const { incidents, ha } = reader.words
+function nodeOutlook(incident: Incident, context: RenderContext): IncidentOutlook {
+  const { incidents, ha } = context.strings
   const node = describeFailedNode(incident)
   const isOnline = node.state === 'online'
-  const outlook = guestsOutlook(incident, isOnline ? [] : [node], reader)
+  const outlook = guestsOutlook(incident, isOnline ? [] : [node], context)
 
   // What HA does next depends on quorum, which another incident is about.
   if (incident.staleSince !== undefined) return { ...outlook, next: '', action: ha.outlook.restoreQuorum }
   const isAllRunning = isOnline && guestsStillDown(incident).length === 0
-  return isAllRunning ? { ...outlook, next: fill(incidents.failingBack, { node: node.name }) } : outlook
+  return isAllRunning ? { ...outlook, next: interpolate(incidents.failingBack, { node: node.name }) } : outlook
 }
 
 /** For a cluster with quorum: the outlook of each offline node, and of each node with guests that are down. */
-function guestsOutlook(incident: Incident, offline: readonly OutlookNode[], reader: Reader): IncidentOutlook {
-  const { incidents, ha } = reader.words
+function guestsOutlook(incident: Incident, offline: readonly OutlookNode[], context: RenderContext): IncidentOutlook {
+  const { incidents, ha } = context.strings
   const isOnOfflineNode = (guest: Affected) => offline.some(({ name }) => name === lastKnownNode(guest))
   const mayStartAtBoot = (guest: Affected) => !isOnOfflineNode(guest) && !guest.haState && !guest.stopped
 
@@ -84,34 +84,34 @@ function guestsOutlook(incident: Incident, offline: readonly OutlookNode[], read
   const starting = down.filter(mayStartAtBoot)
   // If the node to which a guest went has failed as well, the incident of that node says what happens next.
   const waiting = down.filter((guest) => !mayStartAtBoot(guest) && (isOnOfflineNode(guest) || isKnownStopped(guest)))
-  const outlooks = describeNodes(offline, waiting, incident, reader)
+  const outlooks = describeNodes(offline, waiting, incident, context)
 
   const actions = outlooks.map(({ action }) => action).filter((action) => action !== ha.outlook.nothingToDo)
   if (incident.hiddenGuests && actions.length === 0) actions.push(incidents.checkToken)
-  if (troubled[0]) actions.unshift(adviseOn(troubled[0], reader))
+  if (troubled[0]) actions.unshift(adviseOn(troubled[0], context))
 
   const unexplained = down.find((guest) => !waiting.includes(guest))
-  let defaultAction = unexplained ? adviseOn(unexplained, reader) : ha.outlook.nothingToDo
+  let defaultAction = unexplained ? adviseOn(unexplained, context) : ha.outlook.nothingToDo
   if (starting.length > 0) defaultAction = incidents.waitForBoot
   return {
-    broken: describeGuests(incident, reader),
-    next: joinSentences([...outlooks.map(({ next }) => next), aboutGuests(incidents.startsAtBoot, starting, reader)]),
+    broken: describeGuests(incident, context),
+    next: joinSentences([...outlooks.map(({ next }) => next), aboutGuests(incidents.startsAtBoot, starting, context)]),
     action: joinSentences(actions) || defaultAction,
-    commands: outlooks.flatMap(({ commands }) => commands).flatMap((line) => buttonFor(line, incident, reader)),
+    commands: outlooks.flatMap(({ commands }) => commands).flatMap((line) => buttonFor(line, incident, context)),
   }
 }
 
-function adviseOn(guest: Affected, { words }: Reader): string {
-  const { checkToken, askWhy } = words.incidents
+function adviseOn(guest: Affected, { strings }: RenderContext): string {
+  const { checkToken, askWhy } = strings.incidents
   if (guest.trouble?.kind === 'unlisted') return checkToken
-  return fill(askWhy, { guest: nameOf(guest), vmid: guest.guest.split(':')[1] })
+  return interpolate(askWhy, { guest: nameOf(guest), vmid: guest.guest.split(':')[1] })
 }
 
 function describeNodes(
   offline: readonly OutlookNode[],
   waiting: readonly Affected[],
   incident: Incident,
-  reader: Reader,
+  context: RenderContext,
 ) {
   const { haGap, deadLrmNodes, manualPowerNodes } = incident
   const protection = haGap && ({ verdict: 'unprotected', gap: haGap } as const)
@@ -129,111 +129,111 @@ function describeNodes(
       }))
     return describeOutlook(
       { node, guests, hasQuorum: true, isHaDisarmed: haGap === 'disarmed', deadLrmNodes, manualPowerNodes },
-      reader,
+      context,
     )
   })
 }
 
 const lastKnownNode = ({ node, from }: Affected): string => node ?? from ?? ''
 
-function outageOutlook(incident: Incident, reader: Reader): IncidentOutlook {
-  if (hasProblem(incident, 'unseen')) return unseenOutlook(incident, reader)
+function outageOutlook(incident: Incident, context: RenderContext): IncidentOutlook {
+  if (hasProblem(incident, 'unseen')) return unseenOutlook(incident, context)
 
   const missing = (incident.outage?.nodes ?? []).filter(({ answers }) => !answers).map(({ name }) => name)
-  if (hasProblem(incident, 'quorum')) return lostQuorumOutlook(incident, missing, reader)
+  if (hasProblem(incident, 'quorum')) return lostQuorumOutlook(incident, missing, context)
 
   const offline = missing.map((name): OutlookNode => ({ name, state: 'offline' }))
-  return withCeph(guestsOutlook(incident, offline, reader), incident, reader)
+  return withCeph(guestsOutlook(incident, offline, context), incident, context)
 }
 
 /** It has no buttons, because every command needs a node that answers. */
-function unseenOutlook(incident: Incident, reader: Reader): IncidentOutlook {
-  const { advice, refusals, outage } = reader.words.incidents
+function unseenOutlook(incident: Incident, context: RenderContext): IncidentOutlook {
+  const { advice, errors, outage } = context.strings.incidents
   const { next, action } = advice['cluster.unseen']
 
   const { cause = '', values } = newestEvent(incident, 'cluster.unseen') ?? {}
   if (cause === 'token-refused' && values?.token !== undefined) {
-    return { broken: '', next, action: describeTokenRepair(String(values.token), reader.language), commands: [] }
+    return { broken: '', next, action: describeTokenRepair(String(values.token), context.language), commands: [] }
   }
 
-  const refusal = (refusals as Record<string, string>)[cause]
+  const refusal = (errors as Record<string, string>)[cause]
   if (refusal !== undefined) return { broken: '', next, action: refusal, commands: [] }
 
   const nodes = (incident.outage?.nodes ?? []).map(({ name }) => name)
   const reset = hasProblem(incident, 'quorum') ? findResetNodes(incident) : []
   const broken = joinSentences([
-    aboutNodes(outage.missing, nodes, reader),
-    aboutNodes(outage.reset, reset, reader),
-    describeGuests(incident, reader),
+    aboutNodes(outage.missing, nodes, context),
+    aboutNodes(outage.reset, reset, context),
+    describeGuests(incident, context),
   ])
   return { broken, next, action, commands: [] }
 }
 
-function lostQuorumOutlook(incident: Incident, missing: readonly string[], reader: Reader): IncidentOutlook {
-  const { advice, outage } = reader.words.incidents
+function lostQuorumOutlook(incident: Incident, missing: readonly string[], context: RenderContext): IncidentOutlook {
+  const { advice, outage } = context.strings.incidents
   const { resetting = [], isSplit = false } = incident.outage ?? {}
   const broken = joinSentences([
-    aboutNodes(outage.missing, missing, reader),
+    aboutNodes(outage.missing, missing, context),
     isSplit && outage.split,
-    aboutNodes(outage.reset, findResetNodes(incident), reader),
-    describeGuests(incident, reader),
+    aboutNodes(outage.reset, findResetNodes(incident), context),
+    describeGuests(incident, context),
   ])
 
   // A node that runs HA guests resets itself when it has no quorum, which stops all its guests.
   const endangered = incident.affected.filter(({ state, node = '' }) => state === 'running' && resetting.includes(node))
   const next = joinSentences([
-    aboutNodes(outage.resetting, resetting, reader),
-    aboutGuests(outage.willStop, endangered, reader),
+    aboutNodes(outage.resetting, resetting, context),
+    aboutGuests(outage.willStop, endangered, context),
     advice['quorum.lost'].next,
   ])
 
   const manualPowerNodes = missing.filter((node) => incident.manualPowerNodes?.includes(node))
   const action = joinSentences([
     isSplit && outage.repairNetwork,
-    aboutNodes(outage.check, missing, reader),
-    aboutNodes(outage.byHand, manualPowerNodes, reader),
+    aboutNodes(outage.check, missing, context),
+    aboutNodes(outage.byHand, manualPowerNodes, context),
   ])
 
   const wakeableNodes = missing.filter((node) => !manualPowerNodes.includes(node))
   const lines = wakeableNodes.map((node) => `node wake ${node}`)
   if (missing.length > 0) lines.push(`node recover ${missing[0]}`)
-  const commands = lines.flatMap((line) => buttonFor(line, incident, reader))
+  const commands = lines.flatMap((line) => buttonFor(line, incident, context))
 
   return { broken, next, action: action || advice['quorum.lost'].action, commands }
 }
 
 /** A sentence about some nodes; empty if there are none. */
-const aboutNodes = (texts: readonly string[], nodes: readonly string[], reader: Reader): string =>
-  nodes.length === 0 ? '' : fill(plural(texts, nodes.length), { nodes: listNames(nodes, reader) })
+const aboutNodes = (texts: readonly string[], nodes: readonly string[], context: RenderContext): string =>
+  nodes.length === 0 ? '' : interpolate(plural(texts, nodes.length), { nodes: listNames(nodes, context) })
 
 /** Only commands that do no harm get a button; the text shows the others. */
-function buttonFor(line: string, { affected }: Incident, { words }: Reader): IncidentOutlook['commands'] {
-  const { start, powerOn, staysDown } = words.incidents
+function buttonFor(line: string, { affected }: Incident, { strings }: RenderContext): IncidentOutlook['commands'] {
+  const { start, powerOn, staysDown } = strings.incidents
   const [type, verb, subject] = line.split(' ')
-  if (verb === 'wake') return [{ line, label: fill(powerOn, { node: subject }) }]
-  if (verb === 'recover') return [{ line, label: fill(staysDown, { node: subject }) }]
+  if (verb === 'wake') return [{ line, label: interpolate(powerOn, { node: subject }) }]
+  if (verb === 'recover') return [{ line, label: interpolate(staysDown, { node: subject }) }]
   if (verb !== 'start') return []
 
   const sid = `${type}:${subject}`
   const guest = affected.find((candidate) => candidate.guest === sid) ?? { guest: sid }
-  return [{ line, label: fill(start, { guest: nameOf(guest) }) }]
+  return [{ line, label: interpolate(start, { guest: nameOf(guest) }) }]
 }
 
 /** An incident that is not about a failed node gets the standard advice for the kind of its first event. */
-function adviceFor(incident: Incident, reader: Reader): IncidentOutlook {
+function adviceFor(incident: Incident, context: RenderContext): IncidentOutlook {
   const event = mainEvent(incident)
-  const advice = (reader.words.incidents.advice as Record<string, { next: string; action: string }>)[incident.kind]
+  const advice = (context.strings.incidents.advice as Record<string, { next: string; action: string }>)[incident.kind]
   if (!event || !advice) return { broken: '', next: '', action: '', commands: [] }
 
-  const values = valuesOf(event, incident, reader)
+  const values = valuesOf(event, incident, context)
   const commands = failedBackupsOf(incident).map((backup) => ({
     line: `backup run ${backup.guest.split(':')[1]}`,
-    label: fill(reader.words.incidents.backUp, { guest: nameOf(backup) }),
+    label: interpolate(context.strings.incidents.backUp, { guest: nameOf(backup) }),
   }))
 
   // The title names only the first of several guests.
   const isSeveral = incident.affected.length > 1 && commands.length === 0
-  const broken = isSeveral ? aboutGuests(reader.words.incidents.affected, incident.affected, reader) : ''
-  const next = event.cause === 'unfamiliar' ? '' : fill(advice.next, values)
-  return { broken, next, action: fill(advice.action, values), commands }
+  const broken = isSeveral ? aboutGuests(context.strings.incidents.affected, incident.affected, context) : ''
+  const next = event.cause === 'unfamiliar' ? '' : interpolate(advice.next, values)
+  return { broken, next, action: interpolate(advice.action, values), commands }
 }

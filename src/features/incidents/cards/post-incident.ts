@@ -4,12 +4,12 @@ import type { IncidentStore } from '../incident-store.ts'
 import type { Incident } from '../incidents.ts'
 import { findButtonCluster } from '../power-cut.ts'
 import { incidentCard } from './incident-card.ts'
-import { type Reader, threadLines } from './incident-lines.ts'
+import { type RenderContext, threadLines } from './incident-lines.ts'
 
 /** A channel that gets the incidents of a cluster, with its language and time zone. */
 export interface Post {
   target: Target
-  reader: Reader
+  renderContext: RenderContext
 }
 
 const separator = '.'
@@ -34,10 +34,10 @@ export async function postIncident(
   const entries = incident.timeline.filter(({ seq }) => seq > lastPostedSeq)
   const cluster = findButtonCluster(incident)
 
-  for (const { target, reader } of posts) {
+  for (const { target, renderContext } of posts) {
     const key = cardKey(incident.id, target)
-    await outbox.put({ key, target, cluster, message: incidentCard(incident, reader), order: incident.version })
-    for (const { line, message, order } of threadLines(incident, entries, reader)) {
+    await outbox.put({ key, target, cluster, message: incidentCard(incident, renderContext), order: incident.version })
+    for (const { line, message, order } of threadLines(incident, entries, renderContext)) {
       const reply = { ...message, thread: key }
       const lineKey = `${key}${separator}${line}`
       await outbox.put({ key: lineKey, target, thread: key, message: reply, order: CardStage.final + order })

@@ -1,9 +1,9 @@
 import { CardStage } from '../../../core/cards/outbox.ts'
-import { fill, type Locale } from '../../../core/language.ts'
+import { interpolate, type Locale } from '../../../core/language.ts'
 import type { Click, DispatchServices } from '../../../orders/events.ts'
 import type { Incident } from '../incidents.ts'
 import { incidentTitle } from './incident-card.ts'
-import { createReader } from './incident-lines.ts'
+import { createRenderContext } from './incident-lines.ts'
 
 /**
  * The key of the card that asks whether to resolve an incident whose problems are not over: `i-4f2a9c.resolve.web.ops`. It
@@ -18,10 +18,12 @@ export async function askToResolve(
   { card: thread, target }: Click,
   incident: Incident,
   locale: Locale,
-  { access, words, outbox }: DispatchServices,
+  { access, strings, outbox }: DispatchServices,
 ): Promise<void> {
-  const { actions, incidents } = words[locale.language]
-  const title = fill(incidents.resolveAsk, { title: incidentTitle(incident, createReader(words, access, locale)) })
+  const { actions, incidents } = strings[locale.language]
+  const title = interpolate(incidents.resolveAsk, {
+    title: incidentTitle(incident, createRenderContext(strings, access, locale)),
+  })
   const buttons = [
     { id: 'confirm', label: actions.resolve, style: 'danger' } as const,
     { id: 'cancel', label: actions.cancel } as const,

@@ -1,7 +1,7 @@
 /** What an incident knows about guests that it has left on other nodes. */
-import { fill } from '../../../core/language.ts'
+import { interpolate } from '../../../core/language.ts'
 import { type Action, runAction } from '../../../core/message.ts'
-import type { Words } from '../../../core/ports.ts'
+import type { Strings } from '../../../core/ports.ts'
 import { type Affected, type Incident, isActive } from '../incidents.ts'
 import { followsGuests } from '../outage.ts'
 
@@ -21,12 +21,12 @@ export const listDisplacedGuests = (incident: Incident): DisplacedGuest[] =>
 export const failbackLineOf = ({ id }: Incident): string => `ha failback ${id}`
 
 /** The button of a resolved card. An incident that somebody has resolved while its node is still offline has none. */
-export function offerFailback(incident: Incident, words: Words): Action | undefined {
+export function offerFailback(incident: Incident, strings: Strings): Action | undefined {
   const guests = listDisplacedGuests(incident).filter(({ isDeleted }) => !isDeleted)
   if (guests.length === 0 || incident.problems.some(isActive)) return undefined
 
-  const { toNode, toNodes } = words.incidents.failback
+  const { toNode, toNodes } = strings.incidents.failback
   const hasOneHome = guests.every(({ from }) => from === guests[0]!.from)
-  const label = fill(hasOneHome ? toNode : toNodes, { count: guests.length, node: guests[0]!.from })
+  const label = interpolate(hasOneHome ? toNode : toNodes, { count: guests.length, node: guests[0]!.from })
   return { id: runAction(failbackLineOf(incident)), label }
 }

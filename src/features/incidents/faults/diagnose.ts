@@ -12,7 +12,7 @@ type Requests = LogSource & Pick<Proxmox, 'guestConfig' | 'resources'>
 
 /** A page for a guest that died waits for its diagnosis, so what has not answered by then stays unknown. */
 export const diagnosisTimeoutMs = 10_000
-const mostConfigs = 100
+const maxConfigs = 100
 /** The clocks of a node and of the cluster may differ a little. */
 const clockToleranceSeconds = 5
 
@@ -27,7 +27,7 @@ export async function diagnoseFaults(
   const deaths = problems.filter(isDeath)
 
   const [configs, deathCauses, storages] = await Promise.all([
-    requestEach(problems.slice(0, mostConfigs), (problem) => readConfig(proxmox, problem, options)),
+    requestEach(problems.slice(0, maxConfigs), (problem) => readConfig(proxmox, problem, options)),
     readDeathCauses(proxmox, deaths, options),
     problems.some(isFreeze) ? readStorages(proxmox, options) : [],
   ])

@@ -5,7 +5,7 @@ import { commandButton } from '../../../core/message.ts'
 import { observe } from '../../../core/observed.ts'
 import type { CallOptions } from '../../../proxmox/http/call-options.ts'
 import type { Guest, Proxmox, StorageOnNode } from '../../../proxmox/port.ts'
-import type { Reader } from '../cards/incident-lines.ts'
+import type { RenderContext } from '../cards/incident-lines.ts'
 import type { Incident } from '../incidents.ts'
 import { describeCauses, describeFaults, faultOutlook, faultTitle } from './fault-card.ts'
 import { findFreezeCause } from './freeze-cause.ts'
@@ -26,7 +26,7 @@ interface Known {
 export async function explainFault(
   proxmox: Pick<Proxmox, 'guestConfig'>,
   { guest, status, storages, incidents }: Known,
-  reader: Reader,
+  context: RenderContext,
   options: CallOptions,
 ): Promise<Answer | undefined> {
   const isFrozen = status === 'io-error'
@@ -38,7 +38,7 @@ export async function explainFault(
   const incident = incidents.find((candidate) => activeFaultsOf(candidate).some(isOfGuest))
   const recorded = incident && activeFaultsOf(incident).find(isOfGuest)
   if (!isFrozen)
-    return recorded && describeFault(recorded, describeFaults([recorded], incident, reader), incident, reader)
+    return recorded && describeFault(recorded, describeFaults([recorded], incident, context), incident, context)
 
   // Somebody may have made room since the incident began, so the storages count as they are now.
   const config = await observe(proxmox.guestConfig(guest, options))
@@ -47,20 +47,25 @@ export async function explainFault(
     : { code: 'storages-unread' }
   const fault = { guest: sid, name: guest.name, diagnosis: { cause } }
   const problem = { key: sid, kind: 'guest.io-error', at: recorded?.at ?? '', node: guest.node, fault }
-  const text = `${faultTexts[reader.language].frozenNow} ${describeCauses([problem], reader)}`
-  return describeFault(problem, text, incident, reader)
+  const text = `${faultTexts[context.language].frozenNow} ${describeCauses([problem], context)}`
+  return describeFault(problem, text, incident, context)
 }
 
-function describeFault(problem: FaultProblem, text: string, incident: Incident | undefined, reader: Reader): Answer {
-  const { labels } = reader.words.ha.outlook
-  const { next, action, commands } = faultOutlook([problem], reader)
+function describeFault(
+  problem: FaultProblem,
+  text: string,
+  incident: Incident | undefined,
+  context: RenderContext,
+): Answer {
+  const { labels } = context.strings.ha.outlook
+  const { next, action, commands } = faultOutlook([problem], context)
 
   const fields = [
     { name: labels.next, value: next },
     { name: labels.action, value: action },
   ]
-  if (incident) fields.push({ name: faultTexts[reader.language].incident, value: `\`incident show ${incident.id}\`` })
+  if (incident) fields.push({ name: faultTexts[context.language].incident, value: `\`incident show ${incident.id}\`` })
 
   const actions = commands.map(({ line, label }) => commandButton(line, label))
-  return { title: faultTitle([problem], reader), state: 'failed', text, fields, actions }
+  return { title: faultTitle([problem], context), state: 'failed', text, fields, actions }
 }

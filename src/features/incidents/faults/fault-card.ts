@@ -1,11 +1,11 @@
 /** Puts guests that died or froze into words, for the card of their incident and for `why`. */
 
 import { percentOf } from '../../../core/cards/marks.ts'
-import { fill, type Values } from '../../../core/language.ts'
+import { interpolate, type Values } from '../../../core/language.ts'
 import { commandButton, lineOfAction } from '../../../core/message.ts'
 import { formatSize } from '../../../core/values/args.ts'
 import { aboutGuests, joinSentences, listNames, nameOf } from '../cards/guest-sentences.ts'
-import { guestTitle, plural, type Reader } from '../cards/incident-lines.ts'
+import { guestTitle, plural, type RenderContext } from '../cards/incident-lines.ts'
 import type { IncidentOutlook } from '../cards/incident-outlook.ts'
 import type { Incident } from '../incidents.ts'
 import { msBetween } from '../timeline.ts'
@@ -22,10 +22,10 @@ import { faultTexts } from './texts.ts'
 import { describeMoment, formatSpan } from './time-ranges.ts'
 import { escalationSeverity } from './urgency.ts'
 
-const mostCauses = 3
-const mostButtons = 4
-const mostLogLines = 6
-const mostDowntimes = 6
+const maxCauses = 3
+const maxButtons = 4
+const maxLogLines = 6
+const maxDowntimes = 6
 
 export const isFaultIncident = (incident: Incident): boolean => faultsOf(incident).length > 0
 
@@ -38,22 +38,22 @@ const guestsOf = (faults: readonly FaultProblem[]) => faults.map(({ fault }) => 
 
 const causeOf = ({ fault }: FaultProblem): FaultCause | undefined => fault.diagnosis?.cause
 
-export function faultIncidentTitle(incident: Incident, reader: Reader): string {
-  if (incident.state !== 'resolved') return faultTitle(activeFaultsOf(incident), reader)
+export function faultIncidentTitle(incident: Incident, context: RenderContext): string {
+  if (incident.state !== 'resolved') return faultTitle(activeFaultsOf(incident), context)
 
-  const { titles } = faultTexts[reader.language]
+  const { titles } = faultTexts[context.language]
   const faults = onePerGuest(faultsOf(incident))
-  let line = faultTitle(faults, reader)
+  let line = faultTitle(faults, context)
   if (faults.every(isFreeze)) line = nameFaults(titles.wasFrozen, faults)
   if (faults.every(isHalt)) line = nameFaults(titles.wasHalted, faults)
-  return fill(reader.words.incidents.resolvedTitle, { line })
+  return interpolate(context.strings.incidents.resolvedTitle, { line })
 }
 
 const nameFaults = (texts: readonly string[], faults: readonly FaultProblem[]): string =>
-  fill(plural(texts, faults.length), { count: faults.length, guest: faults[0] && guestTitle(faults[0].fault) })
+  interpolate(plural(texts, faults.length), { count: faults.length, guest: faults[0] && guestTitle(faults[0].fault) })
 
 /** `VM 100 (web1) stopped, cause unknown`. A cause is named only if it holds for all guests. */
-export function faultTitle(faults: readonly FaultProblem[], { language }: Reader): string {
+export function faultTitle(faults: readonly FaultProblem[], { language }: RenderContext): string {
   const { titles, shortCauses } = faultTexts[language]
   let title = nameFaults(titles.died, faults)
   if (faults.every(isHalt)) title = nameFaults(titles.halted, faults)
@@ -63,12 +63,14 @@ export function faultTitle(faults: readonly FaultProblem[], { language }: Reader
     faults.map((problem) => {
       const code = causeOf(problem)?.code
       if (code === undefined) return 'checking'
-      return code in shortCauses ? fill(shortCauses[code as keyof typeof shortCauses], valuesOf(problem)) : 'unknown'
+      return code in shortCauses
+        ? interpolate(shortCauses[code as keyof typeof shortCauses], valuesOf(problem))
+        : 'unknown'
     }),
   )
   const [cause] = causes
   if (causes.size !== 1 || cause === 'checking') return title
-  return fill(cause === 'unknown' ? titles.unknown : titles.known, { title, cause })
+  return interpolate(cause === 'unknown' ? titles.unknown : titles.known, { title, cause })
 }
 
 function valuesOf(problem: FaultProblem): Values {
@@ -94,61 +96,63 @@ function groupFaults(faults: readonly FaultProblem[], describe: (problem: FaultP
   return [...groups].sort(([, a], [, b]) => b.length - a.length)
 }
 
-const describeCause = (problem: FaultProblem, { language }: Reader): string =>
-  fill(faultTexts[language].causes[causeOf(problem)?.code ?? 'checking'], valuesOf(problem))
+const describeCause = (problem: FaultProblem, { language }: RenderContext): string =>
+  interpolate(faultTexts[language].causes[causeOf(problem)?.code ?? 'checking'], valuesOf(problem))
 
 /** The cause that all guests have in common, or else a line for each cause. */
-export function describeCauses(faults: readonly FaultProblem[], reader: Reader): string {
-  const causes = [...new Set(faults.map((problem) => describeCause(problem, reader)))]
-  return causes.length === 1 ? causes[0]! : `\n${describeNamedCauses(faults, reader)}`
+export function describeCauses(faults: readonly FaultProblem[], context: RenderContext): string {
+  const causes = [...new Set(faults.map((problem) => describeCause(problem, context)))]
+  return causes.length === 1 ? causes[0]! : `\n${describeNamedCauses(faults, context)}`
 }
 
 /** A line for each cause, which begins with its guests. */
-export function describeNamedCauses(faults: readonly FaultProblem[], reader: Reader): string {
-  const texts = faultTexts[reader.language]
-  const sentences = groupFaults(faults, (problem) => describeCause(problem, reader))
-    .slice(0, mostCauses)
-    .map(([cause, group]) => fill(texts.causeOf, { cause, guests: listNames(guestsOf(group).map(nameOf), reader) }))
+export function describeNamedCauses(faults: readonly FaultProblem[], context: RenderContext): string {
+  const texts = faultTexts[context.language]
+  const sentences = groupFaults(faults, (problem) => describeCause(problem, context))
+    .slice(0, maxCauses)
+    .map(([cause, group]) =>
+      interpolate(texts.causeOf, { cause, guests: listNames(guestsOf(group).map(nameOf), context) }),
+    )
   return sentences.join('\n')
 }
 
-export function faultIncidentOutlook(incident: Incident, reader: Reader): IncidentOutlook {
+export function faultIncidentOutlook(incident: Incident, context: RenderContext): IncidentOutlook {
   const active = activeFaultsOf(incident)
-  const outlook = faultOutlook(active, reader)
+  const outlook = faultOutlook(active, context)
 
   const activeGuests = new Set(guestsOf(active).map(({ guest }) => guest))
   const over = guestsOf(onePerGuest(faultsOf(incident))).filter(({ guest }) => !activeGuests.has(guest))
   return {
     ...outlook,
     broken: joinSentences([
-      describeFaults(active, incident, reader),
-      aboutGuests(faultTexts[reader.language].over, over, reader),
+      describeFaults(active, incident, context),
+      aboutGuests(faultTexts[context.language].over, over, context),
     ]),
-    next: joinSentences([outlook.next, describeUrgency(incident, reader)]),
+    next: joinSentences([outlook.next, describeUrgency(incident, context)]),
   }
 }
 
 /** Which guests are frozen or stopped, since when, and why. */
-export function describeFaults(faults: readonly FaultProblem[], incident: Incident, reader: Reader): string {
-  const texts = faultTexts[reader.language]
+export function describeFaults(faults: readonly FaultProblem[], incident: Incident, context: RenderContext): string {
+  const texts = faultTexts[context.language]
   return joinSentences([
-    describeSince(texts.frozenSince, faults.filter(isFreeze), incident, reader),
-    describeSince(texts.haltedSince, faults.filter(isHalt), incident, reader),
-    describeSince(texts.stoppedSince, faults.filter(isDeath), incident, reader),
-    describeCauses(faults, reader),
+    describeSince(texts.frozenSince, faults.filter(isFreeze), incident, context),
+    describeSince(texts.haltedSince, faults.filter(isHalt), incident, context),
+    describeSince(texts.stoppedSince, faults.filter(isDeath), incident, context),
+    describeCauses(faults, context),
   ])
 }
 
-export function faultOutlook(faults: readonly FaultProblem[], reader: Reader): Omit<IncidentOutlook, 'broken'> {
-  const texts = faultTexts[reader.language]
+export function faultOutlook(faults: readonly FaultProblem[], context: RenderContext): Omit<IncidentOutlook, 'broken'> {
+  const texts = faultTexts[context.language]
   return {
     next: joinSentences([
-      aboutGuests(texts.staysFrozen, guestsOf(faults.filter(isFreeze)), reader),
+      aboutGuests(texts.staysFrozen, guestsOf(faults.filter(isFreeze)), context),
       faults.some(isHalt) && texts.staysHalted,
-      aboutGuests(texts.staysStopped, guestsOf(faults.filter(isDeath)), reader),
+      aboutGuests(texts.staysStopped, guestsOf(faults.filter(isDeath)), context),
     ]),
-    action: describeActions(faults, reader),
-    commands: listCommands(faults, reader),
+    action: describeActions(faults, context),
+    commands: listCommands(faults, context),
   }
 }
 
@@ -156,27 +160,30 @@ function describeSince(
   texts: readonly string[],
   faults: readonly FaultProblem[],
   incident: Incident,
-  reader: Reader,
+  context: RenderContext,
 ): string {
   if (faults.length === 0) return ''
 
-  const nodes = listNames([...new Set(faults.map(({ node }) => node!))].sort(), reader)
-  return aboutGuests(texts, guestsOf(faults), reader, { nodes, since: describeMoment(faults[0]!.at, incident, reader) })
+  const nodes = listNames([...new Set(faults.map(({ node }) => node!))].sort(), context)
+  return aboutGuests(texts, guestsOf(faults), context, {
+    nodes,
+    since: describeMoment(faults[0]!.at, incident, context),
+  })
 }
 
 /** Says why a warning pages the person on call, or why it does not. */
-function describeUrgency(incident: Incident, reader: Reader): string {
+function describeUrgency(incident: Incident, context: RenderContext): string {
   if (incident.severity !== 'warning' || incident.kind !== 'guest.died') return ''
 
-  const { onboot } = faultTexts[reader.language]
+  const { onboot } = faultTexts[context.language]
   const guests = guestsOf(activeFaultsOf(incident))
   const withOnboot = (value: keyof typeof onboot) => guests.filter(({ diagnosis }) => diagnosis?.onboot === value)
   if (escalationSeverity(incident) === 'critical') {
     return (
-      aboutGuests(onboot.yes, withOnboot('yes'), reader) || aboutGuests(onboot.unknown, withOnboot('unknown'), reader)
+      aboutGuests(onboot.yes, withOnboot('yes'), context) || aboutGuests(onboot.unknown, withOnboot('unknown'), context)
     )
   }
-  return withOnboot('no').length === guests.length ? aboutGuests(onboot.no, guests, reader) : ''
+  return withOnboot('no').length === guests.length ? aboutGuests(onboot.no, guests, context) : ''
 }
 
 type Action = keyof (typeof faultTexts.en)['actions']
@@ -193,36 +200,39 @@ const actionsByCause: Partial<Record<FaultCause['code'], Action>> = {
   'storage-unavailable': 'restoreStorage',
 }
 
-function describeActions(faults: readonly FaultProblem[], reader: Reader): string {
-  const { actions } = faultTexts[reader.language]
+function describeActions(faults: readonly FaultProblem[], context: RenderContext): string {
+  const { actions } = faultTexts[context.language]
   const groups = groupFaults(faults, (problem) => {
     const code = causeOf(problem)?.code
     const action = (code && actionsByCause[code]) ?? (isFreeze(problem) ? 'checkStorage' : 'startOrResolve')
     // The place of the guests stays open until they are grouped.
-    return fill(actions[action], { ...valuesOf(problem), guests: '{guests}' })
+    return interpolate(actions[action], { ...valuesOf(problem), guests: '{guests}' })
   })
 
   const sentences = groups
-    .slice(0, mostCauses)
-    .map(([text, group]) => aboutGuests([text, text], guestsOf(group), reader))
+    .slice(0, maxCauses)
+    .map(([text, group]) => aboutGuests([text, text], guestsOf(group), context))
   return joinSentences(sentences)
 }
 
-function listCommands(faults: readonly FaultProblem[], { words, language }: Reader): IncidentOutlook['commands'] {
+function listCommands(
+  faults: readonly FaultProblem[],
+  { strings, language }: RenderContext,
+): IncidentOutlook['commands'] {
   const texts = faultTexts[language]
-  const commands = faults.slice(0, mostButtons).map((problem) => {
+  const commands = faults.slice(0, maxButtons).map((problem) => {
     const [type, vmid] = problem.fault.guest.split(':')
     const guest = nameOf(problem.fault)
-    if (isHalt(problem)) return { line: `why ${vmid}`, label: fill(texts.examine, { guest }) }
-    if (isFreeze(problem)) return { line: `vm resume ${vmid}`, label: fill(texts.resume, { guest }) }
-    return { line: `${type} start ${vmid}`, label: fill(words.incidents.start, { guest }) }
+    if (isHalt(problem)) return { line: `why ${vmid}`, label: interpolate(texts.examine, { guest }) }
+    if (isFreeze(problem)) return { line: `vm resume ${vmid}`, label: interpolate(texts.resume, { guest }) }
+    return { line: `${type} start ${vmid}`, label: interpolate(strings.incidents.start, { guest }) }
   })
 
   const storage = faults.map(valuesOf).find((values) => values.storage !== undefined)?.storage
   if (storage === undefined) return commands
 
   // An incident's button carries its command in its id, which has no room for a long name or one with a dot.
-  const show = { line: `storage show ${storage}`, label: fill(texts.showStorage, { storage }) }
+  const show = { line: `storage show ${storage}`, label: interpolate(texts.showStorage, { storage }) }
   const fitsButton = lineOfAction(commandButton(show.line, show.label).id) === show.line
   return fitsButton ? [show, ...commands] : commands
 }
@@ -231,28 +241,28 @@ function listCommands(faults: readonly FaultProblem[], { words, language }: Read
 export function listFaultEvidence(incident: Incident): string[] {
   const faults = incident.state === 'resolved' ? faultsOf(incident) : activeFaultsOf(incident)
   const lines = faults.map(causeOf).flatMap((cause) => (cause && 'lines' in cause ? cause.lines : []))
-  return lines.slice(0, mostLogLines)
+  return lines.slice(0, maxLogLines)
 }
 
 /** For a resolved incident: which guests were left as they were, and how long the others were down. */
-export function describeFaultOutcome(incident: Incident, reader: Reader): string {
-  const { leftDown, moreGuests, outcome } = reader.words.incidents
-  const { stopped, downtimes } = faultTexts[reader.language]
+export function describeFaultOutcome(incident: Incident, context: RenderContext): string {
+  const { leftDown, moreGuests, outcome } = context.strings.incidents
+  const { stopped, downtimes } = faultTexts[context.language]
   const lastKinds = new Map(incident.timeline.map(({ event }) => [event?.guest, event?.kind]))
   const ended = onePerGuest(faultsOf(incident)).filter(({ over }) => over !== undefined)
   const endedBy = (kind: string) => ended.filter(({ fault }) => lastKinds.get(fault.guest) === kind)
 
   const running = endedBy('guest.back')
   const times = running
-    .slice(0, mostDowntimes)
+    .slice(0, maxDowntimes)
     .map(({ fault, at, over }) => `${nameOf(fault)} ${formatSpan(msBetween(at, over!) / 1000, { at, over }, incident)}`)
-  if (running.length > times.length) times.push(fill(moreGuests, { count: running.length - times.length }))
+  if (running.length > times.length) times.push(interpolate(moreGuests, { count: running.length - times.length }))
 
   return joinSentences([
-    aboutGuests([leftDown, leftDown], guestsOf(activeFaultsOf(incident)), reader),
-    aboutGuests(outcome.running, guestsOf(running), reader),
-    aboutGuests(stopped, guestsOf(endedBy('guest.off')), reader),
-    aboutGuests(outcome.deleted, guestsOf(endedBy('guest.deleted')), reader),
-    times.length > 0 && fill(downtimes, { guests: times.join(', ') }),
+    aboutGuests([leftDown, leftDown], guestsOf(activeFaultsOf(incident)), context),
+    aboutGuests(outcome.running, guestsOf(running), context),
+    aboutGuests(stopped, guestsOf(endedBy('guest.off')), context),
+    aboutGuests(outcome.deleted, guestsOf(endedBy('guest.deleted')), context),
+    times.length > 0 && interpolate(downtimes, { guests: times.join(', ') }),
   ])
 }

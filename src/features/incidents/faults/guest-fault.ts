@@ -82,6 +82,6 @@ export function isAmongFaults(incident: Incident, event: Pick<ClusterEvent, 'kin
   const newest = incident.problems.findLast(({ kind }) => kind === event.kind)
   if (!newest) return false
 
-  const withinMs = isFreeze(event) ? freezeTogetherMs : dieTogetherMs
-  return Math.abs(Date.parse(event.at) - Date.parse(newest.at)) <= withinMs
+  const timeoutMs = isFreeze(event) ? freezeTogetherMs : dieTogetherMs
+  return Math.abs(Date.parse(event.at) - Date.parse(newest.at)) <= timeoutMs
 }

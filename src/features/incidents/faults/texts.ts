@@ -1,4 +1,4 @@
-import type { Same } from '../../../core/language.ts'
+import type { Translation } from '../../../core/language.ts'
 
 /** What cards say of guests that died or froze. With two texts, the first is for one guest and the second for several. */
 const en = {
@@ -100,7 +100,7 @@ const en = {
   incident: 'Incident',
 } as const
 
-const es: Same<typeof en> = {
+const es: Translation<typeof en> = {
   lines: {
     'guest.died': [
       '{guest} se detuvo en {node} y ninguna tarea lo explica',

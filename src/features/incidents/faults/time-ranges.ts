@@ -4,8 +4,8 @@
  * An event has the time at which it was noticed. If that was the first look after a time in which nobody watched, the change may
  * be as old as that time: a node that is found off at 09:00 has been off "since some time between 06:00 and 09:00".
  */
-import { type Bilingual, fill, type Locale } from '../../../core/language.ts'
-import { formatDuration, moment } from '../../../core/time.ts'
+import { type Bilingual, interpolate, type Locale } from '../../../core/language.ts'
+import { formatDuration, timestampMarkup } from '../../../core/time.ts'
 import type { Affected, Incident } from '../incidents.ts'
 
 const en = {
@@ -36,15 +36,18 @@ const findUncertainSeconds = (at: string, incident: History): number =>
 
 /** The moment or its range, to follow "since". */
 export function describeMoment(at: string, incident: History, locale: Locale): string {
-  const until = moment(Date.parse(at), locale)
+  const until = timestampMarkup(Date.parse(at), locale)
   if (findUncertainSeconds(at, incident) === 0) return until
-  return fill(texts[locale.language].between, { from: moment(findEarliestMs(at, incident), locale), until })
+  return interpolate(texts[locale.language].between, {
+    from: timestampMarkup(findEarliestMs(at, incident), locale),
+    until,
+  })
 }
 
 /** A sentence, which is empty for an incident whose beginning was seen. */
 export function describeUnseenBeginning(incident: Incident, locale: Locale): string {
   if (findUncertainSeconds(incident.openedAt, incident) === 0) return ''
-  return fill(texts[locale.language].began, { range: describeMoment(incident.openedAt, incident, locale) })
+  return interpolate(texts[locale.language].began, { range: describeMoment(incident.openedAt, incident, locale) })
 }
 
 /** `5 min`, or `5 min – 3 h 5 min`, for the seconds that were measured from the time `at` to the time `over`. */

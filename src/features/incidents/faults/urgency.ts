@@ -25,5 +25,5 @@ export function escalationSteps(incident: Incident, { policy }: Pick<OncallPlan,
   const severity = escalationSeverity(incident)
   if (!isWarningOfDeaths(incident) || severity === 'critical') return policy[severity]
 
-  return policy.warning.map((step) => ({ ...step, notify: step.notify.filter((means) => means === 'channel') }))
+  return policy.warning.map((step) => ({ ...step, notify: step.notify.filter((method) => method === 'channel') }))
 }

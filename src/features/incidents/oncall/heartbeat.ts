@@ -14,7 +14,7 @@ interface Options {
   prefix: string
   outbox: Outbox
   cards: Pick<CardStore, 'get'>
-  everyMs: number
+  intervalMs: number
   /** When each cluster was polled last, and how often it should be. */
   watched(): Promise<readonly WatchedCluster[]>
   /** Sends the heartbeat to the external monitor. */
@@ -29,10 +29,10 @@ interface Options {
 export const probePlatform = 'probe'
 const probeKey = 'heartbeat'
 /** A shorter interval also means that problems stop the heartbeat sooner. */
-const lateAfterMs = (everyMs: number) => Math.min(30_000, 2 * everyMs)
+const lateAfterMs = (intervalMs: number) => Math.min(30_000, 2 * intervalMs)
 
 /** The bot "delivers" probes by doing nothing: that a probe arrived there is the result. */
-export const probeCarrier = {
+export const probeSender = {
   platform: probePlatform,
   post: async () => 'delivered',
   edit: async () => {},
@@ -50,18 +50,18 @@ export class Heartbeat {
   }
 
   /** `sendIfDue` must be called this often. */
-  get checkEveryMs(): number {
-    return Math.min(this.#options.everyMs / 4, 5000)
+  get checkIntervalMs(): number {
+    return Math.min(this.#options.intervalMs / 4, 5000)
   }
 
   /** Sends a heartbeat if all is well and no worker has sent one in this period. Returns whether it did. */
   async sendIfDue(): Promise<boolean> {
-    const { redis, prefix, everyMs, send } = this.#options
+    const { redis, prefix, intervalMs, send } = this.#options
     await this.#sendProbe()
     if (!(await this.isWell())) return false
 
-    await capExpiry(redis, `${prefix}:heartbeat`, everyMs)
-    const reserved = await redis.set(`${prefix}:heartbeat`, '1', 'PX', Math.max(1, everyMs - 50), 'NX')
+    await capExpiry(redis, `${prefix}:heartbeat`, intervalMs)
+    const reserved = await redis.set(`${prefix}:heartbeat`, '1', 'PX', Math.max(1, intervalMs - 50), 'NX')
     if (reserved !== 'OK') return false
 
     try {
@@ -87,9 +87,9 @@ export class Heartbeat {
 
   /** Whether every cluster is polled and the probes arrive. A time from before the clock was set back proves neither. */
   async isWell(): Promise<boolean> {
-    const { cards, watched, now, everyMs } = this.#options
+    const { cards, watched, now, intervalMs } = this.#options
     const nowMs = now()
-    const lateMs = lateAfterMs(everyMs)
+    const lateMs = lateAfterMs(intervalMs)
 
     const isPollLate = ({ polledAt, pollMs }: WatchedCluster) =>
       polledAt === undefined || Math.abs(nowMs - polledAt) > Math.max(lateMs, pollMs * 5)

@@ -1,13 +1,13 @@
 import type { Outbox } from '../../../core/cards/outbox.ts'
-import { fill } from '../../../core/language.ts'
+import { interpolate } from '../../../core/language.ts'
 import { buttonId } from '../../../core/message.ts'
 import type { Identity } from '../../../core/roles.ts'
 import type { CardStore } from '../../../engine/messaging/outbox.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
-import type { Seal } from '../../../engine/store/seal.ts'
+import type { RecordCrypto } from '../../../engine/store/seal.ts'
 import { nameClusterInTitle } from '../../../orders/name-cluster.ts'
 import { incidentCard, incidentTitle } from '../cards/incident-card.ts'
-import type { Reader } from '../cards/incident-lines.ts'
+import type { RenderContext } from '../cards/incident-lines.ts'
 import type { Post } from '../cards/post-incident.ts'
 import type { Incident, Incidents } from '../incidents.ts'
 import { findButtonCluster } from '../power-cut.ts'
@@ -20,7 +20,7 @@ import type { PushQueue } from './push/push-queue.ts'
 interface Options {
   redis: Redis
   prefix: string
-  seal: Seal
+  recordCrypto: RecordCrypto
   incidents: Incidents
   oncall: Oncall
   outbox: Outbox
@@ -32,7 +32,7 @@ interface Options {
   /** Without it, people get only direct messages. */
   push?: { queue: PushQueue; servicesOf(person: string): readonly PushService[] }
   /** The person's language and time zone. */
-  readerOf(person: string, account: Identity): Promise<Reader>
+  renderContextOf(person: string, account: Identity): Promise<RenderContext>
   posts(cluster: string): readonly Post[]
   /** Sends changes of an incident to the pager, if one is configured. Returns whether none is left to send. */
   updatePager?: ((incident: Incident, context: OncallContext) => Promise<boolean>) | undefined
@@ -53,7 +53,7 @@ interface PendingPage {
 }
 
 /** The next account is tried if the platform of the previous one has not accepted the message within this time. */
-export const acceptedWithinMs = 30_000
+export const acceptTimeoutMs = 30_000
 const giveUpAfterMs = 24 * 3600_000
 /** Direct messages about a resolved incident are updated for this long. */
 const updateResolvedForMs = 24 * 3600_000
@@ -128,16 +128,16 @@ export class OncallNotifier {
   }
 
   async #putMessage({ key, person, identity }: PageCard, incident: Incident): Promise<void> {
-    const { readerOf, outbox, clusterNames = [] } = this.#options
-    const reader = await readerOf(person, identity)
-    const card = incidentCard(incident, reader)
+    const { renderContextOf, outbox, clusterNames = [] } = this.#options
+    const context = await renderContextOf(person, identity)
+    const card = incidentCard(incident, context)
     const message = { ...card, title: nameClusterInTitle(card.title, incident.cluster, clusterNames) }
     if (card.actions && identity.startsWith('discord:')) {
       message.actions = card.actions.filter((action) => buttonId(action, key).length <= longestButtonId)
     }
 
     const cluster = findButtonCluster(incident)
-    await outbox.put({ key, target: identity, cluster, message, order: incident.version, language: reader.language })
+    await outbox.put({ key, target: identity, cluster, message, order: incident.version, language: context.language })
   }
 
   /** Sends a page once: to its person, or to the channels if it has none. */
@@ -170,8 +170,10 @@ export class OncallNotifier {
   async #notifyChannels(page: string, incident: Incident): Promise<void> {
     const { posts, outbox, clusterNames = [] } = this.#options
     const state = incident.severity === 'critical' ? 'failed' : 'warning'
-    for (const { target, reader } of posts(incident.cluster)) {
-      const reminder = fill(reader.words.incidents.unanswered, { title: incidentTitle(incident, reader) })
+    for (const { target, renderContext } of posts(incident.cluster)) {
+      const reminder = interpolate(renderContext.strings.incidents.unanswered, {
+        title: incidentTitle(incident, renderContext),
+      })
       const title = nameClusterInTitle(reminder, incident.cluster, clusterNames)
       const message = { title, state, incident: incident.id } as const
       await outbox.put({ key: toMessageKey(page, target), target, message, order: 0 })
@@ -191,8 +193,8 @@ export class OncallNotifier {
   }
 
   async #storePending(pending: PendingPage): Promise<void> {
-    const { redis, seal } = this.#options
-    await redis.hset(this.#key('pending'), pending.page, seal.wrap('oncall-pending', pending.page, pending))
+    const { redis, recordCrypto } = this.#options
+    await redis.hset(this.#key('pending'), pending.page, recordCrypto.wrap('oncall-pending', pending.page, pending))
   }
 
   async #recordFailure(pending: PendingPage): Promise<void> {
@@ -217,14 +219,14 @@ export class OncallNotifier {
   }
 
   async #checkPage(page: string, sealed: string): Promise<void> {
-    const { redis, seal, oncall, incidents } = this.#options
-    const pending = seal.unwrap<PendingPage>('oncall-pending', page, sealed)
+    const { redis, recordCrypto, oncall, incidents } = this.#options
+    const pending = recordCrypto.unwrap<PendingPage>('oncall-pending', page, sealed)
     const waitedMs = oncall.now() - (pending?.at ?? 0)
     const isFinished = !pending || waitedMs > giveUpAfterMs || (await this.#recordIfDelivered(pending))
 
     if (isFinished) {
       await redis.hdel(this.#key('pending'), page)
-    } else if (Math.abs(waitedMs) >= acceptedWithinMs * pending.tried) {
+    } else if (Math.abs(waitedMs) >= acceptTimeoutMs * pending.tried) {
       const incident = await incidents.get(pending.incident)
       if (incident?.state === 'open') await this.#tryNextAccount(pending, incident)
     }

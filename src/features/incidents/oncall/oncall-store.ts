@@ -3,7 +3,7 @@ import type { OncallPlan } from '../../../cluster/access/oncall-plan.ts'
 import type { WriteAudit } from '../../../core/audit.ts'
 import type { Identity } from '../../../core/roles.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
-import type { Seal } from '../../../engine/store/seal.ts'
+import type { RecordCrypto } from '../../../engine/store/seal.ts'
 import { SealedHash } from '../../../engine/store/sealed-hash.ts'
 import type { Oncall, Swap, Window } from './oncall.ts'
 
@@ -13,7 +13,7 @@ const keepEndedMs = 7 * 24 * 3600_000
 interface Options {
   redis: Redis
   prefix: string
-  seal: Seal
+  recordCrypto: RecordCrypto
   plan: OncallPlan
   /** Where the rotation can be set in the chat, its plan counts instead. */
   team?: { readonly oncall: OncallPlan; refresh(): Promise<void> }
@@ -29,12 +29,18 @@ export class OncallStore implements Oncall {
 
   constructor(options: Options) {
     this.#options = options
-    const { redis, seal, prefix } = options
+    const { redis, recordCrypto, prefix } = options
     const base = `${prefix}:oncall`
-    this.#swaps = new SealedHash({ redis, seal, key: `${base}:swap`, kind: 'oncall-swap', purpose: 'oncall-swap' })
+    this.#swaps = new SealedHash({
+      redis,
+      recordCrypto,
+      key: `${base}:swap`,
+      kind: 'oncall-swap',
+      purpose: 'oncall-swap',
+    })
     this.#windows = new SealedHash({
       redis,
-      seal,
+      recordCrypto,
       key: `${base}:window`,
       kind: 'maintenance-window',
       purpose: 'oncall-window',

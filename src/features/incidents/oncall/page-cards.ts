@@ -1,6 +1,6 @@
 import type { Identity } from '../../../core/roles.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
-import type { Seal } from '../../../engine/store/seal.ts'
+import type { RecordCrypto } from '../../../engine/store/seal.ts'
 
 interface Recipient {
   person: string
@@ -15,7 +15,7 @@ export interface PageCard extends Recipient {
 interface Store {
   redis: Redis
   prefix: string
-  seal: Seal
+  recordCrypto: RecordCrypto
 }
 
 export const keepPagesSeconds = 30 * 24 * 3600
@@ -27,15 +27,15 @@ export async function addPageCard(
   { key, person, identity }: PageCard,
   store: Store,
 ): Promise<void> {
-  const { redis, seal } = store
-  await redis.hset(toRedisKey(incidentId, store), key, seal.wrap('oncall-shown', key, { person, identity }))
+  const { redis, recordCrypto } = store
+  await redis.hset(toRedisKey(incidentId, store), key, recordCrypto.wrap('oncall-shown', key, { person, identity }))
   await redis.expire(toRedisKey(incidentId, store), keepPagesSeconds)
 }
 
 export async function readPageCards(incidentId: string, store: Store): Promise<PageCard[]> {
   const sealedByKey = await store.redis.hgetall(toRedisKey(incidentId, store))
   return Object.entries(sealedByKey).flatMap(([key, sealed]) => {
-    const recipient = store.seal.unwrap<Recipient>('oncall-shown', key, sealed)
+    const recipient = store.recordCrypto.unwrap<Recipient>('oncall-shown', key, sealed)
     return recipient ? [{ ...recipient, key }] : []
   })
 }

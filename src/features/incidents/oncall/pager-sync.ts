@@ -1,5 +1,5 @@
 import { backoffMs } from '../../../core/backoff.ts'
-import { plainMoments } from '../../../core/time.ts'
+import { timestampsAsText } from '../../../core/time.ts'
 import {
   type Job,
   openQueue,
@@ -9,9 +9,9 @@ import {
   type Worker,
 } from '../../../engine/store/queues.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
-import type { Seal } from '../../../engine/store/seal.ts'
+import type { RecordCrypto } from '../../../engine/store/seal.ts'
 import { incidentTitle } from '../cards/incident-card.ts'
-import type { Reader } from '../cards/incident-lines.ts'
+import type { RenderContext } from '../cards/incident-lines.ts'
 import { escalationSeverity } from '../faults/urgency.ts'
 import type { Incident, Incidents } from '../incidents.ts'
 import { type PagerEvent, PagerRefused, PagerUnavailable, type PagerUserAction } from './pagerduty.ts'
@@ -75,7 +75,7 @@ export function pagerDue(
 interface Storage {
   redis: Redis
   prefix: string
-  seal: Seal
+  recordCrypto: RecordCrypto
 }
 
 interface Options extends Storage {
@@ -84,7 +84,7 @@ interface Options extends Storage {
   /** See `pagerClient`. */
   send(event: PagerEvent): Promise<void>
   /** Language and time zone of the alerts. */
-  reader: Reader
+  renderContext: RenderContext
   /** Divides all waiting times, for tests. */
   speed?: number
 }
@@ -96,8 +96,8 @@ const dedupKeyPattern = /^quorum-(i-[a-z0-9]+)(?:#(\d+))?$/
 const redisKey = (prefix: string, id: string) => `${prefix}:oncall:pager:${id}`
 
 /** What the pager knows of an incident, if anything was sent. */
-const loadSent = async ({ redis, prefix, seal }: Storage, id: string): Promise<PagerState | undefined> =>
-  seal.unwrap<PagerState>('pager', id, await redis.get(redisKey(prefix, id)))
+const loadSent = async ({ redis, prefix, recordCrypto }: Storage, id: string): Promise<PagerState | undefined> =>
+  recordCrypto.unwrap<PagerState>('pager', id, await redis.get(redisKey(prefix, id)))
 
 const keepSeconds = 180 * 24 * 3600
 
@@ -142,7 +142,7 @@ export class PagerSync {
   }
 
   async #sendAll(id: string): Promise<void> {
-    const { incidents, context, send, redis, prefix, seal } = this.#options
+    const { incidents, context, send, redis, prefix, recordCrypto } = this.#options
     for (;;) {
       const incident = await incidents.get(id)
       const update = incident && pagerDue(incident, await loadSent(this.#options, id), await context())
@@ -154,7 +154,7 @@ export class PagerSync {
         return incidents.recordNotification(id, { how: 'pager', to: 'pager', result, detail, once })
       }
       const store = (state: PagerState) =>
-        redis.set(redisKey(prefix, id), seal.wrap('pager', id, state), 'EX', keepSeconds)
+        redis.set(redisKey(prefix, id), recordCrypto.wrap('pager', id, state), 'EX', keepSeconds)
 
       // If this process is killed after the pager has accepted it, the alert must still be resolved some day.
       if (action === 'trigger') await store({ ...leaves, alerts: leaves.alerts - 1 })
@@ -178,7 +178,7 @@ export class PagerSync {
     return {
       action,
       dedupKey: makeDedupKey(id, key),
-      summary: `${cluster}: ${plainMoments(incidentTitle(incident, this.#options.reader))}`,
+      summary: `${cluster}: ${timestampsAsText(incidentTitle(incident, this.#options.renderContext))}`,
       source: cluster,
       severity: escalationSeverity(incident),
       timestamp: openedAt,

@@ -92,7 +92,7 @@ const webhook = z.object({
     data: z.object({ incident_key: z.string().nullish(), title: z.string().nullish() }),
   }),
 })
-const mostBytes = 64 * 1024
+const maxBytes = 64 * 1024
 
 /** Receives PagerDuty's V3 webhooks. Without a valid signature they are answered with 401 and ignored. */
 export function pagerHook(
@@ -101,7 +101,7 @@ export function pagerHook(
   onAction: (action: PagerUserAction) => Promise<void>,
   log: { info(text: string): void },
 ): void {
-  app.post('/hooks/pager', bodyLimit({ maxSize: mostBytes }), async (c) => {
+  app.post('/hooks/pager', bodyLimit({ maxSize: maxBytes }), async (c) => {
     const body = await c.req.text()
     if (!isSigned(body, c.req.header('x-pagerduty-signature'), secret)) return c.body(null, 401)
 

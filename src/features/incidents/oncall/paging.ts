@@ -97,13 +97,13 @@ export function pagesDue(incident: Incident, context: OncallContext): Page[] {
   for (const [i, { afterMs, notify }] of steps.entries()) {
     if (start + afterMs > now) continue
     const hasCard = afterMs === 0 && isKnownInChannels(incident)
-    for (const means of notify) {
-      if (means === 'person') pagePerson(i, 0)
-      if (means === 'next') {
+    for (const method of notify) {
+      if (method === 'person') pagePerson(i, 0)
+      if (method === 'next') {
         reached += 1
         pagePerson(i, reached)
       }
-      if (means === 'channel' && !hasCard) pages.push({ id: `${alert}.${i}.channel` })
+      if (method === 'channel' && !hasCard) pages.push({ id: `${alert}.${i}.channel` })
     }
   }
 
@@ -111,8 +111,8 @@ export function pagesDue(incident: Incident, context: OncallContext): Page[] {
   if (!notifiesPeople) return pages
 
   const lastStepMs = steps.at(-1)!.afterMs
-  const everyMs = Math.max(shortestReminderMs, lastStepMs - (steps.at(-2)?.afterMs ?? 0))
-  const reminder = Math.floor((now - start - lastStepMs) / everyMs)
+  const intervalMs = Math.max(shortestReminderMs, lastStepMs - (steps.at(-2)?.afterMs ?? 0))
+  const reminder = Math.floor((now - start - lastStepMs) / intervalMs)
   if (reminder >= 1) pagePerson(`again${reminder}`, reached + reminder)
   return pages
 }

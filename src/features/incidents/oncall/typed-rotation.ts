@@ -7,7 +7,7 @@ import {
 import type { Turns } from '../../../cluster/access/oncall-plan.ts'
 import { isSameName } from '../../../cluster/access/team-record.ts'
 import { handoff as handoffKind } from '../../../config/people-kinds.ts'
-import { Refused } from '../../../core/errors.ts'
+import { UserError } from '../../../core/errors.ts'
 import type { Language } from '../../../core/language.ts'
 import type { Target } from '../../../core/message.ts'
 import type { Identity, Person } from '../../../core/roles.ts'
@@ -27,13 +27,13 @@ interface Participant {
 }
 
 const mondayMorning: Handoff = { weekday: 1, minute: 9 * 60 }
-const mostWordsInName = 4
+const maxWordsInName = 4
 const fillerWords = ['and', 'then', 'set', 'to', 'y', 'luego']
 const timeOfDay = /(?<=^|\s)\d{1,2}(?:[:.h]\d\d(?: ?[ap]m)?| ?[ap]m)(?=\s|$)/i
 
 /**
  * The rotation that somebody typed; what they left out stays as it is. `viewers` are those in it who cannot acknowledge.
- * @throws Refused `no-people`, `not-in-team`, `twice-in-rotation`, `bad-handoff`, and what `findColleague` throws
+ * @throws UserError `no-people`, `not-in-team`, `twice-in-rotation`, `bad-handoff`, and what `findColleague` throws
  */
 export async function readRotation(
   typed: TypedRotation,
@@ -51,7 +51,7 @@ export async function readRotation(
     // Somebody who has only a push contact has no account that could hold a role.
     const withoutAccount = services.access.people.find(({ name, ids }) => ids.length === 0 && isSameName(name, word))
     if (withoutAccount) {
-      if (names.includes(withoutAccount.name)) throw new Refused('twice-in-rotation', { name: withoutAccount.name })
+      if (names.includes(withoutAccount.name)) throw new UserError('twice-in-rotation', { name: withoutAccount.name })
       names.push(withoutAccount.name)
       continue
     }
@@ -59,8 +59,8 @@ export async function readRotation(
     const colleague = await findColleague(word, channel, services)
     const participant = { name: nameOfColleague(colleague), account: colleague.account }
     const role = highestRole(await grantsOfAccounts(colleague.person?.ids ?? [colleague.account], services))
-    if (role === undefined) throw new Refused('not-in-team', participant)
-    if (names.includes(participant.name)) throw new Refused('twice-in-rotation', participant)
+    if (role === undefined) throw new UserError('not-in-team', participant)
+    if (names.includes(participant.name)) throw new UserError('twice-in-rotation', participant)
 
     names.push(participant.name)
     if (role === 'viewer') viewers.push(participant)
@@ -68,7 +68,7 @@ export async function readRotation(
 
   const keepsPeople = people.trim() === '' && typedHandoff !== undefined
   const everyone = keepsPeople ? chainAt(now, plan, []) : names
-  if (everyone.length === 0) throw new Refused('no-people')
+  if (everyone.length === 0) throw new UserError('no-people')
   return { turns: startingWith({ everyone, handoff }, now, plan.tz), viewers }
 }
 
@@ -85,7 +85,7 @@ function readHandoff(typed: string | undefined, current: Handoff): Handoff {
 
   const handoff =
     handoffKind.safeParse(typed).data ?? handoffKind.safeParse(`${typed} ${formatTimeOfDay(current)}`).data
-  if (!handoff) throw new Refused('bad-handoff', { given: typed })
+  if (!handoff) throw new UserError('bad-handoff', { given: typed })
   return handoff
 }
 
@@ -96,7 +96,7 @@ function splitPeople(text: string, people: readonly Person[]): string[] {
 
   const found: string[] = []
   while (words.length > 0) {
-    let count = Math.min(mostWordsInName, words.length)
+    let count = Math.min(maxWordsInName, words.length)
     while (count > 1 && !isKnown(words.slice(0, count).join(' '))) count -= 1
 
     const name = words.splice(0, count).join(' ')
@@ -115,7 +115,7 @@ export async function findInRotation(typed: string, channel: Target, services: S
     const colleague = await findColleague(typed, channel, services)
     return findPerson(nameOfColleague(colleague), plan)
   } catch (error) {
-    if (error instanceof Refused) return undefined
+    if (error instanceof UserError) return undefined
     throw error
   }
 }

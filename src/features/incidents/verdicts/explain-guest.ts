@@ -3,8 +3,15 @@
 import { describeOutage, findCephOutage } from '../../../cluster/ceph/storage-outages.ts'
 import { describeCondition } from '../../../cluster/guests/describe-guest.ts'
 import { guestTitle } from '../../../cluster/guests/guest.ts'
-import type { WithWords } from '../../../cluster/guests/guest-command.ts'
-import { findManaged, type HaSite, judgeSite, readHa, sidOf, vmidOfSid } from '../../../cluster/guests/ha-state.ts'
+import type { WithStrings } from '../../../cluster/guests/guest-command.ts'
+import {
+  findManaged,
+  type HaSnapshot,
+  judgeHaSnapshot,
+  readHa,
+  sidOf,
+  vmidOfSid,
+} from '../../../cluster/guests/ha-state.ts'
 import { withKnownNames } from '../../../cluster/guests/known-names.ts'
 import { describeUnread } from '../../../cluster/guests/prediction.ts'
 import type { OutlookNode } from '../../../cluster/ha/prediction/forecast.ts'
@@ -16,11 +23,11 @@ import type { Who } from '../../../core/audit.ts'
 import type { Answer } from '../../../core/command.ts'
 import { type GuestCondition, isWorking, judgeGuest } from '../../../core/evidence/guest-condition.ts'
 import { findGuest } from '../../../core/guests/find.ts'
-import { type Bilingual, fill } from '../../../core/language.ts'
+import { type Bilingual, interpolate } from '../../../core/language.ts'
 import { commandButton, type Field, type State } from '../../../core/message.ts'
 import { bestEffort, observe, type Reason } from '../../../core/observed.ts'
 import type { Guest } from '../../../proxmox/port.ts'
-import { createReader, type Reader } from '../cards/incident-lines.ts'
+import { createRenderContext, type RenderContext } from '../cards/incident-lines.ts'
 import { explainFault } from '../faults/explain-fault.ts'
 import type { Incident } from '../incidents.ts'
 import { outlookCluster, outlookGuest, outlookNode, startChancesIn } from '../outlook-facts.ts'
@@ -84,9 +91,9 @@ const texts: Bilingual<typeof en> = {
   },
 }
 
-type Context = Pick<WithWords<never>, 'proxmox' | 'cluster' | 'services' | 'asker' | 'signal'>
+type Context = Pick<WithStrings<never>, 'proxmox' | 'cluster' | 'services' | 'caller' | 'signal'>
 
-interface Site extends HaSite {
+interface Site extends HaSnapshot {
   manualPowerNodes: readonly string[]
   /** The unresolved ones. */
   incidents: readonly Incident[]
@@ -94,11 +101,11 @@ interface Site extends HaSite {
   unread?: Reason
 }
 
-export async function readWhySite({ proxmox, cluster, services, signal }: Context): Promise<Site> {
+export async function readGuestContext({ proxmox, cluster, services, signal }: Context): Promise<Site> {
   const [ha, manualPowerNodes, incidents] = await Promise.all([
     readHa(proxmox, signal),
     services.drills.listManualPowerNodes(cluster),
-    observe(services.incidents.list({ cluster, live: true, most: 50 })),
+    observe(services.incidents.list({ cluster, live: true, limit: 50 })),
   ])
   const site = { ...ha, guests: [...(await withKnownNames(ha.guests, services, cluster))], manualPowerNodes }
   return incidents.isKnown
@@ -106,26 +113,26 @@ export async function readWhySite({ proxmox, cluster, services, signal }: Contex
     : { ...site, incidents: [], unread: incidents.reason }
 }
 
-/** @throws Refused as `findGuest` */
+/** @throws UserError as `findGuest` */
 export async function explainGuest(context: Context, site: Site, given: string): Promise<Answer> {
-  const { proxmox, cluster, services, asker, signal } = context
-  const reader = createReader(services.words, services.access, asker)
+  const { proxmox, cluster, services, caller, signal } = context
+  const renderContext = createRenderContext(services.strings, services.access, caller)
 
   const subject = findSubject(site, given.trim().toLowerCase(), cluster)
-  const explainError = (error: string) => findErrorSentence(reader.words.errors, services.explainLine(error)?.code)
+  const explainError = (error: string) => findErrorText(renderContext.strings.errors, services.explainLine(error)?.code)
   const facts = await readWhyFacts(proxmox, site, subject, { signal, explainError })
 
   const status = facts.guest?.status
   const known = { guest: subject.guest, status, storages: site.storages, incidents: site.incidents }
-  const fault = await explainFault(proxmox, known, reader, { signal })
+  const fault = await explainFault(proxmox, known, renderContext, { signal })
   if (fault) return fault
 
   const { lastTask } = facts
   if (lastTask?.tokenid !== undefined && (status === 'stopped' || status === 'paused')) {
     const who = await findRequester(lastTask.upid ?? '', context)
-    if (who) facts.lastTask = { ...lastTask, user: who.person ?? reader.nameOf(who.identity) }
+    if (who) facts.lastTask = { ...lastTask, user: who.person ?? renderContext.nameOf(who.identity) }
   }
-  return describeGuest(site, subject, facts, reader)
+  return describeGuest(site, subject, facts, renderContext)
 }
 
 const maxAuditEntries = 2000
@@ -137,7 +144,7 @@ async function findRequester(upid: string, { services, cluster }: Context): Prom
 }
 
 /** The sentence of an error, unless it has places whose values are not known here. */
-function findErrorSentence(errors: object, code = ''): string | undefined {
+function findErrorText(errors: object, code = ''): string | undefined {
   const says = (errors as Record<string, { says: string }>)[code]?.says
   return says === undefined || /\{\w+\}/.test(says) ? undefined : says
 }
@@ -145,24 +152,29 @@ function findErrorSentence(errors: object, code = ''): string | undefined {
 type Subject = Omit<ReturnType<typeof findManaged>, 'resource'>
 
 /** HA may still manage a guest that no longer exists; `guest` is then absent. */
-function findSubject(site: HaSite, given: string, cluster: string): Subject {
-  const isManaged = site.managed.some(({ sid }) => sid === given || String(vmidOfSid(sid)) === given)
-  if (isManaged) return findManaged(site, given, cluster)
+function findSubject(snapshot: HaSnapshot, given: string, cluster: string): Subject {
+  const isManaged = snapshot.managed.some(({ sid }) => sid === given || String(vmidOfSid(sid)) === given)
+  if (isManaged) return findManaged(snapshot, given, cluster)
 
-  const guest = findGuest(site.guests, given, cluster)
+  const guest = findGuest(snapshot.guests, given, cluster)
   return { sid: sidOf(guest), vmid: guest.vmid, name: guest.name, title: guestTitle(guest), guest }
 }
 
-function describeGuest(site: Site, { vmid, title, guest: listed }: Subject, facts: WhyFacts, reader: Reader): Answer {
-  const { words, language } = reader
-  const say = texts[language]
+function describeGuest(
+  site: Site,
+  { vmid, title, guest: listed }: Subject,
+  facts: WhyFacts,
+  context: RenderContext,
+): Answer {
+  const { strings, language } = context
+  const labels = texts[language]
   const reasons = findReasons(facts).map(({ code, values, raw }) => {
-    const sentence = fill(words.ha.reasons[code], { ...values, vmid }).trim()
+    const sentence = interpolate(strings.ha.reasons[code], { ...values, vmid }).trim()
     return { code, text: raw ? `${sentence}\n${raw}` : sentence }
   })
   const [mainReason, ...otherReasons] = reasons
-  const text = mainReason?.text ?? fill(say.unknown, { vmid })
-  const toField = (reason: { text: string }): Field => ({ name: say.also, value: reason.text })
+  const text = mainReason?.text ?? interpolate(labels.unknown, { vmid })
+  const toField = (reason: { text: string }): Field => ({ name: labels.also, value: reason.text })
   const otherFields = otherReasons.map(toField)
   if (!listed || !facts.guest) return { title, state: 'failed', text, fields: otherFields }
 
@@ -170,19 +182,26 @@ function describeGuest(site: Site, { vmid, title, guest: listed }: Subject, fact
   const isUnclear = status === 'no-answer' || (isSilent && isWorking(listed))
   const guest: Guest = { ...listed, status: isUnclear ? 'unknown' : (status as Guest['status']) }
   const node = outlookNode(site, guest.node)
-  const values = { guest: title, node: node.name, state: describeCondition(guest, words) }
+  const values = { guest: title, node: node.name, state: describeCondition(guest, strings) }
   const unread = facts.unread ?? site.unread
   const predict = (assumedNode: OutlookNode) => {
-    const guests = [{ ...outlookGuest(site, guest, judgeSite(site)), ...startChancesIn(site.incidents, facts.sid) }]
+    const guests = [
+      { ...outlookGuest(site, guest, judgeHaSnapshot(site)), ...startChancesIn(site.incidents, facts.sid) },
+    ]
     const { manualPowerNodes } = site
-    return describeOutlook({ node: assumedNode, guests, ...outlookCluster(site), manualPowerNodes, unread }, reader)
+    return describeOutlook({ node: assumedNode, guests, ...outlookCluster(site), manualPowerNodes, unread }, context)
   }
 
   // The node is still listed as online, so it may have failed a moment ago.
   if (status === 'no-answer') {
-    const next = fill(say.ifFailed, { node: node.name, next: predict({ ...node, state: 'offline' }).next })
-    const fields = outlookFields({ broken: '', next, action: say.askAgain, commands: [`why ${vmid}`] }, words)
-    return { title: fill(say.unclear, values), state: 'warning', text: fill(say.noAnswer, values), fields }
+    const next = interpolate(labels.ifFailed, { node: node.name, next: predict({ ...node, state: 'offline' }).next })
+    const fields = outlookFields({ broken: '', next, action: labels.askAgain, commands: [`why ${vmid}`] }, strings)
+    return {
+      title: interpolate(labels.unclear, values),
+      state: 'warning',
+      text: interpolate(labels.noAnswer, values),
+      fields,
+    }
   }
 
   const outlook = predict(node)
@@ -194,28 +213,28 @@ function describeGuest(site: Site, { vmid, title, guest: listed }: Subject, fact
   if (outage?.state === 'failed') {
     const ownFields = reasons.filter(({ code }) => code !== 'disk-lost' && !normalReasons.includes(code)).map(toField)
     return {
-      title: fill(say.notWorking, { ...values, state: outage.summary }),
+      title: interpolate(labels.notWorking, { ...values, state: outage.summary }),
       state: 'failed',
       text: outage.cause,
-      fields: [{ name: words.ha.outlook.labels.action, value: outage.action }, ...ownFields],
+      fields: [{ name: strings.ha.outlook.labels.action, value: outage.action }, ...ownFields],
     }
   }
 
-  const hasAdvice = outlook.action !== words.ha.outlook.nothingToDo
+  const hasAdvice = outlook.action !== strings.ha.outlook.nothingToDo
   if (outage) otherFields.push({ name: 'Ceph', value: describeOutage(outage), tone: 'unknown' })
   if (unread && outlook.next !== '')
-    otherFields.push(toField({ text: `${say.unread} ${describeUnread(unread, words)}` }))
+    otherFields.push(toField({ text: `${labels.unread} ${describeUnread(unread, strings)}` }))
 
   const hasNextStep =
     (mainReason !== undefined && reasonsWithNextStep.includes(mainReason.code)) || (outage && !hasAdvice)
   const card: Answer = {
-    title: fill(say[titleKey], values),
+    title: interpolate(labels[titleKey], values),
     state: rateReason(mainReason?.code, { isDown }),
     text,
-    fields: hasNextStep ? otherFields : [...outlookFields(outlook, words), ...otherFields],
+    fields: hasNextStep ? otherFields : [...outlookFields(outlook, strings), ...otherFields],
   }
   if (card.state === 'info' && !isDown && (hasAdvice || outage)) card.state = 'warning'
-  if (card.state === 'info' && titleKey === 'running') card.actions = [commandButton(`top ${vmid}`, say.isSlow)]
+  if (card.state === 'info' && titleKey === 'running') card.actions = [commandButton(`top ${vmid}`, labels.isSlow)]
   return card
 }
 

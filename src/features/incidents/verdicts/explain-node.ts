@@ -1,7 +1,7 @@
 /** The answer to `why NODE`: what is the matter with its guests, and why it went down. */
 
 import type { StorageOutage } from '../../../cluster/ceph/storage-outages.ts'
-import type { HaSite } from '../../../cluster/guests/ha-state.ts'
+import type { HaSnapshot } from '../../../cluster/guests/ha-state.ts'
 import { describeOutlook, type Outlook, outlookFields } from '../../../cluster/ha/prediction/outlook.ts'
 import {
   adviseOn,
@@ -13,16 +13,16 @@ import {
 import { describeLogZone, describeMissingPrivilege, formatLogLines } from '../../../cluster/nodes/logs/show-log.ts'
 import { hasRebooted } from '../../../cluster/nodes/logs/verdict.ts'
 import type { Answer } from '../../../core/command.ts'
-import { type Bilingual, fill } from '../../../core/language.ts'
+import { type Bilingual, interpolate } from '../../../core/language.ts'
 import { commandButton, type Field } from '../../../core/message.ts'
 import type { Reason } from '../../../core/observed.ts'
-import { holds, type Role } from '../../../core/roles.ts'
-import { formatDuration, moment } from '../../../core/time.ts'
-import type { Reader } from '../cards/incident-lines.ts'
+import { isRoleAtLeast, type Role } from '../../../core/roles.ts'
+import { formatDuration, timestampMarkup } from '../../../core/time.ts'
+import type { RenderContext } from '../cards/incident-lines.ts'
 import { describeUnseenBeginning } from '../faults/time-ranges.ts'
 import type { Incident } from '../incidents.ts'
 import { outlookCluster, outlookGuestsOfNode, outlookNode } from '../outlook-facts.ts'
-import type { NodeHistory, Return } from './node-history.ts'
+import type { NodeHistory, RejoinedNode } from './node-history.ts'
 
 const en = {
   online: 'Node {node} is online',
@@ -77,7 +77,7 @@ const texts: Bilingual<typeof en> = {
 
 interface NodeFacts {
   name: string
-  site: HaSite & { manualPowerNodes: readonly string[]; unread?: Reason }
+  snapshot: HaSnapshot & { manualPowerNodes: readonly string[]; unread?: Reason }
   /** Of a storage that its guests may use. */
   outage?: StorageOutage | undefined
   /** The unresolved ones. */
@@ -95,118 +95,125 @@ interface Present {
   incidentFields: Field[]
 }
 
-export function explainNode({ name, site, incidents, history, outage, role }: NodeFacts, reader: Reader): Answer {
-  const say = texts[reader.language]
-  const node = outlookNode(site, name)
-  const guests = outlookGuestsOfNode(site, node, incidents)
-  const { manualPowerNodes } = site
-  const unread = site.unread ?? site.hidden?.[0]?.reason
-  const outlook = describeOutlook({ node, guests, ...outlookCluster(site), manualPowerNodes, unread }, reader)
+export function explainNode(
+  { name, snapshot, incidents, history, outage, role }: NodeFacts,
+  context: RenderContext,
+): Answer {
+  const strings = texts[context.language]
+  const node = outlookNode(snapshot, name)
+  const guests = outlookGuestsOfNode(snapshot, node, incidents)
+  const { manualPowerNodes } = snapshot
+  const unread = snapshot.unread ?? snapshot.hidden?.[0]?.reason
+  const outlook = describeOutlook({ node, guests, ...outlookCluster(snapshot), manualPowerNodes, unread }, context)
   if (outage) {
     outlook.broken = `${outage.cause} ${outlook.broken}`.trim()
     outlook.action =
-      outlook.action === reader.words.ha.outlook.nothingToDo ? outage.action : `${outage.action}\n${outlook.action}`
+      outlook.action === context.strings.ha.outlook.nothingToDo ? outage.action : `${outage.action}\n${outlook.action}`
   }
 
-  let fallback = say.notAllClear
-  if (node.state === 'online' && isClear(outlook, reader)) fallback = say.allRunning
-  else if (node.state !== 'online' && !unread) fallback = say.nobodyAffected
+  let fallback = strings.notAllClear
+  if (node.state === 'online' && isClear(outlook, context)) fallback = strings.allRunning
+  else if (node.state !== 'online' && !unread) fallback = strings.nobodyAffected
 
   const sentences = [outlook.broken || fallback]
-  if (site.manager?.nodes[name] === 'maintenance') sentences.push(say.inMaintenance)
+  if (snapshot.manager?.nodes[name] === 'maintenance') sentences.push(strings.inMaintenance)
 
   const incidentFields = incidents
     .filter((incident) => incident.node === name)
     .map((incident) => ({
-      name: say.incident,
-      value: `${describeUnseenBeginning(incident, reader)} \`/pve incident show ${incident.id}\``.trim(),
+      name: strings.incident,
+      value: `${describeUnseenBeginning(incident, context)} \`/pve incident show ${incident.id}\``.trim(),
     }))
   const present = { node: name, outlook, guestsText: sentences.join(' '), incidentFields }
 
   if (history.state === 'back') {
     const { verdict, isRecent } = history
-    const card = describeOnline(present, history, reader)
+    const card = describeOnline(present, history, context)
     const hasLog = verdict.evidence.length > 0 || verdict.endedAtSeconds !== undefined
-    const offersLog = isRecent && hasLog && holds(role, 'operator')
-    if (offersLog) card.actions = [commandButton(suggestLogCommand(verdict), say.showLog)]
+    const offersLog = isRecent && hasLog && isRoleAtLeast(role, 'operator')
+    if (offersLog) card.actions = [commandButton(suggestLogCommand(verdict), strings.showLog)]
     return card
   }
-  if (history.state === 'silent') return describeSilent(present, reader)
+  if (history.state === 'silent') return describeSilent(present, context)
 
   const title =
     node.offlineSeconds === undefined
-      ? fill(say.offline, { node: name })
-      : fill(say.offlineFor, { node: name, time: formatDuration(node.offlineSeconds) })
-  return { title, ...describeOffline(present, history, reader) }
+      ? interpolate(strings.offline, { node: name })
+      : interpolate(strings.offlineFor, { node: name, time: formatDuration(node.offlineSeconds) })
+  return { title, ...describeOffline(present, history, context) }
 }
 
-const isClear = ({ broken, action }: Outlook, { words }: Reader): boolean =>
-  broken === '' && action === words.ha.outlook.nothingToDo
+const isClear = ({ broken, action }: Outlook, { strings }: RenderContext): boolean =>
+  broken === '' && action === strings.ha.outlook.nothingToDo
 
-function describeOnline(present: Present, { verdict, uptimeSeconds, isRecent }: Return, reader: Reader): Answer {
+function describeOnline(
+  present: Present,
+  { verdict, uptimeSeconds, isRecent }: RejoinedNode,
+  context: RenderContext,
+): Answer {
   const { node, outlook, guestsText, incidentFields } = present
-  const say = texts[reader.language]
-  const verdictText = [`${summarizeVerdict(verdict, reader)}.`, ...listVerdictDetails(verdict, reader)].join(' ')
-  const basis = describeBasis(verdict, reader)
-  const guestsState = isClear(outlook, reader) ? 'ok' : 'warning'
+  const strings = texts[context.language]
+  const verdictText = [`${summarizeVerdict(verdict, context)}.`, ...listVerdictDetails(verdict, context)].join(' ')
+  const basis = describeBasis(verdict, context)
+  const guestsState = isClear(outlook, context) ? 'ok' : 'warning'
 
   if (!isRecent) {
-    const bootedAt = moment(verdict.bootedAtSeconds * 1000, reader)
-    const lastBoot = { name: say.lastBoot, value: `${bootedAt}: ${verdictText}` }
-    const fields = [...outlookFields(outlook, reader.words), ...incidentFields, lastBoot, ...basis.fields]
-    return { ...basis, title: fill(say.online, { node }), state: guestsState, text: guestsText, fields }
+    const bootedAt = timestampMarkup(verdict.bootedAtSeconds * 1000, context)
+    const lastBoot = { name: strings.lastBoot, value: `${bootedAt}: ${verdictText}` }
+    const fields = [...outlookFields(outlook, context.strings), ...incidentFields, lastBoot, ...basis.fields]
+    return { ...basis, title: interpolate(strings.online, { node }), state: guestsState, text: guestsText, fields }
   }
 
-  const advice = verdict.cause === 'no-privilege' ? say.grant : adviseOn(verdict, reader)
-  const title = hasRebooted(verdict) ? say.onlineAgain : say.online
+  const advice = verdict.cause === 'no-privilege' ? strings.grant : adviseOn(verdict, context)
+  const title = hasRebooted(verdict) ? strings.onlineAgain : strings.online
   return {
     ...basis,
-    title: fill(title, { node, time: formatDuration(uptimeSeconds) }),
+    title: interpolate(title, { node, time: formatDuration(uptimeSeconds) }),
     state: advice === undefined ? guestsState : 'warning',
     text: `${verdictText}\n${guestsText}`,
-    fields: [...listOutlookFields(outlook, advice, reader), ...incidentFields, ...basis.fields],
+    fields: [...listOutlookFields(outlook, advice, context), ...incidentFields, ...basis.fields],
   }
 }
 
 /** The advice about the node follows that about its guests, or takes the place of "Nothing to do". */
-function listOutlookFields(outlook: Outlook, advice: string | undefined, { words }: Reader): Field[] {
-  const fields = outlookFields(outlook, words)
+function listOutlookFields(outlook: Outlook, advice: string | undefined, { strings }: RenderContext): Field[] {
+  const fields = outlookFields(outlook, strings)
   if (advice === undefined) return fields
 
   const action = fields.at(-1)!
-  action.value = outlook.action === words.ha.outlook.nothingToDo ? advice : `${action.value}\n${advice}`
+  action.value = outlook.action === strings.ha.outlook.nothingToDo ? advice : `${action.value}\n${advice}`
   return fields
 }
 
-function describeSilent({ node, outlook, incidentFields }: Present, reader: Reader): Answer {
-  const say = texts[reader.language]
-  const advice = `${say.askAgain}\n\`/pve why ${node}\``
+function describeSilent({ node, outlook, incidentFields }: Present, context: RenderContext): Answer {
+  const strings = texts[context.language]
+  const advice = `${strings.askAgain}\n\`/pve why ${node}\``
   return {
-    title: fill(say.silent, { node }),
+    title: interpolate(strings.silent, { node }),
     state: 'warning',
-    text: [say.silentText, outlook.broken].join(' ').trim(),
-    fields: [...listOutlookFields(outlook, advice, reader), ...incidentFields],
+    text: [strings.silentText, outlook.broken].join(' ').trim(),
+    fields: [...listOutlookFields(outlook, advice, context), ...incidentFields],
   }
 }
 
 function describeOffline(
   { outlook, guestsText, incidentFields }: Present,
   { departure, deniedToken }: Extract<NodeHistory, { state: 'down' }>,
-  reader: Reader,
+  context: RenderContext,
 ): Omit<Answer, 'title'> {
-  const say = texts[reader.language]
+  const strings = texts[context.language]
   const sighting = departure
-    ? fill(say[departure.manner], {
+    ? interpolate(strings[departure.manner], {
         survivor: departure.evidence[0]?.node,
-        at: moment(departure.atSeconds * 1000, reader),
+        at: timestampMarkup(departure.atSeconds * 1000, context),
       })
-    : say.unknownYet
+    : strings.unknownYet
 
-  const cause = { name: say.cause, value: `${sighting} ${say.logLater}` }
-  const fields = [...outlookFields(outlook, reader.words), cause, ...incidentFields]
-  if (deniedToken !== undefined) fields.push(...describeMissingPrivilege(deniedToken, reader.language))
+  const cause = { name: strings.cause, value: `${sighting} ${strings.logLater}` }
+  const fields = [...outlookFields(outlook, context.strings), cause, ...incidentFields]
+  if (deniedToken !== undefined) fields.push(...describeMissingPrivilege(deniedToken, context.language))
   if (!departure) return { state: 'failed', text: guestsText, fields }
 
-  fields.push(describeLogZone(reader))
-  return { state: 'failed', text: guestsText, fields, log: formatLogLines(departure.evidence, reader) }
+  fields.push(describeLogZone(context))
+  return { state: 'failed', text: guestsText, fields, log: formatLogLines(departure.evidence, context) }
 }

@@ -10,7 +10,7 @@ export interface OpenQuestion {
 }
 
 /** A node that comes and goes all night must not make its incident grow without end. */
-const mostVerdictsPerNode = 10
+const maxVerdictsPerNode = 10
 
 const toSeconds = (at: string): number => Date.parse(at) / 1000
 const isOutageProblem = ({ key }: Problem): boolean => key === 'quorum' || key === 'unseen'
@@ -32,7 +32,7 @@ export function listOpenQuestions(incident: Incident, sinceSeconds: number): Ope
 function findAbsence(incident: Incident, node: string, sinceSeconds: number): Absence | undefined {
   const verdicts = listVerdictsOf(incident, node)
   const isRemoved = incident.timeline.some(({ event }) => event?.kind === 'node.removed' && event.node === node)
-  if (isRemoved || verdicts.length >= mostVerdictsPerNode) return undefined
+  if (isRemoved || verdicts.length >= maxVerdictsPerNode) return undefined
 
   const problems = incident.problems.filter((problem) => problem.key === `node ${node}` || isOutageProblem(problem))
   if (problems.some(isActive)) return undefined

@@ -9,7 +9,7 @@ import { bestEffort } from '../../../core/observed.ts'
 import type { Node, Proxmox } from '../../../proxmox/port.ts'
 import type { Incident, IncidentVerdict } from '../incidents.ts'
 
-export interface Return {
+export interface RejoinedNode {
   state: 'back'
   verdict: Verdict
   uptimeSeconds: number
@@ -18,7 +18,7 @@ export interface Return {
 }
 
 export type NodeHistory =
-  | Return
+  | RejoinedNode
   /** It is listed as online, and does not answer. */
   | { state: 'silent' }
   /** `deniedToken` may not read the logs of the other nodes. */
@@ -43,7 +43,7 @@ export async function readNodeHistory(
   const [reading, incidents = []] = await Promise.all([
     readVerdict(sources, node),
     bestEffort(
-      services.incidents.list({ cluster: proxmox.cluster, most: 50 }),
+      services.incidents.list({ cluster: proxmox.cluster, limit: 50 }),
       'The verdict on the last boot stays true.',
     ),
   ])

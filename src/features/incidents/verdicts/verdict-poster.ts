@@ -33,7 +33,7 @@ interface Waiting {
   nextAttemptMs: number
 }
 
-const everyMs = 1000
+const intervalMs = 1000
 const changesPerPage = 100
 const longestRetryMs = 60_000
 /** A node whose API has not answered for this long after its return gets no verdict in the thread. */
@@ -58,7 +58,7 @@ export class VerdictPoster {
 
   start(): this {
     const { signal } = this.#stop
-    this.#done ??= repeat(() => this.postDue(), { everyMs, signal, onError: this.#logError })
+    this.#done ??= repeat(() => this.postDue(), { intervalMs, signal, onError: this.#logError })
     return this
   }
 
@@ -81,7 +81,7 @@ export class VerdictPoster {
     for (const [id, waiting] of this.#waiting) {
       if (waiting.nextAttemptMs > now()) continue
 
-      waiting.nextAttemptMs = now() + Math.min(everyMs * 2 ** waiting.attempts, longestRetryMs)
+      waiting.nextAttemptMs = now() + Math.min(intervalMs * 2 ** waiting.attempts, longestRetryMs)
       waiting.attempts += 1
       await this.#judgeNodes(id).catch(this.#logError)
     }

@@ -6,7 +6,7 @@
  */
 
 import type { Shortcut } from '../../../core/command.ts'
-import { plain } from '../../../core/plain.ts'
+import { normalizeWord } from '../../../core/plain.ts'
 import { isPowerCut } from '../../incidents/power-cut.ts'
 import { isAbortable } from './ups-situation.ts'
 
@@ -39,7 +39,7 @@ function createMatcher(phrases: readonly string[]): Shortcut['matches'] {
   const pattern = new RegExp(`^(${phrases.join('|')})(?: \\1)*$`)
 
   return (text) => {
-    const clauses = plain(text)
+    const clauses = normalizeWord(text)
       .replace(/['’]/g, '')
       .split(/[¡!.,;]/)
       .map((clause) => clause.replace(courtesies, '').replace(/\s+/g, ' ').trim())
@@ -67,7 +67,7 @@ const opposesShutdown = /^\W*(?:cancel\w*|stop|don.?t|do not|parar?|deten\w*|no)
 /** A line that says more, such as "abort, the generator is on", gets the card of `ups` with the deadline and Abort. */
 export const offerAbortShortcut: Shortcut = {
   matches(text) {
-    const line = plain(text).replace(courtesies, '')
+    const line = normalizeWord(text).replace(courtesies, '')
     return !abortShortcut.matches(text) && (beginsWithAbort.test(line) || opposesShutdown.test(line))
   },
   async findLine({ cluster, services }) {
@@ -80,7 +80,7 @@ export const offerAbortShortcut: Shortcut = {
 export const ackShortcut: Shortcut = {
   matches: createMatcher(ackPhrases),
   async findLine({ cluster, incidentOfThread, services }) {
-    const incidents = await services.incidents.list({ cluster, live: true, most: 100 })
+    const incidents = await services.incidents.list({ cluster, live: true, limit: 100 })
     const counting = incidents.find((incident) => isPowerCut(incident) && incident.powerCut?.countdownEndsAt)
     return counting && `incident ack ${incidentOfThread ?? counting.id}`
   },

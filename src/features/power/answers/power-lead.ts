@@ -8,9 +8,9 @@
  */
 
 import type { Lead } from '../../../core/command.ts'
-import { fill } from '../../../core/language.ts'
+import { interpolate } from '../../../core/language.ts'
 import { type Action, commandButton, type Message, withField } from '../../../core/message.ts'
-import { formatDuration, moment } from '../../../core/time.ts'
+import { formatDuration, timestampMarkup } from '../../../core/time.ts'
 import { describeBattery, describeUpsFault, describeUpsSource, describeUpsWarning } from '../nut/texts.ts'
 import { leadTexts } from './texts.ts'
 import { isAbortable, type OnBattery, readUpsSituation, type UpsSituation } from './ups-situation.ts'
@@ -32,7 +32,7 @@ export const leadWithPowerCut: Lead = async (card, about) => {
   const situation = await readUpsSituation(about.services.power, about.cluster)
   if (situation.kind !== 'on-battery') return card
 
-  const { nothingToDo } = about.services.words[about.locale.language].ha.outlook
+  const { nothingToDo } = about.services.strings[about.locale.language].ha.outlook
   const fields = card.fields?.filter(({ value }) => value !== nothingToDo) ?? []
   return withPowerCut(withOpening({ ...card, fields }, `${card.title}.`), situation, about)
 }
@@ -49,21 +49,21 @@ const toCardTime = (ms: number, { services }: About): number => ms + services.he
 function withPowerCut(card: Message, situation: OnBattery, about: About): Message {
   const { cluster, locale } = about
   const { status, outage, lastAnswerAtMs } = situation
-  const say = leadTexts[locale.language]
+  const texts = leadTexts[locale.language]
 
   const sentences: string[] = []
   if (lastAnswerAtMs !== undefined)
-    sentences.push(fill(say.lastAnswer, { time: moment(toCardTime(lastAnswerAtMs, about), locale) }))
+    sentences.push(interpolate(texts.lastAnswer, { time: timestampMarkup(toCardTime(lastAnswerAtMs, about), locale) }))
   if (status.isForcedShutdown) sentences.push(describeUpsSource(status, locale.language))
   sentences.push(describeBattery(status, locale.language))
   sentences.push(...(status.warnings ?? []).map((warning) => describeUpsWarning(warning, locale.language)))
 
-  const stages: Partial<Record<string, string>> = say.stages
+  const stages: Partial<Record<string, string>> = texts.stages
   const next = outage && stages[outage.stage]
   if (next) sentences.push(next)
 
   const runtime = formatDuration(status.runtimeSeconds ?? 0)
-  const title = fill(say.titles[chooseTitle(situation)], { cluster, runtime })
+  const title = interpolate(texts.titles[chooseTitle(situation)], { cluster, runtime })
   const led = withCountdown(withOpening({ ...card, title }, sentences.join(' ')), outage, about)
 
   // Programs tell an error by its state.
@@ -81,16 +81,16 @@ function withCountdown(card: Message, outage: OnBattery['outage'], about: About)
   if (!outage || !isAbortable(outage)) return card
 
   const { locale } = about
-  const say = leadTexts[locale.language]
+  const texts = leadTexts[locale.language]
   const endsAtMs = outage.countdown?.state === 'running' ? outage.countdown.endsAtMs : 0
   const leftSeconds = Math.floor((endsAtMs - Date.now()) / 1000)
   const values = {
-    time: moment(toCardTime(endsAtMs, about), locale, 'second'),
+    time: timestampMarkup(toCardTime(endsAtMs, about), locale, 'second'),
     left: formatDuration(Math.max(0, leftSeconds)),
   }
-  const deadline = leftSeconds > 0 ? fill(say.deadline, values) : say.due
+  const deadline = leftSeconds > 0 ? interpolate(texts.deadline, values) : texts.due
 
-  const abort: Action = { ...commandButton('cluster abort', say.abort), style: 'danger' }
+  const abort: Action = { ...commandButton('cluster abort', texts.abort), style: 'danger' }
   return { ...withOpening(card, deadline), actions: [abort, ...(card.actions ?? [])] }
 }
 
@@ -99,18 +99,22 @@ function withUpsWarning(
   situation: Extract<UpsSituation, { kind: 'silent' | 'warning' }>,
   { cluster, locale: { language } }: About,
 ): Message {
-  const say = leadTexts[language]
+  const texts = leadTexts[language]
   const sentences: string[] = []
   if (situation.kind === 'silent') {
-    sentences.push(describeUpsFault(situation.fault, language).says, say.blind)
+    sentences.push(describeUpsFault(situation.fault, language).says, texts.blind)
   } else {
-    if (situation.isBatteryLow) sentences.push(say.lowOnMains)
+    if (situation.isBatteryLow) sentences.push(texts.lowOnMains)
     sentences.push(...situation.warnings.map((warning) => describeUpsWarning(warning, language)))
   }
 
-  const named = withField(card, { name: fill(say.field, { cluster }), value: sentences.join(' '), tone: 'warning' })
+  const named = withField(card, {
+    name: interpolate(texts.field, { cluster }),
+    value: sentences.join(' '),
+    tone: 'warning',
+  })
   if (card.state !== 'ok') return named
-  return { ...named, state: 'warning', title: fill(say.titles[situation.kind], { cluster }) }
+  return { ...named, state: 'warning', title: interpolate(texts.titles[situation.kind], { cluster }) }
 }
 
 /** Adds a first line for programs and for people, who may see an abridged card. */

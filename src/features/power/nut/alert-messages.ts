@@ -1,8 +1,8 @@
 /** The messages about a UPS that is silent or warns of something. Their names follow from the state, so that each is posted once. */
-import { type Bilingual, fill } from '../../../core/language.ts'
+import { type Bilingual, interpolate } from '../../../core/language.ts'
 import { commandButton, type Message } from '../../../core/message.ts'
-import { moment } from '../../../core/time.ts'
-import type { Reader } from '../../incidents/cards/incident-lines.ts'
+import { timestampMarkup } from '../../../core/time.ts'
+import type { RenderContext } from '../../incidents/cards/incident-lines.ts'
 import type { Silence, UpsState, WarningAlert } from '../ups/outage.ts'
 import { describeUpsFault, describeUpsWarning } from './texts.ts'
 
@@ -39,49 +39,62 @@ const texts: Bilingual<typeof en> = {
 
 type MessagesByName = Record<string, Message>
 
-export function buildAlertMessages(state: UpsState, cluster: string, reader: Reader): MessagesByName {
+export function buildAlertMessages(state: UpsState, cluster: string, context: RenderContext): MessagesByName {
   const { silence, outage, alerts = [] } = state
   const situation = outage?.status.source === 'battery' ? 'inOutage' : 'onMains'
-  const messages = silence ? buildSilenceMessages(silence, situation, cluster, reader) : {}
+  const messages = silence ? buildSilenceMessages(silence, situation, cluster, context) : {}
 
   for (const alert of alerts.filter(({ isOffered }) => isOffered)) {
-    messages[`${alert.warning.kind}-${alert.firstAtMs}`] = buildWarningMessage(alert, cluster, reader)
+    messages[`${alert.warning.kind}-${alert.firstAtMs}`] = buildWarningMessage(alert, cluster, context)
   }
   return messages
 }
 
-function buildWarningMessage({ warning, phase, sinceMs }: WarningAlert, cluster: string, reader: Reader): Message {
-  const say = texts[reader.language]
-  const text = describeUpsWarning(warning, reader.language)
+function buildWarningMessage(
+  { warning, phase, sinceMs }: WarningAlert,
+  cluster: string,
+  context: RenderContext,
+): Message {
+  const strings = texts[context.language]
+  const text = describeUpsWarning(warning, context.language)
   if (phase !== 'over') {
-    return { title: fill(say.warns, { cluster }), state: 'warning', text, actions: [commandButton('ups', say.show)] }
+    return {
+      title: interpolate(strings.warns, { cluster }),
+      state: 'warning',
+      text,
+      actions: [commandButton('ups', strings.show)],
+    }
   }
 
-  const time = moment(sinceMs, reader, 'time')
-  return { title: fill(say.over, { cluster }), state: 'ok', text: fill(say.overText, { time, warning: text }) }
+  const time = timestampMarkup(sinceMs, context, 'time')
+  return {
+    title: interpolate(strings.over, { cluster }),
+    state: 'ok',
+    text: interpolate(strings.overText, { time, warning: text }),
+  }
 }
 
 function buildSilenceMessages(
   { firstAtMs, sinceMs, fault, phase, backAtMs }: Silence,
   situation: 'inOutage' | 'onMains',
   cluster: string,
-  reader: Reader,
+  context: RenderContext,
 ): MessagesByName {
-  const say = texts[reader.language]
+  const strings = texts[context.language]
   const name = `silent-${firstAtMs}`
 
   if (phase === 'alerted') {
-    const { says, hint } = describeUpsFault(fault, reader.language)
-    const since = fill(say.since, { time: moment(sinceMs, reader, 'time') })
-    const text = [says, `${since} ${say[situation]}`, hint].join('\n')
-    return { [name]: { title: fill(say.silent, { cluster }), state: 'warning', text } }
+    const { says, hint } = describeUpsFault(fault, context.language)
+    const since = interpolate(strings.since, { time: timestampMarkup(sinceMs, context, 'time') })
+    const text = [says, `${since} ${strings[situation]}`, hint].join('\n')
+    return { [name]: { title: interpolate(strings.silent, { cluster }), state: 'warning', text } }
   }
   if (phase !== 'back' || backAtMs === undefined) return {}
 
-  const text = fill(say.backText, { time: moment(firstAtMs, reader, 'time') })
-  const notice = fill(say.backNotice, { cluster, time: moment(backAtMs, reader, 'time') })
+  const text = interpolate(strings.backText, { time: timestampMarkup(firstAtMs, context, 'time') })
+  const notice = interpolate(strings.backNotice, { cluster, time: timestampMarkup(backAtMs, context, 'time') })
   return {
-    [name]: { title: fill(say.back, { cluster }), state: 'ok', text },
+    [name]: { title: interpolate(strings.back, { cluster }), state: 'ok', text },
     [`${name}-back`]: { title: notice, state: 'ok' },
   }
 }

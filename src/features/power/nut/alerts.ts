@@ -6,8 +6,8 @@ import type { UpsWarning } from '../power.ts'
 import { type Facts, type Silence, silenceGraceMs, type WarningAlert } from '../ups/outage.ts'
 
 /** A UPS that falls silent again within this time gets no second alert. */
-const relapseWithinMs = 10 * 60_000
-const warningRelapseWithinMs = 60 * 60_000
+const relapseWindowMs = 10 * 60_000
+const warningRelapseWindowMs = 60 * 60_000
 
 /** A self-test shows these for a while. The time for `OFF` is the default of upsmon's `OFFDURATION`. */
 const selfTestMs: Partial<Record<UpsWarning['kind'], number>> = { 'output-off': 30_000, discharging: 60_000 }
@@ -34,7 +34,7 @@ export function followSilence(silence: Silence | undefined, { reading, nowMs }: 
     case 'relapse':
       return { ...silence, phase: 'back' }
     case 'back':
-      return nowMs - (silence.backAtMs ?? 0) < relapseWithinMs ? silence : undefined
+      return nowMs - (silence.backAtMs ?? 0) < relapseWindowMs ? silence : undefined
     default:
       return undefined
   }
@@ -70,7 +70,7 @@ function followWarning(alert: WarningAlert, current: UpsWarning | undefined, now
       return current.detail === alert.warning.detail ? alert : enter('alerted')
     case 'over':
       if (current) return enter('alerted')
-      return lastedMs < warningRelapseWithinMs ? alert : undefined
+      return lastedMs < warningRelapseWindowMs ? alert : undefined
   }
 }
 

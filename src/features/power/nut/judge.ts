@@ -6,11 +6,11 @@
  */
 import type { UpsStatus } from '../power.ts'
 import type { Facts, ForcedFlag, Stage, UpsState } from '../ups/outage.ts'
-import { judgeAbsence, type Moment } from './observer.ts'
+import { judgeAbsence, type TimestampPart } from './observer.ts'
 import { hasWarning } from './status.ts'
 
 type Reading = Facts['reading']
-type Look = Moment & Pick<Facts, 'reading' | 'rule'>
+type Look = TimestampPart & Pick<Facts, 'reading' | 'rule'>
 
 /** In these stages a shutdown is due or under way, and a UPS that falls silent does not hold it. */
 const committedStages: readonly Stage[] = ['counting', 'shutting-down', 'shutdown-retry', 'person-shuts-down']
@@ -33,7 +33,7 @@ export function judgeReading(state: UpsState, look: Look): Reading {
   return { ...reading, warnings, source: 'battery', isBatteryLow: true, isForcedShutdown: true, isOrderedOnMains }
 }
 
-function presumeStatus({ outage, silence }: UpsState, moment: Moment): UpsStatus | undefined {
+function presumeStatus({ outage, silence }: UpsState, moment: TimestampPart): UpsStatus | undefined {
   if (!outage || !committedStages.includes(outage.stage)) return undefined
   if (outage.isStatusOutdated || judgeAbsence(outage, moment) === 'long') return undefined
 

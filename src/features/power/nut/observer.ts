@@ -6,7 +6,7 @@
  * If the wall clock says an hour where the process has measured 2 s, the clock was set, and the stored times move with it.
  */
 import { uptime } from 'node:os'
-import { type Facts, type Outage, silenceGraceMs, type Witnessed } from '../ups/outage.ts'
+import { type Facts, type Outage, type PollerMemory, silenceGraceMs } from '../ups/outage.ts'
 import { hasWarning } from './status.ts'
 
 /** A poll has the time at which it began, and the UPS may take 3 s to answer, so the polls of two workers can overlap. */
@@ -25,7 +25,7 @@ export class UpsObserver {
   }
 
   /** Call it at the moment at which the poll reads the wall clock. */
-  recall(): Witnessed {
+  recall(): PollerMemory {
     const monotonicMs = this.#monotonicNow()
     const sinceOwnPollMs = this.#polledAtMs === undefined ? undefined : Math.round(monotonicMs - this.#polledAtMs)
     return { monotonicMs, sinceOwnPollMs, machineUptimeMs: uptime() * 1000, hasSeenNoFlag: this.#hasSeenNoFlag }
@@ -38,12 +38,12 @@ export class UpsObserver {
   }
 }
 
-export type Moment = Pick<Facts, 'nowMs' | 'witnessed'>
+export type TimestampPart = Pick<Facts, 'nowMs' | 'witnessed'>
 
 const measureSincePoll = (outage: Outage, nowMs: number): number => nowMs - (outage.polledAtMs ?? outage.readAtMs)
 
 /** Returns a copy of the outage in which every wait has as long to go as if nobody had set the clock. */
-export function followClock(stored: Outage, { nowMs, witnessed }: Moment): Outage {
+export function followClock(stored: Outage, { nowMs, witnessed }: TimestampPart): Outage {
   const outage = structuredClone(stored)
   if (witnessed.sinceOwnPollMs === undefined) return outage
 
@@ -61,7 +61,7 @@ export function followClock(stored: Outage, { nowMs, witnessed }: Moment): Outag
 }
 
 /** For how long no worker has followed the outage. After a `long` absence, nothing that was read before is a reason to shut down. */
-export function judgeAbsence(outage: Outage, { nowMs, witnessed }: Moment): 'none' | 'short' | 'long' {
+export function judgeAbsence(outage: Outage, { nowMs, witnessed }: TimestampPart): 'none' | 'short' | 'long' {
   const absenceMs = Math.abs(measureSincePoll(outage, nowMs))
   if (absenceMs < silenceGraceMs) return 'none'
 

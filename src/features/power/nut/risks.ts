@@ -5,7 +5,7 @@
  * NUT's upsmon halts its machine and has the output cut. Nobody can read from upsd how long upsmon waits before that, so the
  * countdown and the shutdown must fit between the two: `runtimeLeft: 10m` and `battery.runtime.low: 300` leave them five minutes.
  */
-import { type Bilingual, fill, type Language } from '../../../core/language.ts'
+import { type Bilingual, interpolate, type Language } from '../../../core/language.ts'
 import { formatDuration } from '../../../core/time.ts'
 import { findNeededTime, type NeededTime, type ShutdownSources } from '../needed-time.ts'
 import type { UpsRule, UpsStatus } from '../power.ts'
@@ -173,7 +173,7 @@ export function describeUpsRisk({ kind, needed, threshold, remedy }: UpsRisk, la
   const { risks, estimate } = texts[language]
   const times = { needed: formatDuration(needed?.seconds ?? 0), low: formatDuration(threshold?.seconds ?? 0) }
 
-  const sentences = [fill(risks[kind], { ...threshold, ...times })]
+  const sentences = [interpolate(risks[kind], { ...threshold, ...times })]
   if (needed && needed.basis !== 'measured') sentences.push(estimate)
   if (remedy) sentences.push(describeRemedy(remedy, language))
   return sentences.join(' ')
@@ -181,6 +181,6 @@ export function describeUpsRisk({ kind, needed, threshold, remedy }: UpsRisk, la
 
 function describeRemedy(remedy: Remedy, language: Language): string {
   const template = texts[language].remedies[remedy.kind]
-  if (remedy.kind !== 'lower-thresholds') return fill(template, remedy)
-  return fill(template, { lines: remedy.lines.map((line) => `\`${line}\``).join(', ') })
+  if (remedy.kind !== 'lower-thresholds') return interpolate(template, remedy)
+  return interpolate(template, { lines: remedy.lines.map((line) => `\`${line}\``).join(', ') })
 }

@@ -135,9 +135,9 @@ export const hasWarning = ({ warnings = [] }: UpsStatus, kind: UpsWarning['kind'
   warnings.some((warning) => warning.kind === kind)
 
 /** Drivers write `100`, `100.0` or `095`. */
-function parseMeasure(text: string | undefined, most: number): number | undefined {
+function parseMeasure(text: string | undefined, limit: number): number | undefined {
   if (text === undefined || !/^\d+(?:\.\d+)?$/.test(text.trim())) return undefined
 
   const measure = Math.round(Number(text))
-  return measure <= most ? measure : undefined
+  return measure <= limit ? measure : undefined
 }

@@ -1,5 +1,5 @@
 /** The one wording of what a UPS reports, for every card that tells of it. */
-import { type Bilingual, fill, type Language } from '../../../core/language.ts'
+import { type Bilingual, interpolate, type Language } from '../../../core/language.ts'
 import { formatDuration } from '../../../core/time.ts'
 import type { UpsFault, UpsStatus, UpsWarning } from '../power.ts'
 
@@ -133,7 +133,7 @@ export function describeUpsSource({ source, isForcedShutdown }: UpsStatus, langu
 export function describeBattery(status: UpsStatus, language: Language): string {
   const { battery } = texts[language]
   const runtime = formatDuration(status.runtimeSeconds ?? 0)
-  const measures = fill(battery[nameMeasures(status)], { percent: status.chargePercent, runtime })
+  const measures = interpolate(battery[nameMeasures(status)], { percent: status.chargePercent, runtime })
 
   // A forced shutdown only counts as a low battery; the UPS has not said so.
   const isReportedLow = status.isBatteryLow && !status.isForcedShutdown
@@ -147,7 +147,7 @@ function nameMeasures({ chargePercent, runtimeSeconds }: UpsStatus): 'both' | 'r
 
 /** What is wrong, and what to do about it. */
 export const describeUpsWarning = ({ kind, detail }: UpsWarning, language: Language): string =>
-  fill(texts[language].warnings[kind], { detail })
+  interpolate(texts[language].warnings[kind], { detail })
 
 /** Why there is no reading, and what to check. */
 export const describeUpsFault = (fault: UpsFault, language: Language): { says: string; hint: string } =>

@@ -29,12 +29,12 @@ export async function readMonitorNodes(
 
 /** The guests are off by now, so a Ceph that does not answer is no reason to leave the nodes on. @returns warnings */
 export async function setCephFlags(shutdown: ShutdownJob): Promise<string[]> {
-  const { proxmox, change, say } = shutdown.context
+  const { proxmox, applyOnce, translate } = shutdown.context
   const { record } = shutdown
 
   const { state } = await readCeph(proxmox, { timeoutMs })
   if (state === 'absent') return []
-  if (state !== 'running') return [say('flagsNotSet')]
+  if (state !== 'running') return [translate('flagsNotSet')]
 
   // The node that answers may have no Ceph.
   const options: CallOptions = { timeoutMs }
@@ -48,13 +48,13 @@ export async function setCephFlags(shutdown: ShutdownJob): Promise<string[]> {
     await shutdown.save()
 
     for (const flag of missing) {
-      await change('ceph', buildFlagChange(proxmox, flag, 'set', options), shutdownFlags.indexOf(flag) + 2)
+      await applyOnce('ceph', buildFlagChange(proxmox, flag, 'set', options), shutdownFlags.indexOf(flag) + 2)
     }
 
     const set = await proxmox.cephFlags(options)
-    return shutdownFlags.every((flag) => set.includes(flag)) ? [] : [say('flagsNotSet')]
+    return shutdownFlags.every((flag) => set.includes(flag)) ? [] : [translate('flagsNotSet')]
   } catch (error) {
     if (!isFailedCall(error)) throw error
-    return [say('flagsNotSet')]
+    return [translate('flagsNotSet')]
   }
 }

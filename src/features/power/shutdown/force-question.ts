@@ -9,16 +9,16 @@ export const questionLine = 'question'
 
 const maxGuestsShown = 10
 /** The round of the step `guests` that stores whether the job has asked. Its first result stays. */
-const askedRound = 99
+const askedIteration = 99
 
 /** A button of a line in a thread does not know the cluster of its job. */
 export const clusterButton = ({ job }: Pick<ShutdownContext, 'job'>, line: string, label: string): Action =>
   commandButton(`${line} cluster:${job.cluster}`, label)
 
 /** Takes away the buttons of a question that an earlier attempt of the job has left open. */
-export async function closeEarlierQuestion({ step, says, say }: ShutdownContext): Promise<void> {
-  const state = await step<string>('guests', async () => 'not-asked', askedRound)
-  if (state === 'asked') await says(questionLine, { title: say('questionClosed'), state: 'info' })
+export async function closeEarlierQuestion({ runStep, postInThread, translate }: ShutdownContext): Promise<void> {
+  const state = await runStep<string>('guests', async () => 'not-asked', askedIteration)
+  if (state === 'asked') await postInThread(questionLine, { title: translate('questionClosed'), state: 'info' })
 }
 
 /**
@@ -44,18 +44,18 @@ export class ForceQuestion {
   async ask(late: readonly GuestStop[]): Promise<void> {
     if (late.length === 0) return this.close()
 
-    const { say, says, shows, step, job } = this.#context
+    const { translate, postInThread, addCardFields, runStep, job } = this.#context
     const shown = late.slice(0, maxGuestsShown)
     const fields = shown.map((stop): Field => ({ name: guestTitle(stop.guest), value: this.#explain(stop) }))
     const json = JSON.stringify([late.length, fields])
     if (json === this.#shownJson) return
 
     const actions = this.#offerForce(shown)
-    actions.push(commandButton(`job cancel ${job.id}`, say('cancelButton')))
-    const title = say('question', { count: late.length })
-    await step('guests', async () => 'asked', askedRound)
-    await says(questionLine, { title, state: 'waiting', text: say('questionText'), fields, actions })
-    await shows([{ name: say('answer'), value: say('answerNeeded'), tone: 'warning' }])
+    actions.push(commandButton(`job cancel ${job.id}`, translate('cancelButton')))
+    const title = translate('question', { count: late.length })
+    await runStep('guests', async () => 'asked', askedIteration)
+    await postInThread(questionLine, { title, state: 'waiting', text: translate('questionText'), fields, actions })
+    await addCardFields([{ name: translate('answer'), value: translate('answerNeeded'), tone: 'warning' }])
 
     this.#shownJson = json
     this.#openedAtMs ??= steadyNow()
@@ -68,13 +68,13 @@ export class ForceQuestion {
     this.#openedAtMs = undefined
     this.#shownJson = ''
 
-    const { say, says, shows } = this.#context
-    await says(questionLine, { title: say('questionClosed'), state: 'info' })
-    await shows([{ name: say('answer'), value: say('answerNotNeeded'), weight: 'detail' }])
+    const { translate, postInThread, addCardFields } = this.#context
+    await postInThread(questionLine, { title: translate('questionClosed'), state: 'info' })
+    await addCardFields([{ name: translate('answer'), value: translate('answerNotNeeded'), weight: 'detail' }])
   }
 
   #offerForce(stops: readonly GuestStop[]): Action[] {
-    const { say } = this.#context
+    const { translate } = this.#context
     const guests = stops
       .filter(({ sighting }) => sighting.state === 'running' && !sighting.lock)
       .map(({ guest }) => guest)
@@ -84,17 +84,17 @@ export class ForceQuestion {
     const vmids = guests.map(({ vmid }) => vmid).join(',')
     const button =
       guests.length === 1
-        ? clusterButton(this.#context, `vm stop ${vmids}`, say('forceOne', { name: first.name }))
-        : clusterButton(this.#context, `vm stop vmids:${vmids}`, say('forceMany', { count: guests.length }))
+        ? clusterButton(this.#context, `vm stop ${vmids}`, translate('forceOne', { name: first.name }))
+        : clusterButton(this.#context, `vm stop vmids:${vmids}`, translate('forceMany', { count: guests.length }))
     return [{ ...button, style: 'danger' }]
   }
 
   #explain({ guest, sighting, request, refusal, haltedAs }: GuestStop): string {
-    const { say } = this.#context
-    if (sighting.state !== 'running') return say('lateUnknown', { node: guest.node })
-    if (sighting.lock !== undefined) return say('lateLocked', { lock: sighting.lock, vmid: guest.vmid })
-    if (haltedAs !== undefined) return say('lateHalted', { status: haltedAs })
-    if (request) return say('lateIgnores', { time: formatDuration(request.timeoutSeconds) })
-    return refusal === undefined ? say('lateUnanswered') : say('lateRefused', { reason: refusal })
+    const { translate } = this.#context
+    if (sighting.state !== 'running') return translate('lateUnknown', { node: guest.node })
+    if (sighting.lock !== undefined) return translate('lateLocked', { lock: sighting.lock, vmid: guest.vmid })
+    if (haltedAs !== undefined) return translate('lateHalted', { status: haltedAs })
+    if (request) return translate('lateIgnores', { time: formatDuration(request.timeoutSeconds) })
+    return refusal === undefined ? translate('lateUnanswered') : translate('lateRefused', { reason: refusal })
   }
 }

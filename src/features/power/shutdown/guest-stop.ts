@@ -1,20 +1,20 @@
 /** The requests that stop one guest, and what has come of them. */
 import { taskType } from '../../../cluster/guests/guest-job.ts'
-import { Refused } from '../../../core/errors.ts'
+import { UserError } from '../../../core/errors.ts'
 import { bestEffort, observe } from '../../../core/observed.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { Params } from '../../../proxmox/http/params.ts'
 import { parseUpid } from '../../../proxmox/replies/upid.ts'
-import type { RunningGuest, Sighting } from './read-guests.ts'
+import type { GuestObservation, RunningGuest } from './read-guests.ts'
 import { isFailedCall, type ShutdownContext } from './shutdown-job.ts'
 
 /** Times are on the clock of Proxmox. */
 export interface GuestStop {
   guest: RunningGuest
   /** The round of its shutdown in the step `guests`. The next round is its stop by force. */
-  round: number
+  iteration: number
   isThroughHa: boolean
-  sighting: Sighting
+  sighting: GuestObservation
   /** When the groups before it were done. */
   turnAtSeconds?: number
   request?: { atSeconds: number; timeoutSeconds: number }
@@ -30,13 +30,13 @@ export interface GuestStop {
 export const requestsAllowed = 3
 
 const timeoutMs = 10_000
-const resumeWait = { everyMs: 400, withinMs: 15_000 }
+const resumeWait = { intervalMs: 400, timeoutMs: 15_000 }
 const resumableStates = ['paused', 'suspended']
 /** A VM in one of these states would not notice a request to shut down. */
 const haltedStates = [...resumableStates, 'io-error', 'internal-error', 'guest-panicked', 'prelaunch']
 
 /** Each guest has ten rounds of the step `guests`: the first for its resume, and two for each pass. */
-export const findStopRound = (vmid: number, pass: number): number => 10 * vmid + 2 * pass
+export const findStopIteration = (vmid: number, pass: number): number => 10 * vmid + 2 * pass
 
 /** Waiting will not shut it down. */
 export const isRefused = ({ request, haltedAs, refusal, failedRequestCount }: GuestStop): boolean =>
@@ -62,13 +62,13 @@ export async function requestShutdown(
   } catch (error) {
     if (!isFailedCall(error)) throw error
     stop.failedRequestCount++
-    if (error instanceof Refused) stop.refusal = error.raw
+    if (error instanceof UserError) stop.refusal = error.raw
   }
 }
 
 /** A VM that is resumed can write its data. @returns QEMU's word for the VM if it is still halted */
 async function resumeIfPaused(
-  { proxmox, effect, until }: ShutdownContext,
+  { proxmox, startTaskOnce, pollUntil }: ShutdownContext,
   guest: RunningGuest,
 ): Promise<string | undefined> {
   const readStatus = async (): Promise<string> => (await proxmox.guestState(guest, { timeoutMs })).status
@@ -77,13 +77,13 @@ async function resumeIfPaused(
   if (guest.kind === 'qemu' && resumableStates.includes(status)) {
     const resume = () => proxmox.guestPower(guest, 'resume', {}, { timeoutMs })
     const task = { node: guest.node, types: ['qmresume'], id: String(guest.vmid), send: resume }
-    await effect('guests', task, findStopRound(guest.vmid, 0))
+    await startTaskOnce('guests', task, findStopIteration(guest.vmid, 0))
 
     const check = async (): Promise<'resumed' | undefined> => {
       status = await readStatus()
       return resumableStates.includes(status) ? undefined : 'resumed'
     }
-    await until(check, resumeWait)
+    await pollUntil(check, resumeWait)
   }
   return haltedStates.includes(status) ? status : undefined
 }
@@ -117,8 +117,8 @@ export async function requestForce(context: ShutdownContext, stop: GuestStop): P
 }
 
 function send(
-  { effect, proxmox }: ShutdownContext,
-  { guest, round }: GuestStop,
+  { startTaskOnce, proxmox }: ShutdownContext,
+  { guest, iteration }: GuestStop,
   action: 'shutdown' | 'stop',
   params: Params,
 ) {
@@ -128,7 +128,7 @@ function send(
     id: String(guest.vmid),
     send: () => proxmox.guestPower(guest, action, params, { timeoutMs }),
   }
-  return effect('guests', task, action === 'shutdown' ? round : round + 1)
+  return startTaskOnce('guests', task, action === 'shutdown' ? iteration : iteration + 1)
 }
 
 /** Asks the tasks whether a guest that took long was stopped by force: by a person, or by HA when its timeout ended. */
@@ -147,7 +147,11 @@ export async function wasStoppedByForce({ proxmox }: ShutdownContext, stop: Gues
 }
 
 /** Only root may stop a guest that a backup has locked. The shutdown of a node ends its backups too. */
-export async function abortBackups({ proxmox, change }: ShutdownContext, node: string, round: number): Promise<void> {
+export async function abortBackups(
+  { proxmox, applyOnce }: ShutdownContext,
+  node: string,
+  iteration: number,
+): Promise<void> {
   const listBackups = () => proxmox.tasks(node, { source: 'active', typefilter: 'vzdump' }, { timeoutMs })
   const listRunning = async () => (await listBackups()).filter(({ endtime }) => endtime === undefined)
   const abort = {
@@ -157,7 +161,7 @@ export async function abortBackups({ proxmox, change }: ShutdownContext, node: s
     send: async () => Promise.all((await listRunning()).map(({ upid }) => proxmox.stopTask(upid))),
   }
 
-  await change('guests', abort, round).catch((error: unknown) => {
+  await applyOnce('guests', abort, iteration).catch((error: unknown) => {
     if (!isFailedCall(error)) throw error
   })
 }

@@ -15,7 +15,7 @@ export interface NodePlan extends NodeOrder {
 }
 
 const options = { timeoutMs: probeTimeoutMs }
-const haAnswersWithinMs = 10_000
+const haAnswerTimeoutMs = 10_000
 
 /** @param leftVmids the guests that may still run */
 export async function readNodePlan(
@@ -66,14 +66,14 @@ export async function readNodePlan(
 
 /** If HA does not answer, every node counts as exposed. */
 export async function readWatchdogs(
-  { context: { proxmox, until } }: ShutdownJob,
+  { context: { proxmox, pollUntil } }: ShutdownJob,
   nodes: readonly string[],
   slowNodes: readonly string[],
 ): Promise<Watchdogs> {
   const [entries, settings] = await Promise.all([
-    until(() => bestEffort(proxmox.haStatus(options), 'it is asked again'), {
-      everyMs: 500,
-      withinMs: haAnswersWithinMs,
+    pollUntil(() => bestEffort(proxmox.haStatus(options), 'it is asked again'), {
+      intervalMs: 500,
+      timeoutMs: haAnswerTimeoutMs,
     }),
     bestEffort(proxmox.clusterOptions(options), 'few clusters set max_workers'),
   ])

@@ -40,7 +40,7 @@ const endTones: Record<NodeEnd, Tone> = {
 const timeoutMs = 5000
 
 export function describeShutdown(context: ShutdownContext, record: ShutdownRecord, result: ShutdownResult): Outcome {
-  const { say, job, words } = context
+  const { translate, job, strings } = context
   const ends = Object.entries(result.ends)
   const listNodes = (...wanted: NodeEnd[]) => ends.filter(([, end]) => wanted.includes(end)).map(([name]) => name)
 
@@ -51,33 +51,33 @@ export function describeShutdown(context: ShutdownContext, record: ShutdownRecor
 
   const { resettingNodes } = result
   const describeNode = ([name, end]: [string, NodeEnd]): Field => {
-    const seen = say(`node-${end}`)
-    if (resettingNodes.includes(name)) return { name, value: say('mayReset', { seen }), tone: 'bad' }
+    const seen = translate(`node-${end}`)
+    if (resettingNodes.includes(name)) return { name, value: translate('mayReset', { seen }), tone: 'bad' }
     return { name, value: seen, tone: endTones[end] }
   }
 
   const fields: Field[] = [
-    { name: say('guests'), value: say('guestsStopped', { count: stopped.length }) },
-    { name: say('nodes'), value: say('nodesCommanded', { count: ends.length - withoutCommand.length }) },
+    { name: translate('guests'), value: translate('guestsStopped', { count: stopped.length }) },
+    { name: translate('nodes'), value: translate('nodesCommanded', { count: ends.length - withoutCommand.length }) },
     ...ends.map(describeNode),
   ]
   const haSentences: string[] = []
-  if (record.ignoredSids?.length) haSentences.push(say('haIgnores'))
-  if (record.haChange !== 'none') haSentences.push(say(`ha-${record.haChange}`))
+  if (record.ignoredSids?.length) haSentences.push(translate('haIgnores'))
+  if (record.haChange !== 'none') haSentences.push(translate(`ha-${record.haChange}`))
   if (haSentences.length > 0) fields.push(asDetail({ name: 'HA', value: haSentences.join(' ') }))
   if (record.cephFlags.length > 0) {
-    fields.push(asDetail({ name: 'Ceph', value: say('flagsSet', { flags: record.cephFlags.join(', ') }) }))
+    fields.push(asDetail({ name: 'Ceph', value: translate('flagsSet', { flags: record.cephFlags.join(', ') }) }))
   }
   if (result.durationMs !== undefined)
-    fields.push({ name: say('duration'), value: formatDuration(result.durationMs / 1000) })
+    fields.push({ name: translate('duration'), value: formatDuration(result.durationMs / 1000) })
 
   const warnings = [...result.warnings]
-  if (forced.length > 0) warnings.push(say('forced', { guests: listNames(forced, words) }))
+  if (forced.length > 0) warnings.push(translate('forced', { guests: listNames(forced, strings) }))
 
   const running = listNodes('still-on', 'not-commanded', 'booted', 'has-power', 'absent-on')
   const unknown = listNodes('unknown', 'unseen', 'absent')
   const doubtful = [...new Set([...running, ...unknown, ...resettingNodes])]
-  if (doubtful.length > 0) warnings.push(say('checkNodes', { nodes: doubtful.join(', ') }))
+  if (doubtful.length > 0) warnings.push(translate('checkNodes', { nodes: doubtful.join(', ') }))
 
   const outcome: Outcome = {
     verified: known(result.ends),
@@ -86,9 +86,10 @@ export function describeShutdown(context: ShutdownContext, record: ShutdownRecor
     warnings,
     actions: [startButton(context)],
   }
-  if (unknown.length > 0) outcome.title = say('titleUnknown', { cluster: job.cluster, nodes: unknown.join(', ') })
-  if (running.length > 0) outcome.title = say('titlePartly', { cluster: job.cluster, nodes: running.join(', ') })
-  if (resettingNodes.length > 0) outcome.title = say('titleReset', { cluster: job.cluster, nodes: doubtful.join(', ') })
+  if (unknown.length > 0) outcome.title = translate('titleUnknown', { cluster: job.cluster, nodes: unknown.join(', ') })
+  if (running.length > 0) outcome.title = translate('titlePartly', { cluster: job.cluster, nodes: running.join(', ') })
+  if (resettingNodes.length > 0)
+    outcome.title = translate('titleReset', { cluster: job.cluster, nodes: doubtful.join(', ') })
   return outcome
 }
 
@@ -97,64 +98,72 @@ export async function describeEarlyEnd(
   reason: EndedEarly['reason'],
   record: ShutdownRecord | undefined,
 ): Promise<Outcome> {
-  const { say, job } = context
+  const { translate, job } = context
   const values = { cluster: job.cluster }
-  const title = say(`title-${reason}`, values)
+  const title = translate(`title-${reason}`, values)
   // These cards claim no more than why the job has ended, and each has a warning.
   const verified = known(reason)
-  if (record?.shown.job !== job.id) return { verified, title, warnings: [say('nothingChanged')] }
+  if (record?.shown.job !== job.id) return { verified, title, warnings: [translate('nothingChanged')] }
 
   const actions = record.phase === 'started' ? [] : [startButton(context)]
   const hasCommandedAll = record.nodes.every(({ commandedAtMs }) => commandedAtMs !== undefined)
   if (hasCommandedAll) {
-    const fields = [{ name: say('nodes'), value: say('nodesUnwatched') }]
+    const fields = [{ name: translate('nodes'), value: translate('nodesUnwatched') }]
     return {
       verified,
-      title: say('titleInterrupted', values),
+      title: translate('titleInterrupted', values),
       fields,
       warnings: [await describeNodesNow(context)],
       actions,
     }
   }
-  if (record.phase === 'started') return { verified, title, warnings: [say('startedSince')] }
+  if (record.phase === 'started') return { verified, title, warnings: [translate('startedSince')] }
 
   const stoppedCount = record.guests.filter(({ stoppedAtSeconds }) => stoppedAtSeconds !== undefined).length
   const commanded = record.nodes.filter(({ commandedAtMs }) => commandedAtMs !== undefined).map(({ name }) => name)
   const nodesText =
-    commanded.length > 0 ? say('leftCommanded', { nodes: commanded.join(', ') }) : say('noNodeCommanded')
+    commanded.length > 0 ? translate('leftCommanded', { nodes: commanded.join(', ') }) : translate('noNodeCommanded')
   const fields = [
-    { name: say('guests'), value: say('guestsAsked', { asked: stoppedCount, count: record.guests.length }) },
-    { name: say('nodes'), value: nodesText },
+    {
+      name: translate('guests'),
+      value: translate('guestsAsked', { asked: stoppedCount, count: record.guests.length }),
+    },
+    { name: translate('nodes'), value: nodesText },
   ]
-  return { verified, title, fields, warnings: [say('nextSteps')], actions }
+  return { verified, title, fields, warnings: [translate('nextSteps')], actions }
 }
 
 /** A node may have missed its command, or have reset itself, while nobody watched. */
-async function describeNodesNow({ proxmox, say }: ShutdownContext): Promise<string> {
+async function describeNodesNow({ proxmox, translate }: ShutdownContext): Promise<string> {
   const running = await observe(proxmox.reachableNodes({ timeoutMs }))
-  return running.isKnown ? say('nodesRunNow', { nodes: running.value.join(', ') }) : say('leftUnknown')
+  return running.isKnown ? translate('nodesRunNow', { nodes: running.value.join(', ') }) : translate('leftUnknown')
 }
 
-const startButton = ({ say }: ShutdownContext) => commandButton('cluster start', say('startButton'))
+const startButton = ({ translate }: ShutdownContext) => commandButton('cluster start', translate('startButton'))
 
 /** After a failure or a cancel. It takes the place of a question that is still open. */
 export async function offerNextSteps(context: ShutdownContext): Promise<void> {
-  const { power, job, say, says } = context
+  const { power, job, translate, postInThread } = context
   const record = await power.readShutdown(job.cluster)
   if (record?.shown.job !== job.id) return
 
   const actions = [
-    clusterButton(context, 'cluster start', say('startButton')),
-    clusterButton(context, 'cluster shutdown', say('continueButton')),
+    clusterButton(context, 'cluster start', translate('startButton')),
+    clusterButton(context, 'cluster shutdown', translate('continueButton')),
   ]
-  await says(questionLine, { title: say('unfinished'), state: 'warning', text: say('nextSteps'), actions })
+  await postInThread(questionLine, {
+    title: translate('unfinished'),
+    state: 'warning',
+    text: translate('nextSteps'),
+    actions,
+  })
 }
 
 /** Reads what an unfinished shutdown has left. What cannot be read is said to be unknown. */
 export async function listLeftovers(
-  context: Pick<ShutdownContext, 'proxmox' | 'say' | 'words'> & { results: Results },
+  context: Pick<ShutdownContext, 'proxmox' | 'translate' | 'strings'> & { results: Results },
 ): Promise<string[]> {
-  const { proxmox, say, words, results } = context
+  const { proxmox, translate, strings, results } = context
   const beginning = results.remember as { result: { runningVmids: number[] } } | undefined
   if (!beginning) return []
 
@@ -170,12 +179,13 @@ export async function listLeftovers(
 
   const lines: string[] = []
   const ignored = entries.isKnown ? entries.value.filter(({ requestState }) => requestState === 'ignored') : []
-  if (!resources.isKnown || !entries.isKnown) lines.push(say('leftUnknown'))
-  if (off.length > 0) lines.push(say('leftOff', { guests: listNames(off, words) }))
-  if ('ha' in results && !('guests' in results)) lines.push(say('leftStopping'))
-  if (entries.isKnown && findArming(entries.value).mode !== undefined) lines.push(say('leftDisarmed'))
-  if (ignored.length > 0) lines.push(say('leftIgnored', { count: ignored.length }))
-  if ('guests' in results && setFlags.length > 0) lines.push(`Ceph: ${say('flagsSet', { flags: setFlags.join(', ') })}`)
-  if ('nodes' in results) lines.push(say('leftNodes'))
-  return [...lines, say('nextSteps')]
+  if (!resources.isKnown || !entries.isKnown) lines.push(translate('leftUnknown'))
+  if (off.length > 0) lines.push(translate('leftOff', { guests: listNames(off, strings) }))
+  if ('ha' in results && !('guests' in results)) lines.push(translate('leftStopping'))
+  if (entries.isKnown && findArming(entries.value).mode !== undefined) lines.push(translate('leftDisarmed'))
+  if (ignored.length > 0) lines.push(translate('leftIgnored', { count: ignored.length }))
+  if ('guests' in results && setFlags.length > 0)
+    lines.push(`Ceph: ${translate('flagsSet', { flags: setFlags.join(', ') })}`)
+  if ('nodes' in results) lines.push(translate('leftNodes'))
+  return [...lines, translate('nextSteps')]
 }

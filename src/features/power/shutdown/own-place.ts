@@ -4,35 +4,35 @@ import { storagesInUse } from '../../../cluster/guests/config/parse.ts'
 import { hasLeftCluster } from '../../../core/evidence/node-liveness.ts'
 import type { Guest, Proxmox, Resources } from '../../../proxmox/port.ts'
 import type { OwnPlace } from '../power.ts'
-import type { SayInPlan } from './plan-texts.ts'
+import type { TranslateInPlan } from './plan-texts.ts'
 
-export interface OwnFate {
+export interface OwnShutdownNotice {
   /** There is none unless quorum.yaml names a place that runs. */
   text?: string
   warnings: string[]
 }
 
-export async function describeOwnFate(
-  { proxmox, say, signal }: { proxmox: Proxmox; say: SayInPlan; signal: AbortSignal },
+export async function describeOwnShutdown(
+  { proxmox, translate, signal }: { proxmox: Proxmox; translate: TranslateInPlan; signal: AbortSignal },
   place: OwnPlace,
   { nodes, guests }: Resources,
-): Promise<OwnFate> {
-  if (place.kind === 'not-stated') return { warnings: [say('ownNotStated')] }
+): Promise<OwnShutdownNotice> {
+  if (place.kind === 'not-stated') return { warnings: [translate('ownNotStated')] }
 
   if (place.kind === 'node') {
     const node = nodes.find(
       (member) => member.name.toLowerCase() === place.node.toLowerCase() && !hasLeftCluster(member),
     )
-    if (!node) return { warnings: [say('ownMissing', { place: place.node })] }
-    return { text: say('ownNode', { node: node.name }), warnings: [] }
+    if (!node) return { warnings: [translate('ownMissing', { place: place.node })] }
+    return { text: translate('ownNode', { node: node.name }), warnings: [] }
   }
 
   const guest = guests.find(({ vmid, status }) => vmid === place.vmid && status === 'running')
-  if (!guest) return { warnings: [say('ownMissing', { place: place.vmid })] }
+  if (!guest) return { warnings: [translate('ownMissing', { place: place.vmid })] }
 
   const values = { name: guest.name, vmid: guest.vmid, node: guest.node }
   const risks = await readRisks(proxmox, guest, signal)
-  return { text: say('ownGuest', values), warnings: risks.map((risk) => say(risk, values)) }
+  return { text: translate('ownGuest', values), warnings: risks.map((risk) => translate(risk, values)) }
 }
 
 type OwnRisk = 'ownNoBoot' | 'ownInHa' | 'ownOnCeph'

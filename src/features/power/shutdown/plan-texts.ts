@@ -1,4 +1,4 @@
-import type { Same } from '../../../core/language.ts'
+import type { Translation } from '../../../core/language.ts'
 
 const en = {
   title: 'Shut down the whole cluster {cluster}',
@@ -43,7 +43,7 @@ const en = {
   clickNodes: 'On each node: Shutdown',
 }
 
-const es: Same<typeof en> = {
+const es: Translation<typeof en> = {
   title: 'Apagar todo el clúster {cluster}',
   running: 'Apagando el clúster {cluster}',
   guestPlan: 'En ejecución: {count}. Se apagan en orden inverso al de inicio, y `cluster start` los inicia otra vez.',
@@ -86,6 +86,6 @@ const es: Same<typeof en> = {
   clickNodes: 'En cada nodo: Shutdown',
 }
 
-export const planWords = { en, es }
+export const planStrings = { en, es }
 
-export type SayInPlan = (key: keyof typeof en, values?: Record<string, string | number>) => string
+export type TranslateInPlan = (key: keyof typeof en, values?: Record<string, string | number>) => string

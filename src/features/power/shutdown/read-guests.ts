@@ -8,7 +8,7 @@ import type { RecordedGuest } from '../shutdown-record.ts'
 import type { ShutdownContext } from './shutdown-job.ts'
 
 /** `unknown`: its node does not answer. `gone`: its node does not have it any more. */
-export interface Sighting {
+export interface GuestObservation {
   state: 'running' | 'stopped' | 'gone' | 'unknown'
   lock?: string | undefined
 }
@@ -19,7 +19,7 @@ export interface RunningGuest extends RecordedGuest {
   /** What its HA resource asks for, if it has one. */
   haRequest?: string | undefined
   isInHaError: boolean
-  sighting: Sighting
+  sighting: GuestObservation
   /** The list of the cluster has another word for it than `running`, such as `paused`. */
   mayBeHalted: boolean
 }
@@ -33,11 +33,14 @@ export interface GuestSurvey {
 const timeoutMs = 5000
 
 /** Proxmox refuses to stop a guest while it is locked, such as by a backup or a migration. */
-export const takesRequests = ({ sighting }: { sighting: Sighting }): boolean =>
+export const takesRequests = ({ sighting }: { sighting: GuestObservation }): boolean =>
   sighting.state === 'running' && sighting.lock === undefined
 
 /** Sends one request for each node and kind of guest. */
-export async function lookAtGuests(proxmox: Proxmox, guests: readonly GuestRef[]): Promise<Map<number, Sighting>> {
+export async function lookAtGuests(
+  proxmox: Proxmox,
+  guests: readonly GuestRef[],
+): Promise<Map<number, GuestObservation>> {
   const guestsByList = new Map<string, GuestRef[]>()
   for (const guest of guests) {
     const key = `${guest.node}/${guest.kind}`
@@ -46,7 +49,7 @@ export async function lookAtGuests(proxmox: Proxmox, guests: readonly GuestRef[]
     guestsByList.set(key, listed)
   }
 
-  const sightings = new Map<number, Sighting>()
+  const sightings = new Map<number, GuestObservation>()
   await requestEach([...guestsByList.values()], async (expected) => {
     const { node, kind } = expected[0]!
     const rows = await observe(proxmox.nodeGuests(node, kind, { timeoutMs }))
@@ -122,7 +125,7 @@ export async function surveyGuests(
 async function readConfig(
   { proxmox, payload }: ShutdownContext,
   guest: GuestRef,
-  { state }: Sighting,
+  { state }: GuestObservation,
 ): Promise<GuestConfig> {
   if (state === 'unknown') return {}
   if (payload.orderedBy === 'person') return proxmox.guestConfig(guest)

@@ -1,7 +1,7 @@
 /** Keeps HA from starting guests again, and from fencing the nodes that lose quorum on the way. */
 import { vmidOfSid } from '../../../cluster/guests/ha-state.ts'
 import { armEffect, disarmEffect, findArming, isDisarmedWith, readArming } from '../../../cluster/ha/arming.ts'
-import { Refused } from '../../../core/errors.ts'
+import { UserError } from '../../../core/errors.ts'
 import { bestEffort, observe } from '../../../core/observed.ts'
 import { steadyNow } from '../../../core/time.ts'
 import type { HaEntry } from '../../../proxmox/port.ts'
@@ -20,10 +20,10 @@ export type HaCase = 'unused' | 'armed' | 'ignoring' | 'frozen' | 'stops-guests'
 export type HaRoute = 'direct' | 'through-ha' | 'with-node'
 
 /** Disarming waits for the HA service of every node, and while a guest is being fenced, recovered or moved. */
-const disarmsWithinMs = { mains: 300_000, battery: 60_000 }
-const everyMs = 500
+const disarmTimeoutMs = { mains: 300_000, battery: 60_000 }
+const intervalMs = 500
 /** HA works in rounds of 10 s. */
-const roundWithinMs = 15_000
+const roundTimeoutMs = 15_000
 const stalledRoundsAllowed = 4
 /** After so many failed writes in a row, the others would only cost time. */
 const failuresAllowed = 3
@@ -44,15 +44,15 @@ export function judgeHa(entries: readonly HaEntry[], policy: string | undefined)
   return mode === 'ignore' ? 'ignoring' : 'frozen'
 }
 
-/** @throws Refused if somebody has disarmed HA in a way that would harm its guests or nodes */
+/** @throws UserError if somebody has disarmed HA in a way that would harm its guests or nodes */
 export function refuseHarmfulDisarm(found: HaCase): asserts found is Exclude<HaCase, 'frozen' | 'must-be-armed'> {
-  if (found === 'frozen') throw new Refused('ha-frozen')
-  if (found === 'must-be-armed') throw new Refused('ha-must-be-armed')
+  if (found === 'frozen') throw new UserError('ha-frozen')
+  if (found === 'must-be-armed') throw new UserError('ha-must-be-armed')
 }
 
-/** @throws Refused if HA cannot be made ready, but never on battery */
+/** @throws UserError if HA cannot be made ready, but never on battery */
 export async function releaseHa(shutdown: ShutdownJob): Promise<{ route: HaRoute; warnings: string[] }> {
-  const { proxmox, step, change, say } = shutdown.context
+  const { proxmox, runStep, applyOnce, translate } = shutdown.context
   const readCase = async () => {
     const [entries, { shutdownPolicy }] = await Promise.all([proxmox.haStatus(), proxmox.clusterOptions()])
     const found = judgeHa(entries, shutdownPolicy)
@@ -60,34 +60,34 @@ export async function releaseHa(shutdown: ShutdownJob): Promise<{ route: HaRoute
     return found !== 'unused' && lacksQuorum ? 'no-quorum' : found
   }
 
-  const found = await step('ha', readCase, 2)
+  const found = await runStep('ha', readCase, 2)
   if (found === 'unused') return { route: 'direct', warnings: [] }
-  if (found === 'no-quorum') return { route: 'with-node', warnings: [say('haWithoutQuorum')] }
+  if (found === 'no-quorum') return { route: 'with-node', warnings: [translate('haWithoutQuorum')] }
   if (!shutdown.battery) refuseHarmfulDisarm(found)
 
   // A manager that stays disarmed drops no service. An interrupted start may be about to arm it, though.
   const staysDisarmed = found === 'frozen' || (found === 'ignoring' && shutdown.record.haChange !== 'disarmed')
-  if (!staysDisarmed) await step('ha', () => ignoreGuests(shutdown), 5)
+  if (!staysDisarmed) await runStep('ha', () => ignoreGuests(shutdown), 5)
 
   try {
     // A disarmed HA ignores a request for the other mode.
-    if (found === 'frozen' || found === 'must-be-armed') await change('ha', armEffect(proxmox), 3)
+    if (found === 'frozen' || found === 'must-be-armed') await applyOnce('ha', armEffect(proxmox), 3)
     if (found === 'stops-guests' || found === 'must-be-armed') {
       // Until then, HA would start a guest again that has shut down.
       await waitForHa(shutdown, ({ requestState, crmState }) => requestState === 'ignored' && crmState !== undefined)
-      return { route: 'through-ha', warnings: found === 'must-be-armed' ? [say('haArmed')] : [] }
+      return { route: 'through-ha', warnings: found === 'must-be-armed' ? [translate('haArmed')] : [] }
     }
 
     // The manager drops the services before it reads this request, which then closes the watchdogs at once.
     if (found !== 'ignoring') await disarm(shutdown)
     await waitUntilDisarmed(shutdown)
-    return { route: 'direct', warnings: found === 'frozen' ? [say('haUnfrozen')] : [] }
+    return { route: 'direct', warnings: found === 'frozen' ? [translate('haUnfrozen')] : [] }
   } catch (error) {
     if (!shutdown.battery || !isFailedCall(error)) throw error
 
     const entries = await observe(proxmox.haStatus())
     const isIgnoring = entries.isKnown && findArming(entries.value).mode === 'ignore'
-    return { route: isIgnoring ? 'direct' : 'with-node', warnings: [say('haNotDisarmed')] }
+    return { route: isIgnoring ? 'direct' : 'with-node', warnings: [translate('haNotDisarmed')] }
   }
 }
 
@@ -114,7 +114,7 @@ async function ignoreGuests(shutdown: ShutdownJob): Promise<void> {
   let failureCount = 0
   for (const sid of sids) {
     try {
-      await context.change('ha', buildStateChange(context, { sid, from: 'started', to: 'ignored' }), vmidOfSid(sid))
+      await context.applyOnce('ha', buildStateChange(context, { sid, from: 'started', to: 'ignored' }), vmidOfSid(sid))
       failureCount = 0
     } catch (error) {
       if (!isFailedCall(error)) throw error
@@ -135,25 +135,25 @@ async function findSparedVmid({ context, record }: ShutdownJob): Promise<number 
 
 /** HA takes requests in their order, so this may follow one to arm it at once. */
 async function disarm(shutdown: ShutdownJob): Promise<void> {
-  const { proxmox, change } = shutdown.context
+  const { proxmox, applyOnce } = shutdown.context
   shutdown.record.haChange = 'disarmed'
   await shutdown.save()
-  await change('ha', disarmEffect(proxmox, 'ignore'), 4)
+  await applyOnce('ha', disarmEffect(proxmox, 'ignore'), 4)
 }
 
 async function waitUntilDisarmed(shutdown: ShutdownJob): Promise<void> {
-  const { proxmox, until } = shutdown.context
+  const { proxmox, pollUntil } = shutdown.context
   const beganAtMs = steadyNow()
 
   const check = async () => {
     await shutdown.refresh()
-    const batteryAllowsMs = isLastMinute(shutdown.battery) ? roundWithinMs : disarmsWithinMs.battery
+    const batteryAllowsMs = isLastMinute(shutdown.battery) ? roundTimeoutMs : disarmTimeoutMs.battery
     if (shutdown.battery && steadyNow() - beganAtMs > batteryAllowsMs) return 'late'
 
     return isDisarmedWith('ignore', await readArming(proxmox)) ? 'disarmed' : undefined
   }
-  const result = await until(check, { everyMs, withinMs: disarmsWithinMs.mains })
-  if (result !== 'disarmed') throw new Refused('ha-not-disarmed')
+  const result = await pollUntil(check, { intervalMs, timeoutMs: disarmTimeoutMs.mains })
+  if (result !== 'disarmed') throw new UserError('ha-not-disarmed')
 }
 
 /**
@@ -166,7 +166,7 @@ export function waitUntilHaRests(shutdown: ShutdownJob): Promise<void> {
 
 /** Waits while the open services become fewer and the battery lasts. What HA still holds then decides the order of the nodes. */
 async function waitForHa(shutdown: ShutdownJob, isOpen: (entry: HaEntry) => boolean): Promise<void> {
-  const { proxmox, until } = shutdown.context
+  const { proxmox, pollUntil } = shutdown.context
   let openCount = Number.POSITIVE_INFINITY
   let stalledRounds = 0
 
@@ -179,7 +179,7 @@ async function waitForHa(shutdown: ShutdownJob, isOpen: (entry: HaEntry) => bool
 
   while (stalledRounds < stalledRoundsAllowed) {
     const earlierCount = openCount
-    const result = await until(check, { everyMs, withinMs: roundWithinMs })
+    const result = await pollUntil(check, { intervalMs, timeoutMs: roundTimeoutMs })
     if (result === 'done' || isLastMinute(shutdown.battery)) return
 
     stalledRounds = openCount < earlierCount ? 0 : stalledRounds + 1

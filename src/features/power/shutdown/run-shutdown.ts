@@ -1,6 +1,6 @@
 /** The steps of a shutdown, in their order. */
 import { listNames } from '../../../cluster/guests/selection.ts'
-import { Refused } from '../../../core/errors.ts'
+import { UserError } from '../../../core/errors.ts'
 import { listAbsentNodes, listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { bestEffort } from '../../../core/observed.ts'
 import { formatDuration } from '../../../core/time.ts'
@@ -32,7 +32,7 @@ interface Beginning {
 /** Further passes stop what somebody, or HA, has started meanwhile. */
 const passesAllowed = 3
 const timeoutMs = 5000
-const upsAnswersWithinMs = 10_000
+const upsAnswerTimeoutMs = 10_000
 
 export async function runShutdown(context: ShutdownContext): Promise<Outcome> {
   try {
@@ -44,19 +44,19 @@ export async function runShutdown(context: ShutdownContext): Promise<Outcome> {
     if (error.reason === 'stale' && payload.orderedBy === 'ups') {
       // The rule orders a failed shutdown again, and the new job begins with the cluster as it is now.
       const reading = await power.readUps(job.cluster)
-      if (isPowerEnding(reading)) throw new Refused('shutdown-interrupted')
+      if (isPowerEnding(reading)) throw new UserError('shutdown-interrupted')
     }
     return describeEarlyEnd(context, error.reason, await power.readShutdown(job.cluster))
   }
 }
 
 async function runSteps(context: ShutdownContext): Promise<Outcome> {
-  const { step, job, shows, say } = context
+  const { runStep, job, addCardFields, translate } = context
   const { shutdown, beginning } = await begin(context)
   const { record } = shutdown
   if (shutdown.battery) {
     const time = formatDuration(findForceAfterSeconds(context.power, job.cluster))
-    await shows([{ name: say('stubborn'), value: say('forcesAfter', { time }) }])
+    await addCardFields([{ name: translate('stubborn'), value: translate('forcesAfter', { time }) }])
   }
 
   /** Runs a step only while the shutdown has its reason. The result of a step that is done is returned in any case. */
@@ -68,11 +68,11 @@ async function runSteps(context: ShutdownContext): Promise<Outcome> {
     }
 
   if (record.phase === 'stopping') await expectGuestsToStop(context)
-  const ha = await step(
+  const ha = await runStep(
     'ha',
     guard(() => releaseHa(shutdown)),
   )
-  const guests = await step(
+  const guests = await runStep(
     'guests',
     guard(() => stopGuests(shutdown, beginning, ha.route)),
   )
@@ -80,9 +80,9 @@ async function runSteps(context: ShutdownContext): Promise<Outcome> {
     if (ha.route === 'through-ha') await waitUntilHaRests(shutdown)
     return setCephFlags(shutdown)
   }
-  const lastWarnings = await step('ceph', guard(prepare))
+  const lastWarnings = await runStep('ceph', guard(prepare))
   const nodeNames = beginning.nodes.map(({ name }) => name)
-  const plan = await step('nodes', () => readNodePlan(shutdown, nodeNames, guests.leftVmids))
+  const plan = await runStep('nodes', () => readNodePlan(shutdown, nodeNames, guests.leftVmids))
 
   const isWhole = record.id === job.id
   const measure = async (endedAtMs = Date.now()) => {
@@ -102,10 +102,10 @@ async function runSteps(context: ShutdownContext): Promise<Outcome> {
   await expectClusterToStayOff(context)
   const nodes = new NodeStopper(shutdown, beginning.nodes, plan)
   await nodes.commandAll({ mayFence: ha.route !== 'direct' })
-  const ends = await step('down', () => nodes.readEnds(beginning.absentNodes ?? []))
+  const ends = await runStep('down', () => nodes.readEnds(beginning.absentNodes ?? []))
 
   const hasRunningNode = Object.values(ends).some((end) => ['still-on', 'not-commanded', 'has-power'].includes(end))
-  const durationMs = hasRunningNode ? undefined : await step('down', () => measure(nodes.downSinceMs), 2)
+  const durationMs = hasRunningNode ? undefined : await runStep('down', () => measure(nodes.downSinceMs), 2)
   const warnings = [...ha.warnings, ...guests.warnings, ...lastWarnings]
   const resettingNodes = nodes.listResettingNodes(ends)
   return describeShutdown(context, record, { ends, resettingNodes, durationMs, warnings, leftVmids: guests.leftVmids })
@@ -113,7 +113,7 @@ async function runSteps(context: ShutdownContext): Promise<Outcome> {
 
 /** Writes the record, or finds that of an earlier attempt. @throws EndedEarly */
 async function begin(context: ShutdownContext): Promise<{ shutdown: ShutdownJob; beginning: Beginning }> {
-  const { power, job, payload, step } = context
+  const { power, job, payload, runStep } = context
   const [reading, earlier] = await Promise.all([readFirstUps(context), power.readShutdown(job.cluster)])
   const isResumed = earlier?.shown.job === job.id
 
@@ -126,7 +126,7 @@ async function begin(context: ShutdownContext): Promise<{ shutdown: ShutdownJob;
   const isTakenBack = isResumed && (earlier.phase === 'starting' || earlier.phase === 'started')
   if (isTakenBack || (isResumed && new ShutdownJob(context, earlier).isStale)) throw new EndedEarly('stale')
 
-  const beginning = await step('remember', () => remember(context, earlier, reading))
+  const beginning = await runStep('remember', () => remember(context, earlier, reading))
   const record = await power.readShutdown(job.cluster)
   if (record?.shown.job !== job.id) throw new EndedEarly('stale')
   if (isResumed) await requireSameBoot(context, beginning.nodes)
@@ -137,7 +137,7 @@ async function begin(context: ShutdownContext): Promise<{ shutdown: ShutdownJob;
 }
 
 /** One lost answer must not cost the shutdown that the UPS has ordered. */
-async function readFirstUps({ power, job, payload, until }: ShutdownContext): Promise<UpsReading> {
+async function readFirstUps({ power, job, payload, pollUntil }: ShutdownContext): Promise<UpsReading> {
   let reading = await power.readUps(job.cluster)
   if (reading.state !== 'unknown' || reading.presumed || payload.orderedBy === 'person') return reading
 
@@ -145,7 +145,7 @@ async function readFirstUps({ power, job, payload, until }: ShutdownContext): Pr
     reading = await power.readUps(job.cluster)
     return findUpsStatus(reading) ? reading : undefined
   }
-  return (await until(readAgain, { everyMs: 1000, withinMs: upsAnswersWithinMs })) ?? reading
+  return (await pollUntil(readAgain, { intervalMs: 1000, timeoutMs: upsAnswerTimeoutMs })) ?? reading
 }
 
 async function remember(
@@ -162,7 +162,7 @@ async function remember(
   const status = await proxmox.clusterStatus()
   const lacksQuorum = status.cluster?.quorate === false
   if (lacksQuorum && payload.orderedBy === 'person' && !isPowerEnding(ups)) {
-    throw new Refused('no-quorum', { cluster: job.cluster })
+    throw new UserError('no-quorum', { cluster: job.cluster })
   }
 
   // The switch of the cluster network may have gone with the mains, while each node still answers at its own address.
@@ -214,14 +214,14 @@ async function stopGuests(shutdown: ShutdownJob, beginning: Beginning, route: Ha
     )
     if (due.length === 0 || pass > passesAllowed) {
       if (running.length > 0)
-        result.warnings.push(context.say('leftToNodes', { guests: listNames(running, context.words) }))
+        result.warnings.push(context.translate('leftToNodes', { guests: listNames(running, context.strings) }))
       if (context.job.mayHaveActed) await closeEarlierQuestion(context)
       return { ...result, leftVmids: running.map(({ vmid }) => vmid) }
     }
 
     await shutdown.requireReason()
     const stopPass = () => new GuestStopper(shutdown, due, { route, pass, nodes: beginning.nodes }).run()
-    const { leftVmids, waitedForPersonMs, warnings } = await context.step('guests', stopPass, pass + 1)
+    const { leftVmids, waitedForPersonMs, warnings } = await context.runStep('guests', stopPass, pass + 1)
     result.leftVmids = [...result.leftVmids, ...leftVmids]
     result.waitedForPersonMs += waitedForPersonMs
     result.warnings.push(...warnings)

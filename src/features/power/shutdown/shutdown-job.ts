@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { Refused, Unavailable } from '../../../core/errors.ts'
+import { Unavailable, UserError } from '../../../core/errors.ts'
 import { steadyNow } from '../../../core/time.ts'
 import type { RunContext } from '../../../core/worker.ts'
 import { OutcomeUnknown, PveError } from '../../../proxmox/errors/errors.ts'
@@ -25,7 +25,7 @@ export class EndedEarly extends Error {
 
 /** Whether Proxmox has refused or not answered. A cancel, the loss of the job and a bug are something else. */
 export const isFailedCall = (error: unknown): error is Error =>
-  [Refused, Unavailable, PveError, OutcomeUnknown].some((kind) => error instanceof kind)
+  [UserError, Unavailable, PveError, OutcomeUnknown].some((kind) => error instanceof kind)
 
 /** After a longer interruption, people may have put the cluster back to work. */
 const staleAfterMs = 15 * 60_000

@@ -2,7 +2,7 @@
 import { groupByStartOrder } from '../../../cluster/guests/config/startup.ts'
 import { sidOf } from '../../../cluster/guests/ha-state.ts'
 import { listNames } from '../../../cluster/guests/selection.ts'
-import { LostJob, Refused } from '../../../core/errors.ts'
+import { LostJob, UserError } from '../../../core/errors.ts'
 import { bestEffort } from '../../../core/observed.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import { steadyNow } from '../../../core/time.ts'
@@ -18,7 +18,7 @@ import { ForceQuestion } from './force-question.ts'
 import {
   abortBackups,
   findStaleLocks,
-  findStopRound,
+  findStopIteration,
   type GuestStop,
   isRefused,
   requestForce,
@@ -45,16 +45,16 @@ interface Pass {
   nodes: readonly SeenNode[]
 }
 
-const poll = { everyMs: 400, withinMs: 24 * 3600_000 }
+const poll = { intervalMs: 400, timeoutMs: 24 * 3600_000 }
 /** HA may be disarmed meanwhile, so the job does not wait for an answer for ever. */
-const answerWithinMs = 2 * 3600_000
+const answerTimeoutMs = 2 * 3600_000
 /** The manager of HA and its service on the node each take a request in their next round, and then have to force the guest. */
 const haDelaySeconds = 40
 const forceTakesSeconds = 20
 const silenceAllowedMs = 120_000
 
 /** The rounds of the step `guests` are the passes, the question, the backups of each node, then ten for each VMID. */
-const firstBackupRound = 100
+const firstBackupIteration = 100
 
 /** One pass over the guests that run. Each poll reads them, decides whose turn it is, and sends what is due. */
 export class GuestStopper {
@@ -89,7 +89,7 @@ export class GuestStopper {
 
     const toStop = (guest: RunningGuest): GuestStop => ({
       guest,
-      round: findStopRound(guest.vmid, pass),
+      iteration: findStopIteration(guest.vmid, pass),
       isThroughHa: route === 'through-ha' && guest.haRequest !== undefined && guest.haRequest !== 'ignored',
       sighting: { state: 'running' },
       failedRequestCount: 0,
@@ -97,10 +97,10 @@ export class GuestStopper {
     this.#waitingGroups = groupByStartOrder(guests).map((group) => group.map(toStop))
   }
 
-  /** @throws Refused `guests-still-run` if nobody has answered, and EndedEarly */
+  /** @throws UserError `guests-still-run` if nobody has answered, and EndedEarly */
   async run(): Promise<StoppedGuests> {
     try {
-      await this.#shutdown.context.until(() => this.#poll(), poll)
+      await this.#shutdown.context.pollUntil(() => this.#poll(), poll)
     } catch (error) {
       // The process that has taken the job over may be asking by now.
       if (!(error instanceof LostJob)) await this.#question.close()
@@ -115,7 +115,7 @@ export class GuestStopper {
 
   async #poll(): Promise<'done' | undefined> {
     const shutdown = this.#shutdown
-    const { shows, say } = shutdown.context
+    const { addCardFields, translate } = shutdown.context
     await shutdown.refresh()
     const nowSeconds = await this.#readClock()
 
@@ -124,8 +124,8 @@ export class GuestStopper {
     await this.#requestShutdowns(nowSeconds)
     await this.#handleLateGuests(nowSeconds)
 
-    const value = say('guestsOff', { off: this.#offCount, count: this.#guestCount })
-    await shows([{ name: say('guests'), value }])
+    const value = translate('guestsOff', { off: this.#offCount, count: this.#guestCount })
+    await addCardFields([{ name: translate('guests'), value }])
 
     const hasMoreGroups = this.#waitingGroups.length > 0 && !shutdown.hasLostItsReason
     return this.#stopping.length > 0 || hasMoreGroups ? undefined : 'done'
@@ -140,7 +140,7 @@ export class GuestStopper {
     } catch (error) {
       this.#hasMissedAnswer = true
       if (this.#shutdown.hasLostItsReason) throw new EndedEarly('mains-back')
-      if (steadyNow() - this.#answeredAtMs > silenceAllowedMs) throw new Refused('cluster-fell-silent')
+      if (steadyNow() - this.#answeredAtMs > silenceAllowedMs) throw new UserError('cluster-fell-silent')
       throw error
     }
   }
@@ -200,7 +200,7 @@ export class GuestStopper {
 
     const groups = this.#waitingGroups.splice(isHurried ? 0 : -1)
     const breaksOrder = groups.length > 1 || (groups.length > 0 && isGroupOpen)
-    if (breaksOrder) this.#warnings.add(context.say('hurried'))
+    if (breaksOrder) this.#warnings.add(context.translate('hurried'))
 
     const stops = groups.flat()
     for (const stop of stops) stop.turnAtSeconds = nowSeconds
@@ -244,11 +244,11 @@ export class GuestStopper {
       if (sighting.lock !== 'backup' || this.#abortedNodes.has(guest.node)) continue
 
       this.#abortedNodes.add(guest.node)
-      this.#warnings.add(context.say('backupAborted', { node: guest.node }))
+      this.#warnings.add(context.translate('backupAborted', { node: guest.node }))
       await abortBackups(
         context,
         guest.node,
-        firstBackupRound + record.nodes.findIndex(({ name }) => name === guest.node),
+        firstBackupIteration + record.nodes.findIndex(({ name }) => name === guest.node),
       )
     }
   }
@@ -285,12 +285,12 @@ export class GuestStopper {
     }
 
     await this.#question.ask(late)
-    if (this.#question.openMs < answerWithinMs) return
+    if (this.#question.openMs < answerTimeoutMs) return
     const names = listNames(
       late.map(({ guest }) => guest),
-      context.words,
+      context.strings,
     )
-    throw new Refused('guests-still-run', { guests: names })
+    throw new UserError('guests-still-run', { guests: names })
   }
 
   async #force(late: readonly GuestStop[], nowSeconds: number): Promise<void> {

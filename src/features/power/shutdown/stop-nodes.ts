@@ -44,14 +44,14 @@ export type NodeEnd =
 const commandTimeoutMs = 8000
 const commandsAllowed = 3
 /** A node that has the command answers until its HA service has ended its round. */
-const showsWithinMs = 30_000
-const firstWaveWithinMs = 90_000
-const downWithinMs = 300_000
+const appearTimeoutMs = 30_000
+const firstWaveTimeoutMs = 90_000
+const downTimeoutMs = 300_000
 /** A busy node misses a request, and one whose API is ending resets it. */
 const silentProbesNeeded = 3
-const everyMs = 500
+const intervalMs = 500
 /** The round of the step `nodes` that stores which nodes are still exposed. It is above those of the nodes. */
-const exposedRound = 1000
+const exposedIteration = 1000
 
 async function probeNode({ proxmox }: ShutdownContext, node: SeenNode, route: Preference): Promise<NodeAnswer> {
   const options = { ...route, timeoutMs: probeTimeoutMs }
@@ -97,13 +97,17 @@ export class NodeStopper {
     const { firstNodes = [], waves } = this.#plan
     if (firstNodes.length > 0) {
       await this.#commandWave(firstNodes, nowSeconds)
-      this.#exposedNodes = await shutdown.context.step('nodes', () => this.#keepQuorumFor(firstNodes), exposedRound)
+      this.#exposedNodes = await shutdown.context.runStep(
+        'nodes',
+        () => this.#keepQuorumFor(firstNodes),
+        exposedIteration,
+      )
     }
 
     for (const [index, wave] of waves.entries()) {
       await this.#commandWave(wave, nowSeconds)
       if (index === 0 && (await this.#shouldWaitFor(wave, { mayFence })))
-        await this.#waitUntilGone(wave, firstWaveWithinMs)
+        await this.#waitUntilGone(wave, firstWaveTimeoutMs)
     }
   }
 
@@ -124,7 +128,7 @@ export class NodeStopper {
 
   /** @returns the nodes that are exposed afterwards. HA may have given them the guests of those that have left. */
   async #keepQuorumFor(firstNodes: readonly string[]): Promise<string[]> {
-    const gone = await this.#waitUntilGone(firstNodes, downWithinMs)
+    const gone = await this.#waitUntilGone(firstNodes, downTimeoutMs)
     const remaining = this.#nodes.map(({ name }) => name).filter((name) => !gone.includes(name))
     return (await readWatchdogs(this.#shutdown, remaining, this.#exposedNodes)).exposedNodes
   }
@@ -165,7 +169,7 @@ export class NodeStopper {
       silentCount = isWaiting ? 0 : silentCount + 1
       return silentCount < silentProbesNeeded ? undefined : 'silent'
     }
-    await this.#shutdown.context.until(checkSilence, { everyMs, withinMs: downWithinMs })
+    await this.#shutdown.context.pollUntil(checkSilence, { intervalMs, timeoutMs: downTimeoutMs })
     return answers
   }
 
@@ -206,13 +210,13 @@ export class NodeStopper {
 
   /** Each node has two rounds of the step `nodes`: its command, and what has come of it. */
   async #command(node: SeenNode): Promise<void> {
-    const round = 2 * this.#nodes.indexOf(node) + 2
-    const delivery = await this.#shutdown.context.step('nodes', () => this.#deliver(node, round), round + 1)
+    const iteration = 2 * this.#nodes.indexOf(node) + 2
+    const delivery = await this.#shutdown.context.runStep('nodes', () => this.#deliver(node, iteration), iteration + 1)
     this.#deliveries.set(node.name, delivery)
   }
 
-  async #deliver(node: SeenNode, round: number): Promise<Delivery> {
-    const { proxmox, change, job } = this.#shutdown.context
+  async #deliver(node: SeenNode, iteration: number): Promise<Delivery> {
+    const { proxmox, applyOnce, job } = this.#shutdown.context
     const options: CallOptions = { prefer: this.#findGateway(node.name) ?? node.name, timeoutMs: commandTimeoutMs }
     let isAnswerLost = false
 
@@ -226,12 +230,12 @@ export class NodeStopper {
           isAnswerLost = mayHaveArrived(error)
           throw error
         }),
-      showsWithinMs,
+      appearTimeoutMs,
     }
 
     for (let count = 1; count <= commandsAllowed; count++) {
       try {
-        const result = await change('nodes', command, round)
+        const result = await applyOnce('nodes', command, iteration)
         return result === 'made' && !isAnswerLost ? 'accepted' : 'unconfirmed'
       } catch (error) {
         if (!isFailedCall(error)) throw error
@@ -259,9 +263,9 @@ export class NodeStopper {
   }
 
   /** @returns the nodes that were seen to leave the cluster before the time or the battery ran out */
-  async #waitUntilGone(wave: readonly string[], withinMs: number): Promise<string[]> {
+  async #waitUntilGone(wave: readonly string[], timeoutMs: number): Promise<string[]> {
     const shutdown = this.#shutdown
-    const { proxmox, until } = shutdown.context
+    const { proxmox, pollUntil } = shutdown.context
     const leaving = wave.filter((name) => this.#deliveries.get(name) !== 'failed')
     let gone: string[] = []
 
@@ -271,7 +275,7 @@ export class NodeStopper {
       if (status.isKnown) gone = leaving.filter((name) => !listUpNodes(status.value.members).includes(name))
       return gone.length === leaving.length || isLastMinute(shutdown.battery) ? 'over' : undefined
     }
-    await until(check, { everyMs, withinMs })
+    await pollUntil(check, { intervalMs, timeoutMs })
     return gone
   }
 }

@@ -1,4 +1,4 @@
-import type { Same } from '../../../core/language.ts'
+import type { Translation } from '../../../core/language.ts'
 
 const en = {
   steps: {
@@ -10,7 +10,7 @@ const en = {
     down: 'Wait until the nodes no longer answer',
   },
   done: 'Cluster {cluster} is shut down',
-  words: {
+  strings: {
     guests: 'Guests',
     nodes: 'Nodes',
     duration: 'Duration',
@@ -90,7 +90,7 @@ const en = {
     leftNodes: 'Nodes may have their command, which cannot be taken back.',
     leftCommanded: 'The command went to {nodes}.',
   },
-  refusals: {
+  errors: {
     'ha-frozen': {
       says: 'HA is disarmed with freeze. Its guests would not shut down, and would be killed with their nodes. Arm it first.',
       hint: 'ha arm',
@@ -118,7 +118,7 @@ const en = {
   },
 }
 
-const es: Same<typeof en> = {
+const es: Translation<typeof en> = {
   steps: {
     remember: 'Anotar qué está en ejecución',
     ha: 'Preparar HA',
@@ -128,7 +128,7 @@ const es: Same<typeof en> = {
     down: 'Esperar a que los nodos dejen de responder',
   },
   done: 'El clúster {cluster} se apagó',
-  words: {
+  strings: {
     guests: 'Guests',
     nodes: 'Nodos',
     duration: 'Duración',
@@ -207,7 +207,7 @@ const es: Same<typeof en> = {
     leftNodes: 'Puede que los nodos ya tengan su orden, que no se puede retirar.',
     leftCommanded: 'La orden se envió a {nodes}.',
   },
-  refusals: {
+  errors: {
     'ha-frozen': {
       says: 'HA está desarmada con freeze. Sus guests no se apagarían, y morirían con sus nodos. Ármala primero.',
       hint: 'ha arm',

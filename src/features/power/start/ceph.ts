@@ -28,7 +28,7 @@ export async function restoreCeph(
   if (!usesCeph) return { state: 'not-used', clearedFlags: [], keptFlags: [] }
 
   // The status is stored, so that the flags are decided once.
-  const ceph = await context.step('ceph', () => waitForCeph(context), 2)
+  const ceph = await context.runStep('ceph', () => waitForCeph(context), 2)
   if (ceph === 'not-serving') return { state: ceph, clearedFlags: [], keptFlags: cephFlags }
 
   // Without noout, Ceph would copy all data of a missing node to the others after ten minutes.
@@ -36,7 +36,7 @@ export async function restoreCeph(
   const keptFlags = cephFlags.filter((flag) => flag === 'noout' && keepsNoout)
   const clearedFlags = cephFlags.filter((flag) => !keptFlags.includes(flag))
   for (const [index, flag] of clearedFlags.entries()) {
-    await context.change('ceph', buildFlagChange(context.proxmox, flag, 'unset'), 3 + index)
+    await context.applyOnce('ceph', buildFlagChange(context.proxmox, flag, 'unset'), 3 + index)
   }
 
   const setFlags = await context.proxmox.cephFlags()

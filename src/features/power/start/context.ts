@@ -1,6 +1,6 @@
 /** The context of a job that starts a cluster, and its waits. Each wait ends when the battery needs the cluster to go down again. */
 import { z } from 'zod'
-import { Refused } from '../../../core/errors.ts'
+import { UserError } from '../../../core/errors.ts'
 import type { RunContext } from '../../../core/worker.ts'
 import { expectClusterToStayOff } from '../expected-events.ts'
 import type { ShutdownRecord } from '../shutdown-record.ts'
@@ -10,7 +10,7 @@ export const StartOrder = z.object({ orderedBy: z.enum(['person', 'ups']) })
 
 export type StartContext = RunContext<z.output<typeof StartOrder>, typeof startTexts.en>
 
-export const pollEveryMs = 2000
+export const pollIntervalMs = 2000
 const longestTaskMs = 24 * 3600_000
 
 /** A person may start a cluster on battery, but not keep the UPS rule from shutting it down: both jobs need the same lock. */
@@ -26,33 +26,33 @@ async function mustYieldToBattery({ payload, power, job }: StartContext): Promis
   return rule !== undefined && ups.runtimeSeconds !== undefined && ups.runtimeSeconds * 1000 <= rule.runtimeLeftMs
 }
 
-/** @throws Refused `on-battery` */
+/** @throws UserError `on-battery` */
 export async function requirePower(context: StartContext): Promise<void> {
   if (!(await mustYieldToBattery(context))) return
 
   await expectClusterToStayOff(context)
-  throw new Refused('on-battery')
+  throw new UserError('on-battery')
 }
 
-export const isOnBattery = (error: unknown): boolean => error instanceof Refused && error.code === 'on-battery'
+export const isOnBattery = (error: unknown): boolean => error instanceof UserError && error.code === 'on-battery'
 
-/** Whether the condition was met in time. @throws Refused `on-battery` */
+/** Whether the condition was met in time. @throws UserError `on-battery` */
 export async function waitUntil(
   context: StartContext,
   isMet: () => Promise<boolean>,
-  withinMs: number,
+  timeoutMs: number,
 ): Promise<boolean> {
   const check = async (): Promise<'met' | undefined> => {
     await requirePower(context)
     return (await isMet()) ? 'met' : undefined
   }
-  return (await context.until(check, { everyMs: pollEveryMs, withinMs })) === 'met'
+  return (await context.pollUntil(check, { intervalMs: pollIntervalMs, timeoutMs })) === 'met'
 }
 
-/** Follows a task to its end. On battery it is left running. @throws Refused `on-battery`, or why the task has failed */
+/** Follows a task to its end. On battery it is left running. @throws UserError `on-battery`, or why the task has failed */
 export async function followTask(context: StartContext, step: 'guests' | 'stop', upid: string): Promise<void> {
   let hasEnded = false
-  const following = context.follow(step, upid).finally(() => {
+  const following = context.waitForTask(step, upid).finally(() => {
     hasEnded = true
   })
   await Promise.race([following, waitUntil(context, async () => hasEnded, longestTaskMs).then(() => following)])

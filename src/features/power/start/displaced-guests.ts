@@ -9,14 +9,14 @@ import type { HaEntry, Proxmox } from '../../../proxmox/port.ts'
 import { isStillOwed } from '../shutdown/remember.ts'
 import type { RecordedGuest, ShutdownRecord } from '../shutdown-record.ts'
 import { requirePower, type StartContext, waitUntil } from './context.ts'
-import { concernsOneGuest, findGuestRound } from './guest-power.ts'
+import { concernsOneGuest, findGuestIteration } from './guest-power.ts'
 
 const movingStates = ['fence', 'recovery', 'migrate', 'relocate']
 
 /** After a boot, the HA manager may wait two minutes for its lock, and as long again for that of a node that it fences. */
-const restsWithinMs = 5 * 60_000
+const restTimeoutMs = 5 * 60_000
 /** HA reads requests in its rounds, and one that it drops leaves no trace. */
-const beginsWithinMs = 60_000
+const beginTimeoutMs = 60_000
 
 /** The guests that only HA can have moved: their node went off with the shutdown and is back, and nobody has run the cluster since. */
 export function listGuestsOfReturnedNodes(record: ShutdownRecord, missingNodes: readonly string[]): RecordedGuest[] {
@@ -33,13 +33,13 @@ export async function returnDisplacedGuests(context: StartContext, guests: reado
   const { proxmox } = context
   const isAtRest = async () => (await readServices(proxmox, guests)).every(({ entry }) => !isMoving(entry))
 
-  await waitUntil(context, isAtRest, restsWithinMs)
+  await waitUntil(context, isAtRest, restTimeoutMs)
   const displaced = await findDisplacedGuests(proxmox, guests)
   if (displaced.length === 0) return
 
   await requestEach(displaced, (guest) => requestMove(context, guest))
-  await waitUntil(context, async () => (await findDisplacedGuests(proxmox, displaced)).length === 0, beginsWithinMs)
-  await waitUntil(context, isAtRest, restsWithinMs)
+  await waitUntil(context, async () => (await findDisplacedGuests(proxmox, displaced)).length === 0, beginTimeoutMs)
+  await waitUntil(context, isAtRest, restTimeoutMs)
 }
 
 const isMoving = ({ crmState = '' }: HaEntry): boolean => movingStates.includes(crmState)
@@ -62,7 +62,7 @@ async function findDisplacedGuests(proxmox: Proxmox, guests: readonly RecordedGu
 }
 
 async function requestMove(context: StartContext, guest: RecordedGuest): Promise<void> {
-  const { proxmox, change } = context
+  const { proxmox, applyOnce } = context
   const sid = sidOf(guest)
   await requirePower(context)
 
@@ -71,9 +71,9 @@ async function requestMove(context: StartContext, guest: RecordedGuest): Promise
     id: sid,
     isDone: async () => (await readHaPlace(proxmox, sid))?.heading === guest.node,
     send: () => proxmox.moveHaResource(sid, 'migrate', guest.node),
-    showsWithinMs: beginsWithinMs,
+    appearTimeoutMs: beginTimeoutMs,
   }
-  await change('guests', move, findGuestRound(guest.vmid, 'move')).catch((error: unknown) => {
+  await applyOnce('guests', move, findGuestIteration(guest.vmid, 'move')).catch((error: unknown) => {
     if (!concernsOneGuest(error)) throw error
   })
 }

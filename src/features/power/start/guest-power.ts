@@ -6,7 +6,7 @@ import {
   stopUnwantedGuests,
   type UnwantedGuest,
 } from '../../../cluster/nodes/onboot.ts'
-import { Refused, Unavailable } from '../../../core/errors.ts'
+import { Unavailable, UserError } from '../../../core/errors.ts'
 import { redact } from '../../../core/redact.ts'
 import { PveError } from '../../../proxmox/errors/errors.ts'
 import type { GuestRef } from '../../../proxmox/port.ts'
@@ -15,26 +15,27 @@ import type { ShutdownRecord } from '../shutdown-record.ts'
 import { followTask, isOnBattery, requirePower, type StartContext, waitUntil } from './context.ts'
 
 /** Each guest has two rounds of the step `guests`. A VMID is at least 100, so the lowest rounds are free for the step itself. */
-export const findGuestRound = (vmid: number, change: 'move' | 'start'): number => 2 * vmid + Number(change === 'start')
+export const findGuestIteration = (vmid: number, change: 'move' | 'start'): number =>
+  2 * vmid + Number(change === 'start')
 
 export async function startGuest(context: StartContext, { node, kind, vmid }: GuestRef): Promise<void> {
   await requirePower(context)
 
   const send = () => context.proxmox.guestPower({ node, kind, vmid }, 'start')
   const task = { node, types: [taskType({ kind }, 'start'), 'hastart'], id: String(vmid), send }
-  await followTask(context, 'guests', await context.effect('guests', task, findGuestRound(vmid, 'start')))
+  await followTask(context, 'guests', await context.startTaskOnce('guests', task, findGuestIteration(vmid, 'start')))
 }
 
 /** @returns the guests that were asked to shut down. The last step reads whether they have. */
 export async function stopGuestsStartedAtBoot(context: StartContext, record: ShutdownRecord): Promise<UnwantedGuest[]> {
   const undo: BootUndo = {
     proxmox: context.proxmox,
-    waitUntil: (isMet, withinMs) => waitUntil(context, isMet, withinMs),
+    waitUntil: (isMet, timeoutMs) => waitUntil(context, isMet, timeoutMs),
     shutDown: (guest, request) => shutDownGuest(context, guest, request),
     concernsOneGuest,
   }
 
-  const unwanted = await context.step('stop', () => findUnwantedGuests(undo, record), 2)
+  const unwanted = await context.runStep('stop', () => findUnwantedGuests(undo, record), 2)
   await stopUnwantedGuests(undo, unwanted)
   return unwanted
 }
@@ -42,27 +43,27 @@ export async function stopGuestsStartedAtBoot(context: StartContext, record: Shu
 async function shutDownGuest(
   context: StartContext,
   { node, kind, vmid }: GuestRef,
-  { timeoutSeconds, round }: { timeoutSeconds: number; round: number },
+  { timeoutSeconds, iteration }: { timeoutSeconds: number; iteration: number },
 ): Promise<void> {
   await requirePower(context)
 
   const send = () => context.proxmox.guestPower({ node, kind, vmid }, 'shutdown', { timeout: timeoutSeconds })
   const task = { node, types: [taskType({ kind }, 'shutdown'), 'hastop'], id: String(vmid), send }
-  await followTask(context, 'stop', await context.effect('stop', task, round))
+  await followTask(context, 'stop', await context.startTaskOnce('stop', task, iteration))
 }
 
-type GuestError = PveError | Refused | Unavailable
+type GuestError = PveError | UserError | Unavailable
 
 /** Any other error ends the job or its attempt: a cancel, the battery, a cluster that does not answer. */
 export function concernsOneGuest(error: unknown): error is GuestError {
   if (error instanceof Unavailable) return ['node-unreachable', 'outcome-unknown'].includes(error.code)
-  return error instanceof PveError || (error instanceof Refused && !isOnBattery(error))
+  return error instanceof PveError || (error instanceof UserError && !isOnBattery(error))
 }
 
 /** Proxmox's own line, where there is one. */
-export function describeGuestError({ words, job }: StartContext, error: GuestError): string {
+export function describeGuestError({ strings, job }: StartContext, error: GuestError): string {
   if (error instanceof PveError) return redact(error.text)
 
-  const { raw, says } = toMessageError(words, undefined, error, { job: job.id, command: 'cluster start' })
+  const { raw, says } = toMessageError(strings, undefined, error, { job: job.id, command: 'cluster start' })
   return raw ?? says
 }

@@ -33,8 +33,8 @@ interface Start {
 }
 
 /** HA works in rounds of 10 s, and after a boot it may wait two minutes for its locks. */
-const runsWithinMs = 5 * 60_000
-const taskEndsWithinMs = 5 * 60_000
+const runningTimeoutMs = 5 * 60_000
+const taskTimeoutMs = 5 * 60_000
 
 export async function startGuests(
   context: StartContext,
@@ -105,7 +105,7 @@ async function startGroup(start: Start, group: readonly RecordedGuest[]): Promis
   if (obstacles.some(({ kind }) => kind === 'failed')) await waitForPowerTasks(context, vmids)
 
   const leftToHa = vmids.filter((vmid, index) => results[index] === 'started' && start.stoppedByHa.has(vmid))
-  if (leftToHa.length > 0) await waitUntil(context, () => hasHaStarted(context.proxmox, leftToHa), runsWithinMs)
+  if (leftToHa.length > 0) await waitUntil(context, () => hasHaStarted(context.proxmox, leftToHa), runningTimeoutMs)
   return obstacles
 }
 
@@ -123,7 +123,7 @@ async function waitForPowerTasks(context: StartContext, vmids: readonly number[]
     const running = tasks.filter(({ endtime, node }) => endtime === undefined && onlineNodes.includes(node))
     return !running.some((task) => wanted.has(Number(task.id)) && (isStartTask(task) || isStopTask(task)))
   }
-  await waitUntil(context, areTasksOver, taskEndsWithinMs)
+  await waitUntil(context, areTasksOver, taskTimeoutMs)
 }
 
 async function tryToStart(start: Start, vmid: number, guest: Guest | undefined): Promise<Obstacle | 'started'> {
@@ -160,5 +160,5 @@ async function waitForUpDelays(context: StartContext, group: readonly RecordedGu
     })
   }
   const longestSeconds = Math.max(...delayed.map(({ startup }) => startup.upSeconds ?? 0))
-  await waitUntil(context, haveDelaysPassed, longestSeconds * 1000 + runsWithinMs)
+  await waitUntil(context, haveDelaysPassed, longestSeconds * 1000 + runningTimeoutMs)
 }

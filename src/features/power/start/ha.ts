@@ -14,7 +14,7 @@ import { listVmids, type Obstacle, readStoppedByHa } from './guests.ts'
 export type HaResult = 'untouched' | 'armed' | 'not-armed-yet' | 'restored' | 'held'
 
 /** After a boot, the HA manager may wait two minutes for its lock. */
-const armsWithinMs = 4 * 60_000
+const armTimeoutMs = 4 * 60_000
 
 export async function restoreHa(
   context: StartContext,
@@ -42,8 +42,8 @@ export async function restoreHa(
   if (mode === 'ignore' && listManaged('no-storage').length > 0) return 'held'
 
   const effect = armEffect(context.proxmox)
-  await context.change('ha', effect, 2)
-  return (await waitUntil(context, effect.isDone, armsWithinMs)) ? 'armed' : 'not-armed-yet'
+  await context.applyOnce('ha', effect, 2)
+  return (await waitUntil(context, effect.isDone, armTimeoutMs)) ? 'armed' : 'not-armed-yet'
 }
 
 /** The ignored resources of the record, without those whose guest has one of these obstacles. */
@@ -68,7 +68,7 @@ async function endIgnoring(
   const states = await readHaStates(context.proxmox)
   for (const sid of sids.filter((sid) => states.get(sid) === 'ignored')) {
     const effect = buildStateChange(context, { sid, from: 'ignored', to: 'started' })
-    await context.change('ha', effect, vmidOfSid(sid)).catch((error: unknown) => {
+    await context.applyOnce('ha', effect, vmidOfSid(sid)).catch((error: unknown) => {
       if (!concernsOneGuest(error)) throw error
     })
   }
@@ -95,13 +95,13 @@ export async function readUnmanagedSids(
     unmanaged = [...ignored, ...queued].flatMap(({ sid }) => sid ?? [])
     return queued.length === 0
   }
-  await waitUntil(context, hasSettled, armsWithinMs)
+  await waitUntil(context, hasSettled, armTimeoutMs)
   return unmanaged
 }
 
 /** A guest cannot be started through a node that is off, but HA can be told to run it. */
 async function requestStarts(
-  { proxmox, change }: StartContext,
+  { proxmox, applyOnce }: StartContext,
   record: ShutdownRecord,
   guests: readonly RecordedGuest[],
 ): Promise<void> {
@@ -109,6 +109,6 @@ async function requestStarts(
     const sid = sidOf(guest)
     const isDone = async () => !(await readStoppedByHa(proxmox, record)).has(guest.vmid)
     const send = () => proxmox.updateHaResource(sid, { state: 'started' })
-    await change('ha', { call: `PUT /cluster/ha/resources/${sid}`, id: sid, isDone, send }, guest.vmid)
+    await applyOnce('ha', { call: `PUT /cluster/ha/resources/${sid}`, id: sid, isDone, send }, guest.vmid)
   }
 }

@@ -1,5 +1,5 @@
 /** The first step of a start: powers the nodes on, asks a person for those that it cannot, and waits for quorum. */
-import { Refused } from '../../../core/errors.ts'
+import { UserError } from '../../../core/errors.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { bestEffort } from '../../../core/observed.ts'
 import type { ShutdownRecord } from '../shutdown-record.ts'
@@ -17,13 +17,13 @@ export const waitForQuorumMinutes = 30
 export const waitForOthersMinutes = 5
 
 /** Round 1 of the step has its result, and round 2 belongs to the request to a person. */
-const firstSwitchRound = 3
+const firstSwitchIteration = 3
 
 type Results = Map<string, PowerOnResult>
 
 /**
  * @returns the nodes that have stayed off although the cluster has quorum
- * @throws Refused `no-quorum-yet`, `on-battery`
+ * @throws UserError `no-quorum-yet`, `on-battery`
  */
 export async function bringNodesBack(context: StartContext, record: ShutdownRecord): Promise<string[]> {
   await updateRecord(context, () => ({ phase: 'starting' }))
@@ -37,7 +37,7 @@ export async function bringNodesBack(context: StartContext, record: ShutdownReco
     ),
   }))
   if (seen.quorum !== 'quorate') {
-    throw new Refused('no-quorum-yet', { minutes: waitForQuorumMinutes, nodes: missing.join(', ') || '-' })
+    throw new UserError('no-quorum-yet', { minutes: waitForQuorumMinutes, nodes: missing.join(', ') || '-' })
   }
 
   if (missing.length === 0) await request.withdraw()
@@ -87,7 +87,7 @@ function openSwitches(context: StartContext, record: ShutdownRecord): Map<string
       const status = await bestEffort(context.proxmox.clusterStatus(), 'powering on a running node does nothing')
       return listUpNodes(status?.members ?? []).includes(node.name)
     }
-    return [node.name, new NodeSwitch(context, node, { round: firstSwitchRound + index, isAwake })] as const
+    return [node.name, new NodeSwitch(context, node, { iteration: firstSwitchIteration + index, isAwake })] as const
   })
   return new Map(entries)
 }
@@ -118,7 +118,7 @@ interface Situation {
 }
 
 function listNodesForPerson(
-  { say }: StartContext,
+  { translate }: StartContext,
   results: Results,
   { waitedMs, manualNodes, seen }: Situation,
 ): NodeForPerson[] {
@@ -127,11 +127,12 @@ function listNodesForPerson(
   const isSenderComing = seen.quorum !== 'no-answer' || states.includes('on-its-way') || isDeviceBooting
 
   const findReason = (node: string, result: PowerOnResult): string | undefined => {
-    if (result.state === 'device-failed') return isDeviceBooting ? undefined : say('deviceFailed', { why: result.why })
-    if (result.state === 'by-hand') return say('cannotSwitch')
-    if (result.state === 'needs-sender' && manualNodes.includes(node)) return say('cannotSwitch')
-    if (result.state === 'needs-sender' && !isSenderComing) return say('noSender')
-    return waitedMs < nodeBootMs ? undefined : say('notBack')
+    if (result.state === 'device-failed')
+      return isDeviceBooting ? undefined : translate('deviceFailed', { why: result.why })
+    if (result.state === 'by-hand') return translate('cannotSwitch')
+    if (result.state === 'needs-sender' && manualNodes.includes(node)) return translate('cannotSwitch')
+    if (result.state === 'needs-sender' && !isSenderComing) return translate('noSender')
+    return waitedMs < nodeBootMs ? undefined : translate('notBack')
   }
 
   return [...results].flatMap(([node, result]) => {

@@ -1,6 +1,6 @@
 /** Offers `cluster start` when nodes come back from a shutdown without it, as when somebody presses their power buttons. */
 import { type Card, CardStage } from '../../../core/cards/outbox.ts'
-import { fill } from '../../../core/language.ts'
+import { interpolate } from '../../../core/language.ts'
 import { commandButton } from '../../../core/message.ts'
 import type { DispatchServices } from '../../../orders/events.ts'
 import type { EventLog } from '../../watch/event-log.ts'
@@ -68,7 +68,7 @@ async function isSomebodyElseStarting(
   record: ShutdownRecord,
   { jobs, power }: Services,
 ): Promise<boolean> {
-  const liveJobs = await jobs.list({ cluster, live: true, most: maxLiveJobCount })
+  const liveJobs = await jobs.list({ cluster, live: true, limit: maxLiveJobCount })
   if (liveJobs.some(isPowerJob)) return true
 
   const isOwedByRule = record.orderedBy === 'ups' && record.phase !== 'starting'
@@ -87,7 +87,7 @@ function buildOffer({ phase, shown }: ShutdownRecord, values: { key: string; clu
     language,
     order: CardStage.final,
     message: {
-      title: fill(texts.title, values),
+      title: interpolate(texts.title, values),
       state: 'warning',
       text: phase === 'starting' ? texts.textOfLateNode : texts.text,
       actions: [{ ...commandButton('cluster start', texts.button), style: 'primary' }],

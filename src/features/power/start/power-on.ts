@@ -1,6 +1,6 @@
 /** Powers on one node of a cluster that was shut down, by whatever means it has. */
 import { describeDeviceError, PowerDeviceError, switchOnByDevice } from '../../../cluster/nodes/power-device.ts'
-import { Refused, Unavailable } from '../../../core/errors.ts'
+import { Unavailable, UserError } from '../../../core/errors.ts'
 import { steadyNow } from '../../../core/time.ts'
 import { OutcomeUnknown, PveError } from '../../../proxmox/errors/errors.ts'
 import type { RecordedNode } from '../shutdown-record.ts'
@@ -18,7 +18,7 @@ export type PowerOnResult =
 /** A webhook cannot tell whether its node is off. This long after the node has last answered, it is taken to be. */
 const offAfterMs = 2 * 60_000
 /** After a crash, a webhook is called again only if its node has not come up in this time. */
-const bootsWithinMs = 5 * 60_000
+const bootTimeoutMs = 5 * 60_000
 
 export class NodeSwitch {
   readonly #context: StartContext
@@ -28,11 +28,11 @@ export class NodeSwitch {
   #lastSeenAtMs: number
   #sent: PowerOnResult | undefined
 
-  /** `round` is that of the step `nodes`. `isAwake` says whether the cluster sees the node. */
-  constructor(context: StartContext, node: RecordedNode, options: { round: number; isAwake(): Promise<boolean> }) {
+  /** `iteration` is that of the step `nodes`. `isAwake` says whether the cluster sees the node. */
+  constructor(context: StartContext, node: RecordedNode, options: { iteration: number; isAwake(): Promise<boolean> }) {
     this.#context = context
     this.#node = node
-    this.#round = options.round
+    this.#round = options.iteration
     this.#isAwake = options.isAwake
 
     const sinceCommandMs = Math.max(0, Date.now() - (node.commandedAtMs ?? 0))
@@ -46,11 +46,11 @@ export class NodeSwitch {
 
   /** Called again and again while the node is silent: one that was still shutting down has ignored the first time. */
   async powerOn({ quorum }: ClusterReturn): Promise<PowerOnResult> {
-    const { drills, words } = this.#context
+    const { drills, strings } = this.#context
     const { name, commandedAtMs } = this.#node
     if (commandedAtMs === undefined) return { state: 'by-hand' }
 
-    const { restore: means, power: hasSwitch } = drills.means(name)
+    const { restore: means, power: hasSwitch } = drills.powerControl(name)
     if (!hasSwitch && quorum === 'no-answer') return { state: 'needs-sender' }
 
     try {
@@ -60,7 +60,7 @@ export class NodeSwitch {
       if (!hasPower) await this.#sendRepeatably()
       return { state: 'on-its-way' }
     } catch (error) {
-      if (error instanceof PowerDeviceError) return { state: 'device-failed', why: describeDeviceError(error, words) }
+      if (error instanceof PowerDeviceError) return { state: 'device-failed', why: describeDeviceError(error, strings) }
       return describeFailure(error)
     }
   }
@@ -71,7 +71,7 @@ export class NodeSwitch {
     if (steadyNow() - this.#lastSeenAtMs < offAfterMs) return { state: 'on-its-way' }
 
     await this.#context.drills.testPower(this.#node.name)
-    this.#sent = await this.#sendAudited(bootsWithinMs).then(() => ({ state: 'on-its-way' as const }), describeFailure)
+    this.#sent = await this.#sendAudited(bootTimeoutMs).then(() => ({ state: 'on-its-way' as const }), describeFailure)
     return this.#sent
   }
 
@@ -83,12 +83,12 @@ export class NodeSwitch {
     this.#sent = { state: 'on-its-way' }
   }
 
-  async #sendAudited(showsWithinMs: number): Promise<void> {
-    const { change, drills } = this.#context
+  async #sendAudited(appearTimeoutMs: number): Promise<void> {
+    const { applyOnce, drills } = this.#context
     const { name } = this.#node
-    const call = drills.means(name).power ? `power ${name} on` : `POST /nodes/${name}/wakeonlan`
-    const effect = { call, id: name, isDone: this.#isAwake, send: () => this.#send(), showsWithinMs }
-    await change('nodes', effect, this.#round)
+    const call = drills.powerControl(name).power ? `power ${name} on` : `POST /nodes/${name}/wakeonlan`
+    const effect = { call, id: name, isDone: this.#isAwake, send: () => this.#send(), appearTimeoutMs }
+    await applyOnce('nodes', effect, this.#round)
   }
 
   async #send(): Promise<void> {
@@ -96,7 +96,7 @@ export class NodeSwitch {
     const { name } = this.#node
 
     // The lab has a switch for every node, and often no node that could send a packet.
-    if (drills.means(name).power) await switchOnByDevice(this.#context, name)
+    if (drills.powerControl(name).power) await switchOnByDevice(this.#context, name)
     else await proxmox.wakeHost(name, { avoid: [name] })
   }
 }
@@ -105,7 +105,7 @@ function describeFailure(error: unknown): PowerOnResult {
   // The node that was to send the packet has not answered.
   if (error instanceof Unavailable || error instanceof OutcomeUnknown) return { state: 'needs-sender' }
   if (error instanceof PveError) return { state: 'by-hand' }
-  if (!(error instanceof Refused)) throw error
+  if (!(error instanceof UserError)) throw error
 
   return error.code === 'power-device'
     ? { state: 'device-failed', why: String(error.values.why) }

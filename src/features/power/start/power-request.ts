@@ -7,7 +7,7 @@ export interface NodeForPerson {
 }
 
 /** The round of the step `nodes` that stores whether the request was posted. */
-const postedRound = 2
+const postedIteration = 2
 
 /** Asks a person to power nodes on. It is one message, which notifies once and is edited as the nodes appear. */
 export class PowerRequest {
@@ -21,22 +21,22 @@ export class PowerRequest {
   async ask(nodes: readonly NodeForPerson[]): Promise<void> {
     if (nodes.length === 0) return
 
-    const { step, says, say } = this.#context
+    const { runStep, postInThread, translate } = this.#context
     const namesByReason = new Map<string, string[]>()
     for (const { node, reason } of nodes) namesByReason.set(reason, [...(namesByReason.get(reason) ?? []), node])
     const reasons = [...namesByReason].map(([reason, names]) => `${names.join(', ')}: ${reason}`)
 
-    if (!this.#isPosted) await step('nodes', async () => true, postedRound)
+    if (!this.#isPosted) await runStep('nodes', async () => true, postedIteration)
     this.#isPosted = true
 
-    const title = say('pressPower', { nodes: nodes.map(({ node }) => node).join(', ') })
-    await says('person', { title, state: 'waiting', text: [...reasons, say('goesOn')].join('\n') })
+    const title = translate('pressPower', { nodes: nodes.map(({ node }) => node).join(', ') })
+    await postInThread('person', { title, state: 'waiting', text: [...reasons, translate('goesOn')].join('\n') })
   }
 
   /** Says that nothing is left to do, if this run or one before a crash has asked. */
   async withdraw(): Promise<void> {
-    const { step, says, say } = this.#context
-    const wasPosted = await step('nodes', async () => this.#isPosted, postedRound)
-    if (wasPosted || this.#isPosted) await says('person', { title: say('allOn'), state: 'ok' })
+    const { runStep, postInThread, translate } = this.#context
+    const wasPosted = await runStep('nodes', async () => this.#isPosted, postedIteration)
+    if (wasPosted || this.#isPosted) await postInThread('person', { title: translate('allOn'), state: 'ok' })
   }
 }

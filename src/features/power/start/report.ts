@@ -53,7 +53,7 @@ export interface StartReport extends Pick<StepResults, 'missingNodes' | 'ceph' |
 }
 
 /** A start that hangs on its storage fails within this time. */
-const settlesWithinMs = 2 * 60_000
+const settleTimeoutMs = 2 * 60_000
 
 export async function readReport(
   context: StartContext,
@@ -71,7 +71,7 @@ export async function readReport(
     guests = await readConditions(proxmox, [...listVmids(record.guests), ...record.offVmids])
     return ![...guests.values()].some((guest) => isInTransition(guest) || isUnread(guest))
   }
-  await waitUntil(context, haveSettled, settlesWithinMs)
+  await waitUntil(context, haveSettled, settleTimeoutMs)
 
   const obstacleByVmid = new Map(obstacles.map((obstacle) => [obstacle.vmid, obstacle]))
 

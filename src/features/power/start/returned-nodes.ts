@@ -17,8 +17,8 @@ export interface ClusterReturn {
 }
 
 /** A node that still answers this long after its command has never got it. Its last guest gets three minutes to stop. */
-const goesDownWithinMs = 5 * 60_000
-const answerWithinMs = 5000
+const downTimeoutMs = 5 * 60_000
+const answerTimeoutMs = 5000
 
 export async function readClusterReturn(proxmox: Proxmox, record: ShutdownRecord): Promise<ClusterReturn> {
   const status = await readBestStatus(proxmox).catch(ignoreSilence)
@@ -42,7 +42,7 @@ async function readBestStatus(proxmox: Proxmox): Promise<ClusterStatus> {
   if (first.cluster?.quorate !== false) return first
 
   const seenByFirst = first.members.filter((member) => member.local || isUp(member)).map(({ name }) => name)
-  const others = await proxmox.otherStatuses(seenByFirst, { timeoutMs: answerWithinMs })
+  const others = await proxmox.otherStatuses(seenByFirst, { timeoutMs: answerTimeoutMs })
   return others.find(({ cluster }) => cluster?.quorate) ?? first
 }
 
@@ -52,7 +52,7 @@ async function readOnlineNode(proxmox: Proxmox, node: RecordedNode, record: Shut
   if (node.commandedAtMs === undefined) return 'back'
 
   const hasBooted = boot.atSeconds > (node.commandedAtSeconds ?? record.seenAtSeconds)
-  const hasMissedCommand = Math.abs(Date.now() - node.commandedAtMs) > goesDownWithinMs
+  const hasMissedCommand = Math.abs(Date.now() - node.commandedAtMs) > downTimeoutMs
   return hasBooted || hasMissedCommand ? 'back' : 'going-down'
 }
 

@@ -1,5 +1,5 @@
 /** The texts of the job that starts a cluster. */
-import type { Same } from '../../../core/language.ts'
+import type { Translation } from '../../../core/language.ts'
 
 const en = {
   steps: {
@@ -12,7 +12,7 @@ const en = {
     check: 'Check the guests',
   },
   done: 'Cluster {cluster} has no shutdown to undo',
-  words: {
+  strings: {
     notByUps: 'Cluster {cluster} was shut down by a person, so the UPS rule does not start it',
 
     pressPower: 'Please power on {nodes}',
@@ -68,7 +68,7 @@ const en = {
     left: 'The start is not finished. `cluster start` goes on from here.',
     leftDisarmed: 'HA is still disarmed.',
   },
-  refusals: {
+  errors: {
     'no-quorum-yet': {
       says: 'The cluster has no quorum after {minutes} minutes, so Quorum has started no guest. Nodes that do not answer: {nodes}.',
       hint: 'Check their power and their network, then: cluster start',
@@ -80,7 +80,7 @@ const en = {
   },
 } as const
 
-const es: Same<typeof en> = {
+const es: Translation<typeof en> = {
   steps: {
     read: 'Leer lo que cambió el apagado',
     nodes: 'Encender los nodos y esperar el quórum',
@@ -91,7 +91,7 @@ const es: Same<typeof en> = {
     check: 'Comprobar los guests',
   },
   done: 'El clúster {cluster} no tiene un apagado que deshacer',
-  words: {
+  strings: {
     notByUps: 'Una persona apagó el clúster {cluster}, así que la regla del UPS no lo enciende',
 
     pressPower: 'Por favor, enciende {nodes}',
@@ -149,7 +149,7 @@ const es: Same<typeof en> = {
     left: 'El encendido no terminó. `cluster start` continúa desde aquí.',
     leftDisarmed: 'HA sigue desarmada.',
   },
-  refusals: {
+  errors: {
     'no-quorum-yet': {
       says: 'El clúster no tiene quórum después de {minutes} minutos, así que Quorum no inició ningún guest. Nodos que no responden: {nodes}.',
       hint: 'Revisa su energía y su red, después: cluster start',

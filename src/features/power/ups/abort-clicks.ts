@@ -1,5 +1,5 @@
 import { CardStage } from '../../../core/cards/outbox.ts'
-import { holds } from '../../../core/roles.ts'
+import { isRoleAtLeast } from '../../../core/roles.ts'
 import type { CardClicks, Click, DispatchServices } from '../../../orders/events.ts'
 import { requireRole } from '../../../orders/rights.ts'
 import { channelsOf } from '../../incidents/cards/incident-clicks.ts'
@@ -20,7 +20,7 @@ export const abortClicks: CardClicks = async (clicked, { language }, services) =
     const incident = parseIncidentId(card)
     const channels = incident ? channelsOf(clicked, incident, services.channels.posts(cluster)) : [target]
     const roles = await Promise.all(channels.map((channel) => services.access.roleOf(identity, { cluster, channel })))
-    const role = roles.find((held) => holds(held, 'operator')) ?? roles[0]
+    const role = roles.find((held) => isRoleAtLeast(held, 'operator')) ?? roles[0]
     const place = { cluster, channel: target }
     requireRole(role, { command: 'cluster abort', needs: 'operator', identity, place, language }, services)
 

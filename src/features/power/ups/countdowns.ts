@@ -1,6 +1,6 @@
 /** Aborts the countdown of the UPS rule, for the button Abort and for `cluster abort`. Both check the role before. */
 import type { WriteAudit } from '../../../core/audit.ts'
-import { fill, type Language } from '../../../core/language.ts'
+import { interpolate, type Language } from '../../../core/language.ts'
 import { commandButton, type Message, type Target } from '../../../core/message.ts'
 import type { Access, Identity } from '../../../core/roles.ts'
 import { hasEnded, type Outage } from './outage.ts'
@@ -74,13 +74,13 @@ function describeOutcome(
   { cluster, language }: { cluster: string; language: Language },
   { access, hash }: Parts,
 ): Message {
-  const say = upsTexts[language].abort
+  const texts = upsTexts[language].abort
   const who = outage?.abortedBy && access.nameOf(outage.abortedBy)
-  const title = fill(say[result], { cluster, who })
+  const title = interpolate(texts[result], { cluster, who })
 
   if (result === 'aborted' || result === 'aborted-before') return { title, state: 'ok' }
   if (result === 'over' || !outage?.order || outage.order.end) return { title, state: 'refused' }
 
-  const cancel = commandButton(`job cancel ${nameRuleJob({ cluster, hash }, outage, outage.order)}`, say.cancelJob)
-  return { title, state: 'refused', text: say.tooLateText, actions: [cancel] }
+  const cancel = commandButton(`job cancel ${nameRuleJob({ cluster, hash }, outage, outage.order)}`, texts.cancelJob)
+  return { title, state: 'refused', text: texts.tooLateText, actions: [cancel] }
 }

@@ -1,9 +1,9 @@
 /** Puts an outage into words: where it stands, what Quorum does next, and what a person can do. */
 import { shortJobId } from '../../../core/job-id.ts'
-import { fill } from '../../../core/language.ts'
+import { interpolate } from '../../../core/language.ts'
 import { type Action, commandButton, type Field, type State } from '../../../core/message.ts'
-import { formatDuration, moment } from '../../../core/time.ts'
-import type { Reader } from '../../incidents/cards/incident-lines.ts'
+import { formatDuration, timestampMarkup } from '../../../core/time.ts'
+import type { RenderContext } from '../../incidents/cards/incident-lines.ts'
 import type { PowerCutCard } from '../../incidents/power-cut.ts'
 import { hasWarning } from '../nut/status.ts'
 import { describeBattery, describeUpsSource } from '../nut/texts.ts'
@@ -70,97 +70,102 @@ const silentLooks: Partial<Record<Stage, Look>> = {
 export const findDeadlineMs = ({ stage, countdown }: Outage): number | undefined =>
   stage === 'counting' && countdown?.state === 'running' ? countdown.endsAtMs : undefined
 
-export const createAbortButton = (say: Texts): Action => ({ id: 'cancel', label: say.buttons.abort, style: 'danger' })
+export const createAbortButton = (texts: Texts): Action => ({
+  id: 'cancel',
+  label: texts.buttons.abort,
+  style: 'danger',
+})
 
-export function buildOutageMessage(outage: Outage, context: OutageContext, reader: Reader): PowerCutCard {
-  const say = chooseOutageTexts(outage, reader.language)
+export function buildOutageMessage(outage: Outage, context: OutageContext, renderContext: RenderContext): PowerCutCard {
+  const texts = chooseOutageTexts(outage, renderContext.language)
   const silentLook = context.isSilent ? silentLooks[outage.stage] : undefined
   const { title, state, buttons } = silentLook ?? looks[outage.stage]
-  const sentences = silentLook ? chooseSilentSentences(outage, say) : chooseSentences(outage, context, say)
+  const sentences = silentLook ? chooseSilentSentences(outage, texts) : chooseSentences(outage, context, texts)
 
   const { status } = outage.shown
-  if (status.isForcedShutdown && !outage.isOrderedOnMains) sentences.unshift(describeUpsSource(status, reader.language))
+  if (status.isForcedShutdown && !outage.isOrderedOnMains)
+    sentences.unshift(describeUpsSource(status, renderContext.language))
   // A push notification has the text and no buttons.
-  if (buttons.includes('abort')) sentences.push(say.howToAbort)
-  const values = nameValues(outage, context, reader)
+  if (buttons.includes('abort')) sentences.push(texts.howToAbort)
+  const values = nameValues(outage, context, renderContext)
 
   return {
-    title: fill(say.titles[title], values),
+    title: interpolate(texts.titles[title], values),
     state,
-    text: fill(sentences.join(' '), values),
-    fields: listFields(outage, context, reader),
-    actions: buttons.map((button) => createButton(button, context, say)),
+    text: interpolate(sentences.join(' '), values),
+    fields: listFields(outage, context, renderContext),
+    actions: buttons.map((button) => createButton(button, context, texts)),
   }
 }
 
-function chooseSentences(outage: Outage, context: OutageContext, say: Texts): string[] {
+function chooseSentences(outage: Outage, context: OutageContext, texts: Texts): string[] {
   const { stage, shown, countdown, order, owesStart, abortedBy, isOrderedOnMains } = outage
   const isPaused = countdown?.state === 'paused' && countdown.leftMs > 0 && abortedBy === undefined
-  const sentences = [say.stages[stage]]
+  const sentences = [texts.stages[stage]]
 
-  if (stage === 'watching' && shown.status.runtimeSeconds === undefined) return [say.watchingLowOnly]
-  if (stage === 'awaits-charge') return [explainWaitForUps(outage, context, say)]
-  if (stage === 'over' && isOrderedOnMains && abortedBy !== undefined) return [say.stages.aborted]
-  if (stage === 'mains-back' && isPaused && !order) return [say.countdownStopped, say.countdownContinues]
+  if (stage === 'watching' && shown.status.runtimeSeconds === undefined) return [texts.watchingLowOnly]
+  if (stage === 'awaits-charge') return [explainWaitForUps(outage, context, texts)]
+  if (stage === 'over' && isOrderedOnMains && abortedBy !== undefined) return [texts.stages.aborted]
+  if (stage === 'mains-back' && isPaused && !order) return [texts.countdownStopped, texts.countdownContinues]
 
-  if (stage === 'counting' && context.isSilent && !isOrderedOnMains) sentences.unshift(say.silentInCountdown)
-  if (stage === 'watching' && isPaused) sentences.push(say.countdownContinues)
-  if (stage === 'down' && owesStart) sentences.push(say.willStart)
+  if (stage === 'counting' && context.isSilent && !isOrderedOnMains) sentences.unshift(texts.silentInCountdown)
+  if (stage === 'watching' && isPaused) sentences.push(texts.countdownContinues)
+  if (stage === 'down' && owesStart) sentences.push(texts.willStart)
   return sentences
 }
 
-function explainWaitForUps({ status }: Outage, { forcedFlag }: OutageContext, say: Texts): string {
-  if (hasWarning(status, 'output-off')) return say.awaitsOutput
-  if (status.isBatteryLow) return say.awaitsNotLow
-  return forcedFlag === 'settled' ? say.awaitsNoFlag : say.stages['awaits-charge']
+function explainWaitForUps({ status }: Outage, { forcedFlag }: OutageContext, texts: Texts): string {
+  if (hasWarning(status, 'output-off')) return texts.awaitsOutput
+  if (status.isBatteryLow) return texts.awaitsNotLow
+  return forcedFlag === 'settled' ? texts.awaitsNoFlag : texts.stages['awaits-charge']
 }
 
-function chooseSilentSentences({ stage, status, owesStart, isStatusOutdated }: Outage, say: Texts): string[] {
-  if (stage === 'down') return owesStart ? [say.stages.down, say.silentAfterShutdown] : [say.stages.down]
-  if (status.source !== 'battery') return owesStart ? [say.silentAfterShutdown] : [say.silentOnMains]
-  if (stage === 'no-rule' || stage === 'aborted') return [say.stages[stage]]
+function chooseSilentSentences({ stage, status, owesStart, isStatusOutdated }: Outage, texts: Texts): string[] {
+  if (stage === 'down') return owesStart ? [texts.stages.down, texts.silentAfterShutdown] : [texts.stages.down]
+  if (status.source !== 'battery') return owesStart ? [texts.silentAfterShutdown] : [texts.silentOnMains]
+  if (stage === 'no-rule' || stage === 'aborted') return [texts.stages[stage]]
 
-  return [isStatusOutdated ? say.readingTooOld : say.silentOnBattery]
+  return [isStatusOutdated ? texts.readingTooOld : texts.silentOnBattery]
 }
 
 function nameValues(
   outage: Outage,
   { cluster, rule, toCardTime }: OutageContext,
-  reader: Reader,
+  context: RenderContext,
 ): Record<string, string | number> {
   const { countdown, abortedBy, stableSinceMs, tryCount } = outage
   const values: Record<string, string | number> = { cluster, tries: tryCount }
 
-  if (countdown?.state === 'running') values.time = moment(toCardTime(countdown.endsAtMs), reader, 'second')
-  if (abortedBy !== undefined) values.who = reader.nameOf(abortedBy)
+  if (countdown?.state === 'running') values.time = timestampMarkup(toCardTime(countdown.endsAtMs), context, 'second')
+  if (abortedBy !== undefined) values.who = context.nameOf(abortedBy)
   if (rule) {
     const startAtMs = (stableSinceMs ?? outage.readAtMs) + rule.stableForMs
     values.runtimeLeft = formatDuration(rule.runtimeLeftMs / 1000)
-    values.startTime = moment(toCardTime(startAtMs), reader, 'time')
-    values.latestTime = moment(toCardTime(startAtMs + chargeWaitMs), reader, 'time')
+    values.startTime = timestampMarkup(toCardTime(startAtMs), context, 'time')
+    values.latestTime = timestampMarkup(toCardTime(startAtMs + chargeWaitMs), context, 'time')
   }
   return values
 }
 
-function listFields(outage: Outage, { job, toCardTime }: OutageContext, reader: Reader): Field[] {
+function listFields(outage: Outage, { job, toCardTime }: OutageContext, context: RenderContext): Field[] {
   const { shown, beganAtMs, mainsBackAtMs, failureCount } = outage
-  const { fields: names } = chooseOutageTexts(outage, reader.language)
+  const { fields: names } = chooseOutageTexts(outage, context.language)
 
   const fields: Field[] = [
-    { name: names.battery, value: describeBattery(shown.status, reader.language) },
-    { name: names.failed, value: moment(toCardTime(beganAtMs), reader) },
+    { name: names.battery, value: describeBattery(shown.status, context.language) },
+    { name: names.failed, value: timestampMarkup(toCardTime(beganAtMs), context) },
   ]
   if (mainsBackAtMs !== undefined)
-    fields.push({ name: names.returned, value: moment(toCardTime(mainsBackAtMs), reader) })
+    fields.push({ name: names.returned, value: timestampMarkup(toCardTime(mainsBackAtMs), context) })
   if (failureCount > 1) fields.push({ name: names.failures, value: String(failureCount) })
 
-  fields.push({ name: names.read, value: moment(toCardTime(shown.atMs), reader, 'second'), weight: 'detail' })
+  fields.push({ name: names.read, value: timestampMarkup(toCardTime(shown.atMs), context, 'second'), weight: 'detail' })
   if (job !== undefined) fields.push({ name: names.job, value: shortJobId(job), weight: 'detail' })
   return fields
 }
 
-function createButton(button: keyof Texts['buttons'], { job }: OutageContext, say: Texts): Action {
-  const label = say.buttons[button]
-  if (button === 'abort') return createAbortButton(say)
+function createButton(button: keyof Texts['buttons'], { job }: OutageContext, texts: Texts): Action {
+  const label = texts.buttons[button]
+  if (button === 'abort') return createAbortButton(texts)
   return commandButton(button === 'job' ? `job show ${job}` : `cluster ${button}`, label)
 }

@@ -4,10 +4,10 @@
  */
 import { type Card, CardStage, type Outbox } from '../../../core/cards/outbox.ts'
 import type { ClusterEvent } from '../../../core/cluster-events.ts'
-import { fill, type Language } from '../../../core/language.ts'
+import { interpolate, type Language } from '../../../core/language.ts'
 import type { Message } from '../../../core/message.ts'
 import { applyEvents, nameIncident } from '../../incidents/apply-events.ts'
-import type { Reader } from '../../incidents/cards/incident-lines.ts'
+import type { RenderContext } from '../../incidents/cards/incident-lines.ts'
 import { type Post, postIncident } from '../../incidents/cards/post-incident.ts'
 import type { IncidentStore } from '../../incidents/incident-store.ts'
 import { type Incident, mainEvent } from '../../incidents/incidents.ts'
@@ -31,7 +31,7 @@ interface Options extends Pick<OutageContext, 'cluster' | 'toCardTime'> {
   severities: Severities
   outbox: Outbox & { find(key: string): Promise<Card | undefined> }
   posts: readonly Post[]
-  readerIn(language: Language): Reader
+  readerIn(language: Language): RenderContext
   hash(value: unknown): string
   /** The clock of incidents, in milliseconds. */
   now(): number
@@ -152,11 +152,14 @@ export class OutageReporter {
   /** Up to format 3 an outage had a card of its own, which after an upgrade would show the same stage for ever. */
   async #closeFormerCards({ beganAtMs }: Outage, { version }: UpsRecord): Promise<void> {
     const { cluster, posts, outbox } = this.#options
-    for (const { target, reader } of posts) {
+    for (const { target, renderContext } of posts) {
       const key = nameUpsCard(String(beganAtMs), target, this.#options)
       if (!(await outbox.find(key))) continue
 
-      const message: Message = { title: fill(upsTexts[reader.language].titles.moved, { cluster }), state: 'info' }
+      const message: Message = {
+        title: interpolate(upsTexts[renderContext.language].titles.moved, { cluster }),
+        state: 'info',
+      }
       await outbox.put({ key, target, cluster, message, order: version + CardStage.final })
     }
   }

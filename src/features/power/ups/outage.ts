@@ -130,7 +130,7 @@ export interface Outage {
 }
 
 /** What the process that polls knows by itself: see `UpsObserver`. */
-export interface Witnessed {
+export interface PollerMemory {
   monotonicMs: number
   /** There is none in its first poll. */
   sinceOwnPollMs: number | undefined
@@ -143,7 +143,7 @@ export interface Witnessed {
 export interface Facts {
   /** When the UPS was asked. */
   nowMs: number
-  witnessed: Witnessed
+  witnessed: PollerMemory
   reading: Exclude<UpsReading, { state: 'not-configured' }>
   rule: UpsRule | undefined
   record: Pick<ShutdownRecord, 'phase' | 'orderedBy' | 'nodes' | 'lastMeasured'> | undefined

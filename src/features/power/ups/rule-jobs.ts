@@ -1,6 +1,6 @@
 import type { AuditTrail, WriteAudit } from '../../../core/audit.ts'
 import { CardStage, type Outbox } from '../../../core/cards/outbox.ts'
-import { fill, type Locale } from '../../../core/language.ts'
+import { interpolate, type Locale } from '../../../core/language.ts'
 import type { Target } from '../../../core/message.ts'
 import { type Enqueue, noNode, type OrderedJob } from '../../../core/order.ts'
 import { type Identity, upsRule } from '../../../core/roles.ts'
@@ -79,22 +79,22 @@ export class RuleJobs {
 
   async #auditOnce(job: OrderedJob, outage: Outage, { kind }: RuleOrder): Promise<void> {
     const { audit, trail, hash } = this.#options
-    const { id, requester: who, target, cluster, card, path, line, language, shows } = job
+    const { id, requester: who, target, cluster, card, path, line, language, shows: fields } = job
 
     const { records } = await trail.since(job.askedAt, searchedAuditEntries)
     if (records.some((record) => record.kind === 'ordered' && record.job === id)) return
 
-    const title = fill(chooseOutageTexts(outage, language).jobs[kind].plan, { cluster })
-    const plan = { title, hash: hash(job.payload), fields: shows }
+    const title = interpolate(chooseOutageTexts(outage, language).jobs[kind].plan, { cluster })
+    const plan = { title, hash: hash(job.payload), fields }
     await audit({ kind: 'ordered', who, target, cluster, card, path, line, plan, job: id })
   }
 
   #createJob(outage: Outage, order: RuleOrder): OrderedJob {
     const { cluster } = this.#options
     const place = this.#options.findPlace()
-    const say = chooseOutageTexts(outage, place.language).jobs
+    const texts = chooseOutageTexts(outage, place.language).jobs
     const id = this.idOf(outage, order)
-    const reason = fill(say[order.kind].reason, { battery: describeBattery(outage.status, place.language) })
+    const reason = interpolate(texts[order.kind].reason, { battery: describeBattery(outage.status, place.language) })
 
     return {
       ...place,
@@ -109,8 +109,8 @@ export class RuleJobs {
       requester: upsRule.identity,
       requesterName: upsRule.name,
       approvedBy: [],
-      title: fill(say[order.kind].title, { cluster }),
-      shows: [{ name: say.reason, value: reason }],
+      title: interpolate(texts[order.kind].title, { cluster }),
+      shows: [{ name: texts.reason, value: reason }],
       askedAt: order.atMs,
       node: noNode,
       since: Math.floor(order.atMs / 1000),

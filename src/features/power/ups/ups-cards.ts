@@ -1,9 +1,9 @@
 /** The messages about a UPS, other than the incident's card. Their keys follow from its state, so posting them again posts nothing. */
 import type { Card } from '../../../core/cards/outbox.ts'
-import { fill } from '../../../core/language.ts'
+import { interpolate } from '../../../core/language.ts'
 import type { Message, State, Target } from '../../../core/message.ts'
-import { moment } from '../../../core/time.ts'
-import type { Reader } from '../../incidents/cards/incident-lines.ts'
+import { timestampMarkup } from '../../../core/time.ts'
+import type { RenderContext } from '../../incidents/cards/incident-lines.ts'
 import type { Post } from '../../incidents/cards/post-incident.ts'
 import { buildAlertMessages } from '../nut/alert-messages.ts'
 import { chooseOutageTexts } from './order-texts.ts'
@@ -26,20 +26,20 @@ export function parseOutageCard(key: string): number | undefined {
 export const nameUpsCard = (name: string, target: Target, { cluster, hash }: About): string =>
   `ups-${name}-${hash([cluster, target])}`
 
-export function buildUpsCards(state: UpsState, { target, reader }: Post, about: About): Card[] {
+export function buildUpsCards(state: UpsState, { target, renderContext }: Post, about: About): Card[] {
   const { outage, version } = state
   const { cluster } = about
   const messages: MessagesByName = {}
 
-  if (outage) Object.assign(messages, buildNotices(outage, about, reader))
-  Object.assign(messages, buildAlertMessages(state, cluster, reader))
+  if (outage) Object.assign(messages, buildNotices(outage, about, renderContext))
+  Object.assign(messages, buildAlertMessages(state, cluster, renderContext))
 
   return Object.entries(messages).map(([name, message]) => ({
     key: nameUpsCard(name, target, about),
     target,
     cluster,
     message,
-    language: reader.language,
+    language: renderContext.language,
     order: version,
   }))
 }
@@ -53,10 +53,10 @@ const noticeStates: Record<NoticeKind, State> = {
   'start-failed': 'failed',
 }
 
-function buildNotices(outage: Outage, about: About, reader: Reader): MessagesByName {
+function buildNotices(outage: Outage, about: About, context: RenderContext): MessagesByName {
   const { cluster, toCardTime } = about
   const { beganAtMs, stage, readAtMs } = outage
-  const say = chooseOutageTexts(outage, reader.language)
+  const texts = chooseOutageTexts(outage, context.language)
 
   // The next outage continues on the same card, so nothing else would announce it.
   const notices = { ...outage.notices }
@@ -64,26 +64,26 @@ function buildNotices(outage: Outage, about: About, reader: Reader): MessagesByN
 
   const messages: MessagesByName = {}
   for (const [kind, { atMs }] of Object.entries(notices) as [NoticeKind, { atMs: number }][]) {
-    const title = fill(say.notices[kind], {
+    const title = interpolate(texts.notices[kind], {
       cluster,
-      time: moment(toCardTime(atMs), reader, 'time'),
+      time: timestampMarkup(toCardTime(atMs), context, 'time'),
     })
     const notice: Message = { title, state: noticeStates[kind] }
-    messages[`${beganAtMs}-${kind}`] = kind === 'countdown' ? addAbort(notice, outage, about, reader) : notice
+    messages[`${beganAtMs}-${kind}`] = kind === 'countdown' ? addAbort(notice, outage, about, context) : notice
   }
   return messages
 }
 
 /** The card of the incident may be far up in the channel by now. */
-function addAbort(notice: Message, outage: Outage, { toCardTime }: About, reader: Reader): Message {
-  const say = upsTexts[reader.language]
+function addAbort(notice: Message, outage: Outage, { toCardTime }: About, context: RenderContext): Message {
+  const texts = upsTexts[context.language]
   if (outage.abortedBy !== undefined) {
-    return { ...notice, text: fill(say.abortedBy, { who: reader.nameOf(outage.abortedBy) }) }
+    return { ...notice, text: interpolate(texts.abortedBy, { who: context.nameOf(outage.abortedBy) }) }
   }
 
   const deadlineMs = findDeadlineMs(outage)
   if (deadlineMs === undefined) return notice
 
-  const text = fill(say.deadline, { time: moment(toCardTime(deadlineMs), reader, 'second') })
-  return { ...notice, text, actions: [createAbortButton(say)] }
+  const text = interpolate(texts.deadline, { time: timestampMarkup(toCardTime(deadlineMs), context, 'second') })
+  return { ...notice, text, actions: [createAbortButton(texts)] }
 }

@@ -9,7 +9,7 @@ import { decideOnMains } from './on-mains.ts'
 import { type Facts, type ForcedFlag, hasEnded, type Outage, silenceGraceMs, type UpsState } from './outage.ts'
 
 /** The runtime on the card is edited this often. */
-const showEveryMs = 30_000
+const showIntervalMs = 30_000
 
 export function advance(stored: UpsState, rawFacts: Facts): UpsState {
   const state = stored.outage ? { ...stored, outage: followClock(stored.outage, rawFacts) } : stored
@@ -47,7 +47,7 @@ function followOutage(before: Outage | undefined, facts: Facts, flag: ForcedFlag
   outage.stage = isOnBattery ? decideOnBattery(outage, facts) : decideOnMains(outage, facts, flag)
 
   const hasNews = outage.stage !== stage || outage.status.isBatteryLow !== status.isBatteryLow
-  const isShownOld = Math.abs(outage.readAtMs - outage.shown.atMs) >= showEveryMs
+  const isShownOld = Math.abs(outage.readAtMs - outage.shown.atMs) >= showIntervalMs
   if (hasNews || isShownOld) outage.shown = { status: outage.status, atMs: outage.readAtMs }
   return outage
 }

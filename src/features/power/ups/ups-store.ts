@@ -1,5 +1,5 @@
 import type { Redis } from '../../../engine/store/redis.ts'
-import type { Seal } from '../../../engine/store/seal.ts'
+import type { RecordCrypto } from '../../../engine/store/seal.ts'
 import { SealedHash } from '../../../engine/store/sealed-hash.ts'
 import type { Outage, UpsState } from './outage.ts'
 
@@ -17,8 +17,8 @@ const emptyState: UpsRecord = { version: 0 }
 export class UpsStore {
   readonly #states: SealedHash<UpsRecord>
 
-  constructor(redis: Redis, prefix: string, seal: Seal) {
-    this.#states = new SealedHash({ redis, seal, key: `${prefix}:ups`, kind: 'ups', purpose: 'ups' })
+  constructor(redis: Redis, prefix: string, recordCrypto: RecordCrypto) {
+    this.#states = new SealedHash({ redis, recordCrypto, key: `${prefix}:ups`, kind: 'ups', purpose: 'ups' })
   }
 
   async read(cluster: string): Promise<UpsRecord> {

@@ -17,10 +17,10 @@ export interface CephSnapshot {
 
 type StorageRows = NonNullable<ClusterSnapshot['resources']>['storages']
 
-const statusEveryMs = 10_000
-const forecastEveryMs = 30 * 60_000
+const statusIntervalMs = 10_000
+const forecastIntervalMs = 30 * 60_000
 /** How often a cluster without Ceph is asked whether it has one by now. A new Ceph storage ends the wait. */
-const probeEveryMs = 10 * 60_000
+const probeIntervalMs = 10 * 60_000
 
 /** Reads Ceph for the watcher: its status, the list of OSDs only while one is down, and seldom the forecasts. */
 export class CephPoller {
@@ -29,7 +29,7 @@ export class CephPoller {
   #hasSeenStorages = false
   #storages: CephSnapshot['storages'] = 'unknown'
   /** Both due times are on the clock of `ClusterSnapshot.watchedMs`. */
-  #statusDueMs = probeEveryMs
+  #statusDueMs = probeIntervalMs
   #forecastDueMs = 0
 
   constructor(proxmox: CephRequests) {
@@ -45,7 +45,7 @@ export class CephPoller {
     if (watchedMs < this.#statusDueMs || !status || !this.#hasSeenStorages) return {}
 
     // No second round begins while this one waits for its answers.
-    this.#statusDueMs = watchedMs + probeEveryMs
+    this.#statusDueMs = watchedMs + probeIntervalMs
     const reading = await readCeph(this.#proxmox, options)
     if (reading.state === 'absent') return {}
 
@@ -54,7 +54,7 @@ export class CephPoller {
     const hasAllCopies = reading.state === 'running' && judgeRedundancy(reading.status) === 'whole'
     if (hasAllCopies) await this.#refreshForecasts(watchedMs, options)
 
-    this.#statusDueMs = watchedMs + statusEveryMs
+    this.#statusDueMs = watchedMs + statusIntervalMs
     return { ceph: { reading, downOsds, storages: this.#storages } }
   }
 
@@ -92,7 +92,7 @@ export class CephPoller {
       this.#storageRows.length > 0 && this.#storageRows.every(({ status }) => status !== 'available')
     if (watchedMs < this.#forecastDueMs || isNoneAvailable) return
 
-    this.#forecastDueMs = watchedMs + forecastEveryMs
+    this.#forecastDueMs = watchedMs + forecastIntervalMs
     const reading = readStorageUsage(this.#proxmox, this.#storageRows, options)
     this.#storages = (await bestEffort(reading, 'an unknown forecast begins and ends no problem')) ?? 'unknown'
   }

@@ -1,4 +1,4 @@
-import type { Language, Same } from '../../../core/language.ts'
+import type { Language, Translation } from '../../../core/language.ts'
 
 const en = {
   lines: {
@@ -55,7 +55,7 @@ const en = {
   statusButton: 'Ceph status',
 }
 
-const es: Same<typeof en> = {
+const es: Translation<typeof en> = {
   lines: {
     'ceph.unavailable': 'Hay datos no disponibles en Ceph: los guests que los usan se bloquean',
     'ceph.available': 'Los datos en Ceph vuelven a estar disponibles',
@@ -109,4 +109,4 @@ const es: Same<typeof en> = {
   statusButton: 'Estado de Ceph',
 }
 
-export const cephEventTexts: Record<Language, Same<typeof en>> = { en, es }
+export const cephEventTexts: Record<Language, Translation<typeof en>> = { en, es }

@@ -7,7 +7,7 @@ import { loadConfig, readEnvironment } from '../../../../src/config.ts'
 import { readBackupFile } from '../../../../src/engine/store/backup-file.ts'
 import { restoreDataFiles } from '../../../../src/engine/store/data-files.ts'
 import { connectOnce } from '../../../../src/engine/store/redis.ts'
-import { Seal } from '../../../../src/engine/store/seal.ts'
+import { RecordCrypto } from '../../../../src/engine/store/seal.ts'
 import { writeSnapshot } from '../../../../src/engine/store/snapshot.ts'
 import { startUps } from '../../../../src/simulator/ups/nut-server.ts'
 import { TestInstallation } from '../../../fixtures/test-installation.ts'
@@ -30,7 +30,7 @@ export async function openFixture(name: string, downtimeMs = usualDowntimeMs) {
   const offsetMs = Date.parse(backup.createdAt) + downtimeMs - performance.now()
   vi.spyOn(Date, 'now').mockImplementation(() => Math.round(offsetMs + performance.now()))
   const key = Buffer.from(backup.keyHex!, 'hex')
-  return { ...backup, key, seal: new Seal(key) }
+  return { ...backup, key, recordCrypto: new RecordCrypto(key) }
 }
 
 /** Starts today's bot and worker on the data of a release, with the cluster as that release left it. */
@@ -46,7 +46,7 @@ export async function upgradeFrom(
   origin.mockRestore()
   installation.isLab = true
   await replay(installation.sim, history)
-  const { key, seal, keys, files } = await openFixture(name, downtimeMs)
+  const { key, recordCrypto, keys, files } = await openFixture(name, downtimeMs)
   const clusterSettings = hasRootWorker ? rootSettings(installation.sim) : {}
   const allSettings = { ...currentSettings, ...clusterSettings, ...settings }
   const ups = hasUps ? await startUps(installation.sim.cluster, { pace: 'real' }) : undefined
@@ -81,7 +81,7 @@ export async function upgradeFrom(
     bot,
     chat,
     redis,
-    seal,
+    recordCrypto,
     /** The answer to a command, as JSON. */
     async ask(line: string): Promise<string> {
       return JSON.stringify(await chat.answerTo('admin', line, `question${questionCount++}`))

@@ -35,7 +35,7 @@ sim.cluster.intercept = async (call, carryOut) => {
 }
 
 try {
-  const lines = [...new Set(catalogue.entries.flatMap(({ command }) => command.examples.map(({ say }) => say)))]
+  const lines = [...new Set(catalogue.entries.flatMap(({ command }) => command.examples.map(({ input }) => input)))]
   const rights = Object.fromEntries(
     catalogue.entries.map(({ path, command: { role, risk } }) => [path, { role, risk }]),
   )

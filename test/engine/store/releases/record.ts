@@ -220,7 +220,7 @@ async function team({ chat, stopBot }: Release): Promise<void> {
   await order(chat, 'onboot', 'vm set mail onboot:true', 'ok')
   await order(chat, 'start-mail', 'vm start mail', 'ok')
 
-  const study = (line: string) => askAsStudent({ chat, seal: installation.seal }, line)
+  const study = (line: string) => askAsStudent({ chat, recordCrypto: installation.recordCrypto }, line)
   const lessonLines = ['learn start 1', 'vm start db1', 'vm migrate web1 pve2', 'learn check', 'learn answer b']
   for (const line of lessonLines) await study(line)
   const challenge = JSON.stringify(await study('learn challenge 1'))

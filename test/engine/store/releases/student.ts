@@ -1,14 +1,17 @@
 /** The chat of the student Ana, before and after an upgrade. */
 import type { Message } from '../../../../src/core/message.ts'
-import type { Seal } from '../../../../src/engine/store/seal.ts'
+import type { RecordCrypto } from '../../../../src/engine/store/seal.ts'
 import { until } from '../../../fixtures/test-installation.ts'
 import type { Chat, Listed } from '../../../fixtures/web-chat.ts'
 
 export const isUnderWay = ({ state }: Message): boolean => state === 'queued' || state === 'running'
 
 /** Types a line as the student, and waits for its answer. */
-export async function askAsStudent({ chat, seal }: { chat: Chat; seal: Seal }, line: string): Promise<Message> {
-  const id = `c-${seal.name(await chat.say('ana', line, 'learn.ana'))}`
+export async function askAsStudent(
+  { chat, recordCrypto }: { chat: Chat; recordCrypto: RecordCrypto },
+  line: string,
+): Promise<Message> {
+  const id = `c-${recordCrypto.name(await chat.say('ana', line, 'learn.ana'))}`
   const answer = await until(async () => {
     const reply = await fetch(`${chat.url}/api/messages?channel=learn.ana&user=ana`)
     const { messages } = (await reply.json()) as { messages: Listed[] }

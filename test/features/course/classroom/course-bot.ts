@@ -4,7 +4,7 @@ import { localMembership } from '../../../../src/app/membership.ts'
 import { type Config, loadConfig, readEnvironment } from '../../../../src/config.ts'
 import type { ListedMessage } from '../../../../src/core/message.ts'
 import { Secret } from '../../../../src/core/secret.ts'
-import { Seal } from '../../../../src/engine/store/seal.ts'
+import { RecordCrypto } from '../../../../src/engine/store/seal.ts'
 import type { RunningSim } from '../../../../src/simulator/sim.ts'
 import { TestRedis } from '../../../fixtures/test-redis.ts'
 import { isAnswer } from '../../../fixtures/web-chat.ts'
@@ -39,7 +39,7 @@ async function readAnswer(reply: Response) {
 export async function startCourseBot(settings: Partial<Config> = {}) {
   const testRedis = await TestRedis.start()
   const key = randomBytes(32)
-  const seal = new Seal(key)
+  const recordCrypto = new RecordCrypto(key)
   const environment = readEnvironment({
     REDIS_URL: testRedis.redis.url,
     QUORUM_DATA: testRedis.folder,
@@ -72,7 +72,7 @@ export async function startCourseBot(settings: Partial<Config> = {}) {
         throw new Error(`${cause.message}; the newest cards are:\n${newest.join('\n')}`, { cause })
       })
     /** Returns the id of the card that will answer. */
-    const type = async (text: string) => `c-${seal.name((await send('messages', { text })).id)}`
+    const type = async (text: string) => `c-${recordCrypto.name((await send('messages', { text })).id)}`
     return {
       get,
       post,

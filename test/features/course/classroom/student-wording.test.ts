@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { words } from '../../../../src/app/runtime.ts'
+import { strings } from '../../../../src/app/runtime.ts'
 import { languages } from '../../../../src/core/language.ts'
 import { commandButton, type Message } from '../../../../src/core/message.ts'
 import { wordForStudent } from '../../../../src/features/course/classroom/student-wording.ts'
@@ -9,7 +9,7 @@ const forAdministrators =
   /quorum\.yaml|\bdoctor\b|endpoints:|quorum (?:worker|secret|setup)|pveum (?:acl|user)|ssh root/
 
 test.each(languages)('no refusal sends a student to the tools of an administrator (%s)', (language) => {
-  const shown = Object.entries(words[language].errors).map(([code, { says, hint }]) => {
+  const shown = Object.entries(strings[language].errors).map(([code, { says, hint }]) => {
     const refusal: Message = { title: code, state: 'refused', error: { code, says, hint: readHint(hint) } }
     return JSON.stringify(wordForStudent(refusal, language))
   })
@@ -17,7 +17,7 @@ test.each(languages)('no refusal sends a student to the tools of an administrato
 })
 
 test('a cluster that does not answer offers to bring the nodes back, in place of doctor', () => {
-  const error = { ...words.es.errors['proxmox-unreachable'], code: 'proxmox-unreachable', commands: ['doctor'] }
+  const error = { ...strings.es.errors['proxmox-unreachable'], code: 'proxmox-unreachable', commands: ['doctor'] }
   const actions = [commandButton('doctor', 'doctor')]
   expect(wordForStudent({ title: 'status', state: 'failed', error, actions }, 'es')).toMatchObject({
     error: { says: 'Ningún nodo de tu clúster responde.', commands: ['learn restore', 'learn reset'] },

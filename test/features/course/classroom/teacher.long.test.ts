@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Registry } from '../../../../src/app/classroom/registry.ts'
 import { WebSignIn } from '../../../../src/cluster/access/web-sign-in.ts'
 import type { ListedMessage } from '../../../../src/core/message.ts'
-import { Seal } from '../../../../src/engine/store/seal.ts'
+import { RecordCrypto } from '../../../../src/engine/store/seal.ts'
 import { until } from '../../../until.ts'
 import { anyPort, type CourseBot, startCourseBot } from './course-bot.ts'
 
@@ -162,7 +162,11 @@ test("a signed-in viewer gets neither the teachers' channel nor an export in ano
     chat: { web: { listen: anyPort, signIn: 'link' } },
     roles: [...config.roles, { role: 'viewer', who: ['web:ana'] }],
   })
-  const store = { redis: course.testRedis.connection(), prefix: config.redis.prefix, seal: new Seal(key) }
+  const store = {
+    redis: course.testRedis.connection(),
+    prefix: config.redis.prefix,
+    recordCrypto: new RecordCrypto(key),
+  }
   const sessions = new WebSignIn({ ...store, now: Date.now, random: randomBytes })
   const readAs = async (identity: string, path: string): Promise<string> => {
     const { cookie } = await sessions.open(identity)

@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { addDamage, isRepaired } from '../../../../src/features/course/exam/grading.ts'
-import { inspectShop } from '../../../../src/features/course/exam/inspect.ts'
+import { inspectExamCluster } from '../../../../src/features/course/exam/inspect.ts'
 import {
   describeFault,
   drawNight,
+  type ExamScenario,
   type Fault,
   faultKinds,
-  type Night,
   startingStateOf,
 } from '../../../../src/features/course/exam/night.ts'
 import { Caller } from '../../../simulator/calls.ts'
@@ -25,7 +25,7 @@ const longWaitSeconds = 900
 
 const freshAttempt = { seed: 0, hintCount: 0, wrongAnswerCount: 0, activeSeconds: 0 }
 
-const nights: Night[] = [
+const nights: ExamScenario[] = [
   drawNight(1, []),
   ...faultKinds.map((kind, index) => drawNight(index, [kind])),
   drawNight(findSeed('lost-quorum', 'local-iso', 'ha-disabled')),
@@ -40,9 +40,9 @@ const cases = nights.map((night, index) => ({
   title: night.faults.map(({ kind }) => kind).join(' with ') || 'no fault',
 }))
 
-async function judge({ seat }: Examinee, night: Night) {
+async function judge({ seat }: Examinee, night: ExamScenario) {
   const { problems } = await until(async () => {
-    const inspection = await seat().use(({ student, services }) => inspectShop(night, student, services))
+    const inspection = await seat().use(({ student, services }) => inspectExamCluster(night, student, services))
     return inspection !== 'unreadable' && inspection
   }, 'the cluster to answer')
 

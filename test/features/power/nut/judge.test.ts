@@ -4,7 +4,7 @@ import { advance } from '../../../../src/features/power/ups/ups-state.ts'
 import { en } from '../../../../src/text/en.ts'
 import { PowerFailure, shutDown, shuttingDown } from '../ups/power-failure.ts'
 
-const reader = { words: en, language: 'en', tz: 'UTC', nameOf: () => 'Ana' } as const
+const reader = { strings: en, language: 'en', tz: 'UTC', nameOf: () => 'Ana' } as const
 
 /** Each alert in the channel, as it ends up. */
 function listAlerts({ history }: PowerFailure) {

@@ -236,7 +236,7 @@ describe('the nodes', () => {
 
   test("Quorum's own guest goes down with its node, which is the last, and only a BMC confirms off", async () => {
     const { harness, site, shutDown, readRecord } = await openSite('9.2', {
-      means: (node) => ({
+      powerControl: (node) => ({
         power: false,
         network: false,
         storage: false,

@@ -33,10 +33,10 @@ test('while no node answers it offers the nodes that have a power device, and th
   const harness = await openHarness({ speed: 100 })
   const { cluster } = harness.sim
   const plug = { webhook: new Secret('http://127.0.0.1/plug') }
-  const { means, listPowerEntries } = openDevices({ pve1: plug, pve2: plug }, undefined)
+  const { powerControl, listPowerEntries } = openDevices({ pve1: plug, pve2: plug }, undefined)
   const power = async (node: string) => void powerOn(cluster, cluster.nodes.find(({ name }) => name === node)!)
-  Object.assign(harness.drills, { means, listPowerEntries })
-  const installation = await simInstallation(harness, { drills: { means, power } })
+  Object.assign(harness.drills, { powerControl, listPowerEntries })
+  const installation = await simInstallation(harness, { drills: { powerControl, power } })
   onTestFinished(() => installation.close())
   for (const node of cluster.nodes) cutPower(cluster, node)
 

@@ -61,7 +61,7 @@ test('a running installation posts it by itself, and its button finishes the sta
 
   const redis = connect(parseRedisUrl(installation.redis.url)!, 'queue', () => {})
   const longAgoMs = Date.now() - 3600_000
-  await new ShutdownStore(redis, 'offer', installation.seal).save('main', makeShutdownRecord(longAgoMs))
+  await new ShutdownStore(redis, 'offer', installation.recordCrypto).save('main', makeShutdownRecord(longAgoMs))
   redis.disconnect()
 
   const offer = await chat.card(({ title }) => title.includes('is waiting for its start'), 'the offer')

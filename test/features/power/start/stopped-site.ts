@@ -66,8 +66,8 @@ export class StoppedSite {
       this.switched.push(node)
       this.pressPower(node)
     }
-    const means = this.harness.drills.means
-    const installation = await simInstallation(this.harness, { drills: { means, power, ...drills } })
+    const powerControl = this.harness.drills.powerControl
+    const installation = await simInstallation(this.harness, { drills: { powerControl, power, ...drills } })
     onTestFinished(() => installation.close())
 
     const start = async ({ crashes = false } = {}) => {

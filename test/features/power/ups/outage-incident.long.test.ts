@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { openIncidents } from '../../../../src/app/incidents.ts'
 import { localMembership } from '../../../../src/app/membership.ts'
-import { openRuntime, words } from '../../../../src/app/runtime.ts'
+import { openRuntime, strings } from '../../../../src/app/runtime.ts'
 import { startOutageReporter } from '../../../../src/app/worker/ups.ts'
 import { loadConfig, readEnvironment } from '../../../../src/config.ts'
 import type { Language } from '../../../../src/core/language.ts'
-import { splitMoments } from '../../../../src/core/time.ts'
+import { splitTimestamps } from '../../../../src/core/time.ts'
 import { applyEvents } from '../../../../src/features/incidents/apply-events.ts'
 import { incidentCard } from '../../../../src/features/incidents/cards/incident-card.ts'
 import type { Window } from '../../../../src/features/incidents/oncall/oncall.ts'
@@ -29,7 +29,7 @@ beforeAll(async () => {
 })
 afterAll(() => installation.close())
 
-const readerIn = (language: Language) => ({ words: words[language], language, tz: 'UTC', nameOf: String })
+const readerIn = (language: Language) => ({ strings: strings[language], language, tz: 'UTC', nameOf: String })
 
 /** The test is the UPS and the clock. Each poll is followed by two new reporters at once, like workers that were just started. */
 async function openSite(oncall: object = {}) {
@@ -50,13 +50,13 @@ async function openSite(oncall: object = {}) {
   })
   onTestFinished(() => runtime.close())
 
-  const { seal, outbox, now, config } = runtime
+  const { recordCrypto, outbox, now, config } = runtime
   const { store, posts, incidents } = openIncidents(runtime, false)
-  const ups = new UpsStore(runtime.queueRedis, prefix, seal)
+  const ups = new UpsStore(runtime.queueRedis, prefix, recordCrypto)
   const power = new MemoryPower()
   power.rule = { ...rule, stableForMs: 90_000 }
 
-  const hash = (value: unknown) => seal.name(value)
+  const hash = (value: unknown) => recordCrypto.name(value)
   const shared = { cluster: 'main', power, outbox, posts: posts('main'), hash, now, toCardTime: (ms: number) => ms }
   const findNothing = async () => undefined
   const jobs = { idOf: () => 'j-1', read: findNothing, findRunningJob: findNothing, queue: findNothing }
@@ -72,7 +72,7 @@ async function openSite(oncall: object = {}) {
 
   const windows: Window[] = []
   const pages = new Set<string>()
-  const list = () => incidents.list({ most: 10 })
+  const list = () => incidents.list({ limit: 10 })
   const readContext = () => ({ now: nowMs, plan: config.oncall, swaps: [], windows })
 
   async function reads(name: keyof typeof readings, seconds = 2, { isReported = true } = {}) {
@@ -121,9 +121,9 @@ describe('the incident of a power cut', () => {
     const incident = await reads('critical', 10)
     expect([incident.id, incident.state, pages.size]).toEqual([id, 'open', 2])
 
-    const readerOf = async () => ({ ...readerIn('en'), tz: 'America/Lima' })
+    const renderContextOf = async () => ({ ...readerIn('en'), tz: 'America/Lima' })
     const push = await readIncidentSubject(incident, incidents, {
-      readerOf,
+      renderContextOf,
       identityOf: String,
       mayAcknowledge: () => true,
     })
@@ -201,7 +201,7 @@ describe('the incident of a power cut', () => {
     const incident = await until(async () => (await list())[0], 'the incident').finally(reporter.stop)
 
     const { text = '', countdownEndsAt } = incidentCard(incident, readerIn('en'))
-    expect(splitMoments(text)[1]).toMatchObject({ text: expect.stringMatching(/^17 Dec, 03:1/) })
+    expect(splitTimestamps(text)[1]).toMatchObject({ text: expect.stringMatching(/^17 Dec, 03:1/) })
     expect(countdownEndsAt).toBe(new Date(failure.facts.nowMs + rule.countdownMs).toISOString())
   })
 })

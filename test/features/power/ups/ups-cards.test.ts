@@ -1,28 +1,32 @@
 import { describe, expect, it } from 'vitest'
-import { words } from '../../../../src/app/runtime.ts'
+import { strings } from '../../../../src/app/runtime.ts'
 import type { Card } from '../../../../src/core/cards/outbox.ts'
 import { type Language, languages } from '../../../../src/core/language.ts'
-import { plainMoments } from '../../../../src/core/time.ts'
+import { timestampsAsText } from '../../../../src/core/time.ts'
 import type { UpsState } from '../../../../src/features/power/ups/outage.ts'
 import { buildOutageMessage } from '../../../../src/features/power/ups/outage-card.ts'
 import { buildUpsCards } from '../../../../src/features/power/ups/ups-cards.ts'
 import { PowerFailure, rule, shutDown, shuttingDown } from './power-failure.ts'
 
 function buildCards(state: UpsState, language: Language = 'en'): Card[] {
-  const reader = { words: words[language], language, tz: 'UTC', nameOf: () => 'Ana' }
+  const renderContext = { strings: strings[language], language, tz: 'UTC', nameOf: () => 'Ana' }
   const about = { cluster: 'main', rule, job: 'j-1', hash: () => 'x', toCardTime: (ms: number) => ms }
-  const notices = buildUpsCards(state, { target: 'web:ops', reader }, about)
+  const notices = buildUpsCards(state, { target: 'web:ops', renderContext }, about)
   const { outage, silence, forcedFlag } = state
   if (!outage) return notices
 
-  const message = buildOutageMessage(outage, { ...about, isSilent: silence?.phase === 'alerted', forcedFlag }, reader)
+  const message = buildOutageMessage(
+    outage,
+    { ...about, isSilent: silence?.phase === 'alerted', forcedFlag },
+    renderContext,
+  )
   return [{ key: `incident-${outage.beganAtMs}`, target: 'web:ops', order: 0, message }, ...notices]
 }
 
 /** The title of each message in the channel, as it ends up. */
 function listTitles({ history }: PowerFailure): string[] {
   const cards = history.flatMap((state) => buildCards(state))
-  return [...new Map(cards.map(({ key, message }) => [key, plainMoments(message.title)])).values()]
+  return [...new Map(cards.map(({ key, message }) => [key, timestampsAsText(message.title)])).values()]
 }
 
 const listButtons = ({ state }: PowerFailure) => buildCards(state)[0]?.message.actions?.map(({ id }) => id)

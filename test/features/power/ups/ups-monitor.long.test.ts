@@ -43,8 +43,8 @@ async function openMonitors(prefix: string) {
     () => runtime.close(),
   )
 
-  const { runs, locks, audit, seal, queueRedis } = runtime
-  const store = new UpsStore(queueRedis, prefix, seal)
+  const { runs, locks, audit, recordCrypto, queueRedis } = runtime
+  const store = new UpsStore(queueRedis, prefix, recordCrypto)
   const world = { nowMs: Date.now() - 3600_000, reading: readings.critical as Facts['reading'], writesLeft: Infinity }
 
   /** The process dies right after this write, if it was its last. */
@@ -58,7 +58,7 @@ async function openMonitors(prefix: string) {
 
   const shared = {
     cluster: 'main',
-    hash: (value: unknown) => seal.name(value),
+    hash: (value: unknown) => recordCrypto.name(value),
     outbox: { put: mortal(runtime.outbox.put.bind(runtime.outbox)) },
   }
   const createMonitor = () =>

@@ -5,7 +5,7 @@ import { usePage } from '../page-context.ts'
 import { Segments } from '../sidebar.ts'
 import type { Lab, LabNode, LabUps, PanelNode, PanelQuorum } from '../wire.ts'
 import { ClusterIcon, type ClusterIconName } from './icons.ts'
-import { useClusterWords } from './texts.ts'
+import { useClusterStrings } from './texts.ts'
 
 /** Changes the lab. `path`: below the lab's address. */
 type ChangeLab = (path: string, body: object) => void
@@ -41,19 +41,19 @@ function conditionOf({ power, network, online }: LabNode): PanelNode['condition'
 
 /** Cuts and restores the power and the network of a simulated node. */
 export function Switches({ node, changeLab }: { node: LabNode; changeLab: ChangeLab }): VNode {
-  const words = useClusterWords()
+  const strings = useClusterStrings()
   const button = (icon: ClusterIconName, label: string, change: object) =>
     html`<button type="button" class="button small" aria-label="${node.name}: ${label}"
       onClick=${() => changeLab(`nodes/${encodeURIComponent(node.name)}`, change)}><${ClusterIcon} name=${icon} />${label}</button>`
   return html`<div class="switches">
-    ${node.power === 'on' ? button('power', words.cutPower, { power: 'off' }) : button('power', words.powerOn, { power: 'on' })}
-    ${node.network === 'up' ? button('network', words.cutNetwork, { network: 'cut' }) : button('network', words.mendNetwork, { network: 'up' })}
+    ${node.power === 'on' ? button('power', strings.cutPower, { power: 'off' }) : button('power', strings.powerOn, { power: 'on' })}
+    ${node.network === 'up' ? button('network', strings.cutNetwork, { network: 'cut' }) : button('network', strings.mendNetwork, { network: 'up' })}
   </div>`
 }
 
 /** Cuts and restores the mains that feed the UPS of all nodes. */
 function Mains({ ups, changeLab }: { ups: LabUps; changeLab: ChangeLab }): VNode {
-  const { state, action } = useClusterWords().mains[ups.mains]
+  const { state, action } = useClusterStrings().mains[ups.mains]
   const toggle = () => changeLab('ups', { mains: ups.mains === 'on' ? 'off' : 'on' })
   return html`<div class="mains"><span class="segments-label">${state}, ${ups.chargePercent} %</span>
     <button type="button" class="button" onClick=${toggle}><${ClusterIcon} name="power" />${action}</button></div>`
@@ -63,10 +63,10 @@ const speeds = [1, 10, 50]
 const scenarios = ['cluster', 'empty', 'azuay', 'odd', 'ceph']
 
 export function Controls({ lab, changeLab }: { lab: Lab; changeLab: ChangeLab }): VNode {
-  const words = useClusterWords()
+  const strings = useClusterStrings()
   return html`<div class="controls">
-    <div class="clock"><span class="segments-label">${words.clock}</span><${Clock} now=${lab.clock.now} /></div>
-    <${Segments} label=${words.speed} value=${String(lab.clock.speed)} onChange=${(speed: string) => changeLab('clock', { speed: Number(speed) })}
+    <div class="clock"><span class="segments-label">${strings.clock}</span><${Clock} now=${lab.clock.now} /></div>
+    <${Segments} label=${strings.speed} value=${String(lab.clock.speed)} onChange=${(speed: string) => changeLab('clock', { speed: Number(speed) })}
       options=${speeds.map((speed) => ({ value: String(speed), label: `${speed}×` }))} />
     ${lab.ups && html`<${Mains} ups=${lab.ups} changeLab=${changeLab} />`}
     ${!lab.course && html`<${Reset} scenario=${lab.scenario} changeLab=${changeLab} />`}
@@ -90,8 +90,8 @@ function Clock({ now }: { now: string | number }): VNode {
 }
 
 function Reset({ scenario, changeLab }: { scenario: string; changeLab: ChangeLab }): VNode {
-  const words = useClusterWords()
-  const { cancel } = usePage().words
+  const strings = useClusterStrings()
+  const { cancel } = usePage().strings
   const [chosen, setChosen] = useState<string>()
   const [asking, setAsking] = useState(false)
   const wanted = chosen ?? scenario
@@ -99,16 +99,16 @@ function Reset({ scenario, changeLab }: { scenario: string; changeLab: ChangeLab
     setAsking(false)
     changeLab('reset', { scenario: wanted })
   }
-  return html`<div class="reset" role="group" aria-label=${words.reset}>
-    <select aria-label=${words.scenario} value=${wanted} onChange=${(event: Event) => setChosen((event.currentTarget as HTMLSelectElement).value)}>
+  return html`<div class="reset" role="group" aria-label=${strings.reset}>
+    <select aria-label=${strings.scenario} value=${wanted} onChange=${(event: Event) => setChosen((event.currentTarget as HTMLSelectElement).value)}>
       ${[...new Set([scenario, ...scenarios])].map((name) => html`<option value=${name} selected=${name === wanted}>${name}</option>`)}
     </select>
     ${
       asking
-        ? html`<span class="sure" role="alert">${words.resetSure}</span>
-            <button type="button" class="button danger" onClick=${reset}>${words.resetYes}</button>
+        ? html`<span class="sure" role="alert">${strings.resetSure}</span>
+            <button type="button" class="button danger" onClick=${reset}>${strings.resetYes}</button>
             <button type="button" class="button" onClick=${() => setAsking(false)}>${cancel}</button>`
-        : html`<button type="button" class="button" onClick=${() => setAsking(true)}>${words.reset}</button>`
+        : html`<button type="button" class="button" onClick=${() => setAsking(true)}>${strings.reset}</button>`
     }
   </div>`
 }

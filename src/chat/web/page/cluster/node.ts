@@ -5,7 +5,7 @@ import { usePage } from '../page-context.ts'
 import { Command } from '../rich-text.ts'
 import type { PanelGuest, PanelGuests, PanelNode, PanelStorage } from '../wire.ts'
 import { ClusterIcon, type ClusterIconName } from './icons.ts'
-import { useClusterWords } from './texts.ts'
+import { useClusterStrings } from './texts.ts'
 
 const conditionIcons: Record<PanelNode['condition'], ClusterIconName> = {
   online: 'ok',
@@ -17,15 +17,15 @@ const conditionIcons: Record<PanelNode['condition'], ClusterIconName> = {
 
 /** `children`: the switches of a simulated node. */
 export function NodeCard({ node, children }: { node: PanelNode; children?: ComponentChildren }): VNode {
-  const words = useClusterWords()
+  const strings = useClusterStrings()
   const { name, condition, votes, load, guests, storages } = node
   const icon = conditionIcons[condition]
   return html`<article class="node state-${icon}" data-node=${name} aria-label=${name}>
-    <header><h2>${name}</h2><span class="condition"><${ClusterIcon} name=${icon} />${words.conditions[condition]}</span></header>
-    ${votes && html`<p class="votes">${words.votes(votes.count)} · ${votes.isQuorate ? words.quorate : words.notQuorate}</p>`}
-    ${load && html`<div class="load"><${Load} name="CPU" percent=${load.cpuPercent} /><${Load} name=${words.memory} percent=${load.memoryPercent} /></div>`}
+    <header><h2>${name}</h2><span class="condition"><${ClusterIcon} name=${icon} />${strings.conditions[condition]}</span></header>
+    ${votes && html`<p class="votes">${strings.votes(votes.count)} · ${votes.isQuorate ? strings.quorate : strings.notQuorate}</p>`}
+    ${load && html`<div class="load"><${Load} name="CPU" percent=${load.cpuPercent} /><${Load} name=${strings.memory} percent=${load.memoryPercent} /></div>`}
     <${GuestList} guests=${guests} isNodeOnline=${condition === 'online'} />
-    <ul class="storages" aria-label=${words.storages}>${storages.map((storage) => html`<${Storage} key=${storage.storage} storage=${storage} />`)}</ul>
+    <ul class="storages" aria-label=${strings.storages}>${storages.map((storage) => html`<${Storage} key=${storage.storage} storage=${storage} />`)}</ul>
     ${children}
   </article>`
 }
@@ -36,12 +36,12 @@ function Load({ name, percent }: { name: string; percent: number }): VNode {
 }
 
 export function GuestList({ guests, isNodeOnline = true }: { guests: PanelGuests; isNodeOnline?: boolean }): VNode {
-  const words = useClusterWords()
+  const strings = useClusterStrings()
   const { shown, omittedCount } = guests
-  return html`<ul class="guests" aria-label=${words.guests}>
+  return html`<ul class="guests" aria-label=${strings.guests}>
     ${shown.map((guest) => html`<${Guest} key=${guest.sid} guest=${guest} isNodeOnline=${isNodeOnline} />`)}
-    ${shown.length === 0 && html`<li class="none">${words.noGuests}</li>`}
-    ${omittedCount > 0 && html`<li class="none">${words.moreGuests(omittedCount)} <${Command} text=${words.listLine} /></li>`}
+    ${shown.length === 0 && html`<li class="none">${strings.noGuests}</li>`}
+    ${omittedCount > 0 && html`<li class="none">${strings.moreGuests(omittedCount)} <${Command} text=${strings.listLine} /></li>`}
   </ul>`
 }
 
@@ -55,13 +55,13 @@ const guestIcons: Record<string, ClusterIconName> = {
 }
 
 function Guest({ guest, isNodeOnline }: { guest: PanelGuest; isNodeOnline: boolean }): VNode {
-  const words = useClusterWords()
+  const strings = useClusterStrings()
   const { sid, vmid, name, node, ha } = guest
   const status = guest.template ? 'template' : guest.status
-  const says = words.guestStates[status] ?? status
+  const says = strings.guestStates[status] ?? status
   const isInDoubt = status === 'unknown' || (!isNodeOnline && status !== 'template')
   // HA keeps the state `started` for the guests of a failed node until it fences the node.
-  const haText = isInDoubt && ha === 'started' ? words.managedByHa : ha && `HA ${ha}`
+  const haText = isInDoubt && ha === 'started' ? strings.managedByHa : ha && `HA ${ha}`
   const notes = [isInDoubt && says, haText].filter(Boolean)
 
   return html`<li class="guest guest-${status}" data-sid=${sid} data-on=${node} title="${sid} ${name}: ${says}">
@@ -72,9 +72,9 @@ function Guest({ guest, isNodeOnline }: { guest: PanelGuest; isNodeOnline: boole
 }
 
 function Storage({ storage: { storage, type, shared, isUnknown } }: { storage: PanelStorage }): VNode {
-  const words = useClusterWords()
+  const strings = useClusterStrings()
   const kindIcon = shared ? 'shared' : 'disk'
-  const notes = [shared && words.shared, isUnknown && words.unknown].filter(Boolean)
+  const notes = [shared && strings.shared, isUnknown && strings.unknown].filter(Boolean)
   return html`<li title="${storage}: ${[type, ...notes].join(', ')}">
     <${ClusterIcon} name=${isUnknown ? 'unknown' : kindIcon} /><span>${storage}</span><span class="unseen">${notes.join(', ')}</span>
   </li>`

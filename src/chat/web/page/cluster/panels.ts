@@ -12,7 +12,7 @@ import type { ApiError, ClusterOverview, Lab } from '../wire.ts'
 import { Controls, describeLabNode, describeLabQuorum, Switches } from './lab.ts'
 import { GuestList, NodeCard } from './node.ts'
 import { Nodes, QuorumLine, Tasks } from './parts.ts'
-import { clusterWords, useClusterWords } from './texts.ts'
+import { clusterStrings, useClusterStrings } from './texts.ts'
 
 interface LabPanelProps {
   polled: Polled<Lab> & { refresh(): void }
@@ -23,16 +23,16 @@ interface LabPanelProps {
 /** A simulated cluster, with switches for its power and network. */
 export function LabPanel({ polled: { value: lab, link, refresh }, speaker, address }: LabPanelProps): VNode {
   const page = usePage()
-  const words = useClusterWords()
+  const strings = useClusterStrings()
   const [fault, setFault] = useState<ApiError>()
   const changeLab = async (path: string, body: object): Promise<void> => {
     setFault(await postAs(speaker, `${address}/${path}`, body).then(() => undefined, errorOf))
     refresh()
   }
 
-  return html`<section class="cluster ${link === 'lost' ? 'old' : ''}" aria-label=${page.words.cluster}>
-    <p class="cluster-head simulated"><strong>${page.words.simulated}</strong>${lab && html`<span>${lab.course ? words.yourCluster : `${words.scenario} ${lab.scenario}`}</span>`}</p>
-    ${link === 'lost' && html`<${Outdated} text=${words.labLost} />`}
+  return html`<section class="cluster ${link === 'lost' ? 'old' : ''}" aria-label=${page.strings.cluster}>
+    <p class="cluster-head simulated"><strong>${page.strings.simulated}</strong>${lab && html`<span>${lab.course ? strings.yourCluster : `${strings.scenario} ${lab.scenario}`}</span>`}</p>
+    ${link === 'lost' && html`<${Outdated} text=${strings.labLost} />`}
     ${fault && html`<${ErrorPart} error=${fault} alert=${true} />`}
     ${
       lab &&
@@ -49,22 +49,22 @@ export function LabPanel({ polled: { value: lab, link, refresh }, speaker, addre
 /** Real clusters, without any switch. `isOutdated`: Quorum itself does not answer. */
 export function RealPanel({ clusters, isOutdated }: { clusters: ClusterOverview[]; isOutdated: boolean }): VNode {
   const page = usePage()
-  const words = useClusterWords()
-  return html`<section class="cluster ${isOutdated ? 'old' : ''}" aria-label=${page.words.cluster} tabindex="0">
+  const strings = useClusterStrings()
+  return html`<section class="cluster ${isOutdated ? 'old' : ''}" aria-label=${page.strings.cluster} tabindex="0">
     ${clusters.map(
       (cluster) =>
-        html`<p class="cluster-head"><strong>${page.words.cluster} ${cluster.name}</strong><span>${words.viewOnly}</span></p>
-          ${isOutdated && html`<${Outdated} text=${words.serverLost} />`}
+        html`<p class="cluster-head"><strong>${page.strings.cluster} ${cluster.name}</strong><span>${strings.viewOnly}</span></p>
+          ${isOutdated && html`<${Outdated} text=${strings.serverLost} />`}
           <${RealCluster} key=${cluster.name} cluster=${cluster} />`,
     )}
   </section>`
 }
 
 function RealCluster({ cluster }: { cluster: ClusterOverview }): VNode {
-  const words = useClusterWords()
-  if (cluster.kind === 'unreachable') return html`<${Outdated} text=${words.proxmoxLost} />`
+  const strings = useClusterStrings()
+  if (cluster.kind === 'unreachable') return html`<${Outdated} text=${strings.proxmoxLost} />`
   if (cluster.kind === 'pools') {
-    return html`<article class="node"><h2>${words.yourPools(cluster.pools)}</h2><${GuestList} guests=${cluster.guests} /></article>`
+    return html`<article class="node"><h2>${strings.yourPools(cluster.pools)}</h2><${GuestList} guests=${cluster.guests} /></article>`
   }
   return html`<${QuorumLine} quorum=${cluster.quorum} />
     <${Nodes}>${cluster.nodes.map((node) => html`<${NodeCard} key=${node.name} node=${node} />`)}<//>
@@ -80,7 +80,7 @@ export function summarize(clusters: ClusterOverview[], language: Language): stri
   const lines = clusters.flatMap((cluster) => {
     if (cluster.kind !== 'whole') return []
     const onlineCount = cluster.nodes.filter(({ condition }) => condition === 'online').length
-    const nodes = clusterWords[language].nodesOnline(onlineCount, cluster.nodes.length)
+    const nodes = clusterStrings[language].nodesOnline(onlineCount, cluster.nodes.length)
     return `${wordsOf[language].cluster} ${cluster.name}: ${nodes}`
   })
   return lines.join('\n')
@@ -89,6 +89,6 @@ export function summarize(clusters: ClusterOverview[], language: Language): stri
 /** The first commands for simulated nodes that are in no cluster yet. The blueprint of a site creates its cluster itself. */
 export function startersFor(lab: Lab, language: Language): string[] | undefined {
   if (describeLabQuorum(lab).state !== 'standalone') return undefined
-  const words = clusterWords[language]
-  return lab.scenario === 'azuay' ? words.siteStarters : words.standaloneStarters
+  const strings = clusterStrings[language]
+  return lab.scenario === 'azuay' ? strings.siteStarters : strings.standaloneStarters
 }

@@ -6,15 +6,15 @@ import { Icon } from '../icons.ts'
 import { usePage } from '../page-context.ts'
 import type { LabTask, PanelQuorum } from '../wire.ts'
 import { useGuestMoves } from './guest-moves.ts'
-import { useClusterWords } from './texts.ts'
+import { useClusterStrings } from './texts.ts'
 
 const quorumIcons = { quorate: 'ok', lost: 'failed', standalone: 'info', unknown: 'unknown' } as const
 
 export function QuorumLine({ quorum: { state, votes } }: { quorum: PanelQuorum }): VNode {
-  const words = useClusterWords()
+  const strings = useClusterStrings()
   return html`<p class="quorum state-${quorumIcons[state]}">
-    <${Icon} name=${quorumIcons[state]} /><strong>${words.quorumStates[state]}</strong>
-    ${votes && html`<span class="votes">${words.votesOf(votes.present, votes.expected)}</span>`}
+    <${Icon} name=${quorumIcons[state]} /><strong>${strings.quorumStates[state]}</strong>
+    ${votes && html`<span class="votes">${strings.votesOf(votes.present, votes.expected)}</span>`}
   </p>`
 }
 
@@ -27,7 +27,7 @@ export function Nodes({ children }: { children: ComponentChildren }): VNode {
 /** `tasks` is undefined if they could not be read. */
 export function Tasks({ tasks }: { tasks: LabTask[] | undefined }): VNode {
   const { language } = usePage()
-  const words = useClusterWords()
+  const strings = useClusterStrings()
   const running = tasks?.filter((task) => task.status === 'running') ?? []
   const row = ({ upid, percent }: LabTask): VNode => {
     const { node, type, id } = parseUpid(upid)
@@ -38,8 +38,8 @@ export function Tasks({ tasks }: { tasks: LabTask[] | undefined }): VNode {
     </li>`
   }
   return html`<div class="tasks">
-    <h2>${words.tasks}</h2>
-    ${running.length === 0 ? html`<p class="none">${tasks ? words.noTasks : words.unknown}</p>` : html`<ul>${running.map(row)}</ul>`}
+    <h2>${strings.tasks}</h2>
+    ${running.length === 0 ? html`<p class="none">${tasks ? strings.noTasks : strings.unknown}</p>` : html`<ul>${running.map(row)}</ul>`}
   </div>`
 }
 

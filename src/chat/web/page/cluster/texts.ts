@@ -130,7 +130,7 @@ const es: typeof en = {
   serverLost: 'Quorum no responde: este es el último estado conocido',
 }
 
-export const clusterWords = { en, es }
+export const clusterStrings = { en, es }
 
 /** The words of the cluster panel, in the language of the page. */
-export const useClusterWords = (): typeof en => clusterWords[usePage().language]
+export const useClusterStrings = (): typeof en => clusterStrings[usePage().language]

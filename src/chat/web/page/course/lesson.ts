@@ -6,7 +6,7 @@ import { Icon } from '../icons.ts'
 import { usePage } from '../page-context.ts'
 import type { CourseState } from '../wire.ts'
 import { FormattedText } from './formatted-text.ts'
-import { courseWords } from './texts.ts'
+import { courseStrings } from './texts.ts'
 
 interface LessonProps {
   course: CourseState | undefined
@@ -16,7 +16,7 @@ interface LessonProps {
 
 export function LessonPanel({ course, personalPin, send }: LessonProps): VNode {
   const { language } = usePage()
-  const words = courseWords[language]
+  const strings = courseStrings[language]
   // The lessons and incidents of a student have a stored language, which follows the switch in the menu.
   const shownLanguage = useRef(language)
   useEffect(() => {
@@ -24,28 +24,28 @@ export function LessonPanel({ course, personalPin, send }: LessonProps): VNode {
     shownLanguage.current = language
   }, [language])
 
-  const pin = personalPin && html`<p class="none">${words.personalPin(personalPin)}</p>`
+  const pin = personalPin && html`<p class="none">${strings.personalPin(personalPin)}</p>`
   if (!course?.lesson) {
-    return html`<h2>${words.welcome}</h2><p>${words.introduction}</p>
-      <div class="actions"><button type="button" class="button primary" onClick=${() => send(words.startLine)}>${words.start}</button></div>
+    return html`<h2>${strings.welcome}</h2><p>${strings.introduction}</p>
+      <div class="actions"><button type="button" class="button primary" onClick=${() => send(strings.startLine)}>${strings.start}</button></div>
       ${pin}`
   }
   const { lesson, passedCount, lessonCount } = course
-  const passed = words.passedOf(passedCount, lessonCount)
+  const passed = strings.passedOf(passedCount, lessonCount)
   const isExam = lesson.number === 0
-  const place = isExam ? words.exam : `${words.lesson} ${lesson.number}`
+  const place = isExam ? strings.exam : `${strings.lesson} ${lesson.number}`
   return html`<header>
       <p class="none"><span>${place}</span><span>${passed}</span></p>
       <${Bar} label=${passed} percent=${(100 * passedCount) / lessonCount} />
     </header>
     <h2>${lesson.title}</h2>
     <div class="lesson-task">
-      <h3>${words.task}${lesson.isPassed && html`<span class="passed"><${Icon} name="ok" />${words.passed}</span>`}</h3>
+      <h3>${strings.task}${lesson.isPassed && html`<span class="passed"><${Icon} name="ok" />${strings.passed}</span>`}</h3>
       <${FormattedText} text=${lesson.task} nodes=${lesson.formatted?.task} />
     </div>
     <div class="actions">${lesson.buttons.map(
       ({ label, line }) => html`<button type="button" class="button" onClick=${() => send(line)}>${label}</button>`,
     )}</div>
     <${FormattedText} text=${lesson.explanation} nodes=${lesson.formatted?.explanation} />
-    <footer><button type="button" class="button small" onClick=${() => send('learn reset')}>${words.reset}</button>${pin}</footer>`
+    <footer><button type="button" class="button small" onClick=${() => send('learn reset')}>${strings.reset}</button>${pin}</footer>`
 }

@@ -12,8 +12,8 @@ import type { ApiError, Lab, Member } from '../wire.ts'
 import { LessonPanel } from './lesson.ts'
 import { TeacherPanel } from './teacher.ts'
 import { TeacherNews } from './teacher-news.ts'
-import { teacherWords } from './teacher-texts.ts'
-import { courseWords } from './texts.ts'
+import { teacherStrings } from './teacher-texts.ts'
+import { courseStrings } from './texts.ts'
 
 const phoneWidth = matchMedia('(max-width: 760px)')
 
@@ -28,11 +28,11 @@ export interface Room {
 }
 
 export function roomsOf({ channel, mayStudy, isTeacher }: Member, language: Language): Room[] {
-  const words = courseWords[language]
+  const strings = courseStrings[language]
   const rooms: Room[] = []
-  const title = teacherWords[language].class
+  const title = teacherStrings[language].class
   if (isTeacher) rooms.push({ channel: 'class', title, tab: title, starters: ['class progress', 'help class'] })
-  if (mayStudy) rooms.push({ channel, title: words.myCourse, tab: words.lesson, starters: [words.startLine] })
+  if (mayStudy) rooms.push({ channel, title: strings.myCourse, tab: strings.lesson, starters: [strings.startLine] })
   return rooms
 }
 
@@ -51,7 +51,7 @@ export function Links({ member, onClose }: { member: Member; onClose: () => void
   if (rooms.length === 0) return null
   const link = ({ channel, title }: Room): VNode =>
     html`<li><a href=${hrefOf(channel)} aria-current=${channel === open ? 'page' : undefined} onClick=${onClose}>${title}</a></li>`
-  const { course } = courseWords[language]
+  const { course } = courseStrings[language]
   return html`<nav class="channels" aria-label=${course}><h2>${course}</h2><ul>${rooms.map(link)}</ul></nav>`
 }
 
@@ -73,7 +73,7 @@ export function Panel({ member, room, speaker, lab, threads, post }: PanelProps)
 
   const content = isOwnCourse
     ? html`<${LessonPanel} course=${lab?.course} personalPin=${member.personalPin} send=${send} />
-        <p class="none">${teacherWords[speaker.language].teacherReads}</p>`
+        <p class="none">${teacherStrings[speaker.language].teacherReads}</p>`
     : html`<${TeacherPanel} speaker=${speaker} send=${send} post=${post} />`
 
   // A phone shows the panel in place of the chat, so there it is the main part of the page.

@@ -10,7 +10,7 @@ import { type Page, PageContext, usePage } from '../page-context.ts'
 import { merge, type Timeline, threads } from '../timeline.ts'
 import type { Listed } from '../wire.ts'
 import { useReading } from './teacher-reading.ts'
-import { teacherWords } from './teacher-texts.ts'
+import { teacherStrings } from './teacher-texts.ts'
 
 export interface ChosenStudent {
   identity: string
@@ -26,15 +26,15 @@ interface StudentChatProps {
 /** The chat of one student as it goes on. The server sends it without buttons and forms. */
 export function StudentChat({ speaker, student: { identity, name }, onClose }: StudentChatProps): VNode {
   const page = usePage()
-  const words = teacherWords[page.language]
-  const title = words.chatOf(name)
+  const strings = teacherStrings[page.language]
+  const title = strings.chatOf(name)
 
   const read = (previous: Timeline = new Map()): Promise<Timeline> => readChanges(speaker, identity, previous)
   const { value: timeline, fault } = useReading(read, [speaker, identity])
   const all = useMemo(() => threads(withLocalTimes(timeline ?? new Map(), page.language)), [timeline, page.language])
 
   const readOnlyPage = useMemo<Page>(
-    () => ({ ...page, words: { ...page.words, messages: title }, studentName: name, isReadOnly: true }),
+    () => ({ ...page, strings: { ...page.strings, messages: title }, studentName: name, isReadOnly: true }),
     [page, name],
   )
 
@@ -43,11 +43,11 @@ export function StudentChat({ speaker, student: { identity, name }, onClose }: S
   useEffect(() => backButton.current?.focus(), [])
 
   return html`<div class="toolbar">
-      <button type="button" class="button" ref=${backButton} onClick=${onClose}><${Icon} name="back" />${words.back}</button>
-      <h2>${title}</h2><span class="none">${words.readOnly}</span>
+      <button type="button" class="button" ref=${backButton} onClick=${onClose}><${Icon} name="back" />${strings.back}</button>
+      <h2>${title}</h2><span class="none">${strings.readOnly}</span>
     </div>
     ${fault && html`<${ErrorPart} error=${fault} alert=${true} />`}
-    ${timeline?.size === 0 && html`<p class="none">${words.noMessages}</p>`}
+    ${timeline?.size === 0 && html`<p class="none">${strings.noMessages}</p>`}
     <${PageContext.Provider} value=${readOnlyPage}><${MessageList} threads=${all} isThread /><//>`
 }
 

@@ -3,7 +3,7 @@ import { useState } from 'preact/hooks'
 import { html } from '../html.ts'
 import { usePage } from '../page-context.ts'
 import type { Thread } from '../timeline.ts'
-import { teacherWords } from './teacher-texts.ts'
+import { teacherStrings } from './teacher-texts.ts'
 
 const closedKey = 'quorum-closed-news'
 
@@ -12,7 +12,7 @@ const maxAgeMs = 2 * 3600_000
 
 /** The teacher's latest card stays in view until the student closes it, also on a phone that shows the lesson or the cluster. */
 export function TeacherNews({ threads }: { threads: readonly Thread[] }): VNode | null {
-  const words = teacherWords[usePage().language]
+  const strings = teacherStrings[usePage().language]
   const [closedId, setClosedId] = useState(readClosedId)
 
   const card = threads.findLast((thread) => thread.card.id.startsWith('teacher-'))?.card
@@ -23,9 +23,9 @@ export function TeacherNews({ threads }: { threads: readonly Thread[] }): VNode 
     storeClosedId(card.id)
   }
   const { title, quote } = card.message
-  return html`<aside class="teacher-news" aria-label=${words.news}>
+  return html`<aside class="teacher-news" aria-label=${strings.news}>
     <p class="text" tabindex="0"><strong>${title}</strong>${quote && `\n${quote}`}</p>
-    <button type="button" class="button small" onClick=${close}>${words.close}</button>
+    <button type="button" class="button small" onClick=${close}>${strings.close}</button>
   </aside>`
 }
 

@@ -2,7 +2,7 @@ import { useEffect, useState } from 'preact/hooks'
 import { errorOf } from '../api.ts'
 import type { ApiError } from '../wire.ts'
 
-const everyMs = 2000
+const intervalMs = 2000
 
 export interface Reading<T> {
   /** The latest answer. It is kept while a later request fails. */
@@ -26,7 +26,7 @@ export function useReading<T>(read: (previous: T | undefined) => Promise<T>, inp
       if (isStopped) return
 
       setReading(next)
-      timer = setTimeout(poll, everyMs, next.value)
+      timer = setTimeout(poll, intervalMs, next.value)
     }
 
     void poll(undefined)

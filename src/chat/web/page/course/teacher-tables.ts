@@ -8,7 +8,7 @@ import { usePage } from '../page-context.ts'
 import type { Gradebook, GradebookEntry, GradedStudent, Roster } from '../wire.ts'
 import type { ChosenStudent } from './teacher-chat.ts'
 import { useReading } from './teacher-reading.ts'
-import { teacherWords } from './teacher-texts.ts'
+import { teacherStrings } from './teacher-texts.ts'
 
 /** So many fit on a laptop's screen. Further lessons get another table, so that no column is hidden there. */
 const lessonsPerTable = 13
@@ -16,7 +16,7 @@ const lessonsPerTable = 13
 type Choose = (student: ChosenStudent) => void
 
 export function ProgressTable({ roster, onChoose }: { roster: Roster; onChoose: Choose }): VNode {
-  const words = teacherWords[usePage().language]
+  const strings = teacherStrings[usePage().language]
   const { columns, rows } = arrangeTable(roster.table)
 
   const renderRow = ([first, ...cells]: (typeof rows)[number], index: number): VNode => {
@@ -27,30 +27,30 @@ export function ProgressTable({ roster, onChoose }: { roster: Roster; onChoose: 
     </tr>`
   }
 
-  return html`<${Sheet} label=${words.progress} kind="progress-sheet">
+  return html`<${Sheet} label=${strings.progress} kind="progress-sheet">
     <thead><tr>${columns.map((name) => html`<th scope="col">${name}</th>`)}</tr></thead>
     <tbody>${rows.map(renderRow)}</tbody>
   <//>`
 }
 
 export function GradebookTables({ speaker, onChoose }: { speaker: Speaker; onChoose: Choose }): VNode | null {
-  const words = teacherWords[usePage().language]
+  const strings = teacherStrings[usePage().language]
   const { value: gradebook, fault } = useReading(() => getAs<Gradebook>(speaker, '/api/classroom/grades'), [speaker])
   if (fault) return html`<${ErrorPart} error=${fault} alert=${true} />`
   if (!gradebook) return null
 
   const { titles, signs } = gradebook
   const firstIndexes = [...titles.keys()].filter((index) => index % lessonsPerTable === 0)
-  return html`<p class="none legend"><strong>${words.cellLegend}</strong>${signs.map((sign) => html`<span>${sign}</span>`)}</p>
+  return html`<p class="none legend"><strong>${strings.cellLegend}</strong>${signs.map((sign) => html`<span>${sign}</span>`)}</p>
     ${firstIndexes.map((first) => html`<${GradeTable} gradebook=${gradebook} first=${first} onChoose=${onChoose} />`)}
-    <p class="none">${words.meanRule}</p>
+    <p class="none">${strings.meanRule}</p>
     <ol class="none lesson-titles">${titles.map((title) => html`<li>${title}</li>`)}</ol>`
 }
 
 /** The lessons from the index `first`. The first table also has the mean and the exam. */
 function GradeTable({ gradebook, first, onChoose }: { gradebook: Gradebook; first: number; onChoose: Choose }): VNode {
   const { language } = usePage()
-  const words = teacherWords[language]
+  const strings = teacherStrings[language]
   const hasTotals = first === 0
   const titles = gradebook.titles.slice(first, first + lessonsPerTable)
 
@@ -60,10 +60,10 @@ function GradeTable({ gradebook, first, onChoose }: { gradebook: Gradebook; firs
     ${student.lessons.slice(first, first + lessonsPerTable).map((entry) => html`<${EntryCell} entry=${entry} />`)}
   </tr>`
 
-  return html`<${Sheet} label=${words.gradesOf(first + 1, first + titles.length)} kind="grade-sheet">
+  return html`<${Sheet} label=${strings.gradesOf(first + 1, first + titles.length)} kind="grade-sheet">
     <thead><tr>
-      <th scope="col">${words.student}</th>
-      ${hasTotals && html`<th scope="col">${words.mean}</th><th scope="col">${words.exam}</th>`}
+      <th scope="col">${strings.student}</th>
+      ${hasTotals && html`<th scope="col">${strings.mean}</th><th scope="col">${strings.exam}</th>`}
       ${titles.map((title, index) => html`<th scope="col" title=${title} aria-label=${title}>${first + index + 1}</th>`)}
     </tr></thead>
     <tbody>${gradebook.students.map(renderRow)}</tbody>
@@ -71,21 +71,21 @@ function GradeTable({ gradebook, first, onChoose }: { gradebook: Gradebook; firs
 }
 
 function EntryCell({ entry }: { entry: GradebookEntry }): VNode {
-  const words = teacherWords[usePage().language]
+  const strings = teacherStrings[usePage().language]
   const { stage, stageText, sign, hintCount, wrongAnswerCount, minutes } = entry
   if (stage === 'not-begun') return html`<td class="not-begun" title=${stageText} aria-label=${stageText}>${sign}</td>`
 
-  const state = stage === 'graded' ? words.grade(sign) : stageText
-  const description = `${state}; ${words.effort(hintCount, wrongAnswerCount, minutes)}`
+  const state = stage === 'graded' ? strings.grade(sign) : stageText
+  const description = `${state}; ${strings.effort(hintCount, wrongAnswerCount, minutes)}`
   return html`<td title=${description} aria-label=${description}>
     <strong>${sign}</strong><small>${hintCount}·${wrongAnswerCount}·<wbr />${minutes}</small>
   </td>`
 }
 
 function NameCell({ student, onChoose }: { student: ChosenStudent; onChoose: Choose }): VNode {
-  const words = teacherWords[usePage().language]
+  const strings = teacherStrings[usePage().language]
   return html`<th scope="row">
-    <button type="button" class="student-name" title=${words.chatOf(student.name)} onClick=${() => onChoose(student)}>${student.name}</button>
+    <button type="button" class="student-name" title=${strings.chatOf(student.name)} onClick=${() => onChoose(student)}>${student.name}</button>
   </th>`
 }
 

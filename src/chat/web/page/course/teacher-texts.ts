@@ -66,4 +66,4 @@ const es: typeof en = {
   personalPins: 'PIN personales',
 }
 
-export const teacherWords = { en, es }
+export const teacherStrings = { en, es }

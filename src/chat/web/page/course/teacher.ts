@@ -9,7 +9,7 @@ import type { ApiError, Roster } from '../wire.ts'
 import { type ChosenStudent, StudentChat } from './teacher-chat.ts'
 import { useReading } from './teacher-reading.ts'
 import { GradebookTables, ProgressTable } from './teacher-tables.ts'
-import { teacherWords } from './teacher-texts.ts'
+import { teacherStrings } from './teacher-texts.ts'
 
 const nodes = ['pve1', 'pve2', 'pve3']
 const views = ['progress', 'gradebook'] as const
@@ -29,7 +29,7 @@ interface TeacherProps {
 }
 
 export function TeacherPanel({ speaker, send, post }: TeacherProps): VNode {
-  const words = teacherWords[usePage().language]
+  const strings = teacherStrings[usePage().language]
   const { value: roster, fault } = useReading(() => getAs<Roster>(speaker, '/api/classroom/students'), [speaker])
   const [view, setView] = useState<(typeof views)[number]>('progress')
   const [student, setStudent] = useState<ChosenStudent>()
@@ -46,42 +46,42 @@ export function TeacherPanel({ speaker, send, post }: TeacherProps): VNode {
     html`<button type="button" class="button" onClick=${() => send(line)}>${label}</button>`
 
   function renderStudents(): VNode {
-    if (table.rows.length === 0) return html`<p class="none">${words.nobody}</p>`
+    if (table.rows.length === 0) return html`<p class="none">${strings.nobody}</p>`
     if (view === 'gradebook') return html`<${GradebookTables} speaker=${speaker} onChoose=${setStudent} />`
-    return html`<p class="none">${words.chooseName}</p><${ProgressTable} roster=${roster} onChoose=${setStudent} />`
+    return html`<p class="none">${strings.chooseName}</p><${ProgressTable} roster=${roster} onChoose=${setStudent} />`
   }
 
   // The grades and the personal PINs are not shown at first, because this page may be on the projector.
   return html`
     ${faultPart}
-    ${invitation && html`<p class="invitation">${words.joinAt}<strong>${invitation.url}</strong><strong>PIN ${invitation.pin}</strong></p>`}
+    ${invitation && html`<p class="invitation">${strings.joinAt}<strong>${invitation.url}</strong><strong>PIN ${invitation.pin}</strong></p>`}
     <${MessageForm} post=${post} />
     <div class="toolbar">
-      <h2>${words.places(table.rows.length, size)}</h2>
+      <h2>${strings.places(table.rows.length, size)}</h2>
       <div class="segments"><div>${views.map(
         (name) =>
-          html`<button type="button" aria-pressed=${name === view} onClick=${() => setView(name)}>${words[name]}</button>`,
+          html`<button type="button" aria-pressed=${name === view} onClick=${() => setView(name)}>${strings[name]}</button>`,
       )}</div></div>
     </div>
     ${renderStudents()}
     <div class="actions">
-      ${button(words.exportGrades, `class export grades tz:${timeZone}`)}${button(words.exportResults, 'class export')}
+      ${button(strings.exportGrades, `class export grades tz:${timeZone}`)}${button(strings.exportResults, 'class export')}
     </div>
-    <h3>${words.forAll}</h3>
+    <h3>${strings.forAll}</h3>
     <div class="node-switches">${nodes.map(
       (node) =>
-        html`<div class="actions">${button(words.cut(node), `class cut ${node}`)}${button(words.restore(node), `class restore ${node}`)}</div>`,
+        html`<div class="actions">${button(strings.cut(node), `class cut ${node}`)}${button(strings.restore(node), `class restore ${node}`)}</div>`,
     )}</div>
     ${
       personalPins.length > 0 &&
-      html`<details><summary>${words.personalPins}</summary>
+      html`<details><summary>${strings.personalPins}</summary>
         <${TablePart} table=${{ columns: [table.columns[0], 'PIN'], rows: personalPins }} showsAllRows /></details>`
     }`
 }
 
 /** The text stays in its field if it could not be sent. */
 function MessageForm({ post }: { post: Post }): VNode {
-  const words = teacherWords[usePage().language]
+  const strings = teacherStrings[usePage().language]
   const [text, setText] = useState('')
   const [fault, setFault] = useState<ApiError>()
   const [isSending, setSending] = useState(false)
@@ -96,12 +96,12 @@ function MessageForm({ post }: { post: Post }): VNode {
     if (!failure) setText('')
   }
 
-  const label = words.message(maxMessageLength)
+  const label = strings.message(maxMessageLength)
   const onInput = (event: Event): void => setText((event.target as HTMLInputElement).value)
   return html`<form class="message-form" onSubmit=${submit}>
       <label class="none" for="class-message">${label}</label>
       <input type="text" id="class-message" autocomplete="off" maxlength=${maxMessageLength} value=${text} onInput=${onInput} />
-      <button class="button" disabled=${isSending || text.trim() === ''}>${words.sendToAll}</button>
+      <button class="button" disabled=${isSending || text.trim() === ''}>${strings.sendToAll}</button>
     </form>
     ${fault && html`<${ErrorPart} error=${fault} alert=${true} />`}`
 }

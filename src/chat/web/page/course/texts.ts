@@ -30,4 +30,4 @@ const es: typeof en = {
   personalPin: (pin) => `Tu PIN personal es ${pin}. Anótalo: lo necesitas para volver otro día.`,
 }
 
-export const courseWords = { en, es }
+export const courseStrings = { en, es }

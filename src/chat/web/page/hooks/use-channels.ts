@@ -2,7 +2,7 @@ import { useEffect, useState } from 'preact/hooks'
 import { listChannels } from '../api.ts'
 import type { ListedChannel } from '../wire.ts'
 
-const everyMs = 5000
+const intervalMs = 5000
 
 /** The channels that exist, looked at again every few seconds while the page can be seen. */
 export function useChannels(): readonly ListedChannel[] {
@@ -16,7 +16,7 @@ export function useChannels(): readonly ListedChannel[] {
         () => undefined,
       )
     }
-    const timer = setInterval(look, everyMs)
+    const timer = setInterval(look, intervalMs)
     document.addEventListener('visibilitychange', look)
     look()
     return () => {

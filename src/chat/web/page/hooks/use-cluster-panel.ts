@@ -8,8 +8,8 @@ import { usePolling } from './use-polling.ts'
 /** What the server has outside of the course: `lab`, `real` or `none`. */
 const clusterKind = document.documentElement.dataset.cluster
 
-const labEveryMs = 1000
-const realEveryMs = 3000
+const labIntervalMs = 1000
+const realIntervalMs = 3000
 
 interface ClusterPanel {
   /** The simulated cluster, if the channel has one. */
@@ -34,8 +34,8 @@ export function useClusterPanel(
   const labAddress = place === 'practice' ? '/api/classroom/lab' : commonLabAddress
   const realAddress =
     isChannel && clusterKind === 'real' ? `/api/clusters?${new URLSearchParams({ channel })}` : undefined
-  const lab = usePolling<Lab>(speaker, labAddress, labEveryMs)
-  const real = usePolling<{ clusters: ClusterOverview[] }>(speaker, realAddress, realEveryMs)
+  const lab = usePolling<Lab>(speaker, labAddress, labIntervalMs)
+  const real = usePolling<{ clusters: ClusterOverview[] }>(speaker, realAddress, realIntervalMs)
   const clusters = real.value?.clusters ?? []
   const hasLab = lab.link === 'live' || lab.link === 'lost'
 

@@ -14,7 +14,7 @@ const timeoutMs = 15_000
 export function usePolling<T>(
   speaker: Speaker,
   address: string | undefined,
-  everyMs: number,
+  intervalMs: number,
 ): Polled<T> & { refresh(): void } {
   const [polled, setPolled] = useState<Polled<T>>(unknown)
   const poll = useRef(async (): Promise<void> => undefined)
@@ -33,7 +33,7 @@ export function usePolling<T>(
       if (isStopped || ownNumber !== pollCount) return
 
       setPolled((before) => ({ ...before, ...answer }))
-      if (answer.link !== 'absent') timer = setTimeout(poll.current, everyMs)
+      if (answer.link !== 'absent') timer = setTimeout(poll.current, intervalMs)
     }
     const pollNow = (): void => void poll.current()
     document.addEventListener('visibilitychange', pollNow)

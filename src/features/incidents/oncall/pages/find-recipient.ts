@@ -2,9 +2,9 @@
 import { findColleague, nameOfColleague } from '../../../../cluster/access/find-colleague.ts'
 import { isGroup } from '../../../../config/people-kinds.ts'
 import { closestMatches } from '../../../../core/closest-matches.ts'
-import { Refused } from '../../../../core/errors.ts'
+import { UserError } from '../../../../core/errors.ts'
 import type { Target } from '../../../../core/message.ts'
-import { plain } from '../../../../core/plain.ts'
+import { normalizeWord } from '../../../../core/plain.ts'
 import { redact } from '../../../../core/redact.ts'
 import type { Identity } from '../../../../core/roles.ts'
 import type { Services } from '../../../../core/services.ts'
@@ -21,13 +21,13 @@ export interface Recipient {
 /** "avisar a Ana" and "page the on-call" have these words before the name. */
 const articlesPattern = /^(?:(?:to|the|al?|la|de)\s+)+/i
 const oncallPattern = /^(?:person\s+|persona\s+de\s+)?(?:on[ -]?call(?:\s+person)?|guardia)[,:.]?(?:\s+|$)/i
-const mostWordsInName = 4
+const maxWordsInName = 4
 /** It looks like an account, and in the lab stands for all students. */
 const labStudents = 'web:student'
 
 /**
  * A name can have several words, so this takes the person and the text of the command as one.
- * @throws Refused `nobody-on-call`, `unknown-person`, `unknown-person-near`, `has-no-role`, `is-a-group`, `ambiguous-person`
+ * @throws UserError `nobody-on-call`, `unknown-person`, `unknown-person-near`, `has-no-role`, `is-a-group`, `ambiguous-person`
  */
 export async function findRecipient(typed: string, channel: Target, services: Services): Promise<Recipient> {
   const withoutArticles = typed.replace(articlesPattern, '')
@@ -36,7 +36,7 @@ export async function findRecipient(typed: string, channel: Target, services: Se
 
   if (oncallPattern.test(withoutArticles)) {
     const [person] = await listOncall(services)
-    if (person === undefined) throw new Refused('nobody-on-call')
+    if (person === undefined) throw new UserError('nobody-on-call')
     return { person, reason: withoutArticles.replace(oncallPattern, '') }
   }
 
@@ -56,7 +56,7 @@ export async function listOncall({ oncall }: Services): Promise<string[]> {
 }
 
 /** Those whom the asker can page: the people on call, the rest of the team, then accounts that have a role and no person. */
-export async function listColleagues(asker: Identity, services: Services): Promise<string[]> {
+export async function listColleagues(caller: Identity, services: Services): Promise<string[]> {
   const { access, pages } = services
   const oncall = await listOncall(services)
   const isUnnamedIndividual = (who: string): boolean => !isGroup(who) && who !== labStudents && !access.person(who)
@@ -64,19 +64,19 @@ export async function listColleagues(asker: Identity, services: Services): Promi
   const people = new Set([...oncall, ...access.people.map(({ name }) => name), ...roleHolders])
 
   return [...people].filter(
-    (person) => !access.accountsOf(person).includes(asker) && isReachable(pages.reachOf(person)),
+    (person) => !access.accountsOf(person).includes(caller) && isReachable(pages.reachOf(person)),
   )
 }
 
 /** The longest name of the team with which the words begin. Accents may be left out, unless they tell two people apart. */
 function findNamedPerson(typed: string, { access }: Services): Recipient | undefined {
   const words = typed.split(/\s+/)
-  for (let count = Math.min(mostWordsInName, words.length); count > 0; count--) {
+  for (let count = Math.min(maxWordsInName, words.length); count > 0; count--) {
     const given = words
       .slice(0, count)
       .join(' ')
       .replace(/[,:.]$/, '')
-    const similar = access.people.filter(({ name }) => plain(name) === plain(given))
+    const similar = access.people.filter(({ name }) => normalizeWord(name) === normalizeWord(given))
     const person = similar.length === 1 ? similar[0] : similar.find(({ name }) => name === given)
     if (person) return { person: person.name, reason: words.slice(count).join(' ') }
   }
@@ -87,7 +87,7 @@ function findNamedPerson(typed: string, { access }: Services): Recipient | undef
 async function findByAccount(word: string, channel: Target, services: Services): Promise<string> {
   const { access } = services
   const colleague = await findColleague(word, channel, services).catch((error) => {
-    if (error instanceof Refused && error.code === 'unknown-person') return undefined
+    if (error instanceof UserError && error.code === 'unknown-person') return undefined
     throw error
   })
   if (colleague?.person) return nameOfColleague(colleague)
@@ -102,16 +102,16 @@ async function findByAccount(word: string, channel: Target, services: Services):
   }
 
   const grants = await access.grantsOf(colleague.account)
-  if (grants.length === 0) throw new Refused('has-no-role', { person: access.nameOf(colleague.account) })
+  if (grants.length === 0) throw new UserError('has-no-role', { person: access.nameOf(colleague.account) })
   return colleague.account
 }
 
-function refuseUnknown(word: string, { access }: Services): Refused {
+function refuseUnknown(word: string, { access }: Services): UserError {
   const given = toPlainText(word).slice(0, 80)
   const names = access.people.map(({ name }) => name)
   const nearNames = closestMatches(given.replace(/^@/, ''), names)
-  if (nearNames.length === 0) return new Refused('unknown-person', { given })
-  return new Refused('unknown-person-near', { given, names: nearNames.join(', ') })
+  if (nearNames.length === 0) return new UserError('unknown-person', { given })
+  return new UserError('unknown-person-near', { given, names: nearNames.join(', ') })
 }
 
 /** One line without secrets, control characters, or the marks that make code, a button or the end of a quotation. */

@@ -1,4 +1,4 @@
-import { Refused } from '../../../../core/errors.ts'
+import { UserError } from '../../../../core/errors.ts'
 import type { CardClicks } from '../../../../orders/events.ts'
 import { parsePageId } from './pages.ts'
 
@@ -14,7 +14,7 @@ export const pageClicks: CardClicks = async ({ card, action, identity, target },
     isRepeatable: true,
     async take() {
       // In the web chat, others can open the channel that serves as somebody's direct messages.
-      if (!request.accounts.includes(identity)) throw new Refused('not-your-page', { person: request.personName })
+      if (!request.accounts.includes(identity)) throw new UserError('not-your-page', { person: request.personName })
       await pages.acknowledge(request.id, { by: identity, via: 'button' }, target)
     },
   }

@@ -1,7 +1,7 @@
 /** Puts a page into words: the card of the person who asks, the direct message, and the push notification. */
-import { fill, type Language } from '../../../../core/language.ts'
+import { interpolate, type Language } from '../../../../core/language.ts'
 import { type Action, commandButton, type Field, type Message, optionalField } from '../../../../core/message.ts'
-import type { Words } from '../../../../core/ports.ts'
+import type { Strings } from '../../../../core/ports.ts'
 import { formatDuration } from '../../../../core/time.ts'
 import { notificationText } from '../../cards/incident-lines.ts'
 import type { Notification } from '../../incidents.ts'
@@ -49,83 +49,83 @@ const es: typeof en = {
 
 const texts = { en, es }
 
-interface Reader {
+interface RenderContext {
   language: Language
-  words: Words
+  strings: Strings
 }
 
-type Means = Exclude<Notification['how'], 'pager'>
+type NotifyMethod = Exclude<Notification['how'], 'pager'>
 
 /** The card that answers the command. */
-export function writeStatusCard(page: PageState, reader: Reader): Message {
+export function writeStatusCard(page: PageState, context: RenderContext): Message {
   const { request, ack } = page
-  const say = texts[reader.language]
+  const strings = texts[context.language]
   const person = request.personName
 
-  const means: Means[] = request.accounts.length > 0 ? ['person', ...request.services] : [...request.services]
-  const results = means.map((how) => ({ how, result: findResult(how, page) }))
+  const methods: NotifyMethod[] = request.accounts.length > 0 ? ['person', ...request.services] : [...request.services]
+  const results = methods.map((how) => ({ how, result: findResult(how, page) }))
   const deliveryLines = results.map(({ how, result }) =>
-    result ? notificationText(result, reader) : describeUnconfirmed(how, person, reader),
+    result ? notificationText(result, context) : describeUnconfirmed(how, person, context),
   )
   const fields: Field[] = [
-    ...optionalField(say.reason, quoteReason(request, reader.language)),
-    ...optionalField(say.incident, request.incident?.titles[reader.language]),
-    { name: say.delivery, value: deliveryLines.join('\n') },
+    ...optionalField(strings.reason, quoteReason(request, context.language)),
+    ...optionalField(strings.incident, request.incident?.titles[context.language]),
+    { name: strings.delivery, value: deliveryLines.join('\n') },
   ]
 
   if (ack) {
-    const text = fill(say[ack.via], { time: formatDuration((ack.atMs - request.atMs) / 1000) })
-    return { title: fill(say.acknowledged, { person }), state: 'ok', text, fields }
+    const text = interpolate(strings[ack.via], { time: formatDuration((ack.atMs - request.atMs) / 1000) })
+    return { title: interpolate(strings.acknowledged, { person }), state: 'ok', text, fields }
   }
 
   const hasFailed = results.every(({ result }) => result?.result === 'failed' && !result.problem?.isRetried)
-  if (!hasFailed) return { title: fill(say.waiting, { person }), state: 'waiting', fields }
+  if (!hasFailed) return { title: interpolate(strings.waiting, { person }), state: 'waiting', fields }
 
   return {
-    title: fill(say.failed, { person }),
+    title: interpolate(strings.failed, { person }),
     state: 'failed',
-    text: fill(say.failedText, { person }),
+    text: interpolate(strings.failedText, { person }),
     fields,
-    actions: [commandButton('oncall who', say.others)],
+    actions: [commandButton('oncall who', strings.others)],
   }
 }
 
 /** A success follows any failure, and a final failure follows one that was retried. */
-function findResult(means: Means, { notifications }: PageState): Notification | undefined {
-  const own = notifications.filter(({ how }) => how === means)
+function findResult(method: NotifyMethod, { notifications }: PageState): Notification | undefined {
+  const own = notifications.filter(({ how }) => how === method)
   return own.find(({ result }) => result === 'delivered') ?? own.find(({ problem }) => !problem?.isRetried) ?? own[0]
 }
 
-function describeUnconfirmed(means: Means, to: string, { language, words }: Reader): string {
-  const how = means === 'person' ? words.incidents.how.person : serviceNames[means]
-  return fill(texts[language].unconfirmed, { to, how })
+function describeUnconfirmed(method: NotifyMethod, to: string, { language, strings }: RenderContext): string {
+  const how = method === 'person' ? strings.incidents.how.person : serviceNames[method]
+  return interpolate(texts[language].unconfirmed, { to, how })
 }
 
 const quoteReason = ({ text }: PageRequest, language: Language): string | undefined =>
-  text === undefined ? undefined : fill(texts[language].quoted, { text })
+  text === undefined ? undefined : interpolate(texts[language].quoted, { text })
 
-export function writeDirectMessage({ request, ack }: PageState, { language, words }: Reader): Message {
+export function writeDirectMessage({ request, ack }: PageState, { language, strings }: RenderContext): Message {
   const { byName: who, incident } = request
-  const say = texts[language]
+  const labels = texts[language]
 
   const actions: Action[] = []
-  if (!ack) actions.push({ id: 'ack', label: words.actions.ack, style: 'primary' })
-  if (incident) actions.push(commandButton(`incident show ${incident.id}`, say.showIncident))
+  if (!ack) actions.push({ id: 'ack', label: strings.actions.ack, style: 'primary' })
+  if (incident) actions.push(commandButton(`incident show ${incident.id}`, labels.showIncident))
 
   return {
-    title: fill(ack ? say.answered : say.incoming, { who }),
+    title: interpolate(ack ? labels.answered : labels.incoming, { who }),
     state: ack ? 'ok' : 'waiting',
-    text: quoteReason(request, language) ?? say.noReason,
-    fields: optionalField(say.incident, incident?.titles[language]),
+    text: quoteReason(request, language) ?? labels.noReason,
+    fields: optionalField(labels.incident, incident?.titles[language]),
     actions,
   }
 }
 
 /** A page is meant to wake somebody, so it always has the highest priority. */
 export function writePushMessage({ byName, text, incident }: PageRequest, language: Language): Omit<PushMessage, 'id'> {
-  const say = texts[language]
-  const lines = [text ?? say.noReason]
-  if (incident) lines.push(`${say.incident}: ${incident.titles[language]}`)
+  const strings = texts[language]
+  const lines = [text ?? strings.noReason]
+  if (incident) lines.push(`${strings.incident}: ${incident.titles[language]}`)
 
-  return { title: fill(say.incoming, { who: byName }), text: lines.join('\n'), severity: 'critical' }
+  return { title: interpolate(strings.incoming, { who: byName }), text: lines.join('\n'), severity: 'critical' }
 }

@@ -2,13 +2,13 @@ import type { WriteAudit } from '../../../../core/audit.ts'
 import { CardStage, type Outbox } from '../../../../core/cards/outbox.ts'
 import type { Language } from '../../../../core/language.ts'
 import type { Target } from '../../../../core/message.ts'
-import type { Words } from '../../../../core/ports.ts'
+import type { Strings } from '../../../../core/ports.ts'
 import type { Identity } from '../../../../core/roles.ts'
 import { clockSlackMs } from '../../../../core/time.ts'
 import type { CardStore } from '../../../../engine/messaging/outbox.ts'
-import type { Reader } from '../../cards/incident-lines.ts'
+import type { RenderContext } from '../../cards/incident-lines.ts'
 import type { Notification } from '../../incidents.ts'
-import { acceptedWithinMs } from '../oncall-notifier.ts'
+import { acceptTimeoutMs } from '../oncall-notifier.ts'
 import { type Recipients, receiptTarget } from '../push/incident-subject.ts'
 import type { PushQueue } from '../push/push-queue.ts'
 import type { PushSubject } from '../push/push-steps.ts'
@@ -31,9 +31,9 @@ interface Options extends Recipients {
   outbox: Outbox
   cards: Pick<CardStore, 'get'>
   audit: WriteAudit
-  words: Record<Language, Words>
+  strings: Record<Language, Strings>
   reachOf(person: string): Reach
-  readerOf(person: string, account?: Identity): Promise<Reader>
+  renderContextOf(person: string, account?: Identity): Promise<RenderContext>
   now(): number
 }
 
@@ -91,13 +91,13 @@ export class PageService implements Pages {
   }
 
   async readSubject(id: string): Promise<PushSubject | undefined> {
-    const { store, readerOf, identityOf, now } = this.#options
+    const { store, renderContextOf, identityOf, now } = this.#options
     const page = await store.get(id)
     if (!page) return undefined
 
     return {
       isWaiting: page.ack === undefined && isRecent(page, now()),
-      write: async (person) => writePushMessage(page.request, (await readerOf(person)).language),
+      write: async (person) => writePushMessage(page.request, (await renderContextOf(person)).language),
       record: (notification) => store.addNotification(id, notification).then(() => this.#show(id)),
       acknowledge: (person) => this.acknowledge(id, { by: identityOf(person), via: 'pushover' }, receiptTarget),
     }
@@ -121,7 +121,7 @@ export class PageService implements Pages {
 
     // After the clock was set back, nobody knows how long the page has waited, so every account is tried.
     const wasClockSetBack = atMs > now() + clockSlackMs
-    const dueCount = wasClockSetBack ? accounts.length : Math.floor((now() - atMs) / acceptedWithinMs) + 1
+    const dueCount = wasClockSetBack ? accounts.length : Math.floor((now() - atMs) / acceptTimeoutMs) + 1
     for (const account of accounts.slice(0, dueCount)) await this.#putDirectMessage(page, account)
     if (dueCount > accounts.length) await record('failed', personName)
   }
@@ -139,25 +139,28 @@ export class PageService implements Pages {
   }
 
   async #putDirectMessage(page: PageState, account: Identity): Promise<void> {
-    const { outbox, readerOf } = this.#options
-    const reader = await readerOf(page.request.person, account)
+    const { outbox, renderContextOf } = this.#options
+    const context = await renderContextOf(page.request.person, account)
     await outbox.put({
       key: toPageCardKey(page.request.id, account),
       target: account,
-      message: writeDirectMessage(page, reader),
-      language: reader.language,
+      message: writeDirectMessage(page, context),
+      language: context.language,
       order: orderOf(page),
     })
   }
 
   /** The command's own answer says where the card is and who asked, so nothing is shown before that is stored. */
   async #updateStatusCard(page: PageState): Promise<void> {
-    const { outbox, cards, words } = this.#options
+    const { outbox, cards, strings } = this.#options
     const answer = await cards.get(page.request.id)
     if (!answer?.message.request) return
 
     const { key, target, thread, language = 'en' } = answer
-    const message = { ...writeStatusCard(page, { language, words: words[language] }), request: answer.message.request }
+    const message = {
+      ...writeStatusCard(page, { language, strings: strings[language] }),
+      request: answer.message.request,
+    }
     const card = { key, target, language, message, order: orderOf(page) }
     await outbox.put(thread === undefined ? card : { ...card, thread, message: { ...message, thread } })
   }

@@ -1,6 +1,6 @@
 import type { TrackRecord } from '../../../../engine/store/record-monitor.ts'
 import type { Redis } from '../../../../engine/store/redis.ts'
-import type { Seal } from '../../../../engine/store/seal.ts'
+import type { RecordCrypto } from '../../../../engine/store/seal.ts'
 import type { Notification } from '../../incidents.ts'
 import { keepPagesSeconds } from '../page-cards.ts'
 import {
@@ -17,7 +17,7 @@ import {
 interface Options {
   redis: Redis
   prefix: string
-  seal: Seal
+  recordCrypto: RecordCrypto
 }
 
 const limitWindowMs = pageLimit.withinMinutes * 60_000
@@ -50,22 +50,22 @@ export class PageStore {
 
   constructor(options: Options) {
     this.#options = options
-    this.#track = options.seal.monitor.register('page', async (id) => {
+    this.#track = options.recordCrypto.monitor.register('page', async (id) => {
       const page = await this.#read(id)
       return page && { revision: countFacts(page) }
     })
   }
 
   async admit(request: PageRequest): Promise<PageAdmission> {
-    const { redis, seal } = this.#options
+    const { redis, recordCrypto } = this.#options
     const { id, by, person, text = '', incident, atMs } = request
     const keys = [
       this.#key(`facts:${id}`),
       this.#key('recent'),
-      this.#key(`times:${seal.name(person)}`),
-      this.#key(`same:${seal.name([by, person, text, incident?.id ?? ''])}`),
+      this.#key(`times:${recordCrypto.name(person)}`),
+      this.#key(`same:${recordCrypto.name([by, person, text, incident?.id ?? ''])}`),
     ]
-    const sealed = seal.wrap('page-request', id, request)
+    const sealed = recordCrypto.wrap('page-request', id, request)
     const values = [id, sealed, atMs, limitWindowMs, pageLimit.count, repeatWindowMs, keepPagesSeconds, followForMs]
 
     const reply = await redis.eval(admitScript, keys.length, ...keys, ...values)
@@ -81,25 +81,29 @@ export class PageStore {
   }
 
   async #read(id: string): Promise<PageState | undefined> {
-    const { redis, seal } = this.#options
+    const { redis, recordCrypto } = this.#options
     const { request: sealedRequest, ack: sealedAck, ...others } = await redis.hgetall(this.#key(`facts:${id}`))
-    const request = seal.unwrap<PageRequest>('page-request', id, sealedRequest)
+    const request = recordCrypto.unwrap<PageRequest>('page-request', id, sealedRequest)
     if (!request) return undefined
 
     const notifications = Object.values(others).flatMap(
-      (sealed) => seal.unwrap<Notification>('page-notification', id, sealed) ?? [],
+      (sealed) => recordCrypto.unwrap<Notification>('page-notification', id, sealed) ?? [],
     )
-    return { request, notifications, ack: seal.unwrap<PageAck>('page-ack', id, sealedAck) }
+    return { request, notifications, ack: recordCrypto.unwrap<PageAck>('page-ack', id, sealedAck) }
   }
 
   async addNotification(id: string, notification: Notification): Promise<void> {
-    const { redis, seal } = this.#options
-    await redis.hsetnx(this.#key(`facts:${id}`), notification.once, seal.wrap('page-notification', id, notification))
+    const { redis, recordCrypto } = this.#options
+    await redis.hsetnx(
+      this.#key(`facts:${id}`),
+      notification.once,
+      recordCrypto.wrap('page-notification', id, notification),
+    )
   }
 
   async addAck(id: string, ack: PageAck): Promise<void> {
-    const { redis, seal } = this.#options
-    await redis.hsetnx(this.#key(`facts:${id}`), 'ack', seal.wrap('page-ack', id, ack))
+    const { redis, recordCrypto } = this.#options
+    await redis.hsetnx(this.#key(`facts:${id}`), 'ack', recordCrypto.wrap('page-ack', id, ack))
   }
 
   /** The ids of the pages that workers still follow. */

@@ -1,4 +1,4 @@
-import { type Bilingual, fill, type Language } from '../../../../core/language.ts'
+import { type Bilingual, interpolate, type Language } from '../../../../core/language.ts'
 import type { PushFault, PushProblem, PushService } from './push.ts'
 
 export const serviceNames: Record<PushService, string> = { ntfy: 'ntfy', pushover: 'Pushover' }
@@ -64,11 +64,11 @@ export function describePush(
 ): string {
   const { accepted, retried, failed, notOperator, faults } = texts[language]
   const values = { to, service: serviceNames[service] }
-  if (!problem) return fill(accepted, values)
+  if (!problem) return interpolate(accepted, values)
 
   const { fault, status, isRetried } = problem
-  if (fault === 'not-operator') return fill(notOperator, values)
+  if (fault === 'not-operator') return interpolate(notOperator, values)
 
   const why = status === undefined ? faults[fault] : `${faults[fault]} (HTTP ${status})`
-  return fill(isRetried ? retried : failed, { ...values, why })
+  return interpolate(isRetried ? retried : failed, { ...values, why })
 }

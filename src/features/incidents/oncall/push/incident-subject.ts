@@ -1,7 +1,7 @@
 import type { Identity } from '../../../../core/roles.ts'
-import { plainMoments } from '../../../../core/time.ts'
+import { timestampsAsText } from '../../../../core/time.ts'
 import { incidentCard } from '../../cards/incident-card.ts'
-import type { Reader } from '../../cards/incident-lines.ts'
+import type { RenderContext } from '../../cards/incident-lines.ts'
 import { escalationSeverity } from '../../faults/urgency.ts'
 import type { Incident, Incidents } from '../../incidents.ts'
 import type { PushMessage } from './push.ts'
@@ -10,7 +10,7 @@ import type { PushSubject } from './push-steps.ts'
 /** What a push notification needs to know about the person that it goes to. */
 export interface Recipients {
   /** The person's language and time zone. */
-  readerOf(person: string): Promise<Reader>
+  renderContextOf(person: string): Promise<RenderContext>
   /** The identity under which the person acknowledges in Pushover. */
   identityOf(person: string): Identity
 }
@@ -26,14 +26,14 @@ export const receiptTarget = 'pushover:receipt'
 export async function readIncidentSubject(
   { id, alerts }: Pick<Incident, 'id' | 'alerts'>,
   incidents: Incidents,
-  { readerOf, identityOf, mayAcknowledge }: Responders,
+  { renderContextOf, identityOf, mayAcknowledge }: Responders,
 ): Promise<PushSubject | undefined> {
   const incident = await incidents.get(id)
   if (!incident) return undefined
 
   return {
     isWaiting: incident.state === 'open' && incident.alerts === alerts,
-    write: async (person) => writeAlert(incident, await readerOf(person)),
+    write: async (person) => writeAlert(incident, await renderContextOf(person)),
     record: (notification) => incidents.recordNotification(id, notification),
     acknowledge(person) {
       const once = `receipt.${alerts}.${person}`
@@ -48,8 +48,8 @@ export async function readIncidentSubject(
 }
 
 /** The incident's card without its details, as plain text. */
-function writeAlert(incident: Incident, reader: Reader): Omit<PushMessage, 'id'> {
-  const { title, text = title, fields = [] } = incidentCard(incident, reader)
+function writeAlert(incident: Incident, context: RenderContext): Omit<PushMessage, 'id'> {
+  const { title, text = title, fields = [] } = incidentCard(incident, context)
   const lines = fields.filter(({ weight }) => weight !== 'detail').map(({ name, value }) => `${name}: ${value}`)
 
   return {
@@ -59,4 +59,4 @@ function writeAlert(incident: Incident, reader: Reader): Omit<PushMessage, 'id'>
   }
 }
 
-const toPlainText = (text: string): string => plainMoments(text).replaceAll('`', '')
+const toPlainText = (text: string): string => timestampsAsText(text).replaceAll('`', '')

@@ -46,19 +46,19 @@ export class PushQueue {
 
   /** @param once the same value queues nothing new for the same service, whenever and in whichever worker */
   async add({ cause, person, service }: Pick<Push, 'cause' | 'person' | 'service'>, once: string): Promise<void> {
-    const { redis, seal, now } = this.#options
-    const id = `p${seal.name(['push', once, service])}`
+    const { redis, recordCrypto, now } = this.#options
+    const id = `p${recordCrypto.name(['push', once, service])}`
     const queuedAtMs = now()
     const push: Push = { id, cause, person, service, state: 'sending', queuedAtMs, notBeforeMs: 0, failedAttempts: 0 }
 
-    await redis.set(this.#key(id), seal.wrap('push', id, push), 'EX', keepPagesSeconds, 'NX')
+    await redis.set(this.#key(id), recordCrypto.wrap('push', id, push), 'EX', keepPagesSeconds, 'NX')
     await this.#queue.add('push', {}, { jobId: id })
   }
 
   async #work(job: Job, token: string | undefined): Promise<void> {
-    const { redis, seal, now, speed = 1 } = this.#options
+    const { redis, recordCrypto, now, speed = 1 } = this.#options
     const id = job.id!
-    let push = seal.unwrap<Push>('push', id, await redis.get(this.#key(id)))
+    let push = recordCrypto.unwrap<Push>('push', id, await redis.get(this.#key(id)))
 
     const setBackMs = (push?.storedAtMs ?? 0) - now()
     if (push && setBackMs > clockSlackMs) {
@@ -78,8 +78,8 @@ export class PushQueue {
   }
 
   async #store(push: Push): Promise<void> {
-    const { redis, seal, now } = this.#options
-    const sealed = seal.wrap('push', push.id, { ...push, storedAtMs: now() })
+    const { redis, recordCrypto, now } = this.#options
+    const sealed = recordCrypto.wrap('push', push.id, { ...push, storedAtMs: now() })
     await redis.set(this.#key(push.id), sealed, 'EX', keepPagesSeconds)
   }
 

@@ -6,7 +6,7 @@
  * Only Pushover's emergencies ring and are cancelled.
  */
 import type { Secret } from '../../../../core/secret.ts'
-import type { Seal } from '../../../../engine/store/seal.ts'
+import type { RecordCrypto } from '../../../../engine/store/seal.ts'
 import type { Notification } from '../../incidents.ts'
 import { type NtfyTopic, publishToNtfy } from './ntfy.ts'
 import { PushError, type PushMessage, type PushProblem, type PushService } from './push.ts'
@@ -48,7 +48,7 @@ export interface PushContacts {
 }
 
 export interface StepOptions {
-  seal: Seal
+  recordCrypto: RecordCrypto
   /** There is no subject if its record no longer exists. */
   readSubject(cause: PushCause): Promise<PushSubject | undefined>
   contactsOf(person: string): PushContacts
@@ -92,7 +92,7 @@ async function send(push: Push, subject: PushSubject, options: StepOptions): Pro
     const { receipt } = await sendToContact(push, message, options)
 
     const accepted: Push = { ...push, state: 'reporting' }
-    if (receipt !== undefined) accepted.receipt = options.seal.encrypt('push receipt', push.id, receipt)
+    if (receipt !== undefined) accepted.receipt = options.recordCrypto.encrypt('push receipt', push.id, receipt)
     return accepted
   } catch (error) {
     if (!(error instanceof PushError)) throw error
@@ -143,8 +143,8 @@ function chooseStateAfterReport({ service, receipt, problem }: Push): Push['stat
 }
 
 async function poll(push: Push, subject: PushSubject, options: StepOptions): Promise<Push> {
-  const { seal, pushover, now, readSubject } = options
-  const receipt = seal.decrypt('push receipt', push.id, push.receipt)
+  const { recordCrypto, pushover, now, readSubject } = options
+  const receipt = recordCrypto.decrypt('push receipt', push.id, push.receipt)
   if (!subject.isWaiting || !pushover || receipt === undefined) return { ...push, state: 'cancelling' }
 
   const status = await pushover.readReceipt(receipt)

@@ -4,7 +4,7 @@ import type { Severity } from '../../../../core/cluster-events.ts'
 export const pushServices = ['ntfy', 'pushover'] as const
 export type PushService = (typeof pushServices)[number]
 
-export const isPushService = (means: string): means is PushService => means === 'ntfy' || means === 'pushover'
+export const isPushService = (method: string): method is PushService => method === 'ntfy' || method === 'pushover'
 
 /** Plain text for the lock screen of a phone. */
 export interface PushMessage {
