@@ -8,7 +8,7 @@ import { capacityTexts } from '../src/cluster/ha/capacity/texts.ts'
 import { findStorage } from '../src/cluster/storage/find-storage.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
 import { UserError } from '../src/core/errors.ts'
-import { readPermissions } from '../src/core/needs.ts'
+import { readPermissions } from '../src/core/permissions.ts'
 import { arg, formatSize, GiB, MiB } from '../src/core/values/args.ts'
 
 const Args = z.object({

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { asksAgent } from '../src/cluster/guests/network.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
-import { readPermissions } from '../src/core/needs.ts'
+import { readPermissions } from '../src/core/permissions.ts'
 import { arg } from '../src/core/values/args.ts'
 import { checkCard, healthCard, summarize } from '../src/features/health/cards.ts'
 import { checkIds, checks } from '../src/features/health/checks.ts'

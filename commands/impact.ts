@@ -12,7 +12,7 @@ import { closestMatches } from '../src/core/closest-matches.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
 import { UserError } from '../src/core/errors.ts'
 import { hasLeftCluster, listRemainingNodes, pickClockNode } from '../src/core/evidence/node-liveness.ts'
-import { readPermissions } from '../src/core/needs.ts'
+import { readPermissions } from '../src/core/permissions.ts'
 import { arg } from '../src/core/values/args.ts'
 import type { Guest, StorageConfig } from '../src/proxmox/port.ts'
 

@@ -7,7 +7,7 @@ import { asDetail } from '../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
 import { isUp } from '../src/core/evidence/node-liveness.ts'
 import type { Field, State } from '../src/core/message.ts'
-import { readPermissions } from '../src/core/needs.ts'
+import { readPermissions } from '../src/core/permissions.ts'
 import { type Cell, tableOf } from '../src/core/table.ts'
 
 /** The votes of a cluster and what they mean, for somebody who hears of it for the first time. */

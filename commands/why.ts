@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { readStorageOutage } from '../src/cluster/ceph/storage-outages.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
-import { readPermissions } from '../src/core/needs.ts'
+import { readPermissions } from '../src/core/permissions.ts'
 import { arg } from '../src/core/values/args.ts'
 import { createRenderContext } from '../src/features/incidents/cards/incident-lines.ts'
 import { explainGuest, readGuestContext } from '../src/features/incidents/verdicts/explain-guest.ts'

@@ -13,7 +13,7 @@ import { guestCliName } from '../../src/cluster/guests/guest.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { interpolate } from '../../src/core/language.ts'
-import { readPermissions } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { arg, MiB } from '../../src/core/values/args.ts'
 import backupVerify from '../../workers/backups/backup-verify.ts'
 

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
-import { readPermissions } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { describeFault, readBlueprint, shortName, stepsTable } from '../../src/features/blueprints/describe.ts'
 import { planBlueprint } from '../../src/features/blueprints/plan.ts'

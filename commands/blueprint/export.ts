@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { exportedAs } from '../../src/core/cards/export.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import type { Message } from '../../src/core/message.ts'
-import { readPermissions } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { readClusterFacts } from '../../src/features/blueprints/cluster-facts.ts'
 import { exportBlueprint } from '../../src/features/blueprints/export.ts'
 

@@ -19,7 +19,7 @@ import { answer, defineCommand } from '../../src/core/command.ts'
 import { listAbsentNodes, listUpNodes } from '../../src/core/evidence/node-liveness.ts'
 import { interpolate } from '../../src/core/language.ts'
 import { commandButton } from '../../src/core/message.ts'
-import { readPermissions } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 
 /** Says whether Ceph suits the nodes, and what a setup would give. It changes nothing. */
 export default defineCommand({

@@ -17,7 +17,7 @@ import { cephSetupEn, cephSetupEs } from '../../src/cluster/ceph/setup/texts.ts'
 import { listCephRepositoryWarnings } from '../../src/cluster/hosts/packages/repositories.ts'
 import { requireRootAccess } from '../../src/cluster/nodes/root-access.ts'
 import { answer, defineCommand, planJob } from '../../src/core/command.ts'
-import { readPermissions } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import cephSetup from '../../workers/ceph/ceph-setup.ts'
 

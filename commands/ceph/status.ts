@@ -9,7 +9,7 @@ import { asDetail, percentOf } from '../../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { interpolate } from '../../src/core/language.ts'
 import { commandButton, type Field, optionalField } from '../../src/core/message.ts'
-import { readPermissions } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { formatSize } from '../../src/core/values/args.ts'
 import type { CephOsd } from '../../src/proxmox/replies/ceph.ts'
 

@@ -4,7 +4,7 @@ import { completeLinks, describeLinks, linkOptions, listLinks } from '../../src/
 import { defineCommand, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { spellNodeName } from '../../src/core/guests/find.ts'
-import { readPermissions } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import clusterCreate from '../../workers/cluster/cluster-create.ts'
 

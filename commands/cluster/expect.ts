@@ -5,8 +5,8 @@ import { readAnsweringNodes } from '../../src/cluster/nodes/membership/dead-node
 import { defineCommand, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { listUpNodes } from '../../src/core/evidence/node-liveness.ts'
-import { readPermissions } from '../../src/core/needs.ts'
 import { describeReason } from '../../src/core/observed.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import clusterExpect from '../../workers/cluster/cluster-expect.ts'
 
 /** Gives quorum back to the nodes that are left when most are dead, by lowering the expected votes to those present. */

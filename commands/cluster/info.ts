@@ -2,8 +2,8 @@ import { z } from 'zod'
 import { parseQdevice } from '../../src/cluster/hosts/quorum.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { isUp } from '../../src/core/evidence/node-liveness.ts'
-import { readPermissions } from '../../src/core/needs.ts'
 import { describeReason, observe } from '../../src/core/observed.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 
 /** Shows the corosync configuration, and what a host needs to join. The join password is never shown. */
 export default defineCommand({

@@ -26,7 +26,7 @@ import {
 } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { spellNodeName } from '../../src/core/guests/find.ts'
-import { readPermissions } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import type { HostMeasurements } from '../../src/core/services.ts'
 import { arg } from '../../src/core/values/args.ts'
 import type { JoinInfo } from '../../src/proxmox/replies/cluster.ts'

@@ -3,7 +3,7 @@ import { checkRemoval } from '../../src/cluster/nodes/membership/leave-rules.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { spellNodeName } from '../../src/core/guests/find.ts'
-import { readPermissions } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import clusterRemove from '../../workers/cluster/cluster-remove.ts'
 

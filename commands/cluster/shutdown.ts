@@ -8,7 +8,7 @@ import { listAbsentNodes, listRemainingNodes, pickClockNode } from '../../src/co
 import { readResources } from '../../src/core/guests/find.ts'
 import { interpolate } from '../../src/core/language.ts'
 import type { Field } from '../../src/core/message.ts'
-import { readPermissions } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { formatDuration } from '../../src/core/time.ts'
 import { tryWithin } from '../../src/core/try-within.ts'
 import type { UpsReading } from '../../src/features/power/power.ts'

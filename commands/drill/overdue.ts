@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
-import { readPermissions } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { overdueCard, readProvenGroups } from '../../src/features/drills/overdue.ts'
 
 /** The HA groups and rules that no drill has tested for longer than configured, or ever. */

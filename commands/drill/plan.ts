@@ -2,7 +2,7 @@ import { z } from 'zod'
 import type { Prediction } from '../../src/cluster/ha/prediction/impact.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import type { Message } from '../../src/core/message.ts'
-import { readPermissions } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import type { Strings } from '../../src/core/ports.ts'
 import { formatDuration } from '../../src/core/time.ts'
 import {

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { defineCommand, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
-import { readPermissions } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { formatDuration } from '../../src/core/time.ts'
 import {
   drillArguments,

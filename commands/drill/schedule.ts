@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { answer, defineCommand, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
-import { readPermissions } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { formatDuration, isTimeZone } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { parseSchedule } from '../../src/core/values/cron.ts'

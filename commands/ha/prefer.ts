@@ -23,7 +23,7 @@ import { draftsAfter, listGroups } from '../../src/cluster/ha/groups.ts'
 import { defineCommand, planAction, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { spellNodeName } from '../../src/core/guests/find.ts'
-import { readPermissions } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import haConfig from '../../workers/ha/ha-config.ts'
 

@@ -5,7 +5,7 @@ import { planChanges } from '../../src/cluster/ha/config-plan.ts'
 import { draftsAfter, listGroups } from '../../src/cluster/ha/groups.ts'
 import { leaveRules } from '../../src/cluster/ha/rule-members.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
-import { readPermissions } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import haConfig, { type HaConfigPayload } from '../../workers/ha/ha-config.ts'
 

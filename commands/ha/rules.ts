@@ -4,7 +4,7 @@ import { type NodeAffinity, nodesText, toAffinities } from '../../src/cluster/ha
 import { findConflicts } from '../../src/cluster/ha/conflicts.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { interpolate } from '../../src/core/language.ts'
-import { readPermissions } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
 
 /** All affinity rules (before Proxmox VE 9: HA groups), drafts included, and their conflicts. */

@@ -13,7 +13,7 @@ import { draftsAfter, failbackAfterJoining, listGroups, readGroupArgument } from
 import { joinNodeAffinity } from '../../src/cluster/ha/rule-members.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
-import { readPermissions } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import haConfig, { type HaConfigPayload } from '../../workers/ha/ha-config.ts'
 

@@ -5,7 +5,7 @@ import { planChanges } from '../../src/cluster/ha/config-plan.ts'
 import { planDeletingGroup, readGroupFacts } from '../../src/cluster/ha/group-plans.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
-import { readPermissions } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import haConfig from '../../workers/ha/ha-config.ts'
 

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { shortJobId } from '../../src/core/job-id.ts'
 import { interpolate } from '../../src/core/language.ts'
-import { readPermissions } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { findJob } from '../../src/orders/job.ts'
 

@@ -10,7 +10,7 @@ import type { JobView } from '../../src/core/worker.ts'
 import { findJob } from '../../src/orders/job.ts'
 import { formatDueTime } from '../../src/orders/schedule.ts'
 import { shownTaskId } from '../../src/proxmox/tasks/task-history.ts'
-import { toMessageError, withCommands } from '../../src/syntax/refusal.ts'
+import { toMessageError, withCommands } from '../../src/syntax/error-message.ts'
 
 const states: Record<JobView['state'], State> = {
   queued: 'queued',

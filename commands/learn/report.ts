@@ -12,7 +12,7 @@ import {
   maxDiagnoses,
   subjectKinds,
 } from '../../src/features/course/exam/diagnosis.ts'
-import { drawNight } from '../../src/features/course/exam/night.ts'
+import { drawNight } from '../../src/features/course/exam/scenario.ts'
 import { examTexts } from '../../src/features/course/exam/texts.ts'
 import { changeLab } from '../../src/features/course/plans.ts'
 import { requireStudent } from '../../src/features/course/progress.ts'

@@ -10,7 +10,7 @@ import { answer, defineCommand, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { findNode, readResources } from '../../src/core/guests/find.ts'
 import { interpolate } from '../../src/core/language.ts'
-import { readPermissions } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import nodeDrain from '../../workers/nodes/node-drain.ts'
 

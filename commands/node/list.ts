@@ -4,7 +4,7 @@ import { answer, defineCommand } from '../../src/core/command.ts'
 import { isWorking } from '../../src/core/evidence/guest-condition.ts'
 import { hasStatistics, isUp } from '../../src/core/evidence/node-liveness.ts'
 import { readResources } from '../../src/core/guests/find.ts'
-import { readPermissions } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { tableOf } from '../../src/core/table.ts'
 
 /** Lists the nodes with their load. Values of offline nodes are outdated, so they are shown as unknown. */

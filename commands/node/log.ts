@@ -11,7 +11,7 @@ import {
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { findNode, readResources } from '../../src/core/guests/find.ts'
-import { readPermissions } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { formatDuration } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
 import type { Proxmox } from '../../src/proxmox/port.ts'

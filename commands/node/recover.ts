@@ -6,7 +6,7 @@ import { answer, defineCommand } from '../../src/core/command.ts'
 import { listAbsentNodes } from '../../src/core/evidence/node-liveness.ts'
 import { findAnyNode } from '../../src/core/guests/find.ts'
 import { type Action, commandButton, type Field } from '../../src/core/message.ts'
-import { readPermissions } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 
 /** Lists the steps that are left when a node stays dead, each with its risk. It changes nothing itself. */

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { defineCommand, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { findNode } from '../../src/core/guests/find.ts'
-import { readPermissions } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import certificateRenew, { readProxyCertificateEnd } from '../../workers/nodes/certificate-renew.ts'
 

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { defineCommand, planJob } from '../../src/core/command.ts'
 import { findNode } from '../../src/core/guests/find.ts'
-import { readPermissions } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import nodeSyncTime from '../../workers/nodes/node-sync-time.ts'
 

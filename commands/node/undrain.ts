@@ -7,7 +7,7 @@ import { describeMove, describeStay, kindOfMove, moveLine } from '../../src/clus
 import { defineCommand, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { findNode } from '../../src/core/guests/find.ts'
-import { readPermissions } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import nodeUndrain from '../../workers/nodes/node-undrain.ts'
 

@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { defineCommand, planJob } from '../../src/core/command.ts'
 import { listUpNodes } from '../../src/core/evidence/node-liveness.ts'
 import { findNode, readResources } from '../../src/core/guests/find.ts'
-import { readPermissions } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import nodeUpdates from '../../workers/nodes/node-updates.ts'
 

@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import type { Turns } from '../../src/cluster/access/oncall-plan.ts'
-import { personErrors } from '../../src/cluster/access/team-refusals.ts'
+import { personErrors } from '../../src/cluster/access/team-errors.ts'
 import { answer, defineCommand, planAction } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import type { Field } from '../../src/core/message.ts'

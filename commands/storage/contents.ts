@@ -4,7 +4,7 @@ import { volumeTypes } from '../../src/cluster/storage/storage-params.ts'
 import { readVolumes } from '../../src/cluster/storage/volumes.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { findNode, seenNow } from '../../src/core/guests/find.ts'
-import { readPermissions } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { arg, formatSize } from '../../src/core/values/args.ts'
 import type { Volume } from '../../src/proxmox/port.ts'
 

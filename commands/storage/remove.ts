@@ -5,7 +5,7 @@ import { isOnLunOf } from '../../src/cluster/storage/lun.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { pickClockNode } from '../../src/core/evidence/node-liveness.ts'
-import { readPermissions } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import storageRemove from '../../workers/storage/storage-remove.ts'
 

@@ -6,7 +6,7 @@ import { findStorage } from '../../src/cluster/storage/find-storage.ts'
 import { readReach } from '../../src/cluster/storage/storage-reach.ts'
 import { asDetail } from '../../src/core/cards/marks.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
-import { readPermissions } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 
 /** Options that are of no interest to people. */

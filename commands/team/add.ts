@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { findColleague } from '../../src/cluster/access/find-colleague.ts'
 import { planMember } from '../../src/cluster/access/plan-member.ts'
-import { memberErrors } from '../../src/cluster/access/team-refusals.ts'
+import { memberErrors } from '../../src/cluster/access/team-errors.ts'
 import { answer, defineCommand, planAction } from '../../src/core/command.ts'
 import type { Field } from '../../src/core/message.ts'
 import { isRoleAtLeast, roles } from '../../src/core/roles.ts'

@@ -5,7 +5,7 @@ import {
   highestRole,
   nameOfColleague,
 } from '../../src/cluster/access/find-colleague.ts'
-import { grantedInFile, memberErrors } from '../../src/cluster/access/team-refusals.ts'
+import { grantedInFile, memberErrors } from '../../src/cluster/access/team-errors.ts'
 import { defineCommand, planAction } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import type { Field } from '../../src/core/message.ts'

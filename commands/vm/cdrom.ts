@@ -18,7 +18,7 @@ import { findIso, isDriversIso, isIsoNamed, isosOn } from '../../src/cluster/sto
 import { answer, defineCommand, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { optionalField, withTextForPrograms } from '../../src/core/message.ts'
-import { readPermissions } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { shellOptions } from '../../src/core/shell.ts'
 import { arg } from '../../src/core/values/args.ts'
 import type { GuestConfig } from '../../src/proxmox/port.ts'

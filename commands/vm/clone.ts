@@ -5,7 +5,7 @@ import { type ClosedNodes, readClosedNodes } from '../../src/cluster/guests/crea
 import { type GuestFacts, readGuest, refuseRunning } from '../../src/cluster/guests/guest.ts'
 import type { WithStrings } from '../../src/cluster/guests/guest-command.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
-import { readPermissions } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import vmClone from '../../workers/guests/vm-clone.ts'
 

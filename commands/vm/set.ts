@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { planConfigChanges } from '../../src/cluster/guests/config-change.ts'
-import { limitToKeys } from '../../src/cluster/guests/config-needs.ts'
+import { limitToKeys } from '../../src/cluster/guests/config-permissions.ts'
 import type { GuestFacts } from '../../src/cluster/guests/guest.ts'
 import {
   changesGuest,

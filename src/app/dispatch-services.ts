@@ -1,5 +1,5 @@
 import { RedisDrafts } from '../cluster/ha/drafts.ts'
-import type { HostMeasurer } from '../cluster/nodes/host-looks.ts'
+import type { HostMeasurer } from '../cluster/nodes/host-measurements.ts'
 import { RedisDrains } from '../cluster/nodes/maintenance/drains.ts'
 import type { Environment } from '../config.ts'
 import type { AuditedJobEnds } from '../engine/jobs/audited-job-ends.ts'

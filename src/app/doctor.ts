@@ -8,7 +8,7 @@ import { type Config, type Env, type Environment, lookAtKey } from '../config.ts
 import { bestEffort, observe } from '../core/observed.ts'
 import type { ProxmoxAccessPort } from '../core/ports.ts'
 import type { Redis } from '../engine/store/redis.ts'
-import { inspectRedis } from '../engine/store/redis-look.ts'
+import { inspectRedis } from '../engine/store/redis-info.ts'
 import type { ValidateCards } from '../features/doctor/card-checks.ts'
 import type { ChatInspectors } from '../features/doctor/chat-checks.ts'
 import { createDoctor, type WatchedCluster } from '../features/doctor/doctor.ts'

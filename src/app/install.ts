@@ -12,7 +12,7 @@ import { UserError } from '../core/errors.ts'
 import { interpolate, type Values } from '../core/language.ts'
 import type { Message } from '../core/message.ts'
 import { shellLine } from '../core/shell.ts'
-import type { RecordCrypto } from '../engine/store/seal.ts'
+import type { RecordCrypto } from '../engine/store/record-crypto.ts'
 import type { Runtime } from './runtime.ts'
 
 type InstallableHost = Config['hosts'][number] & {

@@ -5,8 +5,8 @@ import type { Team, TeamStore } from '../cluster/access/team.ts'
 import type { TeamRecord } from '../cluster/access/team-record.ts'
 import type { Config } from '../config.ts'
 import type { Services } from '../core/services.ts'
+import type { RecordCrypto } from '../engine/store/record-crypto.ts'
 import type { Redis } from '../engine/store/redis.ts'
-import type { RecordCrypto } from '../engine/store/seal.ts'
 import { SealedHash } from '../engine/store/sealed-hash.ts'
 
 const searchTimeoutMs = 5000

@@ -3,7 +3,7 @@ import { loadConfig, readEnvironment } from '../config.ts'
 import type { Language } from '../core/language.ts'
 import type { StoreLocation } from '../engine/store/backup.ts'
 import { connectOnce } from '../engine/store/redis.ts'
-import { CliError } from './user-error.ts'
+import { CliError } from './cli-error.ts'
 
 const texts = {
   en: {

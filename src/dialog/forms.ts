@@ -13,8 +13,8 @@ import { savePending, waitingFor } from '../orders/order-card.ts'
 import { readOrder } from '../orders/read-order.ts'
 import { limitToPools, requesterRights, rightsFor } from '../orders/rights.ts'
 import { type Choice, choices } from '../syntax/complete.ts'
+import { toMessageError } from '../syntax/error-message.ts'
 import { argumentFaults, listMissingArguments } from '../syntax/parse.ts'
-import { toMessageError } from '../syntax/refusal.ts'
 import { readLocaleForLine } from './resolver/guess-line.ts'
 
 /** A form for a dialog of the chat platform. */

@@ -1,8 +1,8 @@
 /** Gives an order the time that its `at:` names, and refuses an order that cannot wait for one. */
 import type { Plan } from '../core/command.ts'
 import { UserError } from '../core/errors.ts'
-import { isForRoot } from '../core/needs.ts'
 import type { Order } from '../core/order.ts'
+import { isForRoot } from '../core/permissions.ts'
 import { formatTime } from '../core/time.ts'
 import { findDueMoment, writeDueMoment } from '../core/values/due-moment.ts'
 import { maxTimeLength } from '../core/values/later-time.ts'

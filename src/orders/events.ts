@@ -8,7 +8,7 @@ import type { Enqueue, Order, PendingOrders } from '../core/order.ts'
 import type { ProxmoxPort } from '../core/ports.ts'
 import type { Identity } from '../core/roles.ts'
 import type { Services } from '../core/services.ts'
-import type { OwnErrors } from '../syntax/refusal.ts'
+import type { OwnErrors } from '../syntax/error-message.ts'
 import type { Alerts } from './alerts.ts'
 
 /** Something a person typed. */

@@ -1,6 +1,6 @@
 import type { Aliases, Command, Group } from '../core/command.ts'
 import type { Language } from '../core/language.ts'
-import { normalizeWord } from '../core/plain.ts'
+import { normalizeWord } from '../core/normalize-word.ts'
 import { spanishMiddleWords } from '../core/spanish-words.ts'
 import type { Worker } from '../core/worker.ts'
 import type { Token } from './parse.ts'

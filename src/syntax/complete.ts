@@ -1,6 +1,6 @@
 import type { Language } from '../core/language.ts'
+import { normalizeWord } from '../core/normalize-word.ts'
 import { bestEffort } from '../core/observed.ts'
-import { normalizeWord } from '../core/plain.ts'
 import { describeArg, findArg } from '../core/values/args.ts'
 import { atArgument, takesAt } from './at-argument.ts'
 import { atStrings } from './at-texts.ts'

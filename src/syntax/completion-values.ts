@@ -1,7 +1,7 @@
 import { type Choice, choices } from '../core/cards/choices.ts'
 import type { Language } from '../core/language.ts'
+import { normalizeWord } from '../core/normalize-word.ts'
 import { bestEffort } from '../core/observed.ts'
-import { normalizeWord } from '../core/plain.ts'
 import type { ProxmoxPort } from '../core/ports.ts'
 import type { Services } from '../core/services.ts'
 import { type ArgFacts, describeArg, findArg } from '../core/values/args.ts'

@@ -1,5 +1,5 @@
 import type { Language } from '../core/language.ts'
-import { normalizeWord } from '../core/plain.ts'
+import { normalizeWord } from '../core/normalize-word.ts'
 import { keywords, spanishKeys, spanishValues } from '../core/spanish-words.ts'
 import { describeArg } from '../core/values/args.ts'
 import { findBySpanishWord } from '../core/values/choice.ts'

@@ -1,9 +1,9 @@
 /** The result of a job whose card cannot be edited any more, through the real delivery and both carriers. */
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { SlackSender } from '../../src/chat/slack/carrier.ts'
 import { openClients } from '../../src/chat/slack/clients.ts'
 import { Pace } from '../../src/chat/slack/pace.ts'
 import { threadKey } from '../../src/chat/slack/place.ts'
+import { SlackSender } from '../../src/chat/slack/sender.ts'
 import { CardStage } from '../../src/core/cards/outbox.ts'
 import { Secret } from '../../src/core/secret.ts'
 import { type ChatSender, deliveryErrors, startDelivery } from '../../src/engine/messaging/delivery.ts'

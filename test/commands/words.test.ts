@@ -140,8 +140,8 @@ describe.each(pieces.filter(({ name }) => !name.endsWith('/group')))('$name', ({
     const prefix = /UserError\(`([\w-]+)\$\{/.exec(code)?.[1]
     for (const refusal of Object.keys(own.errors ?? {}).filter((one) => !prefix || !one.startsWith(prefix)))
       expect(code).toMatch(new RegExp(`UserError\\(\\s*'${refusal}'`))
-    // Said by what follows: say(`how-${restore}`).
-    const begun = [...code.matchAll(/say\(`([\w-]+)\$\{/g)].map(([, start]) => start!)
+    // Said by what follows: translate(`how-${restore}`).
+    const begun = [...code.matchAll(/translate\(`([\w-]+)\$\{/g)].map(([, start]) => start!)
     // `help` says a risk by its name.
     const words = Object.keys(own.strings ?? {}).filter(
       (word) =>

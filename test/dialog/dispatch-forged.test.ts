@@ -1,7 +1,7 @@
 import { Queue } from 'bullmq'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { Inbox, startInbox } from '../../src/engine/messaging/inbox.ts'
-import { RecordCrypto } from '../../src/engine/store/seal.ts'
+import { RecordCrypto } from '../../src/engine/store/record-crypto.ts'
 import type { TypedLine } from '../../src/orders/events.ts'
 import { gate, TestRedis } from '../fixtures/test-redis.ts'
 import { toyDispatch } from '../fixtures/toy-dispatch.ts'

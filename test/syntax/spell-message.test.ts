@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { loadCatalogue, strings } from '../../src/app/runtime.ts'
 import { UserError } from '../../src/core/errors.ts'
 import type { Message } from '../../src/core/message.ts'
-import { toMessageError, withCommands } from '../../src/syntax/refusal.ts'
+import { toMessageError, withCommands } from '../../src/syntax/error-message.ts'
 import { spellMessage } from '../../src/syntax/spell-message.ts'
 
 const catalogue = await loadCatalogue()

@@ -65,7 +65,7 @@ function textsIn(path: string, source: string): Text[] {
       const name = key.type === 'Identifier' ? key.name : ''
       if (name === 'hint') hints.add(value.start)
       // An example is run as a test of its own.
-      if (name === 'say') examples.add(value.start)
+      if (name === 'input') examples.add(value.start)
     },
     Literal(node) {
       if (typeof node.value === 'string') put(node.start, node.value)

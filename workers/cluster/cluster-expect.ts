@@ -4,8 +4,8 @@ import { pasteTimes, refuseIfPowered, warnOfUnreadBmcs } from '../../src/cluster
 import { UserError } from '../../src/core/errors.ts'
 import { isUp, listUpNodes } from '../../src/core/evidence/node-liveness.ts'
 import { commandButton } from '../../src/core/message.ts'
-import { readPermissions } from '../../src/core/needs.ts'
 import { known } from '../../src/core/observed.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import type { ClusterStatus } from '../../src/proxmox/port.ts'
 

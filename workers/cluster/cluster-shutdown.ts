@@ -1,4 +1,4 @@
-import { readPermissions } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { listLeftovers, offerNextSteps } from '../../src/features/power/shutdown/outcome.ts'
 import { runShutdown } from '../../src/features/power/shutdown/run-shutdown.ts'

@@ -1,7 +1,7 @@
 import { nooutPermission } from '../../src/cluster/ceph/noout.ts'
 import { disarmedState } from '../../src/cluster/guests/ha-state.ts'
-import { readPermissions } from '../../src/core/needs.ts'
 import { known, observe } from '../../src/core/observed.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { expectClusterToStart, expectClusterToStayOff } from '../../src/features/power/expected-events.ts'
 import { restoreCeph } from '../../src/features/power/start/ceph.ts'

@@ -1,6 +1,6 @@
 import { cleanUpNoout, listNooutLeftovers, nooutPermission, releaseNoout } from '../../src/cluster/ceph/noout.ts'
 import { UserError } from '../../src/core/errors.ts'
-import { readPermissions } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { armDeadManSwitch } from '../../src/features/drills/job/dead-man-switch.ts'
 import { findEarlyStop, injectFault, undoUnrecordedFault } from '../../src/features/drills/job/inject-fault.ts'

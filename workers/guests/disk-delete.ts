@@ -10,8 +10,8 @@ import {
 } from '../../src/cluster/guests/guest-job.ts'
 import { findVolume } from '../../src/cluster/storage/volumes.ts'
 import { UserError } from '../../src/core/errors.ts'
-import { readPermissions } from '../../src/core/needs.ts'
 import { known } from '../../src/core/observed.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Deletes an unused disk. Proxmox reuses keys such as `unused0`; the digest makes sure that it still names the same volume. */

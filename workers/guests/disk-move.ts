@@ -12,8 +12,8 @@ import {
   runTask,
 } from '../../src/cluster/guests/guest-job.ts'
 import { UserError } from '../../src/core/errors.ts'
-import { readPermissions } from '../../src/core/needs.ts'
 import { known } from '../../src/core/observed.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Copies a disk to another storage. Proxmox deletes the old volume only when the guest uses the new one. */

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { armEffect, disarmEffect, isArmed, isDisarmedWith, readArming } from '../../src/cluster/ha/arming.ts'
-import { readPermissions } from '../../src/core/needs.ts'
 import { known, observe } from '../../src/core/observed.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Disarming waits for the HA service of every node, and while a guest is being fenced, recovered or moved. */

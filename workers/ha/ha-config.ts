@@ -15,9 +15,9 @@ import {
 } from '../../src/cluster/ha/changes.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { confirmChange } from '../../src/core/evidence/confirm-change.ts'
-import { readPermissions } from '../../src/core/needs.ts'
 import { observe } from '../../src/core/observed.ts'
 import { requestEach } from '../../src/core/parallel.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import type { ProxmoxWriterPort } from '../../src/core/ports.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 

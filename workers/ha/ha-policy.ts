@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { UserError } from '../../src/core/errors.ts'
 import { confirmChange } from '../../src/core/evidence/confirm-change.ts'
-import { readPermissions } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 const policy = z.enum(['conditional', 'freeze', 'failover', 'migrate'])

@@ -13,9 +13,9 @@ import {
 import { UserError } from '../../src/core/errors.ts'
 import { listRemainingNodes } from '../../src/core/evidence/node-liveness.ts'
 import { commandButton } from '../../src/core/message.ts'
-import { readPermissions } from '../../src/core/needs.ts'
 import { known } from '../../src/core/observed.ts'
 import { requestEach } from '../../src/core/parallel.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import type { ProxmoxPort } from '../../src/core/ports.ts'
 import { defineWorker, type Outcome } from '../../src/core/worker.ts'
 

@@ -6,8 +6,8 @@ import { failbackPlace, isDrained, readFailback, setFailback } from '../../src/c
 import { moveGuests, moveTimeoutMs, warnOfMovedGuests } from '../../src/cluster/nodes/maintenance/move-guests.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { optionalField } from '../../src/core/message.ts'
-import { readPermissions } from '../../src/core/needs.ts'
 import { known } from '../../src/core/observed.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { expectMoves } from '../../src/features/incidents/separate-expected.ts'
 

@@ -2,8 +2,8 @@ import { z } from 'zod'
 import { lacksApi, readNodeState } from '../../src/cluster/hosts/node-state.ts'
 import { hasPowerDevice, switchOnByDevice } from '../../src/cluster/nodes/power-device.ts'
 import { UserError } from '../../src/core/errors.ts'
-import { readPermissions } from '../../src/core/needs.ts'
 import { known } from '../../src/core/observed.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Servers need minutes to boot. */

@@ -3,8 +3,8 @@ import { lockGuest } from '../../src/cluster/guests/guest-job.ts'
 import { refuseUsedVolume } from '../../src/cluster/guests/storage-users.ts'
 import { findVolume } from '../../src/cluster/storage/volumes.ts'
 import { UserError } from '../../src/core/errors.ts'
-import { readPermissions } from '../../src/core/needs.ts'
 import { known } from '../../src/core/observed.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Deletes one volume, after checking again that no guest uses it. */

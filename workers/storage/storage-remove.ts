@@ -3,7 +3,7 @@ import { refuseUsedStorage } from '../../src/cluster/guests/storage-users.ts'
 import { isStorageThere } from '../../src/cluster/storage/find-storage.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { confirmChange } from '../../src/core/evidence/confirm-change.ts'
-import { readPermissions } from '../../src/core/needs.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /** Removes a storage, if it is still as it was when the job was planned and no guest uses it. */

@@ -4,8 +4,8 @@ import { readStorage } from '../../src/cluster/storage/find-storage.ts'
 import { changedSettings } from '../../src/cluster/storage/storage-compare.ts'
 import { checkEveryNode } from '../../src/cluster/storage/storage-reach.ts'
 import { UserError } from '../../src/core/errors.ts'
-import { readPermissions } from '../../src/core/needs.ts'
 import { known } from '../../src/core/observed.ts'
+import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 /**

@@ -4,7 +4,7 @@ import { syncArgs } from '../../../src/cluster/access/realms.ts'
 import { planSync, syncText } from '../../../src/cluster/access/sync-plan.ts'
 import { defineCommand, planJob } from '../../../src/core/command.ts'
 import { UserError } from '../../../src/core/errors.ts'
-import { readPermissions } from '../../../src/core/needs.ts'
+import { readPermissions } from '../../../src/core/permissions.ts'
 import { arg } from '../../../src/core/values/args.ts'
 import realmSync from '../../../workers/access/realm-sync.ts'
 

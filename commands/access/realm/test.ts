@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { planSync, syncText } from '../../../src/cluster/access/sync-plan.ts'
 import { defineCommand, planJob } from '../../../src/core/command.ts'
-import { readPermissions } from '../../../src/core/needs.ts'
+import { readPermissions } from '../../../src/core/permissions.ts'
 import { arg } from '../../../src/core/values/args.ts'
 import realmSync from '../../../workers/access/realm-sync.ts'
 

@@ -5,7 +5,7 @@ import { describeDisk } from '../../../src/cluster/ceph/setup/disks.ts'
 import { createOsdLine } from '../../../src/cluster/ceph/setup/osds.ts'
 import { requireRootAccess } from '../../../src/cluster/nodes/root-access.ts'
 import { defineCommand, planJob } from '../../../src/core/command.ts'
-import { readPermissions } from '../../../src/core/needs.ts'
+import { readPermissions } from '../../../src/core/permissions.ts'
 import { arg, formatSize } from '../../../src/core/values/args.ts'
 import cephOsdReplace from '../../../workers/ceph/ceph-osd-replace.ts'
 

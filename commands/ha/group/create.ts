@@ -4,7 +4,7 @@ import { planSavingGroup, readGroupFacts } from '../../../src/cluster/ha/group-p
 import { findGroup } from '../../../src/cluster/ha/groups.ts'
 import { defineCommand } from '../../../src/core/command.ts'
 import { UserError } from '../../../src/core/errors.ts'
-import { readPermissions } from '../../../src/core/needs.ts'
+import { readPermissions } from '../../../src/core/permissions.ts'
 import { arg } from '../../../src/core/values/args.ts'
 import haConfig from '../../../workers/ha/ha-config.ts'
 

@@ -3,7 +3,7 @@ import { nodesText } from '../../../src/cluster/ha/affinity.ts'
 import { type GroupFacts, nameGuests, readGroupFacts } from '../../../src/cluster/ha/group-plans.ts'
 import type { Group } from '../../../src/cluster/ha/groups.ts'
 import { answer, defineCommand } from '../../../src/core/command.ts'
-import { readPermissions } from '../../../src/core/needs.ts'
+import { readPermissions } from '../../../src/core/permissions.ts'
 
 /** Lists the HA groups with the columns of Proxmox's own list, on every version. */
 export default defineCommand({

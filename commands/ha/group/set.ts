@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { planSavingGroup, readGroupFacts } from '../../../src/cluster/ha/group-plans.ts'
 import { requireGroup } from '../../../src/cluster/ha/groups.ts'
 import { defineCommand } from '../../../src/core/command.ts'
-import { readPermissions } from '../../../src/core/needs.ts'
+import { readPermissions } from '../../../src/core/permissions.ts'
 import { arg } from '../../../src/core/values/args.ts'
 import haConfig from '../../../workers/ha/ha-config.ts'
 

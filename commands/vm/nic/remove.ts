@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { planConfigChanges } from '../../../src/cluster/guests/config-change.ts'
-import { limitToKeys } from '../../../src/cluster/guests/config-needs.ts'
+import { limitToKeys } from '../../../src/cluster/guests/config-permissions.ts'
 import { changesGuest, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
 import { describeNic, findNic, nicsOf } from '../../../src/cluster/guests/network.ts'
 import { defineCommand } from '../../../src/core/command.ts'

@@ -1,5 +1,5 @@
 import { join } from 'node:path'
-import { HostMeasurer } from '../../cluster/nodes/host-looks.ts'
+import { HostMeasurer } from '../../cluster/nodes/host-measurements.ts'
 import { answerMembership } from '../../cluster/nodes/membership/membership-facts.ts'
 import { openRootChecks } from '../../cluster/nodes/root-access.ts'
 import { openVolumeLists } from '../../cluster/storage/volume-lists.ts'

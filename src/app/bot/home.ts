@@ -28,7 +28,7 @@ import { planOrder } from '../../orders/planning.ts'
 import { readLocale, readOrder } from '../../orders/read-order.ts'
 import { requesterRights } from '../../orders/rights.ts'
 import { withCache } from '../../proxmox/cache.ts'
-import { errorMessage } from '../../syntax/refusal.ts'
+import { errorMessage } from '../../syntax/error-message.ts'
 import type { Runtime } from '../runtime.ts'
 
 /** However many people open the tab, a cluster is read this often for each language and role. */

@@ -43,7 +43,7 @@ export async function openSlack(parts: {
 }) {
   const { config, inbox, runtime, forms, note, clients, lab, tempo } = parts
   const { connectSlack } = await import('../../chat/slack/slack.ts')
-  const { SlackSender } = await import('../../chat/slack/carrier.ts')
+  const { SlackSender } = await import('../../chat/slack/sender.ts')
   const { Pace } = await import('../../chat/slack/pace.ts')
 
   const { log, recordCrypto } = runtime

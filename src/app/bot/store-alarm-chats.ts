@@ -73,7 +73,7 @@ async function openPoster(platform: string, runtime: Runtime): Promise<Poster> {
   const clients = platform === 'slack' ? await openSlackClients(config, runtime) : undefined
   if (!clients) throw new Gone(`${platform} has no token`)
 
-  const { SlackSender } = await import('../../chat/slack/carrier.ts')
+  const { SlackSender } = await import('../../chat/slack/sender.ts')
   const { Pace } = await import('../../chat/slack/pace.ts')
   return new SlackSender({ ...shared, clients, pace: new Pace(steadyNow) })
 }

@@ -1,6 +1,6 @@
 import { randomBytes, randomUUID } from 'node:crypto'
 import { type HttpServer, serveHttp } from '../../chat/http/serve.ts'
-import { webSender } from '../../chat/web/carrier.ts'
+import { webSender } from '../../chat/web/sender.ts'
 import { type WebPorts, webChat } from '../../chat/web/server.ts'
 import { WebSignIn } from '../../cluster/access/web-sign-in.ts'
 import type { Config, Environment } from '../../config.ts'

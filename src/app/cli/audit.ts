@@ -5,7 +5,7 @@ import { interpolate } from '../../core/language.ts'
 import { describeEntry, toJson } from '../../engine/audit/entry-text.ts'
 import { en } from '../../text/en.ts'
 import type { Audit } from '../audit.ts'
-import { CliError } from '../user-error.ts'
+import { CliError } from '../cli-error.ts'
 import { numberBetween } from './simulator-options.ts'
 
 /** Anyone who can read the key may read the whole trail here, without a role. */

@@ -8,7 +8,7 @@ import { type StoreLocation, takeBackup } from '../../engine/store/backup.ts'
 import { writeBackupFile } from '../../engine/store/backup-file.ts'
 import { refuseNewerFormat } from '../../engine/store/format.ts'
 import { checkKeyFit } from '../../engine/store/key-fit.ts'
-import { CliError } from '../user-error.ts'
+import { CliError } from '../cli-error.ts'
 import { datedFileName, withStore } from '../with-store.ts'
 import { languageOption } from './terminal-language.ts'
 

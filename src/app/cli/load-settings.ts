@@ -1,7 +1,7 @@
 import type { Command } from 'commander'
 import { loadConfig, loadKey, lookAtKey, type ProcessRole, readDataDir, readEnvironment } from '../../config.ts'
+import { CliError } from '../cli-error.ts'
 import { localMembership } from '../membership.ts'
-import { CliError } from '../user-error.ts'
 
 /** Configuration, environment and key of a bot or a worker. @throws UserError without REDIS_URL */
 export function loadSettings(role: ProcessRole) {

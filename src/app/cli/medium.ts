@@ -1,6 +1,6 @@
 import type { Command } from 'commander'
 import { loadConfig, loadKey, readEnvironment } from '../../config.ts'
-import { CliError } from '../user-error.ts'
+import { CliError } from '../cli-error.ts'
 
 /** The printed command contains the node's installation token, which is a secret. */
 export function configure(command: Command): void {
@@ -13,7 +13,7 @@ export function configure(command: Command): void {
     }
 
     const { installUrl, mediumCommand } = await import('../install.ts')
-    const { RecordCrypto } = await import('../../engine/store/seal.ts')
+    const { RecordCrypto } = await import('../../engine/store/record-crypto.ts')
     const url = installUrl(config)
     if (url === undefined) throw new CliError('http.install has no address that a node can reach: add url: https://…')
 

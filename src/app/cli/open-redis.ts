@@ -1,9 +1,9 @@
 import { setTimeout as delay } from 'node:timers/promises'
 import { loadConfig, loadKey, readEnvironment } from '../../config.ts'
 import { refuseNewerFormat } from '../../engine/store/format.ts'
+import { RecordCrypto } from '../../engine/store/record-crypto.ts'
 import { connect, ready } from '../../engine/store/redis.ts'
-import { RecordCrypto } from '../../engine/store/seal.ts'
-import { CliError } from '../user-error.ts'
+import { CliError } from '../cli-error.ts'
 
 const answerTimeoutMs = 3000
 

@@ -8,7 +8,7 @@ import { restoreBackup, type StoreLocation, takeBackup } from '../../engine/stor
 import { NewerBackup, readBackupFile, type SignedBackup, writeBackupFile } from '../../engine/store/backup-file.ts'
 import { isInUse } from '../../engine/store/presence.ts'
 import { openAudit } from '../audit.ts'
-import { CliError } from '../user-error.ts'
+import { CliError } from '../cli-error.ts'
 import { datedFileName, withStore } from '../with-store.ts'
 import { languageOption } from './terminal-language.ts'
 

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto'
 import type { Command } from 'commander'
-import { CliError } from '../user-error.ts'
+import { CliError } from '../cli-error.ts'
 import { readSecret } from './read-secret.ts'
 
 export function configure(command: Command): void {

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import type { Command } from 'commander'
 import type { Person } from '../../core/roles.ts'
-import { CliError } from '../user-error.ts'
+import { CliError } from '../cli-error.ts'
 
 /** Prints the link on stdout, so that it can be piped, and everything else on stderr. */
 export function configure(command: Command): void {

@@ -1,5 +1,5 @@
 import { identity } from '../../config/people-kinds.ts'
-import { CliError } from '../user-error.ts'
+import { CliError } from '../cli-error.ts'
 import type { ChatAnswers } from './chat-answers.ts'
 import { askForPeople } from './colleagues.ts'
 import { type Platform, platforms, type SetupContext } from './context.ts'

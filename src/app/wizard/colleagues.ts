@@ -1,6 +1,6 @@
 import { type Role, roles } from '../../core/roles.ts'
 import { parseChoice } from '../../core/values/choice.ts'
-import { CliError } from '../user-error.ts'
+import { CliError } from '../cli-error.ts'
 import { adminQuestion, type ChatAnswers, type Colleague, type Named, readNameOrId } from './chat-answers.ts'
 import type { Platform, SetupContext } from './context.ts'
 import type { Translate } from './texts.ts'

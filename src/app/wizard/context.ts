@@ -1,6 +1,6 @@
 import type { Language } from '../../core/language.ts'
 import { reason } from '../../features/doctor/say.ts'
-import { CliError } from '../user-error.ts'
+import { CliError } from '../cli-error.ts'
 import type { Dialog } from './dialog.ts'
 import type { Installation } from './installation.ts'
 import type { TextName, Translate } from './texts.ts'

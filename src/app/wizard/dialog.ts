@@ -1,4 +1,4 @@
-import { CliError } from '../user-error.ts'
+import { CliError } from '../cli-error.ts'
 import type { Translate } from './texts.ts'
 
 export interface Question {

@@ -5,7 +5,7 @@ import { readSource } from '../../config/source.ts'
 import { describeFileProblem, readTextFile } from '../../config/text-file.ts'
 import { type Config, type Env, loadConfig } from '../../config.ts'
 import { reason } from '../../features/doctor/say.ts'
-import { CliError } from '../user-error.ts'
+import { CliError } from '../cli-error.ts'
 import type { Translate } from './texts.ts'
 
 /** What is there before the setup. A file that does not exist has the empty text. */

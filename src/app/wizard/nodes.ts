@@ -3,7 +3,7 @@ import { isIPv6 } from 'node:net'
 import type { Config } from '../../config.ts'
 import { type Certificate, readCertificate } from '../../proxmox/http/certificate.ts'
 import { endpointOrigin } from '../../proxmox/http/endpoints.ts'
-import { CliError } from '../user-error.ts'
+import { CliError } from '../cli-error.ts'
 import type { SetupContext } from './context.ts'
 import type { Translate } from './texts.ts'
 

@@ -3,7 +3,7 @@ import { manifest, newAppLink } from '../../chat/slack/manifest.ts'
 import { inspectTokens } from '../../chat/slack/scopes.ts'
 import { listCandidates, postText, type SlackWorkspace } from '../../chat/slack/setup.ts'
 import { Secret } from '../../core/secret.ts'
-import { CliError } from '../user-error.ts'
+import { CliError } from '../cli-error.ts'
 import {
   type ChatAnswers,
   channelQuestion,

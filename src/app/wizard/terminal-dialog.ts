@@ -1,6 +1,6 @@
 import type { Readable, Writable } from 'node:stream'
 import { confirm, intro, log, outro, password, select, text } from '@clack/prompts'
-import { CliError } from '../user-error.ts'
+import { CliError } from '../cli-error.ts'
 import type { Accept, Choice, Dialog, Question } from './dialog.ts'
 import type { Translate } from './texts.ts'
 

@@ -1,4 +1,4 @@
-import { HostMeasurer } from '../../cluster/nodes/host-looks.ts'
+import { HostMeasurer } from '../../cluster/nodes/host-measurements.ts'
 import { openRootChecks } from '../../cluster/nodes/root-access.ts'
 import type { Config, Environment } from '../../config.ts'
 import type { AuditedJobEnds } from '../../engine/jobs/audited-job-ends.ts'

@@ -1,5 +1,5 @@
 /** The bot has no root password, so it asks a root worker to measure hosts and to test logins. */
-import { answerHostMeasurements } from '../../cluster/nodes/host-looks.ts'
+import { answerHostMeasurements } from '../../cluster/nodes/host-measurements.ts'
 import { answerRootChecks } from '../../cluster/nodes/root-access.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import type { RootAccess } from '../../proxmox/port.ts'

@@ -3,12 +3,12 @@ import { Client, Events, GatewayIntentBits, Options, type RESTOptions, Status } 
 import type { Secret } from '../../core/secret.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
 import type { DeliveryErrors, FindRequester, GetCardStyle, Log } from '../cards.ts'
-import { DiscordSender } from './carrier.ts'
 import { definitions, freeTextDefinition } from './definitions.ts'
 import { InteractionTokens } from './interaction-tokens.ts'
 import { type ListenPorts, takeInteraction } from './listen.ts'
 import { DiscordMembership, type MembershipOptions } from './membership.ts'
 import { register } from './register.ts'
+import { DiscordSender } from './sender.ts'
 import { SteadyRest } from './steady-rest.ts'
 import { SlashSyntax } from './syntax.ts'
 

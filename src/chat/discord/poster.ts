@@ -1,6 +1,6 @@
 /**
  * Posts one message in a channel, a thread or a person's direct messages, and opens the last two when needed. After a lost answer
- * it looks for the message before it posts again. carrier.ts decides who may see a card, and where it goes after a refusal.
+ * it looks for the message before it posts again. sender.ts decides who may see a card, and where it goes after a refusal.
  */
 
 import { type REST, Routes, ThreadAutoArchiveDuration } from 'discord.js'

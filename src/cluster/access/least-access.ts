@@ -1,10 +1,10 @@
 /** Finds the privileges that an activity needs, and the smallest Proxmox role that has them. */
 
 import { UserError } from '../../core/errors.ts'
-import { type Permission, privilegesByPath } from '../../core/needs.ts'
+import { type Permission, privilegesByPath } from '../../core/permissions.ts'
 import type { AccessRole } from '../../proxmox/port.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
-import { permissionsOf } from '../../syntax/command-needs.ts'
+import { permissionsOf } from '../../syntax/command-permissions.ts'
 
 const configParts = ['CDROM', 'CPU', 'Cloudinit', 'Disk', 'HWType', 'Memory', 'Network', 'Options']
 

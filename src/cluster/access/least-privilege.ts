@@ -1,8 +1,8 @@
 /** Generates the `pveum` lines and the manual page that give Quorum only the privileges that its commands need. */
 
-import { privilegesByPath } from '../../core/needs.ts'
+import { privilegesByPath } from '../../core/permissions.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
-import { listAllPrivileges, permissionsOf } from '../../syntax/command-needs.ts'
+import { listAllPrivileges, permissionsOf } from '../../syntax/command-permissions.ts'
 import { addLogRoleLine, logRole } from './log-access.ts'
 
 /** The newest major version of Proxmox VE. */

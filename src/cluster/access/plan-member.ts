@@ -2,8 +2,8 @@ import { UserError } from '../../core/errors.ts'
 import { type Grant, type Identity, isRoleAtLeast, isUnlimited, type Person, type Role } from '../../core/roles.ts'
 import type { Services } from '../../core/services.ts'
 import { type Colleague, grantsOfAccounts, highestRole, isPersonName, suggestName } from './find-colleague.ts'
+import { grantedInFile } from './team-errors.ts'
 import { isSameName, type Member } from './team-record.ts'
-import { grantedInFile } from './team-refusals.ts'
 
 /** What `team add` would change. */
 interface MemberPlan {

@@ -4,8 +4,8 @@
  */
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import { interpolate, type Language } from '../../core/language.ts'
-import type { Permission } from '../../core/needs.ts'
 import { bestEffort, observe } from '../../core/observed.ts'
+import type { Permission } from '../../core/permissions.ts'
 import type { ProxmoxWriterPort } from '../../core/ports.ts'
 import type { Leftover, Outcome, Results, RunContext, WorkerStrings } from '../../core/worker.ts'
 import { readPresence } from '../hosts/node-presence.ts'

@@ -9,7 +9,7 @@ import {
 import { guestsCalled } from '../../core/guests/find.ts'
 import { interpolate, type Values } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
-import { readPermissions } from '../../core/needs.ts'
+import { readPermissions } from '../../core/permissions.ts'
 import type { Strings } from '../../core/ports.ts'
 import type { JobRequest } from '../../core/worker.ts'
 import type { Guest } from '../../proxmox/port.ts'

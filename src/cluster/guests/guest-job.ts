@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { interpolate } from '../../core/language.ts'
 import { type Action, commandButton } from '../../core/message.ts'
-import { type Permission, readPermissions } from '../../core/needs.ts'
+import { type Permission, readPermissions } from '../../core/permissions.ts'
 import type { Strings } from '../../core/ports.ts'
 import type { RunContext, TaskEnd } from '../../core/worker.ts'
 import type { GuestRef } from '../../proxmox/port.ts'

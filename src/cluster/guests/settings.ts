@@ -9,7 +9,7 @@ import { isOn, parseList, parseOptions, printOptions } from './config/grammar.ts
 import { parseConfig } from './config/parse.ts'
 import { changeStartup, describeStartup } from './config/start-order.ts'
 import type { ConfigChange } from './config-change.ts'
-import type { ConfigKey } from './config-needs.ts'
+import type { ConfigKey } from './config-permissions.ts'
 import { isLargeEnough } from './create/choose-node.ts'
 import { describeSshKeys, parseSshKeys, requireCloudInit } from './create/cloud-init.ts'
 import { type GuestFacts, nameKey } from './guest.ts'

@@ -1,6 +1,6 @@
 import { ClusterRecords } from '../../engine/store/cluster-records.ts'
+import type { RecordCrypto } from '../../engine/store/record-crypto.ts'
 import type { Redis } from '../../engine/store/redis.ts'
-import type { RecordCrypto } from '../../engine/store/seal.ts'
 
 /**
  * What Proxmox VE 9 cannot store of an HA group: it accepts no node affinity rule without guests, and has no failback

@@ -11,7 +11,7 @@ import {
 import { UserError } from '../../core/errors.ts'
 import { findNode } from '../../core/guests/find.ts'
 import { type Bilingual, interpolate } from '../../core/language.ts'
-import { readPermissions } from '../../core/needs.ts'
+import { readPermissions } from '../../core/permissions.ts'
 import type { ProxmoxPort, Strings } from '../../core/ports.ts'
 import { arg } from '../../core/values/args.ts'
 import type { JobRequest } from '../../core/worker.ts'

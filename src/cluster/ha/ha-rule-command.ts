@@ -2,7 +2,7 @@ import { z } from 'zod'
 import { type Aliases, type Command, defineCommand, type Example, type Phrases, planJob } from '../../core/command.ts'
 import { UserError } from '../../core/errors.ts'
 import type { Bilingual } from '../../core/language.ts'
-import { readPermissions } from '../../core/needs.ts'
+import { readPermissions } from '../../core/permissions.ts'
 import { arg } from '../../core/values/args.ts'
 import type { JobRequest } from '../../core/worker.ts'
 import {

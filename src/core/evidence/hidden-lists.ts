@@ -10,8 +10,8 @@ import type { Command, Plan } from '../command.ts'
 import { type Bilingual, interpolate, type Language } from '../language.ts'
 import type { Field } from '../message.ts'
 import { withField } from '../message.ts'
-import { readPermissions } from '../needs.ts'
 import { describeReason, type Observed, observe, type Reason } from '../observed.ts'
+import { readPermissions } from '../permissions.ts'
 import type { ProxmoxPort } from '../ports.ts'
 
 type Permissions = Awaited<ReturnType<ProxmoxPort['permissions']>>

@@ -1,4 +1,4 @@
-import { normalizeWord } from '../plain.ts'
+import { normalizeWord } from '../normalize-word.ts'
 
 const booleans: ReadonlyMap<string, boolean> = new Map([
   ...['true', 'yes', 'on', '1', 'si', 'verdadero'].map((word) => [word, true] as const),

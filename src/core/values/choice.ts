@@ -1,4 +1,4 @@
-import { normalizeWord } from '../plain.ts'
+import { normalizeWord } from '../normalize-word.ts'
 import { spanishValues } from '../spanish-words.ts'
 import { parseBoolean } from './boolean.ts'
 import { parseDurationMs } from './duration.ts'

@@ -1,4 +1,4 @@
-import { normalizeWord } from '../plain.ts'
+import { normalizeWord } from '../normalize-word.ts'
 import { parseDecimal } from './number.ts'
 
 const units: readonly { names: RegExp; ms: number }[] = [

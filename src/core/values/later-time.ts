@@ -1,5 +1,5 @@
 /** Reads a time to come as people type it. Which moment that is, `due-moment.ts` decides. */
-import { normalizeWord } from '../plain.ts'
+import { normalizeWord } from '../normalize-word.ts'
 import { splitDate } from './dates.ts'
 import { parseDurationMs } from './duration.ts'
 import { normalizeTimes, weekdays } from './times.ts'

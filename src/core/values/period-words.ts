@@ -1,4 +1,4 @@
-import { normalizeWord } from '../plain.ts'
+import { normalizeWord } from '../normalize-word.ts'
 
 /** A period of the past that people name with a word. */
 export type PeriodWord = 'today' | 'yesterday' | 'last-night' | 'weekend' | 'day-before-yesterday' | '7d' | '30d'

@@ -1,4 +1,4 @@
-import { normalizeWord } from '../plain.ts'
+import { normalizeWord } from '../normalize-word.ts'
 
 /** In the order of cron. Spanish `mar` is left out, since it is March there. */
 const weekdayNames = {

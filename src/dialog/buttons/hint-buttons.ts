@@ -9,8 +9,8 @@ import { chooseCluster } from '../../orders/choose-cluster.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { placeOf, rightsFor } from '../../orders/rights.ts'
 import type { Entry } from '../../syntax/catalogue.ts'
+import { fixButtons, type OwnErrors, withCommands } from '../../syntax/error-message.ts'
 import { readArguments, type Token, tokenize } from '../../syntax/parse.ts'
-import { fixButtons, type OwnErrors, withCommands } from '../../syntax/refusal.ts'
 import { quote } from '../../syntax/write-line.ts'
 
 interface CommandLine {

@@ -6,7 +6,7 @@ import { type ArgFacts, describeArg } from '../../core/values/args.ts'
 import { takesAt } from '../../syntax/at-argument.ts'
 import { atStrings } from '../../syntax/at-texts.ts'
 import type { Entry } from '../../syntax/catalogue.ts'
-import { describeExpectedValue } from '../../syntax/refusal.ts'
+import { describeExpectedValue } from '../../syntax/error-message.ts'
 import { spellDescription, spellKey, spellOption } from '../../syntax/spanish-arguments.ts'
 import {
   type HelpContext,
@@ -18,7 +18,7 @@ import {
   poolsFor,
   typed,
   typingLanguage,
-} from './reader.ts'
+} from './context.ts'
 
 type Argument = ArgFacts & { name: string }
 

@@ -5,7 +5,7 @@ import { commandButton, type Field } from '../../core/message.ts'
 import { isRoleAtLeast, roles } from '../../core/roles.ts'
 import type { Entry } from '../../syntax/catalogue.ts'
 import { byFrequencyOfUse } from '../../syntax/everyday.ts'
-import { type HelpContext, type HelpLength, holdersOf, isDiscord, may, otherNames, poolLine, typed } from './reader.ts'
+import { type HelpContext, type HelpLength, holdersOf, isDiscord, may, otherNames, poolLine, typed } from './context.ts'
 
 /** The first page shows the first few of these that its reader may run. */
 const firstCommands = [

@@ -5,7 +5,7 @@ import type { Strings } from '../../core/ports.ts'
 import { describeArg } from '../../core/values/args.ts'
 import { takesAt } from '../../syntax/at-argument.ts'
 import type { Catalogue, Entry } from '../../syntax/catalogue.ts'
-import { describeExpectedValue } from '../../syntax/refusal.ts'
+import { describeExpectedValue } from '../../syntax/error-message.ts'
 import { spellKey } from '../../syntax/spanish-arguments.ts'
 import { spellLine } from '../../syntax/spell-line.ts'
 

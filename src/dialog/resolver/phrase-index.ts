@@ -2,10 +2,10 @@
 import MiniSearch from 'minisearch'
 import type { Phrase } from '../../core/command.ts'
 import { type Language, languages } from '../../core/language.ts'
-import { normalizeWord } from '../../core/plain.ts'
+import { normalizeWord } from '../../core/normalize-word.ts'
 import type { Catalogue, Entry } from '../../syntax/catalogue.ts'
+import type { Inventory } from './entities.ts'
 import { Lexicon } from './lexicon.ts'
-import type { Inventory } from './things.ts'
 import { isSilent } from './weights.ts'
 import { readWords } from './words.ts'
 

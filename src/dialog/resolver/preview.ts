@@ -9,8 +9,8 @@ import { planOrder } from '../../orders/planning.ts'
 import { readOrder } from '../../orders/read-order.ts'
 import { limitToPools, locateOrder, requesterRights } from '../../orders/rights.ts'
 import { convertArguments, listMissingArguments } from '../../syntax/parse.ts'
+import type { Inventory } from './entities.ts'
 import type { Reading } from './interpret.ts'
-import type { Inventory } from './things.ts'
 
 /** An inexact line, and where it was typed. */
 export interface InexactLine {

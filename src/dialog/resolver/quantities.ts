@@ -1,6 +1,6 @@
 /** Finds what the sizes and numbers of a sentence measure: "4G ram 40G disk", "la memoria de db a 16gb". */
 import { parseSize } from '../../core/values/size.ts'
-import { type Entity, type NamedGuest, writeSize } from './things.ts'
+import { type Entity, type NamedGuest, writeSize } from './entities.ts'
 import type { Word } from './words.ts'
 
 /** Without a unit, a number up to this one counts gigabytes of memory, and a larger one megabytes. */

@@ -2,7 +2,7 @@
 
 import { type Card, CardStage } from '../../core/cards/outbox.ts'
 import { type Action, offerCode } from '../../core/message.ts'
-import { normalizeWord } from '../../core/plain.ts'
+import { normalizeWord } from '../../core/normalize-word.ts'
 import type { CardClicks, DispatchServices, TypedLine } from '../../orders/events.ts'
 import { unwrapLine } from '../../syntax/pasted.ts'
 import { spellLine } from '../../syntax/spell-line.ts'

@@ -1,10 +1,10 @@
 /** Finds out what kind of sentence a line is, so that only a request can lead to a change. */
 
 import type { Language } from '../../core/language.ts'
-import { normalizeWord } from '../../core/plain.ts'
+import { normalizeWord } from '../../core/normalize-word.ts'
+import type { Inventory } from './entities.ts'
 import { isGrammar, type Lexicon } from './lexicon.ts'
 import { labelQuantities } from './quantities.ts'
-import type { Inventory } from './things.ts'
 import { isUnknown, readWords, type Word } from './words.ts'
 
 export interface Sentence {

@@ -1,5 +1,5 @@
 /** Finds the time for which a sentence asks for its change: "reboot web tonight", "apaga db en 2 horas". */
-import { normalizeWord } from '../../core/plain.ts'
+import { normalizeWord } from '../../core/normalize-word.ts'
 import { parseDurationMs } from '../../core/values/duration.ts'
 import { parseLaterTime } from '../../core/values/later-time.ts'
 import { isGrammar } from './lexicon.ts'

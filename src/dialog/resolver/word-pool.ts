@@ -1,6 +1,6 @@
 import type { Command } from '../../core/command.ts'
+import type { NamedGuest } from './entities.ts'
 import { findNewName, followsUsedWord } from './new-name.ts'
-import type { NamedGuest } from './things.ts'
 import type { Word } from './words.ts'
 
 /** The words of a sentence that may become the arguments of one reading. Each is taken at most once. */

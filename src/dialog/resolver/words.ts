@@ -1,9 +1,9 @@
 /** Splits a sentence into words, and finds what each of them means. */
 
-import { normalizeWord } from '../../core/plain.ts'
+import { normalizeWord } from '../../core/normalize-word.ts'
 import { cleanName } from '../../syntax/pasted.ts'
+import { type Entity, findByShape, findMistypedName, findNamed, findQuantity, type Inventory } from './entities.ts'
 import type { Lexicon, Meaning } from './lexicon.ts'
-import { type Entity, findByShape, findMistypedName, findNamed, findQuantity, type Inventory } from './things.ts'
 
 /**
  * A word or an expression of a sentence. Its term is `unknown` if it has no meaning, and `value` if it is only a thing. A guest

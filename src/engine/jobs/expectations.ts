@@ -1,6 +1,6 @@
 import { type Expectation, type ExpectedChange, findCourse } from '../../core/expected.ts'
+import type { RecordCrypto } from '../store/record-crypto.ts'
 import type { Redis } from '../store/redis.ts'
-import type { RecordCrypto } from '../store/seal.ts'
 import { SealedHash } from '../store/sealed-hash.ts'
 
 /** How long a problem that a job has caused and ended may still be reported: Proxmox checks storages every 10 s. */

@@ -1,6 +1,6 @@
 import { type Job, UnrecoverableError, WaitingError, type Worker } from 'bullmq'
 import { Cancelled, LostJob, Unavailable, UserError } from '../../core/errors.ts'
-import { isForRoot } from '../../core/needs.ts'
+import { isForRoot } from '../../core/permissions.ts'
 import type { ProxmoxWriterPort } from '../../core/ports.ts'
 import type { Identity } from '../../core/roles.ts'
 import { announceDueStart } from '../../orders/notify.ts'

@@ -2,9 +2,9 @@
 
 import type { AuditEntry } from '../../core/audit.ts'
 import { type Decision, jobIdOf, type PendingOrder, type PendingOrders } from '../../core/order.ts'
+import type { RecordCrypto } from '../store/record-crypto.ts'
 import { monitorForMs, type RecordState, type TrackRecord } from '../store/record-monitor.ts'
 import type { Redis } from '../store/redis.ts'
-import type { RecordCrypto } from '../store/seal.ts'
 
 const keepForSeconds = 7 * 24 * 3600
 

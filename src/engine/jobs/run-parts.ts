@@ -12,7 +12,7 @@ import {
   type WorkerStrings,
 } from '../../core/worker.ts'
 import { withSharedResources } from '../../proxmox/cache.ts'
-import { toMessageError } from '../../syntax/refusal.ts'
+import { toMessageError } from '../../syntax/error-message.ts'
 import { markUnverified } from './read-back.ts'
 import type { RunCard } from './run-card.ts'
 import type { RunPorts } from './run-options.ts'

@@ -1,5 +1,5 @@
 /** A worker gets root's connection, or the token for managing access, only if it declares that it needs it. */
-import { isForAccess, isForRoot } from '../../core/needs.ts'
+import { isForAccess, isForRoot } from '../../core/permissions.ts'
 import type { ProxmoxAccessPort, ProxmoxRootPort } from '../../core/ports.ts'
 import type { JobRequest } from '../../core/worker.ts'
 import type { RunOptions } from './run-options.ts'

@@ -7,9 +7,9 @@ import type { JobView } from '../../core/worker.ts'
 import type { PlannedJob } from '../../orders/replan.ts'
 import { describeRequest } from '../../orders/request.ts'
 import { readLossTime } from '../store/data-loss.ts'
+import type { RecordCrypto } from '../store/record-crypto.ts'
 import type { RecordMonitor, RecordState, TrackRecord } from '../store/record-monitor.ts'
 import type { Redis } from '../store/redis.ts'
-import type { RecordCrypto } from '../store/seal.ts'
 
 /** A job as it was ordered. It is signed and never changes. */
 export interface JobRecord extends OrderedJob {

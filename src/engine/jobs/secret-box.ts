@@ -4,8 +4,8 @@ import type { Field, Message } from '../../core/message.ts'
 import type { Strings } from '../../core/ports.ts'
 import { Secret } from '../../core/secret.ts'
 import type { SecretAsk, Secrets } from '../../core/secrets.ts'
+import type { RecordCrypto } from '../store/record-crypto.ts'
 import type { Redis } from '../store/redis.ts'
-import type { RecordCrypto } from '../store/seal.ts'
 
 /** How long the link, the code and `quorum secret set` are valid. */
 const askedForMs = 10 * 60_000

@@ -2,8 +2,8 @@ import { pause } from '../../core/pause.ts'
 import { redact } from '../../core/redact.ts'
 import type { TaskBoard, TaskState } from '../../proxmox/tasks/task-poller.ts'
 import { capLeaseLua } from '../store/clock-steps.ts'
+import type { RecordCrypto } from '../store/record-crypto.ts'
 import type { Redis } from '../store/redis.ts'
-import type { RecordCrypto } from '../store/seal.ts'
 
 interface Tracked {
   upid: string

@@ -1,9 +1,9 @@
 import type { ListedMessage, Message } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import { lossKey, lossTimeLua } from '../store/data-loss.ts'
+import type { RecordCrypto } from '../store/record-crypto.ts'
 import { monitorForMs, type RecordState, type TrackRecord } from '../store/record-monitor.ts'
 import type { Redis } from '../store/redis.ts'
-import type { RecordCrypto } from '../store/seal.ts'
 import { HeldMessages } from './held-messages.ts'
 
 const maxMessages = 2000

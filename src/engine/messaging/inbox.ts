@@ -2,8 +2,8 @@ import type { WriteAudit } from '../../core/audit.ts'
 import { replaceTimestampMarks } from '../../core/time.ts'
 import type { Click, TypedLine } from '../../orders/events.ts'
 import { openQueue, type Queue, repeatAfterReconnect, startQueueWorker, type Worker } from '../store/queues.ts'
+import type { RecordCrypto } from '../store/record-crypto.ts'
 import type { Redis } from '../store/redis.ts'
-import type { RecordCrypto } from '../store/seal.ts'
 import { burstGate } from './burst-gate.ts'
 
 /** A message or click in the inbox that is older is ignored. */

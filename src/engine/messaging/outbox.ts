@@ -1,9 +1,9 @@
 import type { Card, Outbox } from '../../core/cards/outbox.ts'
 import type { State } from '../../core/message.ts'
 import { openQueue, type Queue } from '../store/queues.ts'
+import type { RecordCrypto } from '../store/record-crypto.ts'
 import type { RecordState, TrackRecord } from '../store/record-monitor.ts'
 import type { Redis } from '../store/redis.ts'
-import type { RecordCrypto } from '../store/seal.ts'
 
 /** A card as it is stored: its newest state, and which version people see. */
 export interface StoredCard extends Card {

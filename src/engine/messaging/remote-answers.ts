@@ -1,7 +1,7 @@
 import { pause } from '../../core/pause.ts'
 import { openQueue, type Queue, startQueueWorker } from '../store/queues.ts'
+import type { RecordCrypto } from '../store/record-crypto.ts'
 import type { Redis } from '../store/redis.ts'
-import type { RecordCrypto } from '../store/seal.ts'
 
 /** A kind of question that one process asks another, because only the other one holds the secret that it takes. */
 export interface Topic {

@@ -8,7 +8,7 @@ import { createGunzip, createGzip } from 'node:zlib'
 import { z } from 'zod'
 import { isDataFile, type StoredFile, storedFile } from './data-files.ts'
 import { currentFormat } from './format.ts'
-import { RecordCrypto } from './seal.ts'
+import { RecordCrypto } from './record-crypto.ts'
 import { type StoredKey, storedKey } from './snapshot.ts'
 
 /** `quorumBackup` is the format of the version that wrote the file. The data in it can be older. */

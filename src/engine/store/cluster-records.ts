@@ -1,6 +1,6 @@
+import type { RecordCrypto } from './record-crypto.ts'
 import type { RecordKind } from './record-monitor.ts'
 import type { Redis } from './redis.ts'
-import type { RecordCrypto } from './seal.ts'
 import { SealedHash } from './sealed-hash.ts'
 
 interface Options<T> {

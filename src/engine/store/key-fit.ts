@@ -1,7 +1,7 @@
 import { formatKey } from './format.ts'
+import { RecordCrypto } from './record-crypto.ts'
 import type { Redis } from './redis.ts'
 import { scanKeys } from './scan.ts'
-import { RecordCrypto } from './seal.ts'
 
 /** `no-data`: Redis holds nothing signed under this prefix, so any key will do. */
 export type KeyFit = 'fits' | 'other-key' | 'no-data'

@@ -1,7 +1,7 @@
 import { z } from 'zod'
+import type { RecordCrypto } from './record-crypto.ts'
 import { describeFault, type UnreadableRecord } from './records.ts'
 import type { Redis } from './redis.ts'
-import type { RecordCrypto } from './seal.ts'
 
 /** What a migration works with. */
 export interface Migration {

@@ -1,6 +1,6 @@
+import type { RecordCrypto } from './record-crypto.ts'
 import { monitorForMs, type RecordKind, type RecordState, type TrackRecord } from './record-monitor.ts'
 import type { Redis } from './redis.ts'
-import type { RecordCrypto } from './seal.ts'
 
 /**
  * Replaces a record, or deletes it if `sealed` is empty. Returns 0 if another process has changed it since it was read.

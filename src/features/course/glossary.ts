@@ -1,6 +1,6 @@
 import { closestMatches } from '../../core/closest-matches.ts'
 import type { Language } from '../../core/language.ts'
-import { normalizeWord } from '../../core/plain.ts'
+import { normalizeWord } from '../../core/normalize-word.ts'
 import { clusterTerms } from './terms/cluster.ts'
 import { guestTerms } from './terms/guest.ts'
 import { haTerms } from './terms/ha.ts'

@@ -3,7 +3,7 @@ import { logRole } from '../../cluster/access/log-access.ts'
 import { collectionOf, type TokenRights } from '../../cluster/access/rights.ts'
 import { shellLine } from '../../core/shell.ts'
 import type { AclEntry } from '../../proxmox/port.ts'
-import type { TokenKind } from '../../syntax/command-needs.ts'
+import type { TokenKind } from '../../syntax/command-permissions.ts'
 
 /** The role for each token. */
 export const roleFor: Readonly<Record<TokenKind, string>> = {

@@ -1,7 +1,7 @@
 /** The checks of `doctor` for Redis, which holds all jobs: its version, persistence, eviction and who can reach it. */
 import type { RedisAddress } from '../../config/redis-url.ts'
 import { shellLine } from '../../core/shell.ts'
-import type { RedisInfo } from '../../engine/store/redis-look.ts'
+import type { RedisInfo } from '../../engine/store/redis-info.ts'
 import { type Found, reason, result, type Translate } from './say.ts'
 
 /** The oldest version that BullMQ supports. */

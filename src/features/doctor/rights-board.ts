@@ -1,5 +1,5 @@
+import type { RecordCrypto } from '../../engine/store/record-crypto.ts'
 import type { Redis } from '../../engine/store/redis.ts'
-import type { RecordCrypto } from '../../engine/store/seal.ts'
 
 /** Three reports may be lost before the last one expires. */
 const keepSeconds = 20 * 60

@@ -1,7 +1,7 @@
 import { clockSlackMs } from '../../core/time.ts'
+import type { RecordCrypto } from '../../engine/store/record-crypto.ts'
 import type { RecordState, TrackRecord } from '../../engine/store/record-monitor.ts'
 import type { Redis } from '../../engine/store/redis.ts'
-import type { RecordCrypto } from '../../engine/store/seal.ts'
 import { type Incident, isActive } from './incidents.ts'
 import type { PendingProblem } from './separate-expected.ts'
 

@@ -5,7 +5,7 @@ import { Unavailable, type UserError } from '../../core/errors.ts'
 import { interpolate, type Locale } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
 import { timestampMarkup } from '../../core/time.ts'
-import type { OwnErrors } from '../../syntax/refusal.ts'
+import type { OwnErrors } from '../../syntax/error-message.ts'
 import type { Power } from './power.ts'
 import type { ShutdownRecord } from './shutdown-record.ts'
 

@@ -1,6 +1,6 @@
 import { ClusterRecords } from '../../engine/store/cluster-records.ts'
+import type { RecordCrypto } from '../../engine/store/record-crypto.ts'
 import type { Redis } from '../../engine/store/redis.ts'
-import type { RecordCrypto } from '../../engine/store/seal.ts'
 import type { ShutdownRecord } from './shutdown-record.ts'
 
 /** The newest shutdown of each cluster. It is kept in Redis, because a cluster that is off cannot be asked. */

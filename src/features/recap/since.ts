@@ -1,7 +1,7 @@
 /** Reads the beginning of a period as people type it. */
 
 import type { Locale } from '../../core/language.ts'
-import { normalizeWord } from '../../core/plain.ts'
+import { normalizeWord } from '../../core/normalize-word.ts'
 import { dateInYear, splitDate } from '../../core/values/dates.ts'
 import { parseDurationMs } from '../../core/values/duration.ts'
 import { findPeriodWord, type PeriodWord } from '../../core/values/period-words.ts'

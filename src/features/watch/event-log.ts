@@ -1,8 +1,8 @@
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { capLeaseLua } from '../../engine/store/clock-steps.ts'
+import type { RecordCrypto } from '../../engine/store/record-crypto.ts'
 import type { RecordState, TrackRecord } from '../../engine/store/record-monitor.ts'
 import type { Redis } from '../../engine/store/redis.ts'
-import type { RecordCrypto } from '../../engine/store/seal.ts'
 import type { ClusterView } from './freshness.ts'
 
 /** The right to watch one cluster. It expires unless it is renewed; the next holder gets another token. */

@@ -1,7 +1,7 @@
 import { UserError } from '../../core/errors.ts'
 import type { Language } from '../../core/language.ts'
 import type { Strings } from '../../core/ports.ts'
-import { toMessageError } from '../../syntax/refusal.ts'
+import { toMessageError } from '../../syntax/error-message.ts'
 import { explainLine } from './explain.ts'
 import { knownErrors } from './known-errors.ts'
 

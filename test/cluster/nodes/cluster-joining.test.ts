@@ -12,7 +12,7 @@ import {
   wrongHostsEntry,
 } from '../../../src/cluster/nodes/membership/join-rules.ts'
 import { UserError } from '../../../src/core/errors.ts'
-import { toMessageError } from '../../../src/syntax/refusal.ts'
+import { toMessageError } from '../../../src/syntax/error-message.ts'
 import { en } from '../../../src/text/en.ts'
 import { es } from '../../../src/text/es.ts'
 

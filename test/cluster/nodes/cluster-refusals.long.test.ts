@@ -11,7 +11,7 @@ import type { ProxmoxRoot, ProxmoxWriter, RootAccess } from '../../../src/proxmo
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import type { SimNode } from '../../../src/simulator/model/model.ts'
 import { formCluster } from '../../../src/simulator/system/hosts.ts'
-import { toMessageError } from '../../../src/syntax/refusal.ts'
+import { toMessageError } from '../../../src/syntax/error-message.ts'
 import { runJob } from '../../commands/fixtures/ha-harness.ts'
 import { CommandHarness, strings } from '../../commands/fixtures/harness.ts'
 import { loadRecordings } from '../../simulator/replay.ts'

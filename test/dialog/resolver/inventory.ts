@@ -1,4 +1,4 @@
-import type { Inventory, NamedGuest } from '../../../src/dialog/resolver/things.ts'
+import type { Inventory, NamedGuest } from '../../../src/dialog/resolver/entities.ts'
 
 const guest = (vmid: number, name: string, node: string, more: Partial<NamedGuest> = {}): NamedGuest => ({
   vmid,

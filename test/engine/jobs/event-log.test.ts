@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { ClusterEvent } from '../../../src/core/cluster-events.ts'
-import { RecordCrypto } from '../../../src/engine/store/seal.ts'
+import { RecordCrypto } from '../../../src/engine/store/record-crypto.ts'
 import { EventLog } from '../../../src/features/watch/event-log.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 

@@ -3,7 +3,7 @@ import { CardStage } from '../../../src/core/cards/outbox.ts'
 import { Gone, startDelivery, Throttled } from '../../../src/engine/messaging/delivery.ts'
 import { DeliveryMonitor } from '../../../src/engine/messaging/delivery-monitor.ts'
 import { BullOutbox, CardStore } from '../../../src/engine/messaging/outbox.ts'
-import { FakeSender } from '../../fixtures/fake-carrier.ts'
+import { FakeSender } from '../../fixtures/fake-sender.ts'
 import { gate, TestRedis } from '../../fixtures/test-redis.ts'
 import { until } from '../../until.ts'
 

@@ -1,6 +1,6 @@
 /** Redis loses its newest writes while a process keeps running. Jobs are in test/proof/scenarios/rollback.ts. */
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { webSender } from '../../../src/chat/web/carrier.ts'
+import { webSender } from '../../../src/chat/web/sender.ts'
 import { ChannelLog } from '../../../src/engine/messaging/channel-log.ts'
 import { startDelivery } from '../../../src/engine/messaging/delivery.ts'
 import { Inbox, startInbox } from '../../../src/engine/messaging/inbox.ts'

@@ -12,7 +12,7 @@ import { connect, type Redis } from '../../../src/engine/store/redis.ts'
 import type { Check } from '../../../src/features/doctor/port.ts'
 import type { ClusterConfig } from '../../../src/simulator/model/model.ts'
 import { type RunningSim, startSim } from '../../../src/simulator/sim.ts'
-import { listAllPrivileges, permissionsOf } from '../../../src/syntax/command-needs.ts'
+import { listAllPrivileges, permissionsOf } from '../../../src/syntax/command-permissions.ts'
 import { Shell } from '../../fixtures/pveum.ts'
 
 export const catalogue = await loadCatalogue()

@@ -1,6 +1,6 @@
 /** Realms of the simulated cluster: texts of Proxmox's API, its task's lines, and who may. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { listAllPrivileges } from '../../../src/syntax/command-needs.ts'
+import { listAllPrivileges } from '../../../src/syntax/command-permissions.ts'
 import { catalogue } from '../../commands/fixtures/harness.ts'
 import { Caller } from '../calls.ts'
 import { startTestSim } from '../test-sim.ts'

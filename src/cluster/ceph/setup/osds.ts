@@ -1,5 +1,5 @@
 /** Turns disks into OSDs. */
-import type { Permission } from '../../../core/needs.ts'
+import type { Permission } from '../../../core/permissions.ts'
 import { shellLine } from '../../../core/shell.ts'
 import { type ChosenDisk, deviceName, requireEmpty, rereadDisk } from './disks.ts'
 import { runRootTask } from './root-task.ts'

@@ -2,7 +2,7 @@
 
 import { UserError } from '../../../core/errors.ts'
 import { type Bilingual, interpolate, type Language } from '../../../core/language.ts'
-import { normalizeWord } from '../../../core/plain.ts'
+import { normalizeWord } from '../../../core/normalize-word.ts'
 import { parseOptions, printOptions } from './grammar.ts'
 import { parseStartup } from './startup.ts'
 

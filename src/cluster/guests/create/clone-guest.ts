@@ -1,6 +1,6 @@
 import { z } from 'zod'
 import { findGuest } from '../../../core/guests/find.ts'
-import { type Permission, readPermissions } from '../../../core/needs.ts'
+import { type Permission, readPermissions } from '../../../core/permissions.ts'
 import type { Params } from '../../../proxmox/http/params.ts'
 import type { GuestRef, Proxmox, Task } from '../../../proxmox/port.ts'
 import { expiryOf, withExpiry } from '../expiry/expiry.ts'

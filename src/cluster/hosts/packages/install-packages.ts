@@ -1,8 +1,8 @@
 /** Installs packages on a node. Proxmox has no API call for that: it takes root's terminal, or a person with a shell. */
 import { UserError } from '../../../core/errors.ts'
 import { interpolate } from '../../../core/language.ts'
-import type { Permission } from '../../../core/needs.ts'
 import { bestEffort } from '../../../core/observed.ts'
+import type { Permission } from '../../../core/permissions.ts'
 import type { RunContext, WorkerStrings } from '../../../core/worker.ts'
 import type { Terminal, TerminalProgram } from '../../../proxmox/calls/terminal.ts'
 import { askToPaste } from '../paste.ts'

@@ -1,5 +1,5 @@
+import type { RecordCrypto } from '../../../engine/store/record-crypto.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
-import type { RecordCrypto } from '../../../engine/store/seal.ts'
 import type { Window } from './install.ts'
 
 /** After fetching the answer file, a host has this long to report its installation, in ms. */

@@ -1,6 +1,6 @@
 import { ClusterRecords } from '../../../engine/store/cluster-records.ts'
+import type { RecordCrypto } from '../../../engine/store/record-crypto.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
-import type { RecordCrypto } from '../../../engine/store/seal.ts'
 
 /** A node that `node drain` has emptied. It gets no new guests until `node undrain`. */
 export interface DrainedNode {

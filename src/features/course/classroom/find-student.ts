@@ -1,5 +1,5 @@
 import { UserError } from '../../../core/errors.ts'
-import { normalizeWord } from '../../../core/plain.ts'
+import { normalizeWord } from '../../../core/normalize-word.ts'
 import type { StudentRecord } from './student-files.ts'
 import { type Teaching, teacherErrors } from './teaching.ts'
 

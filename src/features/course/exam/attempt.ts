@@ -1,7 +1,7 @@
 import type { Progress, Student } from '../classroom/student.ts'
 import type { Diagnosis } from './diagnosis.ts'
-import type { FaultKind } from './night.ts'
 import type { Problem } from './problem.ts'
+import type { FaultKind } from './scenario.ts'
 
 /** One night on call. It is stored as JSON in the student's progress. */
 export interface ExamAttempt {

@@ -4,9 +4,9 @@ import { spellOption } from '../../../syntax/spanish-arguments.ts'
 import type { Progress } from '../classroom/student.ts'
 import type { ExamAttempt } from './attempt.ts'
 import { causes, type Diagnosis, maxDiagnoses, type SubjectKind, subjectKinds } from './diagnosis.ts'
+import { backupStorage, type ExamCluster } from './exam-cluster.ts'
 import { examPoints } from './grading.ts'
-import { drawNight } from './night.ts'
-import { backupStorage, type ExamCluster } from './shop.ts'
+import { drawNight } from './scenario.ts'
 import { examTexts } from './texts.ts'
 
 const buttonLines = {

@@ -1,7 +1,7 @@
 /** What a student reports, and whether it is right. */
 import { nodeNames } from '../starting-steps.ts'
-import { type ExamScenario, type Fault, losesNodes } from './night.ts'
-import { backupStorage, type ExamCluster, osdsPerNode, ruleOf } from './shop.ts'
+import { backupStorage, type ExamCluster, osdsPerNode, ruleOf } from './exam-cluster.ts'
+import { type ExamScenario, type Fault, losesNodes } from './scenario.ts'
 
 export const causes = [
   'offline',

@@ -5,9 +5,9 @@ import type { CoursePart, PartContext } from '../parts/part.ts'
 import { requireStudent } from '../progress.ts'
 import { type ExamAttempt, findOpenAttempt, isHandedIn } from './attempt.ts'
 import { describeShop, describeWork, examCard, labelButtons, sheetCard, titleOfExam } from './cards.ts'
-import { drawNight } from './night.ts'
 import { planHint, planReset } from './plans.ts'
 import { resultCard, summarizeResult } from './result-card.ts'
+import { drawNight } from './scenario.ts'
 
 /** What the `learn` commands do while the student's cluster is that of an exam. */
 export const examPart: CoursePart = {

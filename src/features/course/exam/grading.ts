@@ -2,9 +2,9 @@
 import type { OrderedChange } from '../classroom/student.ts'
 import type { ExamAttempt, Repair } from './attempt.ts'
 import { isDiagnosisOf, judgeDiagnosis } from './diagnosis.ts'
-import { type ExamScenario, type Fault, losesNodes } from './night.ts'
+import { ruleOf } from './exam-cluster.ts'
 import { isDataLoss, keepMostSevere, type Problem, type ProblemKind } from './problem.ts'
-import { ruleOf } from './shop.ts'
+import { type ExamScenario, type Fault, losesNodes } from './scenario.ts'
 
 /** Repairs without a diagnosis give at most 2.5 points with the bonus, since buttons alone can make them. */
 export const examPoints = {

@@ -11,8 +11,8 @@ import { practiceCluster, type Student, type StudentClusterEvent } from '../clas
 import type { LessonFacts } from '../lesson.ts'
 import { isDisconnected, readFacts } from '../run-check.ts'
 import { nodeNames } from '../starting-steps.ts'
+import { backupNote, backupStorage, type ExamCluster, osdsPerNode, type Service } from './exam-cluster.ts'
 import type { Problem, ProblemKind } from './problem.ts'
-import { backupNote, backupStorage, type ExamCluster, osdsPerNode, type Service } from './shop.ts'
 
 export interface Inspection {
   problems: Problem[]

@@ -10,8 +10,8 @@ import { type ExamAttempt, isHandedIn, saveAttempt } from './attempt.ts'
 import { describeScoring, examButtons, examCard, listAsBullets } from './cards.ts'
 import { addDamage, countWrongDiagnoses, examPoints, gradeAttempt, isFound, listRepairs } from './grading.ts'
 import { inspectExamCluster, listInterruptions } from './inspect.ts'
-import { describeFault, drawNight, faultCount, startingStateOf } from './night.ts'
 import { resultCard } from './result-card.ts'
+import { describeFault, drawNight, faultCount, startingStateOf } from './scenario.ts'
 import { examTexts } from './texts.ts'
 
 /** Replaces the student's cluster with a night on call. The open lesson and all results stay. */

@@ -4,8 +4,8 @@ import { type ExamAttempt, isHandedIn } from './attempt.ts'
 import { describeDiagnosis, examButtons, listAsBullets } from './cards.ts'
 import { judgeDiagnosis } from './diagnosis.ts'
 import { earnsBonus, examPoints, findRepair, isFound, priceDamage, scoreFault } from './grading.ts'
-import { describeFault, drawNight, type ExamScenario, type Fault } from './night.ts'
 import { resultTexts } from './result-texts.ts'
+import { describeFault, drawNight, type ExamScenario, type Fault } from './scenario.ts'
 
 const goodGrade = 7
 

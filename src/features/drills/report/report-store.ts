@@ -1,6 +1,6 @@
 import type { Identity } from '../../../core/roles.ts'
+import type { RecordCrypto } from '../../../engine/store/record-crypto.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
-import type { RecordCrypto } from '../../../engine/store/seal.ts'
 import { SealedHash } from '../../../engine/store/sealed-hash.ts'
 import type { DrillReport } from './report.ts'
 

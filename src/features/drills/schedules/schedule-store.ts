@@ -1,7 +1,7 @@
 import type { WriteAudit } from '../../../core/audit.ts'
 import type { Identity } from '../../../core/roles.ts'
+import type { RecordCrypto } from '../../../engine/store/record-crypto.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
-import type { RecordCrypto } from '../../../engine/store/seal.ts'
 import { SealedHash } from '../../../engine/store/sealed-hash.ts'
 import { type DrillSchedule, nextOpenRun, type RunOutcome, type ScheduledRun } from './schedule.ts'
 

@@ -8,8 +8,8 @@ import {
   startQueueWorker,
   type Worker,
 } from '../../../engine/store/queues.ts'
+import type { RecordCrypto } from '../../../engine/store/record-crypto.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
-import type { RecordCrypto } from '../../../engine/store/seal.ts'
 import { incidentTitle } from '../cards/incident-card.ts'
 import type { RenderContext } from '../cards/incident-lines.ts'
 import { escalationSeverity } from '../faults/urgency.ts'

@@ -6,7 +6,7 @@
  */
 
 import type { Shortcut } from '../../../core/command.ts'
-import { normalizeWord } from '../../../core/plain.ts'
+import { normalizeWord } from '../../../core/normalize-word.ts'
 import { isPowerCut } from '../../incidents/power-cut.ts'
 import { isAbortable } from './ups-situation.ts'
 

@@ -10,7 +10,7 @@ import { Unavailable, UserError } from '../../../core/errors.ts'
 import { redact } from '../../../core/redact.ts'
 import { PveError } from '../../../proxmox/errors/errors.ts'
 import type { GuestRef } from '../../../proxmox/port.ts'
-import { toMessageError } from '../../../syntax/refusal.ts'
+import { toMessageError } from '../../../syntax/error-message.ts'
 import type { ShutdownRecord } from '../shutdown-record.ts'
 import { followTask, isOnBattery, requirePower, type StartContext, waitUntil } from './context.ts'
 

@@ -1,5 +1,5 @@
+import type { RecordCrypto } from '../../../engine/store/record-crypto.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
-import type { RecordCrypto } from '../../../engine/store/seal.ts'
 import { SealedHash } from '../../../engine/store/sealed-hash.ts'
 import type { Outage, UpsState } from './outage.ts'
 

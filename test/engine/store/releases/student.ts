@@ -1,6 +1,6 @@
 /** The chat of the student Ana, before and after an upgrade. */
 import type { Message } from '../../../../src/core/message.ts'
-import type { RecordCrypto } from '../../../../src/engine/store/seal.ts'
+import type { RecordCrypto } from '../../../../src/engine/store/record-crypto.ts'
 import { until } from '../../../fixtures/test-installation.ts'
 import type { Chat, Listed } from '../../../fixtures/web-chat.ts'
 

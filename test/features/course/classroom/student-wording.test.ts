@@ -3,7 +3,7 @@ import { strings } from '../../../../src/app/runtime.ts'
 import { languages } from '../../../../src/core/language.ts'
 import { commandButton, type Message } from '../../../../src/core/message.ts'
 import { wordForStudent } from '../../../../src/features/course/classroom/student-wording.ts'
-import { readHint } from '../../../../src/syntax/refusal.ts'
+import { readHint } from '../../../../src/syntax/error-message.ts'
 
 const forAdministrators =
   /quorum\.yaml|\bdoctor\b|endpoints:|quorum (?:worker|secret|setup)|pveum (?:acl|user)|ssh root/

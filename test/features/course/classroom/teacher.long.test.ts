@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Registry } from '../../../../src/app/classroom/registry.ts'
 import { WebSignIn } from '../../../../src/cluster/access/web-sign-in.ts'
 import type { ListedMessage } from '../../../../src/core/message.ts'
-import { RecordCrypto } from '../../../../src/engine/store/seal.ts'
+import { RecordCrypto } from '../../../../src/engine/store/record-crypto.ts'
 import { until } from '../../../until.ts'
 import { anyPort, type CourseBot, startCourseBot } from './course-bot.ts'
 

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { drawNight, type FaultKind } from '../../../../src/features/course/exam/night.ts'
+import { drawNight, type FaultKind } from '../../../../src/features/course/exam/scenario.ts'
 import { markExam } from '../../../../src/features/course/grades.ts'
 import { until } from '../../../until.ts'
 import { type CourseBot, startCourseBot } from '../classroom/course-bot.ts'

@@ -1,7 +1,7 @@
 import { forPeople, type ListedMessage } from '../../../../src/core/message.ts'
 import type { Student } from '../../../../src/features/course/classroom/student.ts'
-import { drawNight, type FaultKind, faultKinds } from '../../../../src/features/course/exam/night.ts'
 import { startExam } from '../../../../src/features/course/exam/plans.ts'
+import { drawNight, type FaultKind, faultKinds } from '../../../../src/features/course/exam/scenario.ts'
 import type { CourseBot } from '../classroom/course-bot.ts'
 import type { ExamChat } from './card-reader.ts'
 

@@ -8,7 +8,7 @@ import {
   type Fault,
   faultKinds,
   startingStateOf,
-} from '../../../../src/features/course/exam/night.ts'
+} from '../../../../src/features/course/exam/scenario.ts'
 import { Caller } from '../../../simulator/calls.ts'
 import { until } from '../../../until.ts'
 import { type CourseBot, startCourseBot } from '../classroom/course-bot.ts'

@@ -1,6 +1,6 @@
 /** Faults of nodes and storages. From the cluster, a node without power looks like one without network. */
 import { call } from '../../starting-steps.ts'
-import { backupStorage } from '../shop.ts'
+import { backupStorage } from '../exam-cluster.ts'
 import type { FaultRecipe } from './fault.ts'
 
 export const clusterFaults = {

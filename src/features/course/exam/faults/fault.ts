@@ -1,8 +1,8 @@
 import type { Language } from '../../../../core/language.ts'
 import type { StartingStep } from '../../classroom/starting-state.ts'
 import type { Cause } from '../diagnosis.ts'
+import type { Service } from '../exam-cluster.ts'
 import type { ProblemKind } from '../problem.ts'
-import type { Service } from '../shop.ts'
 
 /** What the seed has drawn for a fault. Each fault uses the part that it affects. */
 export interface Target {

@@ -1,7 +1,7 @@
 /** Faults of a service without HA, which nothing restarts by itself. */
 import type { ApiCall } from '../../classroom/starting-state.ts'
 import { call } from '../../starting-steps.ts'
-import type { Service } from '../shop.ts'
+import type { Service } from '../exam-cluster.ts'
 import type { FaultRecipe } from './fault.ts'
 
 const configure = ({ vmid, node }: Service, settings: ApiCall['params']): ApiCall =>

@@ -1,7 +1,7 @@
 /** Faults of a critical service. Most do no harm until its node fails. */
 import type { StartingStep } from '../../classroom/starting-state.ts'
 import { call, nodeNames } from '../../starting-steps.ts'
-import { ruleOf, type Service } from '../shop.ts'
+import { ruleOf, type Service } from '../exam-cluster.ts'
 import type { FaultRecipe } from './fault.ts'
 
 const localIso = 'local:iso/alpine-virt-3.22.iso'

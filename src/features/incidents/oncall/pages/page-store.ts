@@ -1,6 +1,6 @@
+import type { RecordCrypto } from '../../../../engine/store/record-crypto.ts'
 import type { TrackRecord } from '../../../../engine/store/record-monitor.ts'
 import type { Redis } from '../../../../engine/store/redis.ts'
-import type { RecordCrypto } from '../../../../engine/store/seal.ts'
 import type { Notification } from '../../incidents.ts'
 import { keepPagesSeconds } from '../page-cards.ts'
 import {

@@ -6,7 +6,7 @@
  * Only Pushover's emergencies ring and are cancelled.
  */
 import type { Secret } from '../../../../core/secret.ts'
-import type { RecordCrypto } from '../../../../engine/store/seal.ts'
+import type { RecordCrypto } from '../../../../engine/store/record-crypto.ts'
 import type { Notification } from '../../incidents.ts'
 import { type NtfyTopic, publishToNtfy } from './ntfy.ts'
 import { PushError, type PushMessage, type PushProblem, type PushService } from './push.ts'

@@ -3,11 +3,11 @@ import { interpolate, type Language } from '../../../core/language.ts'
 import type { StartingState } from '../classroom/starting-state.ts'
 import { shuffle } from '../seeded.ts'
 import { nodeNames } from '../starting-steps.ts'
+import { backupStorage, buildShop, drawServices, type ExamCluster, ruleOf, type Service } from './exam-cluster.ts'
 import { clusterFaults } from './faults/cluster-faults.ts'
 import type { FaultRecipe, Target } from './faults/fault.ts'
 import { guestFaults } from './faults/guest-faults.ts'
 import { haFaults } from './faults/ha-faults.ts'
-import { backupStorage, buildShop, drawServices, type ExamCluster, ruleOf, type Service } from './shop.ts'
 
 export const faultCount = 3
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { causes, judgeDiagnosis, listSubjects, subjectKinds } from '../../../../src/features/course/exam/diagnosis.ts'
 import { examPoints } from '../../../../src/features/course/exam/grading.ts'
-import { drawNight, faultKinds } from '../../../../src/features/course/exam/night.ts'
+import { drawNight, faultKinds } from '../../../../src/features/course/exam/scenario.ts'
 
 const nights = Array.from({ length: 500 }, (_, seed) => drawNight(seed))
 

@@ -2,10 +2,10 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { describe, expect, test } from 'vitest'
 import { loadCatalogue } from '../../src/app/runtime.ts'
-import { baseJobPermissions, type Permission } from '../../src/core/needs.ts'
+import { baseJobPermissions, type Permission } from '../../src/core/permissions.ts'
 import { loadSchema } from '../../src/simulator/schema/load.ts'
 import { BUILT_IN_ROLES } from '../../src/simulator/system/roles.ts'
-import { permissionsOf, workersOf } from '../../src/syntax/command-needs.ts'
+import { permissionsOf, workersOf } from '../../src/syntax/command-permissions.ts'
 
 const catalogue = await loadCatalogue()
 const schema = loadSchema('9.2')

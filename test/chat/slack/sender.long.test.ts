@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { SlackSender } from '../../../src/chat/slack/carrier.ts'
 import { openClients } from '../../../src/chat/slack/clients.ts'
 import { Pace } from '../../../src/chat/slack/pace.ts'
+import { SlackSender } from '../../../src/chat/slack/sender.ts'
 import { CardStage } from '../../../src/core/cards/outbox.ts'
 import type { Message } from '../../../src/core/message.ts'
 import { Secret } from '../../../src/core/secret.ts'

@@ -1,5 +1,5 @@
 /** The privileges that Proxmox requires to set or remove each key of a guest's configuration. */
-import { narrowWorker, type Permission } from '../../core/needs.ts'
+import { narrowWorker, type Permission } from '../../core/permissions.ts'
 import type { Worker } from '../../core/worker.ts'
 import { diskPermissions } from './guest-job.ts'
 

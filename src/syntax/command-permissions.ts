@@ -1,7 +1,7 @@
 /** What the commands of a catalogue need of each token. */
 
-import type { Permission } from '../core/needs.ts'
-import { baseJobPermissions, needsAccessToken, privilegesByPath } from '../core/needs.ts'
+import type { Permission } from '../core/permissions.ts'
+import { baseJobPermissions, needsAccessToken, privilegesByPath } from '../core/permissions.ts'
 import type { Worker } from '../core/worker.ts'
 import type { Catalogue, Entry } from './catalogue.ts'
 
