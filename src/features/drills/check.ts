@@ -1,4 +1,12 @@
-/** The safety checks before a drill, which breaks a node on purpose to see whether HA recovers its guests. */
+/**
+ * The safety checks before a drill, which breaks a node on purpose to see whether Proxmox HA recovers its guests.
+ *
+ * A drill must not cause a real outage. The cluster has to keep quorum (the majority of its votes) and Ceph enough
+ * copies without the node. HA must work: its manager, and the LRM (local resource manager) that starts guests on each
+ * node. No backup or migration may run, and Quorum itself must survive the fault.
+ *
+ * The checks are pure. Each passes, warns or fails, and all are returned, so that a person sees every obstacle at once.
+ */
 import { type CephLoss, isLayoutUnknown } from '../../cluster/ceph/loss.ts'
 import type { ClusterModel } from '../../cluster/ha/cluster-model.ts'
 import { isUnsettled, judgeStop, type NodeStop } from '../../cluster/ha/node-stop.ts'

@@ -1,3 +1,13 @@
+/**
+ * Switches the power and the network of nodes, for drills and for `cluster start`.
+ *
+ * Proxmox can shut a node down, but cannot cut its power. That needs a power device from quorum.yaml: a BMC (management
+ * controller) that speaks Redfish, or a webhook. A node without one is powered on by Wake-on-LAN or by a person. Only
+ * the lab, Quorum's simulated cluster, can cut a network or a storage.
+ *
+ * Two clusters can have nodes of the same name. An entry that could belong to either is never used, because it might
+ * switch off the wrong machine.
+ */
 import { type ClusterScope, findEntry, onlyCluster, toAmbiguityError } from '../../cluster/nodes/ownership.ts'
 import type { PowerControl, PowerDevice } from '../../cluster/nodes/power-device.ts'
 import { openPowerWebhook, postCommand } from '../../cluster/nodes/power-webhook.ts'

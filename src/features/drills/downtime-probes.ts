@@ -1,8 +1,17 @@
+/**
+ * Measures a drill's downtime as the users of a guest notice it.
+ *
+ * Proxmox only knows when a guest's process starts, not when its service answers. A probe is a TCP port or URL of that
+ * service, from quorum.yaml. The answers before the fault are stored as a step, but the samples are only in memory:
+ * after a crash the report has no probe times rather than wrong ones.
+ */
 import type { Measurements } from './job/measure.ts'
 import type { ClusterObserver } from './job/observe.ts'
 import type { DrillContext, WatchedGuest } from './job/prepare.ts'
 
 const probeIntervalMs = 250
+/** The iteration of the step `guard` that stores the answers before the fault. */
+const firstProbeIteration = 3
 
 /** Measures with probes for how long the users of the guests get no answer. */
 export interface DowntimeProbes {
@@ -31,7 +40,7 @@ export async function startProbes(
     const secondAnswers = await drills.probe(notAnswering)
     return { ...answers, ...secondAnswers }
   }
-  const answers: Record<string, boolean> = await runStep('guard', probeBeforeFault, 3)
+  const answers: Record<string, boolean> = await runStep('guard', probeBeforeFault, firstProbeIteration)
   const answering = Object.keys(answers).filter((sid) => answers[sid])
 
   // The first snapshot sets the clock by which the seconds are counted.
@@ -72,14 +81,14 @@ interface Sample {
 /** The total time without an answer: from each first failed question to the next answered one. */
 export function silenceOf(sid: string, samples: readonly Sample[]): number {
   let total = 0
-  let since: number | undefined
+  let failingSince: number | undefined
   const ordered = samples.toSorted((a, b) => a.at - b.at)
   for (const { at, answers } of ordered) {
-    if (!answers[sid]) since ??= at
-    else if (since !== undefined) {
-      total += at - since
-      since = undefined
+    if (!answers[sid]) failingSince ??= at
+    else if (failingSince !== undefined) {
+      total += at - failingSince
+      failingSince = undefined
     }
   }
-  return total + (since === undefined ? 0 : ordered.at(-1)!.at - since)
+  return total + (failingSince === undefined ? 0 : ordered.at(-1)!.at - failingSince)
 }

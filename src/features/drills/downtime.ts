@@ -1,4 +1,14 @@
-/** Works out for how long each guest was down during a drill, and whether that is what was predicted. */
+/**
+ * Works out for how long each guest was down during a drill (a node failure on purpose), and whether that matches the
+ * prediction.
+ *
+ * Proxmox records no downtime, so it is derived from tasks: from the end of the guest's shutdown or stop to the end of
+ * its start on another node. Where a task is missing, the time of the fault or the guest's uptime stands in, and the
+ * stated uncertainty grows. A live migration counts as no downtime.
+ *
+ * The last tasks of the failed node can be read only when it is back, so `correctMeasurement` refines the times
+ * afterwards.
+ */
 import type { Prediction } from '../../cluster/ha/prediction/impact.ts'
 import { holdSeconds } from '../../cluster/ha/prediction/storage-cut.ts'
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
@@ -45,8 +55,8 @@ export function measureGuest(
   const start = tasks.find((task) => isSuccessfulStart(task) && task.node !== prediction.from)
 
   if (prediction.outcome === 'migrates') {
-    const shortestUptime = snapshot.now - baseline.at - pollSeconds - restartSeconds
-    const keptUptime = running !== undefined && running.uptime >= shortestUptime
+    const minUptime = snapshot.now - baseline.at - pollSeconds - restartSeconds
+    const keptUptime = running !== undefined && running.uptime >= minUptime
     const wasLiveMigration = keptUptime && start === undefined
     return wasLiveMigration ? { ...moved, downSeconds: 0, uncertaintySeconds: 1 } : moved
   }

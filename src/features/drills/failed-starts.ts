@@ -1,3 +1,10 @@
+/**
+ * Reports each guest that fails to start during a drill as soon as that is known, because its users are waiting.
+ *
+ * When a node is broken on purpose, Proxmox HA starts its guests on other nodes. If that fails, for example because a
+ * storage is missing there, only the start task has the reason. Each guest gets one message per node, however often HA
+ * tries.
+ */
 import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import { redact } from '../../core/redact.ts'
@@ -11,7 +18,6 @@ export interface FailedStart {
   reason: string
 }
 
-/** Tells people of each guest that fails to start during a drill, as soon as that is known: its users are waiting. */
 export class FailedStarts {
   readonly #context: DrillContext
   readonly #baseline: Baseline

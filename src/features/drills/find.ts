@@ -1,3 +1,4 @@
+/** Finds the running drill or the drill schedule that a chat command refers to. */
 import { UserError } from '../../core/errors.ts'
 import type { Services } from '../../core/services.ts'
 import { type JobView, partJobId } from '../../core/worker.ts'

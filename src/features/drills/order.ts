@@ -1,3 +1,9 @@
+/**
+ * The request for a drill, which breaks a node on purpose to test HA, and its spellings: as options of the chat
+ * command, and as the shell commands that would cause the same fault by hand. Those are only shown, never run.
+ *
+ * Queued jobs and drill schedules store this payload, so renaming one of its keys needs a migration.
+ */
 import { z } from 'zod'
 import { type DrillKind, drillKinds } from '../../cluster/ha/prediction/impact.ts'
 import { shellLine } from '../../core/shell.ts'
@@ -37,11 +43,11 @@ export function acceptAll(order: DrillOrder, checks: readonly { accept?: readonl
 
 /** How to do the same at a shell, for `--explain`. */
 export function shellCommands({ node, kind, storage }: DrillOrder, sections: readonly StorageConfig[]): string[] {
-  if (storage !== undefined) return storageShellCommands(node, storage, sections)
-  return [faultShellCommand(node, kind), 'ha-manager status']
+  if (storage !== undefined) return buildStorageFaultCommands(node, storage, sections)
+  return [buildFaultCommand(node, kind), 'ha-manager status']
 }
 
-function faultShellCommand(node: string, kind: DrillKind): string {
+function buildFaultCommand(node: string, kind: DrillKind): string {
   switch (kind) {
     case 'power':
       return `ipmitool -I lanplus -H BMC -U USER -a chassis power off   # the controller of ${node}`
@@ -55,7 +61,7 @@ function faultShellCommand(node: string, kind: DrillKind): string {
 }
 
 /** Blocks the storage's server in the firewall of the node, looks at the result, and unblocks it. */
-function storageShellCommands(node: string, storage: string, sections: readonly StorageConfig[]): string[] {
+function buildStorageFaultCommands(node: string, storage: string, sections: readonly StorageConfig[]): string[] {
   const statusCommands = [`pvesm status --storage ${storage}   # on ${node}`, 'ha-manager status']
   const server = findStorageServer(storage, sections)
   if (!server) return statusCommands

@@ -1,4 +1,10 @@
-/** Finds the HA groups whose recovery no drill, a node failure caused on purpose, has proven lately. */
+/**
+ * Finds the HA groups whose recovery no drill, a node failure caused on purpose, has proven lately.
+ *
+ * Guests are grouped by their HA group or affinity rule, and those without one form a last group. A guest is proven by
+ * a drill in which it moved to another node as predicted. A group is as old as the oldest proof of its guests, so
+ * adding one untested guest makes the whole group overdue.
+ */
 import { readHa } from '../../cluster/guests/ha-state.ts'
 import { type HaConfiguration, toAffinities } from '../../cluster/ha/affinity.ts'
 import type { DrillKind } from '../../cluster/ha/prediction/impact.ts'
@@ -34,25 +40,25 @@ export interface ProvenGroup {
   overdue: boolean
 }
 
-type Site = Omit<HaConfiguration, 'managed'> & {
+type HaState = Omit<HaConfiguration, 'managed'> & {
   managed: readonly { sid: string; state: string; group?: string }[]
   guests: readonly { vmid: number; name: string; node: string }[]
 }
 
 /** When each HA group was last tested by a drill. A guest that only stayed where it was counts as not tested. */
 export function findProvenGroups(
-  site: Site,
+  haState: HaState,
   reports: readonly DrillReport[],
   { nowSeconds, withinSeconds }: { nowSeconds: number; withinSeconds: number },
 ): ProvenGroup[] {
-  const { nodeAffinities, resourceAffinities } = toAffinities(site)
-  const startedSids = site.managed.filter(({ state }) => state === 'started').map(({ sid }) => sid)
+  const { nodeAffinities, resourceAffinities } = toAffinities(haState)
+  const startedSids = haState.managed.filter(({ state }) => state === 'started').map(({ sid }) => sid)
   const rules = [...nodeAffinities, ...resourceAffinities].filter(({ disabled }) => !disabled)
   const withoutRule = startedSids.filter((sid) => !rules.some(({ sids }) => sids.includes(sid)))
 
   const proofs = findProofs(reports)
   const describeGuest = (sid: string): ProvenGuest => {
-    const guest = site.guests.find(({ vmid }) => sid.endsWith(`:${vmid}`))
+    const guest = haState.guests.find(({ vmid }) => sid.endsWith(`:${vmid}`))
     return { sid, name: guest?.name || sid, node: guest?.node ?? '', proof: proofs.get(sid) }
   }
 
@@ -91,7 +97,7 @@ function findProofs(reports: readonly DrillReport[]): ReadonlyMap<string, Proof>
 
 const maxRows = 20
 
-/** The groups that no drill has tested for `timeoutMs`. */
+/** The groups that no drill has tested for `timeoutMs`, as a chat message. */
 export function overdueCard(groups: readonly ProvenGroup[], timeoutMs: number, context: ReportContext): Message {
   const days = timeoutMs / (24 * 3600_000)
   const { labels, overdue: texts } = context.strings.ha.drill

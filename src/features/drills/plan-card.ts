@@ -1,3 +1,7 @@
+/**
+ * Puts the plan of a drill (a node failure on purpose) into words for the card, the chat message that people confirm:
+ * what the drill tests, what is predicted for each guest, and which safety checks warn or fail.
+ */
 import { describePrediction } from '../../cluster/guests/prediction.ts'
 import type { Prediction } from '../../cluster/ha/prediction/impact.ts'
 import { interpolate, type Values } from '../../core/language.ts'

@@ -1,3 +1,11 @@
+/**
+ * Plans a drill, which breaks a node on purpose: predicts what Proxmox HA will do with each guest, and runs the safety
+ * checks.
+ *
+ * Reading and deciding are separate, so `planDrill` is pure. A drill is planned when it is requested, and again when
+ * its job starts, perhaps hours after the approval. `approvedPart` selects what must be the same both times: the
+ * outcome for each guest, and the checks that did not pass.
+ */
 import { type CephLoss, readCephLoss } from '../../cluster/ceph/loss.ts'
 import { sidOf } from '../../cluster/guests/ha-state.ts'
 import { type PlacementFacts, readPlacementFacts } from '../../cluster/guests/prediction.ts'

@@ -1,4 +1,10 @@
-/** A probe tests from outside whether a service of a guest answers, so that a drill can measure its downtime. */
+/**
+ * Tests from outside whether a service of a guest answers, so that a drill can measure the downtime that users notice.
+ *
+ * A probe is a TCP port or a URL, configured for a guest in quorum.yaml. It must not become a way to reach Quorum's own
+ * machine, so loopback and link-local addresses are refused, also when a host name resolves to one. Only the lab, whose
+ * simulated guests listen on this machine, may use them.
+ */
 import { lookup } from 'node:dns'
 import { request as http } from 'node:http'
 import { request as https } from 'node:https'
@@ -26,20 +32,20 @@ export function openProbes(
   // The other clusters are read at most once, and only for an entry that names no cluster.
   let pendingScope: Promise<ClusterScope> | undefined
   const lookUp = async (sid: string) => {
-    const found = findEntry('probes', entries, sid, { ...onlyCluster, cluster: scope.cluster })
-    if (found.kind === 'none' || found.entry.cluster !== undefined) return found
+    const result = findEntry('probes', entries, sid, { ...onlyCluster, cluster: scope.cluster })
+    if (result.kind === 'none' || result.entry.cluster !== undefined) return result
 
     pendingScope ??= scope.read()
     return findEntry('probes', entries, sid, await pendingScope)
   }
 
   // In the lab the services of guests run on this machine; elsewhere no probe may connect to this machine or its link.
-  const isAllowed = (address: string) => labControl !== undefined || isForeign(address)
+  const isAllowed = (address: string) => labControl !== undefined || isRemoteAddress(address)
 
   const labAddresses = new Map<string, Promise<ProbeAddress | undefined>>()
   const findAddress = async (sid: string): Promise<ProbeAddress | undefined> => {
-    const found = await lookUp(sid)
-    if (found.kind === 'own') return found.entry.value
+    const result = await lookUp(sid)
+    if (result.kind === 'own') return result.entry.value
     if (labControl === undefined) return undefined
 
     const pendingAddress = labAddresses.get(sid) ?? fetchLabAddress(labControl, sid)
@@ -50,8 +56,8 @@ export function openProbes(
   return {
     async refuseAmbiguousProbes(sids) {
       for (const sid of sids) {
-        const found = await lookUp(sid)
-        if (found.kind === 'ambiguous') throw toAmbiguityError(found.ambiguity)
+        const result = await lookUp(sid)
+        if (result.kind === 'ambiguous') throw toAmbiguityError(result.ambiguity)
       }
     },
     async probe(sids) {
@@ -65,9 +71,9 @@ export function openProbes(
 }
 
 /** An IPv4 address may be written as an IPv6 one. */
-const isForeign = (address: string): boolean => {
-  const plain = address.replace(/^::ffff:(?=\d+\.)/i, '')
-  return !isLoopback(plain) && !isLinkLocal(plain)
+const isRemoteAddress = (address: string): boolean => {
+  const unmapped = address.replace(/^::ffff:(?=\d+\.)/i, '')
+  return !isLoopback(unmapped) && !isLinkLocal(unmapped)
 }
 
 async function fetchLabAddress(control: string, sid: string): Promise<ProbeAddress | undefined> {
@@ -123,11 +129,11 @@ function probeHttp(url: URL, lookup: LookupFunction): Promise<boolean> {
 const lookupAllowed =
   (isAllowed: (ip: string) => boolean): LookupFunction =>
   (name, options, done) =>
-    lookup(name, { ...options, all: true }, (error, found) => {
+    lookup(name, { ...options, all: true }, (error, result) => {
       if (error) return done(error, [])
-      const refused = found.find(({ address }) => !isAllowed(address))
+      const refused = result.find(({ address }) => !isAllowed(address))
       if (refused) return done(new Error(`${name} is ${refused.address}, which is not allowed`), [])
-      const [first] = found
-      if (options.all) return done(null, found)
+      const [first] = result
+      if (options.all) return done(null, result)
       done(null, first!.address, first!.family)
     })

@@ -1,3 +1,11 @@
+/**
+ * Estimates the time on Proxmox's clock without a request for each moment.
+ *
+ * A drill compares its own observations with the times of Proxmox tasks, so both must be on the same clock. A real
+ * clock is extrapolated from its last reading. The clock of Quorum's simulated cluster can be sped up, so its speed is
+ * estimated from two readings: 60 s of progress in 2 s of real time is a speed of 30.
+ */
+
 /** Two readings of a simulated clock must be this far apart to tell its speed. */
 const minIntervalMs = 1500
 /** A simulated clock that is slower than this runs at normal speed; the rest is measuring error. */
@@ -8,7 +16,6 @@ interface Reading {
   time: number
 }
 
-/** Proxmox's clock in seconds, estimated between two readings. Only the clock of the simulator can run faster than ours. */
 export class ProxmoxClock {
   readonly #isReal: boolean
   readonly #readings: Reading[] = []

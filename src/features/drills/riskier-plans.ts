@@ -1,3 +1,10 @@
+/**
+ * Keeps the approval of a drill valid when its plan has only become safer.
+ *
+ * A job is planned again before it starts, and people are asked again if the plan differs from the one they approved.
+ * That would be pointless if the only difference is a warning that has gone, such as an incident that has been resolved
+ * meanwhile.
+ */
 import type { Check, CheckCode } from './check.ts'
 import { approvedPart, type DrillPlan } from './predict.ts'
 

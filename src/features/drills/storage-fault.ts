@@ -1,4 +1,10 @@
-/** The parts of a drill that differ when the node loses a storage and stays online. */
+/**
+ * The parts of a drill that differ when the node loses a storage and stays online.
+ *
+ * Proxmox HA reacts to a failed node, not to a failed storage: the guests stay where they are, and those with disks on
+ * it hang. So such a drill waits until the node reports the storage as inactive, keeps it cut for longer than HA would
+ * need to react, and finally checks that the storage and the guests' probes answer again.
+ */
 import { holdSeconds } from '../../cluster/ha/prediction/storage-cut.ts'
 import { observe } from '../../core/observed.ts'
 import type { InjectedFault } from './job/inject-fault.ts'
@@ -46,7 +52,10 @@ export function waitForStorageHold({ payload }: DrillContext, { lostAt = 0 }: Me
 }
 
 /** Waits until the cluster lists the storage as available again, and the probes that answered before answer again. */
-export async function verifyStorage({ context, baseline, probes }: Drill, found: Verification): Promise<Verification> {
+export async function verifyStorage(
+  { context, baseline, probes }: Drill,
+  verification: Verification,
+): Promise<Verification> {
   const { payload, proxmox, drills, pollUntil } = context
   const { node, storage } = payload
   const hanging = baseline.impact.predictions.filter(
@@ -66,10 +75,10 @@ export async function verifyStorage({ context, baseline, probes }: Drill, found:
     missing = isAvailable ? notAnswering : [nameFaultTarget(payload), ...notAnswering]
     return missing.length === 0 ? 'done' : undefined
   }
-  const waited = await observe(
+  const result = await observe(
     pollUntil(checkStorage, { intervalMs: 4 * snapshotIntervalMs, timeoutMs: recoveryTimeoutMs }),
   )
-  if (!waited.isKnown) return { ...found, unread: waited.reason }
+  if (!result.isKnown) return { ...verification, unread: result.reason }
 
-  return { ...found, missing: [...new Set([...found.missing, ...missing])] }
+  return { ...verification, missing: [...new Set([...verification.missing, ...missing])] }
 }

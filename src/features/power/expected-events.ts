@@ -1,6 +1,11 @@
 /**
- * What `cluster shutdown` and `cluster start` cause on purpose, so that it opens no incident. Each call may be repeated, so it
- * needs no step. A guest that HA gives up and a backup that fails are never expected.
+ * Declares the events that `cluster shutdown` and `cluster start` cause on purpose, so that they open no incident.
+ *
+ * Quorum's watcher reports every change in a cluster as an event, and a node that goes offline normally alerts the
+ * people on call. A planned shutdown would do so for each node and guest. A guest that HA gives up and a backup that
+ * fails are never expected.
+ *
+ * Each call replaces the job's previous declaration. It can therefore be repeated after a crash, and needs no step.
  */
 import type { EventKind } from '../../core/cluster-events.ts'
 import { clusterKinds, type ExpectationLimit, type ExpectedChange, nodeKinds } from '../../core/expected.ts'
@@ -29,7 +34,7 @@ const commonKinds: readonly EventKind[] = [
   'ceph.check-cleared',
 ]
 
-/** Somebody may switch off from inside a guest that ignores its shutdown. */
+/** If a guest ignores the request to shut down, somebody may power it off from inside. */
 const stoppingKinds: readonly EventKind[] = ['guest.died', 'guest.off']
 
 const outageKinds: readonly EventKind[] = [

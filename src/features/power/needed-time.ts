@@ -1,7 +1,12 @@
 /**
- * Finds how long a cluster needs on battery, from the order of the shutdown until its nodes are off. A measured shutdown counts
- * while the cluster has not grown. Otherwise the time is estimated: ten guests with three start orders on one node, with HA and
- * `forceAfter: 2m`, need 120 + 2 × 30 + 10 + 30 + 60 = 280 seconds.
+ * Finds how long a cluster needs on battery, from the start of its shutdown until its nodes are off.
+ *
+ * The duration of the last shutdown is used while the cluster has no more guests than it had then. Otherwise the time
+ * is estimated. Guests stop in groups, by the `order` in their Proxmox option `startup`, and one group is assumed to
+ * ignore the request until it is forced.
+ *
+ * For example, ten HA guests in three groups on one node, with `forceAfter: 2m`, need 280 seconds: 120 for the forced
+ * group, 2 × 30 for the other groups, 1 for each guest, 30 for HA and 60 for the node.
  */
 import { parseStartup, type Startup } from '../../cluster/guests/config/startup.ts'
 import { tryWithin } from '../../core/try-within.ts'
@@ -37,9 +42,9 @@ const secondsPerGuest = 1
 /** HA takes up to three rounds of 10 s to release its guests. */
 const haSeconds = 30
 
-/** Proxmox lists no start orders, so each costs a request. */
+/** The start order is only in the configuration of each guest, so every guest in the sample costs a request. */
 const sampleSize = 12
-/** The state of the UPS matters most when the nodes do not answer. */
+/** This is short, because people need the state of the UPS most when the nodes do not answer. */
 const timeoutMs = 3000
 
 /** There is no time for a cluster that has neither a rule nor a measured shutdown. */

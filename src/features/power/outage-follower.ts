@@ -1,3 +1,11 @@
+/**
+ * Makes sure that a shutdown of the whole cluster hides no failure once it is over.
+ *
+ * `cluster shutdown` and `cluster start` store an expectation: a list of events, such as a node going offline, that
+ * open no incident. That leaves two gaps. A guest that never starts again causes no new event, so after a start the
+ * guests that stayed off are reported here. And people may press the power buttons without ever running
+ * `cluster start`, so the expectation is ended here once the cluster has had quorum for ten minutes.
+ */
 import { sidOf } from '../../cluster/guests/ha-state.ts'
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { type Expectation, findCourse } from '../../core/expected.ts'
@@ -30,11 +38,7 @@ const backAfterMs = 10 * 60_000
 /** The further time that people have to arm HA and to switch on the other nodes. */
 const restoreTimeoutMs = 20 * 60_000
 
-/**
- * Sees to it that a shutdown of the whole cluster hides no failure once it is over. After a start it reports the guests that
- * stayed off. If nobody orders the start and the cluster comes back all the same, it ends what the shutdown expects.
- * Runs in every worker, and asks Proxmox nothing except once after a start.
- */
+/** Runs in every worker process. It reads the watcher's stored view, and asks Proxmox only once after a start. */
 export class OutageFollower {
   readonly #options: Options
   readonly #stop = new AbortController()
@@ -58,7 +62,7 @@ export class OutageFollower {
     await this.#done
   }
 
-  /** One round. */
+  /** Does what is due now. `start` calls this every five seconds. */
   async check(): Promise<void> {
     const { cluster, expectations, events, now } = this.#options
     const [expectation, view] = await Promise.all([expectations.findWholeCluster(cluster), events.view()])
@@ -71,20 +75,20 @@ export class OutageFollower {
       await expectations.amendWholeCluster(expectation, { ...expectation, areGuestsChecked: true })
     }
 
-    const calmSinceMs = Math.max(Date.parse(view.since), this.#createdAtMs, expectation?.jobEndsAt ?? 0)
-    if (view.state === 'fresh' && now() - calmSinceMs >= backAfterMs) await this.#noteReturn(expectation)
+    const stableSinceMs = Math.max(Date.parse(view.since), this.#createdAtMs, expectation?.jobEndsAt ?? 0)
+    if (view.state === 'fresh' && now() - stableSinceMs >= backAfterMs) await this.#noteReturn(expectation)
   }
 
   async #reportUnstartedGuests({ job, until }: Expectation, view: ClusterView): Promise<void> {
     const { cluster, power, readCluster, report, now } = this.#options
     const record = await power.readShutdown(cluster)
-    const owed = new Set(record?.guests.map(sidOf))
-    const isWanted = (guest: string): boolean => owed.has(guest)
+    const expectedSids = new Set(record?.guests.map(sidOf))
+    const isWanted = (guest: string): boolean => expectedSids.has(guest)
     const { guests } = await readCluster({ isWanted, timeoutMs: readTimeoutMs, signal: this.#stop.signal })
 
     const at = view.clock ?? new Date(now()).toISOString()
     const startEndedAtMs = Date.parse(at) - (now() - until)
-    const unstarted = guests.filter((seen) => isWanted(seen.guest) && isLeftOff(seen, startEndedAtMs))
+    const unstarted = guests.filter((observed) => isWanted(observed.guest) && isLeftOff(observed, startEndedAtMs))
     if (unstarted.length === 0) return
 
     const toEvent = ({ guest, name, node }: ObservedGuest): ClusterEvent => {

@@ -1,5 +1,11 @@
-/** Tells a cluster that is off on purpose from one that has failed, so that nobody is sent to check the network. */
-
+/**
+ * Distinguishes a cluster that was shut down on purpose from one that has failed, so that nobody is sent to check the
+ * network.
+ *
+ * Both look the same to the API client: no node answers. The difference is the record that `cluster shutdown` stores in
+ * Redis. While that record is open, the error "Proxmox is unreachable" keeps its code, but says when and why the
+ * cluster was shut down and offers `cluster start`.
+ */
 import type { ErrorText } from '../../core/errors.ts'
 import { Unavailable, type UserError } from '../../core/errors.ts'
 import { interpolate, type Locale } from '../../core/language.ts'
@@ -78,11 +84,11 @@ export async function buildOutageMessage(power: Power, cluster: string, locale: 
   return outage && { title: outage.title, state: 'info', text: `${outage.says} ${outage.hint}` }
 }
 
-/** A node without power refuses no connection, so asking it often ends as slow. */
+/** A node without power does not refuse connections, so a request to it often times out and counts as slow. */
 export const isSilence = (code: string | undefined): boolean =>
   code === 'proxmox-unreachable' || code === 'proxmox-slow'
 
-/** Other words for an error, under its own code, if it comes from a cluster that was shut down. */
+/** Returns a replacement text for the error, keyed by its code, if it comes from a cluster that was shut down. */
 export async function explainOutage(power: Power, error: UserError | Unavailable, locale: Locale): Promise<OwnErrors> {
   if (!(error instanceof Unavailable) || !isSilence(error.code)) return {}
 

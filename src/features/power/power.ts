@@ -1,4 +1,10 @@
-/** What commands and workers know about the power of a cluster. */
+/**
+ * The types and the service through which commands and jobs learn about the power of a cluster: its UPS, and its last
+ * shutdown.
+ *
+ * A UPS is read through Network UPS Tools (NUT). The optional UPS rule in quorum.yaml shuts the cluster down before the
+ * battery is empty, and starts it again when the mains are back.
+ */
 import type { ShutdownRecord } from './shutdown-record.ts'
 import type { UpsState } from './ups/outage.ts'
 

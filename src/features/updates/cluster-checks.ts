@@ -1,4 +1,10 @@
-/** What must be true of a cluster before one of its nodes goes down for an update. */
+/**
+ * Checks that a cluster can do without a node, before `node update` drains or reboots it.
+ *
+ * All nodes must be online, and the others must keep quorum (the majority of the votes). HA must have no unsettled
+ * guest, and Ceph must keep enough copies. The same checks run after the node's update, repeated by `waitToPass`, so
+ * that the next node is not touched until the cluster has recovered.
+ */
 import { readCephLoss, requireSafeLoss } from '../../cluster/ceph/loss.ts'
 import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { findObjections, findQuorumObjections, isUnsettled } from '../../cluster/ha/node-stop.ts'
@@ -35,8 +41,8 @@ export async function requireHealthy(proxmox: Proxmox, nodes: readonly string[],
     if (objections.includes('ceph-degraded')) throw new UserError('update-ceph-degraded')
   })
 
-  const silent = voters.members.find(({ name }) => !isKnownToHa(name, manager))
-  if (silent && services.length > 0) throw new UserError('update-ha-service', { node: silent.name })
+  const unknownToHa = voters.members.find(({ name }) => !isKnownToHa(name, manager))
+  if (unknownToHa && services.length > 0) throw new UserError('update-ha-service', { node: unknownToHa.name })
 }
 
 /** @throws UserError unless all nodes are online, and the cluster keeps quorum without each one of `nodes` */

@@ -1,5 +1,11 @@
-/** Measures from the tasks of Proxmox for how long guests did not run. The boot of their operating system comes on top. */
-
+/**
+ * Measures for how long guests did not run during a node update, from the tasks of Proxmox. The boot of their operating
+ * system comes on top.
+ *
+ * A guest can be interrupted several times, on its way out and back, and the periods are added up. A shutdown counts
+ * until the end of the next start. A container is restarted to migrate, so its whole migration counts. A VM migrates
+ * live, and its task logs the pause, as in ` - downtime 45 ms`.
+ */
 import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { requestEach } from '../../core/parallel.ts'
 import { formatDuration } from '../../core/time.ts'

@@ -1,5 +1,14 @@
-/** Where the guests of a node are during its update. Stopped guests stay, since a reboot does not interrupt them. */
-
+/**
+ * Plans the migrations and checks the guests of a node during `node update`.
+ *
+ * Running guests migrate to other nodes before the update (the drain), and return afterwards. Stopped guests stay,
+ * since a reboot does not interrupt them. A guest that cannot migrate stops the update, unless people have agreed to
+ * shut it down with the node. HA's failback, which moves a guest back to its preferred node by itself, is disabled
+ * meanwhile.
+ *
+ * Only `restartGuests` changes the cluster. It stores the list of guests to start as a step, so after a crash each
+ * start task is found again.
+ */
 import { runTask, taskType } from '../../cluster/guests/guest-job.ts'
 import { kindOfSid, sidOf, vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { readCondition } from '../../cluster/guests/read-condition.ts'
@@ -147,11 +156,11 @@ const isOnAnyNode = (): boolean => true
 async function readWithProcess(
   proxmox: Proxmox,
   guests: readonly NamedGuest[],
-  isInPlace: (guest: Guest) => boolean,
+  isOnExpectedNode: (guest: Guest) => boolean,
 ): Promise<(Guest & NamedGuest)[]> {
   const active = await readActiveGuests(
     proxmox,
-    (guest) => isInPlace(guest) && guests.some(({ sid }) => sid === sidOf(guest)),
+    (guest) => isOnExpectedNode(guest) && guests.some(({ sid }) => sid === sidOf(guest)),
   )
   return active.filter(({ status }) => status !== 'unknown')
 }
@@ -163,9 +172,9 @@ const exclude = (guests: readonly NamedGuest[], others: readonly NamedGuest[]): 
 async function findNotWorking(
   proxmox: Proxmox,
   guests: readonly NamedGuest[],
-  isInPlace: (guest: Guest) => boolean,
+  isOnExpectedNode: (guest: Guest) => boolean,
 ): Promise<NamedGuest[]> {
-  const withProcess = await readWithProcess(proxmox, guests, isInPlace)
+  const withProcess = await readWithProcess(proxmox, guests, isOnExpectedNode)
   // The lists of the nodes cost less, so single guests are asked only once all are there.
   const missing = exclude(guests, withProcess)
   if (missing.length > 0) return missing
@@ -208,9 +217,9 @@ export async function restartGuests(
   if (guests.length === 0) return
 
   const stopped = await runStep('start', async () => {
-    const hasBooted = async (): Promise<true | undefined> =>
+    const hasStartAllEnded = async (): Promise<true | undefined> =>
       (await proxmox.tasks(node, { source: 'active', typefilter: 'startall' })).length === 0 || undefined
-    await pollUntil(hasBooted, { intervalMs: 3000, timeoutMs: bootStartTimeoutMs })
+    await pollUntil(hasStartAllEnded, { intervalMs: 3000, timeoutMs: bootStartTimeoutMs })
 
     const haResources = await proxmox.haResources()
     const managedSids = haResources.filter(({ state }) => state !== 'ignored').map(({ sid }) => sid)

@@ -1,5 +1,13 @@
-/** Finds, installs and reads back the updates of one node. */
-
+/**
+ * Finds, installs and reads back the package updates of one node.
+ *
+ * Proxmox's API can list updates and refresh the package lists, but cannot install anything. So Quorum either runs apt
+ * through a root login, or asks a person to paste a line into the node's shell. It cannot see that shell, so the line
+ * ends with a refresh of the lists, whose task shows that apt has succeeded.
+ *
+ * The list of packages and the time at which the wait began are stored as steps. After a crash the job waits for the
+ * same packages, and also recognises a line that was pasted while no worker ran.
+ */
 import {
   type Installation,
   installAsRoot,
@@ -103,12 +111,12 @@ export async function upgradeByPaste(context: UpdateContext, work: NodeWork): Pr
       return refreshedAt !== undefined && nowSeconds - refreshedAt >= quietSeconds && areConfigured(proxmox, node)
     }
 
-    const shown = await proxmox.installedPackages(node)
-    if (shown.some(({ state }) => state !== 'Installed')) return false
+    const installed = await proxmox.installedPackages(node)
+    if (installed.some(({ state }) => state !== 'Installed')) return false
     if ((await findRootRefresh(proxmox, node, progress.changedAfter)) !== undefined) return true
 
-    const shownNames = shown.map(({ name }) => name)
-    if (packages.length === 0 || !packages.every((name) => shownNames.includes(name))) return false
+    const installedNames = installed.map(({ name }) => name)
+    if (packages.length === 0 || !packages.every((name) => installedNames.includes(name))) return false
     installedAtSeconds ??= nowSeconds
     return nowSeconds - installedAtSeconds >= triggerSeconds
   }

@@ -1,3 +1,9 @@
+/**
+ * Refreshes the package lists of a node, which Proxmox does in a task of the type `aptupdate`.
+ *
+ * That task ends OK even if a repository is unreachable, and the node would then look up to date. So its log is
+ * searched for apt's errors. After a crash the same task is found again and its log is read once more.
+ */
 import { UserError } from '../../core/errors.ts'
 import { redact } from '../../core/redact.ts'
 import type { RunContext } from '../../core/worker.ts'

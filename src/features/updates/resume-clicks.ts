@@ -1,13 +1,16 @@
+/**
+ * Handles the button Retry on the card (chat message) of a `node update` that has failed.
+ *
+ * An update stops at the first surprise, such as a node that does not come back healthy. Its approval was given before
+ * that, so the button does not simply run the job again. The original command is planned, confirmed and approved again
+ * on the same card, with the person who clicked as its requester.
+ */
 import { UserError } from '../../core/errors.ts'
 import type { Runs } from '../../engine/jobs/runs.ts'
 import type { CardClicks } from '../../orders/events.ts'
 import { followPlan } from '../../orders/execute.ts'
 import { planOrder } from '../../orders/planning.ts'
 
-/**
- * "Retry" continues a stopped update on its own card. It is planned, confirmed and approved again, because the approval was
- * given before the surprise.
- */
 export const resumeUpdateClicks =
   (runs: Pick<Runs, 'record'>): CardClicks =>
   async (clicked, _locale, services) => {

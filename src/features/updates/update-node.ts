@@ -1,5 +1,15 @@
-/** The update of one node, from the first check until its guests are back. Each step throws at the first surprise. */
-
+/**
+ * Updates one node of a rolling `node update`: checks the cluster, migrates the guests away (the drain), installs the
+ * packages, reboots if there is a new kernel and that is allowed, waits for the cluster to recover, and brings the
+ * guests back.
+ *
+ * Any surprise throws, which ends the whole update before the next node is touched. The drain, the reboot and the
+ * return are the jobs of `node drain`, `node reboot` and `node undrain`, run as parts of this one.
+ *
+ * Each phase of each node is a numbered part with its own stored steps. For example, if the process dies while the node
+ * reboots, the next one passes through the check, the drain and the installation with their stored results, and waits
+ * for that reboot.
+ */
 import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { warnUnlessWorking } from '../../cluster/guests/read-condition.ts'
 import { readVoters } from '../../cluster/hosts/voters.ts'
@@ -99,7 +109,7 @@ export class NodeUpdate {
     const shutDown = isRebooted ? staying : []
     if (isRebooted) await this.#reboot({ node: clockNode, at: atSeconds })
 
-    const wayBack = await this.#runPhase('recover', async (context) => {
+    const returnPlan = await this.#runPhase('recover', async (context) => {
       await context.runStep('healthy', () =>
         waitToPass(context, healthyTimeoutMs, async () => {
           await this.#requireHealthy()
@@ -111,17 +121,17 @@ export class NodeUpdate {
     })
     await this.#runJob(
       'undrain',
-      this.#workers.undrain.job({ node, moves: wayBack.moves, failbacks: wayBack.failbacks }),
+      this.#workers.undrain.job({ node, moves: returnPlan.moves, failbacks: returnPlan.failbacks }),
     )
 
     return this.#runPhase('verify', (context) =>
       context.runStep('verify', async () => {
-        await waitUntilBack(context, node, [...wayBack.returning, ...shutDown])
+        await waitUntilBack(context, node, [...returnPlan.returning, ...shutDown])
         const { version, kernel } = await proxmox.hostStatus(node)
         if (isRebooted && kernel !== newKernel)
           throw new UserError('update-old-kernel', { node, kernel, newKernel, retryLine: payload.retryLine })
 
-        const warnings = wayBack.stays.map((stay) =>
+        const warnings = returnPlan.stays.map((stay) =>
           translate('notReturned', { node, ...describeStay(stay, node, strings) }),
         )
         if (newKernel && !isRebooted) warnings.push(translate('rebootPending', { node, newKernel }))
@@ -130,13 +140,13 @@ export class NodeUpdate {
         const count = this.#work.packages.length - keptBack.length
         const summary = translate(isRebooted ? 'rebooted' : 'notRebooted', { count, version, kernel })
 
-        const interrupted = [...before.moves, ...wayBack.returning, ...shutDown]
+        const interrupted = [...before.moves, ...returnPlan.returning, ...shutDown]
         const interruptedBySid = new Map(interrupted.map((guest) => [guest.sid, guest]))
         const guests = [...interruptedBySid.values()].map(({ sid, name }) => ({ name, vmid: vmidOfSid(sid) }))
         warnings.push(...(await warnUnlessWorking(context, guests)))
 
-        const visitedNodes = [node, ...before.moves.map(({ target }) => target), ...wayBack.sources]
-        const sinceSeconds = Math.min(before.atSeconds, ...wayBack.leftAtSeconds)
+        const visitedNodes = [node, ...before.moves.map(({ target }) => target), ...returnPlan.sources]
+        const sinceSeconds = Math.min(before.atSeconds, ...returnPlan.leftAtSeconds)
         const downtimes = await measureDowntimes(proxmox, [...interruptedBySid.values()], visitedNodes, sinceSeconds)
         return { summary, downtimes, warnings }
       }),
@@ -160,7 +170,7 @@ export class NodeUpdate {
     if (payload.usesRoot) {
       await upgradeAsRoot(context, this.#work)
     } else {
-      await this.#show(translate('paste', { line: upgradeLine(node) }), 'warning')
+      await this.#showState(translate('paste', { line: upgradeLine(node) }), 'warning')
       await upgradeByPaste(context, this.#work)
     }
 
@@ -207,7 +217,7 @@ export class NodeUpdate {
 
   async #runJob(phase: Phase, request: JobRequest): Promise<Outcome> {
     const { payload, runChild, translate } = this.#context
-    await this.#show(translate(phase), 'busy')
+    await this.#showState(translate(phase), 'busy')
     const n = partNumber(payload.nodes, this.#node, phase)
     return runChild({ n, of: payload.nodes.length * phases.length }, request)
   }
@@ -224,7 +234,7 @@ export class NodeUpdate {
     return result
   }
 
-  #show(state: string, tone: Tone): Promise<void> {
+  #showState(state: string, tone: Tone): Promise<void> {
     return this.#context.addCardFields([{ name: this.#node, value: state, tone }])
   }
 }

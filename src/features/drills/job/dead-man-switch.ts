@@ -1,3 +1,11 @@
+/**
+ * Brings the node of a drill back if Redis fails while the node is down.
+ *
+ * A drill breaks a node on purpose, and restores it in a later step. Every step needs Redis, so without it no worker
+ * could continue, and the node would stay down. The process that breaks the node therefore asks Redis every second.
+ * After 8 s without an answer it powers the node on and starts the guests that HA does not manage, storing nothing. The
+ * audit trail gets its entry before anything is broken, because it cannot be written then.
+ */
 import { bestEffort } from '../../../core/observed.ts'
 import { pause } from '../../../core/pause.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
@@ -6,16 +14,13 @@ import { type Drill, guestsWithoutHa } from './prepare.ts'
 import { undoFault } from './restore.ts'
 
 /** A Redis that restarts or fails over answers again within this time. */
-const toleratedMs = 8_000
-const askIntervalMs = 1_000
+const redisGraceMs = 8_000
+const pollIntervalMs = 1_000
 const answerTimeoutMs = 2_000
 /** A node needs some time to boot before it makes sense to try again. */
 const restoreIntervalMs = 15_000
 
-/**
- * Restores the node if Redis fails during the drill: no worker can continue the job then, and the node would stay down. The
- * audit trail has an entry before anything is broken, because it cannot be written while Redis does not answer.
- */
+/** Call this before the fault. The change that it applies sends nothing: it only writes the audit entry. */
 export async function armDeadManSwitch(drill: Drill): Promise<void> {
   const { payload, job, drills, applyOnce } = drill.context
   const { node, storage } = payload
@@ -24,13 +29,13 @@ export async function armDeadManSwitch(drill: Drill): Promise<void> {
       ? `${drills.powerControl(node).restore} starts ${node}`
       : `lab gives ${storage} back to ${node}`
 
-  const note = { call: `dead-man switch: ${rescue}`, id: node, isDone: async () => false, send: async () => {} }
-  await applyOnce('guard', note)
-  drills.restoreWithoutRedis({ cluster: job.cluster, node, drill: job.id }, restoreDirectly(drill))
+  const auditEntry = { call: `dead-man switch: ${rescue}`, id: node, isDone: async () => false, send: async () => {} }
+  await applyOnce('guard', auditEntry)
+  drills.restoreWithoutRedis({ cluster: job.cluster, node, drill: job.id }, createDirectRestore(drill))
 }
 
 /** Restores the node and starts the guests without HA, without any stored step. Safe to repeat. */
-function restoreDirectly(drill: Drill): () => Promise<void> {
+function createDirectRestore(drill: Drill): () => Promise<void> {
   const { context } = drill
   const { payload, proxmox } = context
   const { node } = payload
@@ -94,12 +99,15 @@ export async function restoreWhileRedisFails({ redis, hasEnded, about, restore, 
       if (restoredAt !== undefined) log.warn(about, 'Redis answers again: the job continues')
       answeredAt = now
       restoredAt = undefined
-    } else if (now - answeredAt >= toleratedMs && (restoredAt === undefined || now - restoredAt >= restoreIntervalMs)) {
+    } else if (
+      now - answeredAt >= redisGraceMs &&
+      (restoredAt === undefined || now - restoredAt >= restoreIntervalMs)
+    ) {
       if (restoredAt === undefined) log.warn(about, 'Redis does not answer: restoring without it')
       restoredAt = now
       await tryToRestore()
     }
-    await pause(askIntervalMs, new AbortController().signal)
+    await pause(pollIntervalMs, new AbortController().signal)
   }
 }
 

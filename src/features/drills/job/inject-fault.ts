@@ -1,4 +1,14 @@
-/** The phase of a drill that breaks the node. */
+/**
+ * The phase of a drill that breaks the node on purpose: by a shutdown or reboot through Proxmox, or by cutting its
+ * power, network or storage.
+ *
+ * None of these has a Proxmox task that could be found again, and a node that is online may already have been down and
+ * come back. So the time is stored first, and an attempt that finds it stored never sends the fault, even if the crash
+ * came before the command. A drill that breaks nothing is better than one that breaks a node twice.
+ *
+ * Redis can lose its last second, and that step with it. A resumed job therefore also looks for traces in the cluster,
+ * such as a boot since the drill was requested.
+ */
 import { isSafeLoss, readCephLoss, requireSafeLoss } from '../../../cluster/ceph/loss.ts'
 import { describeDeviceError } from '../../../cluster/nodes/power-device.ts'
 import { UserError } from '../../../core/errors.ts'
@@ -20,14 +30,21 @@ export interface InjectedFault {
 }
 
 /** A device obeys within this time or returns an error. */
-const deviceSeconds = 12
+const deviceTimeoutSeconds = 12
 /** A BMC is read before it is switched, which takes several requests. */
-const redfishSeconds = 60
+const redfishTimeoutSeconds = 60
+
+/** Running jobs have stored these iterations: the first of the step `guard`, the others of `inject`. */
+const iterations = { earlyStop: 2, sendFault: 2, readEnd: 3 }
 
 /** Finds out whether the drill was aborted before the fault. The answer is stored, so that a crash does not mix it up with a later abort. */
 export async function findEarlyStop({ context }: Drill): Promise<StopReason | undefined> {
-  const asked = await context.runStep('guard', async () => (await context.readStopRequest()) ?? null, 2)
-  return asked ? stopReasonFor(asked) : undefined
+  const stopRequest = await context.runStep(
+    'guard',
+    async () => (await context.readStopRequest()) ?? null,
+    iterations.earlyStop,
+  )
+  return stopRequest ? stopReasonFor(stopRequest) : undefined
 }
 
 /**
@@ -55,10 +72,10 @@ export async function injectFault({ context, clockNode, nooutOwner }: Drill): Pr
   const isCertain = result === 'made'
   if (isCausedByProxmox(payload)) return { from, to: from, isCertain, isResumed }
 
-  const latest = from + (drills.powerControl(node).restore === 'redfish' ? redfishSeconds : deviceSeconds)
+  const latest = from + (drills.powerControl(node).restore === 'redfish' ? redfishTimeoutSeconds : deviceTimeoutSeconds)
   const readEnd = async () =>
     Math.min(latest, (await bestEffort(readTime(), 'the uncertainty grows instead')) ?? latest)
-  const to = await runStep('inject', readEnd, 3)
+  const to = await runStep('inject', readEnd, iterations.readEnd)
   return { from, to, isCertain, isResumed }
 }
 
@@ -95,7 +112,7 @@ async function sendFault(context: DrillContext, { from, isResumed }: Pick<Inject
   }
 
   try {
-    return await applyOnce('inject', fault, 2)
+    return await applyOnce('inject', fault, iterations.sendFault)
   } catch (error) {
     // A refusal ends the drill. After any other error the job is tried again.
     if (error instanceof UserError) {

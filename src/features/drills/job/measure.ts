@@ -1,4 +1,14 @@
-/** The phase of a drill that watches the cluster from the fault until the guests have recovered. */
+/**
+ * The phase of a drill that watches the cluster from the deliberate failure of a node until its guests have recovered.
+ *
+ * Proxmox HA first fences a lost node (makes sure that it has reset itself), and then starts its guests elsewhere.
+ * Snapshots of the cluster during that time give the timeline and each guest's downtime. The phase ends early if a
+ * person aborts, or if something unpredicted happens, such as the loss of quorum or of another node. The next phase
+ * restores the node in any case.
+ *
+ * There are two steps: until the node is lost, and until the guests run. A crash repeats only the unfinished one, and
+ * the times of the guests are derived again from Proxmox's tasks.
+ */
 import type { Prediction } from '../../../cluster/ha/prediction/impact.ts'
 import { bestEffort } from '../../../core/observed.ts'
 import type { StopRequest } from '../../../core/worker.ts'
@@ -14,6 +24,8 @@ import { hasRebooted } from './restore.ts'
 const timeoutMs = 20 * 60_000
 /** A node that was told to shut down says so within this time; seconds on Proxmox's clock. */
 const reactionSeconds = 90
+/** The iteration of the step `measure` that stores the loss of the node. */
+const lossIteration = 2
 
 /** Why a drill is ended early. */
 export interface StopReason {
@@ -39,7 +51,7 @@ export async function measure(drill: Drill, fault: InjectedFault): Promise<Measu
   const { runStep, strings } = drill.context
 
   // This step is stored as soon as the node is lost, because after a crash it may be back already.
-  const untilLoss = await runStep('measure', () => waitForLoss(drill, fault), 2)
+  const untilLoss = await runStep('measure', () => waitForLoss(drill, fault), lossIteration)
   const { stop, ...measurements } = await runStep('measure', async () =>
     untilLoss.stop ? untilLoss : waitForRecovery(drill, fault, untilLoss),
   )
@@ -55,9 +67,10 @@ async function waitForLoss(drill: Drill, fault: InjectedFault): Promise<Measurem
     guests: {},
     timeline: [{ at: fault.from, what: `${nameFaultTarget(context.payload)} ${kind}` }],
   }
-  if (kind === 'storage') return observe(drill, fault, measurements, waitForStorageLoss(context, fault, measurements))
+  if (kind === 'storage')
+    return observeUntil(drill, fault, measurements, waitForStorageLoss(context, fault, measurements))
 
-  return observe(drill, fault, measurements, async (snapshot) => {
+  return observeUntil(drill, fault, measurements, async (snapshot) => {
     if (hasRebooted(snapshot, fault)) {
       measurements.lostAt = fault.to
       // Only a reboot can be that fast. Otherwise the node has been down while nobody looked.
@@ -75,10 +88,10 @@ async function waitForLoss(drill: Drill, fault: InjectedFault): Promise<Measurem
 function waitForRecovery(drill: Drill, fault: InjectedFault, lost: Measurements): Promise<Measurements> {
   const { context, baseline, withinSeconds } = drill
   const { node, kind } = context.payload
-  if (kind === 'storage') return observe(drill, fault, lost, waitForStorageHold(context, lost))
+  if (kind === 'storage') return observeUntil(drill, fault, lost, waitForStorageHold(context, lost))
 
   let isLate = false
-  return observe(drill, fault, lost, async (snapshot) => {
+  return observeUntil(drill, fault, lost, async (snapshot) => {
     if (hasRecovered(baseline, snapshot, lost.lostAt)) return 'done'
 
     const secondsSinceLoss = snapshot.now - (lost.lostAt ?? snapshot.now)
@@ -93,7 +106,7 @@ function waitForRecovery(drill: Drill, fault: InjectedFault, lost: Measurements)
 }
 
 /** Takes snapshots and adds them to the measurements until `judge` is done or there is a reason to stop. */
-async function observe(
+async function observeUntil(
   drill: Drill,
   fault: InjectedFault,
   measurements: Measurements,
@@ -102,7 +115,7 @@ async function observe(
   const { context, baseline, observer } = drill
   let previous: Snapshot | undefined
   let sawClusterAt = performance.now()
-  let reasonsInARow = 0
+  let consecutiveStopReasons = 0
 
   async function observeOnce(): ReturnType<Judge> {
     const snapshot = await bestEffort(observer.takeSnapshot(), 'a round without one counts as blind')
@@ -126,8 +139,8 @@ async function observe(
     if (result === 'done') return result
 
     // One snapshot may be wrong: a reason to stop must be in two in a row.
-    reasonsInARow = result === undefined ? 0 : reasonsInARow + 1
-    if (reasonsInARow > 1) return result
+    consecutiveStopReasons = result === undefined ? 0 : consecutiveStopReasons + 1
+    if (consecutiveStopReasons > 1) return result
 
     await showHaStates(context, baseline, snapshot)
     return undefined
@@ -138,8 +151,8 @@ async function observe(
   return { ...measurements, stop: end ?? { code: 'timeout', about: '' } }
 }
 
-export const stopReasonFor = (asked: StopRequest): StopReason =>
-  'by' in asked ? { code: 'aborted', about: asked.by } : { code: 'not-allowed', about: '' }
+export const stopReasonFor = (request: StopRequest): StopReason =>
+  'by' in request ? { code: 'aborted', about: request.by } : { code: 'not-allowed', about: '' }
 
 function addSnapshot(
   { context, baseline }: Drill,

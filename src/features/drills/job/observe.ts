@@ -1,3 +1,13 @@
+/**
+ * Observes the cluster during a drill, while one of its nodes is broken on purpose.
+ *
+ * The drill needs exact times, but must not add load to a cluster that is recovering. So it reuses what Quorum's
+ * watcher has read anyway (quorum, nodes and HA states), and asks one question of its own per round of about a second:
+ * the time, one guest, the tasks, or the node's boot time or storage. Requests avoid the broken node.
+ *
+ * Each guest is read from its own node, because Proxmox's list of all guests shows those of a dead node as running for
+ * another minute. Nothing here is stored, so after a crash a new observer reads everything again.
+ */
 import { type GuestCondition, isWorking, judgeGuest, markOpenStarts } from '../../../core/evidence/guest-condition.ts'
 import { isUp, listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { bestEffort, type Observed, observe } from '../../../core/observed.ts'
@@ -49,15 +59,10 @@ interface Question {
   /** Asked again after this many rounds. */
   everyRounds: number
   /** Returns a promise only if there is something to ask now. */
-  ask(seen: WatcherSnapshot): Promise<unknown> | undefined
+  ask(view: WatcherSnapshot): Promise<unknown> | undefined
   askedAt?: number
 }
 
-/**
- * Observes the cluster with few requests: it uses the snapshots of the cluster's watcher, and asks at most one question of
- * its own in each round (about a second). Each guest is asked about at its own node, because the list of all guests shows
- * the guests of a dead node as running for another minute.
- */
 export class ClusterObserver {
   readonly clock: ProxmoxClock
   readonly #context: DrillContext
@@ -77,12 +82,12 @@ export class ClusterObserver {
     this.#guests = guests
     this.clock = new ProxmoxClock(context.drills.polling.hasRealClock)
     this.#questions = [
-      { everyRounds: 5, ask: (seen) => this.#askTime(seen) },
-      { everyRounds: 0, ask: (seen) => this.#askNextGuest(seen) },
+      { everyRounds: 5, ask: (view) => this.#askTime(view) },
+      { everyRounds: 0, ask: (view) => this.#askNextGuest(view) },
       { everyRounds: 5, ask: () => this.#askTasks() },
       context.payload.storage === undefined
-        ? { everyRounds: 5, ask: (seen) => this.#askBootTime(seen) }
-        : { everyRounds: 2, ask: (seen) => this.#askStorage(seen) },
+        ? { everyRounds: 5, ask: (view) => this.#askBootTime(view) }
+        : { everyRounds: 2, ask: (view) => this.#askStorage(view) },
     ]
   }
 
@@ -90,13 +95,13 @@ export class ClusterObserver {
   async takeSnapshot(): Promise<Snapshot> {
     const { drills, job } = this.#context
     const watched = (await drills.watcherSnapshot(job.cluster)) ?? (await this.#readSnapshot())
-    const { tasks = [], ageMs = 0, ...seen } = watched
+    const { tasks = [], ageMs = 0, ...view } = watched
     for (const task of tasks) this.#tasks.set(taskKey(task), task)
-    this.#forgetMovedGuests(seen)
+    this.#forgetMovedGuests(view)
 
     if (performance.now() - this.#askedAt >= drills.polling.intervalMs) {
       this.#askedAt = performance.now()
-      await bestEffort(this.#askNextQuestion(seen), 'it is asked again, and only an answer counts')
+      await bestEffort(this.#askNextQuestion(view), 'it is asked again, and only an answer counts')
     }
 
     const now = this.clock.now()
@@ -105,7 +110,7 @@ export class ClusterObserver {
       { node, uptime: Math.max(0, now - since) },
     ])
     return {
-      ...seen,
+      ...view,
       now,
       seenAt: this.clock.now(performance.now() - ageMs),
       running: Object.fromEntries(running),
@@ -126,23 +131,23 @@ export class ClusterObserver {
   }
 
   /** Guests that have moved, or whose node is offline, are asked about again. */
-  #forgetMovedGuests(seen: WatcherSnapshot): void {
+  #forgetMovedGuests(view: WatcherSnapshot): void {
     for (const [sid, { node }] of this.#running) {
-      if (node !== this.#findNode(sid, seen) || !seen.online.includes(node)) this.#running.delete(sid)
+      if (node !== this.#findNode(sid, view) || !view.online.includes(node)) this.#running.delete(sid)
     }
   }
 
-  #findNode = (sid: string, seen: WatcherSnapshot) => seen.services[sid]?.node ?? this.#context.payload.node
+  #findNode = (sid: string, view: WatcherSnapshot) => view.services[sid]?.node ?? this.#context.payload.node
 
   /** Of the questions that are due, asks the one that was asked longest ago. */
-  async #askNextQuestion(seen: WatcherSnapshot): Promise<void> {
+  async #askNextQuestion(view: WatcherSnapshot): Promise<void> {
     const now = performance.now()
     const { intervalMs } = this.#context.drills.polling
     const age = ({ askedAt = Number.NEGATIVE_INFINITY }: Question) => now - askedAt
     const due = this.#questions.filter((question) => age(question) >= question.everyRounds * intervalMs)
 
     for (const question of due.sort((a, b) => (a.askedAt ?? 0) - (b.askedAt ?? 0))) {
-      const answer = question.ask(seen)
+      const answer = question.ask(view)
       if (!answer) continue
       question.askedAt = now
       await answer
@@ -159,30 +164,30 @@ export class ClusterObserver {
   }
 
   /** The speed of a simulated clock may have changed since it was read. */
-  async #updateSimulatedClock(seen: WatcherSnapshot): Promise<void> {
-    if (!this.#context.drills.polling.hasRealClock) await this.#askTime(seen)
+  async #updateSimulatedClock(view: WatcherSnapshot): Promise<void> {
+    if (!this.#context.drills.polling.hasRealClock) await this.#askTime(view)
   }
 
   /** Asks about a guest that should run on an online node and has not been seen there. */
-  #askNextGuest(seen: WatcherSnapshot): Promise<void> | undefined {
+  #askNextGuest(view: WatcherSnapshot): Promise<void> | undefined {
     const unseen = this.#guests.filter(({ sid }) => {
-      const state = seen.services[sid]?.state ?? 'started'
-      const isNodeOnline = seen.online.includes(this.#findNode(sid, seen))
+      const state = view.services[sid]?.state ?? 'started'
+      const isNodeOnline = view.online.includes(this.#findNode(sid, view))
       return isNodeOnline && !this.#running.has(sid) && !/^(?:fence|recovery|stopped)$/.test(state)
     })
     if (unseen.length === 0) return undefined
 
     const guest = unseen[this.#nextGuest % unseen.length]!
     this.#nextGuest += 1
-    return observe(this.#askGuest(guest, seen)).then((condition) => {
+    return observe(this.#askGuest(guest, view)).then((condition) => {
       this.#conditions.set(guest.sid, condition)
     })
   }
 
-  async #askGuest({ sid, vmid, kind }: WatchedGuest, seen: WatcherSnapshot): Promise<GuestCondition> {
-    const node = this.#findNode(sid, seen)
+  async #askGuest({ sid, vmid, kind }: WatchedGuest, view: WatcherSnapshot): Promise<GuestCondition> {
+    const node = this.#findNode(sid, view)
     const request = this.#context.proxmox.guestState({ node, kind, vmid }, this.#requestOptions())
-    const since = await this.#readStartTime(request, seen)
+    const since = await this.#readStartTime(request, view)
     const { status } = await request
     if (!isWorking({ status })) return judgeGuest({ status })
 
@@ -192,11 +197,11 @@ export class ClusterObserver {
     return judgeGuest(guest!)
   }
 
-  #askBootTime(seen: WatcherSnapshot): Promise<void> | undefined {
+  #askBootTime(view: WatcherSnapshot): Promise<void> | undefined {
     const { payload, proxmox } = this.#context
-    if (!seen.online.includes(payload.node)) return undefined
+    if (!view.online.includes(payload.node)) return undefined
     const request = proxmox.hostStatus(payload.node, this.#requestOptions())
-    return this.#readStartTime(request, seen).then((bootedAt) => {
+    return this.#readStartTime(request, view).then((bootedAt) => {
       this.#bootedAt = bootedAt
 
       // A reboot can fit between two snapshots, and what was seen before it says nothing of a guest now.
@@ -207,16 +212,16 @@ export class ClusterObserver {
   }
 
   /** Works out when a guest or node was started, from the uptime in its answer. */
-  async #readStartTime(request: Promise<{ uptime: number }>, seen: WatcherSnapshot): Promise<number> {
+  async #readStartTime(request: Promise<{ uptime: number }>, view: WatcherSnapshot): Promise<number> {
     const answer = request.then(({ uptime }) => ({ uptime, at: performance.now() }))
-    const [{ uptime, at }] = await Promise.all([answer, this.#updateSimulatedClock(seen)])
+    const [{ uptime, at }] = await Promise.all([answer, this.#updateSimulatedClock(view)])
     return this.clock.now(at) - uptime
   }
 
-  async #askStorage(seen: WatcherSnapshot): Promise<void> {
+  async #askStorage(view: WatcherSnapshot): Promise<void> {
     const { payload, proxmox } = this.#context
     const { node, storage = '' } = payload
-    await this.#updateSimulatedClock(seen)
+    await this.#updateSimulatedClock(view)
     const at = this.clock.now()
     const { active } = await proxmox.storageState(node, storage, this.#requestOptions())
     this.#storage = { active, at }
@@ -244,8 +249,8 @@ export async function readSnapshot(proxmox: ProxmoxPort, failingNode: string): P
   return {
     quorate: (status.cluster?.quorate ?? true) && (quorum?.quorate ?? true),
     online: listUpNodes(status.members),
-    leaving: leavingNodes(manager),
-    awaitingLock: nodesAwaitingLock(manager),
+    leaving: listLeavingNodes(manager),
+    awaitingLock: listNodesAwaitingLock(manager),
     services: indexServices(entries),
   }
 }
@@ -261,20 +266,20 @@ export function snapshotOfWatcher(cluster: ClusterSnapshot): WatcherSnapshot | u
   const snapshot: WatcherSnapshot = {
     quorate,
     online: online.map(({ name }) => name),
-    leaving: leavingNodes(manager),
-    awaitingLock: nodesAwaitingLock(manager),
+    leaving: listLeavingNodes(manager),
+    awaitingLock: listNodesAwaitingLock(manager),
     services: indexServices(ha),
   }
   if (tasks !== undefined) snapshot.tasks = tasks
   return snapshot
 }
 
-function leavingNodes(manager: ClusterSnapshot['manager']): string[] {
+function listLeavingNodes(manager: ClusterSnapshot['manager']): string[] {
   const lrms = Object.entries(manager?.lrms ?? {})
   return lrms.filter(([, { mode = '' }]) => /^(?:shutdown|restart|maintenance)$/.test(mode)).map(([node]) => node)
 }
 
-function nodesAwaitingLock(manager: ClusterSnapshot['manager']): string[] {
+function listNodesAwaitingLock(manager: ClusterSnapshot['manager']): string[] {
   if (!manager) return []
   const started = Object.values(manager.services).filter(({ state }) => state === 'started')
   const nodes = new Set(started.flatMap(({ node }) => node ?? []))

@@ -1,4 +1,10 @@
-/** The boot that ends a drill also starts the guests with `onboot` that were off. This phase shuts them down again. */
+/**
+ * Shuts down the guests that were off before a drill, and that the boot of the restored node has started.
+ *
+ * A node that boots starts every guest with the option `onboot`, whether or not it ran before, and a drill must leave
+ * the cluster as it found it. The list of those guests is stored as a step, so after a crash each shutdown task is
+ * found again.
+ */
 import { taskType } from '../../../cluster/guests/guest-job.ts'
 import {
   type BootUndo,

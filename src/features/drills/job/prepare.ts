@@ -1,4 +1,13 @@
-/** The first phase of a drill, and the types that all later phases share. */
+/**
+ * The first phase of a drill (a node failure on purpose), and the types that all later phases share.
+ *
+ * It repeats the safety checks and records the baseline: which nodes are online, where each guest runs, and what is
+ * predicted for it. If Ceph would lose copies, it sets the flag `noout`, so that Ceph does not rebuild them. It then
+ * declares the predicted events, which must not alert anybody, and starts the probes.
+ *
+ * The baseline is stored as a step. After a crash the job compares with the cluster as it was before the fault, and
+ * does not repeat checks that its own fault would fail.
+ */
 import { reducesCopies } from '../../../cluster/ceph/loss.ts'
 import { type NooutOwner, setNoout } from '../../../cluster/ceph/noout.ts'
 import { sidOf, vmidOfSid } from '../../../cluster/guests/ha-state.ts'
@@ -132,8 +141,8 @@ async function testPowerDevice({ payload: { node }, drills, strings }: DrillCont
   try {
     await drills.testPower(node)
   } catch (error) {
-    const failed = { code: 'device', result: 'fail', about: describeDeviceError(error, strings) } as const
-    throw new UserError('device-test-failed', { node, check: describeCheck(failed, node, strings.ha.drill) })
+    const failedCheck = { code: 'device', result: 'fail', about: describeDeviceError(error, strings) } as const
+    throw new UserError('device-test-failed', { node, check: describeCheck(failedCheck, node, strings.ha.drill) })
   }
 }
 

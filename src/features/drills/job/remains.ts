@@ -1,4 +1,11 @@
-/** Tells people what a drill has left different from before, and what they have to do about it. */
+/**
+ * Tells people what a drill (a node failure on purpose) has left different from before, and what they have to do about
+ * it.
+ *
+ * `listRemains` is for a drill that reached its report, and works from the results of its phases. `listLeftovers` is
+ * for a job that has failed, and reads the cluster instead. Both suggest a command such as `vm start 101` for each
+ * guest that is down and that HA will not start.
+ */
 import { isWorking } from '../../../core/evidence/guest-condition.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { describeReason, observe } from '../../../core/observed.ts'
@@ -32,7 +39,7 @@ export function listRemains(drill: Drill, guests: readonly DrillGuest[], result:
 
   for (const sid of unsettledGuests) {
     const needsManualStart = sid in running && !managed.includes(sid) && verification.ends[sid] === undefined
-    if (needsManualStart) lines.push(startLine(sid, translate))
+    if (needsManualStart) lines.push(suggestStart(sid, translate))
   }
   return lines
 }
@@ -78,7 +85,7 @@ const nameGuests = (guests: readonly { name: string; sid: string }[]): string =>
   guests.map(({ name, sid }) => `${name} (${sid})`).join(', ')
 
 /** Suggests the command that starts a guest: `vm start 101` for `vm:101`. */
-const startLine = (sid: string, translate: DrillContext['translate']): string =>
+const suggestStart = (sid: string, translate: DrillContext['translate']): string =>
   translate('startLine', { line: sid.replace(':', ' start ') })
 
 type EndedDrill = Pick<
@@ -107,7 +114,7 @@ export async function listLeftovers(
   for (const { sid, vmid, kind } of guestsWithoutHa(prepared)) {
     // A guest whose state cannot be read is on a node that is not back.
     const state = await observe(proxmox.guestState({ node, kind, vmid }, { avoid: [node] }))
-    if (!state.isKnown || !isWorking(state.value)) lines.push(startLine(sid, translate))
+    if (!state.isKnown || !isWorking(state.value)) lines.push(suggestStart(sid, translate))
   }
   return lines
 }

@@ -1,4 +1,13 @@
-/** The phase of a drill that brings the broken node back, and asks a person for help if it cannot. */
+/**
+ * The phase of a drill that brings the broken node back, and asks a person for help if it cannot.
+ *
+ * It first waits until the node is really down, because a node that is still shutting down ignores a request to power
+ * on. It then reconnects or powers on the node, and repeats that until the node is back. A person is asked after three
+ * minutes, or at once if nothing else can power it on. After 30 minutes (3 for a storage) an incident may open, and
+ * after two hours the drill gives up.
+ *
+ * A crash repeats the unfinished wait, with its timers from zero. Powering on a running node is harmless.
+ */
 import { bestEffort } from '../../../core/observed.ts'
 import type { InjectedFault } from './inject-fault.ts'
 import type { Measurements } from './measure.ts'
@@ -31,6 +40,10 @@ const maxWaitSeconds = 2 * 3600
 const nodeLimits = { retryMs: 30_000, incidentAfterSeconds: 30 * 60 }
 const storageLimits = { retryMs: 10_000, incidentAfterSeconds: 3 * 60 }
 
+/** Iterations of the step `restore`. The first one stores whether the node went down. */
+const undoIteration = 2
+const waitIteration = 3
+
 /** Brings the node back. Runs however the measuring has ended. */
 export async function restore(drill: Drill, fault: InjectedFault, measurements: Measurements): Promise<Restored> {
   const { context, observer } = drill
@@ -41,7 +54,7 @@ export async function restore(drill: Drill, fault: InjectedFault, measurements: 
   if (!wentDown) return { at: observer.clock.now(), node: 'never-down' }
 
   const firstUndo = context.payload.kind === 'reboot' ? 'undone' : await undoFaultOnce(context)
-  return runStep('restore', () => waitUntilBack(drill, firstUndo), 3)
+  return runStep('restore', () => waitUntilBack(drill, firstUndo), waitIteration)
 }
 
 /** Whether the node went down. If nobody can see the cluster it counts as down, so that it is powered on. */
@@ -151,13 +164,13 @@ function isBack({ node, storage }: DrillContext['payload'], snapshot: Snapshot, 
 /** Connects the node again and powers it on. This is harmless if the node is back already. */
 export async function undoFault({ payload, drills, proxmox }: DrillContext): Promise<UndoResult> {
   const { node, kind, storage } = payload
-  const { restore: means } = drills.powerControl(node)
+  const { restore: method } = drills.powerControl(node)
   try {
     if (kind === 'network' || storage !== undefined) await drills.network(node, 'up', storage)
     if (storage !== undefined) return 'undone'
 
-    if (means === 'person') return 'needs-person'
-    if (means === 'wake') await proxmox.wakeHost(node, { avoid: [node] })
+    if (method === 'person') return 'needs-person'
+    if (method === 'wake') await proxmox.wakeHost(node, { avoid: [node] })
     else await drills.power(node, 'on')
     return 'undone'
   } catch {
@@ -174,7 +187,11 @@ export async function undoFaultOnce(context: DrillContext): Promise<UndoResult> 
   const send = async () => {
     result = await undoFault(context)
   }
-  await context.applyOnce('restore', { call, id: node, isDone: async () => false, send, appearTimeoutMs: 0 }, 2)
+  await context.applyOnce(
+    'restore',
+    { call, id: node, isDone: async () => false, send, appearTimeoutMs: 0 },
+    undoIteration,
+  )
   return result
 }
 
@@ -194,10 +211,10 @@ async function askForHelp(context: DrillContext, { iteration, lastUndo, isRemind
   let title: string
   let instructions: string
   if (storage === undefined) {
-    const { restore: means } = drills.powerControl(node)
-    const wasWakeRefused = means === 'wake' && lastUndo === 'needs-person'
+    const { restore: method } = drills.powerControl(node)
+    const wasWakeRefused = method === 'wake' && lastUndo === 'needs-person'
     title = translate(iteration === 1 ? 'person' : 'personAgain', values)
-    instructions = translate(`how-${wasWakeRefused ? 'refused' : means}`, values)
+    instructions = translate(`how-${wasWakeRefused ? 'refused' : method}`, values)
   } else {
     title = translate('giveBack', values)
     instructions = translate('giveBackText', values)

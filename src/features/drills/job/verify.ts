@@ -1,4 +1,12 @@
-/** The phase of a drill that waits until the cluster is as it was before the fault. */
+/**
+ * The phase of a drill that checks, after the broken node is back, that the cluster is as it was before the fault.
+ *
+ * Proxmox HA restarts its own guests, and moves some back to their preferred node (failback). This phase starts the
+ * other guests, shuts down those that only the node's boot has started, and waits up to 15 minutes for the rest. A
+ * guest that cannot be read is reported as unknown, never as fine or as missing.
+ *
+ * Each wait stores its result as an iteration of the step `verify`, so a crash repeats only the unfinished one.
+ */
 import { readConditions } from '../../../cluster/guests/guest-states.ts'
 import { sidOf, vmidOfSid } from '../../../cluster/guests/ha-state.ts'
 import { isInTransition } from '../../../cluster/guests/read-condition.ts'
@@ -44,9 +52,11 @@ export const concludeDrill = ({ missing, unread }: Verification): Conclusion<str
   conclude(known(missing), unread ? { isKnown: false, reason: unread } : known([]))
 
 const timeoutMs = 15 * 60_000
-const lastLookTimeoutMs = 60_000
+const finalCheckTimeoutMs = 60_000
 /** More than a node does during a drill, even with a hundred guests. */
 const maxTasks = 1000
+/** Iterations of the step `verify`, which running jobs have stored. The first one is the wait for the guests. */
+const iterations = { correctMeasurements: 2, storage: 3, finalCheck: 4 }
 
 /**
  * Starts the guests without HA and waits until everything is as before: each guest runs, and is back on its node if it fails
@@ -66,13 +76,23 @@ export async function verify(
   const failedStarts = await startGuestsWithoutHa(drill)
   const failedSids = failedStarts.map(({ sid }) => sid)
   const unwanted = await stopGuestsStartedAtBoot(drill)
-  const ofGuests = await runStep('verify', () => waitUntilAsBefore(drill, restored, failedSids))
+  const afterGuests = await runStep('verify', () => waitUntilAsBefore(drill, restored, failedSids))
 
   const isStorageDrill = payload.storage !== undefined
-  const awaited = isStorageDrill ? await runStep('verify', () => verifyStorage(drill, ofGuests), 3) : ofGuests
-  const verification = await runStep('verify', () => takeLastLook(drill, awaited, unwanted), 4)
+  const afterStorage = isStorageDrill
+    ? await runStep('verify', () => verifyStorage(drill, afterGuests), iterations.storage)
+    : afterGuests
+  const verification = await runStep(
+    'verify',
+    () => runFinalCheck(drill, afterStorage, unwanted),
+    iterations.finalCheck,
+  )
 
-  const corrected = await runStep('verify', () => correctMeasurements(drill, measurements, verification), 2)
+  const corrected = await runStep(
+    'verify',
+    () => correctMeasurements(drill, measurements, verification),
+    iterations.correctMeasurements,
+  )
   return { verification, measurements: corrected }
 }
 
@@ -81,20 +101,20 @@ async function waitUntilAsBefore(
   restored: Restored,
   failedSids: readonly string[],
 ): Promise<Verification> {
-  let found: Pick<Verification, 'missing' | 'unread'> = { missing: [], unread: unobserved('no-answer').reason }
+  let findings: Pick<Verification, 'missing' | 'unread'> = { missing: [], unread: unobserved('no-answer').reason }
   let lastSnapshot: Snapshot | undefined
 
   async function checkCluster(): Promise<'done' | undefined> {
     const reading = await observe(drill.observer.takeSnapshot())
     if (!reading.isKnown) {
-      found = { missing: [], unread: reading.reason }
+      findings = { missing: [], unread: reading.reason }
       return undefined
     }
 
     const snapshot = reading.value
     const missing = findMissing(drill, snapshot)
     lastSnapshot = snapshot
-    found = restored.node === 'still-down' ? { missing } : separateUnread(missing, snapshot)
+    findings = restored.node === 'still-down' ? { missing } : separateUnread(missing, snapshot)
     await drill.failedStarts.announceTasks(snapshot)
 
     // Waiting helps neither a node that has not come back, nor a guest that nothing will start again.
@@ -112,7 +132,7 @@ async function waitUntilAsBefore(
   const running = Object.entries(lastSnapshot?.running ?? {})
   return {
     at,
-    ...found,
+    ...findings,
     failedStarts: drill.failedStarts.lines,
     ends: Object.fromEntries(running.map(([sid, { node, uptime }]) => [sid, { node, since: at - uptime }])),
   }
@@ -128,12 +148,12 @@ function separateUnread(
 }
 
 /** The observer stops asking about a guest that it has seen working, and never asks about those that were off. */
-async function takeLastLook(
+async function runFinalCheck(
   { context, onbootVmids = [] }: Drill,
-  found: Verification,
+  findings: Verification,
   unwanted: Observed<UnwantedGuest[]>,
 ): Promise<Verification> {
-  const vmids = [...Object.keys(found.ends).map(vmidOfSid), ...onbootVmids]
+  const vmids = [...Object.keys(findings.ends).map(vmidOfSid), ...onbootVmids]
   const read = () => readConditions(context.proxmox, vmids)
   const readSettled = async () => {
     const guests = await read()
@@ -141,13 +161,13 @@ async function takeLastLook(
       ? undefined
       : guests
   }
-  const settling = context.pollUntil(readSettled, { intervalMs: 1000, timeoutMs: lastLookTimeoutMs })
+  const settling = context.pollUntil(readSettled, { intervalMs: 1000, timeoutMs: finalCheckTimeoutMs })
   const guests = await observe(settling.then((settled) => settled ?? read()))
-  if (!guests.isKnown) return { ...found, unread: guests.reason }
+  if (!guests.isKnown) return { ...findings, unread: guests.reason }
 
-  const missing = new Set(found.missing)
-  const ends = { ...found.ends }
-  let unread = unwanted.isKnown ? found.unread : unwanted.reason
+  const missing = new Set(findings.missing)
+  const ends = { ...findings.ends }
+  let unread = unwanted.isKnown ? findings.unread : unwanted.reason
   for (const vmid of vmids) {
     const guest = guests.value.get(vmid)
     const conditionBefore = onbootVmids.includes(vmid) ? 'stopped' : 'works'
@@ -159,9 +179,9 @@ async function takeLastLook(
     }
   }
 
-  const asked = unwanted.isKnown ? unwanted.value : []
-  const stopped = asked.filter(({ vmid }) => guests.value.get(vmid)?.condition === 'stopped')
-  return { ...found, missing: [...missing], ends, unread, stoppedAgain: stopped.map(({ name }) => name) }
+  const shutdownRequested = unwanted.isKnown ? unwanted.value : []
+  const stopped = shutdownRequested.filter(({ vmid }) => guests.value.get(vmid)?.condition === 'stopped')
+  return { ...findings, missing: [...missing], ends, unread, stoppedAgain: stopped.map(({ name }) => name) }
 }
 
 function findMissing({ baseline: { impact }, guests }: Drill, snapshot: Snapshot): string[] {

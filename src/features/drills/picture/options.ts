@@ -1,6 +1,13 @@
+/**
+ * Lays out the pictures of drill reports as options for the chart library ECharts. Sizes are in pixels.
+ *
+ * There are two charts. The timeline of one drill has a row for the node and for each guest, with coloured bands for up
+ * and down; it is a `custom` series that draws one rectangle per band. The trend has one bar per drill, for its longest
+ * downtime.
+ */
 import type { BandState, Bands, Picture, Trend } from '../report/report-picture.ts'
 
-/** Told apart without colour too: light to dark in the order of trouble. */
+/** The colour of each state of a band. */
 const colours: Record<BandState, string> = {
   up: '#2f9e63',
   leaving: '#e3b341',
@@ -8,28 +15,29 @@ const colours: Record<BandState, string> = {
   unknown: '#9aa4af',
 }
 
-const ink = '#1f2328'
-const font = { fontFamily: 'DejaVu Sans', color: ink }
+const textColour = '#1f2328'
+const font = { fontFamily: 'DejaVu Sans', color: textColour }
 const width = 960
 const right = 150
 const rowHeight = 44
 const top = 120
 const bottom = 90
 
-interface Sized {
+interface SizedChart {
   width: number
   height: number
   option: Record<string, unknown>
 }
 
 /** The picture as a chart, wide enough for a phone held upright. */
-export function layOutDrillChart(picture: Picture): Sized {
-  const { height, ...option } = picture.kind === 'bands' ? bandsChart(picture.bands) : trendChart(picture.trend)
+export function layOutDrillChart(picture: Picture): SizedChart {
+  const { height, ...option } =
+    picture.kind === 'bands' ? buildBandsChart(picture.bands) : buildTrendChart(picture.trend)
   return { width, height, option: { animation: false, backgroundColor: '#ffffff', ...option } }
 }
 
 /** Without a canvas text is measured as if it were thin; bold letters take so much more. */
-const boldIsWider = 1.4
+const boldWidthFactor = 1.4
 
 /** A long title continues in a second line. */
 const buildTitle = (text: string) => ({
@@ -40,14 +48,14 @@ const buildTitle = (text: string) => ({
     ...font,
     fontSize: 22,
     fontWeight: 'bold',
-    width: (width - 2 * 24) / boldIsWider,
+    width: (width - 2 * 24) / boldWidthFactor,
     overflow: 'break',
     lineHeight: 28,
   },
 })
 
 /** An axis of seconds with about eight marks, the last of them at its end. */
-function secondsAxis(name: string, highest: number) {
+function buildSecondsAxis(name: string, highest: number) {
   const steps = [1, 2, 5, 10, 15, 20, 30, 60, 120, 300, 600, 900, 1800, 3600]
   const interval = steps.find((step) => highest / step <= 9) ?? 7200
   return {
@@ -66,12 +74,12 @@ function secondsAxis(name: string, highest: number) {
 const dashedLines = (label: object, data: object[]) => ({
   symbol: 'none',
   silent: true,
-  lineStyle: { color: ink, type: 'dashed', width: 1 },
+  lineStyle: { color: textColour, type: 'dashed', width: 1 },
   label: { ...font, ...label },
   data,
 })
 
-function bandsChart({ title, to, rows, marks, legend, axis }: Bands) {
+function buildBandsChart({ title, to, rows, marks, legend, axis }: Bands) {
   const spans = rows.flatMap((row, index) => row.spans.map((span) => ({ ...span, index })))
   const states = (Object.keys(colours) as BandState[]).filter((state) => spans.some((span) => span.state === state))
   const end = Math.max(to / 1000, 1)
@@ -86,9 +94,14 @@ function bandsChart({ title, to, rows, marks, legend, axis }: Bands) {
   const notes = {
     type: 'custom',
     data: rows.flatMap(({ note }, row) => (note === undefined ? [] : [[row, end, note]])),
-    renderItem: (_: unknown, api: Drawing) => {
+    renderItem: (_: unknown, api: RenderItemApi) => {
       const [x, y] = api.coord([api.value(1), api.value(0)])
-      const style = { text: rows[Number(api.value(0))]!.note, fontFamily: font.fontFamily, fontSize: 14, fill: ink }
+      const style = {
+        text: rows[Number(api.value(0))]!.note,
+        fontFamily: font.fontFamily,
+        fontSize: 14,
+        fill: textColour,
+      }
       return { type: 'text', x: x + 8, y: y - 8, style }
     },
   }
@@ -104,7 +117,7 @@ function bandsChart({ title, to, rows, marks, legend, axis }: Bands) {
       itemGap: 34,
     },
     grid: { left: 170, right, top, bottom },
-    xAxis: { ...secondsAxis(axis, end), nameLocation: 'middle', nameGap: 30 },
+    xAxis: { ...buildSecondsAxis(axis, end), nameLocation: 'middle', nameGap: 30 },
     yAxis: {
       type: 'category',
       inverse: true,
@@ -120,13 +133,13 @@ function bandsChart({ title, to, rows, marks, legend, axis }: Bands) {
   }
 }
 
-interface Drawing {
+interface RenderItemApi {
   value(dimension: number): number | string
   coord(point: (number | string)[]): [number, number]
   size(point: number[]): [number, number]
 }
 
-const drawBand = (fill: string) => (_: unknown, api: Drawing) => {
+const drawBand = (fill: string) => (_: unknown, api: RenderItemApi) => {
   const [x, y] = api.coord([api.value(1), api.value(0)])
   const [end] = api.coord([api.value(2), api.value(0)])
   const height = api.size([0, 1])[1] * 0.62
@@ -137,7 +150,7 @@ const drawBand = (fill: string) => (_: unknown, api: Drawing) => {
   }
 }
 
-function trendChart({ title, axis, bars }: Trend) {
+function buildTrendChart({ title, axis, bars }: Trend) {
   const left = 80
   const highest = Math.max(...bars.map(({ seconds }) => seconds), 1)
   const labelWidth = (width - 2 * left) / bars.length - 8
@@ -151,7 +164,7 @@ function trendChart({ title, axis, bars }: Trend) {
       axisLabel: { ...font, fontSize: 13, interval: 0, width: labelWidth, overflow: 'break', lineHeight: 17 },
       axisTick: { show: false },
     },
-    yAxis: secondsAxis(axis, highest),
+    yAxis: buildSecondsAxis(axis, highest),
     series: [
       {
         type: 'bar',

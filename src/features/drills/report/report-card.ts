@@ -1,3 +1,12 @@
+/**
+ * Renders the report of a drill (a node failure on purpose): as a card in the chat, as Markdown for a ticket, and as
+ * JSON.
+ *
+ * The report compares the prediction for each guest with what happened. Its headline is the longest downtime among the
+ * guests that HA recovered, as in "Drill passed: node pve1 shut down, web1 recovered in 73 s". Guests outside HA count
+ * only if there are no others, because their downtime depends on when the node returns. Up to five earlier drills of
+ * the same kind are listed for comparison.
+ */
 import { describeTarget } from '../../../cluster/guests/prediction.ts'
 import type { DrillKind } from '../../../cluster/ha/prediction/impact.ts'
 import { asDetail } from '../../../core/cards/marks.ts'
@@ -36,7 +45,7 @@ const maxTimelineLines = 30
 export const formatDowntime = (seconds: number): string => (seconds < 120 ? `${seconds} s` : formatDuration(seconds))
 
 /** The guests that HA recovered, or all that were down if there are none; the slowest first. */
-function recoveredGuests({ guests }: DrillReport): (DrillGuest & { downSeconds: number })[] {
+function listRecoveredGuests({ guests }: DrillReport): (DrillGuest & { downSeconds: number })[] {
   const measured = guests.flatMap((guest) =>
     guest.downSeconds === undefined ? [] : [{ ...guest, downSeconds: guest.downSeconds }],
   )
@@ -45,10 +54,10 @@ function recoveredGuests({ guests }: DrillReport): (DrillGuest & { downSeconds: 
 }
 
 export const longestDown = (report: DrillReport): (DrillGuest & { downSeconds: number }) | undefined =>
-  recoveredGuests(report)[0]
+  listRecoveredGuests(report)[0]
 
 /** The longest downtime in seconds. For a lost storage: what the probes noticed. */
-function longestDowntime(report: DrillReport): number | 'none' | 'unknown' {
+function findLongestDowntime(report: DrillReport): number | 'none' | 'unknown' {
   const longest = longestDown(report)
   if (longest) return longest.downSeconds
 
@@ -61,7 +70,7 @@ function longestDowntime(report: DrillReport): number | 'none' | 'unknown' {
 
 /** The longest downtime for a cell of a table, which stays empty if no guest was down. */
 export function formatLongestDowntime(report: DrillReport, strings: Strings): string {
-  const seconds = longestDowntime(report)
+  const seconds = findLongestDowntime(report)
   if (seconds === 'none') return ''
   return seconds === 'unknown' ? strings.common.unknown : formatDowntime(seconds)
 }
@@ -76,13 +85,13 @@ const findEarlierOfKind = (report: DrillReport, history: readonly DrillReport[])
 function listComparable(earlier: readonly DrillReport[]) {
   const measured = earlier.flatMap((report) => {
     const { id, node, startedAt, verdict } = report
-    const downSeconds = longestDowntime(report)
+    const downSeconds = findLongestDowntime(report)
     return typeof downSeconds === 'number' && verdict !== 'stopped' ? [{ id, node, startedAt, downSeconds }] : []
   })
   return measured.slice(0, maxComparedDrills)
 }
 
-function comparisonText(report: DrillReport, history: readonly DrillReport[], context: ReportContext): string {
+function describeComparison(report: DrillReport, history: readonly DrillReport[], context: ReportContext): string {
   const { labels } = context.strings.ha.drill
   const earlier = findEarlierOfKind(report, history)
   if (earlier.length === 0) return labels.noEarlier
@@ -102,7 +111,7 @@ export const reportHeading = (part: 'report' | 'timeline', report: DrillReport, 
   interpolate(strings.ha.drill.headings[part], { subject: describeSubject(report, strings) })
 
 /** `Drill passed: node pve1 shut down, web1 recovered in 73 s`. */
-function reportTitle(report: DrillReport, strings: Strings): string {
+function buildTitle(report: DrillReport, strings: Strings): string {
   const { titles, faults } = strings.ha.drill
   const kind = report.kind as DrillKind
   const { node, storage = '' } = report
@@ -110,11 +119,11 @@ function reportTitle(report: DrillReport, strings: Strings): string {
   const subject = hasFaultHappened ? interpolate(faults[kind], { node, storage }) : describeSubject(report, strings)
 
   const title = `${titles[report.verdict]}: ${subject}`
-  const detail = titleDetail(report, strings)
+  const detail = describeTitleDetail(report, strings)
   return detail === '' ? title : `${title}, ${detail}`
 }
 
-function titleDetail(report: DrillReport, strings: Strings): string {
+function describeTitleDetail(report: DrillReport, strings: Strings): string {
   const texts = strings.ha.drill.details
   if (report.verdict === 'failed' && report.backAt === undefined) {
     return report.storage === undefined ? texts.stillOffline : texts.stillCut
@@ -127,7 +136,7 @@ function titleDetail(report: DrillReport, strings: Strings): string {
   }
   if (longest.downSeconds === 0) return texts.noDowntime
 
-  const count = recoveredGuests(report).length
+  const count = listRecoveredGuests(report).length
   const time = formatDowntime(longest.downSeconds)
   if (count > 1) return interpolate(texts.manyRecovered, { count, time })
   return interpolate(longest.sid.startsWith('ct:') ? texts.containerRecovered : texts.recovered, {
@@ -142,7 +151,7 @@ const describeStoppedAgain = ({ stoppedAgain = [] }: DrillReport, strings: Strin
 /** The end of the job's own card. */
 export function reportOutcome(report: DrillReport, strings: Strings): Outcome {
   const fields = report.guests.map(({ name, sid, ...guest }): Field => {
-    const parts = [strings.ha.drill.verdicts[guest.verdict], guest.to ?? '', downtimeText(guest, strings)]
+    const parts = [strings.ha.drill.verdicts[guest.verdict], guest.to ?? '', describeDowntime(guest, strings)]
     const field = { name: `${name} (${sid})`, value: parts.filter((part) => part !== '').join(', ') }
     return badVerdicts.includes(guest.verdict) ? { ...field, tone: 'bad' } : asDetail(field)
   })
@@ -155,7 +164,7 @@ export function reportOutcome(report: DrillReport, strings: Strings): Outcome {
   if (report.verdict === 'failed' && warnings.length === 0) warnings.push(strings.ha.drill.details.notAsPredicted)
 
   // What could not be read is among the warnings, and such a drill has not passed.
-  return { verified: known(report.verdict), values: { title: reportTitle(report, strings) }, fields, warnings }
+  return { verified: known(report.verdict), values: { title: buildTitle(report, strings) }, fields, warnings }
 }
 
 /**
@@ -166,24 +175,24 @@ export function reportCard(report: DrillReport, context: ReportContext, history:
   const { strings } = context
   const { labels, explanations } = strings.ha.drill
   return {
-    title: reportTitle(report, strings),
+    title: buildTitle(report, strings),
     state: cardStates[report.verdict],
     text: explanations[report.kind as DrillKind],
-    fields: reportFields(report, context, history),
+    fields: buildFields(report, context, history),
     table: {
       columns: [labels.guest, labels.predicted, labels.actual, labels.downtime],
       rows: report.guests.map((guest) => [
         `${guest.name} (${guest.sid})`,
-        predictionText(guest, strings),
-        actualText(guest, strings),
-        downtimeText(guest, strings),
+        describePredicted(guest, strings),
+        describeActual(guest, strings),
+        describeDowntime(guest, strings),
       ]),
     },
-    log: timelineLines(report),
+    log: formatTimeline(report),
   }
 }
 
-function reportFields(report: DrillReport, context: ReportContext, history: readonly DrillReport[]): Field[] {
+function buildFields(report: DrillReport, context: ReportContext, history: readonly DrillReport[]): Field[] {
   const { strings, language, tz } = context
   const { labels } = strings.ha.drill
   const fields: Field[] = [
@@ -195,24 +204,24 @@ function reportFields(report: DrillReport, context: ReportContext, history: read
   for (const value of report.left ?? []) fields.push({ name: labels.left, value })
   fields.push(...describeStoppedAgain(report, strings))
 
-  const incidents = { name: labels.incidents, value: incidentsText(report, strings) }
+  const incidents = { name: labels.incidents, value: describeIncidents(report, strings) }
   fields.push(report.answered?.length ? incidents : asDetail(incidents))
 
   const phases = describeHaPhases(report)
   if (phases !== undefined) fields.push(asDetail({ name: labels.phases, value: phases }))
 
-  fields.push(asDetail({ name: labels.comparison, value: comparisonText(report, history, context) }))
+  fields.push(asDetail({ name: labels.comparison, value: describeComparison(report, history, context) }))
   return fields
 }
 
-function timelineLines({ timeline, startedAt }: DrillReport): string[] {
+function formatTimeline({ timeline, startedAt }: DrillReport): string[] {
   return timeline.slice(-maxTimelineLines).map(({ at, what }) => {
     const seconds = String(Math.round(at - startedAt))
     return `+${seconds.padStart(4)} s  ${what}`
   })
 }
 
-function predictionText({ from, predicted }: DrillGuest, strings: Strings): string {
+function describePredicted({ from, predicted }: DrillGuest, strings: Strings): string {
   const outcomes = { ...strings.ha.impact.outcomes, down: strings.ha.drill.down }
   return interpolate(outcomes[predicted.outcome as keyof typeof outcomes], {
     node: from,
@@ -221,14 +230,14 @@ function predictionText({ from, predicted }: DrillGuest, strings: Strings): stri
 }
 
 /** `pve2 ✅`, or `pve3 ❌ not the predicted node`. */
-function actualText({ to, end = '', verdict }: DrillGuest, strings: Strings): string {
+function describeActual({ to, end = '', verdict }: DrillGuest, strings: Strings): string {
   const node = to ?? end
   if (verdict === 'as-predicted') return `${node} ✅`.trim()
   const isBad = badVerdicts.includes(verdict)
   return [node, isBad ? '❌' : '', strings.ha.drill.verdicts[verdict]].filter((part) => part !== '').join(' ')
 }
 
-function downtimeText(guest: Omit<DrillGuest, 'sid' | 'name'>, strings: Strings): string {
+function describeDowntime(guest: Omit<DrillGuest, 'sid' | 'name'>, strings: Strings): string {
   const { downSeconds, uncertaintySeconds, probeSeconds, probeSilent, predicted } = guest
   const { labels } = strings.ha.drill
 
@@ -245,7 +254,7 @@ function downtimeText(guest: Omit<DrillGuest, 'sid' | 'name'>, strings: Strings)
   return parts.join('; ')
 }
 
-function incidentsText({ answered = [] }: DrillReport, strings: Strings): string {
+function describeIncidents({ answered = [] }: DrillReport, strings: Strings): string {
   const { labels } = strings.ha.drill
   const lines = answered.map(({ incident, ackSeconds }) =>
     ackSeconds === undefined

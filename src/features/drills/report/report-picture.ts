@@ -1,4 +1,10 @@
-/** Turns reports of drills into the data of two charts: the timeline of one drill, and the trend of several. */
+/**
+ * Turns reports of drills into the data of two charts: the timeline of one drill, and the trend of several.
+ *
+ * A drill breaks a node on purpose and measures how long its guests are down. This file decides what is shown,
+ * independently of the chart library; ../picture/options.ts lays it out. Reports have times in seconds on Proxmox's
+ * clock, which become milliseconds since the start of the drill.
+ */
 import type { DrillKind } from '../../../cluster/ha/prediction/impact.ts'
 import type { Strings } from '../../../core/ports.ts'
 import { formatDay } from '../../../core/time.ts'
@@ -58,7 +64,7 @@ export function drillBands(report: DrillReport, strings: Strings): Bands {
   const rows: BandRow[] = [{ name: target, spans: buildSpans(faultTimes, [stateBeforeLoss, 'down', 'up']) }]
   for (const guest of guests) {
     const isHanging = guest.predicted.outcome === 'stalls'
-    rows.push(isHanging ? hangingRow(guest, faultTimes) : guestRow(guest, toMs, endMs))
+    rows.push(isHanging ? buildHangingRow(guest, faultTimes) : buildGuestRow(guest, toMs, endMs))
   }
 
   const labels = storage === undefined ? { lost: 'offline', back: 'online' } : { lost: 'inactive', back: 'active' }
@@ -75,7 +81,7 @@ function buildSpans(times: readonly number[], states: readonly BandState[]): Ban
   return spans.filter(({ from, to }) => to > from)
 }
 
-function guestRow(guest: DrillGuest, toMs: (at: number) => number, endMs: number): BandRow {
+function buildGuestRow(guest: DrillGuest, toMs: (at: number) => number, endMs: number): BandRow {
   const { downAt, upAt, downSeconds } = guest
   if (downAt === undefined) return buildRow(guest, buildSpans([0, endMs], ['up']), downSeconds)
 
@@ -85,7 +91,7 @@ function guestRow(guest: DrillGuest, toMs: (at: number) => number, endMs: number
 }
 
 /** A probe says for how long a guest hung, but not when: it is drawn as long as its storage was lost. */
-function hangingRow(guest: DrillGuest, faultTimes: readonly number[]): BandRow {
+function buildHangingRow(guest: DrillGuest, faultTimes: readonly number[]): BandRow {
   const spans = buildSpans(faultTimes, ['up', stateWithoutStorage(guest), 'up'])
   return buildRow(guest, spans, guest.probeSeconds)
 }

@@ -1,3 +1,10 @@
+/**
+ * Keeps the newest 200 drill reports of each cluster in Redis, and two flags for each running drill.
+ *
+ * A drill that cannot bring its node back asks a person for help, and waits. The first flag says that it has asked.
+ * Only then can somebody set the second, which says that the node is handled and ends the wait. Both expire after a
+ * day.
+ */
 import type { Identity } from '../../../core/roles.ts'
 import type { RecordCrypto } from '../../../engine/store/record-crypto.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
@@ -8,8 +15,7 @@ const reportsPerCluster = 200
 const handledForSeconds = 24 * 3600
 
 /**
- * Stores the reports of drills, and who has handled the node of a drill. All entries are signed: anyone who can write to Redis
- * can neither forge a successful drill nor end one.
+ * All entries are signed, so write access to Redis is not enough to forge a successful drill or to end one.
  */
 export class ReportStore {
   readonly #redis: Redis
@@ -40,8 +46,8 @@ export class ReportStore {
   async save(report: DrillReport): Promise<void> {
     const reports = this.#reports(report.cluster)
     await reports.set(report.id, report)
-    const old = (await this.list(report.cluster)).slice(reportsPerCluster)
-    await reports.delete(...old.map(({ id }) => id))
+    const excess = (await this.list(report.cluster)).slice(reportsPerCluster)
+    await reports.delete(...excess.map(({ id }) => id))
   }
 
   /** Newest first. */

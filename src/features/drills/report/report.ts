@@ -1,3 +1,12 @@
+/**
+ * The last phase of a drill (a node failure on purpose): judges it, stores its report and posts that in the chat.
+ *
+ * A drill has `passed` if every guest did what was predicted and the cluster is as before. It is `stopped` if it ended
+ * early or its end could not be read, unless the node is still down. Otherwise it has `failed`.
+ *
+ * The report is saved under the job's id and is the result of a step, so a crash leaves one report. Posting is repeated
+ * after a crash, which edits the same messages.
+ */
 import type { Prediction } from '../../../cluster/ha/prediction/impact.ts'
 import { interpolate } from '../../../core/language.ts'
 import type { Identity } from '../../../core/roles.ts'

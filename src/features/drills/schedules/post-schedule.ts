@@ -1,3 +1,11 @@
+/**
+ * Posts what happens to the runs of recurring drills: in the channels of the cluster, and where the drill was
+ * scheduled.
+ *
+ * Each run has one card (chat message) per channel, which is edited from its announcement to its outcome. Its key is
+ * made of the schedule, the time of the run and the channel, so a call that is repeated after a crash posts nothing
+ * new. `order` keeps an earlier stage from overwriting a later one.
+ */
 import { CardStage, type Outbox } from '../../../core/cards/outbox.ts'
 import type { Message, Target } from '../../../core/message.ts'
 import type { RenderContext } from '../../incidents/cards/incident-lines.ts'
@@ -16,10 +24,6 @@ interface Options {
   now(): number
 }
 
-/**
- * Posts what happens to the runs of drill schedules: in the channels of the cluster, and where the drill was scheduled. The
- * announcement of a run is one card that changes, so after a crash each can be repeated.
- */
 export function postSchedules({
   outbox,
   posts,
@@ -38,32 +42,32 @@ export function postSchedules({
   const toCardKey = (schedule: DrillSchedule, at: number, target: Target) =>
     `${announcementId(schedule, at)}~${makeId(target).slice(0, 8)}`
 
-  const show = async (
+  const putCards = async (
     schedule: DrillSchedule,
     at: number,
     order: number,
-    card: (context: RenderContext) => Message,
+    buildCard: (context: RenderContext) => Message,
   ) => {
     for (const { target, renderContext } of listPosts(schedule)) {
       const key = toCardKey(schedule, at, target)
-      await outbox.put({ key, target, message: card(renderContext), language: renderContext.language, order })
+      await outbox.put({ key, target, message: buildCard(renderContext), language: renderContext.language, order })
     }
   }
 
   return {
     announce: (schedule, at) =>
-      show(schedule, at, CardStage.waiting, (context) => announcementCard(schedule, at, context)),
+      putCards(schedule, at, CardStage.waiting, (context) => announcementCard(schedule, at, context)),
     reportWaiting: (schedule, at, reasons) =>
-      show(schedule, at, CardStage.decided, (context) => waitingCard(schedule, at, reasons, context)),
+      putCards(schedule, at, CardStage.decided, (context) => waitingCard(schedule, at, reasons, context)),
     async reportOutcome(schedule, at, outcome) {
       const next = nextRunAfter(schedule, Math.max(at, now()))
-      const card = (context: RenderContext) => outcomeCard(schedule, { at, outcome, next }, context)
-      await show(schedule, at, CardStage.final, card)
+      const buildCard = (context: RenderContext) => outcomeCard(schedule, { at, outcome, next }, context)
+      await putCards(schedule, at, CardStage.final, buildCard)
 
       // An edited card notifies nobody, so the outcome is also a new line in its thread.
       for (const { target, renderContext } of listPosts(schedule)) {
         const thread = toCardKey(schedule, at, target)
-        const message = { ...card(renderContext), thread }
+        const message = { ...buildCard(renderContext), thread }
         const { language } = renderContext
         await outbox.put({ key: `${thread}.outcome`, target, thread, message, language, order: CardStage.final })
       }

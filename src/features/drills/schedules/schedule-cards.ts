@@ -1,3 +1,10 @@
+/**
+ * Builds the cards (chat messages) of recurring drills, and handles the button that cancels a run.
+ *
+ * A drill breaks a node on purpose, so each run is announced in advance. The same card later shows that the run waits,
+ * has started, or was cancelled or skipped. Its key, `drill-<schedule>.<time>~<channel>`, tells the button which run it
+ * cancels.
+ */
 import { describeTarget } from '../../../cluster/guests/prediction.ts'
 import { UserError } from '../../../core/errors.ts'
 import { interpolate } from '../../../core/language.ts'
@@ -38,7 +45,7 @@ export function announcementCard(schedule: DrillSchedule, at: number, context: R
     title: interpolate(texts.announced, values),
     state: 'waiting',
     text: interpolate(texts.announcedText, { id: schedule.id }),
-    fields: approvedFields(schedule, context),
+    fields: buildApprovalFields(schedule, context),
     actions: [{ id: 'reject', label: texts.cancel, style: 'danger' }],
   }
 }
@@ -126,7 +133,7 @@ function describeOutcome(outcome: RunOutcome, context: RenderContext): string {
 const describeReasons = (reasons: readonly SkipReason[], { strings }: Pick<RenderContext, 'strings'>): string =>
   reasons.map(({ code, about }) => interpolate(strings.ha.drill.schedule.why[code], { about })).join('; ')
 
-function approvedFields(
+function buildApprovalFields(
   { order, approved, requester, approvedBy, withinMs }: DrillSchedule,
   context: RenderContext,
 ): Field[] {

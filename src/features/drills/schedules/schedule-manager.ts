@@ -1,3 +1,13 @@
+/**
+ * Announces and starts recurring drills. A drill breaks a node on purpose to see whether its guests recover.
+ *
+ * Every worker process checks the stored schedules every two seconds, and reserves one in Redis before it acts on it. A
+ * run is announced, then decided (started, cancelled or skipped), then carried out. A temporary obstacle, such as a
+ * running backup, makes it wait instead of being skipped.
+ *
+ * The decision is stored before it is carried out. If a worker dies in between, its reservation expires and another one
+ * carries out the same decision.
+ */
 import { pause } from '../../../core/pause.ts'
 import {
   canWaitFor,
@@ -42,10 +52,6 @@ interface Options {
 
 const checkIntervalMs = 2000
 
-/**
- * Announces and starts scheduled drills. A drill breaks a node on purpose to see whether its guests recover.
- * Every worker has a schedule manager, and a schedule is checked by one of them at a time. `findDueTask` says what is due.
- */
 export class ScheduleManager {
   readonly #options: Options
   readonly #stop = new AbortController()

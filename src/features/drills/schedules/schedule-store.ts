@@ -1,3 +1,12 @@
+/**
+ * Stores the schedules of recurring drills in Redis, one signed record for each, with its newest runs.
+ *
+ * A person who cancels a run races with the worker that starts it. Both write their outcome in an atomic update, and
+ * the first one stands.
+ *
+ * A signature prevents forgery, but anyone who can write to Redis could put back an older record. Cancellations are
+ * therefore also in the audit trail, which is read before a run starts.
+ */
 import type { WriteAudit } from '../../../core/audit.ts'
 import type { Identity } from '../../../core/roles.ts'
 import type { RecordCrypto } from '../../../engine/store/record-crypto.ts'
@@ -23,10 +32,6 @@ interface Options {
   now(): number
 }
 
-/**
- * Stores drill schedules with their runs, one signed record for each schedule, and cancels runs. Anyone who can write to Redis
- * could put back an older record: cancellations are therefore also in the audit trail, which is read before a run starts.
- */
 export class ScheduleStore {
   readonly #options: Options
 
@@ -35,9 +40,9 @@ export class ScheduleStore {
   }
 
   #key = (cluster: string) => `${this.#options.prefix}:drill-schedules:${cluster}`
-  #reservation = ({ cluster, id }: ScheduleKey) => `${this.#key(cluster)}:reserved:${id}`
+  #reservationKey = ({ cluster, id }: ScheduleKey) => `${this.#key(cluster)}:reserved:${id}`
 
-  #hash(cluster: string): SealedHash<DrillSchedule> {
+  #schedules(cluster: string): SealedHash<DrillSchedule> {
     const { redis, recordCrypto } = this.#options
     const key = this.#key(cluster)
     return new SealedHash({ redis, recordCrypto, key, cluster, kind: 'drill-schedule', purpose: 'drill-schedule' })
@@ -45,31 +50,31 @@ export class ScheduleStore {
 
   /** Adding the same schedule twice changes nothing. */
   async add(schedule: DrillSchedule): Promise<void> {
-    await this.#hash(schedule.cluster).update(schedule.id, (stored) => stored ?? schedule)
+    await this.#schedules(schedule.cluster).update(schedule.id, (stored) => stored ?? schedule)
   }
 
   get({ cluster, id }: ScheduleKey): Promise<DrillSchedule | undefined> {
-    return this.#hash(cluster).get(id)
+    return this.#schedules(cluster).get(id)
   }
 
   /** All schedules of a cluster, by their next run; ended ones until a worker has deleted them. */
   async list(cluster: string): Promise<DrillSchedule[]> {
     const now = this.#options.now()
     const next = (schedule: DrillSchedule) => nextOpenRun(schedule, now) ?? Number.POSITIVE_INFINITY
-    return (await this.#hash(cluster).values()).sort((a, b) => next(a) - next(b))
+    return (await this.#schedules(cluster).values()).sort((a, b) => next(a) - next(b))
   }
 
   async delete(key: ScheduleKey): Promise<void> {
-    await this.#hash(key.cluster).delete(key.id)
+    await this.#schedules(key.cluster).delete(key.id)
   }
 
   /** True for one worker at a time, until `release` or for a minute. */
   async reserve(key: ScheduleKey): Promise<boolean> {
-    return (await this.#options.redis.set(this.#reservation(key), '1', 'PX', reserveForMs, 'NX')) === 'OK'
+    return (await this.#options.redis.set(this.#reservationKey(key), '1', 'PX', reserveForMs, 'NX')) === 'OK'
   }
 
   async release(key: ScheduleKey): Promise<void> {
-    await this.#options.redis.del(this.#reservation(key))
+    await this.#options.redis.del(this.#reservationKey(key))
   }
 
   /** Changes one run of a schedule. Returns what is stored afterwards; undefined: the schedule was deleted. */
@@ -117,7 +122,7 @@ export class ScheduleStore {
   }
 
   #update({ cluster, id }: ScheduleKey, change: (schedule: DrillSchedule) => DrillSchedule) {
-    return this.#hash(cluster).update(id, (stored) => stored && change(stored))
+    return this.#schedules(cluster).update(id, (stored) => stored && change(stored))
   }
 
   async #writeAudit(path: string, { cluster, id }: ScheduleKey, who: Identity, result: string): Promise<void> {

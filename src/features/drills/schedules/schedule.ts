@@ -1,3 +1,12 @@
+/**
+ * The schedule of a recurring drill (a node failure on purpose), and the pure rules for what is due at a given time.
+ *
+ * Nobody should be surprised by a drill. So a run starts only if it was announced in time for people to cancel it, and
+ * a run that was missed, for example because no worker was running, is not made up for.
+ *
+ * For example, with `every monday 03:00`, a notice of one hour and `withinMs` of 30 minutes, the run is announced at
+ * 02:00 and starts at 03:00. If a backup is running then, it waits until 03:30 at most, and is then skipped.
+ */
 import { z } from 'zod'
 import type { Language } from '../../../core/language.ts'
 import type { Target } from '../../../core/message.ts'
@@ -75,7 +84,7 @@ export type RunOutcome =
   | { type: 'cancelled'; by: Identity }
   | { type: 'skipped'; reasons: SkipReason[] }
 
-/** Why a run does not start. `true`: this can pass by itself, so the run waits for it as long as `timeoutMs` allows. */
+/** Why a run does not start. `true`: this can pass by itself, so the run waits for it as long as `withinMs` allows. */
 export const skipCodes = {
   missed: false,
   'announced-late': false,

@@ -15,45 +15,47 @@ import { describeBattery, describeUpsFault, describeUpsSource, describeUpsWarnin
 import { leadTexts } from './texts.ts'
 import { isAbortable, type OnBattery, readUpsSituation, type UpsSituation } from './ups-situation.ts'
 
-type About = Parameters<Lead>[1]
+type LeadContext = Parameters<Lead>[1]
 
 /** For a verdict on the whole cluster. A green title is that verdict, and no longer true, so it is dropped. */
-export const leadWithUps: Lead = async (card, about) => {
-  const situation = await readUpsSituation(about.services.power, about.cluster)
+export const leadWithUps: Lead = async (card, context) => {
+  const situation = await readUpsSituation(context.services.power, context.cluster)
   if (situation.kind === 'fine') return card
-  if (situation.kind !== 'on-battery') return withUpsWarning(card, situation, about)
+  if (situation.kind !== 'on-battery') return withUpsWarning(card, situation, context)
 
-  const hasOwnNews = card.state !== 'ok' && card.state !== 'running' && (!card.error || card.text !== undefined)
-  return withPowerCut(hasOwnNews ? withOpening(card, `${card.title}.`) : card, situation, about)
+  const hasOwnProblem = card.state !== 'ok' && card.state !== 'running' && (!card.error || card.text !== undefined)
+  return withPowerCut(hasOwnProblem ? withOpening(card, `${card.title}.`) : card, situation, context)
 }
 
 /** For an answer about one guest or node, which a worn battery does not concern. */
-export const leadWithPowerCut: Lead = async (card, about) => {
-  const situation = await readUpsSituation(about.services.power, about.cluster)
+export const leadWithPowerCut: Lead = async (card, context) => {
+  const situation = await readUpsSituation(context.services.power, context.cluster)
   if (situation.kind !== 'on-battery') return card
 
-  const { nothingToDo } = about.services.strings[about.locale.language].ha.outlook
+  const { nothingToDo } = context.services.strings[context.locale.language].ha.outlook
   const fields = card.fields?.filter(({ value }) => value !== nothingToDo) ?? []
-  return withPowerCut(withOpening({ ...card, fields }, `${card.title}.`), situation, about)
+  return withPowerCut(withOpening({ ...card, fields }, `${card.title}.`), situation, context)
 }
 
-/** For an answer that tells of the battery itself. */
-export const leadWithCountdown: Lead = async (card, about) => {
-  const { outage } = await about.services.power.readUpsState(about.cluster)
-  return card.state === 'ok' ? card : withCountdown(card, outage, about)
+/** For an answer that already describes the battery, and so only needs the countdown. */
+export const leadWithCountdown: Lead = async (card, context) => {
+  const { outage } = await context.services.power.readUpsState(context.cluster)
+  return card.state === 'ok' ? card : withCountdown(card, outage, context)
 }
 
 /** The rule runs in real time, while the cards of a lab show the simulated clock. */
-const toCardTime = (ms: number, { services }: About): number => ms + services.health.now() - Date.now()
+const toCardTime = (ms: number, { services }: LeadContext): number => ms + services.health.now() - Date.now()
 
-function withPowerCut(card: Message, situation: OnBattery, about: About): Message {
-  const { cluster, locale } = about
+function withPowerCut(card: Message, situation: OnBattery, context: LeadContext): Message {
+  const { cluster, locale } = context
   const { status, outage, lastAnswerAtMs } = situation
   const texts = leadTexts[locale.language]
 
   const sentences: string[] = []
   if (lastAnswerAtMs !== undefined)
-    sentences.push(interpolate(texts.lastAnswer, { time: timestampMarkup(toCardTime(lastAnswerAtMs, about), locale) }))
+    sentences.push(
+      interpolate(texts.lastAnswer, { time: timestampMarkup(toCardTime(lastAnswerAtMs, context), locale) }),
+    )
   if (status.isForcedShutdown) sentences.push(describeUpsSource(status, locale.language))
   sentences.push(describeBattery(status, locale.language))
   sentences.push(...(status.warnings ?? []).map((warning) => describeUpsWarning(warning, locale.language)))
@@ -64,11 +66,11 @@ function withPowerCut(card: Message, situation: OnBattery, about: About): Messag
 
   const runtime = formatDuration(status.runtimeSeconds ?? 0)
   const title = interpolate(texts.titles[chooseTitle(situation)], { cluster, runtime })
-  const led = withCountdown(withOpening({ ...card, title }, sentences.join(' ')), outage, about)
+  const result = withCountdown(withOpening({ ...card, title }, sentences.join(' ')), outage, context)
 
-  // Programs tell an error by its state.
-  if (!card.error) led.state = 'failed'
-  return led
+  // A card with an error keeps its state, because scripts recognise the error by it.
+  if (!card.error) result.state = 'failed'
+  return result
 }
 
 function chooseTitle({ status, lastAnswerAtMs }: OnBattery): keyof (typeof leadTexts)['en']['titles'] {
@@ -77,15 +79,15 @@ function chooseTitle({ status, lastAnswerAtMs }: OnBattery): keyof (typeof leadT
   return status.runtimeSeconds === undefined ? 'battery' : 'runtime'
 }
 
-function withCountdown(card: Message, outage: OnBattery['outage'], about: About): Message {
+function withCountdown(card: Message, outage: OnBattery['outage'], context: LeadContext): Message {
   if (!outage || !isAbortable(outage)) return card
 
-  const { locale } = about
+  const { locale } = context
   const texts = leadTexts[locale.language]
   const endsAtMs = outage.countdown?.state === 'running' ? outage.countdown.endsAtMs : 0
   const leftSeconds = Math.floor((endsAtMs - Date.now()) / 1000)
   const values = {
-    time: timestampMarkup(toCardTime(endsAtMs, about), locale, 'second'),
+    time: timestampMarkup(toCardTime(endsAtMs, context), locale, 'second'),
     left: formatDuration(Math.max(0, leftSeconds)),
   }
   const deadline = leftSeconds > 0 ? interpolate(texts.deadline, values) : texts.due
@@ -97,7 +99,7 @@ function withCountdown(card: Message, outage: OnBattery['outage'], about: About)
 function withUpsWarning(
   card: Message,
   situation: Extract<UpsSituation, { kind: 'silent' | 'warning' }>,
-  { cluster, locale: { language } }: About,
+  { cluster, locale: { language } }: LeadContext,
 ): Message {
   const texts = leadTexts[language]
   const sentences: string[] = []
@@ -108,13 +110,13 @@ function withUpsWarning(
     sentences.push(...situation.warnings.map((warning) => describeUpsWarning(warning, language)))
   }
 
-  const named = withField(card, {
+  const withWarning = withField(card, {
     name: interpolate(texts.field, { cluster }),
     value: sentences.join(' '),
     tone: 'warning',
   })
-  if (card.state !== 'ok') return named
-  return { ...named, state: 'warning', title: interpolate(texts.titles[situation.kind], { cluster }) }
+  if (card.state !== 'ok') return withWarning
+  return { ...withWarning, state: 'warning', title: interpolate(texts.titles[situation.kind], { cluster }) }
 }
 
 /** Adds a first line for programs and for people, who may see an abridged card. */

@@ -1,8 +1,9 @@
 /**
- * What an answer must say of the UPS, found without waiting for one that is silent.
+ * Finds what an answer in the chat must say about the cluster's UPS, without waiting for a UPS that does not respond.
  *
- * The monitor's stored state is a poll behind, and stands still while no worker runs. So the UPS is asked too, but only for a
- * moment.
+ * A monitor in each worker process polls the UPS and stores its state. That state is one poll old, and is not updated
+ * while no worker runs. So the UPS is also asked directly, through its server of Network UPS Tools (NUT), but for at
+ * most 300 ms. Without a reply in that time, the stored state decides.
  */
 import { tryWithin } from '../../../core/try-within.ts'
 import type { Power, UpsFault, UpsReading, UpsStatus, UpsWarning } from '../power.ts'
@@ -13,7 +14,7 @@ export interface OnBattery {
   status: UpsStatus
   /** The monitor has none yet in the first seconds of a cut. */
   outage: Outage | undefined
-  /** The UPS has given no status since. */
+  /** When the UPS last gave a status. It is set only if the UPS has stopped answering. */
   lastAnswerAtMs?: number
 }
 
@@ -24,8 +25,8 @@ export type UpsSituation =
   | OnBattery
 
 /** NUT's server answers from its memory, within milliseconds. */
-const askTimeoutMs = 300
-const askSilentTimeoutMs = 20
+const readTimeoutMs = 300
+const silentUpsTimeoutMs = 20
 
 export const isAbortable = ({ stage }: Outage): boolean => stage === 'counting' || stage === 'shutdown-retry'
 
@@ -52,10 +53,10 @@ export async function readUpsSituation(power: Power, cluster: string): Promise<U
 
 /** There is no reading if the UPS is slow, while the monitor still gets its answers. */
 async function readQuickly(power: Power, cluster: string, { silence }: UpsState): Promise<UpsReading | undefined> {
-  if (!silence || silence.phase === 'back') return tryWithin(askTimeoutMs, () => power.readUps(cluster))
+  if (!silence || silence.phase === 'back') return tryWithin(readTimeoutMs, () => power.readUps(cluster))
 
-  // The stored silence outlives a UPS that is removed from quorum.yaml, which is told at once.
-  const reading = await tryWithin(askSilentTimeoutMs, () => power.readUps(cluster))
+  // The UPS may have been removed from quorum.yaml since the silence was stored. `readUps` reports that at once.
+  const reading = await tryWithin(silentUpsTimeoutMs, () => power.readUps(cluster))
   return reading ?? { state: 'unknown', fault: silence.fault }
 }
 

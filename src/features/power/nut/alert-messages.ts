@@ -1,4 +1,10 @@
-/** The messages about a UPS that is silent or warns of something. Their names follow from the state, so that each is posted once. */
+/**
+ * Builds the chat messages about a UPS that gives no status or warns of something, such as a worn battery.
+ *
+ * The UPS monitor calls this in every poll. The name of a message contains the time at which its problem began, such as
+ * `silent-1700000000000`. The outbox recognises a message by that name, so it posts it once and edits it afterwards. An
+ * edit notifies nobody, so a UPS that answers again also gets a second message.
+ */
 import { type Bilingual, interpolate } from '../../../core/language.ts'
 import { commandButton, type Message } from '../../../core/message.ts'
 import { timestampMarkup } from '../../../core/time.ts'

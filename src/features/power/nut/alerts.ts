@@ -1,12 +1,16 @@
 /**
- * Follows the troubles of a UPS that are no power cut: its silence, and warnings such as a worn battery. Each is posted once, after it
- * has lasted a while. One that soon comes back gets its old message again, so that a loose cable does not fill the channel.
+ * Tracks the problems of a UPS other than a power cut: it gives no status ("silence"), or it warns of something, such
+ * as a worn battery. The functions are pure: they take the stored state and one poll, and return the next state.
+ *
+ * A problem begins in the phase `grace`, and becomes `alerted` only if it lasts, because a self-test or one lost reply
+ * should not notify anybody. A problem that has ended is remembered for a while. If it returns in that time, its old
+ * message is edited, so that a loose cable does not fill the channel.
  */
 import type { UpsWarning } from '../power.ts'
 import { type Facts, type Silence, silenceGraceMs, type WarningAlert } from '../ups/outage.ts'
 
 /** A UPS that falls silent again within this time gets no second alert. */
-const relapseWindowMs = 10 * 60_000
+const silenceRelapseWindowMs = 10 * 60_000
 const warningRelapseWindowMs = 60 * 60_000
 
 /** A self-test shows these for a while. The time for `OFF` is the default of upsmon's `OFFDURATION`. */
@@ -34,7 +38,7 @@ export function followSilence(silence: Silence | undefined, { reading, nowMs }: 
     case 'relapse':
       return { ...silence, phase: 'back' }
     case 'back':
-      return nowMs - (silence.backAtMs ?? 0) < relapseWindowMs ? silence : undefined
+      return nowMs - (silence.backAtMs ?? 0) < silenceRelapseWindowMs ? silence : undefined
     default:
       return undefined
   }
@@ -45,14 +49,14 @@ export function followWarnings(alerts: readonly WarningAlert[], facts: Facts): W
   if (reading.state === 'unknown') return alerts.map((alert) => endOffer(alert, facts))
 
   const { warnings = [] } = reading
-  const followed = alerts.flatMap((alert) => {
+  const updated = alerts.flatMap((alert) => {
     const current = warnings.find(({ kind }) => kind === alert.warning.kind)
     return followWarning(endOffer(alert, facts), current, nowMs) ?? []
   })
   const added = warnings
     .filter(({ kind }) => !alerts.some(({ warning }) => warning.kind === kind))
     .map((warning): WarningAlert => ({ warning, firstAtMs: nowMs, sinceMs: nowMs, phase: 'grace', isOffered: false }))
-  return [...followed, ...added]
+  return [...updated, ...added]
 }
 
 function followWarning(alert: WarningAlert, current: UpsWarning | undefined, nowMs: number): WarningAlert | undefined {

@@ -1,6 +1,10 @@
 /**
- * Reads a UPS from a server of Network UPS Tools (NUT). It only lists variables, which needs no account. It never logs in, because
- * NUT's primary waits for every client that has logged in before it shuts down.
+ * Reads a UPS from `upsd`, the server of Network UPS Tools (NUT), which speaks a line-based protocol over TCP.
+ *
+ * Each reading opens a connection and sends one command, `LIST VAR <name>`, which needs no account. The client never
+ * logs in, because NUT's primary waits for every client that has logged in before it shuts down.
+ *
+ * A failure is returned as the state `unknown` with a reason. It does not mean that the power has failed.
  */
 import { connect } from 'node:net'
 import type { UpsFault, UpsReading } from '../power.ts'
@@ -12,12 +16,12 @@ interface NutUps {
   name: string
 }
 
-const usualTimeoutMs = 3000
+const defaultTimeoutMs = 3000
 /** A UPS lists a few kilobytes, and a large power strip some tens. */
 const maxReplyBytes = 256 * 1024
 
 /** Does not throw. The time limit covers the whole exchange, from the look-up of the name to the last line. */
-export async function readNutUps(ups: NutUps, { timeoutMs = usualTimeoutMs } = {}): Promise<UpsReading> {
+export async function readNutUps(ups: NutUps, { timeoutMs = defaultTimeoutMs } = {}): Promise<UpsReading> {
   // Anything but one plain word could add a second command to the request.
   if (!/^[\w.-]+$/.test(ups.name)) return { state: 'unknown', fault: 'unknown-ups' }
 

@@ -1,8 +1,13 @@
 /**
- * Judges a reading of the UPS by what came before it. The monitor, the commands and the jobs all use this, so that they agree.
+ * Interprets a reading of the UPS in the light of earlier ones. The monitor, the commands and the jobs all use this, so
+ * that they agree.
  *
- * NUT's primary `upsmon` sets the flag `FSD` (forced shutdown) before it has the UPS cut its output, and `upsd` keeps the flag until it is
- * restarted. So `FSD OL` is an order if it follows `OL` or `OB`, and only a warning if it was there from the first reading.
+ * Network UPS Tools (NUT) reports `OL` on mains and `OB` on battery. Its primary `upsmon` adds the flag `FSD` (forced
+ * shutdown) before it has the UPS cut its output, and the server `upsd` keeps that flag until it is restarted. So
+ * `FSD OL` orders a shutdown if it follows `OL` or `OB`. If it was there from the first reading, it is left over from
+ * an earlier outage and is only a warning.
+ *
+ * A UPS that stops answering while a shutdown is due is presumed to be still on battery.
  */
 import type { UpsStatus } from '../power.ts'
 import type { Facts, ForcedFlag, Stage, UpsState } from '../ups/outage.ts'
@@ -10,22 +15,22 @@ import { judgeAbsence, type TimestampPart } from './observer.ts'
 import { hasWarning } from './status.ts'
 
 type Reading = Facts['reading']
-type Look = TimestampPart & Pick<Facts, 'reading' | 'rule'>
+type Poll = TimestampPart & Pick<Facts, 'reading' | 'rule'>
 
-/** In these stages a shutdown is due or under way, and a UPS that falls silent does not hold it. */
+/** In these stages a shutdown is due or under way, and continues even if the UPS stops answering. */
 const committedStages: readonly Stage[] = ['counting', 'shutting-down', 'shutdown-retry', 'person-shuts-down']
 
-/** In these stages an order has nothing more to bring about. */
+/** In these stages the shutdown that `FSD` asks for is done, aborted or given up. */
 const settledStages: readonly Stage[] = ['down', 'aborted', 'shutdown-failed']
 
-export function judgeReading(state: UpsState, look: Look): Reading {
-  const { reading } = look
+export function judgeReading(state: UpsState, poll: Poll): Reading {
+  const { reading } = poll
   if (reading.state === 'unknown') {
-    const presumed = presumeStatus(state, look)
+    const presumed = presumeStatus(state, poll)
     return presumed ? { ...reading, presumed } : reading
   }
 
-  const flag = followForcedFlag(state, look)
+  const flag = followForcedFlag(state, poll)
   if (flag !== 'set-on-battery' && flag !== 'set-on-mains') return reading
 
   const warnings = (reading.warnings ?? []).filter(({ kind }) => kind !== 'forced-flag')
@@ -42,9 +47,9 @@ function presumeStatus({ outage, silence }: UpsState, moment: TimestampPart): Up
 }
 
 /** What the flag means after this reading. There is no result while it is not set. */
-export function followForcedFlag(state: UpsState, look: Look): ForcedFlag | undefined {
+export function followForcedFlag(state: UpsState, poll: Poll): ForcedFlag | undefined {
   const { forcedFlag, outage } = state
-  const { reading, rule, witnessed } = look
+  const { reading, rule, witnessed } = poll
   if (reading.state === 'unknown') return forcedFlag
   if (!hasWarning(reading, 'forced-flag')) return undefined
 
@@ -53,15 +58,15 @@ export function followForcedFlag(state: UpsState, look: Look): ForcedFlag | unde
   if (reading.source === 'battery') return 'set-on-battery'
 
   if (!rule) return 'left-over'
-  if (forcedFlag === undefined) return judgeNewFlagOnMains(state, look)
-  if (!outage || judgeAbsence(outage, look) === 'long') return 'left-over'
+  if (forcedFlag === undefined) return judgeNewFlagOnMains(state, poll)
+  if (!outage || judgeAbsence(outage, poll) === 'long') return 'left-over'
   return outage.isStatusOutdated || settledStages.includes(outage.stage) ? 'settled' : forcedFlag
 }
 
-function judgeNewFlagOnMains({ outage }: UpsState, look: Look): ForcedFlag {
+function judgeNewFlagOnMains({ outage }: UpsState, poll: Poll): ForcedFlag {
   // The mains can return in the seconds between a low battery and the flag.
   const wasOnBattery = outage?.status.source === 'battery' && !outage.isStatusOutdated
-  if (wasOnBattery && judgeAbsence(outage, look) === 'none') return 'set-on-battery'
+  if (wasOnBattery && judgeAbsence(outage, poll) === 'none') return 'set-on-battery'
 
-  return look.witnessed.hasSeenNoFlag ? 'set-on-mains' : 'left-over'
+  return poll.witnessed.hasSeenNoFlag ? 'set-on-mains' : 'left-over'
 }

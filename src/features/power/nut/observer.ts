@@ -12,8 +12,8 @@ import { hasWarning } from './status.ts'
 /** A poll has the time at which it began, and the UPS may take 3 s to answer, so the polls of two workers can overlap. */
 const overlapMs = 4000
 
-/** A worker that has crashed is back sooner. After a longer absence, the outage may have ended unseen. */
-const longestAbsenceMs = 5 * 60_000
+/** A worker restarts after a crash within this time. After a longer absence, the outage may have ended unseen. */
+const maxShortAbsenceMs = 5 * 60_000
 
 export class UpsObserver {
   readonly #monotonicNow: () => number
@@ -47,16 +47,17 @@ export function followClock(stored: Outage, { nowMs, witnessed }: TimestampPart)
   const outage = structuredClone(stored)
   if (witnessed.sinceOwnPollMs === undefined) return outage
 
-  const claimedMs = measureSincePoll(outage, nowMs)
-  const stepMs = claimedMs < 0 ? claimedMs : Math.max(0, claimedMs - witnessed.sinceOwnPollMs)
-  if (Math.abs(stepMs) < overlapMs) return outage
+  const wallClockElapsedMs = measureSincePoll(outage, nowMs)
+  const clockJumpMs =
+    wallClockElapsedMs < 0 ? wallClockElapsedMs : Math.max(0, wallClockElapsedMs - witnessed.sinceOwnPollMs)
+  if (Math.abs(clockJumpMs) < overlapMs) return outage
 
   for (const time of ['readAtMs', 'polledAtMs', 'stableSinceMs', 'criticalSinceMs', 'silentSinceMs'] as const) {
-    if (outage[time] !== undefined) outage[time] += stepMs
+    if (outage[time] !== undefined) outage[time] += clockJumpMs
   }
-  if (outage.countdown?.state === 'running') outage.countdown.endsAtMs += stepMs
-  if (outage.order) outage.order.atMs += stepMs
-  if (outage.order?.end) outage.order.end.atMs += stepMs
+  if (outage.countdown?.state === 'running') outage.countdown.endsAtMs += clockJumpMs
+  if (outage.order) outage.order.atMs += clockJumpMs
+  if (outage.order?.end) outage.order.end.atMs += clockJumpMs
   return outage
 }
 
@@ -67,5 +68,5 @@ export function judgeAbsence(outage: Outage, { nowMs, witnessed }: TimestampPart
 
   // A machine that has booted has got its power back. One without a hardware clock goes on from the time of its halt.
   const hasBooted = witnessed.machineUptimeMs < absenceMs + silenceGraceMs
-  return hasBooted || absenceMs > longestAbsenceMs ? 'long' : 'short'
+  return hasBooted || absenceMs > maxShortAbsenceMs ? 'long' : 'short'
 }

@@ -1,4 +1,10 @@
-/** Parses the reply of a NUT server to `LIST VAR`. */
+/**
+ * Parses the reply of a server of Network UPS Tools (NUT) to the command `LIST VAR`, which lists the variables of a
+ * UPS.
+ *
+ * The reply is either one line such as `ERR DATA-STALE`, or a line `BEGIN LIST VAR ups`, one line such as
+ * `VAR ups battery.charge "100"` for each variable, and `END LIST VAR ups`. TCP may split it at any byte.
+ */
 import type { UpsFault } from '../power.ts'
 
 export type Reply = { state: 'listed'; variables: ReadonlyMap<string, string> } | { state: 'failed'; fault: UpsFault }

@@ -1,9 +1,13 @@
 /**
- * Finds what would go wrong in a power cut, for `ups` and `doctor`.
+ * Finds the settings that would make a shutdown on battery fail, for the commands `ups` and `doctor`, and suggests a
+ * remedy.
  *
- * Two thresholds compete. Quorum's countdown begins at `runtimeLeft`. At its own threshold the UPS reports a low battery, upon which
- * NUT's upsmon halts its machine and has the output cut. Nobody can read from upsd how long upsmon waits before that, so the
- * countdown and the shutdown must fit between the two: `runtimeLeft: 10m` and `battery.runtime.low: 300` leave them five minutes.
+ * Two thresholds compete. Quorum's rule begins a countdown to the shutdown when the battery's runtime falls to
+ * `runtimeLeft` (in quorum.yaml). At its own threshold the UPS reports a low battery, upon which `upsmon` of Network
+ * UPS Tools (NUT) halts its machine and has the output cut. NUT's server does not reveal how long `upsmon` waits before
+ * that, so the countdown and the shutdown must fit between the two thresholds.
+ *
+ * For example, `runtimeLeft: 10m` and `battery.runtime.low: 300` leave them five minutes.
  */
 import { type Bilingual, interpolate, type Language } from '../../../core/language.ts'
 import { formatDuration } from '../../../core/time.ts'
@@ -65,7 +69,7 @@ function listRuleRisks(facts: Facts, rule: UpsRule, shutdown: NeededTime): UpsRi
   return threshold ? [{ kind: 'threshold-in-shutdown', needed, threshold, remedy }] : []
 }
 
-/** The one that a draining battery reaches first comes first. */
+/** Lists the UPS's thresholds in the order in which a draining battery reaches them. */
 function listThresholds({ status, record }: Facts): Threshold[] {
   if (status?.runtimeSeconds === undefined) return []
 
@@ -97,7 +101,7 @@ interface Shortfall {
 }
 
 /** NUT's own machine needs this long to halt, so no lower threshold is suggested. */
-const lowestThresholdSeconds = 120
+const minThresholdSeconds = 120
 
 /** An earlier rule is preferred, since it keeps the reserve of the UPS. A full battery must last longer than the rule. */
 function chooseRemedy(status: UpsStatus | undefined, shortfall: Shortfall): Remedy {
@@ -107,7 +111,7 @@ function chooseRemedy(status: UpsStatus | undefined, shortfall: Shortfall): Reme
   if (fullSeconds === undefined || minutes * 60 < fullSeconds) return { kind: 'raise-rule', minutes }
 
   const lowSeconds = Math.min(spareSeconds, fullSeconds - neededSeconds)
-  if (lowSeconds < lowestThresholdSeconds) return { kind: 'shorten-shutdown' }
+  if (lowSeconds < minThresholdSeconds) return { kind: 'shorten-shutdown' }
 
   const toLine = ({ variable, value, seconds }: Threshold): string =>
     `override.${variable} = ${Math.floor((value * lowSeconds) / seconds)}`

@@ -1,7 +1,12 @@
 /**
- * Decides what the variables of a UPS mean, from one reply alone. `ups.status` is a list of words, such as `OB DISCHRG LB`, which NUT
- * documents under "Status data" in its developer guide. Devices combine them freely, and a contradiction counts as running on battery.
- * Whether `FSD` is an order depends on what came before: see judge.ts.
+ * Turns the variables that Network UPS Tools (NUT) reports for a UPS into its status, from one reply alone.
+ *
+ * `ups.status` is a list of words, which NUT documents under "Status data" in its developer guide. For example,
+ * `OB DISCHRG LB` means on battery, discharging and low battery, and `OL` means on line, that is, on mains. Devices
+ * combine the words freely, so the input voltage and the charge are used too. `OL` and `OB` together count as on
+ * battery.
+ *
+ * Whether `FSD` (forced shutdown) asks for a shutdown depends on earlier readings: see judge.ts.
  */
 import { quote } from '../../../core/observed.ts'
 import type { UpsReading, UpsStatus, UpsThresholds, UpsWarning } from '../power.ts'
@@ -34,14 +39,14 @@ const statusWords = new Map<string, { sign?: Sign; warning?: UpsWarning['kind'] 
 ])
 
 /** Drivers report huge numbers where a device has no estimate. */
-const longestRuntimeSeconds = 7 * 86_400
+const maxRuntimeSeconds = 7 * 86_400
 /** A dead line can show a few volts, and no grid has less than 100. */
-const lowestMainsVolts = 50
-const highestMainsVolts = 1000
+const minMainsVolts = 50
+const maxMainsVolts = 1000
 /** A battery that is kept full may stay a little below 100 %. */
 const fullChargePercent = 95
 
-interface Clues {
+interface Indicators {
   words: ReadonlySet<string>
   signs: ReadonlySet<Sign | undefined>
   input: 'live' | 'dead' | 'not-measured'
@@ -50,21 +55,22 @@ interface Clues {
 }
 
 export function interpretVariables(variables: Variables): UpsReading {
-  const chargePercent = parseMeasure(variables.get('battery.charge'), 100)
-  const clues = collectClues(variables, chargePercent)
-  const source = findSource(clues)
-  if (clues.signs.has('waiting') && source !== 'battery') return { state: 'unknown', fault: 'stale' }
-  if (source === undefined) return { state: 'unknown', fault: clues.words.has('OFF') ? 'switched-off' : 'unreadable' }
+  const chargePercent = parseNumber(variables.get('battery.charge'), 100)
+  const indicators = collectIndicators(variables, chargePercent)
+  const source = findSource(indicators)
+  if (indicators.signs.has('waiting') && source !== 'battery') return { state: 'unknown', fault: 'stale' }
+  if (source === undefined)
+    return { state: 'unknown', fault: indicators.words.has('OFF') ? 'switched-off' : 'unreadable' }
 
-  const status: UpsStatus = { source, isBatteryLow: clues.signs.has('low') }
+  const status: UpsStatus = { source, isBatteryLow: indicators.signs.has('low') }
   if (chargePercent !== undefined) status.chargePercent = chargePercent
 
   // A battery that is really at its end is also low. Without that word, 0 comes from a device that does not measure.
-  const runtimeSeconds = parseMeasure(variables.get('battery.runtime'), longestRuntimeSeconds)
+  const runtimeSeconds = parseNumber(variables.get('battery.runtime'), maxRuntimeSeconds)
   const isPlaceholder = runtimeSeconds === 0 && !status.isBatteryLow
   if (runtimeSeconds !== undefined && !isPlaceholder) status.runtimeSeconds = runtimeSeconds
 
-  const warnings = listWarnings(clues, source, quote(variables.get('ups.alarm') ?? ''))
+  const warnings = listWarnings(indicators, source, quote(variables.get('ups.alarm') ?? ''))
   if (warnings.length > 0) status.warnings = warnings
 
   const thresholds = readThresholds(variables)
@@ -73,7 +79,7 @@ export function interpretVariables(variables: Variables): UpsReading {
   return { state: 'read', ...status }
 }
 
-function collectClues(variables: Variables, chargePercent: number | undefined): Clues {
+function collectIndicators(variables: Variables, chargePercent: number | undefined): Indicators {
   const words = new Set(variables.get('ups.status')?.toUpperCase().match(/\S+/g))
   const signs = new Set([...words].map((word) => statusWords.get(word)?.sign))
 
@@ -86,13 +92,13 @@ function collectClues(variables: Variables, chargePercent: number | undefined): 
   return { words, signs, input: judgeInput(variables), isDraining }
 }
 
-function judgeInput(variables: Variables): Clues['input'] {
-  const volts = parseMeasure(variables.get('input.voltage'), highestMainsVolts)
+function judgeInput(variables: Variables): Indicators['input'] {
+  const volts = parseNumber(variables.get('input.voltage'), maxMainsVolts)
   if (volts === undefined) return 'not-measured'
-  return volts < lowestMainsVolts ? 'dead' : 'live'
+  return volts < minMainsVolts ? 'dead' : 'live'
 }
 
-function findSource({ words, signs, input, isDraining }: Clues): UpsStatus['source'] | undefined {
+function findSource({ words, signs, input, isDraining }: Indicators): UpsStatus['source'] | undefined {
   // Some CyberPower models report a cut as `OL DISCHRG`, and the mains can fail in a calibration. A plain `OL` outweighs 0 V.
   const isLowWithoutMains = signs.has('low') && !signs.has('mains')
   const usesBattery = signs.has('battery') || signs.has('discharging') || signs.has('calibrating') || isLowWithoutMains
@@ -102,12 +108,12 @@ function findSource({ words, signs, input, isDraining }: Clues): UpsStatus['sour
   if (signs.has('battery') || (isDraining && input === 'not-measured')) return 'battery'
   if (signs.has('mains')) return 'mains'
 
-  // An order must not be lost because it comes without a word on the line.
+  // A forced shutdown must be noticed even if the status has neither `OL` nor `OB`.
   if (words.has('FSD')) return input === 'dead' || signs.has('low') ? 'battery' : 'mains'
   return undefined
 }
 
-function listWarnings({ words, isDraining }: Clues, source: UpsStatus['source'], alarm: string): UpsWarning[] {
+function listWarnings({ words, isDraining }: Indicators, source: UpsStatus['source'], alarm: string): UpsWarning[] {
   const kinds = new Set([...words].flatMap((word) => statusWords.get(word)?.warning ?? []))
   // An Eaton says `OB OFF` while it feeds its load.
   if (source !== 'mains') kinds.delete('output-off')
@@ -122,8 +128,8 @@ function listWarnings({ words, isDraining }: Clues, source: UpsStatus['source'],
 }
 
 function readThresholds(variables: Variables): UpsThresholds {
-  const lowRuntimeSeconds = parseMeasure(variables.get('battery.runtime.low'), longestRuntimeSeconds)
-  const lowChargePercent = parseMeasure(variables.get('battery.charge.low'), 100)
+  const lowRuntimeSeconds = parseNumber(variables.get('battery.runtime.low'), maxRuntimeSeconds)
+  const lowChargePercent = parseNumber(variables.get('battery.charge.low'), 100)
 
   const thresholds: UpsThresholds = {}
   if (lowRuntimeSeconds !== undefined) thresholds.lowRuntimeSeconds = lowRuntimeSeconds
@@ -135,7 +141,7 @@ export const hasWarning = ({ warnings = [] }: UpsStatus, kind: UpsWarning['kind'
   warnings.some((warning) => warning.kind === kind)
 
 /** Drivers write `100`, `100.0` or `095`. */
-function parseMeasure(text: string | undefined, limit: number): number | undefined {
+function parseNumber(text: string | undefined, limit: number): number | undefined {
   if (text === undefined || !/^\d+(?:\.\d+)?$/.test(text.trim())) return undefined
 
   const measure = Math.round(Number(text))

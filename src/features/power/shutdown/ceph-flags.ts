@@ -1,3 +1,10 @@
+/**
+ * Sets Ceph's flags before the nodes of a cluster shut down.
+ *
+ * Ceph normally treats the disks of a node that is away for long as lost, and copies their data to other nodes. The
+ * flags prevent that. Only those that are not set yet enter the shutdown record, so `cluster start` leaves an admin's
+ * own flag alone. They are recorded before they are set, so a crash in between cannot lose track of one.
+ */
 import { buildFlagChange } from '../../../cluster/ceph/flags.ts'
 import { readCeph } from '../../../cluster/ceph/read.ts'
 import type { CallOptions } from '../../../proxmox/http/call-options.ts'
@@ -11,6 +18,8 @@ import { isFailedCall, type ShutdownJob } from './shutdown-job.ts'
 export const shutdownFlags = ['noout', 'norebalance'] as const
 
 const timeoutMs = 10_000
+/** Iteration 1 of the step `ceph` stores its result. Each flag has one of the next. */
+const firstFlagIteration = 2
 
 /** The nodes with a monitor of Ceph. They only decide the order of the nodes, so a failed read gives none. */
 export async function readMonitorNodes(
@@ -42,17 +51,21 @@ export async function setCephFlags(shutdown: ShutdownJob): Promise<string[]> {
   if (monitor) options.prefer = monitor.name
 
   try {
-    const found = await proxmox.cephFlags(options)
-    const missing = shutdownFlags.filter((flag) => !found.includes(flag))
+    const flagsBefore = await proxmox.cephFlags(options)
+    const missing = shutdownFlags.filter((flag) => !flagsBefore.includes(flag))
     record.cephFlags = [...new Set([...record.cephFlags, ...missing])]
     await shutdown.save()
 
     for (const flag of missing) {
-      await applyOnce('ceph', buildFlagChange(proxmox, flag, 'set', options), shutdownFlags.indexOf(flag) + 2)
+      await applyOnce(
+        'ceph',
+        buildFlagChange(proxmox, flag, 'set', options),
+        shutdownFlags.indexOf(flag) + firstFlagIteration,
+      )
     }
 
-    const set = await proxmox.cephFlags(options)
-    return shutdownFlags.every((flag) => set.includes(flag)) ? [] : [translate('flagsNotSet')]
+    const flagsAfter = await proxmox.cephFlags(options)
+    return shutdownFlags.every((flag) => flagsAfter.includes(flag)) ? [] : [translate('flagsNotSet')]
   } catch (error) {
     if (!isFailedCall(error)) throw error
     return [translate('flagsNotSet')]

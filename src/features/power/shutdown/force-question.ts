@@ -1,3 +1,13 @@
+/**
+ * Asks in the chat what to do about guests that hold up a cluster shutdown, for example a VM that ignores the request.
+ *
+ * While there is mains power, Quorum forces no guest by itself. It posts one message in the job's thread and edits it
+ * as the list changes. The button runs an ordinary `vm stop`, with the role of the person who clicks. That works
+ * because the shutdown locks no guest, and continues as soon as the guests are off, for whatever reason.
+ *
+ * A step stores that the question was asked. After a crash the job can then remove the buttons, even if no guest is
+ * late any more.
+ */
 import { guestTitle } from '../../../cluster/guests/guest.ts'
 import { type Action, commandButton, type Field } from '../../../core/message.ts'
 import { formatDuration, steadyNow } from '../../../core/time.ts'
@@ -11,7 +21,7 @@ const maxGuestsShown = 10
 /** The round of the step `guests` that stores whether the job has asked. Its first result stays. */
 const askedIteration = 99
 
-/** A button of a line in a thread does not know the cluster of its job. */
+/** Names the cluster in the command, because a button in a thread does not know the cluster of its job. */
 export const clusterButton = ({ job }: Pick<ShutdownContext, 'job'>, line: string, label: string): Action =>
   commandButton(`${line} cluster:${job.cluster}`, label)
 
@@ -21,13 +31,9 @@ export async function closeEarlierQuestion({ runStep, postInThread, translate }:
   if (state === 'asked') await postInThread(questionLine, { title: translate('questionClosed'), state: 'info' })
 }
 
-/**
- * Asks whether guests that do not shut down should be forced. The button runs `vm stop`, with the role of the person who clicks.
- * That works because the shutdown locks no guest, and it goes on however a guest comes to be off.
- */
 export class ForceQuestion {
   readonly #context: ShutdownContext
-  /** Tells whether the question has changed. */
+  /** The content that was last posted, to skip edits that would change nothing. */
   #shownJson = ''
   #openedAtMs: number | undefined
   #earlierOpenMs = 0

@@ -1,4 +1,14 @@
-/** The requests that stop one guest, and what has come of them. */
+/**
+ * Sends the requests that stop one guest during a cluster shutdown. stop-guests.ts decides when each is due.
+ *
+ * A guest gets a graceful shutdown first, and perhaps a forced stop later. Proxmox refuses to shut down a paused VM, so
+ * that is resumed first. It also refuses while a guest is locked, for example by a backup. For a guest that HA manages,
+ * the request becomes a task `hastop`.
+ *
+ * Each request has its own iteration of the step `guests`, computed from the VMID. For VM 100 in the first pass, the
+ * resume is 1000, the shutdown 1002 and the forced stop 1003. After a crash the task of each is found again, and not
+ * sent twice.
+ */
 import { taskType } from '../../../cluster/guests/guest-job.ts'
 import { UserError } from '../../../core/errors.ts'
 import { bestEffort, observe } from '../../../core/observed.ts'
@@ -30,7 +40,7 @@ export interface GuestStop {
 export const requestsAllowed = 3
 
 const timeoutMs = 10_000
-const resumeWait = { intervalMs: 400, timeoutMs: 15_000 }
+const resumePolling = { intervalMs: 400, timeoutMs: 15_000 }
 const resumableStates = ['paused', 'suspended']
 /** A VM in one of these states would not notice a request to shut down. */
 const haltedStates = [...resumableStates, 'io-error', 'internal-error', 'guest-panicked', 'prelaunch']
@@ -38,7 +48,7 @@ const haltedStates = [...resumableStates, 'io-error', 'internal-error', 'guest-p
 /** Each guest has ten rounds of the step `guests`: the first for its resume, and two for each pass. */
 export const findStopIteration = (vmid: number, pass: number): number => 10 * vmid + 2 * pass
 
-/** Waiting will not shut it down. */
+/** Whether the guest is halted or Proxmox keeps refusing its shutdown, so that waiting will not help. */
 export const isRefused = ({ request, haltedAs, refusal, failedRequestCount }: GuestStop): boolean =>
   !request && failedRequestCount >= requestsAllowed && (haltedAs ?? refusal) !== undefined
 
@@ -56,7 +66,7 @@ export async function requestShutdown(
       return
     }
 
-    const upid = await send(context, stop, 'shutdown', { timeout: timeoutSeconds })
+    const upid = await sendStopRequest(context, stop, 'shutdown', { timeout: timeoutSeconds })
     // After a crash the task has the time of the real request, which may be later than the one in the record.
     stop.request = { atSeconds: parseUpid(upid).starttime, timeoutSeconds }
   } catch (error) {
@@ -83,7 +93,7 @@ async function resumeIfPaused(
       status = await readStatus()
       return resumableStates.includes(status) ? undefined : 'resumed'
     }
-    await pollUntil(check, resumeWait)
+    await pollUntil(check, resumePolling)
   }
   return haltedStates.includes(status) ? status : undefined
 }
@@ -104,19 +114,19 @@ export async function findStaleLocks({ proxmox }: ShutdownContext, stops: readon
   return lists.flat()
 }
 
-/** Whether it has worked shows in the state of the guest. */
+/** Stops the guest by force. A failed call is ignored, because the next poll reads whether the guest is off. */
 export async function requestForce(context: ShutdownContext, stop: GuestStop): Promise<void> {
   try {
     // A shutdown that still waits holds the lock of the guest. Proxmox can overrule it since 8.2, except for HA.
     const { major, minor } = (await context.proxmox.capabilities()).version
     const canOverrule = !stop.isThroughHa && (major > 8 || (major === 8 && minor >= 2))
-    await send(context, stop, 'stop', canOverrule ? { 'overrule-shutdown': true } : {})
+    await sendStopRequest(context, stop, 'stop', canOverrule ? { 'overrule-shutdown': true } : {})
   } catch (error) {
     if (!isFailedCall(error)) throw error
   }
 }
 
-function send(
+function sendStopRequest(
   { startTaskOnce, proxmox }: ShutdownContext,
   { guest, iteration }: GuestStop,
   action: 'shutdown' | 'stop',

@@ -1,4 +1,12 @@
-/** Decides in which order the nodes get their command. */
+/**
+ * Decides in which order the nodes of a cluster are told to shut down.
+ *
+ * Three things limit the order. A node needs Ceph's monitors to unmount Ceph, so nodes without a monitor go first. A
+ * node that Quorum cannot reach at its own address gets its command through another one, the gateway, which must still
+ * run. And Quorum itself may run on one of the nodes, after whose shutdown it can send nothing.
+ *
+ * For example, with four reachable nodes and monitors on pve1 to pve3, the waves are `[pve4]` and `[pve1, pve2, pve3]`.
+ */
 
 export interface NodePlace {
   name: string
@@ -16,10 +24,9 @@ export interface NodeOrder {
   indirectNodes: string[]
 }
 
-/**
- * Nodes without a monitor go first, because they need the monitors to unmount Ceph. The last wave has no node that needs another to
- * get its command. Quorum's host is in it if possible, since a later call might never be sent.
- */
+const waveNumbers = { early: 0, indirectMonitors: 1, indirectOwnHost: 2, last: 3 }
+
+/** The last wave has only nodes that Quorum reaches directly. Quorum's own host is in it if possible. */
 export function orderNodes(nodes: readonly NodePlace[]): NodeOrder {
   const direct = nodes.filter(({ isDirect }) => isDirect)
   const indirect = nodes.filter(({ isDirect }) => !isDirect)
@@ -28,15 +35,15 @@ export function orderNodes(nodes: readonly NodePlace[]): NodeOrder {
   const hasMonitors = nodes.some(({ isCephMonitor }) => isCephMonitor)
 
   const findWave = (node: NodePlace): number => {
-    if (!node.isDirect && node.runsQuorum) return 2
-    if (!node.isDirect) return node.isCephMonitor ? 1 : 0
+    if (!node.isDirect && node.runsQuorum) return waveNumbers.indirectOwnHost
+    if (!node.isDirect) return node.isCephMonitor ? waveNumbers.indirectMonitors : waveNumbers.early
 
     const isNeededToTheEnd = node.runsQuorum || (node === gateway && indirect.length > 0)
-    return hasMonitors && !node.isCephMonitor && !isNeededToTheEnd ? 0 : 3
+    return hasMonitors && !node.isCephMonitor && !isNeededToTheEnd ? waveNumbers.early : waveNumbers.last
   }
 
   const ownHostLast = nodes.toSorted((a, b) => Number(a.runsQuorum) - Number(b.runsQuorum))
-  const waves = [0, 1, 2, 3].map((wave) =>
+  const waves = Object.values(waveNumbers).map((wave) =>
     ownHostLast.filter((node) => findWave(node) === wave).map(({ name }) => name),
   )
   return {

@@ -1,5 +1,13 @@
-/** Reads what decides the order of the nodes: Ceph's monitors, Quorum's own way to each node, and the watchdogs of HA. */
-
+/**
+ * Reads the cluster and plans the order in which its nodes shut down.
+ *
+ * node-order.ts gives the usual order, from Ceph's monitors and Quorum's route to each node. HA can overrule it: a node
+ * that loses quorum (the majority of the votes) while its HA watchdog is open resets itself instead of powering off.
+ * Such a node is called exposed (see watchdogs.ts). Where the votes allow it, exposed nodes go first, while the others
+ * keep the quorum for them.
+ *
+ * The plan is stored as a step, so a job that resumes after a crash does not plan again with half of the nodes off.
+ */
 import { probeTimeoutMs } from '../../../cluster/hosts/node-probe.ts'
 import { readVoters } from '../../../cluster/hosts/voters.ts'
 import { bestEffort, observe } from '../../../core/observed.ts'
@@ -14,7 +22,7 @@ export interface NodePlan extends NodeOrder {
   firstNodes?: string[]
 }
 
-const options = { timeoutMs: probeTimeoutMs }
+const callOptions = { timeoutMs: probeTimeoutMs }
 const haAnswerTimeoutMs = 10_000
 
 /** @param leftVmids the guests that may still run */
@@ -27,7 +35,7 @@ export async function readNodePlan(
   const { record } = shutdown
   const slowNodes = record.guests.filter(({ vmid }) => leftVmids.includes(vmid)).map(({ node }) => node)
   const [directNodes, watchdogs] = await Promise.all([
-    proxmox.reachableNodes(options),
+    proxmox.reachableNodes(callOptions),
     readWatchdogs(shutdown, nodes, slowNodes),
   ])
 
@@ -45,7 +53,7 @@ export async function readNodePlan(
   const order = orderNodes(places)
   if (watchdogs.exposedNodes.length === 0) return { ...order, watchdogs }
 
-  const voters = await observe(readVoters(proxmox, options))
+  const voters = await observe(readVoters(proxmox, callOptions))
   if (!voters.isKnown) return { ...order, watchdogs }
 
   const listOthers = (node: string): string[] => nodes.filter((other) => other !== node)
@@ -71,11 +79,11 @@ export async function readWatchdogs(
   slowNodes: readonly string[],
 ): Promise<Watchdogs> {
   const [entries, settings] = await Promise.all([
-    pollUntil(() => bestEffort(proxmox.haStatus(options), 'it is asked again'), {
+    pollUntil(() => bestEffort(proxmox.haStatus(callOptions), 'it is asked again'), {
       intervalMs: 500,
       timeoutMs: haAnswerTimeoutMs,
     }),
-    bestEffort(proxmox.clusterOptions(options), 'few clusters set max_workers'),
+    bestEffort(proxmox.clusterOptions(callOptions), 'few clusters set max_workers'),
   ])
   if (!entries) return { armedNodes: [...nodes], exposedNodes: [...nodes] }
 

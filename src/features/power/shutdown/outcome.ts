@@ -1,4 +1,10 @@
-/** What the card of a shutdown says in the end. */
+/**
+ * Builds the last card (chat message) of `cluster shutdown`: after a full run, an early end, a failure or a cancel.
+ *
+ * When all nodes are down, none is left to confirm it. So the card says for each node only what was observed: its
+ * management controller reports it off, it has stopped answering, or it still runs. The title names the nodes that
+ * somebody should check, because they may still be on when the power is cut.
+ */
 import { listNames } from '../../../cluster/guests/selection.ts'
 import { findArming } from '../../../cluster/ha/arming.ts'
 import { asDetail } from '../../../core/cards/marks.ts'
@@ -47,18 +53,18 @@ export function describeShutdown(context: ShutdownContext, record: ShutdownRecor
   const leftVmids = new Set(result.leftVmids)
   const stopped = record.guests.filter(({ vmid, stoppedAtSeconds }) => stoppedAtSeconds && !leftVmids.has(vmid))
   const forced = stopped.filter(({ wasForced }) => wasForced)
-  const withoutCommand = listNodes('not-commanded', 'absent', 'absent-on', 'absent-off')
+  const uncommandedNodes = listNodes('not-commanded', 'absent', 'absent-on', 'absent-off')
 
   const { resettingNodes } = result
   const describeNode = ([name, end]: [string, NodeEnd]): Field => {
-    const seen = translate(`node-${end}`)
-    if (resettingNodes.includes(name)) return { name, value: translate('mayReset', { seen }), tone: 'bad' }
-    return { name, value: seen, tone: endTones[end] }
+    const observation = translate(`node-${end}`)
+    if (resettingNodes.includes(name)) return { name, value: translate('mayReset', { seen: observation }), tone: 'bad' }
+    return { name, value: observation, tone: endTones[end] }
   }
 
   const fields: Field[] = [
     { name: translate('guests'), value: translate('guestsStopped', { count: stopped.length }) },
-    { name: translate('nodes'), value: translate('nodesCommanded', { count: ends.length - withoutCommand.length }) },
+    { name: translate('nodes'), value: translate('nodesCommanded', { count: ends.length - uncommandedNodes.length }) },
     ...ends.map(describeNode),
   ]
   const haSentences: string[] = []
@@ -76,8 +82,8 @@ export function describeShutdown(context: ShutdownContext, record: ShutdownRecor
 
   const running = listNodes('still-on', 'not-commanded', 'booted', 'has-power', 'absent-on')
   const unknown = listNodes('unknown', 'unseen', 'absent')
-  const doubtful = [...new Set([...running, ...unknown, ...resettingNodes])]
-  if (doubtful.length > 0) warnings.push(translate('checkNodes', { nodes: doubtful.join(', ') }))
+  const nodesToCheck = [...new Set([...running, ...unknown, ...resettingNodes])]
+  if (nodesToCheck.length > 0) warnings.push(translate('checkNodes', { nodes: nodesToCheck.join(', ') }))
 
   const outcome: Outcome = {
     verified: known(result.ends),
@@ -89,7 +95,7 @@ export function describeShutdown(context: ShutdownContext, record: ShutdownRecor
   if (unknown.length > 0) outcome.title = translate('titleUnknown', { cluster: job.cluster, nodes: unknown.join(', ') })
   if (running.length > 0) outcome.title = translate('titlePartly', { cluster: job.cluster, nodes: running.join(', ') })
   if (resettingNodes.length > 0)
-    outcome.title = translate('titleReset', { cluster: job.cluster, nodes: doubtful.join(', ') })
+    outcome.title = translate('titleReset', { cluster: job.cluster, nodes: nodesToCheck.join(', ') })
   return outcome
 }
 
@@ -141,7 +147,7 @@ async function describeNodesNow({ proxmox, translate }: ShutdownContext): Promis
 
 const startButton = ({ translate }: ShutdownContext) => commandButton('cluster start', translate('startButton'))
 
-/** After a failure or a cancel. It takes the place of a question that is still open. */
+/** After a failure or a cancel. It replaces the question about forcing guests, if that is still open. */
 export async function offerNextSteps(context: ShutdownContext): Promise<void> {
   const { power, job, translate, postInThread } = context
   const record = await power.readShutdown(job.cluster)

@@ -1,4 +1,10 @@
-/** What a shutdown does to Quorum itself. */
+/**
+ * Describes, for the confirmation of `cluster shutdown`, what the shutdown does to Quorum itself.
+ *
+ * Quorum may run on a node or in a guest of the cluster that it shuts down; quorum.yaml says where. It must come back
+ * by itself to start the other guests. So the plan warns if its guest lacks `onboot` (start when the node boots), is
+ * managed by HA, or has a disk on the cluster's own Ceph.
+ */
 import { isOnOwnCeph } from '../../../cluster/ceph/read.ts'
 import { storagesInUse } from '../../../cluster/guests/config/parse.ts'
 import { hasLeftCluster } from '../../../core/evidence/node-liveness.ts'

@@ -1,4 +1,10 @@
-/** Reads guests from their nodes, because the list of the cluster shows a start or stop up to 10 s late. */
+/**
+ * Reads which guests run, for a cluster shutdown.
+ *
+ * Proxmox's list of the whole cluster shows a start or stop up to 10 s late, which would delay every group of guests.
+ * So the state comes from the lists of the nodes. The start order is only in each guest's configuration, and is read
+ * once per job.
+ */
 import { parseStartup } from '../../../cluster/guests/config/startup.ts'
 import { sidOf } from '../../../cluster/guests/ha-state.ts'
 import { bestEffort, observe } from '../../../core/observed.ts'
@@ -49,30 +55,30 @@ export async function lookAtGuests(
     guestsByList.set(key, listed)
   }
 
-  const sightings = new Map<number, GuestObservation>()
+  const observations = new Map<number, GuestObservation>()
   await requestEach([...guestsByList.values()], async (expected) => {
     const { node, kind } = expected[0]!
     const rows = await observe(proxmox.nodeGuests(node, kind, { timeoutMs }))
 
-    for (const { vmid } of expected) sightings.set(vmid, { state: rows.isKnown ? 'gone' : 'unknown' })
+    for (const { vmid } of expected) observations.set(vmid, { state: rows.isKnown ? 'gone' : 'unknown' })
     if (!rows.isKnown) return
 
     const expectedVmids = new Set(expected.map(({ vmid }) => vmid))
     for (const { vmid, status, lock } of rows.value) {
-      if (expectedVmids.has(vmid)) sightings.set(vmid, { state: status === 'stopped' ? 'stopped' : 'running', lock })
+      if (expectedVmids.has(vmid)) observations.set(vmid, { state: status === 'stopped' ? 'stopped' : 'running', lock })
     }
   })
-  return sightings
+  return observations
 }
 
 /**
  * Reads what runs on these nodes, with the start order of each guest.
- * @param known guests whose start order this job has read already
+ * @param knownGuests guests whose start order this job has read already
  */
 export async function surveyGuests(
   context: ShutdownContext,
   nodes: readonly string[],
-  known: readonly RecordedGuest[] = [],
+  knownGuests: readonly RecordedGuest[] = [],
 ): Promise<GuestSurvey> {
   const { proxmox } = context
   const [atSeconds, resources, haResources] = await Promise.all([
@@ -81,14 +87,14 @@ export async function surveyGuests(
     proxmox.haResources(),
   ])
   const guests = resources.guests.filter(({ node, template }) => !template && nodes.includes(node))
-  const sightings = await lookAtGuests(proxmox, guests)
+  const observations = await lookAtGuests(proxmox, guests)
   const haRequests = new Map(haResources.map(({ sid, state }) => [sid, state]))
-  const knownStartups = new Map(known.map(({ vmid, startup }) => [vmid, startup]))
+  const knownStartups = new Map(knownGuests.map(({ vmid, startup }) => [vmid, startup]))
 
   const runningGuests: Guest[] = []
   const offVmids: number[] = []
   for (const guest of guests) {
-    const { state } = sightings.get(guest.vmid)!
+    const { state } = observations.get(guest.vmid)!
     const isSeen = state === 'running' || state === 'stopped'
     if ((isSeen ? state : guest.status) === 'stopped') offVmids.push(guest.vmid)
     else runningGuests.push(guest)
@@ -98,7 +104,7 @@ export async function surveyGuests(
     const { vmid, kind, name, node, haState } = guest
     const haRequest = haRequests.get(sidOf(guest))
     const isHaManaged = haRequest === 'started' || haRequest === 'enabled'
-    const sighting = sightings.get(vmid)!
+    const sighting = observations.get(vmid)!
     const mayBeHalted = guest.status !== 'running'
     const facts = {
       vmid,
@@ -121,7 +127,7 @@ export async function surveyGuests(
   return { atSeconds, running, offVmids }
 }
 
-/** A battery cannot wait for a node. A guest without its order stops in the first group. */
+/** A shutdown by the UPS rule does not wait for a slow node. A guest whose start order is unread stops in the first group. */
 async function readConfig(
   { proxmox, payload }: ShutdownContext,
   guest: GuestRef,

@@ -1,4 +1,14 @@
-/** Keeps HA from starting guests again, and from fencing the nodes that lose quorum on the way. */
+/**
+ * Prepares Proxmox HA for a cluster shutdown. HA would otherwise restart guests that stop, and fence (reset) the nodes
+ * that lose quorum as the others leave.
+ *
+ * The guests' HA resources are set to `ignored`, so that they can be stopped directly. Then HA is disarmed, which
+ * closes the nodes' watchdogs. It stays armed if Proxmox reports no arming state, or if the datacenter's shutdown
+ * policy needs it. On battery, a failure to disarm is only a warning, since the shutdown must go on.
+ *
+ * HA's original condition is stored as a step, so after a crash the job does not mistake its own disarming for an
+ * admin's. Each change enters the shutdown record before it is sent, and is skipped if the cluster shows it already.
+ */
 import { vmidOfSid } from '../../../cluster/guests/ha-state.ts'
 import { armEffect, disarmEffect, findArming, isDisarmedWith, readArming } from '../../../cluster/ha/arming.ts'
 import { UserError } from '../../../core/errors.ts'
@@ -24,9 +34,12 @@ const disarmTimeoutMs = { mains: 300_000, battery: 60_000 }
 const intervalMs = 500
 /** HA works in rounds of 10 s. */
 const roundTimeoutMs = 15_000
-const stalledRoundsAllowed = 4
+const maxStalledRounds = 4
 /** After so many failed writes in a row, the others would only cost time. */
-const failuresAllowed = 3
+const maxConsecutiveFailures = 3
+
+/** Iterations of the step `ha`, which running jobs have stored. The change of a resource uses its VMID. */
+const iterations = { readCase: 2, arm: 3, disarm: 4, ignoreGuests: 5 }
 
 /** @param policy the `shutdown_policy` of the datacenter */
 export function judgeHa(entries: readonly HaEntry[], policy: string | undefined): HaCase {
@@ -45,9 +58,9 @@ export function judgeHa(entries: readonly HaEntry[], policy: string | undefined)
 }
 
 /** @throws UserError if somebody has disarmed HA in a way that would harm its guests or nodes */
-export function refuseHarmfulDisarm(found: HaCase): asserts found is Exclude<HaCase, 'frozen' | 'must-be-armed'> {
-  if (found === 'frozen') throw new UserError('ha-frozen')
-  if (found === 'must-be-armed') throw new UserError('ha-must-be-armed')
+export function refuseHarmfulDisarm(haCase: HaCase): asserts haCase is Exclude<HaCase, 'frozen' | 'must-be-armed'> {
+  if (haCase === 'frozen') throw new UserError('ha-frozen')
+  if (haCase === 'must-be-armed') throw new UserError('ha-must-be-armed')
 }
 
 /** @throws UserError if HA cannot be made ready, but never on battery */
@@ -55,33 +68,33 @@ export async function releaseHa(shutdown: ShutdownJob): Promise<{ route: HaRoute
   const { proxmox, runStep, applyOnce, translate } = shutdown.context
   const readCase = async () => {
     const [entries, { shutdownPolicy }] = await Promise.all([proxmox.haStatus(), proxmox.clusterOptions()])
-    const found = judgeHa(entries, shutdownPolicy)
+    const haCase = judgeHa(entries, shutdownPolicy)
     const lacksQuorum = entries.some(({ quorate }) => quorate === false)
-    return found !== 'unused' && lacksQuorum ? 'no-quorum' : found
+    return haCase !== 'unused' && lacksQuorum ? 'no-quorum' : haCase
   }
 
-  const found = await runStep('ha', readCase, 2)
-  if (found === 'unused') return { route: 'direct', warnings: [] }
-  if (found === 'no-quorum') return { route: 'with-node', warnings: [translate('haWithoutQuorum')] }
-  if (!shutdown.battery) refuseHarmfulDisarm(found)
+  const haCase = await runStep('ha', readCase, iterations.readCase)
+  if (haCase === 'unused') return { route: 'direct', warnings: [] }
+  if (haCase === 'no-quorum') return { route: 'with-node', warnings: [translate('haWithoutQuorum')] }
+  if (!shutdown.battery) refuseHarmfulDisarm(haCase)
 
   // A manager that stays disarmed drops no service. An interrupted start may be about to arm it, though.
-  const staysDisarmed = found === 'frozen' || (found === 'ignoring' && shutdown.record.haChange !== 'disarmed')
-  if (!staysDisarmed) await runStep('ha', () => ignoreGuests(shutdown), 5)
+  const staysDisarmed = haCase === 'frozen' || (haCase === 'ignoring' && shutdown.record.haChange !== 'disarmed')
+  if (!staysDisarmed) await runStep('ha', () => ignoreGuests(shutdown), iterations.ignoreGuests)
 
   try {
     // A disarmed HA ignores a request for the other mode.
-    if (found === 'frozen' || found === 'must-be-armed') await applyOnce('ha', armEffect(proxmox), 3)
-    if (found === 'stops-guests' || found === 'must-be-armed') {
+    if (haCase === 'frozen' || haCase === 'must-be-armed') await applyOnce('ha', armEffect(proxmox), iterations.arm)
+    if (haCase === 'stops-guests' || haCase === 'must-be-armed') {
       // Until then, HA would start a guest again that has shut down.
       await waitForHa(shutdown, ({ requestState, crmState }) => requestState === 'ignored' && crmState !== undefined)
-      return { route: 'through-ha', warnings: found === 'must-be-armed' ? [translate('haArmed')] : [] }
+      return { route: 'through-ha', warnings: haCase === 'must-be-armed' ? [translate('haArmed')] : [] }
     }
 
     // The manager drops the services before it reads this request, which then closes the watchdogs at once.
-    if (found !== 'ignoring') await disarm(shutdown)
+    if (haCase !== 'ignoring') await disarm(shutdown)
     await waitUntilDisarmed(shutdown)
-    return { route: 'direct', warnings: found === 'frozen' ? [translate('haUnfrozen')] : [] }
+    return { route: 'direct', warnings: haCase === 'frozen' ? [translate('haUnfrozen')] : [] }
   } catch (error) {
     if (!shutdown.battery || !isFailedCall(error)) throw error
 
@@ -118,7 +131,7 @@ async function ignoreGuests(shutdown: ShutdownJob): Promise<void> {
       failureCount = 0
     } catch (error) {
       if (!isFailedCall(error)) throw error
-      if (++failureCount >= failuresAllowed) return
+      if (++failureCount >= maxConsecutiveFailures) return
     }
   }
 }
@@ -138,7 +151,7 @@ async function disarm(shutdown: ShutdownJob): Promise<void> {
   const { proxmox, applyOnce } = shutdown.context
   shutdown.record.haChange = 'disarmed'
   await shutdown.save()
-  await applyOnce('ha', disarmEffect(proxmox, 'ignore'), 4)
+  await applyOnce('ha', disarmEffect(proxmox, 'ignore'), iterations.disarm)
 }
 
 async function waitUntilDisarmed(shutdown: ShutdownJob): Promise<void> {
@@ -164,24 +177,24 @@ export function waitUntilHaRests(shutdown: ShutdownJob): Promise<void> {
   return waitForHa(shutdown, ({ crmState }) => crmState === 'request_stop')
 }
 
-/** Waits while the open services become fewer and the battery lasts. What HA still holds then decides the order of the nodes. */
-async function waitForHa(shutdown: ShutdownJob, isOpen: (entry: HaEntry) => boolean): Promise<void> {
+/** Waits while the pending HA resources become fewer and the battery lasts. What HA still holds then decides the order of the nodes. */
+async function waitForHa(shutdown: ShutdownJob, isPending: (entry: HaEntry) => boolean): Promise<void> {
   const { proxmox, pollUntil } = shutdown.context
-  let openCount = Number.POSITIVE_INFINITY
+  let pendingCount = Number.POSITIVE_INFINITY
   let stalledRounds = 0
 
   const check = async (): Promise<'done' | undefined> => {
     await shutdown.refresh()
     const entries = await observe(proxmox.haStatus())
-    if (entries.isKnown) openCount = entries.value.filter(isOpen).length
-    return openCount === 0 ? 'done' : undefined
+    if (entries.isKnown) pendingCount = entries.value.filter(isPending).length
+    return pendingCount === 0 ? 'done' : undefined
   }
 
-  while (stalledRounds < stalledRoundsAllowed) {
-    const earlierCount = openCount
+  while (stalledRounds < maxStalledRounds) {
+    const earlierCount = pendingCount
     const result = await pollUntil(check, { intervalMs, timeoutMs: roundTimeoutMs })
     if (result === 'done' || isLastMinute(shutdown.battery)) return
 
-    stalledRounds = openCount < earlierCount ? 0 : stalledRounds + 1
+    stalledRounds = pendingCount < earlierCount ? 0 : stalledRounds + 1
   }
 }

@@ -1,4 +1,11 @@
-/** Writes down what `cluster start` has to put back. */
+/**
+ * Builds the shutdown record, from which `cluster start` learns which guests to start and what to restore in HA and
+ * Ceph.
+ *
+ * A shutdown can find an unfinished record. For example, the power returns, the start has brought up two of ten guests,
+ * and the power fails again. A fresh record would list only those two. So the new record inherits the other eight,
+ * which are still "owed" a start, together with the earlier changes to HA and Ceph.
+ */
 import { sidOf } from '../../../cluster/guests/ha-state.ts'
 import { findReplacedGuests } from '../../../core/guests/guest-identity.ts'
 import { bestEffort } from '../../../core/observed.ts'
@@ -13,7 +20,7 @@ const recentForMs = 24 * 3600_000
 /** Begins a record, or takes over one whose guests are still owed their start. */
 export async function openRecord(
   { job, payload, proxmox }: ShutdownContext,
-  earlier: ShutdownRecord | undefined,
+  previous: ShutdownRecord | undefined,
   { nodes, survey }: { nodes: readonly RecordedNode[]; survey: GuestSurvey },
 ): Promise<ShutdownRecord> {
   const { orderedBy } = payload
@@ -30,21 +37,21 @@ export async function openRecord(
     haChange: 'none',
     cephFlags: [],
   }
-  if (earlier?.lastMeasured) record.lastMeasured = earlier.lastMeasured
+  if (previous?.lastMeasured) record.lastMeasured = previous.lastMeasured
 
-  if (earlier && earlier.phase !== 'started') {
-    record.haChange = earlier.haChange
-    record.ignoredSids = earlier.ignoredSids ?? []
-    record.cephFlags = earlier.cephFlags
+  if (previous && previous.phase !== 'started') {
+    record.haChange = previous.haChange
+    record.ignoredSids = previous.ignoredSids ?? []
+    record.cephFlags = previous.cephFlags
 
-    if (isStillOwed(earlier)) {
-      record.id = earlier.id
-      record.beganAtMs = earlier.beganAtMs
-      record.offVmids = listGuestsToKeepOff(earlier, survey)
+    if (isStillOwed(previous)) {
+      record.id = previous.id
+      record.beganAtMs = previous.beganAtMs
+      record.offVmids = listGuestsToKeepOff(previous, survey)
       // The return of the mains must not start a cluster that a person has shut down.
-      if (earlier.orderedBy === 'person' && earlier.phase === 'down') record.orderedBy = 'person'
-      await inheritGuests(proxmox, record, earlier, survey)
-      inheritNodes(record, earlier)
+      if (previous.orderedBy === 'person' && previous.phase === 'down') record.orderedBy = 'person'
+      await inheritGuests(proxmox, record, previous, survey)
+      inheritNodes(record, previous)
     }
   }
 
@@ -67,9 +74,9 @@ function addGuests(record: ShutdownRecord, survey: GuestSurvey): void {
     if (keptOff.has(vmid)) continue
 
     // HA notes the request to stop a guest before the guest is off.
-    const earlier = guestsByVmid.get(vmid)
-    const wasHaManaged = isHaManaged || earlier?.isHaManaged === true || ignoredSids.has(sidOf({ kind, vmid }))
-    guestsByVmid.set(vmid, { ...earlier, vmid, kind, name, node, startup, isHaManaged: wasHaManaged })
+    const previous = guestsByVmid.get(vmid)
+    const wasHaManaged = isHaManaged || previous?.isHaManaged === true || ignoredSids.has(sidOf({ kind, vmid }))
+    guestsByVmid.set(vmid, { ...previous, vmid, kind, name, node, startup, isHaManaged: wasHaManaged })
   }
 
   record.guests = [...guestsByVmid.values()]
@@ -77,34 +84,38 @@ function addGuests(record: ShutdownRecord, survey: GuestSurvey): void {
 }
 
 /** For a later reading of the same job: what has been started since is wanted. */
-export function addLateGuests(record: ShutdownRecord, survey: GuestSurvey, ranAtFirst: readonly number[]): void {
-  const earlyVmids = new Set(ranAtFirst)
+export function addLateGuests(
+  record: ShutdownRecord,
+  survey: GuestSurvey,
+  initiallyRunningVmids: readonly number[],
+): void {
+  const earlyVmids = new Set(initiallyRunningVmids)
   const lateVmids = new Set(survey.running.map(({ vmid }) => vmid).filter((vmid) => !earlyVmids.has(vmid)))
   record.offVmids = record.offVmids.filter((vmid) => !lateVmids.has(vmid))
   addGuests(record, survey)
 }
 
 /** A guest that was off stays so, also if it runs only because its node has booted since. */
-function listGuestsToKeepOff(earlier: ShutdownRecord, { running }: GuestSurvey): number[] {
-  const hasJustBooted = earlier.phase !== 'stopping' && Date.now() - earlier.beganAtMs < recentForMs
+function listGuestsToKeepOff(previous: ShutdownRecord, { running }: GuestSurvey): number[] {
+  const hasJustBooted = previous.phase !== 'stopping' && Date.now() - previous.beganAtMs < recentForMs
   const wanted = running.filter(({ startsOnBoot }) => !(startsOnBoot && hasJustBooted))
   const wantedVmids = new Set(wanted.map(({ vmid }) => vmid))
-  return earlier.offVmids.filter((vmid) => !wantedVmids.has(vmid))
+  return previous.offVmids.filter((vmid) => !wantedVmids.has(vmid))
 }
 
 async function inheritGuests(
   proxmox: Proxmox,
   record: ShutdownRecord,
-  earlier: ShutdownRecord,
+  previous: ShutdownRecord,
   { running }: GuestSurvey,
 ): Promise<void> {
-  const seen = { vmids: earlier.guests.map(({ vmid }) => vmid), atSeconds: earlier.seenAtSeconds }
+  const seen = { vmids: previous.guests.map(({ vmid }) => vmid), atSeconds: previous.seenAtSeconds }
   const replaced = await bestEffort(findReplacedGuests(proxmox, seen), 'the start looks again')
   // With the earlier time, the start can still tell a guest from its successor.
-  if (!replaced) record.seenAtSeconds = earlier.seenAtSeconds
+  if (!replaced) record.seenAtSeconds = previous.seenAtSeconds
 
   const replacedVmids = new Set(replaced)
-  record.guests = earlier.guests.filter(({ vmid }) => !replacedVmids.has(vmid))
+  record.guests = previous.guests.filter(({ vmid }) => !replacedVmids.has(vmid))
 
   // The downtime of a guest that has run again since counts from its next shutdown.
   const runningVmids = new Set(running.map(({ vmid }) => vmid))
@@ -115,9 +126,9 @@ async function inheritGuests(
 }
 
 /** The UPS rule powers on only the nodes that it has shut down itself. */
-function inheritNodes(record: ShutdownRecord, earlier: ShutdownRecord): void {
-  const keepsCommands = record.orderedBy === 'person' || earlier.orderedBy === 'ups'
-  const offline = earlier.nodes.filter(({ name }) => !record.nodes.some((node) => node.name === name))
+function inheritNodes(record: ShutdownRecord, previous: ShutdownRecord): void {
+  const keepsCommands = record.orderedBy === 'person' || previous.orderedBy === 'ups'
+  const offline = previous.nodes.filter(({ name }) => !record.nodes.some((node) => node.name === name))
   for (const node of offline) {
     record.nodes.push(keepsCommands ? node : { name: node.name, isCephMonitor: node.isCephMonitor })
   }

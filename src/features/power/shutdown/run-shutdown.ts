@@ -1,4 +1,14 @@
-/** The steps of a shutdown, in their order. */
+/**
+ * The job of `cluster shutdown`, which a person or the UPS rule starts. It records what runs, takes the guests out of
+ * HA, stops them, sets Ceph's flags, shuts the nodes down and waits until they stop answering.
+ *
+ * After a crash the job runs again from the top, and finished steps return their stored results. That is dangerous
+ * here, because Quorum may have gone down with the cluster and resume hours later, when people are at work again. So
+ * the job ends early as `stale` if a node has booted since it began, if a start has taken over its record, or if it was
+ * interrupted for more than 15 minutes.
+ *
+ * A shutdown by the UPS rule also ends early if the mains return before the first node is told to shut down.
+ */
 import { listNames } from '../../../cluster/guests/selection.ts'
 import { UserError } from '../../../core/errors.ts'
 import { listAbsentNodes, listUpNodes } from '../../../core/evidence/node-liveness.ts'
@@ -30,7 +40,7 @@ interface Beginning {
 }
 
 /** Further passes stop what somebody, or HA, has started meanwhile. */
-const passesAllowed = 3
+const maxPasses = 3
 const timeoutMs = 5000
 const upsAnswerTimeoutMs = 10_000
 
@@ -59,7 +69,7 @@ async function runSteps(context: ShutdownContext): Promise<Outcome> {
     await addCardFields([{ name: translate('stubborn'), value: translate('forcesAfter', { time }) }])
   }
 
-  /** Runs a step only while the shutdown has its reason. The result of a step that is done is returned in any case. */
+  /** Ends the job before the work if the shutdown is no longer needed. A finished step returns its result unchecked. */
   const guard =
     <T>(work: () => Promise<T>) =>
     async (): Promise<T> => {
@@ -76,18 +86,18 @@ async function runSteps(context: ShutdownContext): Promise<Outcome> {
     'guests',
     guard(() => stopGuests(shutdown, beginning, ha.route)),
   )
-  const prepare = async () => {
+  const prepareForNodeShutdown = async () => {
     if (ha.route === 'through-ha') await waitUntilHaRests(shutdown)
     return setCephFlags(shutdown)
   }
-  const lastWarnings = await runStep('ceph', guard(prepare))
+  const cephWarnings = await runStep('ceph', guard(prepareForNodeShutdown))
   const nodeNames = beginning.nodes.map(({ name }) => name)
   const plan = await runStep('nodes', () => readNodePlan(shutdown, nodeNames, guests.leftVmids))
 
-  const isWhole = record.id === job.id
+  const isFirstJobOfRecord = record.id === job.id
   const measure = async (endedAtMs = Date.now()) => {
     const durationMs = Math.max(0, endedAtMs - beginning.beganAtMs - guests.waitedForPersonMs)
-    if (isWhole) record.lastMeasured = { durationMs, guestCount: beginning.runningVmids.length, endedAtMs }
+    if (isFirstJobOfRecord) record.lastMeasured = { durationMs, guestCount: beginning.runningVmids.length, endedAtMs }
     await shutdown.save()
     return durationMs
   }
@@ -106,7 +116,7 @@ async function runSteps(context: ShutdownContext): Promise<Outcome> {
 
   const hasRunningNode = Object.values(ends).some((end) => ['still-on', 'not-commanded', 'has-power'].includes(end))
   const durationMs = hasRunningNode ? undefined : await runStep('down', () => measure(nodes.downSinceMs), 2)
-  const warnings = [...ha.warnings, ...guests.warnings, ...lastWarnings]
+  const warnings = [...ha.warnings, ...guests.warnings, ...cephWarnings]
   const resettingNodes = nodes.listResettingNodes(ends)
   return describeShutdown(context, record, { ends, resettingNodes, durationMs, warnings, leftVmids: guests.leftVmids })
 }
@@ -123,8 +133,8 @@ async function begin(context: ShutdownContext): Promise<{ shutdown: ShutdownJob;
     if (!isPowerEnding(reading)) throw new EndedEarly('mains-back')
   }
 
-  const isTakenBack = isResumed && (earlier.phase === 'starting' || earlier.phase === 'started')
-  if (isTakenBack || (isResumed && new ShutdownJob(context, earlier).isStale)) throw new EndedEarly('stale')
+  const hasStartBegun = isResumed && (earlier.phase === 'starting' || earlier.phase === 'started')
+  if (hasStartBegun || (isResumed && new ShutdownJob(context, earlier).isStale)) throw new EndedEarly('stale')
 
   const beginning = await runStep('remember', () => remember(context, earlier, reading))
   const record = await power.readShutdown(job.cluster)
@@ -136,7 +146,7 @@ async function begin(context: ShutdownContext): Promise<{ shutdown: ShutdownJob;
   return { shutdown, beginning }
 }
 
-/** One lost answer must not cost the shutdown that the UPS has ordered. */
+/** Retries for a shutdown by the UPS rule, which one lost reply must not cancel. */
 async function readFirstUps({ power, job, payload, pollUntil }: ShutdownContext): Promise<UpsReading> {
   let reading = await power.readUps(job.cluster)
   if (reading.state !== 'unknown' || reading.presumed || payload.orderedBy === 'person') return reading
@@ -176,7 +186,7 @@ async function remember(
     Promise.all(online.map(readTime)),
   ])
 
-  // A fresh reading of the UPS is a reason of its own. An order that has waited through a boot is none.
+  // A person's request is stale if a node has booted since. The UPS rule's has just been confirmed by a new reading.
   if (payload.orderedBy === 'person') {
     await requireSameBoot(
       context,
@@ -206,13 +216,16 @@ async function stopGuests(shutdown: ShutdownJob, beginning: Beginning, route: Ha
     await shutdown.save()
 
     const running = survey.running.filter(({ vmid }) => place.kind !== 'guest' || vmid !== place.vmid)
-    const givenUp = new Set(result.leftVmids)
-    const asked = new Set(record.guests.filter(({ stoppedAtSeconds }) => stoppedAtSeconds).map(({ vmid }) => vmid))
-    const hasBecomeFree = ({ vmid, sighting }: RunningGuest): boolean => !asked.has(vmid) && takesRequests({ sighting })
-    const due = running.filter(
-      (guest) => (!givenUp.has(guest.vmid) || hasBecomeFree(guest)) && canBeAsked(guest, route),
+    const givenUpVmids = new Set(result.leftVmids)
+    const requestedVmids = new Set(
+      record.guests.filter(({ stoppedAtSeconds }) => stoppedAtSeconds).map(({ vmid }) => vmid),
     )
-    if (due.length === 0 || pass > passesAllowed) {
+    const hasBecomeStoppable = ({ vmid, sighting }: RunningGuest): boolean =>
+      !requestedVmids.has(vmid) && takesRequests({ sighting })
+    const due = running.filter(
+      (guest) => (!givenUpVmids.has(guest.vmid) || hasBecomeStoppable(guest)) && canBeAsked(guest, route),
+    )
+    if (due.length === 0 || pass > maxPasses) {
       if (running.length > 0)
         result.warnings.push(context.translate('leftToNodes', { guests: listNames(running, context.strings) }))
       if (context.job.mayHaveActed) await closeEarlierQuestion(context)

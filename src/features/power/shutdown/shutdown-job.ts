@@ -1,3 +1,10 @@
+/**
+ * The state that the steps of one `cluster shutdown` share, and the checks that end it early.
+ *
+ * A shutdown must stop when it is no longer wanted. One that the UPS rule has started ends when the mains return, so
+ * its waits keep reading the UPS. And any shutdown ends after an interruption of more than 15 minutes, such as a crash
+ * of the worker. To notice that, the job saves its record about once a minute as a heartbeat.
+ */
 import { z } from 'zod'
 import { Unavailable, UserError } from '../../../core/errors.ts'
 import { steadyNow } from '../../../core/time.ts'
@@ -56,10 +63,10 @@ export class ShutdownJob {
   }
 
   get isStale(): boolean {
-    return this.#silenceMs > staleAfterMs
+    return this.#sinceHeartbeatMs > staleAfterMs
   }
 
-  get #silenceMs(): number {
+  get #sinceHeartbeatMs(): number {
     return Date.now() - (this.record.updatedAtMs ?? this.record.beganAtMs)
   }
 
@@ -75,10 +82,10 @@ export class ShutdownJob {
     this.#upsValidUntilMs = steadyNow() + upsValidForMs[reading.state]
   }
 
-  /** For each round of a wait. @throws EndedEarly if this process has stood still for too long */
+  /** Saves the heartbeat and reads the UPS, if due. Call it in each poll. @throws EndedEarly if this process has stood still for too long */
   async refresh(): Promise<void> {
     if (this.isStale) throw new EndedEarly('stale')
-    if (this.#silenceMs > heartbeatMs) await this.save()
+    if (this.#sinceHeartbeatMs > heartbeatMs) await this.save()
 
     const { power, job } = this.context
     if (steadyNow() >= this.#upsValidUntilMs) this.noteUps(await power.readUps(job.cluster))

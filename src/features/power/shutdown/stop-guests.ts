@@ -1,4 +1,16 @@
-/** Stops guests in the reverse of their start order, across all nodes. */
+/**
+ * Stops the guests of a cluster in the reverse of their start order, across all nodes.
+ *
+ * Proxmox applies the option `startup` only within one node. Here, guests with the same order form a group wherever
+ * they run, and a group stops when the previous one is off. So a web server with order 2 on pve1 stops before its
+ * database with order 1 on pve2.
+ *
+ * On mains, a guest that exceeds its timeout leads to a question in the chat. On battery it is stopped by force,
+ * backups are aborted, and all groups stop at once if the runtime is too short for the order.
+ *
+ * The state of this class is only in memory. After a crash the pass begins again with the guests that still run, and
+ * the shutdown tasks that were already started are found again instead of being sent twice.
+ */
 import { groupByStartOrder } from '../../../cluster/guests/config/startup.ts'
 import { sidOf } from '../../../cluster/guests/ha-state.ts'
 import { listNames } from '../../../cluster/guests/selection.ts'
@@ -45,13 +57,13 @@ interface Pass {
   nodes: readonly SeenNode[]
 }
 
-const poll = { intervalMs: 400, timeoutMs: 24 * 3600_000 }
+const polling = { intervalMs: 400, timeoutMs: 24 * 3600_000 }
 /** HA may be disarmed meanwhile, so the job does not wait for an answer for ever. */
 const answerTimeoutMs = 2 * 3600_000
 /** The manager of HA and its service on the node each take a request in their next round, and then have to force the guest. */
 const haDelaySeconds = 40
-const forceTakesSeconds = 20
-const silenceAllowedMs = 120_000
+const forcedStopTimeoutSeconds = 20
+const maxSilenceMs = 120_000
 
 /** The rounds of the step `guests` are the passes, the question, the backups of each node, then ten for each VMID. */
 const firstBackupIteration = 100
@@ -100,7 +112,7 @@ export class GuestStopper {
   /** @throws UserError `guests-still-run` if nobody has answered, and EndedEarly */
   async run(): Promise<StoppedGuests> {
     try {
-      await this.#shutdown.context.pollUntil(() => this.#poll(), poll)
+      await this.#shutdown.context.pollUntil(() => this.#poll(), polling)
     } catch (error) {
       // The process that has taken the job over may be asking by now.
       if (!(error instanceof LostJob)) await this.#question.close()
@@ -119,7 +131,7 @@ export class GuestStopper {
     await shutdown.refresh()
     const nowSeconds = await this.#readClock()
 
-    await this.#look(this.#stopping, nowSeconds)
+    await this.#refreshStates(this.#stopping, nowSeconds)
     await this.#beginGroups(nowSeconds)
     await this.#requestShutdowns(nowSeconds)
     await this.#handleLateGuests(nowSeconds)
@@ -140,7 +152,7 @@ export class GuestStopper {
     } catch (error) {
       this.#hasMissedAnswer = true
       if (this.#shutdown.hasLostItsReason) throw new EndedEarly('mains-back')
-      if (steadyNow() - this.#answeredAtMs > silenceAllowedMs) throw new UserError('cluster-fell-silent')
+      if (steadyNow() - this.#answeredAtMs > maxSilenceMs) throw new UserError('cluster-fell-silent')
       throw error
     }
   }
@@ -150,10 +162,10 @@ export class GuestStopper {
   }
 
   /** Reads these guests, and drops those that are off. */
-  async #look(stops: readonly GuestStop[], nowSeconds: number): Promise<void> {
+  async #refreshStates(stops: readonly GuestStop[], nowSeconds: number): Promise<void> {
     const guests = stops.map(({ guest }) => guest)
-    const sightings = await lookAtGuests(this.#shutdown.context.proxmox, guests)
-    for (const stop of stops) stop.sighting = sightings.get(stop.guest.vmid)!
+    const observations = await lookAtGuests(this.#shutdown.context.proxmox, guests)
+    for (const stop of stops) stop.sighting = observations.get(stop.guest.vmid)!
     this.#hasMissedAnswer ||= stops.some(({ sighting }) => sighting.state === 'unknown')
     await this.#followMigrations(stops.filter(({ sighting }) => sighting.state === 'gone'))
 
@@ -205,7 +217,7 @@ export class GuestStopper {
     const stops = groups.flat()
     for (const stop of stops) stop.turnAtSeconds = nowSeconds
     this.#stopping = [...this.#stopping, ...stops]
-    await this.#look(stops, nowSeconds)
+    await this.#refreshStates(stops, nowSeconds)
   }
 
   async #requestShutdowns(nowSeconds: number): Promise<void> {
@@ -231,7 +243,7 @@ export class GuestStopper {
     await requestEach(due, (stop) => requestShutdown(shutdown.context, stop, this.#findTimeoutSeconds(stop)))
   }
 
-  /** The start must not take the state `stopped` for the wish of a person. */
+  /** Records that HA's state `stopped` comes from this shutdown, so that the start does not take it for a person's choice. */
   #noteStopByHa(guest: RunningGuest): void {
     const { record } = this.#shutdown
     record.haChange = 'guests-stopped'
@@ -294,9 +306,9 @@ export class GuestStopper {
   }
 
   async #force(late: readonly GuestStop[], nowSeconds: number): Promise<void> {
-    const hasResisted = ({ forcedAtSeconds = nowSeconds }: GuestStop) =>
-      nowSeconds - forcedAtSeconds > forceTakesSeconds
-    this.#giveUp(late.filter((stop) => !takesRequests(stop) || hasResisted(stop)))
+    const hasForceTimedOut = ({ forcedAtSeconds = nowSeconds }: GuestStop) =>
+      nowSeconds - forcedAtSeconds > forcedStopTimeoutSeconds
+    this.#giveUp(late.filter((stop) => !takesRequests(stop) || hasForceTimedOut(stop)))
 
     const due = late.filter((stop) => stop.forcedAtSeconds === undefined && takesRequests(stop))
     if (due.length === 0) return

@@ -1,5 +1,13 @@
-/** Shuts the nodes down. Proxmox starts no task for that, and in the end no node is left to report on the others. */
-
+/**
+ * Tells the nodes of a cluster to shut down, wave by wave, and finds out what became of each.
+ *
+ * Proxmox starts no task for a node's shutdown, and in the end no node is left to report on the others. So each node is
+ * probed: one that answers with an error or refuses the connection is still on, and only repeated silence suggests that
+ * it is off. Its BMC (management controller), if it has one, can confirm that.
+ *
+ * A command is noted in the shutdown record before it is sent. After a crash, a node whose result is not stored gets
+ * the command only if it has been running without a break, so a node that has booted again is not shut down twice.
+ */
 import { mayHaveArrived } from '../../../cluster/hosts/node-presence.ts'
 import { askNode, interpretFailure, probeTimeoutMs, waitForPowerOff } from '../../../cluster/hosts/node-probe.ts'
 import { sumVotes } from '../../../cluster/hosts/quorum.ts'
@@ -42,7 +50,7 @@ export type NodeEnd =
 
 /** A node that is left behind without quorum may reset itself after a minute, so one slow call must not hold up the others. */
 const commandTimeoutMs = 8000
-const commandsAllowed = 3
+const maxCommandAttempts = 3
 /** A node that has the command answers until its HA service has ended its round. */
 const appearTimeoutMs = 30_000
 const firstWaveTimeoutMs = 90_000
@@ -233,7 +241,7 @@ export class NodeStopper {
       appearTimeoutMs,
     }
 
-    for (let count = 1; count <= commandsAllowed; count++) {
+    for (let attempt = 1; attempt <= maxCommandAttempts; attempt++) {
       try {
         const result = await applyOnce('nodes', command, iteration)
         return result === 'made' && !isAnswerLost ? 'accepted' : 'unconfirmed'
@@ -258,7 +266,7 @@ export class NodeStopper {
 
     const laterNodes = this.#plan.waves.slice(1).flat()
     const staying = votes.value.filter(({ name }) => laterNodes.includes(name))
-    // The one more vote is that of a QDevice, which may be gone with the mains.
+    // The extra vote is that of a QDevice, which may be gone with the mains.
     return 2 * sumVotes(staying) > sumVotes(votes.value) + 1
   }
 

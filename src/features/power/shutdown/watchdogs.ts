@@ -1,8 +1,14 @@
 /**
- * Finds the nodes that need quorum until they are off, and decides which of them can go before the others.
+ * Finds the nodes that would reset themselves during a cluster shutdown, and decides which of them can go before the
+ * others.
  *
- * The HA service (LRM) of a node feeds its watchdog only with quorum, and a minute without it resets the node. At a shutdown the
- * LRM closes the watchdog, but only after the guests outside HA have stopped, and without quorum only if it has no active service.
+ * The HA service of a node (its LRM, local resource manager) feeds a watchdog only while the node has quorum, the
+ * majority of the cluster's votes. After a minute without that, the watchdog resets the node. At a shutdown the LRM
+ * closes the watchdog, but only after the guests outside HA have stopped, and without quorum only if it has no active
+ * service (HA guest).
+ *
+ * The last nodes of a shutdown always lose quorum. So a node with an active service, or with slow guests, is "exposed":
+ * it should leave while the others still provide quorum.
  */
 import { findArming } from '../../../cluster/ha/arming.ts'
 import { computeQuorum, type Voters } from '../../../cluster/hosts/quorum.ts'
@@ -32,19 +38,22 @@ export function judgeWatchdogs(nodes: readonly string[], facts: HaFacts): Watchd
   const { entries, maxWorkers = defaultMaxWorkers, slowNodes } = facts
   const listStates = (node: string): string[] =>
     entries.filter((entry) => entry.node === node).flatMap(({ crmState }) => crmState ?? [])
-  const isHeld = (node: string): boolean => listStates(node).some((state) => !inactiveStates.includes(state))
+  const hasActiveService = (node: string): boolean => listStates(node).some((state) => !inactiveStates.includes(state))
 
   if (findArming(entries).state === 'disarmed') {
     // With quorum and an active service, the LRM opens its watchdog again at the shutdown, and stops each service once more.
     const isQuorate = entries.every(({ quorate }) => quorate !== false)
     const needsSecondRound = (node: string): boolean => listStates(node).length > maxWorkers * startsPerWorkerAndRound
-    return { armedNodes: [], exposedNodes: nodes.filter((node) => isQuorate && isHeld(node) && needsSecondRound(node)) }
+    return {
+      armedNodes: [],
+      exposedNodes: nodes.filter((node) => isQuorate && hasActiveService(node) && needsSecondRound(node)),
+    }
   }
 
   // An LRM keeps its watchdog for ten minutes after its last service.
   const busyLrms = entries.filter(({ type, status }) => type === 'lrm' && !status?.includes('(idle'))
-  const armedNodes = nodes.filter((node) => isHeld(node) || busyLrms.some((lrm) => lrm.node === node))
-  return { armedNodes, exposedNodes: armedNodes.filter((node) => isHeld(node) || slowNodes.includes(node)) }
+  const armedNodes = nodes.filter((node) => hasActiveService(node) || busyLrms.some((lrm) => lrm.node === node))
+  return { armedNodes, exposedNodes: armedNodes.filter((node) => hasActiveService(node) || slowNodes.includes(node)) }
 }
 
 export function keepsQuorumWithout(leaving: readonly string[], voters: Voters): boolean {

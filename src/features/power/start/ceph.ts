@@ -1,4 +1,13 @@
-/** Waits until Ceph serves its data again, and clears the flags that the shutdown has set. */
+/**
+ * The Ceph step of `cluster start`: waits until Ceph serves its data again, and clears the flags that the shutdown has
+ * set.
+ *
+ * A VM that is started on a Ceph that does not serve looks alive but never boots, so this comes before the guests. Ceph
+ * serves when all its placement groups (the units in which it stores data) are active. The flag `noout` stays set while
+ * a node and some OSDs (disk daemons) are missing, because Ceph would otherwise copy their data to the other nodes.
+ *
+ * The result of the wait is stored, so after a crash the same flags are cleared, each only if it is still set.
+ */
 import { buildFlagChange } from '../../../cluster/ceph/flags.ts'
 import { readCeph } from '../../../cluster/ceph/read.ts'
 import type { CephStatus } from '../../../proxmox/replies/ceph-status.ts'
@@ -13,7 +22,11 @@ export interface CephResult {
 
 export const waitForCephMinutes = 10
 
-/** Its health says nothing here: the flags alone keep it at HEALTH_WARN. */
+/** Iterations of the step `ceph`. The first one stores its result. */
+const waitIteration = 2
+const firstFlagIteration = 3
+
+/** Ceph's health is of no use here, because the flags alone keep it at HEALTH_WARN. */
 function isServing({ hasActiveManager, pgStates, pgCount, upOsdCount }: CephStatus): boolean {
   const areAllActive = pgStates.every(({ states }) => states.includes('active') && !states.includes('stale'))
   return hasActiveManager && areAllActive && (pgCount === 0 || upOsdCount > 0)
@@ -28,7 +41,7 @@ export async function restoreCeph(
   if (!usesCeph) return { state: 'not-used', clearedFlags: [], keptFlags: [] }
 
   // The status is stored, so that the flags are decided once.
-  const ceph = await context.runStep('ceph', () => waitForCeph(context), 2)
+  const ceph = await context.runStep('ceph', () => waitForCeph(context), waitIteration)
   if (ceph === 'not-serving') return { state: ceph, clearedFlags: [], keptFlags: cephFlags }
 
   // Without noout, Ceph would copy all data of a missing node to the others after ten minutes.
@@ -36,7 +49,7 @@ export async function restoreCeph(
   const keptFlags = cephFlags.filter((flag) => flag === 'noout' && keepsNoout)
   const clearedFlags = cephFlags.filter((flag) => !keptFlags.includes(flag))
   for (const [index, flag] of clearedFlags.entries()) {
-    await context.applyOnce('ceph', buildFlagChange(context.proxmox, flag, 'unset'), 3 + index)
+    await context.applyOnce('ceph', buildFlagChange(context.proxmox, flag, 'unset'), firstFlagIteration + index)
   }
 
   const setFlags = await context.proxmox.cephFlags()

@@ -1,4 +1,10 @@
-/** The context of a job that starts a cluster, and its waits. Each wait ends when the battery needs the cluster to go down again. */
+/**
+ * The context of a `cluster start` job, and the waits that its steps use.
+ *
+ * A start can wait for a long time, and holds the lock that a shutdown needs too. If the power fails again meanwhile,
+ * the UPS rule could not shut the cluster down. So every wait here also reads the UPS, and fails the job with
+ * `on-battery` when the battery needs the cluster to go down.
+ */
 import { z } from 'zod'
 import { UserError } from '../../../core/errors.ts'
 import type { RunContext } from '../../../core/worker.ts'
@@ -11,7 +17,7 @@ export const StartOrder = z.object({ orderedBy: z.enum(['person', 'ups']) })
 export type StartContext = RunContext<z.output<typeof StartOrder>, typeof startTexts.en>
 
 export const pollIntervalMs = 2000
-const longestTaskMs = 24 * 3600_000
+const maxTaskMs = 24 * 3600_000
 
 /** A person may start a cluster on battery, but not keep the UPS rule from shutting it down: both jobs need the same lock. */
 async function mustYieldToBattery({ payload, power, job }: StartContext): Promise<boolean> {
@@ -52,10 +58,10 @@ export async function waitUntil(
 /** Follows a task to its end. On battery it is left running. @throws UserError `on-battery`, or why the task has failed */
 export async function followTask(context: StartContext, step: 'guests' | 'stop', upid: string): Promise<void> {
   let hasEnded = false
-  const following = context.waitForTask(step, upid).finally(() => {
+  const taskEnd = context.waitForTask(step, upid).finally(() => {
     hasEnded = true
   })
-  await Promise.race([following, waitUntil(context, async () => hasEnded, longestTaskMs).then(() => following)])
+  await Promise.race([taskEnd, waitUntil(context, async () => hasEnded, maxTaskMs).then(() => taskEnd)])
 }
 
 /** Takes out of the record what has been put back, so that a later start does not undo what people have changed since. */

@@ -1,6 +1,11 @@
 /**
- * An HA that stays armed through a shutdown takes a node that is a minute later than the others for failed, and gives its stopped
- * guests to them. This moves those guests back before they start, which copies no memory.
+ * Moves guests back that HA has given to other nodes while the cluster was off or booting.
+ *
+ * If HA stays armed through a shutdown, it takes a node that boots a minute later than the others for failed, and
+ * assigns that node's stopped guests to them. `cluster start` moves those guests back before it starts them, which
+ * copies no memory.
+ *
+ * After a crash, a move is requested again only if HA does not show the guest on, or on its way to, its original node.
  */
 import { sidOf } from '../../../cluster/guests/ha-state.ts'
 import { readHaPlace } from '../../../cluster/ha/place.ts'
@@ -14,7 +19,7 @@ import { concernsOneGuest, findGuestIteration } from './guest-power.ts'
 const movingStates = ['fence', 'recovery', 'migrate', 'relocate']
 
 /** After a boot, the HA manager may wait two minutes for its lock, and as long again for that of a node that it fences. */
-const restTimeoutMs = 5 * 60_000
+const settleTimeoutMs = 5 * 60_000
 /** HA reads requests in its rounds, and one that it drops leaves no trace. */
 const beginTimeoutMs = 60_000
 
@@ -31,15 +36,15 @@ export function listGuestsOfReturnedNodes(record: ShutdownRecord, missingNodes: 
 export async function returnDisplacedGuests(context: StartContext, guests: readonly RecordedGuest[]): Promise<void> {
   if (guests.length === 0) return
   const { proxmox } = context
-  const isAtRest = async () => (await readServices(proxmox, guests)).every(({ entry }) => !isMoving(entry))
+  const hasHaSettled = async () => (await readServices(proxmox, guests)).every(({ entry }) => !isMoving(entry))
 
-  await waitUntil(context, isAtRest, restTimeoutMs)
+  await waitUntil(context, hasHaSettled, settleTimeoutMs)
   const displaced = await findDisplacedGuests(proxmox, guests)
   if (displaced.length === 0) return
 
   await requestEach(displaced, (guest) => requestMove(context, guest))
   await waitUntil(context, async () => (await findDisplacedGuests(proxmox, displaced)).length === 0, beginTimeoutMs)
-  await waitUntil(context, isAtRest, restTimeoutMs)
+  await waitUntil(context, hasHaSettled, settleTimeoutMs)
 }
 
 const isMoving = ({ crmState = '' }: HaEntry): boolean => movingStates.includes(crmState)

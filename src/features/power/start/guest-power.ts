@@ -1,4 +1,11 @@
-/** Starts or shuts down one guest of many, so that its failure does not end the job. */
+/**
+ * Starts or shuts down one guest during `cluster start`, and decides which errors concern only that guest, so that the
+ * job can go on with the others.
+ *
+ * Guests are shut down here too, because a node that boots starts every guest with `onboot`, including those that were
+ * off before the cluster's shutdown. The list of those guests is stored as a step. Each start or shutdown has its own
+ * iteration, so after a crash its task is found again and not sent twice.
+ */
 import { taskType } from '../../../cluster/guests/guest-job.ts'
 import {
   type BootUndo,

@@ -1,4 +1,13 @@
-/** Starts the guests that ran before the shutdown, in their start order across all nodes. */
+/**
+ * Starts the guests that ran before a cluster shutdown, in their start order across all nodes.
+ *
+ * Proxmox applies the option `startup` only within one node. Here, guests with the same order form a group wherever
+ * they are, and the next group waits for their `up` delay. Booting nodes start their `onboot` guests at the same time,
+ * so running start tasks are awaited and each guest is read again right before its start.
+ *
+ * A guest that cannot start does not fail the job: the reason is returned as an `Obstacle`. After a crash all groups
+ * are gone through again; guests that run are skipped, and a start task that was already sent is found again.
+ */
 import { groupByStartOrder } from '../../../cluster/guests/config/startup.ts'
 import { hasProcess, isStartTask, isStopTask, readGuests } from '../../../cluster/guests/guest-states.ts'
 import { vmidOfSid } from '../../../cluster/guests/ha-state.ts'
@@ -24,7 +33,7 @@ export type Obstacle =
   | { vmid: number; kind: 'no-storage'; storage: string }
   | { vmid: number; kind: 'failed'; why: string }
 
-interface Start {
+interface StartRun {
   context: StartContext
   missingNodes: readonly string[]
   findMissingStorage: FindMissingStorage
@@ -74,7 +83,7 @@ async function findGoneGuests(proxmox: Proxmox, { guests, seenAtSeconds }: Shutd
   return new Set(listVmids(guests.filter((guest) => !isSame(guest))))
 }
 
-/** Starting one of these guests would set its resource to `started`. */
+/** Finds the guests that somebody has since told HA to keep off. Starting one would overwrite that with `started`. */
 async function readKeptOff(proxmox: Proxmox, { ignoredSids = [] }: ShutdownRecord): Promise<Set<number>> {
   if (ignoredSids.length === 0) return new Set()
 
@@ -92,7 +101,7 @@ export async function readStoppedByHa(proxmox: Proxmox, { haChange }: ShutdownRe
   return new Set(stopped.map(({ sid }) => vmidOfSid(sid)))
 }
 
-async function startGroup(start: Start, group: readonly RecordedGuest[]): Promise<Obstacle[]> {
+async function startGroup(start: StartRun, group: readonly RecordedGuest[]): Promise<Obstacle[]> {
   const { context } = start
   const vmids = listVmids(group)
   await waitForPowerTasks(context, vmids)
@@ -116,17 +125,17 @@ async function hasHaStarted(proxmox: Proxmox, vmids: readonly number[]): Promise
 
 /** A node may be starting one of these guests itself, and a shutdown that was cancelled may still be stopping one. */
 async function waitForPowerTasks(context: StartContext, vmids: readonly number[]): Promise<void> {
-  const wanted = new Set(vmids)
+  const vmidSet = new Set(vmids)
   const areTasksOver = async (): Promise<boolean> => {
     const [tasks, { members }] = await Promise.all([context.proxmox.clusterTasks(), context.proxmox.clusterStatus()])
     const onlineNodes = listUpNodes(members)
     const running = tasks.filter(({ endtime, node }) => endtime === undefined && onlineNodes.includes(node))
-    return !running.some((task) => wanted.has(Number(task.id)) && (isStartTask(task) || isStopTask(task)))
+    return !running.some((task) => vmidSet.has(Number(task.id)) && (isStartTask(task) || isStopTask(task)))
   }
   await waitUntil(context, areTasksOver, taskTimeoutMs)
 }
 
-async function tryToStart(start: Start, vmid: number, guest: Guest | undefined): Promise<Obstacle | 'started'> {
+async function tryToStart(start: StartRun, vmid: number, guest: Guest | undefined): Promise<Obstacle | 'started'> {
   const { context, missingNodes, findMissingStorage, stoppedByHa } = start
   if (!guest) return { vmid, kind: 'gone' }
   if (guest.status === 'unknown' && missingNodes.includes(guest.node))
@@ -159,6 +168,6 @@ async function waitForUpDelays(context: StartContext, group: readonly RecordedGu
       return !guest || !hasProcess(guest) || guest.uptime >= upSeconds
     })
   }
-  const longestSeconds = Math.max(...delayed.map(({ startup }) => startup.upSeconds ?? 0))
-  await waitUntil(context, haveDelaysPassed, longestSeconds * 1000 + runningTimeoutMs)
+  const maxDelaySeconds = Math.max(...delayed.map(({ startup }) => startup.upSeconds ?? 0))
+  await waitUntil(context, haveDelaysPassed, maxDelaySeconds * 1000 + runningTimeoutMs)
 }

@@ -1,4 +1,12 @@
-/** Gives the guests back to HA. That comes last, because HA ignores the start order and recovers the guests of missing nodes. */
+/**
+ * Gives the guests back to Proxmox HA at the end of `cluster start`.
+ *
+ * The shutdown has set their HA resources to `ignored`, and has usually disarmed HA. Both are undone only after the
+ * guests were started, because HA ignores the start order and would recover the guests of a node that is merely late. A
+ * guest whose storage is missing stays ignored, since HA would fail to start it and put it into the state `error`.
+ *
+ * After a crash the states are read again, and only the changes that are still missing are sent.
+ */
 import { sidOf, vmidOfSid } from '../../../cluster/guests/ha-state.ts'
 import { armEffect, findArming, readArming } from '../../../cluster/ha/arming.ts'
 import { buildStateChange, readHaStates } from '../shutdown/ha-states.ts'
@@ -15,6 +23,8 @@ export type HaResult = 'untouched' | 'armed' | 'not-armed-yet' | 'restored' | 'h
 
 /** After a boot, the HA manager may wait two minutes for its lock. */
 const armTimeoutMs = 4 * 60_000
+/** The iteration of the step `ha` that arms HA. The change of a resource uses its VMID. */
+const armIteration = 2
 
 export async function restoreHa(
   context: StartContext,
@@ -42,7 +52,7 @@ export async function restoreHa(
   if (mode === 'ignore' && listManaged('no-storage').length > 0) return 'held'
 
   const effect = armEffect(context.proxmox)
-  await context.applyOnce('ha', effect, 2)
+  await context.applyOnce('ha', effect, armIteration)
   return (await waitUntil(context, effect.isDone, armTimeoutMs)) ? 'armed' : 'not-armed-yet'
 }
 
@@ -86,11 +96,11 @@ export async function readUnmanagedSids(
   let unmanaged: string[] = []
   const hasSettled = async (): Promise<boolean> => {
     const entries = await context.proxmox.haStatus()
-    const own = entries.filter(({ sid = '' }) => sids.has(sid))
-    const ignored = own.filter(({ requestState }) => requestState === 'ignored')
+    const recordedEntries = entries.filter(({ sid = '' }) => sids.has(sid))
+    const ignored = recordedEntries.filter(({ requestState }) => requestState === 'ignored')
     // A disarmed manager takes up nothing.
     const isArmed = findArming(entries).mode === undefined
-    const queued = own.filter(({ state }) => isArmed && state === 'queued')
+    const queued = recordedEntries.filter(({ state }) => isArmed && state === 'queued')
 
     unmanaged = [...ignored, ...queued].flatMap(({ sid }) => sid ?? [])
     return queued.length === 0

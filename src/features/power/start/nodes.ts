@@ -1,4 +1,14 @@
-/** The first step of a start: powers the nodes on, asks a person for those that it cannot, and waits for quorum. */
+/**
+ * Brings the nodes back for `cluster start`: powers them on, asks a person for those that it cannot, and waits for
+ * quorum.
+ *
+ * A node is powered on by its power device, or by Wake-on-LAN, for which another node must already run to send the
+ * packet. The job waits up to 30 minutes for quorum (the majority of the votes, without which Proxmox starts no guest),
+ * and then up to 5 for the remaining nodes. It goes on without those that are still missing.
+ *
+ * After a crash the waits begin again. Nodes that are back by then are left alone, and the request to a person is
+ * edited, not posted again.
+ */
 import { UserError } from '../../../core/errors.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { bestEffort } from '../../../core/observed.ts'
@@ -8,8 +18,8 @@ import { NodeSwitch, type PowerOnResult } from './power-on.ts'
 import { type NodeForPerson, PowerRequest } from './power-request.ts'
 import { type ClusterReturn, readClusterReturn } from './returned-nodes.ts'
 
-/** Silent nodes are powered on again this often. All other times in this file are counted in such turns. */
-const turnMs = 10_000
+/** Silent nodes are powered on again this often. All other times in this file are counted in these intervals. */
+const retryIntervalMs = 10_000
 /** A power device may need this long to boot, since it has only just got power itself. */
 const deviceBootMs = 2 * 60_000
 const nodeBootMs = 8 * 60_000
@@ -19,7 +29,7 @@ export const waitForOthersMinutes = 5
 /** Round 1 of the step has its result, and round 2 belongs to the request to a person. */
 const firstSwitchIteration = 3
 
-type Results = Map<string, PowerOnResult>
+type PowerOnResults = Map<string, PowerOnResult>
 
 /**
  * @returns the nodes that have stayed off although the cluster has quorum
@@ -29,14 +39,14 @@ export async function bringNodesBack(context: StartContext, record: ShutdownReco
   await updateRecord(context, () => ({ phase: 'starting' }))
 
   const request = new PowerRequest(context)
-  const seen = await waitForNodes(context, record, request)
-  const missing = listAbsent(seen)
+  const cluster = await waitForNodes(context, record, request)
+  const missing = listAbsent(cluster)
   await updateRecord(context, ({ nodes }) => ({
     nodes: nodes.map((node) =>
       missing.includes(node.name) ? node : { name: node.name, isCephMonitor: node.isCephMonitor },
     ),
   }))
-  if (seen.quorum !== 'quorate') {
+  if (cluster.quorum !== 'quorate') {
     throw new UserError('no-quorum-yet', { minutes: waitForQuorumMinutes, nodes: missing.join(', ') || '-' })
   }
 
@@ -52,36 +62,36 @@ async function waitForNodes(
   record: ShutdownRecord,
   request: PowerRequest,
 ): Promise<ClusterReturn> {
-  const switches = openSwitches(context, record)
+  const switches = createSwitches(context, record)
   const manualNodes = await context.drills.listManualPowerNodes(context.job.cluster)
-  let seen = await readClusterReturn(context.proxmox, record)
+  let cluster = await readClusterReturn(context.proxmox, record)
   let waitedMs = 0
   let quorateMs = 0
 
-  const isComplete = (): boolean => seen.quorum === 'quorate' && listAbsent(seen).length === 0
+  const isComplete = (): boolean => cluster.quorum === 'quorate' && listAbsent(cluster).length === 0
   const readAgain = async (): Promise<boolean> => {
-    seen = await readClusterReturn(context.proxmox, record)
+    cluster = await readClusterReturn(context.proxmox, record)
     return isComplete()
   }
 
   while (!isComplete()) {
-    const limitMs = (seen.quorum === 'quorate' ? waitForOthersMinutes : waitForQuorumMinutes) * 60_000
-    if ((seen.quorum === 'quorate' ? quorateMs : waitedMs) >= limitMs) break
+    const limitMs = (cluster.quorum === 'quorate' ? waitForOthersMinutes : waitForQuorumMinutes) * 60_000
+    if ((cluster.quorum === 'quorate' ? quorateMs : waitedMs) >= limitMs) break
 
     await requirePower(context)
-    const results = await powerOnSilentNodes(switches, seen)
-    await request.ask(listNodesForPerson(context, results, { waitedMs, manualNodes, seen }))
-    await waitUntil(context, readAgain, turnMs)
+    const results = await powerOnSilentNodes(switches, cluster)
+    await request.ask(listNodesForPerson(context, results, { waitedMs, manualNodes, seen: cluster }))
+    await waitUntil(context, readAgain, retryIntervalMs)
 
-    waitedMs += turnMs
+    waitedMs += retryIntervalMs
     // Nodes that are still going down have quorum too.
-    const isQuorateAgain = seen.quorum === 'quorate' && seen.nodes.every(({ state }) => state !== 'going-down')
-    quorateMs = isQuorateAgain ? quorateMs + turnMs : 0
+    const isQuorateAgain = cluster.quorum === 'quorate' && cluster.nodes.every(({ state }) => state !== 'going-down')
+    quorateMs = isQuorateAgain ? quorateMs + retryIntervalMs : 0
   }
-  return seen
+  return cluster
 }
 
-function openSwitches(context: StartContext, record: ShutdownRecord): Map<string, NodeSwitch> {
+function createSwitches(context: StartContext, record: ShutdownRecord): Map<string, NodeSwitch> {
   const entries = record.nodes.map((node, index) => {
     const isAwake = async (): Promise<boolean> => {
       const status = await bestEffort(context.proxmox.clusterStatus(), 'powering on a running node does nothing')
@@ -93,18 +103,18 @@ function openSwitches(context: StartContext, record: ShutdownRecord): Map<string
 }
 
 /** Ceph's monitors come first, because nothing else of Ceph works without them. */
-async function powerOnSilentNodes(switches: Map<string, NodeSwitch>, seen: ClusterReturn): Promise<Results> {
-  for (const { name, state } of seen.nodes) {
+async function powerOnSilentNodes(switches: Map<string, NodeSwitch>, cluster: ClusterReturn): Promise<PowerOnResults> {
+  for (const { name, state } of cluster.nodes) {
     if (state !== 'silent') switches.get(name)!.noteAwake()
   }
 
-  const silent = seen.nodes.filter(({ state }) => state === 'silent')
+  const silent = cluster.nodes.filter(({ state }) => state === 'silent')
   const monitors = silent.filter(({ isCephMonitor }) => isCephMonitor)
   const others = silent.filter(({ isCephMonitor }) => !isCephMonitor)
 
-  const results: Results = new Map()
+  const results: PowerOnResults = new Map()
   for (const nodes of [monitors, others]) {
-    const answers = await Promise.all(nodes.map(({ name }) => switches.get(name)!.powerOn(seen)))
+    const answers = await Promise.all(nodes.map(({ name }) => switches.get(name)!.powerOn(cluster)))
     for (const [index, { name }] of nodes.entries()) results.set(name, answers[index]!)
   }
   return results
@@ -119,12 +129,12 @@ interface Situation {
 
 function listNodesForPerson(
   { translate }: StartContext,
-  results: Results,
-  { waitedMs, manualNodes, seen }: Situation,
+  results: PowerOnResults,
+  { waitedMs, manualNodes, seen: cluster }: Situation,
 ): NodeForPerson[] {
   const states = [...results.values()].map(({ state }) => state)
   const isDeviceBooting = waitedMs < deviceBootMs && states.includes('device-failed')
-  const isSenderComing = seen.quorum !== 'no-answer' || states.includes('on-its-way') || isDeviceBooting
+  const isSenderComing = cluster.quorum !== 'no-answer' || states.includes('on-its-way') || isDeviceBooting
 
   const findReason = (node: string, result: PowerOnResult): string | undefined => {
     if (result.state === 'device-failed')

@@ -1,4 +1,11 @@
-/** Offers `cluster start` when nodes come back from a shutdown without it, as when somebody presses their power buttons. */
+/**
+ * Offers `cluster start` in the chat when nodes come back from a shutdown without it, as when somebody presses their
+ * power buttons.
+ *
+ * Such a cluster looks healthy, but only its `onboot` guests run, and HA and Ceph's flags are still as the shutdown
+ * left them. The key of the offer is a hash of the shutdown and its nodes, so repeated calls, from any process, post it
+ * once.
+ */
 import { type Card, CardStage } from '../../../core/cards/outbox.ts'
 import { interpolate } from '../../../core/language.ts'
 import { commandButton } from '../../../core/message.ts'

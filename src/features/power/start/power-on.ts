@@ -1,4 +1,12 @@
-/** Powers on one node of a cluster that was shut down, by whatever means it has. */
+/**
+ * Powers on one node of a cluster that was shut down: by its BMC (management controller, through Redfish), by a
+ * webhook, or by Wake-on-LAN from another node.
+ *
+ * A node that is still shutting down ignores the request, so it is repeated while the node does not answer. That is
+ * harmless except for a webhook, behind which a simple adapter may toggle the power. A webhook is therefore called
+ * once, two minutes after the node last answered. After a crash it is called again only if the node has not come up in
+ * five minutes.
+ */
 import { describeDeviceError, PowerDeviceError, switchOnByDevice } from '../../../cluster/nodes/power-device.ts'
 import { Unavailable, UserError } from '../../../core/errors.ts'
 import { steadyNow } from '../../../core/time.ts'
@@ -23,16 +31,16 @@ const bootTimeoutMs = 5 * 60_000
 export class NodeSwitch {
   readonly #context: StartContext
   readonly #node: RecordedNode
-  readonly #round: number
+  readonly #iteration: number
   readonly #isAwake: () => Promise<boolean>
   #lastSeenAtMs: number
-  #sent: PowerOnResult | undefined
+  #firstResult: PowerOnResult | undefined
 
   /** `iteration` is that of the step `nodes`. `isAwake` says whether the cluster sees the node. */
   constructor(context: StartContext, node: RecordedNode, options: { iteration: number; isAwake(): Promise<boolean> }) {
     this.#context = context
     this.#node = node
-    this.#round = options.iteration
+    this.#iteration = options.iteration
     this.#isAwake = options.isAwake
 
     const sinceCommandMs = Math.max(0, Date.now() - (node.commandedAtMs ?? 0))
@@ -50,13 +58,13 @@ export class NodeSwitch {
     const { name, commandedAtMs } = this.#node
     if (commandedAtMs === undefined) return { state: 'by-hand' }
 
-    const { restore: means, power: hasSwitch } = drills.powerControl(name)
+    const { restore: method, power: hasSwitch } = drills.powerControl(name)
     if (!hasSwitch && quorum === 'no-answer') return { state: 'needs-sender' }
 
     try {
-      if (means === 'webhook') return await this.#callWebhookOnce()
+      if (method === 'webhook') return await this.#callWebhookOnce()
 
-      const hasPower = means === 'redfish' && ['on', 'transitional'].includes(await drills.readPower(name))
+      const hasPower = method === 'redfish' && ['on', 'transitional'].includes(await drills.readPower(name))
       if (!hasPower) await this.#sendRepeatably()
       return { state: 'on-its-way' }
     } catch (error) {
@@ -67,20 +75,23 @@ export class NodeSwitch {
 
   /** A simple adapter may toggle the power with each request, so only one is sent, and only when the adapter can be reached. */
   async #callWebhookOnce(): Promise<PowerOnResult> {
-    if (this.#sent) return this.#sent
+    if (this.#firstResult) return this.#firstResult
     if (steadyNow() - this.#lastSeenAtMs < offAfterMs) return { state: 'on-its-way' }
 
     await this.#context.drills.testPower(this.#node.name)
-    this.#sent = await this.#sendAudited(bootTimeoutMs).then(() => ({ state: 'on-its-way' as const }), describeFailure)
-    return this.#sent
+    this.#firstResult = await this.#sendAudited(bootTimeoutMs).then(
+      () => ({ state: 'on-its-way' as const }),
+      describeFailure,
+    )
+    return this.#firstResult
   }
 
   /** A BMC, the lab and Wake-on-LAN do nothing to a node that is on. The audit trail has the first time. */
   async #sendRepeatably(): Promise<void> {
-    if (this.#sent) return this.#send()
+    if (this.#firstResult) return this.#send()
 
     await this.#sendAudited(0)
-    this.#sent = { state: 'on-its-way' }
+    this.#firstResult = { state: 'on-its-way' }
   }
 
   async #sendAudited(appearTimeoutMs: number): Promise<void> {
@@ -88,7 +99,7 @@ export class NodeSwitch {
     const { name } = this.#node
     const call = drills.powerControl(name).power ? `power ${name} on` : `POST /nodes/${name}/wakeonlan`
     const effect = { call, id: name, isDone: this.#isAwake, send: () => this.#send(), appearTimeoutMs }
-    await applyOnce('nodes', effect, this.#round)
+    await applyOnce('nodes', effect, this.#iteration)
   }
 
   async #send(): Promise<void> {

@@ -1,3 +1,9 @@
+/**
+ * Asks a person to press the power buttons of the nodes that `cluster start` cannot power on.
+ *
+ * The request is one message in the job's thread, which notifies once and is edited as the nodes appear. A step stores
+ * that it was posted, so that a job which resumes after a crash with all nodes on still marks it as done.
+ */
 import type { StartContext } from './context.ts'
 
 /** A node that a person has to power on, and why. */
@@ -9,7 +15,6 @@ export interface NodeForPerson {
 /** The round of the step `nodes` that stores whether the request was posted. */
 const postedIteration = 2
 
-/** Asks a person to power nodes on. It is one message, which notifies once and is edited as the nodes appear. */
 export class PowerRequest {
   readonly #context: StartContext
   #isPosted = false

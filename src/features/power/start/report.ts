@@ -1,5 +1,11 @@
-/** Reads back what a start has achieved, and works out what the record still owes. */
-
+/**
+ * The last step of `cluster start`: reads back which guests run, measures their downtime, and works out what is left to
+ * do.
+ *
+ * A start that Proxmox has accepted proves little: a VM whose storage hangs is listed as running although it never
+ * boots. So the guests are read again until their states have settled. What is not restored stays in the shutdown
+ * record, where the next `cluster start` finds it. This file only reads, so a crash simply repeats it.
+ */
 import {
   hasProcess,
   isStartTask,
@@ -76,12 +82,12 @@ export async function readReport(
   const obstacleByVmid = new Map(obstacles.map((obstacle) => [obstacle.vmid, obstacle]))
 
   const isGone = ({ vmid }: RecordedGuest): boolean => !guests.has(vmid) || obstacleByVmid.get(vmid)?.kind === 'gone'
-  const runs = ({ vmid }: { vmid: number }): boolean => guests.get(vmid)?.condition === 'works'
+  const isRunning = ({ vmid }: { vmid: number }): boolean => guests.get(vmid)?.condition === 'works'
   const hasMoved = ({ vmid, node }: RecordedGuest): boolean => guests.get(vmid)?.node !== node
   const isKeptOff = ({ vmid }: RecordedGuest): boolean => obstacleByVmid.get(vmid)?.kind === 'kept-off'
   const existing = record.guests.filter((guest) => !isGone(guest) && !isKeptOff(guest))
-  const running = existing.filter(runs)
-  const notRunning = existing.filter((guest) => !runs(guest))
+  const running = existing.filter(isRunning)
+  const notRunning = existing.filter((guest) => !isRunning(guest))
 
   return {
     missingNodes,
@@ -115,7 +121,7 @@ async function addDowntimes(
   const nowSeconds = await proxmox.nodeTime(nodes[0]!)
   const startedAtByVmid = await readStartTimes(proxmox, nodes, seenAtSeconds)
 
-  const measure = ({ vmid, stoppedAtSeconds }: RecordedGuest): RunningGuest['downtimeSeconds'] => {
+  const measureDowntime = ({ vmid, stoppedAtSeconds }: RecordedGuest): RunningGuest['downtimeSeconds'] => {
     const startedAtSeconds = startedAtByVmid.get(vmid)
     if (startedAtSeconds === undefined) {
       const upSinceSeconds = nowSeconds - currentByVmid.get(vmid)!.uptime
@@ -125,7 +131,7 @@ async function addDowntimes(
     const isMeasurable = stoppedAtSeconds !== undefined && startedAtSeconds >= stoppedAtSeconds
     return isMeasurable ? startedAtSeconds - stoppedAtSeconds : 'unknown'
   }
-  return guests.map((guest) => ({ ...guest, downtimeSeconds: measure(guest) }))
+  return guests.map((guest) => ({ ...guest, downtimeSeconds: measureDowntime(guest) }))
 }
 
 /** When each guest was started after its last stop. Further starts belong to migrations. */

@@ -1,4 +1,10 @@
-/** The last card of a start: the verdict, what is still wrong, and the downtime of each guest. */
+/**
+ * Builds the last card (chat message) of `cluster start`: the verdict, what is still wrong, and the downtime of each
+ * guest.
+ *
+ * A cluster can have hundreds of guests, so the table lists only the 20 longest downtimes, and guests that do not run
+ * are grouped by reason. If work is left, a button runs `cluster start` again, which does only that work.
+ */
 import { listNames } from '../../../cluster/guests/selection.ts'
 import { commandButton, type Field, optionalField, type Table } from '../../../core/message.ts'
 import { known } from '../../../core/observed.ts'
@@ -9,35 +15,35 @@ import { waitForCephMinutes } from './ceph.ts'
 import type { StartContext } from './context.ts'
 import { isUnfinished, type RunningGuest, type StartReport } from './report.ts'
 
-type Writer = Pick<StartContext, 'translate' | 'strings' | 'job'>
+type TextContext = Pick<StartContext, 'translate' | 'strings' | 'job'>
 
 const maxRowCount = 20
 const maxReasonCount = 5
 
-export function describeReport(report: StartReport, writer: Writer): Outcome {
-  const { translate, strings } = writer
+export function describeReport(report: StartReport, context: TextContext): Outcome {
+  const { translate, strings } = context
   const forced = [...report.running, ...report.notRunning].filter(({ wasForced }) => wasForced)
   const moved = report.moved.map(({ name, node }) => ({ name: `${name} (${node})` }))
 
   const outcome: Outcome = {
     verified: known(report.running.length),
-    title: describeVerdict(report, writer),
+    title: describeVerdict(report, context),
     fields: [
-      ...describeRestored(report, writer),
+      ...describeRestored(report, context),
       ...optionalField(translate('stoppedAgain'), listNames(report.stoppedAgain, strings)),
       ...optionalField(translate('keptOff'), listNames(report.keptOff, strings)),
       ...optionalField(translate('moved'), listNames(moved, strings)),
       ...optionalField(translate('forced'), listNames(forced, strings)),
-      ...describeDowntimes(report.running, writer),
+      ...describeDowntimes(report.running, context),
     ],
-    warnings: [...warnOfGuests(report, writer), ...warnOfCluster(report, writer)],
+    warnings: [...listGuestWarnings(report, context), ...listClusterWarnings(report, context)],
   }
-  if (report.running.length > 0) outcome.table = tabulateDowntimes(report.running, writer)
+  if (report.running.length > 0) outcome.table = tabulateDowntimes(report.running, context)
   if (isUnfinished(report)) outcome.actions = [commandButton('cluster start', translate('finish'))]
   return outcome
 }
 
-function describeVerdict(report: StartReport, { translate, job }: Writer): string {
+function describeVerdict(report: StartReport, { translate, job }: TextContext): string {
   const { running, notRunning, missingNodes } = report
   const total = running.length + notRunning.length
   const values = { cluster: job.cluster, count: running.length, total, nodes: missingNodes.join(', ') }
@@ -47,7 +53,7 @@ function describeVerdict(report: StartReport, { translate, job }: Writer): strin
   return translate(total === 0 ? 'upWithoutGuests' : 'up', values)
 }
 
-function describeRestored({ ceph, ha }: StartReport, { translate }: Writer): Field[] {
+function describeRestored({ ceph, ha }: StartReport, { translate }: TextContext): Field[] {
   const fields: Field[] = []
   if (ceph.state === 'serving') {
     const flags = ceph.clearedFlags.join(', ')
@@ -58,9 +64,9 @@ function describeRestored({ ceph, ha }: StartReport, { translate }: Writer): Fie
 }
 
 /** Guests with the same reason share one warning. */
-function warnOfGuests(
+function listGuestWarnings(
   { notRunning, gone, stillRunning, unread, ha }: StartReport,
-  { translate, strings }: Writer,
+  { translate, strings }: TextContext,
 ): string[] {
   const isHaActive = ha === 'armed' || ha === 'restored'
   const findReason = ({ obstacle, isHaManaged, seen }: StartReport['notRunning'][number]): string => {
@@ -98,9 +104,9 @@ function warnOfGuests(
   return warnings
 }
 
-function warnOfCluster(
+function listClusterWarnings(
   { missingNodes, ceph, ha, unmanagedSids }: StartReport,
-  { translate, strings }: Writer,
+  { translate, strings }: TextContext,
 ): string[] {
   const nodes = missingNodes.join(', ')
   const flags = ceph.keptFlags.join(', ')
@@ -126,7 +132,7 @@ function sortByDowntime(guests: readonly RunningGuest[]): RunningGuest[] {
   return guests.toSorted((a, b) => rank(b) - rank(a))
 }
 
-function tabulateDowntimes(guests: readonly RunningGuest[], { translate }: Writer): Table {
+function tabulateDowntimes(guests: readonly RunningGuest[], { translate }: TextContext): Table {
   const rows = sortByDowntime(guests)
     .slice(0, maxRowCount)
     .map(({ name, vmid, downtimeSeconds }) => {
@@ -138,7 +144,7 @@ function tabulateDowntimes(guests: readonly RunningGuest[], { translate }: Write
 }
 
 /** Sums up the guests that the table has no room for. */
-function describeDowntimes(guests: readonly RunningGuest[], { translate }: Writer): Field[] {
+function describeDowntimes(guests: readonly RunningGuest[], { translate }: TextContext): Field[] {
   const others = sortByDowntime(guests).slice(maxRowCount)
   if (others.length === 0) return []
 

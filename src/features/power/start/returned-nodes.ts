@@ -1,4 +1,10 @@
-/** Tells the nodes that have come back from a shutdown from those that are still going down, since both answer. */
+/**
+ * Finds out which nodes have come back from a cluster shutdown.
+ *
+ * An answer from a node is not enough: a node keeps answering for a while after it was told to shut down, and the power
+ * may return in that time. So a node counts as back only if it has booted since its command, or if it still runs five
+ * minutes later and so has evidently missed the command.
+ */
 import { isCertificateError } from '../../../cluster/hosts/node-probe.ts'
 import { readBoot } from '../../../cluster/nodes/onboot.ts'
 import { isUp, listUpNodes } from '../../../core/evidence/node-liveness.ts'

@@ -1,4 +1,10 @@
-/** Waits for the storages of a guest right before its start. An earlier guest may be their server. */
+/**
+ * Waits for the storages of a guest right before `cluster start` starts it.
+ *
+ * The storages are not awaited all at once, because a guest earlier in the start order may be their server, such as a
+ * VM that exports NFS. Each storage gets five minutes on each node. A guest whose storage does not come is reported
+ * instead of started.
+ */
 import { isOnOwnCeph } from '../../../cluster/ceph/read.ts'
 import { storagesInUse } from '../../../cluster/guests/config/parse.ts'
 import { bestEffort } from '../../../core/observed.ts'

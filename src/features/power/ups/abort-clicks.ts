@@ -1,3 +1,11 @@
+/**
+ * Handles the button Abort, which stops the countdown to an automatic shutdown during a power cut.
+ *
+ * The button is on the card (chat message) of the incident, on its pages to the people on call, and on the notice about
+ * the countdown. Each of them names its outage by the time at which that began, so a button of an earlier outage cannot
+ * abort the present one. The person needs the role `operator`; for an incident, having it in one of the incident's
+ * channels is enough.
+ */
 import { CardStage } from '../../../core/cards/outbox.ts'
 import { isRoleAtLeast } from '../../../core/roles.ts'
 import type { CardClicks, Click, DispatchServices } from '../../../orders/events.ts'
@@ -7,7 +15,6 @@ import { parseIncidentId } from '../../incidents/cards/post-incident.ts'
 import { newestEvent } from '../../incidents/outage.ts'
 import { parseOutageCard } from './ups-cards.ts'
 
-/** Takes Abort on the card of a power cut, on its pages and on the message about the countdown. */
 export const abortClicks: CardClicks = async (clicked, { language }, services) => {
   const beganAtMs = clicked.action === 'cancel' ? await findOutageOfCard(clicked, services) : undefined
   if (beganAtMs === undefined) return undefined
@@ -20,7 +27,7 @@ export const abortClicks: CardClicks = async (clicked, { language }, services) =
     const incident = parseIncidentId(card)
     const channels = incident ? channelsOf(clicked, incident, services.channels.posts(cluster)) : [target]
     const roles = await Promise.all(channels.map((channel) => services.access.roleOf(identity, { cluster, channel })))
-    const role = roles.find((held) => isRoleAtLeast(held, 'operator')) ?? roles[0]
+    const role = roles.find((candidate) => isRoleAtLeast(candidate, 'operator')) ?? roles[0]
     const place = { cluster, channel: target }
     requireRole(role, { command: 'cluster abort', needs: 'operator', identity, place, language }, services)
 

@@ -1,4 +1,11 @@
-/** Aborts the countdown of the UPS rule, for the button Abort and for `cluster abort`. Both check the role before. */
+/**
+ * Aborts the countdown to an automatic shutdown on battery, for the button Abort and for `cluster abort`. Both check
+ * the role first.
+ *
+ * An abort races with the UPS monitors of all workers, which may order the shutdown at the same moment. So it is
+ * written to the audit trail first, and then decided again inside an atomic update of the stored state. If it comes too
+ * late, the audit trail gets a second entry, and the answer offers to cancel the shutdown job if that still runs.
+ */
 import type { WriteAudit } from '../../../core/audit.ts'
 import { interpolate, type Language } from '../../../core/language.ts'
 import { commandButton, type Message, type Target } from '../../../core/message.ts'
@@ -26,7 +33,7 @@ export interface Countdowns {
   abort(request: AbortRequest, language: Language): Promise<Message>
 }
 
-interface Parts {
+interface Dependencies {
   store: Pick<UpsStore, 'read' | 'update'>
   audit: WriteAudit
   access: Pick<Access, 'nameOf'>
@@ -38,17 +45,24 @@ interface Outcome {
   outage: Outage | undefined
 }
 
-export const openCountdowns = (parts: Parts): Countdowns => ({
+export const openCountdowns = (dependencies: Dependencies): Countdowns => ({
   async findOutage(cluster) {
-    const { outage } = await parts.store.read(cluster)
+    const { outage } = await dependencies.store.read(cluster)
     return outage?.countdown && !hasEnded(outage) ? outage.beganAtMs : undefined
   },
   async abort(request, language) {
-    return describeOutcome(await abortCountdown(request, parts), { cluster: request.cluster, language }, parts)
+    return describeOutcome(
+      await abortCountdown(request, dependencies),
+      { cluster: request.cluster, language },
+      dependencies,
+    )
   },
 })
 
-async function abortCountdown({ beganAtMs, ...request }: AbortRequest, { store, audit }: Parts): Promise<Outcome> {
+async function abortCountdown(
+  { beganAtMs, ...request }: AbortRequest,
+  { store, audit }: Dependencies,
+): Promise<Outcome> {
   const { cluster, who } = request
   const entry = { ...request, action: 'cancel', line: 'abort cluster shutdown', path: 'cluster shutdown' }
 
@@ -72,7 +86,7 @@ async function abortCountdown({ beganAtMs, ...request }: AbortRequest, { store, 
 function describeOutcome(
   { result, outage }: Outcome,
   { cluster, language }: { cluster: string; language: Language },
-  { access, hash }: Parts,
+  { access, hash }: Dependencies,
 ): Message {
   const texts = upsTexts[language].abort
   const who = outage?.abortedBy && access.nameOf(outage.abortedBy)

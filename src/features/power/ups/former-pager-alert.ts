@@ -1,9 +1,14 @@
-/** Up to format 3 an outage was no incident, and had a pager alert of its own. An upgrade must not leave that open for ever. */
+/**
+ * Closes a pager alert that an older release of Quorum has opened for a power cut.
+ *
+ * Up to format 3 of the data in Redis, an outage was not an incident and had a pager alert of its own. If Quorum is
+ * upgraded during an outage, nothing else would ever resolve that alert.
+ */
 import { type PagerEvent, PagerRefused } from '../../incidents/oncall/pagerduty.ts'
 import { hasEnded } from './outage.ts'
 import type { UpsStore } from './ups-store.ts'
 
-interface Parts {
+interface Dependencies {
   cluster: string
   store: Pick<UpsStore, 'read' | 'update'>
   /** See `pagerClient`. */
@@ -15,7 +20,7 @@ interface Parts {
  * Resolves the alert once its outage is over.
  * @throws PagerUnavailable, after which the next call tries again
  */
-export async function resolveFormerPagerAlert({ cluster, store, send, onRefused }: Parts): Promise<void> {
+export async function resolveFormerPagerAlert({ cluster, store, send, onRefused }: Dependencies): Promise<void> {
   const { outage, pagerAlert } = await store.read(cluster)
   if (!pagerAlert) return
 

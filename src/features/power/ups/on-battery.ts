@@ -1,4 +1,14 @@
-/** The rule while the UPS is on battery: when it counts down, and when it orders the shutdown. */
+/**
+ * The UPS rule while the UPS is on battery: decides when the countdown begins and when the cluster is shut down.
+ *
+ * The battery is critical when its runtime falls to the rule's `runtimeLeft`, when the UPS calls it low, or when the
+ * UPS gives no status for 20 s. Once a second reading confirms that, a countdown begins, which people can abort in the
+ * chat. At its end the rule places an "order": a stored decision, for which the monitor queues the job. A failed
+ * shutdown is tried three times in all.
+ *
+ * The countdown is skipped if the UPS is about to cut its output, for example because `upsmon` of Network UPS Tools
+ * (NUT) has begun a forced shutdown on battery. Nothing here does I/O.
+ */
 import type { UpsRule, UpsStatus } from '../power.ts'
 import { nodeReserveSeconds } from '../shutdown/battery.ts'
 import { type Facts, type Outage, type RuleJobKind, type Stage, silenceGraceMs } from './outage.ts'
@@ -6,7 +16,7 @@ import { type Facts, type Outage, type RuleJobKind, type Stage, silenceGraceMs }
 /** Readings of several workers can come in the same moment, so two count as consecutive only this far apart. */
 const confirmMs = 1000
 
-const shutdownTriesAllowed = 3
+const maxShutdownAttempts = 3
 const retryAfterMs = 10_000
 
 /** A node that has got its command may go on answering for this long. */
@@ -30,7 +40,7 @@ export function decideOnBattery(outage: Outage, facts: Facts): Stage {
     return obstacle ?? 'no-rule'
   }
 
-  if (needsNewReason(outage, facts)) {
+  if (needsFreshReading(outage, facts)) {
     pauseCountdown(outage, nowMs)
     return 'watching'
   }
@@ -48,7 +58,7 @@ function findObstacle({ order, abortedBy, tryCount }: Outage, facts: Facts): Sta
   const hasFailed = tryCount > 0 && order?.end?.state === 'failed'
   if (isClusterDown(facts) && !hasFailed) return 'down'
   if (abortedBy !== undefined) return 'aborted'
-  return tryCount >= shutdownTriesAllowed ? 'shutdown-failed' : undefined
+  return tryCount >= maxShutdownAttempts ? 'shutdown-failed' : undefined
 }
 
 /** The record alone does not tell: nodes can stay on, boot when the power returns, or be switched on by hand. */
@@ -61,14 +71,14 @@ function isClusterDown({ record, clusterSeenAtMs, nowMs }: Facts): boolean {
 }
 
 /** As for upsmon, a UPS that was on battery and stays silent is critical. */
-const isDead = ({ silentSinceMs }: Outage, nowMs: number): boolean =>
+const isSilentTooLong = ({ silentSinceMs }: Outage, nowMs: number): boolean =>
   silentSinceMs !== undefined && nowMs - silentSinceMs >= silenceGraceMs
 
-/** What is remembered must not shut down a cluster that has come back. After a restart, `upsd` also gets time to come up. */
-function needsNewReason(outage: Outage, { reading, nowMs }: Facts): boolean {
+/** An old status must not shut down a cluster that has come back. After a restart, NUT's server `upsd` also gets time to come up. */
+function needsFreshReading(outage: Outage, { reading, nowMs }: Facts): boolean {
   const isSilent = reading.state === 'unknown'
   if (outage.isStatusOutdated) return isSilent || outage.isOrderedOnMains === true
-  return isSilent && outage.countdown?.state === 'lost' && !isDead(outage, nowMs)
+  return isSilent && outage.countdown?.state === 'lost' && !isSilentTooLong(outage, nowMs)
 }
 
 /** NUT's own shutdown has begun, or has already taken `upsd` with it. The UPS is about to cut its output. */
@@ -82,7 +92,7 @@ function followRule(outage: Outage, rule: UpsRule, facts: Facts): Stage {
   const failedAtMs = outage.tryCount > 0 && outage.order?.end?.state === 'failed' ? outage.order.end.atMs : undefined
 
   // A failed shutdown may have stopped guests, which lengthens the runtime. It is repeated all the same.
-  if (!isCritical(outage.status, rule) && !isDead(outage, nowMs) && failedAtMs === undefined) {
+  if (!isCritical(outage.status, rule) && !isSilentTooLong(outage, nowMs) && failedAtMs === undefined) {
     delete outage.criticalSinceMs
     pauseCountdown(outage, nowMs)
     return 'watching'

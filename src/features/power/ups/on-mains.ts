@@ -1,4 +1,11 @@
-/** The rule once the mains are back: when the outage is over, and when it orders the start. */
+/**
+ * The UPS rule once the mains are back: decides when the outage is over, and when the cluster is started again.
+ *
+ * The rule starts only a cluster that it has shut down itself. It waits until the mains have been stable for
+ * `stableFor` and the battery has recharged, since the power often fails again. It then places an "order": a stored
+ * decision, for which the monitor queues the job. A failed start is tried once more after a minute. Nothing here does
+ * I/O.
+ */
 import { hasWarning } from '../nut/status.ts'
 import type { UpsRule } from '../power.ts'
 import { isCritical, pauseCountdown, placeOrder } from './on-battery.ts'
@@ -7,7 +14,7 @@ import { chargeWaitMs, defaultStableForMs, type Facts, type ForcedFlag, type Out
 /** The return of the mains is announced after this time, so that a flicker announces nothing. */
 const announceAfterMs = 10_000
 
-const startTriesAllowed = 2
+const maxStartAttempts = 2
 const retryAfterMs = 60_000
 
 /** Changes the outage, which is the caller's own copy, and returns its stage. */
@@ -19,8 +26,8 @@ export function decideOnMains(outage: Outage, facts: Facts, flag: ForcedFlag | u
   // Only a fresh reading shows that the mains are still there.
   const stableMs = facts.reading.state === 'read' ? nowMs - (outage.stableSinceMs ?? nowMs) : -1
   const isStable = stableMs >= (rule?.stableForMs ?? defaultStableForMs)
-  const isNews = !outage.isOrderedOnMains && (isStable || stableMs >= announceAfterMs)
-  if (isNews) outage.notices['mains-back'] ??= { atMs: outage.mainsBackAtMs ?? nowMs }
+  const shouldAnnounce = !outage.isOrderedOnMains && (isStable || stableMs >= announceAfterMs)
+  if (shouldAnnounce) outage.notices['mains-back'] ??= { atMs: outage.mainsBackAtMs ?? nowMs }
   if (isStable && outage.notices['mains-lost-again']) outage.notices['mains-stable'] ??= { atMs: nowMs }
 
   if (order && !order.end) return order.kind === 'start' ? 'starting' : 'awaits-job'
@@ -29,8 +36,8 @@ export function decideOnMains(outage: Outage, facts: Facts, flag: ForcedFlag | u
   const startEnd = order?.kind === 'start' ? order.end : undefined
   if (startEnd && !isWorkLeft) return 'started'
 
-  const isOwed = isWorkLeft && outage.owesStart && record.orderedBy === 'ups'
-  if (!isOwed || !rule) {
+  const isStartOwed = isWorkLeft && outage.owesStart && record.orderedBy === 'ups'
+  if (!isStartOwed || !rule) {
     if (!isStable && !outage.isOrderedOnMains) return 'mains-back'
     return record?.phase === 'down' && facts.clusterSeenAtMs === undefined ? 'left-to-person' : 'over'
   }
@@ -38,7 +45,7 @@ export function decideOnMains(outage: Outage, facts: Facts, flag: ForcedFlag | u
   if (facts.runningJob) return 'awaits-job'
 
   if (startEnd) {
-    const mayRepeat = startEnd.state === 'failed' && outage.tryCount < startTriesAllowed
+    const mayRepeat = startEnd.state === 'failed' && outage.tryCount < maxStartAttempts
     if (!mayRepeat) return giveUpStart(outage, nowMs)
     if (Math.abs(nowMs - startEnd.atMs) < retryAfterMs) return 'start-retry'
   }

@@ -1,4 +1,10 @@
-/** Puts an outage into words: where it stands, what Quorum does next, and what a person can do. */
+/**
+ * Builds the card (chat message) of a power cut: its stage, what Quorum does next, and what a person can do.
+ *
+ * The card is edited as the outage goes through its stages, such as `watching`, `counting` (the countdown to the
+ * shutdown), `down` and `starting`. Each stage has a title, a state and buttons in the table below. A second table
+ * applies while the UPS gives no status, so that the card does not present an old reading as current.
+ */
 import { shortJobId } from '../../../core/job-id.ts'
 import { interpolate } from '../../../core/language.ts'
 import { type Action, commandButton, type Field, type State } from '../../../core/message.ts'
@@ -25,13 +31,13 @@ export interface OutageContext {
 
 type Texts = (typeof upsTexts)['es']
 
-interface Look {
+interface Appearance {
   title: keyof Texts['titles']
   state: State
   buttons: readonly (keyof Texts['buttons'])[]
 }
 
-const looks: Record<Stage, Look> = {
+const appearances: Record<Stage, Appearance> = {
   'no-rule': { title: 'battery', state: 'warning', buttons: ['shutdown'] },
   watching: { title: 'battery', state: 'warning', buttons: ['shutdown'] },
   counting: { title: 'counting', state: 'waiting', buttons: ['abort'] },
@@ -56,7 +62,7 @@ const looks: Record<Stage, Look> = {
 }
 
 /** The stages that only a reading can end, as they look while there is none. */
-const silentLooks: Partial<Record<Stage, Look>> = {
+const silentAppearances: Partial<Record<Stage, Appearance>> = {
   'no-rule': { title: 'silent', state: 'failed', buttons: ['shutdown'] },
   watching: { title: 'silent', state: 'failed', buttons: ['shutdown'] },
   aborted: { title: 'silent', state: 'failed', buttons: ['shutdown'] },
@@ -78,16 +84,16 @@ export const createAbortButton = (texts: Texts): Action => ({
 
 export function buildOutageMessage(outage: Outage, context: OutageContext, renderContext: RenderContext): PowerCutCard {
   const texts = chooseOutageTexts(outage, renderContext.language)
-  const silentLook = context.isSilent ? silentLooks[outage.stage] : undefined
-  const { title, state, buttons } = silentLook ?? looks[outage.stage]
-  const sentences = silentLook ? chooseSilentSentences(outage, texts) : chooseSentences(outage, context, texts)
+  const silentAppearance = context.isSilent ? silentAppearances[outage.stage] : undefined
+  const { title, state, buttons } = silentAppearance ?? appearances[outage.stage]
+  const sentences = silentAppearance ? chooseSilentSentences(outage, texts) : chooseSentences(outage, context, texts)
 
   const { status } = outage.shown
   if (status.isForcedShutdown && !outage.isOrderedOnMains)
     sentences.unshift(describeUpsSource(status, renderContext.language))
   // A push notification has the text and no buttons.
   if (buttons.includes('abort')) sentences.push(texts.howToAbort)
-  const values = nameValues(outage, context, renderContext)
+  const values = buildPlaceholderValues(outage, context, renderContext)
 
   return {
     title: interpolate(texts.titles[title], values),
@@ -128,7 +134,7 @@ function chooseSilentSentences({ stage, status, owesStart, isStatusOutdated }: O
   return [isStatusOutdated ? texts.readingTooOld : texts.silentOnBattery]
 }
 
-function nameValues(
+function buildPlaceholderValues(
   outage: Outage,
   { cluster, rule, toCardTime }: OutageContext,
   context: RenderContext,

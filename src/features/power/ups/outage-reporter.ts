@@ -1,6 +1,14 @@
 /**
- * Keeps the incident of a power cut in agreement with what the UPS monitor has stored. It has a loop of its own, so that the
- * shutdown never waits for an incident. It asks Proxmox nothing, and its events pass by those that jobs expect.
+ * Keeps the incident of a power cut, through which people are alerted, in agreement with what the UPS monitor has
+ * stored.
+ *
+ * It runs in a loop of its own, so that the shutdown never waits for an incident. It asks Proxmox nothing, since the
+ * cluster may be off. Its events go straight to the incident, so a running shutdown or start cannot mute them as
+ * expected.
+ *
+ * Each round compares the stored outage with the stored incident and commits the difference, unless another process has
+ * changed the incident meanwhile. So several workers can run it at once, and the next round makes up for a crash before
+ * the commit.
  */
 import { type Card, CardStage, type Outbox } from '../../../core/cards/outbox.ts'
 import type { ClusterEvent } from '../../../core/cluster-events.ts'
@@ -37,12 +45,12 @@ interface Options extends Pick<OutageContext, 'cluster' | 'toCardTime'> {
   now(): number
 }
 
-/** An outage that ends so leaves the start to a person. */
+/** An outage that ends in one of these stages leaves the start to a person. */
 const unstartedStages: readonly Stage[] = ['left-to-person', 'start-incomplete', 'start-failed']
 
-const findOldest = ({ endedOutage, outage }: UpsRecord): Outage | undefined => endedOutage ?? outage
+const findUnreportedOutage = ({ endedOutage, outage }: UpsRecord): Outage | undefined => endedOutage ?? outage
 
-const nameEvent = (kind: string, { beganAtMs }: Outage, incident?: Incident): string =>
+const buildEventKey = (kind: string, { beganAtMs }: Outage, incident?: Incident): string =>
   `${kind} ${beganAtMs} ${incident?.version ?? 0}`
 
 export class OutageReporter {
@@ -52,17 +60,17 @@ export class OutageReporter {
     this.#options = options
   }
 
-  /** One round. If another process is faster, it stores nothing. */
+  /** Updates the incident once. If another process is faster, it stores nothing. */
   async report(): Promise<void> {
     const { cluster, ups, incidents, posts, outbox } = this.#options
-    const seen = findOldest(await ups.read(cluster))
-    if (!seen) return
+    const initial = findUnreportedOutage(await ups.read(cluster))
+    if (!initial) return
 
     // The UPS is read again after the incident, so that an older state never replaces a newer one.
-    const before = await this.#findIncident(seen)
+    const before = await this.#findIncident(initial)
     const record = await ups.read(cluster)
-    const outage = findOldest(record)
-    if (outage?.beganAtMs !== seen.beganAtMs) return
+    const outage = findUnreportedOutage(record)
+    if (outage?.beganAtMs !== initial.beganAtMs) return
 
     const incident = this.#applyEvents(before, await this.#readFacts(outage, record, before))
     const powerCut = this.#describe(outage, record, incident)
@@ -85,7 +93,7 @@ export class OutageReporter {
     return (
       recent.find((incident) => coversOutage(incident, outage.beganAtMs)) ??
       recent.find(({ state }) => state !== 'resolved') ??
-      incidents.get(nameIncident({ cluster, key: nameEvent('ups.on-battery', outage) }, hash))
+      incidents.get(nameIncident({ cluster, key: buildEventKey('ups.on-battery', outage) }, hash))
     )
   }
 
@@ -109,7 +117,7 @@ export class OutageReporter {
       ({ kind, atMs }): ClusterEvent => ({
         kind,
         cluster,
-        key: nameEvent(kind, outage, before),
+        key: buildEventKey(kind, outage, before),
         severity: severityOf({ kind }),
         at: new Date(toCardTime(atMs)).toISOString(),
         values: { outage: outage.beganAtMs },

@@ -1,4 +1,14 @@
-/** What Quorum remembers about the UPS of a cluster. `advance` (ups-state.ts) says how it changes. */
+/**
+ * The state that Quorum stores about the UPS of a cluster. `advance` in ups-state.ts computes the next state from each
+ * poll.
+ *
+ * An outage usually goes through the stages `watching` (on battery), `counting` (a countdown that people can abort),
+ * `shutting-down`, `down`, `awaits-stable` (the mains are back), `starting` and `started`. "The rule" is the UPS rule
+ * of quorum.yaml, which decides these steps, and an "order" is its decision to run a shutdown or start job.
+ *
+ * The UPS is read through Network UPS Tools (NUT), whose flag `FSD` means forced shutdown. All workers share this state
+ * through Redis, so its keys must not be renamed without a migration.
+ */
 import type { Identity } from '../../../core/roles.ts'
 import type { JobView } from '../../../core/worker.ts'
 import type { UpsFault, UpsReading, UpsRule, UpsStatus, UpsWarning } from '../power.ts'

@@ -1,3 +1,11 @@
+/**
+ * Queues the `cluster shutdown` and `cluster start` jobs that the UPS rule has decided on, and reads their state.
+ *
+ * These jobs need no confirmation or approval, but get a card in the chat and an entry in the audit trail like any
+ * other. The id of a job is a hash of the cluster, the start of the outage and the number of the decision (the
+ * "order"). So if a worker dies halfway and another one queues the same order, there is still one job, one card and one
+ * audit entry.
+ */
 import type { AuditTrail, WriteAudit } from '../../../core/audit.ts'
 import { CardStage, type Outbox } from '../../../core/cards/outbox.ts'
 import { interpolate, type Locale } from '../../../core/language.ts'

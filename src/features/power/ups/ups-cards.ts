@@ -1,4 +1,11 @@
-/** The messages about a UPS, other than the incident's card. Their keys follow from its state, so posting them again posts nothing. */
+/**
+ * Builds the chat messages about a UPS, other than the card of its incident.
+ *
+ * That card is edited as the outage goes on, and an edit notifies nobody. So the moments that matter, such as the start
+ * of the countdown and the return of the mains, each get a notice of their own. The key of a message follows from the
+ * stored state, such as `ups-<start of the outage>-countdown-<hash>`, so every poll can hand all of them to the outbox,
+ * which posts each once.
+ */
 import type { Card } from '../../../core/cards/outbox.ts'
 import { interpolate } from '../../../core/language.ts'
 import type { Message, State, Target } from '../../../core/message.ts'
@@ -11,7 +18,7 @@ import type { NoticeKind, Outage, UpsState } from './outage.ts'
 import { createAbortButton, findDeadlineMs, type OutageContext } from './outage-card.ts'
 import { upsTexts } from './texts.ts'
 
-interface About extends Pick<OutageContext, 'cluster' | 'toCardTime'> {
+interface CardContext extends Pick<OutageContext, 'cluster' | 'toCardTime'> {
   hash(value: unknown): string
 }
 
@@ -23,19 +30,19 @@ export function parseOutageCard(key: string): number | undefined {
   return beganAtMs === undefined ? undefined : Number(beganAtMs)
 }
 
-export const nameUpsCard = (name: string, target: Target, { cluster, hash }: About): string =>
+export const nameUpsCard = (name: string, target: Target, { cluster, hash }: CardContext): string =>
   `ups-${name}-${hash([cluster, target])}`
 
-export function buildUpsCards(state: UpsState, { target, renderContext }: Post, about: About): Card[] {
+export function buildUpsCards(state: UpsState, { target, renderContext }: Post, cardContext: CardContext): Card[] {
   const { outage, version } = state
-  const { cluster } = about
+  const { cluster } = cardContext
   const messages: MessagesByName = {}
 
-  if (outage) Object.assign(messages, buildNotices(outage, about, renderContext))
+  if (outage) Object.assign(messages, buildNotices(outage, cardContext, renderContext))
   Object.assign(messages, buildAlertMessages(state, cluster, renderContext))
 
   return Object.entries(messages).map(([name, message]) => ({
-    key: nameUpsCard(name, target, about),
+    key: nameUpsCard(name, target, cardContext),
     target,
     cluster,
     message,
@@ -53,8 +60,8 @@ const noticeStates: Record<NoticeKind, State> = {
   'start-failed': 'failed',
 }
 
-function buildNotices(outage: Outage, about: About, context: RenderContext): MessagesByName {
-  const { cluster, toCardTime } = about
+function buildNotices(outage: Outage, cardContext: CardContext, context: RenderContext): MessagesByName {
+  const { cluster, toCardTime } = cardContext
   const { beganAtMs, stage, readAtMs } = outage
   const texts = chooseOutageTexts(outage, context.language)
 
@@ -69,13 +76,13 @@ function buildNotices(outage: Outage, about: About, context: RenderContext): Mes
       time: timestampMarkup(toCardTime(atMs), context, 'time'),
     })
     const notice: Message = { title, state: noticeStates[kind] }
-    messages[`${beganAtMs}-${kind}`] = kind === 'countdown' ? addAbort(notice, outage, about, context) : notice
+    messages[`${beganAtMs}-${kind}`] = kind === 'countdown' ? addAbort(notice, outage, cardContext, context) : notice
   }
   return messages
 }
 
 /** The card of the incident may be far up in the channel by now. */
-function addAbort(notice: Message, outage: Outage, { toCardTime }: About, context: RenderContext): Message {
+function addAbort(notice: Message, outage: Outage, { toCardTime }: CardContext, context: RenderContext): Message {
   const texts = upsTexts[context.language]
   if (outage.abortedBy !== undefined) {
     return { ...notice, text: interpolate(texts.abortedBy, { who: context.nameOf(outage.abortedBy) }) }

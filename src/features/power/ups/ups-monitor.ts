@@ -1,3 +1,14 @@
+/**
+ * Polls the UPS of one cluster, and carries out what the UPS rule decides: it queues a shutdown or start, and posts
+ * notices.
+ *
+ * Every worker process runs a monitor, and any of them may be killed at any line. So a poll reads the stored state and
+ * the UPS, computes the next state with the pure function `advance`, and stores it only if no other worker was faster.
+ * It acts only after that, and only on what is stored.
+ *
+ * For example, if a worker dies after it has stored the decision to shut down, any poll at least two seconds later
+ * queues the job. The job's id follows from the decision, so it cannot be queued twice.
+ */
 import { isDeepStrictEqual } from 'node:util'
 import type { Outbox } from '../../../core/cards/outbox.ts'
 import type { Post } from '../../incidents/cards/post-incident.ts'
@@ -32,7 +43,7 @@ function needsQueueing({ atMs, end }: RuleOrder, { job, nowMs }: Facts): boolean
   return job === undefined || job.state === 'queued'
 }
 
-function noteForIncident({ outage: before }: UpsRecord, next: UpsState): UpsRecord {
+function addIncidentFacts({ outage: before }: UpsRecord, next: UpsState): UpsRecord {
   const record: UpsRecord = { ...next }
   if (before && hasEnded(before)) record.endedOutage = before
 
@@ -42,10 +53,6 @@ function noteForIncident({ outage: before }: UpsRecord, next: UpsState): UpsReco
   return record
 }
 
-/**
- * Follows the UPS of one cluster. Every worker runs one, and any of them may be killed at any line: a decision is stored before
- * anything is done, and all that is done follows from what is stored, so that the next poll finishes it without doing it twice.
- */
 export class UpsMonitor {
   readonly #options: Options
 
@@ -58,12 +65,12 @@ export class UpsMonitor {
     const before = await store.read(cluster)
 
     // The next state forgets an outage that has ended, whose last card a killed worker may still owe.
-    if (before.outage && hasEnded(before.outage)) await this.#show(before)
+    if (before.outage && hasEnded(before.outage)) await this.#postCards(before)
 
     const facts = await this.#readFacts(before)
     if (!facts) return
 
-    const stored = await this.#replace(before, noteForIncident(before, advance(before, facts)))
+    const stored = await this.#storeIfUnchanged(before, addIncidentFacts(before, advance(before, facts)))
     this.#options.observer.note(facts)
     if (stored) await this.#act(stored, facts)
   }
@@ -72,7 +79,7 @@ export class UpsMonitor {
    * A reading counts only if nothing was stored since before it was taken, so that an older one never follows a newer one. Returns
    * nothing if another process was faster.
    */
-  async #replace(before: UpsState, next: UpsState): Promise<UpsState | undefined> {
+  async #storeIfUnchanged(before: UpsState, next: UpsState): Promise<UpsState | undefined> {
     const { cluster, store } = this.#options
     if (isDeepStrictEqual(next, before)) return before
 
@@ -122,11 +129,11 @@ export class UpsMonitor {
     try {
       if (outage?.order && needsQueueing(outage.order, facts)) await this.#options.jobs.queue(outage, outage.order)
     } finally {
-      await this.#show(state)
+      await this.#postCards(state)
     }
   }
 
-  async #show(state: UpsState): Promise<void> {
+  async #postCards(state: UpsState): Promise<void> {
     const { outbox, posts } = this.#options
     for (const post of posts) {
       for (const card of buildUpsCards(state, post, this.#options)) await outbox.put(card)

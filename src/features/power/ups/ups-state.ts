@@ -1,4 +1,14 @@
-/** Decides what a reading of the UPS means. It is pure: the monitor stores the result, and then does what that asks for. */
+/**
+ * The state machine of a cluster's UPS: `advance` takes the stored state and the facts of one poll, and returns the
+ * next state.
+ *
+ * It is pure. The monitor stores the result, and only then queues the jobs and posts the messages that it calls for.
+ * This file tracks the facts of an outage: its readings, the gaps in which no worker polled, and the end of its jobs.
+ * on-battery.ts and on-mains.ts then choose its stage.
+ *
+ * An "order" is either the stored decision to run a job (`outage.order`), or a forced shutdown that somebody has
+ * requested through the UPS's server while the mains were there (`isOrderedOnMains`).
+ */
 import type { Identity } from '../../../core/roles.ts'
 import { followSilence, followWarnings } from '../nut/alerts.ts'
 import { followForcedFlag, judgeReading } from '../nut/judge.ts'
@@ -46,9 +56,9 @@ function followOutage(before: Outage | undefined, facts: Facts, flag: ForcedFlag
   const isOnBattery = outage.status.source === 'battery'
   outage.stage = isOnBattery ? decideOnBattery(outage, facts) : decideOnMains(outage, facts, flag)
 
-  const hasNews = outage.stage !== stage || outage.status.isBatteryLow !== status.isBatteryLow
+  const hasChanged = outage.stage !== stage || outage.status.isBatteryLow !== status.isBatteryLow
   const isShownOld = Math.abs(outage.readAtMs - outage.shown.atMs) >= showIntervalMs
-  if (hasNews || isShownOld) outage.shown = { status: outage.status, atMs: outage.readAtMs }
+  if (hasChanged || isShownOld) outage.shown = { status: outage.status, atMs: outage.readAtMs }
   return outage
 }
 
@@ -74,7 +84,7 @@ function beginOutage(ended: Outage | undefined, { reading, nowMs }: Facts): Outa
 
 const toStatus = ({ state: _state, ...status }: UpsStatus & { state: 'read' }): UpsStatus => status
 
-/** What was counted while Quorum ran does not go on through a time in which it did not. */
+/** Resets the timers after a time without polls, because nobody knows what the UPS did meanwhile. */
 function forgetAfterGap(outage: Outage, facts: Facts): void {
   const absence = judgeAbsence(outage, facts)
   outage.polledAtMs = facts.nowMs
@@ -114,7 +124,7 @@ function noteReading(outage: Outage, { reading, nowMs }: Facts): void {
   }
 }
 
-/** Somebody's order and a power cut are two reasons. Who has aborted the one has said nothing about the other. */
+/** A forced shutdown on mains and a power cut are separate reasons, so an abort of one does not apply to the other. */
 function noteCause(outage: Outage): void {
   const { isOrderedOnMains = false } = outage.status
   if (isOrderedOnMains === (outage.isOrderedOnMains ?? false)) return
