@@ -12,24 +12,11 @@ import type { Language, Values } from '../core/language.ts'
 import type { Strings } from '../core/ports.ts'
 import type { Access } from '../core/roles.ts'
 import type { HostMeasurements, Jobs, KnownHost, Preferences } from '../core/services.ts'
-import type { Blueprints } from '../features/blueprints/schema.ts'
-import type { Student } from '../features/course/classroom/student.ts'
-import type { Teaching } from '../features/course/classroom/teaching.ts'
-import type { Doctor } from '../features/doctor/port.ts'
-import type { DrillServices, Drills } from '../features/drills/drills.ts'
-import type { HealthStore } from '../features/health/health-store.ts'
-import type { Incidents } from '../features/incidents/incidents.ts'
-import type { Oncall } from '../features/incidents/oncall/oncall.ts'
-import type { Pages } from '../features/incidents/oncall/pages/pages.ts'
-import type { Power } from '../features/power/power.ts'
-import type { Countdowns } from '../features/power/ups/countdowns.ts'
-import type { CounterStore } from '../features/usage/counters.ts'
-import type { Alerts } from '../orders/alerts.ts'
 import type { Proxmox } from '../proxmox/port.ts'
 import type { Catalogue } from '../syntax/catalogue.ts'
 
 declare module '../core/services.ts' {
-  /** src/app/dispatch-services.ts makes these. */
+  /** src/app/wiring/dispatch-services.ts creates these. */
   interface Services {
     // The installation.
     catalogue: Catalogue
@@ -44,7 +31,6 @@ declare module '../core/services.ts' {
     entriesOf?: ((cluster: string) => Pick<Services, 'hosts' | 'refuseAmbiguousHost' | 'drills'>) | undefined
     /** For a plan whose job logs in as root on this host. @throws UserError `ambiguous-entry` */
     refuseAmbiguousHost?(name: string, use: 'member' | 'new-host'): void
-    doctor: Doctor
 
     // People.
     access: Access
@@ -60,15 +46,8 @@ declare module '../core/services.ts' {
     explainLine(line: string): { code: string; values?: Values } | undefined
 
     // Questions that a worker answers, because the bot does not hold its credentials.
-    /**
-     * Lists the API tokens (`user@realm!name`) that this installation uses on a cluster, as its processes reported them lately.
-     * `access` is the one for managing access, if a worker has reported one.
-     */
-    ownTokens(cluster: string): Promise<{ all: string[]; access?: string }>
     /** Measures hosts of the configuration that are in no cluster. There is no result if no worker answered in time. */
     measureHosts(cluster: string, names: readonly string[], signal: AbortSignal): Promise<HostMeasurements | undefined>
-    /** Whether a worker with root's password for this cluster has reported in the last 20 minutes. */
-    hasRootWorker(cluster: string): Promise<boolean>
     /** Asks a root worker to log in on these nodes. */
     checkRootAccess(cluster: string, nodes: readonly string[], signal: AbortSignal): Promise<RootCheck>
     /**
@@ -80,26 +59,7 @@ declare module '../core/services.ts' {
     // What Quorum keeps about a cluster.
     drafts: Drafts
     drains: Drains
-    power: Power
-    upsCountdowns: Countdowns
     installs: Installs
-    blueprints: Blueprints
-    drills: Drills
-    health: HealthStore
-    counters: CounterStore
-    incidents: Incidents
-    oncall: Oncall
-    pages: Pages
-    /** Only the bot of the installation knows the threads of alerts. */
-    alerts?: Alerts
-
-    // The course.
-    /** The installation offers the course, so greetings and help lead to it. */
-    hasCourse?: boolean
-    /** It exists only where the course is switched on. */
-    teaching?: Teaching
-    /** Only the services of a student's lab have it. Their jobs, incidents and drills are that student's own. */
-    student?: Student
   }
 }
 
@@ -107,8 +67,6 @@ declare module '../core/worker.ts' {
   interface RunServices {
     drafts: Drafts
     drains: Drains
-    drills: DrillServices
-    power: Power
     expiries: {
       /** Schedules the question in the channel of this job. */
       add(job: string, expiry: Expiry): Promise<void>

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
-import { LoopMonitor } from '../../src/app/loop-health.ts'
+import { LoopMonitor } from '../../src/app/features/watch/loop-health.ts'
 import { strings } from '../../src/app/runtime.ts'
 import { parseRedisUrl } from '../../src/config.ts'
 import type { Card } from '../../src/core/cards/outbox.ts'

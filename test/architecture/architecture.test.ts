@@ -78,6 +78,12 @@ const broken: Record<string, Project[]> = {
     { 'src/syntax/spanish/spell-line.ts': '' },
     { 'src/cluster/loose.ts': '' },
   ],
+  'the bot and the workers know features only from their list': [
+    { 'src/app/bot/bot.ts': `import { incidentClicks } from '../../features/incidents/cards/incident-clicks.ts'` },
+    { 'src/app/worker/worker.ts': `const { openDrills } = await import('../features/drills/drills.ts')` },
+    { 'src/app/wiring/dispatch-services.ts': `import { openPower } from '../features/power/power.ts'` },
+    { 'src/app/services.ts': `import type { Power } from '../features/power/power.ts'` },
+  ],
   'a folder holds fewer than 40 files': [
     Object.fromEntries(Array.from({ length: maxFilesPerFolder + 1 }, (_, index) => [`src/core/${index}.ts`, ''])),
   ],
@@ -171,6 +177,9 @@ test('a sound project has no fault', () => {
     'src/simulator/page.ts': `import { Hono } from 'hono'`,
     'src/config.ts': `import { read } from './config/read.ts'\nexport const config = read(process.env)`,
     'src/app/runtime.ts': `import { post } from '../chat/slack/post.ts'\nimport { queue } from '../engine/jobs/queue.ts'`,
+    'src/app/features/usage.ts': `import { openCounterStore } from '../../features/usage/counters.ts'`,
+    'src/app/wiring/feature-list.ts': `import { usageFeature } from '../features/usage.ts'`,
+    'src/app/wiring/feature-hooks.ts': `import type { Feature } from '../features/types.ts'`,
     'test/queue.test.ts': `import { App } from '@slack/bolt'\nconst home = process.env.HOME`,
   }
   expect(faultsOf(sound)).toEqual([])

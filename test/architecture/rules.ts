@@ -33,7 +33,19 @@ const looseFiles = '*.ts'
 
 /** The same order holds between the topics of each layer, so no folders import each other in a circle. */
 const topicOrder: Readonly<Record<string, readonly string[]>> = {
-  app: ['cli', 'lab', 'wizard', 'bot', 'classroom', 'worker', 'store-alarm', looseFiles],
+  app: [
+    'cli',
+    'lab',
+    'wizard',
+    'bot',
+    'slack-home',
+    'classroom',
+    'worker',
+    'store-alarm',
+    'wiring',
+    'features',
+    looseFiles,
+  ],
   chat: ['discord', 'slack', 'web', 'http', looseFiles],
   text: [looseFiles],
   features: [
@@ -169,6 +181,10 @@ const findInProduct =
 export const rules: readonly Rule[] = [
   { says: 'a folder imports only what its layer allows', faults: (modules) => modules.flatMap(forbiddenImports) },
   { says: 'a topic imports only the topics below it', faults: (modules) => modules.flatMap(importsOfHigherTopics) },
+  {
+    says: 'the bot and the workers know features only from their list',
+    faults: (modules) => modules.flatMap(importsOfFeatures),
+  },
   { says: 'a folder holds fewer than 40 files', faults: crowdedFolders },
   { says: 'a package that has a home is imported there alone', faults: (modules) => modules.flatMap(strayPackages) },
   { says: 'only src/config.ts reads the environment', faults: (modules) => modules.filter(readsEnvironment).map(path) },
@@ -217,6 +233,17 @@ function importsOfHigherTopics({ path, imports }: Module): string[] {
     const isAbove = there?.layer === here.layer && topicsAbove.includes(there.topic)
     return isAbove ? [`${path} imports ${to}, but ${there.topic} is above ${here.topic}`] : []
   })
+}
+
+/** What the bot and the workers run whichever features exist: their own folders, the wiring, and the loose files of src/app. */
+const genericAppFile = /^src\/app\/(?:bot\/|worker\/|wiring\/(?!feature-list\.ts$)|[^/]+$)/
+const featureFile = /^src\/(?:features\/|app\/features\/(?!types\.ts$))/
+
+function importsOfFeatures({ path, imports }: Module): string[] {
+  if (!genericAppFile.test(path)) return []
+  return imports
+    .filter(({ to }) => featureFile.test(to))
+    .map(({ to }) => `${path} imports ${to}; use a hook of Feature in src/app/features/types.ts`)
 }
 
 function crowdedFolders(modules: readonly Module[]): string[] {

@@ -1,6 +1,5 @@
 import { readEnds } from '../../src/app/audit.ts'
 import { openViews } from '../../src/app/clusters.ts'
-import { openDrillSchedules } from '../../src/app/drills.ts'
 import { openJobService, openRuntime } from '../../src/app/runtime.ts'
 import { openPlanning } from '../../src/app/worker/planning.ts'
 import { createProxmoxWriter } from '../../src/proxmox/client.ts'
@@ -26,7 +25,6 @@ export async function openServices(settings: object) {
     jobs,
     ends,
     writers: { get: () => proxmox },
-    schedules: openDrillSchedules(runtime),
     lab: true,
   })
   const close = async () => {

@@ -1,14 +1,14 @@
 import { randomUUID } from 'node:crypto'
 import { readEnds } from '../../src/app/audit.ts'
 import { openWriters } from '../../src/app/clusters.ts'
-import { openDrillSchedules, openDrills } from '../../src/app/drills.ts'
 import { explainer } from '../../src/app/explain-error.ts'
+import { openDrillSchedules, openDrills } from '../../src/app/features/drills/drills.ts'
+import { startUpsMonitors } from '../../src/app/features/power/ups.ts'
 import { openJobService, openRuntime, openSecrets, type Runtime, strings } from '../../src/app/runtime.ts'
 import { openAccess } from '../../src/app/worker/access.ts'
 import { waitForClosing } from '../../src/app/worker/closing.ts'
 import { openPlanning } from '../../src/app/worker/planning.ts'
 import { openRoot } from '../../src/app/worker/root.ts'
-import { startUpsMonitors } from '../../src/app/worker/ups.ts'
 import { ExpiryStore } from '../../src/cluster/guests/expiry/expiry-store.ts'
 import type { Config, Environment } from '../../src/config.ts'
 import type { Card } from '../../src/core/cards/outbox.ts'
@@ -77,7 +77,7 @@ export async function startWorkerProcess(options: {
   await auditedEnds.catchUp()
   const schedules = openDrillSchedules(runtime)
   const drills = openDrills(runtime, schedules, environment)
-  const planning = openPlanning(runtime, { ...options, jobs: desk, schedules, ends: auditedEnds, writers })
+  const planning = openPlanning(runtime, { ...options, jobs: desk, ends: auditedEnds, writers })
   const report = (error: unknown) => {
     onFault(error)
     return 'q-proof'

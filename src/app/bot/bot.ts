@@ -12,34 +12,26 @@ import { HeldMessages } from '../../engine/messaging/held-messages.ts'
 import { Inbox, startInbox } from '../../engine/messaging/inbox.ts'
 import type { StoredCard } from '../../engine/messaging/outbox.ts'
 import { RedisPreferences } from '../../engine/messaging/preferences.ts'
-import type { Lesson } from '../../features/course/lesson.ts'
-import { RightsBoard } from '../../features/doctor/rights-board.ts'
-import { probeSender } from '../../features/incidents/oncall/heartbeat.ts'
-import { ShutdownStore } from '../../features/power/shutdown-store.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { spellMessage } from '../../syntax/spell-message.ts'
 import { keepAudit, readEnds } from '../audit.ts'
 import { withCompletionCache } from '../channels.ts'
 import type { ClassKeys } from '../classroom/admission.ts'
 import { routeForms, routeNoteForm } from '../classroom/dialogs.ts'
+import type { Host } from '../classroom/installation.ts'
 import { loadConfiguredLessons } from '../classroom/load-lessons.ts'
 import type { Registry } from '../classroom/registry.ts'
 import { openRouter } from '../classroom/router.ts'
 import { keepNodesKnown, openViews } from '../clusters.ts'
-import { dispatchServices } from '../dispatch-services.ts'
-import { openDoctor } from '../doctor.ts'
-import { openDrillSchedules } from '../drills.ts'
-import { openIncidents } from '../incidents.ts'
 import { openInstallListener } from '../install.ts'
 import { watchForLostRecords } from '../lost-records.ts'
 import { createMembership } from '../membership.ts'
 import { connectRuntime, openJobService } from '../runtime.ts'
 import { StoreAlarm } from '../store-alarm/store-alarm.ts'
-import { openEventLog, watchMetrics } from '../watch.ts'
-import { openAlerts } from './alerts.ts'
+import { dispatchServices } from '../wiring/dispatch-services.ts'
+import { cleanUpAfterLabReset, extendBot, openFeatureServices, startFeaturesInBot } from '../wiring/feature-hooks.ts'
 import { discordPermissions, openDiscord, openDiscordMembership } from './discord.ts'
 import { openHttpServer } from './http-server.ts'
-import { monitorLoops } from './loop-health.ts'
 import { watchForRedisRepairs } from './redis-repairs.ts'
 import { openSlack, openSlackClients, slackScopes } from './slack.ts'
 import { deliverToChats } from './store-alarm-chats.ts'
@@ -71,7 +63,7 @@ interface BotOptions {
   /** For `quorum class`: people join the web chat with these. */
   classKeys?: ClassKeys
   /** `quorum class` has loaded them, to show their faults. Otherwise they follow from the configuration. */
-  lessons?: readonly Lesson[]
+  lessons?: Host['lessons']
 }
 
 /**
@@ -85,7 +77,7 @@ export async function startBot(options: BotOptions): Promise<Running> {
 
   const membership = createMembership(options.membership)
   const runtime = await connectRuntime({ ...options, membership, name: 'bot' })
-  const { queueRedis, requestRedis, prefix, recordCrypto, access, catalogue, log } = runtime
+  const { queueRedis, requestRedis, prefix, recordCrypto, access, log } = runtime
   closers.push(() => runtime.close())
 
   const held = new HeldMessages()
@@ -106,32 +98,27 @@ export async function startBot(options: BotOptions): Promise<Running> {
 
   // Workers answer these questions, because the bot has neither root's password nor a token that sees backups.
   const requests = { ...runtime, redis: requestRedis, now: Date.now }
-  const hostLooks = new HostMeasurer(requests)
+  const hostMeasurer = new HostMeasurer(requests)
   const rootChecks = openRootChecks(requests)
   const volumeLists = openVolumeLists(requests)
 
-  const rights = new RightsBoard(requestRedis, prefix, recordCrypto)
-  const schedules = openDrillSchedules(runtime)
-  const { incidents, posts } = openIncidents(runtime, lab)
-  const doctor = openDoctor({
+  const featureServices = openFeatureServices({
+    runtime,
     config: runtime.config,
-    nodes: runtime.nodes,
     environment,
-    catalogue,
-    redis: requestRedis,
-    board: rights,
-    shutdowns: new ShutdownStore(requestRedis, prefix, recordCrypto),
+    lab,
+    commandRedis: requestRedis,
     chat: {
       slack: slackClients ? () => slackScopes(slackClients.interactive) : 'off',
       discord: discordAccess ? () => discordPermissions(discordAccess.access) : 'off',
     },
   })
   closers.push(
-    () => hostLooks.close(),
+    () => hostMeasurer.close(),
     () => rootChecks.close(),
     () => volumeLists.close(),
     () => jobs.close(),
-    () => doctor.close(),
+    () => featureServices.close(),
     keepNodesKnown(readers),
     keepAudit(runtime),
     watchForLostRecords(runtime),
@@ -147,19 +134,15 @@ export async function startBot(options: BotOptions): Promise<Running> {
     environment,
     readers,
     jobs,
-    incidents,
-    schedules,
+    featureServices: featureServices.services,
     preferences,
-    doctor,
-    rights,
-    hostLooks,
+    hostMeasurer,
     checkRootAccess: rootChecks.checkRootAccess,
     volumes: volumeLists.volumes,
     ends,
-    lab,
   })
-  const { alerts, withTraces } = openAlerts(runtime, services)
-  services.alerts = alerts
+  const context = { runtime, environment, lab, services }
+  const extensions = extendBot(context)
 
   const folder = lab ? join(environment.dataDir, 'lab') : environment.dataDir
   closers.push(watchForRedisRepairs(runtime, folder))
@@ -182,19 +165,19 @@ export async function startBot(options: BotOptions): Promise<Running> {
   const deliver = (sender: ChatSender): void => {
     const { cards, outbox } = runtime
     const present = (card: StoredCard): Message => presentCard(card, sender.platform, services)
-    const followed = withTraces(registry?.chats.follow(sender) ?? sender)
+    const followed = extensions.wrapSender(registry?.chats.follow(sender) ?? sender)
     const worker = startDelivery({ ...queues, cards, outbox, sender: followed, present, tempo, log })
     closers.push(() => worker.close(true))
   }
 
-  if (config.heartbeat) deliver(probeSender)
+  for (const sender of extensions.senders) deliver(sender)
   const web = await openWeb({
     config,
     environment,
     runtime,
     readers,
     inbox,
-    incidents,
+    onLabReset: (language) => cleanUpAfterLabReset(context, language),
     ends,
     deliver,
     held,
@@ -215,15 +198,9 @@ export async function startBot(options: BotOptions): Promise<Running> {
   const discord = discordAccess && (await openDiscord({ ...chat, readers, preferences, known: discordAccess }))
   if (discord) closers.push(() => discord.close())
 
-  const logs = new Map(
-    readers.names.map((name) => [name, openEventLog({ ...runtime, queueRedis: requestRedis }, name)]),
-  )
-  const metrics = async () =>
-    (await Promise.all([jobs.queue.exportPrometheusMetrics(), watchMetrics(logs, Date.now)])).join('\n')
-
-  const loops = monitorLoops(runtime, posts, alarm)
-  closers.push(loops.stop)
-  const http = await openHttpServer({ runtime, loops, incidents, slack, discord, logs, metrics })
+  const features = startFeaturesInBot({ ...context, isStoreWritable: () => alarm.outageState === 'none' })
+  closers.push(features.close)
+  const http = await openHttpServer({ runtime, jobs, alarm, slack, discord, features: features.running })
   closers.push(http.close)
 
   const installListener = await openInstallListener(runtime)

@@ -1,7 +1,7 @@
 import { createHmac } from 'node:crypto'
 import { type Config, type Environment, loadConfig, loadKey } from '../../config.ts'
-import type { Lesson } from '../../features/course/lesson.ts'
 import { type ClassKeys, teacherIdentity } from '../classroom/admission.ts'
+import type { Host } from '../classroom/installation.ts'
 import { localMembership } from '../membership.ts'
 import { type Running, startBot } from './bot.ts'
 
@@ -11,7 +11,7 @@ interface ClassOptions {
   /** The address at which students reach this machine. */
   publicUrl: string
   size: number
-  lessons: readonly Lesson[]
+  lessons: Host['lessons']
 }
 
 /** Starts the bot of `quorum class`, with a web chat and the course and nothing else. It reads no quorum.yaml and has no cluster of its own. */

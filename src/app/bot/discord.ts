@@ -8,10 +8,9 @@ import { steadyNow } from '../../core/time.ts'
 import { type ChatSender, deliveryErrors } from '../../engine/messaging/delivery.ts'
 import type { Inbox } from '../../engine/messaging/inbox.ts'
 import type { RedisPreferences } from '../../engine/messaging/preferences.ts'
-import type { NoteForm } from '../../features/incidents/cards/incident-clicks.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { cardStyleOf, type Readers, withCompletionCache } from '../channels.ts'
-import { routeArgumentHelp } from '../classroom/dialogs.ts'
+import { type DialogNoteForm, routeArgumentHelp } from '../classroom/dialogs.ts'
 import type { Router } from '../classroom/router.ts'
 import type { Runtime } from '../runtime.ts'
 import { reportingUndelivered } from './undelivered.ts'
@@ -47,7 +46,7 @@ interface Parts {
   preferences: RedisPreferences
   services: DispatchServices
   deliver: (sender: ChatSender) => void
-  note: NoteForm
+  note: DialogNoteForm
   lab: boolean
   known: Discord
   router: Router

@@ -2,22 +2,22 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { HttpBindings } from '@hono/node-server'
 import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response'
 import { Hono } from 'hono'
-import { proxmoxHook } from '../../chat/http/hooks.ts'
 import { forLocalRequests, monitoring } from '../../chat/http/monitoring.ts'
 import { secretPages } from '../../chat/http/secrets.ts'
 import { serveHttp } from '../../chat/http/serve.ts'
 import { hostOf, isLoopback } from '../../config/address.ts'
+import type { JobService } from '../../engine/jobs/job-service.ts'
 import { maxSecretLength } from '../../engine/jobs/secret-box.ts'
-import { applyPagerAction } from '../../features/incidents/oncall/pager-sync.ts'
-import { pagerHook } from '../../features/incidents/oncall/pagerduty.ts'
 import { openSecrets, type Runtime } from '../runtime.ts'
+import type { StoreAlarm } from '../store-alarm/store-alarm.ts'
+import type { BotFeatures } from '../wiring/feature-hooks.ts'
 import { type DeliveryHealth, monitorDelivery } from './delivery-health.ts'
-import type { LoopHealth } from './loop-health.ts'
 
 interface Parts {
   runtime: Runtime
-  loops: LoopHealth
-  incidents: Parameters<typeof applyPagerAction>[1]
+  jobs: JobService
+  alarm: StoreAlarm
+  features: BotFeatures['running']
   slack:
     | {
         connected(): boolean
@@ -26,9 +26,6 @@ interface Parts {
       }
     | undefined
   discord: { connected(): boolean; troubles(): string[] } | undefined
-  /** By cluster. */
-  logs: ReadonlyMap<string, { wake(): Promise<void> }>
-  metrics: () => Promise<string>
 }
 
 interface Opened {
@@ -75,15 +72,15 @@ export async function openHttpServer(parts: Parts): Promise<Opened> {
 }
 
 /** A public address or a webhook means that a proxy leads here, and a proxy need not show itself in any header. */
-function isOnlyLocal({ runtime, slack }: Parts): boolean {
-  const { http, oncall } = runtime.config
+function isOnlyLocal({ runtime, slack, features }: Parts): boolean {
+  const { http } = runtime.config
   const hasPublicUrl = http.publicUrl !== undefined && !isLoopback(hostOf(new URL(http.publicUrl)))
-  const hasWebhook = Boolean(slack?.requests || http.hooks?.proxmox || oncall.pager?.hookSecret)
+  const hasWebhook = Boolean(slack?.requests || http.hooks?.proxmox) || features.some(({ addWebhooks }) => addWebhooks)
   return isLoopback(http.listen.host) && !hasPublicUrl && !hasWebhook
 }
 
-function publicApp({ runtime, incidents, slack, logs }: Parts): Hono {
-  const { http, oncall } = runtime.config
+function publicApp({ runtime, slack, features }: Parts): Hono {
+  const { http } = runtime.config
   const app = new Hono()
   app.get('/healthz', (c) => c.json({ ok: true }))
 
@@ -97,32 +94,33 @@ function publicApp({ runtime, incidents, slack, logs }: Parts): Hono {
     })
   }
 
-  const hookSecret = oncall.pager?.hookSecret
-  if (hookSecret)
-    pagerHook(app, hookSecret, applyPagerAction({ ...runtime, redis: runtime.queueRedis }, incidents), runtime.log)
-
   if (http.publicUrl !== undefined) {
     const box = openSecrets(runtime, runtime.requestRedis)
     app.route('/', secretPages({ box, publicUrl: http.publicUrl, longest: maxSecretLength, log: runtime.log }))
   }
 
-  const secret = http.hooks?.proxmox?.secret
-  if (secret) {
-    app.route('/', proxmoxHook({ secret, clusters: [...logs.keys()], wake: async (name) => logs.get(name)?.wake() }))
-  }
+  for (const feature of features) feature.addWebhooks?.(app)
   return app
 }
 
 const unlessEmpty = (lines: string[] = []): string[] | undefined => (lines.length > 0 ? lines : undefined)
 
-function monitoringApp({ runtime, slack, discord, loops, metrics }: Parts, delivery: DeliveryHealth): Hono {
+function monitoringApp({ runtime, jobs, alarm, slack, discord, features }: Parts, delivery: DeliveryHealth): Hono {
   const parts = () => ({
     slack: slack?.connected(),
     slackTroubles: unlessEmpty(slack?.troubles()),
     discord: discord?.connected(),
     discordTroubles: unlessEmpty(discord?.troubles()),
-    ...loops.failingParts(),
+    ...(alarm.outageState === 'announced' && { store: false }),
+    ...Object.assign({}, ...features.map((feature) => feature.failingParts?.())),
     ...delivery.failingParts(),
   })
+
+  async function metrics(): Promise<string> {
+    const ofJobs = jobs.queue.exportPrometheusMetrics()
+    const ofFeatures = features.flatMap((feature) => feature.metrics?.() ?? [])
+    return (await Promise.all([ofJobs, ...ofFeatures])).join('\n')
+  }
+
   return monitoring({ redis: runtime.queueRedis, parts, metrics })
 }

@@ -2,13 +2,12 @@ import type { Config } from '../../config.ts'
 import { steadyNow } from '../../core/time.ts'
 import { type ChatSender, deliveryErrors } from '../../engine/messaging/delivery.ts'
 import type { Inbox } from '../../engine/messaging/inbox.ts'
-import type { NoteForm } from '../../features/incidents/cards/incident-clicks.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { refuseUnseenApproval } from '../../orders/unseen-approval.ts'
 import { cardStyleOf } from '../channels.ts'
-import type { DialogForms } from '../classroom/dialogs.ts'
+import type { DialogForms, DialogNoteForm } from '../classroom/dialogs.ts'
 import type { Runtime } from '../runtime.ts'
-import { HomeReader } from './home.ts'
+import { HomeReader } from '../slack-home/home-reader.ts'
 import { reportingUndelivered } from './undelivered.ts'
 
 /** Opens the clients if Slack has a token. Its SDK is loaded only here, because it takes longer to load than the rest of the bot. */
@@ -36,7 +35,7 @@ export async function openSlack(parts: {
   deliver: (sender: ChatSender) => void
   forms: DialogForms
   services: DispatchServices
-  note: NoteForm
+  note: DialogNoteForm
   clients: NonNullable<Awaited<ReturnType<typeof openSlackClients>>>
   lab: boolean
   tempo: number

@@ -4,7 +4,7 @@ import { webSender } from '../../chat/web/sender.ts'
 import { type WebPorts, webChat } from '../../chat/web/server.ts'
 import { WebSignIn } from '../../cluster/access/web-sign-in.ts'
 import type { Config, Environment } from '../../config.ts'
-import { pickLanguage } from '../../core/language.ts'
+import { type Language, pickLanguage } from '../../core/language.ts'
 import { repeat } from '../../core/repeat.ts'
 import { isRoleAtLeast } from '../../core/roles.ts'
 import { steadyNow } from '../../core/time.ts'
@@ -15,7 +15,6 @@ import type { HeldMessages } from '../../engine/messaging/held-messages.ts'
 import type { Inbox } from '../../engine/messaging/inbox.ts'
 import { CardStore } from '../../engine/messaging/outbox.ts'
 import { RedisPreferences } from '../../engine/messaging/preferences.ts'
-import type { Incidents } from '../../features/incidents/incidents.ts'
 import { limitToPools } from '../../orders/rights.ts'
 import { complete } from '../../syntax/complete.ts'
 import type { OwnLists } from '../../syntax/completion-values.ts'
@@ -24,8 +23,7 @@ import type { ClassKeys } from '../classroom/admission.ts'
 import type { Registry } from '../classroom/registry.ts'
 import { withCourse, withJoining } from '../classroom/web-ports.ts'
 import { explainer } from '../explain-error.ts'
-import { openPower } from '../power.ts'
-import { type Runtime, strings } from '../runtime.ts'
+import type { Runtime } from '../runtime.ts'
 import { ClusterOverviews } from './cluster-overviews.ts'
 
 const storeHeldIntervalMs = 1000
@@ -39,7 +37,7 @@ export async function openWeb(parts: {
   /** The hosts, jobs and incidents that completion offers. */
   services?: OwnLists
   inbox: Inbox
-  incidents: Incidents
+  onLabReset: (language: Language) => Promise<void>
   ends: AuditedJobEnds
   deliver: (sender: ChatSender) => void
   held: HeldMessages
@@ -108,7 +106,7 @@ function portsOf({
   readers,
   services,
   inbox,
-  incidents,
+  onLabReset,
   ends,
   held,
 }: Parameters<typeof openWeb>[0]): WebPorts {
@@ -139,10 +137,7 @@ function portsOf({
     listClusters: (identity, channel) => overviews.list(identity, `web:${channel}`),
     labControl: environment.labControl,
     labIsChanging: (locales) => runtime.labLanguage?.noteBrowser(locales),
-    async labWasReset(locales) {
-      await closeShutdowns(runtime)
-      await closeAll(incidents, strings[pickLanguage(...locales) ?? 'en'].common.labReset)
-    },
+    labWasReset: (locales) => onLabReset(pickLanguage(...locales) ?? 'en'),
     signIn: config.chat.web!.signIn,
     sessions: openSignIn(runtime, ends),
     publicUrl: config.http.publicUrl,
@@ -150,21 +145,6 @@ function portsOf({
     explain: explainer(config),
     report: runtime.report,
   }
-}
-
-/** A lab that was reset runs, and has none of the guests that a shutdown before it stopped. */
-async function closeShutdowns(runtime: Runtime): Promise<void> {
-  const power = openPower(runtime)
-  for (const { name } of runtime.config.clusters) {
-    const record = await power.readShutdown(name)
-    if (record) await power.saveShutdown(name, { ...record, phase: 'started' })
-  }
-}
-
-/** Resolves every open incident in the name of the lab. */
-async function closeAll(incidents: Incidents, text: string): Promise<void> {
-  const open = await incidents.list({ live: true, limit: 500 })
-  await Promise.all(open.map(({ id }) => incidents.act(id, { kind: 'resolve', by: 'web:lab', text }, {})))
 }
 
 /** Adds the configured channels in which nothing was posted yet. */

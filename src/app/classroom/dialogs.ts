@@ -8,6 +8,7 @@ import { groupOf } from './answers.ts'
 import type { Router } from './router.ts'
 
 export type DialogForms = Pick<Forms, keyof Forms>
+export type DialogNoteForm = NoteForm
 
 const inConversation = <T extends Speaker>(caller: T): T => ({ ...caller, target: conversationOf(caller.identity) })
 
@@ -38,7 +39,7 @@ export function routeForms(forms: Forms, services: DispatchServices, router: Rou
   }
 }
 
-export function routeNoteForm(services: DispatchServices, router: Router): NoteForm {
+export function routeNoteForm(services: DispatchServices, router: Router): DialogNoteForm {
   return async (click) => {
     const student = (await services.outbox.find(click.card))?.student
     if (student === undefined) return noteForm(click, services)

@@ -78,7 +78,7 @@ export async function startInstallation(options: Options): Promise<Installation>
     await runtime.close()
     throw error
   })
-  paceDrills(worker.drills, sim)
+  paceDrills(worker.jobServices.drills, sim)
 
   // The chats find the card that answers an event by the host's hash. The worker plans with this same object.
   const services = Object.assign(worker.services, options.services, { hash: host.services.hash })

@@ -11,12 +11,25 @@ import {
   isInOwnConversation,
   type Speaker,
 } from '../../features/course/classroom/conversation.ts'
+import type { Student } from '../../features/course/classroom/student.ts'
+import type { Teaching } from '../../features/course/classroom/teaching.ts'
 import { originalCard } from '../../orders/approvals.ts'
 import type { Click, DispatchServices, TypedLine } from '../../orders/events.ts'
 import { groupOf, refuse } from './answers.ts'
 import { classPrefixOf, hostClass } from './hosting.ts'
 import type { Host } from './installation.ts'
 import { Registry } from './registry.ts'
+
+declare module '../../core/services.ts' {
+  interface Services {
+    /** The installation offers the course, so greetings and help lead to it. */
+    hasCourse?: boolean
+    /** It exists only where the course is switched on. */
+    teaching?: Teaching
+    /** Only the services of a student's lab have it. Their jobs, incidents and drills are that student's own. */
+    student?: Student
+  }
+}
 
 export interface Router {
   /** Absent while the course is switched off. */

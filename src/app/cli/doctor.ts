@@ -15,7 +15,13 @@ import { countLines, marks, nameOf, problemLines, summaryLines } from '../../fea
 import { RightsBoard } from '../../features/doctor/rights-board.ts'
 import { ShutdownStore } from '../../features/power/shutdown-store.ts'
 import { discordPermissions } from '../bot/discord.ts'
-import { connectTimeoutMs, inspectInstallation, network, slackCardValidator, watchCluster } from '../doctor.ts'
+import {
+  connectTimeoutMs,
+  inspectInstallation,
+  network,
+  slackCardValidator,
+  watchCluster,
+} from '../features/doctor/doctor.ts'
 import { loadCatalogue, strings } from '../runtime.ts'
 import { openTeamStore, withTeam } from '../team.ts'
 import { languageOption } from './terminal-language.ts'

@@ -10,8 +10,8 @@ import type { Turns } from '../../cluster/access/oncall-plan.ts'
 import { languages } from '../../core/language.ts'
 import type { Swap } from '../../features/incidents/oncall/oncall.ts'
 import { chainAt } from '../../features/incidents/oncall/rotation.ts'
-import { openRecipients, reachOf } from '../contacts.ts'
-import { openOncall } from '../oncall.ts'
+import { openRecipients, reachOf } from '../features/oncall/contacts.ts'
+import { openOncall } from '../features/oncall/oncall.ts'
 import type { Runtime } from '../runtime.ts'
 
 const contactSchema = z.object({ person: z.string(), accounts: z.array(z.string()), language: z.enum(languages) })

@@ -5,7 +5,7 @@ import { type PagerEvent, pagerClient } from '../../features/incidents/oncall/pa
 import { publishToNtfy } from '../../features/incidents/oncall/push/ntfy.ts'
 import type { PushMessage } from '../../features/incidents/oncall/push/push.ts'
 import { Pushover } from '../../features/incidents/oncall/push/pushover.ts'
-import { loadPushContacts } from '../contacts.ts'
+import { loadPushContacts } from '../features/oncall/contacts.ts'
 import type { Runtime } from '../runtime.ts'
 import type { Announcement, Delivery, ListDeliveries } from './announcer.ts'
 

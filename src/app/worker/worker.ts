@@ -5,10 +5,9 @@ import { pause } from '../../core/pause.ts'
 import type { Membership } from '../../core/roles.ts'
 import type { Secrets } from '../../core/secrets.ts'
 import { steadyNow } from '../../core/time.ts'
+import type { RunServices } from '../../core/worker.ts'
 import { JobRunner } from '../../engine/jobs/job-runner.ts'
 import { RedisTaskBoard } from '../../engine/jobs/task-board.ts'
-import { RightsBoard } from '../../features/doctor/rights-board.ts'
-import type { DrillServices } from '../../features/drills/drills.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { replan } from '../../orders/replan.ts'
 import { stillAllowed } from '../../orders/rights.ts'
@@ -16,32 +15,26 @@ import { OutcomeUnknown, PveError } from '../../proxmox/errors/errors.ts'
 import { explainLine } from '../../proxmox/errors/explain.ts'
 import { TaskPoller, type TaskPollerOptions } from '../../proxmox/tasks/task-poller.ts'
 import { keepAudit, readEnds } from '../audit.ts'
-import { limitDrillsTo, nameOnlyCluster } from '../cluster-entries.ts'
+import { nameOnlyCluster } from '../cluster-entries.ts'
 import { keepNodesKnown, openReaders, openWriters } from '../clusters.ts'
-import { reportRights } from '../doctor.ts'
-import { openDrillSchedules, openDrills } from '../drills.ts'
 import { explainer } from '../explain-error.ts'
-import { openIncidents } from '../incidents.ts'
 import { watchForLostRecords } from '../lost-records.ts'
 import { createMembership } from '../membership.ts'
-import { startOncall } from '../oncall.ts'
 import { connectRuntime, openJobService, openSecrets, type Runtime, strings } from '../runtime.ts'
 import { StoreAlarm } from '../store-alarm/store-alarm.ts'
 import { deliverToPhones } from '../store-alarm/to-phones.ts'
-import { openTokenTest } from '../tokens.ts'
-import { startWatchers } from '../watch.ts'
+import {
+  limitToCluster,
+  openFeatureJobServices,
+  startFeaturesInWorker,
+  startFeaturesInWorkerProcess,
+} from '../wiring/feature-hooks.ts'
 import { openAccess } from './access.ts'
 import { waitForClosing } from './closing.ts'
-import { startScheduleManager } from './drill-schedules.ts'
 import { startExpiryChecks } from './expiries.ts'
-import { startHandovers } from './handovers.ts'
-import { startBriefs, startHealthChecks } from './health.ts'
-import { startIncidentUpdaters, startVerdictPosters } from './incidents.ts'
 import { openPlanning } from './planning.ts'
-import { watchForReturnedNodes } from './returned-nodes.ts'
 import { openRoot } from './root.ts'
 import { RootAnswers } from './root-answers.ts'
-import { startUpsMonitors } from './ups.ts'
 
 interface WorkerOptions {
   config: Config
@@ -76,7 +69,12 @@ export async function startWorker(
 
   const writers = openWriters(runtime)
   const worker = await runWorker(runtime, { ...options, writers, secrets: openSecrets(runtime, runtime.queueRedis) })
-  const oncall = startOncall(runtime, openIncidents(runtime, lab))
+  const features = startFeaturesInWorkerProcess({
+    runtime,
+    environment: options.environment,
+    lab,
+    services: worker.services,
+  })
   const volumeLists = answerVolumeLists(queues, writers, (error) =>
     runtime.log.warn({ error: error.message }, 'volume lists'),
   )
@@ -84,17 +82,13 @@ export async function startWorker(
   const stopLearning = keepNodesKnown(writers)
   const stopAudit = keepAudit(runtime)
   const stopMonitor = watchForLostRecords(runtime)
-  const stopHealthChecks = startHealthChecks(runtime, worker.services, lab)
-  const stopHandovers = startHandovers(runtime, worker.services, openIncidents(runtime, lab).posts)
 
   const closeAll = async (): Promise<void> => {
     alarm.stop()
-    stopHealthChecks()
-    stopHandovers()
     stopAudit()
     stopMonitor()
     stopLearning()
-    await oncall.close()
+    await features.close()
     await worker.close()
     await volumeLists.close()
     await facts.close()
@@ -108,7 +102,7 @@ type Writers = ReturnType<typeof openWriters>
 interface RunningWorker {
   /** The services with which it plans a job again. */
   services: DispatchServices
-  drills: DrillServices
+  jobServices: RunServices
   hasRunningJobs(): boolean
   close(): Promise<void>
 }
@@ -125,35 +119,39 @@ const restMsAlone = 5000
 
 /** Runs jobs and watches the clusters, but calls nobody. The caller closes the runtime. */
 export async function runWorker(runtime: Runtime, options: WorkerOptions & WorkerParts): Promise<RunningWorker> {
-  const { config, writers } = options
+  const { config, environment, writers, isAlone = false } = options
   const lab = options.lab === true
   const jobService = openJobService(runtime, writers)
-  const restMs = options.isAlone ? restMsAlone : undefined
+  const restMs = isAlone ? restMsAlone : undefined
   const tasks = startTaskPollers(runtime, writers, { tempo: options.tempo, restMs })
   const access = openAccess(runtime)
   const rootOf = options.root ? (cluster: string) => openRoot(config, runtime.nodes, writers, cluster) : undefined
   const rootAnswers = rootOf && new RootAnswers(runtime, rootOf, writers)
-  if (!options.isAlone) rootAnswers?.start()
+  if (!isAlone) rootAnswers?.start()
 
-  const auditedEnds = readEnds(runtime, options.environment.dataDir, restMs)
+  const auditedEnds = readEnds(runtime, environment.dataDir, restMs)
   // No job may start before the ended ones are known, or it could run twice.
   await auditedEnds.catchUp()
 
-  const schedules = openDrillSchedules(runtime)
-  const drills = openDrills(runtime, schedules, { ...options.environment, lab })
-  const planning = openPlanning(runtime, { ...options, jobs: jobService, schedules, ends: auditedEnds, writers })
-  if (options.isAlone) rootAnswers?.startWithFirstQuestionOf(planning.services)
+  const planning = openPlanning(runtime, { ...options, jobs: jobService, ends: auditedEnds, writers })
+  const { services } = planning
+  if (isAlone) rootAnswers?.startWithFirstQuestionOf(services)
 
-  const expiries = startExpiryChecks(runtime, planning.services)
-  const briefs = startBriefs(runtime, planning.services)
-  const stopStartOffers = watchForReturnedNodes(runtime, planning.services)
+  const expiries = startExpiryChecks(runtime, services)
 
-  const { drafts, drains, power } = planning.services
-  const jobServices = { drills, drafts, drains, power, expiries: expiries.store }
-  const drillsOf = (cluster: string) =>
-    limitDrillsTo(cluster, drills, runtime, { clients: writers, labControl: options.environment.labControl })
+  const context = { runtime, environment, lab, services }
+  const jobServices: RunServices = {
+    ...openFeatureJobServices(context),
+    drafts: services.drafts,
+    drains: services.drains,
+    expiries: expiries.store,
+  }
+  const jobServicesIn = (cluster: string): RunServices => ({
+    ...jobServices,
+    ...limitToCluster(cluster, jobServices, { runtime, environment, clients: writers }),
+  })
 
-  const worker = new JobRunner({
+  const runner = new JobRunner({
     redis: runtime.queueRedis,
     subscriber: runtime.subscriber,
     prefix: runtime.prefix,
@@ -162,7 +160,7 @@ export async function runWorker(runtime: Runtime, options: WorkerOptions & Worke
     locks: runtime.locks,
     ports: {
       runs: runtime.runs,
-      takeoverMs: options.environment.takeoverMs,
+      takeoverMs: environment.takeoverMs,
       tempo: options.tempo,
       actedJobs: runtime.actedJobs,
       expectations: runtime.expectations,
@@ -172,7 +170,7 @@ export async function runWorker(runtime: Runtime, options: WorkerOptions & Worke
       root: rootOf?.(nameOnlyCluster(config)),
       access,
       services: jobServices,
-      forCluster: (cluster) => ({ root: rootOf?.(cluster), services: { ...jobServices, drills: drillsOf(cluster) } }),
+      forCluster: (cluster) => ({ root: rootOf?.(cluster), services: jobServicesIn(cluster) }),
       strings,
       nameOf: (identity) => runtime.access.nameOf(identity),
       isOutcomeUnknown: (error) =>
@@ -183,7 +181,7 @@ export async function runWorker(runtime: Runtime, options: WorkerOptions & Worke
     },
     proxmox: (cluster) => writers.get(cluster),
     board: (cluster) => tasks.boards.get(cluster)!,
-    replan: (record, mayGoOn, history) => replan(record, planning.services, mayGoOn, history),
+    replan: (record, mayGoOn, history) => replan(record, services, mayGoOn, history),
     whyNotAllowed: (record) => stillAllowed({ ...runtime, proxmox: writers }, record),
     report: runtime.report,
     log: runtime.log,
@@ -191,44 +189,28 @@ export async function runWorker(runtime: Runtime, options: WorkerOptions & Worke
     auditedEnds,
   })
 
-  const readers = openReaders(runtime)
-  const incidentUpdaters = startIncidentUpdaters(runtime, readers, lab, { ...options.environment, restMs })
-  const verdictPosters = startVerdictPosters(runtime, readers, lab)
-  const watchers = startWatchers(runtime, config, readers)
-  const scheduleManager = startScheduleManager(runtime, {
-    ...options,
-    schedules,
-    drills,
-    jobs: jobService,
-  })
-  const upsMonitors = startUpsMonitors(runtime, { enqueue: jobService.enqueue, lab })
-  const rightsReports = reportRights({
-    testTokens: options.isAlone ? undefined : openTokenTest(runtime, planning.services, { writers, lab }),
+  const features = startFeaturesInWorker({
+    ...context,
     config,
-    nodes: runtime.nodes,
-    board: new RightsBoard(runtime.queueRedis, runtime.prefix, runtime.recordCrypto),
+    jobs: jobService,
+    jobServices,
+    readers: openReaders(runtime),
     writers,
-    access,
-    onError: (error) => runtime.log.warn({ error: String(error) }, 'the report on the acting token'),
+    accessTokens: access,
+    isAlone,
+    restMs,
   })
 
   runtime.log.info({ clusters: writers.names, root: options.root === true }, 'worker ready')
   return {
-    services: planning.services,
-    drills,
-    hasRunningJobs: () => worker.hasRunningJobs(),
+    services,
+    jobServices,
+    hasRunningJobs: () => runner.hasRunningJobs(),
     async close() {
       expiries.stop()
-      stopStartOffers()
-      rightsReports.stop()
-      await Promise.all(incidentUpdaters.map((updater) => updater.stop()))
-      await Promise.all(verdictPosters.map((poster) => poster.stop()))
-      await briefs.close()
-      await watchers.close()
-      await scheduleManager.close()
-      await upsMonitors.close()
-      await worker.close()
-      // Until the worker is closed it may take a job, which needs the ended ones.
+      await features.close()
+      await runner.close()
+      // Until the runner is closed it may take a job, and must then know which ones have ended.
       await auditedEnds.close()
       await planning.close()
       await tasks.stop()

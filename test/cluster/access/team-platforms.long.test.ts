@@ -1,6 +1,6 @@
 import { afterAll, expect, onTestFinished, test } from 'vitest'
-import { reachOf } from '../../../src/app/contacts.ts'
-import { openOncall } from '../../../src/app/oncall.ts'
+import { reachOf } from '../../../src/app/features/oncall/contacts.ts'
+import { openOncall } from '../../../src/app/features/oncall/oncall.ts'
 import { openRuntime } from '../../../src/app/runtime.ts'
 import { restoreBackup, takeBackup } from '../../../src/engine/store/backup.ts'
 import { readOncallContext } from '../../../src/features/incidents/oncall/paging.ts'

@@ -1,7 +1,7 @@
 import { execFile } from 'node:child_process'
 import { beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { tableLines } from '../../../src/app/cli/doctor.ts'
-import { reportRights } from '../../../src/app/doctor.ts'
+import { reportRights } from '../../../src/app/features/doctor/doctor.ts'
 import { olderRoleLines, privilegeScript } from '../../../src/cluster/access/least-privilege.ts'
 import { loadConfig, parseRedisUrl } from '../../../src/config.ts'
 import { RecordCrypto } from '../../../src/engine/store/record-crypto.ts'

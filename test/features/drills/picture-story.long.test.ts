@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { openDrillSchedules, openDrills } from '../../../src/app/drills.ts'
+import { openDrillSchedules, openDrills } from '../../../src/app/features/drills/drills.ts'
 import { localMembership } from '../../../src/app/membership.ts'
 import { openRuntime, strings } from '../../../src/app/runtime.ts'
 import { loadConfig, parseRedisUrl, readEnvironment } from '../../../src/config.ts'

@@ -1,6 +1,6 @@
 import { Agent, request } from 'node:https'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { createWatcher } from '../../../src/app/watch.ts'
+import { createWatcher } from '../../../src/app/features/watch/watch.ts'
 import type { ClusterEvent } from '../../../src/core/cluster-events.ts'
 import { applyEvents } from '../../../src/features/incidents/apply-events.ts'
 import type { Incident } from '../../../src/features/incidents/incidents.ts'

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { createWatcher } from '../../../src/app/watch.ts'
+import { createWatcher } from '../../../src/app/features/watch/watch.ts'
 import { EventLog } from '../../../src/features/watch/event-log.ts'
 import type { WatchState } from '../../../src/features/watch/state.ts'
 import { createProxmox } from '../../../src/proxmox/client.ts'

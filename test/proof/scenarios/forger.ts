@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout as pause } from 'node:timers/promises'
 import { openSignIn } from '../../../src/app/bot/web.ts'
-import { openDrillSchedules } from '../../../src/app/drills.ts'
+import { openDrillSchedules } from '../../../src/app/features/drills/drills.ts'
 import type { ActionId, Message } from '../../../src/core/message.ts'
 import { Dispatch } from '../../../src/dialog/dispatch.ts'
 import { Inbox } from '../../../src/engine/messaging/inbox.ts'

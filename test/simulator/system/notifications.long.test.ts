@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { createWatcher } from '../../../src/app/watch.ts'
+import { createWatcher } from '../../../src/app/features/watch/watch.ts'
 import { parseRedisUrl } from '../../../src/config.ts'
 import { Secret } from '../../../src/core/secret.ts'
 import { RecordCrypto } from '../../../src/engine/store/record-crypto.ts'

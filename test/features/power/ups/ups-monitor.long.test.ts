@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { openIncidents } from '../../../../src/app/incidents.ts'
+import { openIncidents } from '../../../../src/app/features/incidents/incidents.ts'
 import { localMembership } from '../../../../src/app/membership.ts'
 import { openJobService, openRuntime } from '../../../../src/app/runtime.ts'
 import { loadConfig, readEnvironment } from '../../../../src/config.ts'

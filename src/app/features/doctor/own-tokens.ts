@@ -1,7 +1,7 @@
-import type { TokenInspection } from '../cluster/access/rights.ts'
-import type { Config } from '../config.ts'
-import type { Services } from '../core/services.ts'
-import type { RightsBoard } from '../features/doctor/rights-board.ts'
+import type { TokenInspection } from '../../../cluster/access/rights.ts'
+import type { Config } from '../../../config.ts'
+import type { Services } from '../../../core/services.ts'
+import type { RightsBoard } from '../../../features/doctor/rights-board.ts'
 
 /** Ids of Quorum's own tokens in a cluster. The bot has only the read token; workers report the ids of theirs. */
 export function ownTokens({ clusters }: Pick<Config, 'clusters'>, board: RightsBoard): Services['ownTokens'] {

@@ -1,20 +1,23 @@
 /** Runs a `LoopMonitor` for each cluster, which notices when the workers no longer watch it or update its incidents. */
-import { repeat } from '../../core/repeat.ts'
-import type { Post } from '../../features/incidents/cards/post-incident.ts'
-import { LoopMonitor } from '../loop-health.ts'
-import type { Runtime } from '../runtime.ts'
-import type { StoreAlarm } from '../store-alarm/store-alarm.ts'
-import { openEventLog } from '../watch.ts'
+import { repeat } from '../../../core/repeat.ts'
+import type { Post } from '../../../features/incidents/cards/post-incident.ts'
+import type { Runtime } from '../../runtime.ts'
+import { LoopMonitor } from './loop-health.ts'
+import { openEventLog } from './watch.ts'
 
 const checkIntervalMs = 2000
 
 export interface LoopHealth {
-  /** For `/readyz`: `{ 'watcher:main': false }` for each loop that fails, and `store` while nothing can be stored. */
+  /** For `/readyz`: `{ 'watcher:main': false }` for each loop that fails. */
   failingParts(): Record<string, false>
   stop(): void
 }
 
-export function monitorLoops(runtime: Runtime, postsOf: (cluster: string) => Post[], alarm: StoreAlarm): LoopHealth {
+export function monitorLoops(
+  runtime: Runtime,
+  postsOf: (cluster: string) => Post[],
+  isStoreWritable: () => boolean,
+): LoopHealth {
   const { queueRedis: redis, prefix, outbox, log } = runtime
   const stop = new AbortController()
 
@@ -33,7 +36,7 @@ export function monitorLoops(runtime: Runtime, postsOf: (cluster: string) => Pos
 
     // While Redis takes no writes, no worker can store a poll. The alarm reports that with its real cause.
     const check = async (): Promise<void> => {
-      if (alarm.outageState === 'none') await monitor.check()
+      if (isStoreWritable()) await monitor.check()
     }
     void repeat(check, {
       intervalMs: checkIntervalMs,
@@ -47,7 +50,6 @@ export function monitorLoops(runtime: Runtime, postsOf: (cluster: string) => Pos
   return {
     failingParts() {
       const parts: Record<string, false> = {}
-      if (alarm.outageState === 'announced') parts.store = false
       for (const { cluster, monitor } of monitors) {
         for (const loop of monitor.failing) parts[`${loop}:${cluster}`] = false
       }

@@ -1,9 +1,9 @@
-import type { Language } from '../core/language.ts'
-import { createRenderContext, type RenderContext } from '../features/incidents/cards/incident-lines.ts'
-import type { Post } from '../features/incidents/cards/post-incident.ts'
-import { IncidentService } from '../features/incidents/incident-service.ts'
-import { IncidentStore } from '../features/incidents/incident-store.ts'
-import { type Runtime, strings } from './runtime.ts'
+import type { Language } from '../../../core/language.ts'
+import { createRenderContext, type RenderContext } from '../../../features/incidents/cards/incident-lines.ts'
+import type { Post } from '../../../features/incidents/cards/post-incident.ts'
+import { IncidentService } from '../../../features/incidents/incident-service.ts'
+import { IncidentStore } from '../../../features/incidents/incident-store.ts'
+import { type Runtime, strings } from '../../runtime.ts'
 
 /** Opens the incidents in Redis, and finds the channels that they are posted to. */
 export function openIncidents(runtime: Runtime, lab: boolean) {

@@ -1,10 +1,10 @@
 /** Notices when the workers no longer watch a cluster or update its incidents, and tells its channels. */
 import { randomUUID } from 'node:crypto'
-import { CardStage, type Outbox } from '../core/cards/outbox.ts'
-import { interpolate } from '../core/language.ts'
-import type { Message } from '../core/message.ts'
-import type { Redis } from '../engine/store/redis.ts'
-import type { Post } from '../features/incidents/cards/post-incident.ts'
+import { CardStage, type Outbox } from '../../../core/cards/outbox.ts'
+import { interpolate } from '../../../core/language.ts'
+import type { Message } from '../../../core/message.ts'
+import type { Redis } from '../../../engine/store/redis.ts'
+import type { Post } from '../../../features/incidents/cards/post-incident.ts'
 
 /** The two loops of a worker without which no failure is announced. */
 export type Loop = 'watcher' | 'incidents'

@@ -1,13 +1,13 @@
-import * as discord from '../../chat/discord/place.ts'
-import * as slack from '../../chat/slack/place.ts'
-import type { ChatSender } from '../../engine/messaging/delivery.ts'
-import { platformOf, type StoredCard } from '../../engine/messaging/outbox.ts'
-import { AlertThreads } from '../../features/incidents/cards/alert-threads.ts'
-import { ChangeTraces } from '../../features/incidents/change-traces.ts'
-import { readPageCards } from '../../features/incidents/oncall/page-cards.ts'
-import type { Alerts } from '../../orders/alerts.ts'
-import type { DispatchServices } from '../../orders/events.ts'
-import type { Runtime } from '../runtime.ts'
+import * as discord from '../../../chat/discord/place.ts'
+import * as slack from '../../../chat/slack/place.ts'
+import type { ChatSender } from '../../../engine/messaging/delivery.ts'
+import { platformOf, type StoredCard } from '../../../engine/messaging/outbox.ts'
+import { AlertThreads } from '../../../features/incidents/cards/alert-threads.ts'
+import { ChangeTraces } from '../../../features/incidents/change-traces.ts'
+import { readPageCards } from '../../../features/incidents/oncall/page-cards.ts'
+import type { Alerts } from '../../../orders/alerts.ts'
+import type { DispatchServices } from '../../../orders/events.ts'
+import type { Runtime } from '../../runtime.ts'
 
 interface OpenAlerts {
   alerts: Alerts

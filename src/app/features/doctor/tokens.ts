@@ -1,11 +1,11 @@
 /** Connects the test of Quorum's own API tokens to a worker process. */
 
-import { pause } from '../core/pause.ts'
-import { checkTokens } from '../features/doctor/token-watch.ts'
-import type { DispatchServices } from '../orders/events.ts'
-import type { Proxmox } from '../proxmox/port.ts'
-import { openIncidents } from './incidents.ts'
-import type { Runtime } from './runtime.ts'
+import { pause } from '../../../core/pause.ts'
+import { checkTokens } from '../../../features/doctor/token-watch.ts'
+import type { DispatchServices } from '../../../orders/events.ts'
+import type { Proxmox } from '../../../proxmox/port.ts'
+import type { Runtime } from '../../runtime.ts'
+import { openIncidents } from '../incidents/incidents.ts'
 
 export const testTokensIntervalMs = 30_000
 const confirmAfterMs = 10_000

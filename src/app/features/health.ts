@@ -6,17 +6,32 @@ import { capExpiry } from '../../engine/store/clock-steps.ts'
 import { type Job, startQueueWorker, type Worker } from '../../engine/store/queues.ts'
 import { checkInBackground, requestPauseMs } from '../../features/health/background.ts'
 import { postBrief } from '../../features/health/brief.ts'
-import { briefId, briefQueue } from '../../features/health/health-store.ts'
+import { briefId, briefQueue, type HealthStore, RedisHealthStore } from '../../features/health/health-store.ts'
 import type { DispatchServices } from '../../orders/events.ts'
-import { openIncidents } from '../incidents.ts'
 import type { Runtime } from '../runtime.ts'
+import { openIncidents } from './incidents/incidents.ts'
+import type { Feature } from './types.ts'
+
+declare module '../../core/services.ts' {
+  interface Services {
+    health: HealthStore
+  }
+}
+
+export const healthFeature = {
+  services: ({ runtime: { queueRedis, prefix, recordCrypto, now } }) => ({
+    health: new RedisHealthStore({ redis: queueRedis, prefix, recordCrypto, now }),
+  }),
+  startInWorker: ({ runtime, services }) => startBriefs(runtime, services),
+  startInWorkerProcess: ({ runtime, services, lab }) => ({ abort: startHealthChecks(runtime, services, lab) }),
+} satisfies Feature
 
 const briefPollIntervalMs = 15_000
 /** Longer than any request, so that a worker keeps its turn while it waits for an answer. */
 const turnMs = 90_000
 
 /** Checks each cluster again and again, first after one interval. Returns a function that stops it. */
-export function startHealthChecks(runtime: Runtime, services: DispatchServices, lab: boolean): () => void {
+function startHealthChecks(runtime: Runtime, services: DispatchServices, lab: boolean): () => void {
   const { config, queueRedis: redis, prefix, log } = runtime
   const { isInBackground, intervalMs } = config.health
   const stopping = new AbortController()
@@ -53,7 +68,7 @@ export function startHealthChecks(runtime: Runtime, services: DispatchServices, 
 }
 
 /** Posts the briefs when BullMQ's job schedulers say so. The queue costs a connection, so it is served only once a brief exists. */
-export function startBriefs(runtime: Runtime, services: DispatchServices): { close(): Promise<void> } {
+function startBriefs(runtime: Runtime, services: DispatchServices): { close(): Promise<void> } {
   const polling = new AbortController()
   const onError = (error: Error): void => runtime.log.warn({ error: error.message }, 'health briefs')
 

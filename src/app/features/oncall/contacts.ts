@@ -1,13 +1,13 @@
 /** How the people of the configuration are reached: their accounts, their push contacts and their language. */
 import { readFileSync } from 'node:fs'
-import type { Config } from '../config.ts'
-import type { Identity } from '../core/roles.ts'
-import { RedisPreferences } from '../engine/messaging/preferences.ts'
-import { createRenderContext, type RenderContext } from '../features/incidents/cards/incident-lines.ts'
-import type { Reach } from '../features/incidents/oncall/pages/pages.ts'
-import { pushServices } from '../features/incidents/oncall/push/push.ts'
-import type { PushContacts } from '../features/incidents/oncall/push/push-steps.ts'
-import { type Runtime, strings } from './runtime.ts'
+import type { Config } from '../../../config.ts'
+import type { Identity } from '../../../core/roles.ts'
+import { RedisPreferences } from '../../../engine/messaging/preferences.ts'
+import { createRenderContext, type RenderContext } from '../../../features/incidents/cards/incident-lines.ts'
+import type { Reach } from '../../../features/incidents/oncall/pages/pages.ts'
+import { pushServices } from '../../../features/incidents/oncall/push/push.ts'
+import type { PushContacts } from '../../../features/incidents/oncall/push/push-steps.ts'
+import { type Runtime, strings } from '../../runtime.ts'
 
 /** The rotation can also name an account, which need not have a person. */
 const findPerson = ({ people }: Config, person: string): Config['people'][number] | undefined =>

@@ -1,8 +1,8 @@
-import { repeat } from '../../core/repeat.ts'
-import { offerStart } from '../../features/power/start/offer.ts'
-import type { DispatchServices } from '../../orders/events.ts'
-import type { Runtime } from '../runtime.ts'
-import { openEventLog } from '../watch.ts'
+import { repeat } from '../../../core/repeat.ts'
+import { offerStart } from '../../../features/power/start/offer.ts'
+import type { DispatchServices } from '../../../orders/events.ts'
+import type { Runtime } from '../../runtime.ts'
+import { openEventLog } from '../watch/watch.ts'
 
 const checkIntervalMs = 3000
 

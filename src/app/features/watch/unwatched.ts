@@ -1,12 +1,12 @@
 /** Tells the channels of a time in which a cluster was not watched, and keeps it for `recap`. */
-import { CardStage } from '../core/cards/outbox.ts'
-import { RedisHealthStore } from '../features/health/health-store.ts'
-import { isUnfinished } from '../features/power/planned-outage.ts'
-import type { UnwatchedPeriod } from '../features/watch/unwatched.ts'
-import { unwatchedCard } from '../features/watch/unwatched-card.ts'
-import { openIncidents } from './incidents.ts'
-import { openPower } from './power.ts'
-import type { Runtime } from './runtime.ts'
+import { CardStage } from '../../../core/cards/outbox.ts'
+import { RedisHealthStore } from '../../../features/health/health-store.ts'
+import { isUnfinished } from '../../../features/power/planned-outage.ts'
+import type { UnwatchedPeriod } from '../../../features/watch/unwatched.ts'
+import { unwatchedCard } from '../../../features/watch/unwatched-card.ts'
+import type { Runtime } from '../../runtime.ts'
+import { openIncidents } from '../incidents/incidents.ts'
+import { openPower } from '../power/power.ts'
 
 /** In a power cut, Quorum's own machine goes off within this time after the cluster. */
 const offAfterShutdownMs = 3600_000

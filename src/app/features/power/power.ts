@@ -1,11 +1,11 @@
-import type { Config } from '../config.ts'
-import { readNutUps } from '../features/power/nut/client.ts'
-import { judgeReading } from '../features/power/nut/judge.ts'
-import { UpsObserver } from '../features/power/nut/observer.ts'
-import type { OwnPlace, Power, UpsReading } from '../features/power/power.ts'
-import { ShutdownStore } from '../features/power/shutdown-store.ts'
-import { UpsStore } from '../features/power/ups/ups-store.ts'
-import type { Runtime } from './runtime.ts'
+import type { Config } from '../../../config.ts'
+import { readNutUps } from '../../../features/power/nut/client.ts'
+import { judgeReading } from '../../../features/power/nut/judge.ts'
+import { UpsObserver } from '../../../features/power/nut/observer.ts'
+import type { OwnPlace, Power, UpsReading } from '../../../features/power/power.ts'
+import { ShutdownStore } from '../../../features/power/shutdown-store.ts'
+import { UpsStore } from '../../../features/power/ups/ups-store.ts'
+import type { Runtime } from '../../runtime.ts'
 
 type Cluster = Config['clusters'][number]
 

@@ -1,0 +1,58 @@
+/**
+ * Connects `doctor`, which checks the installation itself, to the processes.
+ *
+ * The bot answers the command, but has only the read token of each cluster. So workers report what their own tokens may do, and
+ * whether they have root's password, to a `RightsBoard` in Redis, where the bot reads it.
+ */
+import type { Services } from '../../../core/services.ts'
+import type { Doctor } from '../../../features/doctor/port.ts'
+import { RightsBoard } from '../../../features/doctor/rights-board.ts'
+import { ShutdownStore } from '../../../features/power/shutdown-store.ts'
+import type { Feature } from '../types.ts'
+import { openDoctor, reportRights } from './doctor.ts'
+import { ownTokens } from './own-tokens.ts'
+import { openTokenTest } from './tokens.ts'
+
+declare module '../../../core/services.ts' {
+  interface Services {
+    doctor: Doctor
+    /**
+     * Lists the API tokens (`user@realm!name`) that this installation uses on a cluster, as its processes reported them lately.
+     * `access` is the one for managing access, if a worker has reported one.
+     */
+    ownTokens(cluster: string): Promise<{ all: string[]; access?: string }>
+    /** Whether a worker with root's password for this cluster has reported in the last 20 minutes. */
+    hasRootWorker(cluster: string): Promise<boolean>
+  }
+}
+
+export const doctorFeature = {
+  services(context): Pick<Services, 'doctor' | 'ownTokens' | 'hasRootWorker'> {
+    const { runtime, config, environment, chat, commandRedis: redis } = context
+    const { nodes, catalogue, prefix, recordCrypto } = runtime
+    const board = new RightsBoard(redis, prefix, recordCrypto)
+    const shutdowns = new ShutdownStore(redis, prefix, recordCrypto)
+
+    const doctor = openDoctor({ config, nodes, environment, catalogue, redis, board, shutdowns, chat })
+    context.onClose(doctor.close)
+
+    return {
+      doctor,
+      ownTokens: ownTokens(config, board),
+      hasRootWorker: async (cluster) => (await board.read(cluster, 'root')) !== undefined,
+    }
+  },
+
+  startInWorker({ runtime, config, services, writers, accessTokens, lab, isAlone }) {
+    const reports = reportRights({
+      testTokens: isAlone ? undefined : openTokenTest(runtime, services, { writers, lab }),
+      config,
+      nodes: runtime.nodes,
+      board: new RightsBoard(runtime.queueRedis, runtime.prefix, runtime.recordCrypto),
+      writers,
+      access: accessTokens,
+      onError: (error) => runtime.log.warn({ error: String(error) }, 'the report on the acting token'),
+    })
+    return { abort: reports.stop }
+  },
+} satisfies Feature

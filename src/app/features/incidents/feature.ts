@@ -1,0 +1,52 @@
+/**
+ * Connects incidents to the processes. An incident groups the events of one failure, such as a node that went down and the
+ * guests that HA moved, on one card that people acknowledge and resolve.
+ *
+ * Workers open and update incidents. The bot takes the clicks on their cards, and follows the conversations below them.
+ */
+import { incidentClicks } from '../../../features/incidents/cards/incident-clicks.ts'
+import type { Incidents } from '../../../features/incidents/incidents.ts'
+import type { Alerts } from '../../../orders/alerts.ts'
+import { strings } from '../../runtime.ts'
+import type { Feature } from '../types.ts'
+import { openAlerts } from './alerts.ts'
+import { openIncidents } from './incidents.ts'
+import { startIncidentUpdaters, startVerdictPosters } from './updaters.ts'
+
+declare module '../../../core/services.ts' {
+  interface Services {
+    incidents: Incidents
+    /** Only the bot of the installation knows the threads of alerts. */
+    alerts?: Alerts
+  }
+}
+
+const maxIncidentsToResolve = 500
+
+export const incidentsFeature = {
+  services: ({ runtime, lab }): { incidents: Incidents } => ({ incidents: openIncidents(runtime, lab).incidents }),
+  clicks: () => incidentClicks,
+
+  extendBot({ runtime, services }) {
+    const { alerts, withTraces } = openAlerts(runtime, services)
+    return { services: { alerts }, wrapSender: withTraces }
+  },
+
+  startInWorker({ runtime, environment, readers, lab, restMs }) {
+    const updaters = startIncidentUpdaters(runtime, readers, lab, { labControl: environment.labControl, restMs })
+    const verdictPosters = startVerdictPosters(runtime, readers, lab)
+
+    return {
+      async close() {
+        await Promise.all(updaters.map((updater) => updater.stop()))
+        await Promise.all(verdictPosters.map((poster) => poster.stop()))
+      },
+    }
+  },
+
+  async afterLabReset({ services: { incidents } }, language) {
+    const text = strings[language].common.labReset
+    const open = await incidents.list({ live: true, limit: maxIncidentsToResolve })
+    await Promise.all(open.map(({ id }) => incidents.act(id, { kind: 'resolve', by: 'web:lab', text }, {})))
+  },
+} satisfies Feature

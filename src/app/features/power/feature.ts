@@ -1,0 +1,64 @@
+/**
+ * Connects the shutdown and start of a whole cluster, and the UPS that can order them, to the processes.
+ *
+ * Workers follow each UPS, and offer `cluster start` when the nodes are back. The bot takes the button that aborts the countdown
+ * to a shutdown.
+ */
+import { explainOutage } from '../../../features/power/planned-outage.ts'
+import type { Power } from '../../../features/power/power.ts'
+import { abortClicks } from '../../../features/power/ups/abort-clicks.ts'
+import { type Countdowns, openCountdowns } from '../../../features/power/ups/countdowns.ts'
+import { UpsStore } from '../../../features/power/ups/ups-store.ts'
+import type { DispatchServices } from '../../../orders/events.ts'
+import type { Feature } from '../types.ts'
+import { openPower } from './power.ts'
+import { watchForReturnedNodes } from './returned-nodes.ts'
+import { startUpsMonitors } from './ups.ts'
+
+declare module '../../../core/services.ts' {
+  interface Services {
+    power: Power
+    upsCountdowns: Countdowns
+  }
+}
+
+declare module '../../../core/worker.ts' {
+  interface RunServices {
+    power: Power
+  }
+}
+
+export const powerFeature = {
+  services({ runtime }): Pick<DispatchServices, 'power' | 'upsCountdowns' | 'explainOutage'> {
+    const { queueRedis, prefix, recordCrypto, audit, access } = runtime
+    const power = openPower(runtime)
+
+    return {
+      power,
+      upsCountdowns: openCountdowns({
+        store: new UpsStore(queueRedis, prefix, recordCrypto),
+        audit: audit.log.append,
+        access,
+        hash: (value) => recordCrypto.name(value),
+      }),
+      explainOutage: (error, locale) => explainOutage(power, error, locale),
+    }
+  },
+
+  jobServices: ({ services }) => ({ power: services.power }),
+  clicks: () => abortClicks,
+
+  startInWorker({ runtime, services, jobs, lab }) {
+    const stopStartOffers = watchForReturnedNodes(runtime, services)
+    const upsMonitors = startUpsMonitors(runtime, { enqueue: jobs.enqueue, lab })
+    return { abort: stopStartOffers, close: upsMonitors.close }
+  },
+
+  // A lab that was reset runs, and has none of the guests that an earlier shutdown stopped.
+  async afterLabReset({ services: { power, clusterNames } }) {
+    for (const cluster of clusterNames) {
+      const record = await power.readShutdown(cluster)
+      if (record) await power.saveShutdown(cluster, { ...record, phase: 'started' })
+    }
+  },
+} satisfies Feature

@@ -1,0 +1,35 @@
+/**
+ * Connects the watchers, which poll each cluster and turn its changes into events, to the processes.
+ *
+ * Workers run the watchers. The bot checks that they do, and serves the webhook for Proxmox's own notifications, which wakes
+ * the watcher before its next poll is due.
+ */
+import { proxmoxHook } from '../../../chat/http/hooks.ts'
+import { openIncidents } from '../incidents/incidents.ts'
+import type { Feature, RunningInBot } from '../types.ts'
+import { monitorLoops } from './monitor-loops.ts'
+import { openEventLog, startWatchers, watchMetrics } from './watch.ts'
+
+export const watchFeature = {
+  startInBot({ runtime, services, lab, isStoreWritable }) {
+    // An HTTP request must fail at once while Redis does not answer.
+    const failingFast = { ...runtime, queueRedis: runtime.requestRedis }
+    const logs = new Map(services.clusterNames.map((name) => [name, openEventLog(failingFast, name)]))
+    const loops = monitorLoops(runtime, openIncidents(runtime, lab).posts, isStoreWritable)
+
+    const running: RunningInBot = {
+      abort: loops.stop,
+      failingParts: loops.failingParts,
+      metrics: () => watchMetrics(logs, Date.now),
+    }
+
+    const secret = runtime.config.http.hooks?.proxmox?.secret
+    if (secret) {
+      const hook = proxmoxHook({ secret, clusters: [...logs.keys()], wake: async (name) => logs.get(name)?.wake() })
+      running.addWebhooks = (app) => app.route('/', hook)
+    }
+    return running
+  },
+
+  startInWorker: ({ runtime, config, readers }) => startWatchers(runtime, config, readers),
+} satisfies Feature

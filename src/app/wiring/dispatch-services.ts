@@ -1,0 +1,95 @@
+import { RedisDrafts } from '../../cluster/ha/drafts.ts'
+import type { HostMeasurer } from '../../cluster/nodes/host-measurements.ts'
+import { RedisDrains } from '../../cluster/nodes/maintenance/drains.ts'
+import type { Environment } from '../../config.ts'
+import type { AuditedJobEnds } from '../../engine/jobs/audited-job-ends.ts'
+import type { JobService } from '../../engine/jobs/job-service.ts'
+import { droppedOrderOf, RedisPendingOrders } from '../../engine/jobs/pending-orders.ts'
+import type { RedisPreferences } from '../../engine/messaging/preferences.ts'
+import type { DispatchServices } from '../../orders/events.ts'
+import { explainLine } from '../../proxmox/errors/explain.ts'
+import { describeChannels, type Readers } from '../channels.ts'
+import { limitHostsTo } from '../cluster-entries.ts'
+import { explainer } from '../explain-error.ts'
+import { openInstalls } from '../install.ts'
+import { type Runtime, strings } from '../runtime.ts'
+import { createAccountSearch } from '../team.ts'
+import { type FeatureServices, limitToCluster, listCardClicks } from './feature-hooks.ts'
+
+/** How long a confirmation or an approval stays open. */
+const decisionTimeoutMs = 15 * 60_000
+
+/** Puts together everything that commands and card buttons may use. */
+export function dispatchServices(parts: {
+  runtime: Runtime
+  environment: Environment
+  readers: Readers
+  jobs: JobService
+  featureServices: FeatureServices
+  preferences: RedisPreferences
+  hostMeasurer: HostMeasurer
+  checkRootAccess: DispatchServices['checkRootAccess']
+  volumes: DispatchServices['volumes']
+  /** The jobs and orders that have ended on any host, according to the audit trail. */
+  ends: Pick<AuditedJobEnds, 'of'>
+}): DispatchServices {
+  const { runtime, environment, readers, jobs, featureServices } = parts
+  const { config, queueRedis, prefix, recordCrypto } = runtime
+  const hasEnded = async (id: string) => ((await runtime.ended.of(id)) ?? (await parts.ends.of(id))) !== undefined
+
+  const entriesOf = (cluster: string) => ({
+    ...limitHostsTo(cluster, runtime),
+    ...limitToCluster(cluster, featureServices, { runtime, environment, clients: readers }),
+  })
+
+  return {
+    ...featureServices,
+    catalogue: runtime.catalogue,
+    access: runtime.access,
+    team: runtime.team,
+    searchAccounts: createAccountSearch(config, runtime.log),
+    strings,
+    clusters: readers,
+    clusterNames: readers.names,
+    isSimulated: environment.labControl !== undefined,
+    cardClicks: listCardClicks(runtime),
+    hosts: config.hosts.map(({ name, endpoint, cluster }) => ({ name, endpoint, cluster })),
+    channels: describeChannels(config),
+    preferences: parts.preferences,
+    jobs,
+    enqueue: jobs.enqueue,
+    async audit(entry) {
+      await runtime.audit.log.append(entry)
+
+      // The entry could be deleted from Redis before this host reads it there.
+      const dropped = droppedOrderOf(entry)
+      if (dropped) await runtime.ended.add(dropped, entry.kind)
+    },
+    trail: runtime.audit.trail,
+    drafts: new RedisDrafts(queueRedis, prefix, recordCrypto),
+    drains: new RedisDrains(queueRedis, prefix, recordCrypto),
+    installs: openInstalls(runtime),
+    explainLine,
+    checkRootAccess: parts.checkRootAccess,
+    volumes: parts.volumes,
+    measureHosts: parts.hostMeasurer.ask,
+    entriesOf: config.clusters.length > 1 ? entriesOf : undefined,
+    outbox: runtime.outbox,
+    async once(about, change) {
+      if (await hasEnded(about.card)) return
+
+      await change()
+      await runtime.audit.log.append({ ...about, kind: 'ended', result: 'ok' })
+      await runtime.ended.add(about.card, 'ok')
+    },
+    pendingOrders: new RedisPendingOrders(queueRedis, prefix, recordCrypto, hasEnded),
+    approvals: (approvalClass) => config.approvals[approvalClass],
+    soloMs: config.approvals.soloMs,
+    explain: explainer(config),
+    report: runtime.report,
+    hash: (value) => recordCrypto.name(value),
+    now: Date.now,
+    defaultTz: config.oncall.tz,
+    decisionTimeoutMs,
+  }
+}

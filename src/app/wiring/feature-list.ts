@@ -1,0 +1,30 @@
+import { blueprintsFeature } from '../features/blueprints.ts'
+import { doctorFeature } from '../features/doctor/feature.ts'
+import { drillsFeature } from '../features/drills/feature.ts'
+import { healthFeature } from '../features/health.ts'
+import { incidentsFeature } from '../features/incidents/feature.ts'
+import { oncallFeature } from '../features/oncall/feature.ts'
+import { powerFeature } from '../features/power/feature.ts'
+import { recapFeature } from '../features/recap.ts'
+import { updatesFeature } from '../features/updates.ts'
+import { usageFeature } from '../features/usage.ts'
+import { watchFeature } from '../features/watch/feature.ts'
+
+/**
+ * Every feature. They are started, closed and offered a click in this order.
+ *
+ * `oncall` must come before `watch`, whose size limit for `/hooks/*` would otherwise apply to the pager's webhook too.
+ */
+export const featureList = [
+  incidentsFeature,
+  oncallFeature,
+  healthFeature,
+  watchFeature,
+  drillsFeature,
+  recapFeature,
+  updatesFeature,
+  powerFeature,
+  doctorFeature,
+  usageFeature,
+  blueprintsFeature,
+] as const
