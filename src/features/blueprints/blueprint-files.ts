@@ -1,3 +1,9 @@
+/**
+ * Lists and reads the blueprints in the configured folder. A blueprint is a YAML or JSON file that describes a cluster.
+ *
+ * Names come from chat messages. They are only compared with the folder's listing and never used as a path, so a
+ * message cannot read any other file. quorum.yaml is left out, in case it is in the same folder.
+ */
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -11,7 +17,7 @@ export const labBlueprints = fileURLToPath(new URL('../../../../examples/', impo
 const maxBytes = 256 * 1024
 const extension = /\.(?:ya?ml|json)$/i
 
-/** The blueprints of one folder. People give the name of a file and never a path, so a message cannot read other files. */
+/** A name matches in any case, with or without its extension. */
 export function openBlueprints(folder: string | undefined): Blueprints {
   const list = async (): Promise<string[] | undefined> => {
     if (folder === undefined) return undefined

@@ -1,4 +1,11 @@
-/** Reads and writes blueprints: YAML files that describe a cluster with its storages, guests, HA and drills. */
+/**
+ * Reads and writes blueprints: YAML files that describe a cluster with its storages, guests, HA and drills.
+ *
+ * People write them by hand, so each fault has its line, its column and a code, which is later shown in the reader's
+ * language. A file is checked in three stages: YAML syntax, the schema, and references between its values. All faults
+ * of the first stage that fails are returned together. For example, the key `memroy` gives the fault `unknown-key`,
+ * which suggests `memory`.
+ */
 import { stringify } from 'yaml'
 import type { z } from 'zod'
 import { type Path, pathText } from '../../config/faults.ts'

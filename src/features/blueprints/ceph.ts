@@ -1,4 +1,11 @@
-/** The storages of a blueprint with `type: ceph`. Each is a run of `ceph setup`. */
+/**
+ * Plans the storages with `type: ceph` of a blueprint (a YAML file that describes a cluster). Each is a job of
+ * `ceph setup`.
+ *
+ * That job turns disks of the nodes into OSDs (Ceph's storage daemons), so people should confirm which disks it takes.
+ * On an existing cluster they are read and listed. If earlier steps are still to join hosts, Quorum's API tokens cannot
+ * read those hosts yet. The plan then confirms `any-empty` with a warning, and leaves the check to the job.
+ */
 import { setupCommand } from '../../cluster/ceph/setup/arguments.ts'
 import { findRisks, findShortages, listDisks, osdsAfter } from '../../cluster/ceph/setup/assess.ts'
 import type { ChosenDisk } from '../../cluster/ceph/setup/disks.ts'
@@ -46,10 +53,10 @@ interface CheckedSetup {
 
 export const cephSteps = (context: Context): Promise<Step[]> =>
   Promise.all(
-    context.blueprint.storage.filter(({ type }) => type === 'ceph').map((wanted) => cephStep(wanted, context)),
+    context.blueprint.storage.filter(({ type }) => type === 'ceph').map((wanted) => planCephStorage(wanted, context)),
   )
 
-async function cephStep(
+async function planCephStorage(
   { id, network, release, nodes = [], disks = [] }: Blueprint['storage'][number],
   context: Context,
 ): Promise<Step> {
@@ -58,7 +65,7 @@ async function cephStep(
   if (existing) return compared(title, [['type', isOwnCephStorage(existing) ? 'ceph' : existing.type, 'ceph']])
 
   const request = { storage: id, network, release, nodes, disks, mayWipe: false }
-  const isJoining = plannedNodes(context).length > context.current.status.members.length
+  const isJoining = listPlannedNodes(context).length > context.current.status.members.length
   try {
     const { rootNodes, warnings, ...confirmed } = isJoining
       ? await checkBeforeJoins(request, context)
@@ -83,7 +90,7 @@ async function cephStep(
   }
 }
 
-function plannedNodes({ blueprint: { cluster }, current }: Context): { name: string }[] {
+function listPlannedNodes({ blueprint: { cluster }, current }: Context): { name: string }[] {
   const joining = cluster ? [cluster.first, ...cluster.join] : []
   const members = current.status.members.map(({ name }) => name)
   return [...new Set([...members, ...joining])].map((name) => ({ name }))
@@ -92,7 +99,7 @@ function plannedNodes({ blueprint: { cluster }, current }: Context): { name: str
 /** The tokens cannot read the disks of a host before it has joined, so the job checks them. */
 async function checkBeforeJoins({ nodes, disks, release }: SetupRequest, context: Context): Promise<CheckedSetup> {
   const { proxmox, current, language, signal } = context
-  const planned = plannedNodes(context)
+  const planned = listPlannedNodes(context)
   const named = new Set(nodes.map((name) => findAnyNode(planned, name, context.cluster)))
   const count = named.size || planned.length
   if (count < copyCount) throw new UserError('ceph-few-nodes', { count })

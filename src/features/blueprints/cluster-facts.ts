@@ -1,3 +1,11 @@
+/**
+ * Reads from Proxmox all that is needed to compare a cluster with a blueprint (a YAML file that describes one), or to
+ * export it as one. The planners of the sections can then work without further requests, except Ceph's.
+ *
+ * A blueprint often names things that do not exist yet, such as an ISO on a storage that an earlier step adds. Those
+ * cannot be read, so they are absent from the result, and each planner decides whether an earlier step supplies them. A
+ * LUN is a disk that an iSCSI storage offers, on which an LVM storage can be created.
+ */
 import { type HaSnapshot, readHa } from '../../cluster/guests/ha-state.ts'
 import { readStartFacts, type StartFacts } from '../../cluster/guests/start-facts.ts'
 import { readConfigs, withoutOfflineNodes } from '../../cluster/guests/storage-users.ts'

@@ -1,3 +1,11 @@
+/**
+ * Plans the section `cluster` of a blueprint (a YAML file that describes a cluster): one step that creates the cluster
+ * on its first host, and one for each host that joins. What exists already is marked as done, so a blueprint can be
+ * applied again.
+ *
+ * Corosync, Proxmox's cluster protocol, communicates over links. A blueprint names the network of each link, such as
+ * `10.0.0.0/24`, and each host uses its own address in that network.
+ */
 import { isInNetwork } from '../../cluster/hosts/ipv4.ts'
 import { completeLinks, type Links, linkOptions, listLinks } from '../../cluster/nodes/membership/links.ts'
 import { shellLine } from '../../core/shell.ts'
@@ -23,12 +31,12 @@ export function clusterSteps({ cluster }: Blueprint, current: ClusterFacts, host
 
   const memberIp = members.find(({ local }) => local)?.ip
   // With more than one link, `pvecm add` needs the address of each.
-  const linkPlaces = cluster.link1 === undefined ? '' : linkOptions({ link0: 'ADDRESS', link1: 'ADDRESS' })
+  const linkPlaceholders = cluster.link1 === undefined ? '' : linkOptions({ link0: 'ADDRESS', link1: 'ADDRESS' })
 
-  const firstStep = existing ? done(title) : createStep(title, cluster, current)
-  return [firstStep, ...joining.map(joinStep)]
+  const firstStep = existing ? done(title) : planCreation(title, cluster, current)
+  return [firstStep, ...joining.map(planJoin)]
 
-  function joinStep(host: string, i: number): Step {
+  function planJoin(host: string, i: number): Step {
     const joinTitle: StepTitle = { kind: 'join', values: { node: host, name } }
     if (isMember(host)) return done(joinTitle)
     if (!hosts.includes(host)) return impossible(joinTitle, 'no-host', { host })
@@ -40,12 +48,12 @@ export function clusterSteps({ cluster }: Blueprint, current: ClusterFacts, host
       // never deleted.
       payload: { host, lose: false, more: moreWillJoin },
       command: `cluster join ${host}`,
-      shell: `${shellLine`pvecm add ${memberIp ?? first}`}${linkPlaces}${shellLine`   # ${host}`}`,
+      shell: `${shellLine`pvecm add ${memberIp ?? first}`}${linkPlaceholders}${shellLine`   # ${host}`}`,
     })
   }
 }
 
-function createStep(
+function planCreation(
   title: StepTitle,
   cluster: NonNullable<Blueprint['cluster']>,
   { alone, status }: ClusterFacts,

@@ -1,3 +1,9 @@
+/**
+ * Finds the blueprint that a chat command names, and puts its faults and its planned steps into the reader's language.
+ *
+ * A blueprint is a YAML file that describes a cluster. Parsing and planning return codes and values, not sentences;
+ * this file turns them into text.
+ */
 import { yamlLimits } from '../../config/yaml-limits.ts'
 import { UserError } from '../../core/errors.ts'
 import { interpolate } from '../../core/language.ts'
@@ -10,14 +16,14 @@ import type { Reason, Step } from './step.ts'
  * @throws UserError `blueprint-no-folder`, `blueprint-unknown`, `blueprint-faulty`
  */
 export async function findBlueprint(blueprints: Blueprints, given: string, strings: Strings): Promise<Blueprint> {
-  const found = await readBlueprint(blueprints, given)
-  if ('blueprint' in found) return found.blueprint
+  const result = await readBlueprint(blueprints, given)
+  if ('blueprint' in result) return result.blueprint
 
-  const [first] = found.faults
+  const [first] = result.faults
   const fault = first
     ? [`${strings.blueprint.line} ${first.line},`, first.path, describeFault(first, strings)].filter(Boolean).join(' ')
     : ''
-  throw new UserError('blueprint-faulty', { file: given, count: found.faults.length, fault })
+  throw new UserError('blueprint-faulty', { file: given, count: result.faults.length, fault })
 }
 
 /** `azuay` for `examples/azuay.yaml`: all blueprints are in one folder. */
@@ -32,8 +38,8 @@ export async function readBlueprint(blueprints: Blueprints, given: string) {
   const files = await blueprints.list()
   if (!files) throw new UserError('blueprint-no-folder')
 
-  const found = await blueprints.read(given.trim())
-  if (found) return found
+  const result = await blueprints.read(given.trim())
+  if (result) return result
   throw new UserError('blueprint-unknown', { given, files: files.join(', ') || '-', first: files[0] ?? 'azuay.yaml' })
 }
 
@@ -41,8 +47,8 @@ export function describeFault(
   { code, expects, near }: BlueprintFault,
   { blueprint: strings }: Pick<Strings, 'blueprint'>,
 ): string {
-  const wanted = expects && interpolate(strings.expects[expects], { words: wordsOf[expects]?.join(', ') })
-  return interpolate(strings.faults[code], { ...yamlLimits, near, expects: wanted })
+  const expectation = expects && interpolate(strings.expects[expects], { words: wordsOf[expects]?.join(', ') })
+  return interpolate(strings.faults[code], { ...yamlLimits, near, expects: expectation })
 }
 
 export const stepTitle = ({ title: { kind, values } }: Pick<Step, 'title'>, { blueprint: texts }: Strings): string =>

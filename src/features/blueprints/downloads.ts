@@ -1,4 +1,10 @@
-/** Plans the downloads of a blueprint: the ISOs, templates and disk images that its storages should have. */
+/**
+ * Plans the downloads of a blueprint (a YAML file that describes a cluster): the ISOs, container templates and disk
+ * images that its storages should have.
+ *
+ * A node fetches each file itself. A Proxmox storage accepts only the content types that are enabled for it, and the
+ * type of a file follows from its name. Files are compared by name only.
+ */
 import { detectContentType, downloadLine, parseChecksum } from '../../cluster/storage/download.ts'
 import type { ClusterFacts } from './cluster-facts.ts'
 import type { Blueprint } from './schema.ts'

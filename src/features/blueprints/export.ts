@@ -1,3 +1,10 @@
+/**
+ * Describes an existing cluster as a blueprint, the YAML file from which Quorum can build such a cluster again.
+ *
+ * A blueprint expresses less than Proxmox does: it has no containers, no templates, no VMs with several disks, and only
+ * two links of Corosync (the cluster protocol). Such things are returned by name in `omitted`, so that nobody takes the
+ * file for a complete copy. Settings of a VM beyond those in `exportGuest` are dropped without notice.
+ */
 import { parseConfig } from '../../cluster/guests/config/parse.ts'
 import type { Preset } from '../../cluster/guests/create/presets.ts'
 import { type HaSnapshot, vmidOfSid } from '../../cluster/guests/ha-state.ts'
@@ -11,7 +18,7 @@ import type { ClusterFacts } from './cluster-facts.ts'
 import type { Blueprint } from './schema.ts'
 
 const GiB = 1024 ** 3
-const states = ['started', 'stopped', 'disabled', 'ignored'] as const
+const haStates = ['started', 'stopped', 'disabled', 'ignored'] as const
 
 /** What a blueprint cannot describe: the names, by kind. */
 type Omitted = Record<'link' | 'container' | 'template' | 'storage' | 'disks' | 'ha' | 'unread', string[]>
@@ -118,7 +125,7 @@ function exportHa(ha: HaSnapshot, omitted: Omitted): Blueprint['ha'] {
     prefer: findNodeAffinity(affinities, sid)?.name,
     maxRestart,
     maxRelocate,
-    state: states.find((known) => known === state) ?? 'started',
+    state: haStates.find((known) => known === state) ?? 'started',
   }))
   return { prefer, guests }
 }

@@ -1,4 +1,10 @@
-/** Compares the VMs of a blueprint (a YAML file that describes a cluster) with the cluster, and plans the missing ones. */
+/**
+ * Compares the VMs of a blueprint (a YAML file that describes a cluster) with the cluster, and plans the missing ones.
+ *
+ * A VM is identified by its VMID. The whole plan is made before any step runs, so a VM's node, storage or ISO counts as
+ * available if it exists or if the blueprint adds it. Otherwise the step is `impossible`, with the reason. That way a
+ * missing ISO is reported at once, and not after the cluster and its storages have been built.
+ */
 import { parseConfig } from '../../cluster/guests/config/parse.ts'
 import { createLine, type Preset, wantsDrivers } from '../../cluster/guests/create/presets.ts'
 import { chooseBridge } from '../../cluster/guests/network.ts'

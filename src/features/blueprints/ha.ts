@@ -1,4 +1,13 @@
-/** Compares the HA section of a blueprint with the cluster, and plans the changes to its resources, rules and groups. */
+/**
+ * Compares the HA section of a blueprint (a YAML file that describes a cluster) with the cluster, and plans the
+ * changes.
+ *
+ * A guest that Proxmox HA restarts after a node failure is a "resource", with an id such as `vm:100`. A blueprint can
+ * also name preferred nodes, such as `{ pve1: 2, pve2: 1 }`. Proxmox VE 9 stores those as a node affinity rule that
+ * lists its guests; older versions have a group, to which each guest refers. The same blueprint works with both.
+ *
+ * Unlike storages and VMs, existing HA settings are changed to match the blueprint.
+ */
 import { sidOf } from '../../cluster/guests/ha-state.ts'
 import { ranked } from '../../cluster/ha/affinity.ts'
 import {

@@ -1,3 +1,11 @@
+/**
+ * The schema of a blueprint: one YAML file that describes a cluster with its storages, guests, HA and drills. Lesson
+ * files reuse it.
+ *
+ * People write these files by hand, so a value is converted to text and parsed by its kind: `cores: 2` and `cores: "2"`
+ * are the same, and so are `[images, iso]` and `images,iso`. An error carries a code and the expected kind in place of
+ * zod's English message, so that it can be shown in the reader's language.
+ */
 import { z } from 'zod'
 import { presets } from '../../cluster/guests/create/presets.ts'
 import { detectContentType, parseAddress, parseChecksum } from '../../cluster/storage/download.ts'
@@ -15,10 +23,7 @@ import { findAmbiguousNumber } from '../../core/values/number.ts'
 import { cleanName } from '../../syntax/pasted.ts'
 import type { blueprintEn } from './texts.ts'
 
-/**
- * The schema of a blueprint: one file that describes a cluster with its storages, guests, HA and drills. Errors are
- * codes, so that they can be shown in the reader's language.
- */
+/** A mistake in a blueprint, and its position in the file. */
 export interface BlueprintFault {
   line: number
   column: number
@@ -32,7 +37,7 @@ export interface BlueprintFault {
 }
 
 export type FaultCode = keyof (typeof blueprintEn)['faults']
-export type Expected = keyof typeof kinds
+export type Expected = keyof typeof parsers
 
 /** The blueprints in the configured folder. */
 export interface Blueprints {
@@ -46,22 +51,22 @@ export interface Blueprints {
 
 const nodeName = /^[A-Za-z0-9](?:[A-Za-z0-9-]{0,61}[A-Za-z0-9])?$/
 const guestName = /^(?=.{1,63}$)[a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]*[a-z0-9])?)*$/i
-const fits = (pattern: RegExp) => (text: string) => (pattern.test(text) ? text : undefined)
-const whole = (min: number, max: number) => (text: string) => {
+const matching = (pattern: RegExp) => (text: string) => (pattern.test(text) ? text : undefined)
+const integerBetween = (min: number, max: number) => (text: string) => {
   const number = /^\d{1,9}$/.test(text) ? Number(text) : Number.NaN
   return number >= min && number <= max ? number : undefined
 }
 
 /** One parser for each kind of value. Undefined: the text is not valid. */
-const kinds = {
-  clusterName: fits(/^[A-Za-z][A-Za-z0-9-]{0,14}$/),
-  node: fits(nodeName),
-  cidr: fits(/^[\da-fA-F:.]+\/\d{1,3}$/),
-  storage: fits(/^[A-Za-z][\w.-]*[A-Za-z0-9]$/),
-  word: fits(/^\S+$/),
-  vmid: whole(100, 999_999_999),
-  guestName: fits(guestName),
-  cores: whole(1, 512),
+const parsers = {
+  clusterName: matching(/^[A-Za-z][A-Za-z0-9-]{0,14}$/),
+  node: matching(nodeName),
+  cidr: matching(/^[\da-fA-F:.]+\/\d{1,3}$/),
+  storage: matching(/^[A-Za-z][\w.-]*[A-Za-z0-9]$/),
+  word: matching(/^\S+$/),
+  vmid: integerBetween(100, 999_999_999),
+  guestName: matching(guestName),
+  cores: integerBetween(1, 512),
   size: (text: string) => (parseSize(text, 'M') === undefined ? undefined : text),
   /** Such as `Storage:32G`. */
   disk: (text: string) => {
@@ -69,15 +74,15 @@ const kinds = {
     return size !== undefined && parseSize(size, 'G') !== undefined ? { storage: storage!, size } : undefined
   },
   /** Such as `NASAccess:iso/Win11.iso`. */
-  iso: fits(/^[A-Za-z][\w.-]*:iso\/[^/\s]+$/),
-  priority: whole(0, 1000),
-  tries: whole(0, 10),
+  iso: matching(/^[A-Za-z][\w.-]*:iso\/[^/\s]+$/),
+  priority: integerBetween(0, 1000),
+  tries: integerBetween(0, 10),
   boolean: parseBoolean,
   preset: (text: string) => parseChoice(presets, text),
   storageType: (text: string) => parseChoice(blueprintStorageTypes, text),
   content: (text: string) => parseChoice(contentTypes, text),
-  state: (text: string) => parseChoice(states, text),
-  drill: (text: string) => parseChoice(drills, text),
+  state: (text: string) => parseChoice(haStates, text),
+  drill: (text: string) => parseChoice(drillKinds, text),
   duration: (text: string) => (parseDurationMs(text) === undefined ? undefined : text),
   /** A URL without a password that does not lead to the node itself. */
   url: (text: string) => {
@@ -94,18 +99,18 @@ const kinds = {
 
 /** `ceph` sets up Ceph on the nodes; `rbd` only adds a pool that exists. */
 const blueprintStorageTypes = [...storageTypes, 'ceph'] as const
-const states = ['started', 'stopped', 'disabled', 'ignored'] as const
-const drills = ['shutdown', 'power', 'network'] as const
+const haStates = ['started', 'stopped', 'disabled', 'ignored'] as const
+const drillKinds = ['shutdown', 'power', 'network'] as const
 
-type Value<K extends Expected> = Exclude<ReturnType<(typeof kinds)[K]>, undefined>
+type Value<K extends Expected> = Exclude<ReturnType<(typeof parsers)[K]>, undefined>
 
 /** The allowed words of a kind, if there are few. */
 export const wordsOf: Partial<Record<Expected, readonly string[]>> = {
   preset: presets,
   storageType: blueprintStorageTypes,
   content: contentTypes,
-  state: states,
-  drill: drills,
+  state: haStates,
+  drill: drillKinds,
   boolean: ['true', 'false'],
 }
 
@@ -136,7 +141,7 @@ export const wordList = <K extends Expected>(kind: K): z.ZodType<Value<K>[]> =>
 /** The schema of a single value of a kind. */
 export function leaf<K extends Expected>(kind: K) {
   return z.unknown().transform((value, context): Value<K> => {
-    const parsed = value === undefined || typeof value === 'object' ? undefined : kinds[kind](clean(String(value)))
+    const parsed = value === undefined || typeof value === 'object' ? undefined : parsers[kind](clean(String(value)))
     if (parsed !== undefined) return parsed as Value<K>
     const issue = diagnoseValue(kind, value)
     context.addIssue({ code: 'custom', message: issue.code, params: { ...issue } })
@@ -184,9 +189,9 @@ const storage = map({
 
   // A wrong type is reported on its own.
   const { required, hidden } = dependentStorageArgs(typeof value.type === 'string' ? value.type : undefined)
-  const lacking = required.filter((key) => value[key] === undefined)
+  const missingKeys = required.filter((key) => value[key] === undefined)
   const stray = [...hidden, ...cephKeys].filter((key) => value[key] !== undefined)
-  for (const key of lacking)
+  for (const key of missingKeys)
     context.addIssue({ code: 'custom', message: 'missing', path: [key], params: { code: 'missing' } })
   refuseKeys(stray, required.join(', ') || 'content, nodes')
 })
@@ -243,16 +248,16 @@ export const blueprintSchema = map({
 
 export type Blueprint = z.output<typeof blueprintSchema>
 
-interface Cross extends Issue {
+interface CrossFault extends Issue {
   path: (string | number)[]
 }
 
 /** Errors between several values: duplicate names, and references to names that do not exist. */
-export function crossFaults({ storage, guests, ha }: Blueprint): Cross[] {
-  const duplicates = (list: string[], key: string, names: readonly (string | number)[]): Cross[] =>
+export function crossFaults({ storage, guests, ha }: Blueprint): CrossFault[] {
+  const findDuplicates = (list: string[], key: string, names: readonly (string | number)[]): CrossFault[] =>
     names.flatMap((name, i) => (names.indexOf(name) < i ? [{ path: [...list, i, key], code: 'twice' as const }] : []))
   const rules = Object.keys(ha.prefer)
-  const unknown = ha.guests.flatMap(({ prefer }, i): Cross[] =>
+  const unknown = ha.guests.flatMap(({ prefer }, i): CrossFault[] =>
     prefer === undefined || rules.includes(prefer)
       ? []
       : [{ path: ['ha', 'guests', i, 'prefer'], code: 'unknown-name', near: rules.join(', ') }],
@@ -261,9 +266,9 @@ export function crossFaults({ storage, guests, ha }: Blueprint): Cross[] {
   const vmids = guests.map(({ id }) => id)
   const managed = ha.guests.map(({ guest }) => guest)
   return [
-    ...duplicates(['storage'], 'id', ids),
-    ...duplicates(['guests'], 'id', vmids),
-    ...duplicates(['ha', 'guests'], 'guest', managed),
+    ...findDuplicates(['storage'], 'id', ids),
+    ...findDuplicates(['guests'], 'id', vmids),
+    ...findDuplicates(['ha', 'guests'], 'guest', managed),
     ...unknown,
   ]
 }

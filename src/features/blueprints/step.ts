@@ -1,3 +1,9 @@
+/**
+ * The steps that result from comparing a cluster with a blueprint (a YAML file that describes one).
+ *
+ * Each item of the file is one step. A missing item carries the job that creates it. A storage or VM that exists with
+ * other settings is `impossible` rather than changed, because it may hold data.
+ */
 import type { UserError } from '../../core/errors.ts'
 import type { Values } from '../../core/language.ts'
 import type { blueprintEn } from './texts.ts'

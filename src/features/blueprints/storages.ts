@@ -1,4 +1,11 @@
-/** Compares the storages of a blueprint with those of the cluster, and plans the missing ones. */
+/**
+ * Compares the storages of a blueprint (a YAML file that describes a cluster) with the cluster, and plans the missing
+ * ones.
+ *
+ * Most storages are only an entry in the cluster's configuration. An LVM storage with a `base` is different: Proxmox
+ * creates a volume group on that LUN, a disk that an iSCSI storage offers, which destroys what was on it. So a LUN that
+ * may hold data (`unproved`) is used only if the blueprint says `wipe: true`.
+ */
 import type { Lun } from '../../cluster/storage/lun.ts'
 import {
   addLine,

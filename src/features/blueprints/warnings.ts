@@ -1,3 +1,11 @@
+/**
+ * Finds the settings of a blueprint (a YAML file that describes a cluster) that work but are risky, to show them before
+ * it is applied.
+ *
+ * Corosync, the cluster protocol, should have a second link and should not share its network with storage traffic. A
+ * guest under HA must be able to start on other nodes, which a local disk or device prevents. And a new VM may be
+ * placed on a node that should receive no guests at present.
+ */
 import { findClosedNodes, warnOfClosedNode } from '../../cluster/guests/create/closed-nodes.ts'
 import { guestTitle } from '../../cluster/guests/guest.ts'
 import { sidOf } from '../../cluster/guests/ha-state.ts'
@@ -13,20 +21,20 @@ import type { Blueprint } from './schema.ts'
 
 /** Settings of a blueprint that are possible but risky. */
 export const describeWarnings = (blueprint: Blueprint, current: ClusterFacts, strings: Strings): string[] => [
-  ...linkWarnings(blueprint, strings),
-  ...diskWarnings(blueprint, current, strings),
-  ...startWarnings(blueprint, current, strings),
-  ...nodeWarnings(blueprint, current, strings),
+  ...listLinkWarnings(blueprint, strings),
+  ...listDiskWarnings(blueprint, current, strings),
+  ...listStartWarnings(blueprint, current, strings),
+  ...listNodeWarnings(blueprint, current, strings),
 ]
 
-/** A blueprint names the node of each guest, so one that HA has closed is used all the same. */
-function nodeWarnings({ guests }: Blueprint, { ha }: ClusterFacts, strings: Strings): string[] {
+/** A blueprint names the node of each guest, so a node that should receive no guests is used anyway, with a warning. */
+function listNodeWarnings({ guests }: Blueprint, { ha }: ClusterFacts, strings: Strings): string[] {
   const closed = findClosedNodes(ha, [])
   const missing = guests.filter(({ id }) => !ha.guests.some(({ vmid }) => vmid === id))
   return [...new Set(missing.map(({ node }) => node))].flatMap((node) => warnOfClosedNode(node, closed, strings))
 }
 
-function linkWarnings({ cluster, storage }: Blueprint, { blueprint: { warnings } }: Strings): string[] {
+function listLinkWarnings({ cluster, storage }: Blueprint, { blueprint: { warnings } }: Strings): string[] {
   if (!cluster) return []
 
   const lines: string[] = []
@@ -46,7 +54,11 @@ function linkWarnings({ cluster, storage }: Blueprint, { blueprint: { warnings }
 const stripPort = (address: string): string => address.replace(/:\d+$/, '')
 
 /** What keeps the existing guests that are to be under HA from starting on other nodes. */
-function startWarnings(blueprint: Blueprint, { ha, configs, startFacts }: ClusterFacts, strings: Strings): string[] {
+function listStartWarnings(
+  blueprint: Blueprint,
+  { ha, configs, startFacts }: ClusterFacts,
+  strings: Strings,
+): string[] {
   const nodes = ha.nodes.map(({ name }) => name)
   const affinities = toAffinities(ha)
   const managed = ha.guests.filter(({ vmid }) => blueprint.ha.guests.some(({ guest }) => guest === vmid))
@@ -60,7 +72,7 @@ function startWarnings(blueprint: Blueprint, { ha, configs, startFacts }: Cluste
 }
 
 /** A VM that is still to be created has no replica, so HA can recover it only from a shared storage. */
-function diskWarnings(
+function listDiskWarnings(
   { guests, ha, storage: planned }: Blueprint,
   { storages, configs }: ClusterFacts,
   { blueprint: { warnings } }: Strings,

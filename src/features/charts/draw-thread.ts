@@ -1,4 +1,9 @@
-/** The worker thread of `draw`: it receives the data of a chart and answers with a PNG. */
+/**
+ * The worker thread of `draw` in draw.ts: it receives the data of a chart and answers with a PNG.
+ *
+ * ECharts renders the chart to an SVG string, which needs no browser and no canvas, and resvg turns that into pixels.
+ * An error is not caught here: it ends the thread, and `draw` rejects with it.
+ */
 import { createRequire } from 'node:module'
 import { parentPort } from 'node:worker_threads'
 import type { EChartsCoreOption } from 'echarts'

@@ -1,3 +1,10 @@
+/**
+ * Draws charts as PNGs for chat messages.
+ *
+ * Laying out a chart is synchronous and would block the process that answers the chat, so it happens in a worker
+ * thread. The thread starts with the first chart and ends after an idle minute, or after an error. Its replies have no
+ * id, so it gets one chart at a time.
+ */
 import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'
 import type { Chart } from './draw-thread.ts'

@@ -1,3 +1,7 @@
+/**
+ * Looks up the Proxmox terms that the course explains, in English or Spanish, and suggests similar ones after a typing
+ * error.
+ */
 import { closestMatches } from '../../core/closest-matches.ts'
 import type { Language } from '../../core/language.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'

@@ -1,4 +1,10 @@
-/** How a lesson is graded. The guided part gives no points, because its steps can be followed without reading. */
+/**
+ * Computes the grades of the course, from 0 to 10.
+ *
+ * The guided part of a lesson gives no points, because its steps can be followed without reading. Its challenge gives 7
+ * for the goal, less 2 for each hint, and 3 for a right first answer to the question. A command copied from one of
+ * Quorum's messages counts as a hint. For example, one hint and a right answer give 7 − 2 + 3 = 8.
+ */
 import type { ChallengeResult, LessonResult, Progress } from './classroom/student.ts'
 import type { Lesson } from './lesson.ts'
 

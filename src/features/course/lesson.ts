@@ -1,3 +1,10 @@
+/**
+ * The types of a lesson of the Proxmox course, after its YAML file has been read.
+ *
+ * A lesson has two tasks on the student's simulated cluster: a guided one with steps, and an optional graded challenge
+ * whose names and numbers are drawn for each student. Each has a starting state, a goal, checks of that goal, hints and
+ * a question.
+ */
 import type { Explanation } from '../../core/command.ts'
 import type { Language } from '../../core/language.ts'
 import type { Proxmox, Resources } from '../../proxmox/port.ts'

@@ -1,3 +1,10 @@
+/**
+ * Reads and changes a student's progress through the lessons of the Proxmox course.
+ *
+ * A student has one simulated cluster, so only one part is open at a time: the guided part of a lesson, its challenge,
+ * or the exam. Opening another replaces the cluster but keeps all results. Results are stored by the id of a lesson,
+ * while students name lessons by their number, from 1.
+ */
 import { UserError } from '../../core/errors.ts'
 import type { Services } from '../../core/services.ts'
 import type { LessonResult, Progress, Student } from './classroom/student.ts'

@@ -1,3 +1,10 @@
+/**
+ * `learn check`: compares a student's simulated cluster with the goal of the open lesson.
+ *
+ * The cluster is read through the Proxmox API, as a real one would be, so any way of reaching the goal counts. Requests
+ * avoid the nodes that the student has disconnected, which would only time out. The result is a list of findings, each
+ * with a sentence about what is missing and the commands that would supply it.
+ */
 import { Unavailable } from '../../core/errors.ts'
 import { readFromNodes } from '../../core/guests/find.ts'
 import { PveError } from '../../proxmox/errors/errors.ts'
@@ -20,7 +27,7 @@ export async function runCheck(task: Task, student: Student): Promise<Finding[]>
   try {
     const facts = await readFacts(student, signal)
     const findings: Finding[] = []
-    for (const check of task.checks) findings.push(...reword(await judge(check, facts, task), check))
+    for (const check of task.checks) findings.push(...reword(await runOneCheck(check, facts, task), check))
     return findings
   } catch (error) {
     if (error instanceof Unavailable || error instanceof PveError || signal.aborted) return [missing('unreadable', {})]
@@ -28,7 +35,7 @@ export async function runCheck(task: Task, student: Student): Promise<Finding[]>
   }
 }
 
-function judge(check: Check, facts: LessonFacts, task: Task): Finding[] | Promise<Finding[]> {
+function runOneCheck(check: Check, facts: LessonFacts, task: Task): Finding[] | Promise<Finding[]> {
   switch (check.kind) {
     case 'guest':
       return checkGuest(check, facts, task)

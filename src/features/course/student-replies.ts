@@ -1,4 +1,11 @@
-/** Words that are about the lesson only if a student says them. Elsewhere they must not enroll anybody. */
+/**
+ * Expands the short replies of a student, such as "done", "listo" or "b", into the `learn` commands that they mean.
+ *
+ * Use it only for a student's own conversation. Elsewhere these words are ordinary talk, and must not enroll anybody in
+ * the course.
+ */
+
+/** The patterns match text without accents. A Spanish reply becomes the Spanish spelling of its command. */
 const studentReplies: readonly { pattern: RegExp; line: string }[] = [
   { pattern: /^(?:(?:i(?: a)?m )?done|check|finished)$/i, line: 'learn check' },
   {

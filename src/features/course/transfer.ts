@@ -1,4 +1,10 @@
-/** Shows how the changes of a student are made without Quorum: in the shell of a node, and on the pages of Proxmox. */
+/**
+ * Shows a student who has finished a task how to make the same changes without Quorum: in the shell of a node, and in
+ * the web interface of Proxmox.
+ *
+ * The plan of each command already has that explanation. This collects it from the student's last few commands, and
+ * adds what the lesson itself wants to show.
+ */
 import type { Explanation } from '../../core/command.ts'
 import type { Language } from '../../core/language.ts'
 import type { OrderedChange } from './classroom/student.ts'
@@ -14,9 +20,9 @@ export function describeInProxmox(lesson: Lesson, changes: readonly OrderedChang
   const explained = changes.filter(({ explain }) => explain.shell.length + explain.clicks.length > 0)
   const latestByCommand = new Map(explained.map((change) => [change.path, change]))
 
-  const own = [...latestByCommand.values()].slice(-maxChanges)
+  const recentChanges = [...latestByCommand.values()].slice(-maxChanges)
   const ways = [
-    ...own.map(({ title, explain }) => describeWay(title, explain, language)),
+    ...recentChanges.map(({ title, explain }) => describeWay(title, explain, language)),
     ...lesson.inProxmox.map(({ title, explain }) => describeWay(title[language], explain[language], language)),
   ]
   return ways.length === 0 ? '' : [courseTexts[language].inProxmox, ...ways].join('\n\n')

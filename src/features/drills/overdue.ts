@@ -97,9 +97,9 @@ function findProofs(reports: readonly DrillReport[]): ReadonlyMap<string, Proof>
 
 const maxRows = 20
 
-/** The groups that no drill has tested for `timeoutMs`, as a chat message. */
-export function overdueCard(groups: readonly ProvenGroup[], timeoutMs: number, context: ReportContext): Message {
-  const days = timeoutMs / (24 * 3600_000)
+/** The groups that no drill has tested for `maxAgeMs`, as a chat message. */
+export function overdueCard(groups: readonly ProvenGroup[], maxAgeMs: number, context: ReportContext): Message {
+  const days = maxAgeMs / (24 * 3600_000)
   const { labels, overdue: texts } = context.strings.ha.drill
   const overdue = groups.filter((group) => group.overdue)
   const [first] = overdue

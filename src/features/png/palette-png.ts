@@ -1,4 +1,10 @@
-/** resvg only writes PNGs in full colour. With a palette, a drawing in flat colours takes far fewer bytes. */
+/**
+ * Encodes an image as a PNG with a palette of at most 256 colours.
+ *
+ * resvg, which renders Quorum's pictures, only writes PNGs in full colour. With one byte per pixel, a drawing in flat
+ * colours takes far fewer bytes. A PNG is a signature followed by chunks, each with its length, type, data and
+ * checksum. Four are enough: the header (IHDR), the palette (PLTE), the deflated rows (IDAT) and the end (IEND).
+ */
 import { setImmediate } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { crc32, deflate } from 'node:zlib'

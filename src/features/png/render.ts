@@ -1,3 +1,4 @@
+/** Renders SVG to pixels with resvg, so that charts and lesson pictures can be posted in a chat as PNGs. */
 import { createRequire } from 'node:module'
 import type { RenderedImage } from '@resvg/resvg-js'
 

@@ -1,4 +1,10 @@
-/** Judges the weights with which a student has compared the platforms. */
+/**
+ * Checks a lesson in which the student compares virtualization platforms by giving each criterion a weight from 0 to 5.
+ *
+ * The lesson can demand certain winners, certain weights, or an order among the weights. Any of the student's recent
+ * tries may satisfy it. If none does, a search finds weights that would, and the last hint shows them as a
+ * `learn compare` command.
+ */
 import type { LessonFacts } from '../lesson.ts'
 import { criteria, findWinners, type Weights } from '../platforms.ts'
 import { type Finding, missing } from './finding.ts'
@@ -7,16 +13,16 @@ import { any, type CheckOf } from './schema.ts'
 type Comparison = CheckOf<'comparison'>
 
 export function checkComparison(check: Comparison, { progress: { triedWeights = [] } }: LessonFacts): Finding[] {
-  if (triedWeights.some((weights) => fits(weights, check))) return []
+  if (triedWeights.some((weights) => meetsGoal(weights, check))) return []
 
-  const example = listExamples(check).find((weights) => fits(weights, check))
+  const example = listExamples(check).find((weights) => meetsGoal(weights, check))
   if (!example) return [missing('noComparison', {})]
 
   const pairs = criteria.filter((name) => example[name] !== 1).map((name) => `${name}:${example[name]}`)
   return [missing('noComparison', {}, ['learn compare', ...pairs].join(' '))]
 }
 
-function fits(weights: Weights, { comparison: winners, weights: required, order }: Comparison): boolean {
+function meetsGoal(weights: Weights, { comparison: winners, weights: required, order }: Comparison): boolean {
   const hasRequiredWeights = required.every(([name, weight]) => weights[name] === weight)
   const isInOrder = order.slice(1).every((name, index) => weights[order[index]!] > weights[name])
   if (!hasRequiredWeights || !isInOrder) return false

@@ -1,4 +1,10 @@
-/** Judges what HA does for a guest. */
+/**
+ * Checks a lesson's goals about Proxmox HA for one guest on the student's simulated cluster.
+ *
+ * HA restarts a guest on another node only if it manages the guest, if no local disk or ISO ties the guest to its node,
+ * and if no strict rule excludes the other nodes. Among the allowed nodes it prefers the one with the highest priority.
+ * Each finding has a sentence for the student, and the command that the last hint shows.
+ */
 import { type HaSnapshot, readHa, sidOf } from '../../../cluster/guests/ha-state.ts'
 import { findStartBlockers } from '../../../cluster/guests/start-blockers.ts'
 import { readStartFacts } from '../../../cluster/guests/start-facts.ts'

@@ -1,4 +1,11 @@
-/** Judges the processor, memory, drives, network and snapshots of a guest. */
+/**
+ * Checks a lesson's goals about the processor, memory, drives, network and snapshots of a guest on the student's
+ * simulated cluster.
+ *
+ * Sizes are minimums: 4 cores satisfy `cores: 2`. Proxmox applies some changes of a running guest only at its next
+ * start, but lists them in its configuration at once. So the goals are checked twice, the second time without the
+ * pending changes, and a student who has not rebooted the guest is told so.
+ */
 import { type ParsedConfig, parseConfig } from '../../../cluster/guests/config/parse.ts'
 import { formatSize, parseSize } from '../../../core/values/args.ts'
 import type { Guest, GuestConfig } from '../../../proxmox/port.ts'
@@ -16,7 +23,10 @@ export async function checkHardware(check: GuestCheck, guest: Guest, facts: Less
     proxmox.pendingChanges(guest, { signal }),
   ])
 
-  const findings = [...judge(check, guest, parseConfig(config), facts), ...(await checkSnapshot(check, guest, facts))]
+  const findings = [
+    ...checkConfig(check, guest, parseConfig(config), facts),
+    ...(await checkSnapshot(check, guest, facts)),
+  ]
   if (findings.length > 0) return findings
 
   // The configuration already shows the changes that a running guest gets only at its next start.
@@ -25,11 +35,11 @@ export async function checkHardware(check: GuestCheck, guest: Guest, facts: Less
   const presentKeys = Object.entries(inEffect).filter(([, value]) => value !== undefined)
 
   const isInEffect =
-    judge(check, guest, parseConfig(Object.fromEntries(presentKeys) as GuestConfig), facts).length === 0
+    checkConfig(check, guest, parseConfig(Object.fromEntries(presentKeys) as GuestConfig), facts).length === 0
   return isInEffect ? [] : [missing('pending', { name: guest.name }, `vm reboot ${guest.name}`)]
 }
 
-function judge(check: GuestCheck, { name }: Guest, config: ParsedConfig, facts: LessonFacts): Finding[] {
+function checkConfig(check: GuestCheck, { name }: Guest, config: ParsedConfig, facts: LessonFacts): Finding[] {
   return [
     ...checkSize(check, name, config),
     ...checkDisks(check, name, config, facts),

@@ -1,4 +1,11 @@
-/** Finds the guest that a check means, and judges its power state and its node. */
+/**
+ * Checks a lesson's goal about one guest, such as `{ guest: web1, state: running, node: pve2 }`, on the student's
+ * simulated cluster.
+ *
+ * Students reach a goal in many ways: they rename guests, restore them under another VMID, or make several attempts. So
+ * the guest is searched by name first and then by its original VMID, and of several candidates the closest to the goal
+ * counts. Each finding says what is missing, and has the commands that the last hint shows.
+ */
 import { parseConfig } from '../../../cluster/guests/config/parse.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { Guest } from '../../../proxmox/port.ts'
@@ -24,8 +31,8 @@ export async function checkGuest(check: GuestCheck, facts: LessonFacts, { vmidBy
   if (candidates.length === 0) return [describeAbsent(check, facts)]
 
   // Of a student's several tries, the one that lacks least counts.
-  const tries = await requestEach(candidates, (guest) => judgeGuest(check, guest, facts))
-  return tries.toSorted((a, b) => a.length - b.length)[0]!
+  const findingsPerGuest = await requestEach(candidates, (guest) => judgeGuest(check, guest, facts))
+  return findingsPerGuest.toSorted((a, b) => a.length - b.length)[0]!
 }
 
 /** A guest is found by its name, since it may have been restored under another VMID, or else by VMID in case it was renamed. */

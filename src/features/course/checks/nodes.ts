@@ -1,4 +1,10 @@
-/** Judges the nodes: which are online, their cluster, their repositories and their bridges. */
+/**
+ * Checks a lesson's goals about the nodes of the student's simulated cluster, pve1 to pve3: which are online, their
+ * cluster, their package repositories and their network bridges.
+ *
+ * Each function returns what is missing, so an empty list means that the goal is met. A finding also has the commands
+ * that would supply it, which only the last hint shows. `any` in place of a name leaves the choice to the student.
+ */
 import { checkNodes } from '../../../cluster/nodes/node-check.ts'
 import { readNodes } from '../../../cluster/nodes/node-facts.ts'
 import { requestEach } from '../../../core/parallel.ts'
@@ -35,8 +41,8 @@ export async function checkCluster(
   if (hasOtherName) return [missing('otherCluster', { name, has: cluster.name }, 'learn reset')]
 
   const memberNames = members.map((member) => member.name)
-  const strangers = memberNames.filter((node) => !nodes.includes(node))
-  if (strangers.length > 0) return strangers.map((node) => missing('joined', { node }, 'learn reset'))
+  const unexpectedMembers = memberNames.filter((node) => !nodes.includes(node))
+  if (unexpectedMembers.length > 0) return unexpectedMembers.map((node) => missing('joined', { node }, 'learn reset'))
 
   const outside = nodes.filter((node) => !memberNames.includes(node))
   if (outside.length > 0) return outside.map((node) => missing('notJoined', { node }, `cluster join ${node}`))
@@ -58,7 +64,7 @@ export async function checkBridge(check: CheckOf<'bridge'>, facts: LessonFacts):
   if (offline.length > 0) return offline
 
   const present = await requestEach(nodes, async (node) => ({ node, names: await readBridges(node, card, facts) }))
-  const bridge = check.bridge === any ? findCommonestName(present.flatMap(({ names }) => names)) : check.bridge
+  const bridge = check.bridge === any ? findMostCommonName(present.flatMap(({ names }) => names)) : check.bridge
 
   return present
     .filter(({ names }) => !names.includes(bridge))
@@ -70,7 +76,7 @@ export async function checkBridge(check: CheckOf<'bridge'>, facts: LessonFacts):
 }
 
 /** A student who has no bridge yet gets the name that Proxmox would suggest. */
-function findCommonestName(names: readonly string[]): string {
+function findMostCommonName(names: readonly string[]): string {
   const count = (name: string): number => names.filter((other) => other === name).length
   return names.toSorted((a, b) => count(b) - count(a))[0] ?? 'vmbr1'
 }
@@ -86,10 +92,10 @@ async function readBridges(node: string, card: string, { proxmox, signal }: Less
 /** Directly, or through a bond or a VLAN such as `eno2.20`. */
 function usesCard(name: string, card: string, interfaces: readonly HostInterface[]): boolean {
   if (name === card) return true
-  const own = interfaces.find(({ iface }) => iface === name)
-  if (!own) return false
+  const current = interfaces.find(({ iface }) => iface === name)
+  if (!current) return false
 
-  const others = interfaces.filter((one) => one !== own)
-  const below = [...own.ports, ...own.slaves, own.rawDevice ?? name.replace(/\.\d+$/, '')]
-  return below.some((port) => usesCard(port, card, others))
+  const others = interfaces.filter((one) => one !== current)
+  const underlying = [...current.ports, ...current.slaves, current.rawDevice ?? name.replace(/\.\d+$/, '')]
+  return underlying.some((port) => usesCard(port, card, others))
 }

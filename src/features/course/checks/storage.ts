@@ -1,11 +1,18 @@
-/** Judges shared storages and Ceph. */
+/**
+ * Checks a lesson's goals about shared storage and Ceph on the student's simulated cluster.
+ *
+ * A guest can start on another node only if that node reaches its disks, so a storage counts only if it is shared and
+ * on all three nodes. Ceph shares the nodes' own disks, each run by a daemon called OSD. It is `clean` when all data
+ * has all its copies, and `rebuilt` asks for that after a disk was lost. An empty list of findings means that the goal
+ * is met.
+ */
 import type { LessonFacts } from '../lesson.ts'
 import { nodeNames } from '../starting-steps.ts'
 import { type Finding, missing } from './finding.ts'
 import { checkOnline } from './nodes.ts'
 import { any, type CheckOf } from './schema.ts'
 
-const nas = 'type:nfs server:172.16.1.20 export:/volume1/NASAccess'
+const nasOptions = 'type:nfs server:172.16.1.20 export:/volume1/NASAccess'
 
 /** A node's folder stays its own even if it is marked as shared. */
 const listShared = ({ storages }: LessonFacts): LessonFacts['storages'] =>
@@ -33,7 +40,7 @@ export function checkStorage({ storage: name, content }: CheckOf<'storage'>, fac
   const existing = listShared(facts).find(({ storage }) => isMeant(storage))
   if (!existing) {
     const storage = name === any ? 'nas' : name
-    const add = `storage add ${storage} ${nas} content:${content.join(',')}`
+    const add = `storage add ${storage} ${nasOptions} content:${content.join(',')}`
     return [missing(name === any ? 'noSharedStorage' : 'noStorage', { storage }, add)]
   }
 

@@ -1,4 +1,10 @@
-/** Follows what becomes of a failure that the teacher has caused in a student's cluster. */
+/**
+ * Tracks a failure that the teacher has caused with `class cut` in each student's simulated cluster, so that the
+ * teacher sees who has recovered from it.
+ *
+ * A reset gives the student a new cluster with a new id, in which all nodes run. The cut stores the id of its cluster,
+ * so that a reset is not mistaken for a repair.
+ */
 import type { Progress } from './student.ts'
 import type { StudentRecord } from './student-files.ts'
 

@@ -1,4 +1,7 @@
-/** Adds what a student does to the part of the course that is open. */
+/**
+ * Adds a student's working time, and the commands that they took from Quorum's messages, to their progress in the
+ * course. Both functions return a changed copy.
+ */
 import type { Progress } from './student.ts'
 
 /** A student who is silent for longer has left, or works on something else. */

@@ -1,4 +1,10 @@
-/** The marks of each student in each lesson and in the exam. */
+/**
+ * The teacher's gradebook: the stage and the marks of each student in each lesson and in the exam, and their tables for
+ * the chat.
+ *
+ * A lesson has a guided part, which is passed without a grade, and usually a challenge, which is graded from 0 to 10.
+ * Until there is a grade, a cell shows a sign for the stage, such as `✓` for a passed guided part.
+ */
 import type { Language } from '../../../core/language.ts'
 import type { Table } from '../../../core/message.ts'
 import { averageGrade, type Marks, markExam, markLesson } from '../grades.ts'
@@ -75,13 +81,13 @@ export function gradeStudent({ identity, name, progress }: StudentRecord, lesson
   return {
     identity,
     name,
-    lessons: lessons.map((lesson) => enterLesson(progress, lesson)),
-    exam: enterExam(progress),
+    lessons: lessons.map((lesson) => buildLessonEntry(progress, lesson)),
+    exam: buildExamEntry(progress),
     mean: averageGrade(progress, lessons),
   }
 }
 
-function enterLesson({ results, lessonId }: Progress, { id, drawChallenge }: Lesson): Entry {
+function buildLessonEntry({ results, lessonId }: Progress, { id, drawChallenge }: Lesson): Entry {
   const result = results[id]
   if (!result) return id === lessonId ? { ...notBegun, stage: 'begun' } : notBegun
 
@@ -96,7 +102,7 @@ function findStage({ challenge, passedAt }: LessonResult, { grade }: Marks): Sta
   return passedAt ? 'guided-passed' : 'begun'
 }
 
-function enterExam(progress: Progress): Entry {
+function buildExamEntry(progress: Progress): Entry {
   const marks = markExam(progress)
   if (!marks) return notBegun
   return { ...marks, stage: marks.grade === undefined ? 'begun' : 'graded' }

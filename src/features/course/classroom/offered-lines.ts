@@ -1,4 +1,10 @@
-/** Finds out which commands a student has taken from a card instead of knowing them. */
+/**
+ * Finds out which commands a student has copied from Quorum's cards (chat messages) instead of knowing them.
+ *
+ * Cards suggest next steps, such as `/pve vm start web1` under a stopped VM. In a graded challenge that could give the
+ * solution away, so such a command counts as a hint. It does not count if the card answers a command that the student
+ * thought of, since finding the right question is part of the task.
+ */
 import type { Card } from '../../../core/cards/outbox.ts'
 import { UserError } from '../../../core/errors.ts'
 import { type Message, offerCode } from '../../../core/message.ts'
@@ -25,7 +31,7 @@ export class OfferedLines {
   }
 
   addTexts({ key, thread = key, message }: Card): void {
-    if (this.#earnedCards.has(key) || this.#earnedCards.has(thread) || repeatsTheStudent(message)) return
+    if (this.#earnedCards.has(key) || this.#earnedCards.has(thread) || echoesStudentInput(message)) return
 
     const { text = '', fields = [], table, error } = message
     const texts = [text, ...fields.map(({ value }) => value), ...(table?.rows.flat() ?? []), error?.hint ?? '']
@@ -35,7 +41,7 @@ export class OfferedLines {
 
   /** A button that is only shown gives nothing away, because most cards of a guest have one for each of its verbs. */
   addPressedButton(message: Message, line: string): void {
-    if (!repeatsTheStudent(message)) this.#offered.add(normalizeLine(line, this.#catalogue))
+    if (!echoesStudentInput(message)) this.#offered.add(normalizeLine(line, this.#catalogue))
   }
 
   has = (line: string): boolean => this.#offered.has(normalizeLine(line, this.#catalogue))
@@ -43,13 +49,13 @@ export class OfferedLines {
 
 /** Gives the same text for a line in either language, and with its arguments in any order. */
 export function normalizeLine(line: string, catalogue: Catalogue): string {
-  const read = tryReadLine(line, catalogue)
-  if (!read) return line
+  const parsed = tryReadLine(line, catalogue)
+  if (!parsed) return line
 
   try {
-    const { values } = assignArguments(read.rest, read.entry.command)
+    const { values } = assignArguments(parsed.rest, parsed.entry.command)
     const pairs = Object.entries(values).map(([name, value]) => `${name}:${value}`)
-    return [read.entry.path, ...pairs.sort()].join(' ').toLowerCase()
+    return [parsed.entry.path, ...pairs.sort()].join(' ').toLowerCase()
   } catch (error) {
     if (error instanceof UserError) return line
     throw error
@@ -57,6 +63,6 @@ export function normalizeLine(line: string, catalogue: Catalogue): string {
 }
 
 /** The answer to a sentence or a typing error offers only what the student has asked for. */
-function repeatsTheStudent({ error }: Message): boolean {
+function echoesStudentInput({ error }: Message): boolean {
   return error !== undefined && (error.code === offerCode || error.code.startsWith('unknown-'))
 }

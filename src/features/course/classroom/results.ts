@@ -1,3 +1,8 @@
+/**
+ * The progress of a whole class for its teacher: a table for the chat, and a CSV file for a spreadsheet.
+ *
+ * Students choose their own names, so the CSV guards each name against being read as a formula, a number or a date.
+ */
 import { interpolate, type Language } from '../../../core/language.ts'
 import type { Table } from '../../../core/message.ts'
 import { type Cell, tableOf } from '../../../core/table.ts'
@@ -104,8 +109,8 @@ export function resultsCsv(students: readonly StudentRecord[], lessons: readonly
   const rows = students.map(({ name, identity, progress }) => {
     const results = Object.values(progress.results)
     return [
-      textCell(name),
-      textCell(identity),
+      escapeTextCell(name),
+      escapeTextCell(identity),
       countPassed(progress, lessons),
       results.reduce((sum, { checkCount }) => sum + checkCount, 0),
       results.reduce((sum, { hintCount }) => sum + hintCount, 0),
@@ -123,7 +128,7 @@ const quote = (text: string): string => `"${text.replaceAll('"', '""')}"`
  * Even between quotes a spreadsheet reads `=1+1` as a formula, `007` as a number and `Mar 3` as a date; an apostrophe prevents
  * that. Where the semicolon is the separator, as in Spanish, a cell can also begin after one.
  */
-function textCell(text: string): string {
+function escapeTextCell(text: string): string {
   const isConverted = /^(?:\P{L}|\p{L}+\.?[ /-]?\d+$|(?:true|false|verdadero|falso)$)/iu.test(text)
   const guarded = text.replace(/;(?=[\s"]*[=+@-])/g, ";'")
   return quote(isConverted ? `'${guarded}` : guarded)

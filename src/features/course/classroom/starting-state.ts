@@ -1,4 +1,9 @@
-/** How the cluster of a student begins. It is stored with the student, so the name of a step never changes. */
+/**
+ * Describes how a student's simulated cluster begins: a scenario of the simulator, and steps such as API calls and
+ * power cuts.
+ *
+ * It is stored as JSON with the student, so the `kind` of a step must not be renamed.
+ */
 
 /** What a person would do by hand in the server room. */
 export interface HardwareChange {

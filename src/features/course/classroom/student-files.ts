@@ -1,4 +1,10 @@
-/** Students are stored in the data folder, because the lab begins with an empty Redis each time. */
+/**
+ * Stores the students of the course and their simulated clusters as files in the data folder.
+ *
+ * They are not in Redis, because the lab begins with an empty Redis each time and grades must outlast that. Each
+ * student has one JSON file, named by a hash of their account, and one file with the saved cluster. A file is written
+ * under another name and then renamed, so a crash never leaves half of one.
+ */
 import { randomBytes } from 'node:crypto'
 import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -75,15 +81,16 @@ export class StudentFiles {
   }
 
   saveRecord = (record: StudentRecord): Promise<void> =>
-    this.#replace(this.#recordPath(record.identity), JSON.stringify(record))
+    this.#writeAtomically(this.#recordPath(record.identity), JSON.stringify(record))
   deleteRecord = (identity: Identity): Promise<void> => rm(this.#recordPath(identity), { force: true })
 
   readCluster = (clusterId: string): Promise<Buffer> => readFile(this.#clusterPath(clusterId))
-  saveCluster = (clusterId: string, bytes: Buffer): Promise<void> => this.#replace(this.#clusterPath(clusterId), bytes)
+  saveCluster = (clusterId: string, bytes: Buffer): Promise<void> =>
+    this.#writeAtomically(this.#clusterPath(clusterId), bytes)
   deleteCluster = (clusterId: string): Promise<void> => rm(this.#clusterPath(clusterId), { force: true })
 
   /** A process that is killed leaves either the old file or the new one. */
-  async #replace(path: string, contents: string | Buffer): Promise<void> {
+  async #writeAtomically(path: string, contents: string | Buffer): Promise<void> {
     await writeFile(`${path}.new`, contents, { mode: 0o600, flush: true })
     await rename(`${path}.new`, path)
   }

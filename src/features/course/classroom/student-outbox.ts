@@ -1,3 +1,11 @@
+/**
+ * Delivers the cards (chat messages) of one student's lab, the private installation of Quorum with their simulated
+ * cluster.
+ *
+ * Its commands, jobs and incidents are the ordinary ones, and address their cards to channels and people as usual. This
+ * outbox is the only way out of the lab, and readdresses every card to that student, so nothing simulated reaches
+ * anybody else.
+ */
 import type { Card } from '../../../core/cards/outbox.ts'
 import type { Message } from '../../../core/message.ts'
 import { BullOutbox } from '../../../engine/messaging/outbox.ts'
@@ -7,7 +15,6 @@ import { conversationOf } from './conversation.ts'
 import { languageOf, type StudentRecord } from './student-files.ts'
 import { wordForStudent } from './student-wording.ts'
 
-/** The only way out of a student's lab. Whomever a card is addressed to, it reaches that student and nobody else. */
 export class StudentOutbox extends BullOutbox {
   readonly #student: StudentRecord
   readonly #observe: (card: Card) => void

@@ -1,6 +1,10 @@
 /**
- * Cards are written for those who run Quorum, and send them to quorum.yaml, to `doctor` or to a shell. A student has none of
- * these, so such advice is replaced here, for all cards at once.
+ * Rewords Quorum's cards (chat messages) for a student who practises on a simulated cluster.
+ *
+ * Cards are written for those who run Quorum, and send them to quorum.yaml, to the command `doctor` or to a shell. A
+ * student has none of these, so such advice is replaced here, for all cards at once: by the code of an error, or else
+ * sentence by sentence. For example, when no node answers, the student is told to use `learn restore`, since they have
+ * probably cut the power.
  */
 import type { Bilingual, Language } from '../../../core/language.ts'
 import { type Action, commandButton, type Message, type MessageError, rewriteParts } from '../../../core/message.ts'
@@ -34,7 +38,7 @@ type ErrorWording = { says?: keyof Texts; hint: keyof Texts }
 
 const lostAccess: ErrorWording = { says: 'noAccess', hint: 'reset' }
 
-/** The errors whose cause is another one for a student. Where `says` is missing, the usual sentence stays. */
+/** The errors that have a different cause on a practice cluster. Where `says` is missing, the usual sentence stays. */
 const wordingByCode: Readonly<Record<string, ErrorWording>> = {
   'proxmox-unreachable': { says: 'noAnswer', hint: 'restore' },
   'proxmox-refused': { hint: 'fromProxmox' },

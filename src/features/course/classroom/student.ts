@@ -1,4 +1,11 @@
-/** What the `learn` commands use. docs/develop/architecture.md shows how a student's lab is kept apart from everything else. */
+/**
+ * The types through which the `learn` commands of the Proxmox course reach one student's progress and simulated
+ * cluster.
+ *
+ * Each lesson has a guided part with steps to follow, and usually a graded challenge; the course also has an exam.
+ * Opening any of these replaces the cluster with its starting state, while the progress stays.
+ * docs/develop/architecture.md shows how a student's lab is kept apart from everything else.
+ */
 import type { Explanation } from '../../../core/command.ts'
 import type { TextNode } from '../../../core/text-node.ts'
 import type { Proxmox } from '../../../proxmox/port.ts'

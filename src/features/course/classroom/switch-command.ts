@@ -1,3 +1,10 @@
+/**
+ * Builds the teacher's commands `class cut` and `class restore`, which differ only in their verb and texts.
+ *
+ * Each student has a simulated cluster of three nodes. `class cut pve2 network` disconnects pve2 in all of them at
+ * once, so that the class can watch the same failure. Students in a graded challenge or exam are left out, because a
+ * failure would spoil their grade and a repair would do their work.
+ */
 import { z } from 'zod'
 import { type Command, defineCommand, planAction } from '../../../core/command.ts'
 import type { Bilingual, Language } from '../../../core/language.ts'

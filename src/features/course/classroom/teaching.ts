@@ -1,5 +1,7 @@
-/** What the `class` commands share. */
-
+/**
+ * The service through which the teacher's `class` commands reach all students of the course, and their check that the
+ * caller is a teacher.
+ */
 import type { Caller, Services } from '../../../core/command.ts'
 import { UserError } from '../../../core/errors.ts'
 import type { ListedMessage } from '../../../core/message.ts'

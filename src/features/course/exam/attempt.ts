@@ -1,3 +1,10 @@
+/**
+ * One student's attempt at the exam, which simulates a night on call: a cluster with three hidden faults to diagnose
+ * and repair.
+ *
+ * Only the seed and what the student did are stored. The cluster and its faults are drawn again from the seed whenever
+ * they are needed. The first attempt gives the grade, and later ones are practice.
+ */
 import type { Progress, Student } from '../classroom/student.ts'
 import type { Diagnosis } from './diagnosis.ts'
 import type { Problem } from './problem.ts'

@@ -1,3 +1,9 @@
+/**
+ * The cards (chat messages) of a running exam: the task, and the sheet with the student's reports so far.
+ *
+ * In the exam the student is on call for a shop whose simulated cluster has hidden faults. These cards say what the
+ * shop expects, how to report a cause and how points are given. They must not reveal any fault.
+ */
 import { interpolate, type Language } from '../../../core/language.ts'
 import { type Action, commandButton, type Message } from '../../../core/message.ts'
 import { spellOption } from '../../../syntax/spanish-arguments.ts'

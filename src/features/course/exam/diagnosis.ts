@@ -1,4 +1,10 @@
-/** What a student reports, and whether it is right. */
+/**
+ * The diagnoses that a student reports in the exam, and whether they are right.
+ *
+ * A diagnosis is a cause from a fixed list and a subject, such as `locked mail3`, so that it can be graded without
+ * reading free text. A fault accepts several causes where the student could not tell them apart, and a subject can be
+ * named in several ways, such as by its VMID.
+ */
 import { nodeNames } from '../starting-steps.ts'
 import { backupStorage, type ExamCluster, osdsPerNode, ruleOf } from './exam-cluster.ts'
 import { type ExamScenario, type Fault, losesNodes } from './scenario.ts'
@@ -74,8 +80,8 @@ export function listSubjects({ services, hasCeph }: ExamCluster): Subject[] {
   return [...guests, ...nodes, ...storages]
 }
 
-export function findSubject(subjects: readonly Subject[], given: string): Subject | undefined {
-  const typed = given.toLowerCase()
+export function findSubject(subjects: readonly Subject[], input: string): Subject | undefined {
+  const typed = input.toLowerCase()
   return subjects.find(({ name, aliases }) => name.toLowerCase() === typed || aliases.includes(typed))
 }
 

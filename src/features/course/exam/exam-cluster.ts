@@ -1,4 +1,10 @@
-/** The shop that the student looks after, while all is well. */
+/**
+ * The simulated cluster of the exam before its faults are added: a shop with six VMs ("services") on three nodes.
+ *
+ * Three services are critical and managed by Proxmox HA, and each VM has a backup. Names, VMIDs and nodes are drawn
+ * from the attempt's seed, so students cannot copy each other's answers. Stored attempts are drawn again, so the lists
+ * and the labels passed to `shuffle` must not change.
+ */
 import type { StartingStep } from '../classroom/starting-state.ts'
 import { shuffle } from '../seeded.ts'
 import { call, createVm, type LessonVm, nodeNames, startVm } from '../starting-steps.ts'
@@ -54,12 +60,12 @@ export function buildShop({ services, hasCeph }: ExamCluster): StartingStep[] {
     )
   }
 
-  const haSteps = services.filter(({ isCritical }) => isCritical).flatMap(protect)
+  const haSteps = services.filter(({ isCritical }) => isCritical).flatMap(buildHaSteps)
   return [...steps, ...haSteps, { kind: 'wait', seconds: 60 }]
 }
 
 /** Each critical service has a rule, so that a strict one does not stand out by its mere presence. */
-function protect(service: Service): StartingStep[] {
+function buildHaSteps(service: Service): StartingStep[] {
   const sid = `vm:${service.vmid}`
   const rule = { rule: ruleOf(service), type: 'node-affinity', resources: sid, nodes: service.node }
   return [call('POST', '/cluster/ha/resources', { sid, state: 'started' }), call('POST', '/cluster/ha/rules', rule)]

@@ -1,4 +1,13 @@
-/** Decides what was found, repaired and broken, and what that is worth. */
+/**
+ * Grades the exam, in which a student diagnoses and repairs three hidden faults of a simulated cluster.
+ *
+ * Repairs are judged by the state of the cluster, not by the commands used. inspect.ts lists its problems: a fault is
+ * repaired when none of its symptoms is left, and a problem that no fault explains is damage done by the student.
+ * Hiding a symptom, for example by deleting the VM, repairs nothing.
+ *
+ * Three faults found and repaired, with the bonus for no damage, give 3 × 3 + 1 = 10. Hints, wrong diagnoses and damage
+ * cost points.
+ */
 import type { OrderedChange } from '../classroom/student.ts'
 import type { ExamAttempt, Repair } from './attempt.ts'
 import { isDiagnosisOf, judgeDiagnosis } from './diagnosis.ts'
@@ -28,29 +37,33 @@ function findCause({ faults }: ExamScenario, problem: Problem): Fault | undefine
   return ownFault ?? (problem.kind === 'down' ? faults.find(losesNodes) : undefined)
 }
 
-export function isRepaired(fault: Fault, night: ExamScenario, problems: readonly Problem[]): boolean {
+export function isRepaired(fault: Fault, scenario: ExamScenario, problems: readonly Problem[]): boolean {
   const hidingKinds: ProblemKind[] = ['deleted', 'unreachable', ...(fault.hiddenBy ?? [])]
   const isHidden = problems.some(({ kind, subject }) => fault.subjects.includes(subject) && hidingKinds.includes(kind))
-  return !isHidden && !problems.some((problem) => findCause(night, problem) === fault)
+  return !isHidden && !problems.some((problem) => findCause(scenario, problem) === fault)
 }
 
 /** Adds the problems that no fault explains to the damage from before a reset. */
-export function addDamage({ damage = [] }: ExamAttempt, night: ExamScenario, problems: readonly Problem[]): Problem[] {
+export function addDamage(
+  { damage = [] }: ExamAttempt,
+  scenario: ExamScenario,
+  problems: readonly Problem[],
+): Problem[] {
   const isSideEffect = ({ kind, subject }: Problem): boolean =>
-    night.faults.some(({ subjects, sideEffects }) => subjects.includes(subject) && sideEffects?.includes(kind))
+    scenario.faults.some(({ subjects, sideEffects }) => subjects.includes(subject) && sideEffects?.includes(kind))
 
   const newDamage = problems.filter(
-    (problem) => problem.kind !== 'unreachable' && !findCause(night, problem) && !isSideEffect(problem),
+    (problem) => problem.kind !== 'unreachable' && !findCause(scenario, problem) && !isSideEffect(problem),
   )
   return keepMostSevere([...damage, ...newDamage])
 }
 
 export function listRepairs(
-  night: ExamScenario,
+  scenario: ExamScenario,
   problems: readonly Problem[],
   changes: readonly OrderedChange[],
 ): Repair[] {
-  const repairedFaults = night.faults.filter((fault) => isRepaired(fault, night, problems))
+  const repairedFaults = scenario.faults.filter((fault) => isRepaired(fault, scenario, problems))
   return repairedFaults.map((fault): Repair => {
     const change = changes.findLast((candidate) => isRepairOf(fault, candidate))
     return change?.origin === 'card' ? { fault: fault.kind, givenLine: change.line } : { fault: fault.kind }
@@ -84,18 +97,18 @@ export const priceDamage = (problem: Problem): number =>
 export const earnsBonus = ({ faults }: ExamScenario, { repairs = [], damage = [] }: ExamAttempt): boolean =>
   repairs.length === faults.length && damage.length === 0
 
-export const countWrongDiagnoses = (night: ExamScenario, { diagnoses = [] }: ExamAttempt): number =>
-  diagnoses.filter((diagnosis) => judgeDiagnosis(night, diagnosis) === 'wrong').length
+export const countWrongDiagnoses = (scenario: ExamScenario, { diagnoses = [] }: ExamAttempt): number =>
+  diagnoses.filter((diagnosis) => judgeDiagnosis(scenario, diagnosis) === 'wrong').length
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((total, number) => total + number, 0)
 
 /** @param attempt with its repairs and all its damage */
-export function gradeAttempt(night: ExamScenario, attempt: ExamAttempt): number {
-  const gains = night.faults.map((fault) => scoreFault(fault, attempt))
-  if (earnsBonus(night, attempt)) gains.push(examPoints.bonus)
+export function gradeAttempt(scenario: ExamScenario, attempt: ExamAttempt): number {
+  const gains = scenario.faults.map((fault) => scoreFault(fault, attempt))
+  if (earnsBonus(scenario, attempt)) gains.push(examPoints.bonus)
 
   const costs = [
-    examPoints.perWrongDiagnosis * countWrongDiagnoses(night, attempt),
+    examPoints.perWrongDiagnosis * countWrongDiagnoses(scenario, attempt),
     examPoints.perHint * attempt.hintCount,
     ...(attempt.damage ?? []).map(priceDamage),
   ]

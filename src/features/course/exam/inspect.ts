@@ -1,4 +1,11 @@
-/** Compares the student's cluster with what the exam's card says that the shop expects. */
+/**
+ * Lists the problems of a student's simulated cluster in the exam, by comparing it with what the task expects: all
+ * nodes and services run, critical services would survive the loss of a node, and backups exist and can be written.
+ *
+ * It does not know which faults were drawn. grading.ts decides whether a problem is the symptom of a fault or damage by
+ * the student. The cluster's history and tasks are read too, because a VM that was deleted and created again looks
+ * healthy but has lost its data.
+ */
 import { parseConfig } from '../../../cluster/guests/config/parse.ts'
 import { sidOf } from '../../../cluster/guests/ha-state.ts'
 import { Unavailable } from '../../../core/errors.ts'
@@ -31,8 +38,8 @@ interface ExamFacts extends LessonFacts {
 }
 
 const timeoutMs = 8000
-const fullShare = 0.9
-const restingHaStates = ['started', 'stopped', 'disabled', 'ignored', 'error']
+const fullStorageRatio = 0.9
+const settledHaStates = ['started', 'stopped', 'disabled', 'ignored', 'error']
 
 /** Marking one of these as shared does not make it so. */
 const localStorageTypes = ['dir', 'lvmthin', 'zfspool']
@@ -63,7 +70,7 @@ export async function inspectExamCluster(
     const problems = problemLists.flat()
 
     const isAnyNodeJoining = nodes.some((node) => !isDisconnected(node) && !facts.onlineNodes.includes(node.name))
-    const isHaMoving = facts.guests.some(({ haState }) => haState !== undefined && !restingHaStates.includes(haState))
+    const isHaMoving = facts.guests.some(({ haState }) => haState !== undefined && !settledHaStates.includes(haState))
     return { problems, isSettling: isAnyNodeChanging || isAnyNodeJoining || isHaMoving || isAnyTaskRunning(facts) }
   } catch (error) {
     if (error instanceof Unavailable || error instanceof PveError || signal.aborted) return 'unreadable'
@@ -138,7 +145,7 @@ async function inspectBackups({ services }: ExamCluster, facts: ExamFacts): Prom
   const problems = services
     .filter((service) => !backups.some(({ vmid, notes }) => vmid === service.vmid && notes === backupNote))
     .map(({ name }): Problem => ({ kind: 'no-backup', subject: name }))
-  if (total - free > fullShare * total) problems.push({ kind: 'storage-full', subject: backupStorage })
+  if (total - free > fullStorageRatio * total) problems.push({ kind: 'storage-full', subject: backupStorage })
   return problems
 }
 
@@ -188,7 +195,7 @@ async function judgeConfig(guest: Guest, { isCritical }: Service, facts: ExamFac
 }
 
 /**
- * Whether a task of the guest has run since the inspection began. A migration or a backup has a right to its lock.
+ * Whether a task of the guest has run since the inspection began. The lock of a migration or a backup is no problem.
  * The tasks are read again, because HA can begin a migration between their first reading and that of the lock.
  */
 async function hasBeenBusy({ vmid }: Guest, { proxmox, tasks, options }: ExamFacts): Promise<boolean> {

@@ -1,4 +1,10 @@
-/** The steps of an exam that cannot be taken back. Each waits for a confirmation. */
+/**
+ * Plans the actions of the exam: starting it, taking a hint, resetting the cluster and handing in.
+ *
+ * The student repairs hidden faults of a simulated cluster. During the exam each of these actions costs points or
+ * cannot be taken back, so it waits for a confirmation. A reset brings back the same faults, but first stores the
+ * damage that the student has done, so that it cannot erase a mistake.
+ */
 import { type Answer, answer, type Plan } from '../../../core/command.ts'
 import { interpolate } from '../../../core/language.ts'
 import type { Student } from '../classroom/student.ts'
@@ -50,7 +56,7 @@ export function planHint(attempt: ExamAttempt, { caller: { language }, services 
   const { faults } = drawNight(attempt.seed)
   const { hintedFaults = [] } = attempt
 
-  const hintsCard = (kinds: readonly string[]): Answer => {
+  const buildHintsCard = (kinds: readonly string[]): Answer => {
     const hinted = kinds.flatMap((hintedKind) => faults.filter(({ kind }) => kind === hintedKind))
     return {
       title: interpolate(hint.title, { number: kinds.length, count: faults.length }),
@@ -62,7 +68,7 @@ export function planHint(attempt: ExamAttempt, { caller: { language }, services 
   // A lost node comes first, because other faults cannot be repaired without quorum.
   const remaining = faults.filter(({ kind }) => !hintedFaults.includes(kind)).reverse()
   const next = remaining.find((fault) => !isFound(fault, attempt)) ?? remaining[0]
-  if (!next) return answer(hintsCard(hintedFaults))
+  if (!next) return answer(buildHintsCard(hintedFaults))
 
   return afterConfirmation({
     title: hint.ask,
@@ -70,7 +76,7 @@ export function planHint(attempt: ExamAttempt, { caller: { language }, services 
     async act() {
       const kinds = [...hintedFaults, next.kind]
       await saveAttempt(requireStudent(services), { hintedFaults: kinds, hintCount: kinds.length })
-      return { state: 'ok', ...hintsCard(kinds) }
+      return { state: 'ok', ...buildHintsCard(kinds) }
     },
   })
 }
@@ -78,11 +84,11 @@ export function planHint(attempt: ExamAttempt, { caller: { language }, services 
 export function planReset(attempt: ExamAttempt, { caller: { language }, services }: PartContext): Plan {
   const student = requireStudent(services)
   const { reset } = examTexts[language]
-  const night = drawNight(attempt.seed)
+  const scenario = drawNight(attempt.seed)
 
   if (isHandedIn(attempt)) {
     return changeLab(reset.title, async () => {
-      await student.cluster.reset(startingStateOf(night))
+      await student.cluster.reset(startingStateOf(scenario))
       return { title: reset.done, state: 'ok', text: reset.gradeStays, actions: examButtons(['result'], language) }
     })
   }
@@ -92,11 +98,11 @@ export function planReset(attempt: ExamAttempt, { caller: { language }, services
     warnings: [reset.warning],
     async act() {
       // A reset is the way out of a cluster that is broken beyond reading, so it does not depend on an answer.
-      const inspection = await inspectExamCluster(night, student, services)
-      const problems = inspection === 'unreadable' ? listInterruptions(night, student) : inspection.problems
+      const inspection = await inspectExamCluster(scenario, student, services)
+      const problems = inspection === 'unreadable' ? listInterruptions(scenario, student) : inspection.problems
 
-      await saveAttempt(student, { damage: addDamage(attempt, night, problems) })
-      await student.cluster.reset(startingStateOf(night))
+      await saveAttempt(student, { damage: addDamage(attempt, scenario, problems) })
+      await student.cluster.reset(startingStateOf(scenario))
       return { state: 'ok', title: reset.done, text: reset.kept, actions: examButtons(['task', 'sheet'], language) }
     },
   })
@@ -106,9 +112,9 @@ export async function planFinish(attempt: ExamAttempt, context: PartContext): Pr
   const { caller, services } = context
   const student = requireStudent(services)
   const { finish, unreadable } = examTexts[caller.language]
-  const night = drawNight(attempt.seed)
+  const scenario = drawNight(attempt.seed)
 
-  const inspection = await inspectExamCluster(night, student, services)
+  const inspection = await inspectExamCluster(scenario, student, services)
   if (inspection === 'unreadable') return answer({ ...unreadable, state: 'warning' })
 
   const jobs = await services.jobs.list({ live: true, limit: 3 })
@@ -123,10 +129,10 @@ export async function planFinish(attempt: ExamAttempt, context: PartContext): Pr
     title: finish.title,
     warnings: [...warnings, finish.final],
     async act() {
-      const repairs = listRepairs(night, inspection.problems, student.cluster.changes())
-      const damage = addDamage(attempt, night, inspection.problems)
-      const grade = gradeAttempt(night, { ...attempt, repairs, damage })
-      const wrongAnswerCount = countWrongDiagnoses(night, attempt)
+      const repairs = listRepairs(scenario, inspection.problems, student.cluster.changes())
+      const damage = addDamage(attempt, scenario, inspection.problems)
+      const grade = gradeAttempt(scenario, { ...attempt, repairs, damage })
+      const wrongAnswerCount = countWrongDiagnoses(scenario, attempt)
 
       const { exams = [] } = await saveAttempt(student, { repairs, damage, grade, wrongAnswerCount })
       return { state: 'ok', ...resultCard(exams, caller.language) }

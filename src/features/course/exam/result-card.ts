@@ -1,3 +1,9 @@
+/**
+ * The card (chat message) with the result of an exam that is handed in.
+ *
+ * It reveals each hidden fault with its cause and its repair, and lists every point that was added or deducted, so that
+ * the student can follow the grade. The faults are drawn again from the attempt's seed; the cluster is not read.
+ */
 import type { Answer } from '../../../core/command.ts'
 import { interpolate, type Language } from '../../../core/language.ts'
 import { type ExamAttempt, isHandedIn } from './attempt.ts'
@@ -14,14 +20,14 @@ export function resultCard(exams: readonly ExamAttempt[], language: Language): A
   const texts = resultTexts[language]
   const attempt = exams.findLast(isHandedIn)!
   const isPractice = attempt !== exams[0]
-  const night = drawNight(attempt.seed)
+  const scenario = drawNight(attempt.seed)
 
   const paragraphs = [
     summarizeResult(attempt, language),
-    ...night.faults.map((fault, index) => describeOutcome(fault, index + 1, attempt, language)),
+    ...scenario.faults.map((fault, index) => describeOutcome(fault, index + 1, attempt, language)),
   ]
 
-  const adjustments = listAdjustments(night, attempt, language)
+  const adjustments = listAdjustments(scenario, attempt, language)
   if (adjustments.length > 0) paragraphs.push(listAsBullets(adjustments))
   if (isPractice) paragraphs.push(interpolate(texts.gradeStays, { grade: exams[0]!.grade }))
   paragraphs.push(texts.again)
@@ -65,7 +71,7 @@ function describeOutcome(fault: Fault, number: number, attempt: ExamAttempt, lan
 }
 
 /** Lists all that the grade has beyond the points of the faults. */
-function listAdjustments(night: ExamScenario, attempt: ExamAttempt, language: Language): string[] {
+function listAdjustments(scenario: ExamScenario, attempt: ExamAttempt, language: Language): string[] {
   const texts = resultTexts[language]
   const { damage = [], diagnoses = [], hintCount } = attempt
 
@@ -75,12 +81,12 @@ function listAdjustments(night: ExamScenario, attempt: ExamAttempt, language: La
   })
 
   for (const diagnosis of diagnoses) {
-    const verdict = judgeDiagnosis(night, diagnosis)
+    const verdict = judgeDiagnosis(scenario, diagnosis)
     const values = { diagnosis: `«${describeDiagnosis(diagnosis, language)}»`, points: examPoints.perWrongDiagnosis }
     if (verdict !== 'right') lines.push(interpolate(texts[verdict], values))
   }
 
   if (hintCount > 0) lines.push(interpolate(texts.hints, { count: hintCount, points: hintCount * examPoints.perHint }))
-  if (earnsBonus(night, attempt)) lines.push(interpolate(texts.bonus, { points: examPoints.bonus }))
+  if (earnsBonus(scenario, attempt)) lines.push(interpolate(texts.bonus, { points: examPoints.bonus }))
   return lines
 }

@@ -1,4 +1,13 @@
-/** Draws the shop and its faults from the seed of an attempt. */
+/**
+ * Draws the exam of one attempt from its seed: the simulated cluster of a shop, and three faults that happened during
+ * the night.
+ *
+ * Each fault must be discoverable on its own. So faults that would hide or repair each other are not combined, and a
+ * faulty VM is moved off a node that another fault takes down.
+ *
+ * Only the seed is stored. Any change to the draws here would change the exams that students have open or have handed
+ * in.
+ */
 import { interpolate, type Language } from '../../../core/language.ts'
 import type { StartingState } from '../classroom/starting-state.ts'
 import { shuffle } from '../seeded.ts'
@@ -10,6 +19,10 @@ import { guestFaults } from './faults/guest-faults.ts'
 import { haFaults } from './faults/ha-faults.ts'
 
 export const faultCount = 3
+
+/** The simulated time that passes after a fault that takes nodes away, and after any other. */
+const fencingWaitSeconds = 240
+const settleWaitSeconds = 30
 
 const recipesByKind = { ...haFaults, ...guestFaults, ...clusterFaults }
 
@@ -38,11 +51,11 @@ export const losesNodes = ({ affects }: FaultRecipe): boolean => affects === 'no
 const affectsService = ({ affects }: FaultRecipe): boolean =>
   affects === 'critical-service' || affects === 'other-service'
 
-const isInServerRoom = (recipe: FaultRecipe): boolean => losesNodes(recipe) || recipe.affects === 'ceph-disk'
+const isHardwareFault = (recipe: FaultRecipe): boolean => losesNodes(recipe) || recipe.affects === 'ceph-disk'
 
 /** Whether one of the two faults would hide or repair the other. */
 function areInConflict(a: FaultRecipe, b: FaultRecipe): boolean {
-  if (isInServerRoom(a) && isInServerRoom(b)) return true
+  if (isHardwareFault(a) && isHardwareFault(b)) return true
   if (a.affects === 'backup-storage' && b.affects === 'backup-storage') return true
 
   // Without quorum, the watchdog restarts the node that is left.
@@ -74,7 +87,7 @@ export function drawNight(seed: number, kinds: readonly FaultKind[] = drawKinds(
   })
   faults.sort((a, b) => Number(losesNodes(a)) - Number(losesNodes(b)))
 
-  // A lost node would hide the faults of its guests, so those live on the node that no fault affects.
+  // A lost node would hide the faults of its guests, so those are placed on the node that no fault affects.
   const lostNodes = faults.find(losesNodes)?.target.nodes ?? []
   const affectedServices: Service[] = faults.filter(affectsService).map(({ target }) => target.service)
   for (const service of affectedServices) {
@@ -91,10 +104,13 @@ function listSubjects(recipe: FaultRecipe, { service, nodes }: Target): readonly
 }
 
 /** HA has acted on the settings before a node fails, and has fenced that node before the student arrives. */
-export function startingStateOf(night: ExamScenario): StartingState {
-  const steps = buildShop(night)
-  for (const fault of night.faults) {
-    steps.push(...fault.steps(fault.target), { kind: 'wait', seconds: losesNodes(fault) ? 240 : 30 })
+export function startingStateOf(scenario: ExamScenario): StartingState {
+  const steps = buildShop(scenario)
+  for (const fault of scenario.faults) {
+    steps.push(...fault.steps(fault.target), {
+      kind: 'wait',
+      seconds: losesNodes(fault) ? fencingWaitSeconds : settleWaitSeconds,
+    })
   }
   return { scenario: 'cluster', steps }
 }

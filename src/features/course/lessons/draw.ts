@@ -1,4 +1,11 @@
-/** The values that a challenge draws for each student, and their places `${name}` in the file. */
+/**
+ * Draws the values of a lesson's challenge for each student, and fills them into the placeholders `${name}` of the
+ * lesson file.
+ *
+ * With `from, to: [pve1, pve2, pve3]`, "Migrate it from ${from} to ${to}" gives each student two different nodes, so
+ * that they cannot simply copy each other's commands. The values follow from the student's seed, and stay the same
+ * after a reset.
+ */
 import { z } from 'zod'
 import type { Path } from '../../../config/faults.ts'
 import { shuffle } from '../seeded.ts'
@@ -12,14 +19,14 @@ export interface DrawPool {
 
 export type Drawn = ReadonlyMap<string, string>
 
-const maxLots = 20
+const maxPools = 20
 const maxValues = 100
 const maxValueLength = 100
-const place = /\$\{([^{}\n]*)\}/g
+const placeholder = /\$\{([^{}\n]*)\}/g
 
 /** `shop: [blog, wiki]`, `cores: 2..6`, or `from, to: [pve1, pve2, pve3]`. */
 export const drawSchema: z.ZodType<DrawPool[]> = z.record(z.string(), z.unknown()).transform((entries, context) => {
-  if (Object.keys(entries).length > maxLots) return refuse(context, 'too-many', { limit: maxLots })
+  if (Object.keys(entries).length > maxPools) return refuse(context, 'too-many', { limit: maxPools })
 
   return Object.entries(entries).map(([key, written]) => {
     const names = key.split(',').map((name) => name.trim())
@@ -44,14 +51,14 @@ function listValues(written: unknown): string[] {
   const range = /^(\d{1,9}) ?\.\. ?(\d{1,9})$/.exec(String(written))
   if (!range) return []
 
-  const least = Number(range[1])
-  const count = Math.min(Number(range[2]) - least + 1, maxValues + 1)
-  return Array.from({ length: count }, (_, index) => String(least + index))
+  const min = Number(range[1])
+  const count = Math.min(Number(range[2]) - min + 1, maxValues + 1)
+  return Array.from({ length: count }, (_, index) => String(min + index))
 }
 
-export function drawValues(lots: readonly DrawPool[], seed: number): Drawn {
+export function drawValues(pools: readonly DrawPool[], seed: number): Drawn {
   return new Map(
-    lots.flatMap(({ names, values }) => {
+    pools.flatMap(({ names, values }) => {
       const shuffled = shuffle(values, seed, names.join())
       return names.map((name, index) => [name, shuffled[index]!] as const)
     }),
@@ -59,11 +66,11 @@ export function drawValues(lots: readonly DrawPool[], seed: number): Drawn {
 }
 
 /** Lists draws in which each name gets each of its values at least once, so that no student meets a fault first. */
-export function listCoveringDraws(lots: readonly DrawPool[]): Drawn[] {
-  const drawCount = Math.max(1, ...lots.map(({ values }) => values.length))
-  return Array.from({ length: drawCount }, (_, turn) => {
-    const pairs = lots.flatMap(({ names, values }) =>
-      names.map((name, index) => [name, values[(turn + index) % values.length]!] as const),
+export function listCoveringDraws(pools: readonly DrawPool[]): Drawn[] {
+  const drawCount = Math.max(1, ...pools.map(({ values }) => values.length))
+  return Array.from({ length: drawCount }, (_, offset) => {
+    const pairs = pools.flatMap(({ names, values }) =>
+      names.map((name, index) => [name, values[(offset + index) % values.length]!] as const),
     )
     return new Map(pairs)
   })
@@ -71,7 +78,7 @@ export function listCoveringDraws(lots: readonly DrawPool[]): Drawn[] {
 
 /** Replaces each `${name}` in the texts and keys of YAML data. A name that was not drawn stays as it is. */
 export function fillPlaces(data: unknown, drawn: Drawn): unknown {
-  if (typeof data === 'string') return data.replace(place, (whole, name: string) => drawn.get(name) ?? whole)
+  if (typeof data === 'string') return data.replace(placeholder, (match, name: string) => drawn.get(name) ?? match)
   if (Array.isArray(data)) return data.map((item) => fillPlaces(item, drawn))
   if (!isMap(data)) return data
 
@@ -80,11 +87,11 @@ export function fillPlaces(data: unknown, drawn: Drawn): unknown {
   )
 }
 
-/** Lists the places in YAML data. Code in a text may have `${…}` for a shell, so only commands for Quorum count there. */
+/** Lists the placeholders in YAML data. Code in a text may have `${…}` for a shell, so only commands for Quorum count there. */
 export function listPlaces(data: unknown, path: Path = []): { name: string; path: Path }[] {
   if (typeof data === 'string') {
     const withoutCode = data.replace(/```[\s\S]*?```|`(?:[^`\n]+)`/g, (code) => (code.startsWith('`/pve ') ? code : ''))
-    return [...withoutCode.matchAll(place)].map(([, name]) => ({ name: name!, path }))
+    return [...withoutCode.matchAll(placeholder)].map(([, name]) => ({ name: name!, path }))
   }
   if (Array.isArray(data)) return data.flatMap((item, index) => listPlaces(item, [...path, index]))
   if (!isMap(data)) return []

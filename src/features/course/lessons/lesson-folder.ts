@@ -1,4 +1,10 @@
-/** Reads folders of lesson files. A file with a fault is left out, and the others are still read. */
+/**
+ * Reads the lessons of the course from folders of YAML files: the built-in ones, and those that a teacher has written.
+ *
+ * A teacher's file with a mistake is returned with its faults, and the others are still read. A mistake in a built-in
+ * lesson is a bug, and throws. Progress is stored under the id of a lesson, which is its file name without the number:
+ * `04-network.yaml` is `network`.
+ */
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -16,7 +22,7 @@ const extension = /\.ya?ml$/i
 export type LessonFileResult = ParsedLesson & { file: string }
 
 /** The number in front only gives the order, so that lessons can be renumbered without a loss of progress. */
-const nameOfLesson = (file: string): string =>
+const toLessonName = (file: string): string =>
   file
     .replace(extension, '')
     .replace(/^\d+[-_. ]+/, '')
@@ -33,7 +39,7 @@ let builtInLessons: readonly Lesson[] | undefined
 /** In the order of the course. */
 export function readBuiltInLessons(): readonly Lesson[] {
   builtInLessons ??= listLessonFiles(builtInFolder).map((file) => {
-    const parsed = readLessonFile(join(builtInFolder, file), { id: nameOfLesson(file), isBuiltIn: true })
+    const parsed = readLessonFile(join(builtInFolder, file), { id: toLessonName(file), isBuiltIn: true })
     if ('faults' in parsed) throw new Error(`${file}: ${JSON.stringify(parsed.faults)}`)
     return parsed.lesson
   })
@@ -46,24 +52,24 @@ export function readOwnLessons(folder: string): LessonFileResult[] {
   try {
     files = listLessonFiles(folder)
   } catch {
-    return [refuseWhole(folder, 'no-folder')]
+    return [rejectFile(folder, 'no-folder')]
   }
-  if (files.length === 0) return [refuseWhole(folder, 'no-files')]
+  if (files.length === 0) return [rejectFile(folder, 'no-files')]
 
   const freePlaceCount = maxLessons - readBuiltInLessons().length
   return files.map((name, index) => {
     const file = join(folder, name)
-    if (index >= freePlaceCount) return refuseWhole(file, 'too-many-lessons', { limit: maxLessons })
+    if (index >= freePlaceCount) return rejectFile(file, 'too-many-lessons', { limit: maxLessons })
 
-    const namesake = files.slice(0, index).find((other) => nameOfLesson(other) === nameOfLesson(name))
-    if (namesake) return refuseWhole(file, 'same-name', { file: namesake })
+    const duplicate = files.slice(0, index).find((other) => toLessonName(other) === toLessonName(name))
+    if (duplicate) return rejectFile(file, 'same-name', { file: duplicate })
 
     // The prefix keeps the progress apart from that of a built-in lesson with the same name.
-    return { file, ...readLessonFile(file, { id: `own:${nameOfLesson(name)}`, isBuiltIn: false }) }
+    return { file, ...readLessonFile(file, { id: `own:${toLessonName(name)}`, isBuiltIn: false }) }
   })
 }
 
-function refuseWhole(
+function rejectFile(
   file: string,
   code: LessonFaultCode,
   values: Record<string, string | number> = {},
@@ -74,12 +80,12 @@ function refuseWhole(
 function readLessonFile(path: string, identity: Pick<Lesson, 'id' | 'isBuiltIn'>): ParsedLesson {
   // Opening a named pipe would wait without end.
   const isFile = statSync(path, { throwIfNoEntry: false })?.isFile()
-  const read = isFile ? readTextFile(path, maxBytes) : ({ cause: 'unreadable' } as const)
-  if ('cause' in read) return { faults: [toLessonFault({ line: 1, column: 1, path: '', code: read.cause })] }
+  const result = isFile ? readTextFile(path, maxBytes) : ({ cause: 'unreadable' } as const)
+  if ('cause' in result) return { faults: [toLessonFault({ line: 1, column: 1, path: '', code: result.cause })] }
 
   // Notepad's "ANSI" is Windows-1252 in Spanish and English.
-  const isAnsi = hasUndecodedBytes(read.text)
-  return parseLesson(isAnsi ? decodeWindows1252(readFileSync(path)) : read.text, identity)
+  const isAnsi = hasUndecodedBytes(result.text)
+  return parseLesson(isAnsi ? decodeWindows1252(readFileSync(path)) : result.text, identity)
 }
 
 /** Without `stream`, some versions of Node decode this encoding as Latin-1, which lacks curly quotes and dashes. */

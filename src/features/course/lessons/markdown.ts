@@ -1,13 +1,18 @@
-/** The Markdown of a lesson, for the page and for chats. HTML in it is no markup: it is shown as it was written. */
+/**
+ * Converts the Markdown of a lesson into a small tree of nodes for the web page, and into plain text for chats.
+ *
+ * Teachers write lessons, and students' browsers show them. So no HTML is ever produced from the text: HTML in a lesson
+ * is shown as it was written, an image becomes its description, and only `http` and `https` links stay links.
+ */
 import { Lexer, type MarkedToken, type Token, type Tokens } from 'marked'
 import type { TextNode } from '../../../core/text-node.ts'
 
-/** An open page asks for its lesson every second. */
+/** Results are cached, because an open page asks for its lesson every second. */
 const nodesByMarkdown = new Map<string, TextNode[]>()
-const maxKeptTexts = 2000
+const maxCachedTexts = 2000
 
 export function parseMarkdown(markdown: string): TextNode[] {
-  if (nodesByMarkdown.size > maxKeptTexts) nodesByMarkdown.clear()
+  if (nodesByMarkdown.size > maxCachedTexts) nodesByMarkdown.clear()
 
   const nodes = nodesByMarkdown.get(markdown) ?? convertText(markdown)
   nodesByMarkdown.set(markdown, nodes)
@@ -15,10 +20,10 @@ export function parseMarkdown(markdown: string): TextNode[] {
 }
 
 /** The lexer calls itself for each level of a quote or a list, so hundreds of levels would exhaust the stack. */
-const manyLevels = /(?:>[ \t]*|(?:[-*+]|\d{1,9}[.)])[ \t]+){20}/
+const deepNesting = /(?:>[ \t]*|(?:[-*+]|\d{1,9}[.)])[ \t]+){20}/
 
 function convertText(markdown: string): TextNode[] {
-  return manyLevels.test(markdown) ? [{ tag: 'p', children: [markdown] }] : convertAll(Lexer.lex(markdown))
+  return deepNesting.test(markdown) ? [{ tag: 'p', children: [markdown] }] : convertAll(Lexer.lex(markdown))
 }
 
 const convertAll = (tokens: readonly Token[]): TextNode[] => tokens.flatMap((token) => convert(token as MarkedToken))

@@ -1,4 +1,11 @@
-/** Reads the text of a lesson file. A fault names its line, in both languages. */
+/**
+ * Parses the YAML text of a lesson, or lists its mistakes ("faults") with their lines, in both languages.
+ *
+ * The challenge of a lesson has placeholders such as `${node}`, which are filled differently for each student, so it
+ * can be validated only once they are filled. A teacher's challenge is validated with every value of every placeholder,
+ * so that the teacher sees a mistake before a student does. The starting states are returned as trials, because only a
+ * simulated cluster shows whether they work.
+ */
 import type { z } from 'zod'
 import { type Path, pathText } from '../../../config/faults.ts'
 import type { Source } from '../../../config/source.ts'
@@ -47,17 +54,17 @@ export function parseLesson(text: string, identity: Identity): ParsedLesson {
   reader.refusePlaces(guided, [], [])
 
   // Tests try every draw of the built-in lessons, so a start of Quorum need not.
-  const lots = challenge === undefined ? [] : reader.readLots(challenge)
-  const draws = challenge === undefined || identity.isBuiltIn || !lots ? [] : listCoveringDraws(lots)
+  const pools = challenge === undefined ? [] : reader.readLots(challenge)
+  const draws = challenge === undefined || identity.isBuiltIn || !pools ? [] : listCoveringDraws(pools)
   const challenges = draws.map((drawn) => reader.parse(challengeSchema, fillPlaces(challenge, drawn), ['challenge']))
 
   const faults = reader.listFaults()
-  if (!file || !lots || faults.length > 0) return { faults }
+  if (!file || !pools || faults.length > 0) return { faults }
 
   const trials = [reader.planTrial(file.start, ['start'])]
   const challengeStart = challenges[0]?.start
   if (challengeStart) trials.push(reader.planTrial(challengeStart, ['challenge', 'start']))
-  return { lesson: toLesson(file, lots, identity), trials }
+  return { lesson: toLesson(file, pools, identity), trials }
 }
 
 /** Collects the faults of one file. */
@@ -84,17 +91,17 @@ class FileReader {
   /** There is no result if `draw` has faults, or lacks a name that the challenge uses. */
   readLots(challenge: unknown): DrawPool[] | undefined {
     const { draw = {} } = challenge as { draw?: unknown }
-    const lots = this.parse(drawSchema, draw, ['challenge', 'draw'])
-    if (!lots) return undefined
+    const pools = this.parse(drawSchema, draw, ['challenge', 'draw'])
+    if (!pools) return undefined
 
     const faultCount = this.#faults.length
-    this.refusePlaces(challenge, ['challenge'], lots)
-    return this.#faults.length === faultCount ? lots : undefined
+    this.refusePlaces(challenge, ['challenge'], pools)
+    return this.#faults.length === faultCount ? pools : undefined
   }
 
-  /** Refuses each `${name}` that the lots do not draw. */
-  refusePlaces(data: unknown, path: Path, lots: readonly DrawPool[]): void {
-    const drawnNames = lots.flatMap(({ names }) => names)
+  /** Refuses each `${name}` that the pools do not draw. */
+  refusePlaces(data: unknown, path: Path, pools: readonly DrawPool[]): void {
+    const drawnNames = pools.flatMap(({ names }) => names)
     for (const place of listPlaces(data, path).filter(({ name }) => !drawnNames.includes(name))) {
       this.#faults.push(this.#locate(place.path, describeLessonFault('not-drawn', { name: `\${${place.name}}` })))
     }
@@ -126,14 +133,15 @@ export function toLessonFault(fault: BlueprintFault & { says?: Text }): LessonFa
   return { line: fault.line, path: fault.path, says }
 }
 
-function toLesson(file: LessonFile, lots: readonly DrawPool[], identity: Identity): Lesson {
+function toLesson(file: LessonFile, pools: readonly DrawPool[], identity: Identity): Lesson {
   const { title, explanation, picture, terms, steps, start, challenge } = file
   const readChallenge = (drawn: Drawn): ChallengeFile => challengeSchema.parse(fillPlaces(challenge, drawn))
 
-  // An open page asks for the student's challenge every second.
+  // Challenges are cached, because an open page asks for the student's challenge every second.
   const challengeBySeed = new Map<number, Task>()
   function drawChallenge(seed: number): Task {
-    const task = challengeBySeed.get(seed) ?? shuffleAnswers(toTask(readChallenge(drawValues(lots, seed)), start), seed)
+    const task =
+      challengeBySeed.get(seed) ?? shuffleAnswers(toTask(readChallenge(drawValues(pools, seed)), start), seed)
     challengeBySeed.set(seed, task)
     return task
   }

@@ -1,4 +1,10 @@
-/** The key `start` of a lesson file: a cluster, a blueprint that is applied to it, and faults. */
+/**
+ * The schema of the key `start` of a lesson file, which says how the student's simulated cluster begins.
+ *
+ * It names a base cluster, a blueprint with the storages, guests and HA settings to add, and faults to cause in their
+ * order. For example, the faults `{ power-cut: pve2 }` and `{ wait: 4m }` give the student a cluster in which HA has
+ * had time to react.
+ */
 import type { z } from 'zod'
 import { blueprintSchema, crossFaults, leaf, map, parseSeconds } from '../../blueprints/schema.ts'
 import { byFirstKey, listOf, nodeName, oneOf, refuse } from './values.ts'

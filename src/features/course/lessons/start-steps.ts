@@ -1,4 +1,11 @@
-/** Turns the `start` of a lesson file into calls to the simulated cluster. */
+/**
+ * Turns the `start` of a lesson file into the steps that prepare a student's simulated cluster: Proxmox API calls,
+ * hardware faults and waits.
+ *
+ * The order is that of the dependencies: the base cluster, storages, downloads, guests, HA, and the faults last. Waits
+ * are in simulated time and cost none for the student. Each step keeps its position in the file, so that a call which
+ * the simulator refuses can be reported to the teacher with its line.
+ */
 import { detectContentType } from '../../../cluster/storage/download.ts'
 import { storageParams } from '../../../cluster/storage/storage-params.ts'
 import type { Path } from '../../../config/faults.ts'
@@ -31,7 +38,7 @@ export function listStartingSteps(start: Start): LocatedStep[] {
   const steps = [
     ...locate(['cluster'], prepareCluster(start)),
     ...blueprint.storage.flatMap((storage, i) => locate(['blueprint', 'storage', i], addStorage(storage, start))),
-    ...blueprint.downloads.flatMap((file, i) => locate(['blueprint', 'downloads', i], [download(file)])),
+    ...blueprint.downloads.flatMap((file, i) => locate(['blueprint', 'downloads', i], [downloadFile(file)])),
     ...blueprint.guests.flatMap((guest, i) => locate(['blueprint', 'guests', i], addGuest(guest, faults))),
     ...addHa(blueprint.ha),
   ]
@@ -63,7 +70,7 @@ function addStorage(storage: Blueprint['storage'][number], { cluster }: Start): 
   return [call('POST', '/storage', params)]
 }
 
-function download({ to, url, name }: Blueprint['downloads'][number]): ApiCall {
+function downloadFile({ to, url, name }: Blueprint['downloads'][number]): ApiCall {
   return call('POST', `/nodes/pve1/storage/${to}/download-url`, {
     url,
     filename: name,

@@ -1,4 +1,10 @@
-/** The kinds of value in a lesson file, beyond those of a blueprint. */
+/**
+ * The zod schemas from which the schema of a lesson file is built, beyond those that blueprints have.
+ *
+ * Teachers write these files by hand, so the schemas are lenient about form: a single item needs no list, and a text
+ * may have one language or two. Each mistake gets a sentence in both languages at its own line, which is why these use
+ * transforms where zod's unions would report one vague error.
+ */
 import { z } from 'zod'
 import { interpolate, languages, type Values } from '../../../core/language.ts'
 import { map } from '../../blueprints/schema.ts'

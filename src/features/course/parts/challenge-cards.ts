@@ -1,3 +1,7 @@
+/**
+ * The cards (chat messages) of a lesson's graded challenge: its goal, the question that follows when the goal is met,
+ * and the grade.
+ */
 import { interpolate, type Language } from '../../../core/language.ts'
 import type { Message } from '../../../core/message.ts'
 import { describeQuestion, learnButtons } from '../cards.ts'

@@ -1,4 +1,11 @@
-/** The graded part of a lesson: a goal without steps, drawn for each student, and a question with one try. */
+/**
+ * What the `learn` commands do in the challenge, the graded part of a lesson: a goal without steps on the student's
+ * simulated cluster, followed by a question with one try.
+ *
+ * Its names and numbers are drawn from a seed. The seed and the hints taken are stored with the student's progress, not
+ * with the cluster, so a reset gives the same challenge and returns no points. A hint that costs points asks for a
+ * confirmation first. After the answer the grade is final, and the challenge can be repeated as practice.
+ */
 import { type Answer, answer, type Plan } from '../../../core/command.ts'
 import { UserError } from '../../../core/errors.ts'
 import { interpolate, type Language } from '../../../core/language.ts'
@@ -61,7 +68,11 @@ function requireOpenChallenge(student: Student): Challenge {
 }
 
 /** Changes the stored result, and returns the challenge with it. */
-async function save(student: Student, challenge: Challenge, change: Partial<ChallengeResult>): Promise<Challenge> {
+async function saveChallenge(
+  student: Student,
+  challenge: Challenge,
+  change: Partial<ChallengeResult>,
+): Promise<Challenge> {
   const result = { ...challenge.result, ...change }
   await saveResult(student, challenge.lesson, { challenge: result })
   return { ...challenge, result }
@@ -82,7 +93,7 @@ export function planChallenge(lesson: Lesson, { caller: { language }, services }
   const card = challengeCard(challenge, language)
 
   return changeLab(card.title, async () => {
-    await save(student, challenge, {})
+    await saveChallenge(student, challenge, {})
     if (!isOpen(progress, lesson, 'challenge')) await openPart(student, lesson, 'challenge', challenge.task)
     return card
   })
@@ -104,7 +115,7 @@ function check({ caller: { language }, services }: PartContext): Plan {
       return notDoneCard(interpolate(texts.challenge.notYet, { number }), findings, services, language)
 
     if (result.firstAnswer !== undefined) return gradeCard(challenge, [texts.challenge.practiceDone], language)
-    return challengeQuestionCard(await save(student, challenge, { isGoalMet: true }), language)
+    return challengeQuestionCard(await saveChallenge(student, challenge, { isGoalMet: true }), language)
   })
 }
 
@@ -117,8 +128,8 @@ async function hint(context: PartContext): Promise<Plan> {
   const challenge = requireOpenChallenge(student)
   const { task, result } = challenge
 
-  const written = task.hints[result.hintCount]
-  if (!written || result.isGoalMet) return planSolution(challenge, context)
+  const nextHint = task.hints[result.hintCount]
+  if (!nextHint || result.isGoalMet) return planSolution(challenge, context)
 
   const texts = courseTexts[language]
   const hintCount = result.hintCount + 1
@@ -127,8 +138,8 @@ async function hint(context: PartContext): Promise<Plan> {
     title,
     warnings: [interpolate(texts.challenge.hintPrice, points)],
     async act() {
-      const standing = describeStanding(await save(student, challenge, { hintCount }), language)
-      const text = `${toCardText(written[language])}\n\n${standing}`
+      const standing = describeStanding(await saveChallenge(student, challenge, { hintCount }), language)
+      const text = `${toCardText(nextHint[language])}\n\n${standing}`
       return { title, state: 'info', text, actions: learnButtons(['check', 'hint'], language) }
     },
   })
@@ -156,7 +167,10 @@ async function planSolution(challenge: Challenge, { caller: { language }, servic
     title,
     warnings: [interpolate(texts.challenge.solutionPrice, points)],
     async act() {
-      const saved = await save(student, challenge, { hintCount, givenLines: [...result.givenLines, ...newLines] })
+      const saved = await saveChallenge(student, challenge, {
+        hintCount,
+        givenLines: [...result.givenLines, ...newLines],
+      })
       return { state: 'ok', ...card, text: `${solution}\n\n${describeStanding(saved, language)}` }
     },
   })
@@ -194,7 +208,7 @@ export function planChallengeAnswer(
   const { question } = challenge.task
   const chosen = requireAnswer(question, letter)
   return changeLab(interpolate(texts.answerTitle, { number }), async () => {
-    const graded = await save(student, challenge, { firstAnswer: chosen.isRight ? 'right' : 'wrong' })
+    const graded = await saveChallenge(student, challenge, { firstAnswer: chosen.isRight ? 'right' : 'wrong' })
 
     const paragraphs = [toCardText(chosen.feedback[language])]
     if (!chosen.isRight) {

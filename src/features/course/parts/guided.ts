@@ -1,4 +1,12 @@
-/** The first part of a lesson: an explanation, steps to follow, and a question that may be answered again. */
+/**
+ * What the `learn` commands do in the guided part, the first part of a lesson: an explanation, steps to follow on the
+ * student's simulated cluster, and a question.
+ *
+ * `learn check` reads the cluster, and shows the question once nothing is missing. A right answer passes the lesson.
+ * Hints and wrong answers are counted for the teacher but cost nothing, since only the lesson's challenge is graded.
+ *
+ * Each function returns a plan. The progress and the cluster change only when its action runs.
+ */
 import type { Plan } from '../../../core/command.ts'
 import { UserError } from '../../../core/errors.ts'
 import { interpolate, type Language } from '../../../core/language.ts'
@@ -131,12 +139,12 @@ function hint({ caller: { language }, services }: PartContext): Plan {
   return changeLab(title, async () => {
     await saveResult(student, lesson, { hintCount })
 
-    const written = hints[hintCount - 1]
-    if (written) {
+    const nextHint = hints[hintCount - 1]
+    if (nextHint) {
       return {
         title,
         state: 'info',
-        text: toCardText(written[language]),
+        text: toCardText(nextHint[language]),
         actions: learnButtons(['check', 'hint'], language),
       }
     }

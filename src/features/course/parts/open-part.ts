@@ -1,3 +1,4 @@
+/** Chooses what the `learn` commands act on: the guided part of the open lesson, its challenge, or the exam. */
 import type { Language } from '../../../core/language.ts'
 import type { Services } from '../../../core/services.ts'
 import type { LessonView, Progress } from '../classroom/student.ts'

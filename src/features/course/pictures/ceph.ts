@@ -1,3 +1,4 @@
+/** The lesson picture of how Ceph rebuilds the data of a lost disk. Coordinates are SVG units, 400 across. */
 import type { Language } from '../../../core/language.ts'
 import { type DiskState, disk, node, verdict } from './shapes.ts'
 import { arrow, colors, type Drawing, heading, text } from './svg.ts'

@@ -1,3 +1,9 @@
+/**
+ * The lesson picture that compares a VM's downtime after a migration, a shutdown and a sudden loss of its node.
+ *
+ * The last is the longest because of fencing: HA must be sure that the lost node has stopped the VM before it starts it
+ * elsewhere. Coordinates are SVG units, 400 across, and one second is 2.2 units.
+ */
 import type { Language } from '../../../core/language.ts'
 import { box, centerX, circle, colors, type Drawing, heading, type Point, path, text } from './svg.ts'
 

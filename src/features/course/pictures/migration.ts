@@ -1,3 +1,4 @@
+/** The lesson picture of a live migration. Coordinates are SVG units, 400 across. */
 import type { Language } from '../../../core/language.ts'
 import { node, verdict, vm } from './shapes.ts'
 import { arrow, centerX, colors, type Drawing, heading, text } from './svg.ts'

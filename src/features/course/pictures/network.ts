@@ -1,3 +1,7 @@
+/**
+ * The lesson picture of three nodes with separate networks for the cluster and for the VMs. Coordinates are SVG units,
+ * 400 across.
+ */
 import type { Language } from '../../../core/language.ts'
 import { node } from './shapes.ts'
 import { box, centerOf, colors, type Drawing, path, text } from './svg.ts'
@@ -44,30 +48,30 @@ export function layOutNetwork(language: Language): Drawing {
     shapes.push(
       node(name, { x: 34, y, width: 332, height: 98 }),
       path(`M22 20H12V${cableY}H100`, { stroke: colors.amber }, 4),
-      card('eno1', 22, cableY, colors.amber),
+      networkCard('eno1', 22, cableY, colors.amber),
       bridge('vmbr0', address, { x: 86, y: cableY, width: 124, fill: colors.paleAmber, stroke: colors.amber }),
       path(`M378 20H388V${cableY}H300`, { stroke: colors.blue }, 4),
-      card('eno2', 324, cableY, colors.blue),
+      networkCard('eno2', 324, cableY, colors.blue),
       bridge('vmbr1', strings.vms, { x: 228, y: cableY, width: 86, fill: colors.paleBlue, stroke: colors.blue }),
     )
   }
   return { alt: strings.alt, height: 388, shapes }
 }
 
-function card(name: string, x: number, cableY: number, color: string): string {
+function networkCard(name: string, x: number, cableY: number, color: string): string {
   const area = { x, y: cableY - 15, width: 54, height: 30 }
   return box(area, { fill: color, radius: 4 }) + text(name, centerOf(area), { weight: 'bold', color: colors.white })
 }
 
 function bridge(
   name: string,
-  load: string,
+  caption: string,
   { x, y, width, fill, stroke }: { x: number; y: number; width: number; fill: string; stroke: string },
 ): string {
   const middle = x + width / 2
   return (
     box({ x, y: y - 26, width, height: 52 }, { fill, stroke }) +
     text(name, { x: middle, y: y - 11 }, { size: 17, weight: 'bold', color: stroke }) +
-    text(load, { x: middle, y: y + 11 })
+    text(caption, { x: middle, y: y + 11 })
   )
 }

@@ -1,3 +1,9 @@
+/**
+ * Renders the pictures that a lesson can name in its key `picture`.
+ *
+ * They are drawn from code, because their labels exist in two languages. Each is laid out as SVG, and converted to a
+ * PNG with a small palette, which is sent in the chat message as a `data:` URL.
+ */
 import type { Language } from '../../../core/language.ts'
 import { toDataUrl } from '../../png/data-url.ts'
 import { encodeWithPalette } from '../../png/palette-png.ts'
@@ -35,8 +41,8 @@ const pictures = new Map<string, Promise<LessonPicture>>()
 /** The picture of a lesson as `Message.image` takes it. It is drawn once for each language. */
 export function drawPicture(name: PictureName, language: Language): Promise<LessonPicture> {
   const key = `${name}/${language}`
-  const kept = pictures.get(key)
-  if (kept) return kept
+  const cached = pictures.get(key)
+  if (cached) return cached
 
   const picture = render(layouts[name](language))
   pictures.set(key, picture)

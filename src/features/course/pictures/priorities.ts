@@ -1,3 +1,4 @@
+/** The lesson picture of how HA chooses a node by its priority. Coordinates are SVG units, 400 across. */
 import type { Language } from '../../../core/language.ts'
 import { type NodeState, node, verdict, vm } from './shapes.ts'
 import { arrow, box, colors, type Drawing, heading, text } from './svg.ts'

@@ -1,3 +1,4 @@
+/** The lesson picture of why failover needs shared storage. Coordinates are SVG units, 400 across. */
 import type { Language } from '../../../core/language.ts'
 import { badge, disk, node, verdict, vm } from './shapes.ts'
 import { arrow, centerX, colors, type Drawing, heading, path, text } from './svg.ts'

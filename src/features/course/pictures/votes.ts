@@ -1,3 +1,4 @@
+/** The lesson picture of which clusters have quorum, one per row. Coordinates are SVG units, 400 across. */
 import type { Language } from '../../../core/language.ts'
 import { badge, type NodeState, nodePaints, outcomeColors } from './shapes.ts'
 import { box, circle, colors, type Drawing, heading, type Point, path, text } from './svg.ts'

@@ -123,7 +123,7 @@ function withUpsWarning(
 function withOpening(card: Message, opening: string): Message {
   const prepend = (text: string | undefined): string => (text ? `${opening}\n${text}` : opening)
 
-  const opened = { ...card, text: prepend(card.text) }
-  if (card.abridged) opened.abridged = { ...card.abridged, text: prepend(card.abridged.text) }
-  return opened
+  const prefixed = { ...card, text: prepend(card.text) }
+  if (card.abridged) prefixed.abridged = { ...card.abridged, text: prepend(card.abridged.text) }
+  return prefixed
 }

@@ -1,4 +1,10 @@
-/** Faults of nodes and storages. From the cluster, a node without power looks like one without network. */
+/**
+ * The faults of nodes and storages that the exam can put into a student's simulated cluster. fault.ts explains the
+ * fields.
+ *
+ * From the cluster, a node without power looks like one without network, so `offline` is a right diagnosis of both. The
+ * faults of an attempt are drawn from its seed by position, so the order of these entries must not change.
+ */
 import { call } from '../../starting-steps.ts'
 import { backupStorage } from '../exam-cluster.ts'
 import type { FaultRecipe } from './fault.ts'

@@ -1,4 +1,9 @@
-/** Faults of a service without HA, which nothing restarts by itself. */
+/**
+ * The faults that the exam can give to a VM outside Proxmox HA, which nothing restarts by itself. fault.ts explains the
+ * fields.
+ *
+ * The faults of an attempt are drawn from its seed by position, so the order of these entries must not change.
+ */
 import type { ApiCall } from '../../classroom/starting-state.ts'
 import { call } from '../../starting-steps.ts'
 import type { Service } from '../exam-cluster.ts'

@@ -1,4 +1,10 @@
-/** Faults of a critical service. Most do no harm until its node fails. */
+/**
+ * The faults that the exam can give to a critical VM, which Proxmox HA should restart on another node. fault.ts
+ * explains the fields.
+ *
+ * Most do no harm until the VM's node fails, so the student finds them only by asking what would happen then. The
+ * faults of an attempt are drawn from its seed by position, so the order of these entries must not change.
+ */
 import type { StartingStep } from '../../classroom/starting-state.ts'
 import { call, nodeNames } from '../../starting-steps.ts'
 import { ruleOf, type Service } from '../exam-cluster.ts'
