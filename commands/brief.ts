@@ -1,3 +1,9 @@
+/**
+ * Shows, sets or ends the daily health report of this channel.
+ *
+ * The schedule is stored by Quorum, one for each cluster and channel, with the language and time zone of the person who
+ * set it. Proxmox is not involved, so the change is made at once and needs no job.
+ */
 import { z } from 'zod'
 import { type Answer, answer, defineCommand, planAction } from '../src/core/command.ts'
 import { isDirectMessage } from '../src/core/direct-messages.ts'
@@ -7,7 +13,6 @@ import { arg } from '../src/core/values/args.ts'
 import { nextBriefMs, parseBriefTime } from '../src/features/health/brief-time.ts'
 import type { Brief } from '../src/features/health/health-store.ts'
 
-/** Shows, sets or ends the daily health report of this channel. */
 export default defineCommand({
   aliases: { es: ['resumen'] },
   role: 'operator',

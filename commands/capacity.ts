@@ -1,3 +1,10 @@
+/**
+ * How full the cluster is, and whether new VMs fit: today, and with the largest node lost.
+ *
+ * Without arguments it gives an overview. With a size, as in `capacity memory:8G count:3`, it says whether those VMs
+ * fit. People whose role is limited to pools may ask only the second question, because the overview shows the whole
+ * cluster.
+ */
 import { z } from 'zod'
 import { presetDefaults } from '../src/cluster/guests/create/presets.ts'
 import { type CapacityFacts, readCapacityFacts } from '../src/cluster/ha/capacity/facts.ts'
@@ -19,13 +26,12 @@ const Args = z.object({
 })
 
 const minMemoryBytes = 16 * MiB
-/** A larger size is a slip of the unit, such as `16384G`. */
+/** A larger size is most likely a wrong unit, such as `16384G` for `16384M`. */
 const maxMemoryBytes = 8192 * GiB
 
-/** In a question about room, a size without a word for what it measures is the memory. */
+/** In a sentence such as "is there room for 3 VMs of 8G", a bare size means the memory. */
 const sizeAndCount = 'memory:{size} count:{number}'
 
-/** How full the cluster is, and whether new VMs fit: today, and with the largest node lost. */
 export default defineCommand({
   aliases: { es: ['capacidad'] },
   role: 'viewer',

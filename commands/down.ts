@@ -1,3 +1,10 @@
+/**
+ * Says which nodes and guests are down. Each node is asked itself, and open incidents tell which guests ran before.
+ *
+ * Proxmox alone cannot answer this. Its list of guests keeps the last report of a failed node for a while, and it shows
+ * a guest that crashed like one that was stopped on purpose. So a stopped guest counts as failed only if an open
+ * incident names it, or if high availability (HA) wants it to run.
+ */
 import { z } from 'zod'
 import { describeOutage, readStorageOutage } from '../src/cluster/ceph/storage-outages.ts'
 import { vmidOfSid } from '../src/cluster/guests/ha-state.ts'
@@ -24,7 +31,6 @@ const maxIncidents = 5
 const maxButtons = 4
 const timeoutMs = 4000
 
-/** Says which nodes and guests are down. Each node is asked itself, and open incidents tell which guests ran before. */
 export default defineCommand({
   aliases: { es: ['caídos'] },
   role: 'viewer',
@@ -127,7 +133,7 @@ export default defineCommand({
     const faults = incidents.flatMap(activeFaultsOf).filter(({ fault }) => downSids.has(fault.guest))
 
     const locate = (guest: ObservedGuest) => translate('guest', { guest: guestTitle(guest), node: guest.node })
-    const withWord = (guest: ObservedGuest) =>
+    const locateWithStatus = (guest: ObservedGuest) =>
       `${locate(guest)}: ${guest.condition === 'start-failed' ? context.strings.ha.outlook.startFailed : guest.listedStatus}`
     const listGuests = (group: readonly ObservedGuest[], describe = locate): string => {
       const lines = group.slice(0, maxGuests).map(describe)
@@ -158,11 +164,11 @@ export default defineCommand({
         ...tonedField(translate('nodes'), offline.join(', '), 'bad'),
         ...tonedField(translate('failed'), listGuests(failed), 'bad'),
         ...tonedField(translate('frozen'), listGuests(frozen), 'bad'),
-        ...tonedField(translate('broken'), listGuests(broken, withWord), 'bad'),
+        ...tonedField(translate('broken'), listGuests(broken, locateWithStatus), 'bad'),
         ...optionalField(context.strings.labels.storage, outage && describeOutage(outage)),
         ...optionalField(translate('cause'), describeNamedCauses(faults, context)),
         ...tonedField(translate('unknown'), listGuests(unknown), 'unknown'),
-        ...tonedField(translate('unfamiliar'), listGuests(unfamiliar, withWord), 'unknown'),
+        ...tonedField(translate('unfamiliar'), listGuests(unfamiliar, locateWithStatus), 'unknown'),
         ...tonedField(translate('paused'), listGuests(paused), 'warning'),
         ...tonedField(translate('busy'), listGuests(busy), 'busy'),
         ...optionalField(

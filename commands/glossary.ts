@@ -66,13 +66,13 @@ export default defineCommand({
       })
     }
 
-    const found = findTerm(args.term)
-    if (!found) {
+    const term = findTerm(args.term)
+    if (!term) {
       const closest = closestTerms(args.term).map((term) => `\`glossary ${term[language].name.toLowerCase()}\``)
       throw new UserError('unknown-term', { given: args.term.slice(0, 80), lines: closest.join(', ') || '`glossary`' })
     }
 
-    const { name, means } = found[language]
-    return answer({ title: name, text: `${means}\n${translate('more', { command: found.command })}` })
+    const { name, means } = term[language]
+    return answer({ title: name, text: `${means}\n${translate('more', { command: term.command })}` })
   },
 })

@@ -75,11 +75,11 @@ export default defineCommand({
 
 /** Counts the nodes and guests, if Proxmox answers. A host that is in no cluster gives only its name, as `node`. */
 async function readState(proxmox: ProxmoxPort, signal: AbortSignal): Promise<(Values & { node?: string }) | undefined> {
-  const reading = Promise.all([proxmox.resources({ signal }), proxmox.clusterStatus({ signal })])
-  const read = await bestEffort(reading, 'The greeting then says nothing about the cluster.')
-  if (!read) return undefined
+  const requests = Promise.all([proxmox.resources({ signal }), proxmox.clusterStatus({ signal })])
+  const replies = await bestEffort(requests, 'The greeting then says nothing about the cluster.')
+  if (!replies) return undefined
 
-  const [{ nodes, guests }, status] = read
+  const [{ nodes, guests }, status] = replies
   if (!status.cluster) return { node: nodes[0]?.name ?? '' }
 
   const upNodes = listUpNodes(nodes)

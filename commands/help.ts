@@ -166,13 +166,13 @@ export default defineCommand({
 
     if (atTopicPattern.test(typed)) return answer(aboutAt(context))
 
-    const found = services.catalogue.findExact(tokens)
-    if (!found) throw new UserError('unknown-command', { given: typed.slice(0, 80) })
-    return answerWith((extent) => aboutCommand(found.entry, extent, context))
+    const match = services.catalogue.findExact(tokens)
+    if (!match) throw new UserError('unknown-command', { given: typed.slice(0, 80) })
+    return answerWith((extent) => aboutCommand(match.entry, extent, context))
   },
 })
 
 /** People see the short card, and programs read the whole one. */
-function abridge(whole: Answer, { title, actions = [], ...abridged }: Answer): Plan {
-  return answer({ ...whole, title, actions, abridged })
+function abridge(full: Answer, { title, actions = [], ...abridged }: Answer): Plan {
+  return answer({ ...full, title, actions, abridged })
 }

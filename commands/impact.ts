@@ -1,3 +1,10 @@
+/**
+ * What would happen if a node or a storage failed: a prediction, which `drill run` tests.
+ *
+ * It applies the rules of Proxmox's high availability (HA) to the current configuration, and changes nothing. `impact
+ * pve1` shows which guests HA would restart where, and whether the cluster and Ceph would keep working. `impact` alone
+ * compares the loss of each node, and `impact STORAGE` lists the guests that depend on that storage.
+ */
 import { z } from 'zod'
 import { readCephLosses } from '../src/cluster/ceph/loss.ts'
 import { disarmedState } from '../src/cluster/guests/ha-state.ts'
@@ -16,7 +23,6 @@ import { readPermissions } from '../src/core/permissions.ts'
 import { arg } from '../src/core/values/args.ts'
 import type { Guest, StorageConfig } from '../src/proxmox/port.ts'
 
-/** What would happen if a node or a storage failed: a prediction, which `drill run` tests. */
 export default defineCommand({
   aliases: { es: ['impacto'] },
   role: 'viewer',
@@ -105,10 +111,10 @@ export default defineCommand({
       proxmox.storageConfig({ signal }),
     ])
 
-    const readFacts = async (look: PlacementFacts, name: string): Promise<NodeFacts> => {
-      const ip = look.status.members.find((member) => member.name === name)?.ip
+    const readFacts = async (placement: PlacementFacts, name: string): Promise<NodeFacts> => {
+      const ip = placement.status.members.find((member) => member.name === name)?.ip
       const ownParts = ip === undefined ? [] : await services.doctor.ownServicesAt([ip])
-      return { look, ownParts, isHaDisarmed: disarmedState(look.ha) !== undefined }
+      return { look: placement, ownParts, isHaDisarmed: disarmedState(placement.ha) !== undefined }
     }
 
     const { kind } = args
@@ -116,7 +122,7 @@ export default defineCommand({
     const named = args.what ?? args.storage
     if (named === undefined && kind !== 'storage' && remainingNodes.length > 0) {
       const vmids = chooseGuestsToRead(guests)
-      const [look, cephLosses] = await Promise.all([
+      const [placement, cephLosses] = await Promise.all([
         readPlacementFacts(proxmox, ({ vmid }) => vmids.has(vmid), signal),
         readCephLosses(
           proxmox,
@@ -124,21 +130,21 @@ export default defineCommand({
           { signal },
         ),
       ])
-      const model = modelCluster(look)
+      const model = modelCluster(placement)
       const losses = remainingNodes.map(async (node, index) => ({
         stop: judgeStop(model, cephLosses[index]!, { node, kind }),
-        facts: await readFacts(look, node),
+        facts: await readFacts(placement, node),
       }))
       return answer(anyNodeImpactCard(await Promise.all(losses), context))
     }
 
     const what = named ?? pickClockNode({ nodes })
-    const given = what.trim().toLowerCase()
-    const node = nodes.find(({ name }) => name.toLowerCase() === given)
-    const storage = storages.find((row) => row.storage.toLowerCase() === given)?.storage
+    const lowerCaseName = what.trim().toLowerCase()
+    const node = nodes.find(({ name }) => name.toLowerCase() === lowerCaseName)
+    const storage = storages.find((row) => row.storage.toLowerCase() === lowerCaseName)?.storage
     if (storage !== undefined && !node) {
-      const look = await readPlacementFacts(proxmox, () => true, signal)
-      return answer(storageImpactCard(storage, undefined, look, context.strings))
+      const placement = await readPlacementFacts(proxmox, () => true, signal)
+      return answer(storageImpactCard(storage, undefined, placement, context.strings))
     }
 
     if (!node) {
@@ -153,12 +159,12 @@ export default defineCommand({
     if (hasLeftCluster(node)) throw new UserError('already-offline', { node: name })
     if (args.kind === 'storage') {
       const lost = chooseLostStorage(args.storage, storages, name, cluster)
-      const look = await readPlacementFacts(proxmox, (guest) => guest.node === name, signal)
-      return answer(storageImpactCard(lost, name, look, context.strings))
+      const placement = await readPlacementFacts(proxmox, (guest) => guest.node === name, signal)
+      return answer(storageImpactCard(lost, name, placement, context.strings))
     }
 
-    const { snapshot: look, ...stop } = await readNodeStop(proxmox, { node: name, kind: args.kind }, signal)
-    return answer(nodeImpactCard(stop, await readFacts(look, name), context))
+    const { snapshot: placement, ...stop } = await readNodeStop(proxmox, { node: name, kind: args.kind }, signal)
+    return answer(nodeImpactCard(stop, await readFacts(placement, name), context))
   },
 })
 
@@ -174,12 +180,12 @@ function chooseGuestsToRead(guests: readonly Guest[]): Set<number> {
 
 /** @throws UserError `which-storage`, and as `findStorage` */
 function chooseLostStorage(
-  given: string | undefined,
+  typedStorage: string | undefined,
   storages: StorageConfig[],
   node: string,
   cluster: string,
 ): string {
-  if (given !== undefined) return findStorage(storages, given, cluster).storage
+  if (typedStorage !== undefined) return findStorage(storages, typedStorage, cluster).storage
 
   const shared = storages.filter((row) => row.shared && (row.nodes?.includes(node) ?? true))
   const names = shared.map(({ storage }) => storage)

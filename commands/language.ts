@@ -3,7 +3,7 @@ import { answer, defineCommand, planAction } from '../src/core/command.ts'
 import { languages } from '../src/core/language.ts'
 import { arg } from '../src/core/values/args.ts'
 
-/** Shows or changes the language of the asker's answers. */
+/** Shows or changes the language of the caller's answers. */
 export default defineCommand({
   aliases: { es: ['idioma'] },
   role: 'anyone',

@@ -1,3 +1,10 @@
+/**
+ * Wakes a colleague by direct message and push notification. Quiet hours and maintenance windows do not hold it back.
+ *
+ * `page ana the NAS is down` sends one page to all of Ana's accounts and devices. A page that is typed in the thread of
+ * an incident is about that incident. Repeats and too many pages to one person are refused when the page is sent, not
+ * when it is planned.
+ */
 import { z } from 'zod'
 import { answer, type CommandStrings, defineCommand, type PlanContext, planAction } from '../src/core/command.ts'
 import { UserError } from '../src/core/errors.ts'
@@ -32,7 +39,6 @@ type Context = PlanContext<
 
 const maxOffered = 4
 
-/** Wakes a colleague by direct message and push notification. Quiet hours and maintenance windows do not hold it back. */
 export default defineCommand({
   aliases: { es: ['avisar'] },
   role: 'operator',

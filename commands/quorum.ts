@@ -1,3 +1,10 @@
+/**
+ * Shows the votes of a cluster and explains them to somebody who does not know the term.
+ *
+ * Each node normally has one vote, and the cluster accepts changes only while more than half of all votes are present.
+ * So three nodes can lose one, and two nodes can lose none. A QDevice is an external service that adds a vote. The card
+ * is green only if the cluster can lose another node and there is no advice to give.
+ */
 import { z } from 'zod'
 import { describeUnread } from '../src/cluster/guests/prediction.ts'
 import { describeQuorum } from '../src/cluster/ha/prediction/outlook.ts'
@@ -10,7 +17,6 @@ import type { Field, State } from '../src/core/message.ts'
 import { readPermissions } from '../src/core/permissions.ts'
 import { type Cell, tableOf } from '../src/core/table.ts'
 
-/** The votes of a cluster and what they mean, for somebody who hears of it for the first time. */
 export default defineCommand({
   role: 'viewer',
   risk: 'reads',

@@ -127,12 +127,12 @@ function readRequest(request: Request, { resources, nowMs }: Present, locale: Lo
   const { guest, since = '' } = request
   if (guest === undefined) return request
 
-  const isCalledSo = ({ name }: { name: string }): boolean => name.toLowerCase() === guest.toLowerCase()
-  if (resources?.guests.some(isCalledSo) || resources?.nodes.some(isCalledSo)) return request
+  const hasTypedName = ({ name }: { name: string }): boolean => name.toLowerCase() === guest.toLowerCase()
+  if (resources?.guests.some(hasTypedName) || resources?.nodes.some(hasTypedName)) return request
 
   // Without quotes, `since:last night` leaves its second word as the guest.
-  const joinings = /^\d{3,}$/.test(guest) ? [] : [`${guest} ${since}`.trim(), `${since} ${guest}`.trim()]
-  const time = joinings.find((text) => parseSince(text, nowMs, locale) !== undefined)
+  const candidates = /^\d{3,}$/.test(guest) ? [] : [`${guest} ${since}`.trim(), `${since} ${guest}`.trim()]
+  const time = candidates.find((text) => parseSince(text, nowMs, locale) !== undefined)
   return time === undefined ? request : { since: time }
 }
 

@@ -1,3 +1,9 @@
+/**
+ * Hides findings of the last check for a time. Later findings, and one that becomes critical, are not hidden.
+ *
+ * A finding is one result of a check of `health`, such as a guest without a backup. Snoozes are stored by the id of
+ * each finding and not for the whole check, so `snooze` never hides a problem that the person has not seen.
+ */
 import { z } from 'zod'
 import { defineCommand, planAction } from '../src/core/command.ts'
 import { UserError } from '../src/core/errors.ts'
@@ -15,7 +21,6 @@ const isAbout = (finding: Finding, names: readonly string[]): boolean =>
     names.includes(String(name).toLowerCase()),
   )
 
-/** Hides findings of the last check for a time. Later findings, and one that becomes critical, are not hidden. */
 export default defineCommand({
   aliases: { es: ['posponer'] },
   role: 'operator',

@@ -1,3 +1,11 @@
+/**
+ * The whole cluster on one card, in a fixed number of requests. What cannot be read is shown as unknown, never left
+ * out.
+ *
+ * Only the list of nodes, guests and storages is essential. The reads of votes, high availability (HA), tasks, jobs and
+ * incidents go through `observe`, which turns a failure into "unknown" with its reason. Each topic becomes a `Line`
+ * with a state and perhaps a problem. The title names the first problems, and says "healthy" only if there are none.
+ */
 import { z } from 'zod'
 import { summarizeCeph } from '../src/cluster/ceph/problems.ts'
 import { isCephType, readCeph } from '../src/cluster/ceph/read.ts'
@@ -36,7 +44,6 @@ import { isShuttingDown } from '../src/features/power/planned-outage.ts'
 const maxProblemsInTitle = 2
 const maxIncidents = 50
 
-/** The whole cluster on one card, in a fixed number of requests. What cannot be read is shown as unknown, never left out. */
 export default defineCommand({
   aliases: { es: ['estado'] },
   role: 'viewer',
@@ -199,7 +206,7 @@ export default defineCommand({
     const cephReading = storages.some(isCephType) ? await readCeph(proxmox, { signal }) : undefined
     const ceph = cephReading ? summarizeCeph(cephReading, caller.language) : []
 
-    // The state of what is on such a node is not known. The node's own row says that it is down.
+    // The guests and storages of a node that is down are unknown. The node's own row already reports the problem.
     const downNodes = new Set(nodes.filter((node) => !isUp(node)).map(({ name }) => name))
     const reachableStorages = storages.filter(({ node }) => !downNodes.has(node))
     const counts = countGuests(guests, downNodes)

@@ -1,3 +1,9 @@
+/**
+ * Who uses CPU, memory, disk and network now, and what slows a guest down.
+ *
+ * Proxmox reports the disk and network traffic of a guest as counters that only grow. To get rates, they are compared
+ * with the earlier readings in `services.counters`. For one guest the card adds its history and a chart.
+ */
 import { z } from 'zod'
 import { guestTitle } from '../src/cluster/guests/guest.ts'
 import { type Answer, answer, defineCommand } from '../src/core/command.ts'
@@ -26,7 +32,6 @@ import { usageTexts } from '../src/features/usage/texts.ts'
 /** On a busy machine, the card goes without its chart after this time. */
 const chartTimeoutMs = 5000
 
-/** Who uses CPU, memory, disk and network now, and what slows a guest down. */
 export default defineCommand({
   aliases: { es: ['consumo'] },
   role: 'viewer',
@@ -84,7 +89,7 @@ export default defineCommand({
   ],
   async plan({ args, proxmox, cluster, services, caller, signal }) {
     // The list of guests needs the tasks too, and those who ask at the same moment share one request.
-    const [{ nodes, guests }, tasks, earlier] = await Promise.all([
+    const [{ nodes, guests }, tasks, earlierCounters] = await Promise.all([
       readResources(proxmox, signal),
       bestEffort(proxmox.clusterTasks({ signal }), 'the card says that the tasks are unknown'),
       services.counters.read(cluster),
@@ -101,17 +106,17 @@ export default defineCommand({
       strings: services.strings[language],
     }
     const readNode = (name: string) =>
-      readUsage(proxmox, { nodes: nodes.filter((node) => node.name === name), guests, tasks }, earlier)
+      readUsage(proxmox, { nodes: nodes.filter((node) => node.name === name), guests, tasks }, earlierCounters)
 
     if (args.guest === undefined) {
       const hosts = new Set(guests.map(({ node }) => node))
       const shownNodes = nodes.filter(({ name }) => sees === 'everything' || hosts.has(name))
-      const usage = await readUsage(proxmox, { nodes: shownNodes, guests, tasks }, earlier)
+      const usage = await readUsage(proxmox, { nodes: shownNodes, guests, tasks }, earlierCounters)
       return answer(describeCluster(cluster, usage, context))
     }
 
-    const given = args.guest.toLowerCase()
-    const node = nodes.find(({ name }) => name.toLowerCase() === given)
+    const typedName = args.guest.toLowerCase()
+    const node = nodes.find(({ name }) => name.toLowerCase() === typedName)
     if (node) return answer(describeNode(await readNode(node.name), context))
 
     const guest = findGuest(guests, args.guest, cluster)

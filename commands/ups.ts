@@ -1,3 +1,11 @@
+/**
+ * What the UPS reports now, and what Quorum does in a power cut. It also answers while the nodes are off.
+ *
+ * The UPS is read through NUT (Network UPS Tools), not through Proxmox. A "rule" is the setting in quorum.yaml by which
+ * Quorum shuts the cluster down when the battery runs low. If the UPS stops answering while on mains power, the rule
+ * does nothing. If it stops answering while on battery, the rule assumes that the battery is running out. The card says
+ * which applies.
+ */
 import { z } from 'zod'
 import { describeTokenFault, tokenTexts } from '../src/cluster/access/token-faults.ts'
 import { type Answer, answer, defineCommand } from '../src/core/command.ts'
@@ -15,7 +23,6 @@ import {
 } from '../src/features/power/nut/texts.ts'
 import type { UpsRule, UpsStatus } from '../src/features/power/power.ts'
 
-/** What the UPS reports now, and what Quorum does in a power cut. It also answers while the nodes are off. */
 export default defineCommand({
   aliases: { es: ['sai'] },
   role: 'viewer',
@@ -112,10 +119,10 @@ export default defineCommand({
 
     const wasOnBattery = outage?.status.source === 'battery'
     const hasGivenUp = outage?.stage === 'aborted' || outage?.stage === 'shutdown-failed'
-    const actsInSilence = wasOnBattery && !outage.isStatusOutdated && !hasGivenUp
+    const shutsDownWithoutReading = wasOnBattery && !outage.isStatusOutdated && !hasGivenUp
 
     const warnings = (status?.warnings ?? []).map((warning) => describeUpsWarning(warning, language))
-    if (rule && !status) warnings.push(translate(actsInSilence ? 'ruleGoesOn' : 'ruleBlind'))
+    if (rule && !status) warnings.push(translate(shutsDownWithoutReading ? 'ruleGoesOn' : 'ruleBlind'))
     warnings.push(...risks.map((risk) => describeUpsRisk(risk, language)))
     warnings.unshift(...faults.map((fault) => describeTokenFault(fault, language)))
 
@@ -154,8 +161,8 @@ export default defineCommand({
       return answer({ title: translate('unknown'), state: 'warning', text, fields, actions })
     }
 
-    const isWell = !isOnBattery && !reading.isBatteryLow && warnings.length === 0
-    return answer({ ...describeStatus(reading, language), state: isWell ? 'ok' : 'warning', fields, actions })
+    const isHealthy = !isOnBattery && !reading.isBatteryLow && warnings.length === 0
+    return answer({ ...describeStatus(reading, language), state: isHealthy ? 'ok' : 'warning', fields, actions })
   },
 })
 

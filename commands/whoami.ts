@@ -4,7 +4,7 @@ import type { Field } from '../src/core/message.ts'
 import { isRoleAtLeast, roles } from '../src/core/roles.ts'
 import { knownClusters } from '../src/orders/choose-cluster.ts'
 
-/** Shows the asker's identity and role, also to people without a role. */
+/** Shows the caller's identity and role, also to people without a role. */
 export default defineCommand({
   aliases: { es: ['quiénsoy'] },
   role: 'anyone',

@@ -1,3 +1,13 @@
+/**
+ * Gives somebody a role on a path. With `may:` it finds the smallest role that allows the given activity or command.
+ *
+ * Proxmox keeps permissions in an access control list (ACL). An entry gives a user, group or API token a role, which is
+ * a set of privileges, on a path such as /vms/100. An entry replaces the roles that were inherited from the paths
+ * above, so a grant can also take privileges away. The plan shows both effects.
+ *
+ * Full control of the cluster needs `everything:yes`, and a change to Quorum's own permissions needs `ours:yes`.
+ * workers/access/access-change.ts writes the entry.
+ */
 import { z } from 'zod'
 import { accessArgs, changeFields, describeRoles, tokenWarnings } from '../../src/cluster/access/describe.ts'
 import {
@@ -26,9 +36,6 @@ import accessChange from '../../workers/access/access-change.ts'
 /** The names of the dialogs in the web interface. */
 const dialogs = { user: 'User Permission', group: 'Group Permission', token: 'API Token Permission' }
 
-/**
- * Gives somebody a role on a path. With `may:` it finds the smallest role that allows the given activity or command.
- */
 export default defineCommand({
   aliases: { es: ['otorgar'] },
   role: 'admin',

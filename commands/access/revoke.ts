@@ -1,3 +1,11 @@
+/**
+ * Removes one or all roles that somebody has on a path, and shows which inherited roles apply afterwards.
+ *
+ * In Proxmox, an entry of the access control list (ACL) hides the roles inherited from the paths above it. So removing
+ * the entry on /vms/100 may leave somebody with the same privileges or with more, for example through a role on /vms.
+ *
+ * A change to Quorum's own permissions needs `ours:yes`. workers/access/access-change.ts removes the entries.
+ */
 import { z } from 'zod'
 import { accessArgs, changeFields, describeRoles, tokenWarnings } from '../../src/cluster/access/describe.ts'
 import {
@@ -16,7 +24,6 @@ import { shellLine } from '../../src/core/shell.ts'
 import { arg } from '../../src/core/values/args.ts'
 import accessChange from '../../workers/access/access-change.ts'
 
-/** Removes one or all roles that somebody has on a path, and shows which inherited roles apply afterwards. */
 export default defineCommand({
   aliases: { es: ['revocar'] },
   role: 'admin',

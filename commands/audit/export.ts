@@ -70,7 +70,7 @@ function asMarkdown(entries: readonly ReadEntry[], modifiedLabel: string): strin
 
   const rows = entries.map(({ seq, record }) => {
     // An entry with a wrong signature has no record, so only its number is shown.
-    if (!record) return writeRow([String(seq), '', modifiedLabel, ...Array(8).fill('')])
+    if (!record) return writeRow([String(seq), '', modifiedLabel, ...Array(columns.length - 3).fill('')])
     return writeRow(toCells(record))
   })
 
@@ -100,9 +100,11 @@ function toCells(record: AuditRecord): string[] {
   ]
 }
 
+const maxCellLength = 300
+
 /** Escapes a text for one cell of a Markdown table. */
 const escapeCell = (text: string): string =>
   text
     .replace(/\s+/g, ' ')
     .replace(/[\\|`<>[\]*_]/g, '\\$&')
-    .slice(0, 300)
+    .slice(0, maxCellLength)

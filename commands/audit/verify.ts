@@ -1,9 +1,15 @@
+/**
+ * Checks the whole audit trail and shows where it was modified.
+ *
+ * Each entry is signed together with the signature of the entry before it, so a changed or inserted entry breaks the
+ * chain. The "head" is the signature of the newest entry. Heads are saved daily outside Redis, and comparing with them
+ * shows whether the trail still contains what it contained then.
+ */
 import { z } from 'zod'
 import { postVerdict } from '../../src/core/audit.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { arg } from '../../src/core/values/args.ts'
 
-/** Checks the whole audit trail and shows where it was modified. */
 export default defineCommand({
   aliases: { es: ['verificar'] },
   role: 'admin',

@@ -1,3 +1,10 @@
+/**
+ * The backups of one guest, or the newest one of each, with the guests that have none.
+ *
+ * Proxmox files backups under the guest's numeric id (VMID), and gives the VMID of a deleted guest to a later one. So a
+ * backup of VMID 100 may belong to another guest than today's VM 100. Such backups are listed apart. Neither they nor
+ * those that failed verification make a guest count as backed up.
+ */
 import { z } from 'zod'
 import { type Backup, backupId, vmidOf } from '../../src/cluster/backups/backups.ts'
 import { type OwnedBackups, readAllBackups, readGuestBackups } from '../../src/cluster/backups/ownership.ts'
@@ -20,7 +27,6 @@ import type { Guest, Resources } from '../../src/proxmox/port.ts'
 const maxRows = 100
 const maxNamedBackups = 10
 
-/** The backups of one guest, or the newest one of each, with the guests that have none. */
 export default defineCommand({
   aliases: { es: ['listar'] },
   role: 'viewer',
@@ -111,15 +117,22 @@ interface Overview {
 
 async function readClusterOverview(context: WithStrings<'ofAll'>, resources: Resources): Promise<Overview> {
   const list = await readAllBackups(context, resources)
-  const sound = list.backups.filter(({ isDamaged }) => !isDamaged)
+  const intactBackups = list.backups.filter(({ isDamaged }) => !isDamaged)
 
-  const backedUpVmids = new Set(sound.map(({ vmid }) => vmid))
+  const backedUpVmids = new Set(intactBackups.map(({ vmid }) => vmid))
   const guests = resources.guests.filter(({ template }) => !template)
   const withoutBackup = guests.filter(({ vmid }) => !backedUpVmids.has(vmid))
 
   const count = guests.length - withoutBackup.length
   const title = context.translate('ofAll', { cluster: context.cluster, count, guestCount: guests.length })
-  return { title, list, rows: keepNewestOfEachVmid(sound), scope: 'cluster', withoutBackup, unchecked: list.unchecked }
+  return {
+    title,
+    list,
+    rows: keepNewestOfEachVmid(intactBackups),
+    scope: 'cluster',
+    withoutBackup,
+    unchecked: list.unchecked,
+  }
 }
 
 async function readGuestOverview(
@@ -134,9 +147,9 @@ async function readGuestOverview(
   const guest = resources.guests.find((candidate) => candidate.vmid === vmid)
 
   const values = { guest: guest ? guestTitle(guest) : typedGuest, count: backups.length }
-  const newestSound = backups.find(({ isDamaged }) => !isDamaged)
-  const title = newestSound
-    ? translate('ofGuest', { ...values, time: timestampMarkup(newestSound.madeAt * 1000, caller) })
+  const newestIntact = backups.find(({ isDamaged }) => !isDamaged)
+  const title = newestIntact
+    ? translate('ofGuest', { ...values, time: timestampMarkup(newestIntact.madeAt * 1000, caller) })
     : translate(backups.length > 0 ? 'onlyDamaged' : 'noneOfGuest', values)
   return { title, list, rows: backups, scope: 'guest', guest, withoutBackup: [], unchecked: [] }
 }

@@ -1,3 +1,13 @@
+/**
+ * Restores a backup as a new guest, or with a confirmation and an approval over the original.
+ *
+ * Proxmox lets only root@pam, and no API token, restore bind mounts, host devices and raw `lxc.*` lines. With
+ * `root:true` the job logs in as root if the backup has any of these.
+ *
+ * A copy (workers/backups/backup-restore.ts) stays stopped, and gets new MAC addresses so that it does not collide with
+ * the original. An overwrite (workers/backups/backup-overwrite.ts) cannot be undone: Proxmox deletes the old disks
+ * before it restores, so the plan checks first that this backup really belongs to this guest.
+ */
 import { z } from 'zod'
 import { backupId } from '../../src/cluster/backups/backups.ts'
 import { restoreLine } from '../../src/cluster/backups/restore.ts'
@@ -41,7 +51,6 @@ const Args = z.object({
 })
 type Context<Word extends string> = WithStrings<Word, z.output<typeof Args>>
 
-/** Restores a backup as a new guest, or with a confirmation and an approval over the original. */
 export default defineCommand({
   aliases: { es: ['restaurar'] },
   role: 'operator',
@@ -145,7 +154,8 @@ async function planCopy(
   await refuseTakenVmid(proxmox, args.vmid, signal)
 
   const name = args.name ?? plan.nameWith('restored')
-  // Under its own VMID it is the deleted guest again, which DHCP servers and licences know by its MAC addresses and UUID.
+  // A restore to the backup's own VMID brings a deleted guest back. It keeps its MAC addresses and UUID, because DHCP
+  // servers and licenses depend on them.
   const keepsMacs = args.vmid === plan.backup.vmid
   const payload = { ...order, name, vmid: args.vmid, keepsMacs }
 

@@ -1,3 +1,12 @@
+/**
+ * Backs up one guest or many now. It deletes no older backup.
+ *
+ * workers/backups/backup-run.ts runs vzdump, the backup tool of Proxmox. In the mode `snapshot` the guest keeps
+ * running; the other modes interrupt it and so need a confirmation. vzdump skips bind mounts and disks that are
+ * excluded from backups, so the plan for a single guest lists them.
+ *
+ * For a selection such as `tag:lab`, workers/guests/guest-bulk.ts runs that worker for each guest.
+ */
 import { z } from 'zod'
 import { chooseBackupStorage } from '../../src/cluster/backups/backups.ts'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
@@ -20,7 +29,6 @@ import type { Guest } from '../../src/proxmox/port.ts'
 import backupRun from '../../workers/backups/backup-run.ts'
 import guestBulk from '../../workers/guests/guest-bulk.ts'
 
-/** Backs up one guest or many now. It deletes no older backup. */
 export default defineCommand({
   ...changesOneOrMany,
   also: [],

@@ -1,3 +1,13 @@
+/**
+ * Lists the backup jobs of Proxmox, or creates one. One that deletes old backups needs an approval.
+ *
+ * Proxmox runs such a job by itself, also while Quorum is down; workers/backups/backup-schedule.ts only creates it. Its
+ * schedule is a systemd-like calendar event, in which a lone number is a minute: `2` means two minutes past every hour,
+ * not 02:00. The plan points that out.
+ *
+ * Jobs name guests by their numeric id (VMID), which Proxmox reuses after a guest is deleted. So the list warns of
+ * VMIDs without a guest, and the plan warns if pruning would delete the backups of an earlier guest.
+ */
 import { z } from 'zod'
 import { chooseBackupStorage } from '../../src/cluster/backups/backups.ts'
 import { findLoneMinute, looksLikeCalendarEvent } from '../../src/cluster/backups/calendar-event.ts'
@@ -18,7 +28,6 @@ import { normalizeCalendarEvent } from '../../src/core/values/times.ts'
 import type { Guest, Resources } from '../../src/proxmox/port.ts'
 import backupSchedule from '../../workers/backups/backup-schedule.ts'
 
-/** Lists the backup jobs of Proxmox, or creates one. One that deletes old backups needs an approval. */
 export default defineCommand({
   aliases: { es: ['programar'] },
   role: 'operator',

@@ -57,6 +57,7 @@ export default defineCommand({
       fields: [],
       warnings: [translate('ends')],
       explain: { shell: [shellLine`pvesh delete /cluster/backup/${id}`], clicks: [translate('click')] },
+      // The time of the next run changes by itself, which must not void a confirmation.
       state: { ...job, 'next-run': undefined },
     })
   },

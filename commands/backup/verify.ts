@@ -1,3 +1,12 @@
+/**
+ * Tests a backup by booting a temporary copy without network. The original is not touched.
+ *
+ * workers/backups/backup-verify.ts restores the copy, boots it, waits for its guest agent and deletes it again. The
+ * copy runs next to the original, so its node must have enough free memory.
+ *
+ * A backup with bind mounts or host devices can be restored only by root@pam. That copy is not started, because it
+ * would use the same directories and devices as the original.
+ */
 import { z } from 'zod'
 import { lxcLinesKey, restoreLine } from '../../src/cluster/backups/restore.ts'
 import {
@@ -17,7 +26,6 @@ import { readPermissions } from '../../src/core/permissions.ts'
 import { arg, MiB } from '../../src/core/values/args.ts'
 import backupVerify from '../../workers/backups/backup-verify.ts'
 
-/** Tests a backup by booting a temporary copy without network. The original is not touched. */
 export default defineCommand({
   aliases: { es: ['verificar'] },
   role: 'operator',
@@ -90,7 +98,7 @@ export default defineCommand({
     const plan = await planRestore(context)
     const { resources, original, title, nameWith, fields, rootOnlyKeys } = plan
 
-    // Without its lxc.* lines a copy reaches nothing of the node, and can be started.
+    // A restore by token drops the lxc.* lines. The copy is then safe to start, so these lines alone do not need root.
     const usesRoot = args.root && rootOnlyKeys.some((key) => key !== lxcLinesKey)
     const { order, warnings } = usesRoot ? restoreCompletely(plan, strings) : restoreByToken(plan, strings)
     if (usesRoot) warnings.push(interpolate(strings.backups.notStarted, { keys: rootOnlyKeys.join(', ') }))

@@ -1,3 +1,11 @@
+/**
+ * Applies the steps of a blueprint that are missing on the cluster. If one step is not possible, nothing is changed.
+ *
+ * A blueprint is a YAML file that describes how a cluster should be set up. Comparing it with the cluster gives a list
+ * of steps, each of which is the job of an ordinary command such as `storage add`.
+ * workers/blueprints/blueprint-apply.ts runs them in order as one job, so one confirmation covers them all. The plan
+ * needs an admin if one of its steps does.
+ */
 import { z } from 'zod'
 import { haDecidedOn, refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
 import type { HaChange } from '../../src/cluster/ha/changes.ts'
@@ -16,9 +24,6 @@ import { type Job, type Step, sections } from '../../src/features/blueprints/ste
 import { describeWarnings } from '../../src/features/blueprints/warnings.ts'
 import blueprintApply from '../../workers/blueprints/blueprint-apply.ts'
 
-/**
- * Applies the steps of a blueprint that are missing on the cluster. If one step is not possible, nothing is changed.
- */
 export default defineCommand({
   aliases: { es: ['aplicar'] },
   role: 'operator',

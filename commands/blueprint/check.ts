@@ -1,3 +1,7 @@
+/**
+ * Checks a blueprint, a YAML file that describes how a cluster should be set up, in two stages: first the file alone,
+ * with the line of each error; then, if the file is valid, whether each of its steps is possible on this cluster.
+ */
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -5,7 +9,6 @@ import { arg } from '../../src/core/values/args.ts'
 import { describeFault, readBlueprint, shortName, stepsTable } from '../../src/features/blueprints/describe.ts'
 import { planBlueprint } from '../../src/features/blueprints/plan.ts'
 
-/** Lists all errors of a blueprint with their lines, then the steps that are not possible on this cluster. */
 export default defineCommand({
   aliases: { es: ['revisar'] },
   role: 'viewer',

@@ -1,3 +1,9 @@
+/**
+ * Exports the cluster as a blueprint, and lists what a blueprint cannot describe.
+ *
+ * A blueprint is a YAML file that describes how a cluster should be set up. `blueprint plan` later compares the cluster
+ * with it, and `blueprint apply` creates what is missing.
+ */
 import { z } from 'zod'
 import { exportedAs } from '../../src/core/cards/export.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
@@ -6,7 +12,6 @@ import { readPermissions } from '../../src/core/permissions.ts'
 import { readClusterFacts } from '../../src/features/blueprints/cluster-facts.ts'
 import { exportBlueprint } from '../../src/features/blueprints/export.ts'
 
-/** Exports the cluster as a blueprint, and lists what a blueprint cannot describe. */
 export default defineCommand({
   aliases: { es: ['exportar'] },
   role: 'viewer',

@@ -1,3 +1,8 @@
+/**
+ * Shows each step of a blueprint: done, to do, or not possible.
+ *
+ * A blueprint is a YAML file that describes how a cluster should be set up. This is the dry run of `blueprint apply`.
+ */
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import type { Message } from '../../src/core/message.ts'
@@ -8,7 +13,6 @@ import { planBlueprint } from '../../src/features/blueprints/plan.ts'
 import { sections } from '../../src/features/blueprints/step.ts'
 import { describeWarnings } from '../../src/features/blueprints/warnings.ts'
 
-/** Shows each step of a blueprint: done, to do, or not possible. */
 export default defineCommand({
   role: 'viewer',
   risk: 'reads',

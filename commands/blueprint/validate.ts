@@ -1,3 +1,12 @@
+/**
+ * Runs the drills of a blueprint. The cluster must match the blueprint first.
+ *
+ * A blueprint is a YAML file that describes a cluster. Its section `validate` lists drills: a node is made to fail on
+ * purpose, and high availability (HA) must restart its guests on the expected nodes in time. For example, `{ drill:
+ * shutdown, node: pve1, expect: { 100: pve2 }, within: 180s }`.
+ *
+ * The plan checks every drill before the first one starts. workers/blueprints/blueprint-validate.ts runs them in turn.
+ */
 import { z } from 'zod'
 import { sidOf } from '../../src/cluster/guests/ha-state.ts'
 import { answer, defineCommand, planJob } from '../../src/core/command.ts'
@@ -13,14 +22,13 @@ import { describeChecks } from '../../src/features/drills/plan-card.ts'
 import { approvedPart, planDrill, readDrillFacts } from '../../src/features/drills/predict.ts'
 import blueprintValidate from '../../workers/blueprints/blueprint-validate.ts'
 
-/** Runs the drills of a blueprint. The cluster must match the blueprint first. */
 export default defineCommand({
   aliases: { es: ['validar'] },
   role: 'operator',
   risk: 'endangers',
   isPlannedOnce: true,
   approval: 'drill',
-  // Not found through the examples: in the simulated cluster they are all refused.
+  // Workers are usually derived from the examples, but the simulated cluster refuses all examples of this command.
   workers: [blueprintValidate],
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({ file: arg.text() }),

@@ -1,3 +1,12 @@
+/**
+ * Says whether Ceph suits the nodes, and what a setup would give. It changes nothing.
+ *
+ * Ceph pools the local disks of all nodes into one shared storage. Each disk becomes an OSD (a storage daemon), and
+ * data is kept in three copies on different nodes, so only about a third of the raw space is usable.
+ *
+ * The card uses the same survey of disks and networks as `ceph setup`. It offers that command as a button only if the
+ * nodes lack nothing and no disk has to be wiped.
+ */
 import { z } from 'zod'
 import { layoutArgs, readLayoutArgs, setupCommand } from '../../src/cluster/ceph/setup/arguments.ts'
 import {
@@ -21,7 +30,6 @@ import { interpolate } from '../../src/core/language.ts'
 import { commandButton } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 
-/** Says whether Ceph suits the nodes, and what a setup would give. It changes nothing. */
 export default defineCommand({
   aliases: { es: ['planificar'] },
   role: 'viewer',

@@ -1,3 +1,13 @@
+/**
+ * Sets up Ceph, completes an interrupted setup, or adds new disks and nodes.
+ *
+ * Ceph pools the local disks of the nodes into shared storage. It needs packages, monitors (which keep its cluster
+ * map), an OSD (a storage daemon) for each disk, and a pool. The plan lists only what is missing, and
+ * workers/ceph/ceph-setup.ts creates it.
+ *
+ * An API token can neither install the packages nor create OSDs. Without a worker process that has root's password, the
+ * job shows lines for a person to paste. A disk that holds data is used only with `wipe:yes` and an approval.
+ */
 import { z } from 'zod'
 import { layoutArgs, readLayoutArgs } from '../../src/cluster/ceph/setup/arguments.ts'
 import {
@@ -21,7 +31,6 @@ import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import cephSetup from '../../workers/ceph/ceph-setup.ts'
 
-/** Sets up Ceph, completes an interrupted setup, or adds new disks and nodes. */
 export default defineCommand({
   aliases: { es: ['instalar', 'configurar'] },
   role: 'admin',

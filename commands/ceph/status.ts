@@ -1,3 +1,10 @@
+/**
+ * Shows the state of Ceph in one message. The number of requests does not depend on the number of OSDs.
+ *
+ * Ceph stores several copies of all data on OSDs, one daemon for each disk. An OSD is "up" while its daemon runs, and
+ * "in" while Ceph assigns data to it; the two are independent. Monitors keep the map of the cluster, and without a
+ * majority of them Ceph does not answer at all. The card then shows only that problem.
+ */
 import { z } from 'zod'
 import { joinNames, listProblems, stateOfProblems } from '../../src/cluster/ceph/problems.ts'
 import { readCeph } from '../../src/cluster/ceph/read.ts'
@@ -13,7 +20,6 @@ import { readPermissions } from '../../src/core/permissions.ts'
 import { formatSize } from '../../src/core/values/args.ts'
 import type { CephOsd } from '../../src/proxmox/replies/ceph.ts'
 
-/** Shows the state of Ceph in one message. The number of requests does not depend on the number of OSDs. */
 export default defineCommand({
   aliases: { es: ['estado'] },
   role: 'viewer',

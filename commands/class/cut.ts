@@ -1,3 +1,4 @@
+/** Lets a teacher fail the same node in the simulated cluster of every student. `class restore` undoes it. */
 import { defineSwitchCommand } from '../../src/features/course/classroom/switch-command.ts'
 
 export default defineSwitchCommand({

@@ -42,13 +42,13 @@ export default defineCommand({
     },
   },
   examples: [{ input: 'class remove ana', refuses: 'no-class' }],
-  async plan({ args: { student: given }, caller, translate, services }) {
+  async plan({ args: { student: typedName }, caller, translate, services }) {
     const teaching = await requireTeacher(services, caller)
     const students = teaching.students()
     const student =
-      students.find(({ identity }) => identity === given) ??
-      students.find(({ name }) => name.toLowerCase() === given.toLowerCase())
-    if (!student) throw new UserError('unknown-student', { given })
+      students.find(({ identity }) => identity === typedName) ??
+      students.find(({ name }) => name.toLowerCase() === typedName.toLowerCase())
+    if (!student) throw new UserError('unknown-student', { given: typedName })
 
     const { name, identity } = student
     return planAction({

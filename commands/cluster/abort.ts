@@ -1,9 +1,14 @@
+/**
+ * Stops the countdown after which Quorum shuts the cluster down in a power cut, like the button "Abort" on its card.
+ *
+ * The countdown begins when the battery of the UPS runs low. It is Quorum's own state, so this command sends no request
+ * to Proxmox and needs no job.
+ */
 import { z } from 'zod'
 import { defineCommand, planAction } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { abortShortcut } from '../../src/features/power/answers/countdown-words.ts'
 
-/** Does what Abort on the card of a power cut does. It does not ask Proxmox. */
 export default defineCommand({
   aliases: { es: ['abortar'] },
   role: 'operator',

@@ -1,3 +1,12 @@
+/**
+ * Creates a cluster on the host that the endpoints in quorum.yaml lead to.
+ *
+ * Nodes of a cluster talk through corosync, over one or more "links", each of which is a network address of the node.
+ * With a single link, a failure of that network separates the nodes, so the plan suggests a second one.
+ *
+ * The first node must be the host that answers Quorum's requests, because Quorum could not see a cluster on any other.
+ * workers/cluster/cluster-create.ts creates it and waits for quorum; `cluster join` adds the other nodes.
+ */
 import { z } from 'zod'
 import { refuseForeignLinks } from '../../src/cluster/nodes/membership/join-rules.ts'
 import { completeLinks, describeLinks, linkOptions, listLinks } from '../../src/cluster/nodes/membership/links.ts'
@@ -11,7 +20,6 @@ import clusterCreate from '../../workers/cluster/cluster-create.ts'
 /** The limit of Proxmox VE for cluster names. */
 const maxNameLength = 15
 
-/** Creates a cluster on the host that the endpoints in quorum.yaml lead to. */
 export default defineCommand({
   aliases: { es: ['crear'] },
   role: 'admin',

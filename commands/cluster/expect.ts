@@ -1,3 +1,12 @@
+/**
+ * Gives quorum back to the nodes that are left when most are dead, by lowering the expected votes to those present.
+ *
+ * A cluster accepts changes only with quorum: more than half of the expected votes. If two of three nodes are dead,
+ * `pvecm expected 1` lets the last one work again. If they are only cut off, both sides would run the same guests and
+ * destroy their disks. So the command refuses while a missing node still answers.
+ *
+ * Proxmox has no API for this. workers/cluster/cluster-expect.ts shows the line to a person and waits for quorum.
+ */
 import { z } from 'zod'
 import { computeQuorum } from '../../src/cluster/hosts/quorum.ts'
 import { readVoters } from '../../src/cluster/hosts/voters.ts'
@@ -9,7 +18,6 @@ import { describeReason } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import clusterExpect from '../../workers/cluster/cluster-expect.ts'
 
-/** Gives quorum back to the nodes that are left when most are dead, by lowering the expected votes to those present. */
 export default defineCommand({
   aliases: { es: ['votos'] },
   role: 'admin',
@@ -64,7 +72,8 @@ export default defineCommand({
   },
   examples: [{ input: 'cluster expect', refuses: 'has-quorum' }],
   async plan({ proxmox, cluster, translate, services, caller, signal }) {
-    // Both wait for the dead nodes, and the last node may reset itself a minute after it lost them.
+    // Both reads wait for the dead nodes. They run in parallel, because the last node may reset itself a minute after
+    // it lost quorum.
     const [voters, answering] = await Promise.all([
       readVoters(proxmox, { signal }),
       readAnsweringNodes(proxmox, signal),
@@ -78,7 +87,7 @@ export default defineCommand({
 
     const remaining = listUpNodes(voters.members).sort()
     const [node] = remaining
-    // Corosync is not running on the node that answers, so there is nobody to take the new number.
+    // If no node counts as online, corosync is not running on the one that answers, so its votes cannot be changed.
     if (node === undefined) throw new UserError('no-quorum', { cluster })
 
     const warnings = [translate('risk', { offline: offline.join(', ') })]

@@ -1,3 +1,9 @@
+/**
+ * Shows the corosync configuration, and what a host needs to join. The join password is never shown.
+ *
+ * Corosync is the service through which the nodes count their votes, over network addresses called links. A QDevice is
+ * an external service that adds a vote without being a node.
+ */
 import { z } from 'zod'
 import { parseQdevice } from '../../src/cluster/hosts/quorum.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
@@ -5,7 +11,6 @@ import { isUp } from '../../src/core/evidence/node-liveness.ts'
 import { describeReason, observe } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 
-/** Shows the corosync configuration, and what a host needs to join. The join password is never shown. */
 export default defineCommand({
   role: 'viewer',
   risk: 'reads',

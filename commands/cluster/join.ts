@@ -1,3 +1,14 @@
+/**
+ * Joins a host to the cluster, by its address or its name in quorum.yaml, or completes a join that ended with an error.
+ *
+ * In Proxmox the new host performs the join: it logs in on a member with root's password, and its own users, tokens and
+ * storages are replaced by the cluster's. It needs an address for each corosync link (a network over which the nodes
+ * vote).
+ *
+ * A host that quorum.yaml lists is joined by workers/cluster/cluster-join.ts. A typed address could be anybody's
+ * machine, and would receive root's password. So that plan shows the fingerprint of the host's certificate and needs an
+ * approval, and workers/cluster/cluster-join-address.ts runs it.
+ */
 import { z } from 'zod'
 import { inspectNewHost } from '../../src/cluster/nodes/membership/inspect-new-host.ts'
 import { formatAddress, isNodeName } from '../../src/cluster/nodes/membership/join-address.ts'
@@ -45,7 +56,6 @@ type Context = PlanContext<z.output<typeof argsSchema>, Required<CommandStrings>
 /** An address for each corosync link, as far as it is known. */
 type LinkAddresses = readonly (string | undefined)[]
 
-/** Joins a host to the cluster, by its address or its name in quorum.yaml, or completes a join that ended with an error. */
 export default defineCommand({
   aliases: { es: ['unir'] },
   role: 'admin',

@@ -1,3 +1,10 @@
+/**
+ * Removes a node that two members report as offline and that no guest, rule or service depends on.
+ *
+ * A removed node still has the cluster's configuration and keys, and would disturb the cluster if it started again. So
+ * the person must state with `unplugged:yes` that it cannot. workers/cluster/cluster-remove.ts repeats the checks, and
+ * verifies the removal on another member.
+ */
 import { z } from 'zod'
 import { checkRemoval } from '../../src/cluster/nodes/membership/leave-rules.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
@@ -7,7 +14,6 @@ import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import clusterRemove from '../../workers/cluster/cluster-remove.ts'
 
-/** Removes a node that two members report as offline and that no guest, rule or service depends on. */
 export default defineCommand({
   aliases: { es: ['quitar'] },
   role: 'admin',

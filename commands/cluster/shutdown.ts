@@ -1,3 +1,13 @@
+/**
+ * Shuts down all guests and nodes, so that `cluster start` can bring them back as they were.
+ *
+ * Shutting the nodes down one by one is not enough. High availability (HA) would restart their guests on the others, a
+ * node with HA guests resets itself when it loses quorum, and Ceph would begin to rebuild data. So
+ * workers/cluster/cluster-shutdown.ts first takes the guests out of HA's control, stops them and sets Ceph's flags, and
+ * it records each change for `cluster start`.
+ *
+ * Without quorum the command is refused, unless the UPS is on battery and the power is about to end anyway.
+ */
 import { z } from 'zod'
 import { readCeph } from '../../src/cluster/ceph/read.ts'
 import { refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
@@ -26,7 +36,6 @@ const upsTimeoutMs = 2000
 const nodeTimeoutMs = 2000
 const maxExplainedResources = 10
 
-/** Shuts down all guests and nodes, so that `cluster start` can bring them back as they were. */
 export default defineCommand({
   aliases: { es: ['apagar'] },
   role: 'admin',
@@ -88,7 +97,7 @@ export default defineCommand({
     }
 
     const place = power.findOwnPlace(cluster)
-    const ownFate = await describeOwnShutdown({ proxmox, translate, signal }, place, resources)
+    const ownShutdown = await describeOwnShutdown({ proxmox, translate, signal }, place, resources)
     const answering = lacksQuorum ? await proxmox.reachableNodes({ signal, timeoutMs: nodeTimeoutMs }) : []
     const online = [...new Set([...listRemainingNodes(resources.nodes), ...answering])]
     const offline = listAbsentNodes(resources.nodes).filter((name) => !online.includes(name))
@@ -101,9 +110,9 @@ export default defineCommand({
     const canPowerOn = online.some((node) => ['lab', 'redfish', 'webhook'].includes(drills.powerControl(node).restore))
     const duration = describeDuration(record?.lastMeasured, ups, translate)
 
-    const stubbornSentences = [translate('asksFirst')]
+    const forcedStopSentences = [translate('asksFirst')]
     if (ups?.state !== 'not-configured') {
-      stubbornSentences.push(
+      forcedStopSentences.push(
         interpolate(labels.forcesAfter, { time: formatDuration(findForceAfterSeconds(power, cluster)) }),
       )
     }
@@ -111,15 +120,15 @@ export default defineCommand({
     const fields: Field[] = [
       { name: labels.guests, value: translate('guestPlan', { count: running.length }) },
       { name: labels.nodes, value: translate('nodePlan', { nodes: online.join(', ') }) },
-      { name: labels.stubborn, value: stubbornSentences.join(' ') },
+      { name: labels.stubborn, value: forcedStopSentences.join(' ') },
       { name: labels.duration, value: duration.text },
     ]
-    if (ownFate.text !== undefined) fields.push({ name: 'Quorum', value: ownFate.text })
+    if (ownShutdown.text !== undefined) fields.push({ name: 'Quorum', value: ownShutdown.text })
     fields.push(...haFields)
     if (hasCeph)
       fields.push(asDetail({ name: 'Ceph', value: translate('cephPlan', { flags: shutdownFlags.join(', ') }) }))
 
-    const warnings = [...ownFate.warnings, ...duration.warnings]
+    const warnings = [...ownShutdown.warnings, ...duration.warnings]
     if (!canPowerOn) warnings.push(translate('noRemotePower'))
     if (offline.length > 0) warnings.push(translate('offline', { nodes: offline.join(', ') }))
     if (locked.length > 0) warnings.push(translate('locked', { guests: listNames(locked, strings) }))
@@ -133,7 +142,7 @@ export default defineCommand({
       fields,
       warnings,
       explain: explainByHand({ ha, hasCeph, nodes: online, startedSids }, translate),
-      // Guests come and go until a planned shutdown is due, and all of them are meant.
+      // The guests are left out: they change until a scheduled shutdown is due, and it applies to all of them anyway.
       state: { nodes: online, ha, hasCeph, place, canPowerOn },
     })
   },

@@ -1,3 +1,12 @@
+/**
+ * Undoes `cluster shutdown`. The plan is made from its record alone, because the cluster may be off.
+ *
+ * That record lists the nodes and guests that ran, the Ceph flags that were set, and what was changed in high
+ * availability (HA). workers/cluster/cluster-start.ts powers the nodes on, waits for quorum and reverts each of these.
+ *
+ * Without a record Quorum does not know what ran, so it changes nothing and only offers to power on nodes. A start that
+ * is scheduled for later is still accepted, because its shutdown may not have run yet.
+ */
 import { z } from 'zod'
 import { groupByStartOrder } from '../../src/cluster/guests/config/startup.ts'
 import { listNames } from '../../src/cluster/guests/selection.ts'
@@ -60,7 +69,6 @@ const en = {
 
 type Context = PlanContext<object, typeof en>
 
-/** Undoes `cluster shutdown`. The plan is made from its record alone, because the cluster may be off. */
 export default defineCommand({
   aliases: { es: ['encender', 'iniciar'] },
   role: 'operator',
@@ -153,13 +161,13 @@ async function refuseAmbiguousDevices(
   { nodes }: ShutdownRecord,
   { proxmox, services: { drills }, signal }: Context,
 ): Promise<void> {
-  const doubtful = nodes.filter(
+  const ambiguousNodes = nodes.filter(
     ({ name, commandedAtMs }) => commandedAtMs !== undefined && drills.powerControl(name).ambiguity,
   )
-  if (doubtful.length === 0) return
+  if (ambiguousNodes.length === 0) return
 
   const status = await observe(proxmox.clusterStatus({ signal, timeoutMs: statusTimeoutMs }))
-  for (const { name } of doubtful) {
+  for (const { name } of ambiguousNodes) {
     const isSeenUp = status.isKnown && listUpNodes(status.value.members).includes(name)
     if (!isSeenUp) refuseAmbiguousDevice(drills.powerControl(name))
   }
@@ -167,12 +175,15 @@ async function refuseAmbiguousDevices(
 
 function describeRecord({ nodes, guests }: ShutdownRecord, { translate, services, caller }: Context): Field[] {
   const shutDown = nodes.filter(({ commandedAtMs }) => commandedAtMs !== undefined)
-  const withMeans = shutDown.map(
+  const nodeLabels = shutDown.map(
     ({ name }) => `${name} (${translate(`by-${services.drills.powerControl(name).restore}`)})`,
   )
   const guestNames = listNames(groupByStartOrder(guests).flat(), services.strings[caller.language])
 
-  return [...optionalField(translate('nodes'), withMeans.join(', ')), ...optionalField(translate('guests'), guestNames)]
+  return [
+    ...optionalField(translate('nodes'), nodeLabels.join(', ')),
+    ...optionalField(translate('guests'), guestNames),
+  ]
 }
 
 function explainRecord(

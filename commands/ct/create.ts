@@ -1,3 +1,10 @@
+/**
+ * Creates a container from a template, which is downloaded if the node lacks it, and starts it.
+ *
+ * A container template is an archive of a Linux system, such as debian-13. Containers are unprivileged by default:
+ * their root user is an ordinary user on the node. In a privileged one, root can become root on the node, so that needs
+ * an admin and a confirmation. workers/guests/guest-provision.ts does the work.
+ */
 import { z } from 'zod'
 import { printOptions } from '../../src/cluster/guests/config/grammar.ts'
 import { nextVmid } from '../../src/cluster/guests/create/create-guest.ts'
@@ -12,7 +19,6 @@ import { quoteForShell, shellOptions } from '../../src/core/shell.ts'
 import { arg } from '../../src/core/values/args.ts'
 import guestProvision from '../../workers/guests/guest-provision.ts'
 
-/** Creates a container from a template, which is downloaded if the node lacks it, and starts it. */
 export default defineCommand({
   aliases: { es: ['crear'] },
   role: 'operator',

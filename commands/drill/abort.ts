@@ -1,9 +1,14 @@
+/**
+ * Ends the running drill early, and restores its node.
+ *
+ * A drill makes a node or its storage fail on purpose. It runs as a job (workers/drills/drill.ts), so this command only
+ * cancels that job, which undoes the fault before it ends.
+ */
 import { z } from 'zod'
 import { defineCommand, planAction } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { findRunningDrill } from '../../src/features/drills/find.ts'
 
-/** Ends the running drill early, and restores its node. */
 export default defineCommand({
   aliases: { es: ['abortar'] },
   role: 'operator',

@@ -1,9 +1,15 @@
+/**
+ * Tells a drill to stop waiting for its node: somebody has handled it, or it will not come back today.
+ *
+ * A drill makes a node fail on purpose. If it cannot bring the node back by itself, its job (workers/drills/drill.ts)
+ * asks a person for help and waits. This command stores the answer that the job waits for, and is refused if the job
+ * has not asked.
+ */
 import { z } from 'zod'
 import { defineCommand, planAction } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { findRunningDrill } from '../../src/features/drills/find.ts'
 
-/** Tells a drill to stop waiting for its node: somebody has handled it, or it will not come back today. */
 export default defineCommand({
   aliases: { es: ['listo'] },
   role: 'operator',

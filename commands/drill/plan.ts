@@ -1,3 +1,10 @@
+/**
+ * What a drill would do and test, and the checks before it. Changes nothing.
+ *
+ * A drill makes a node fail on purpose, to measure how high availability (HA) recovers its guests. This is the dry run
+ * of `drill run`. Some checks fail only because something else would go down too. These can be accepted by name, and if
+ * no others fail, the card suggests the line that accepts them.
+ */
 import { z } from 'zod'
 import type { Prediction } from '../../src/cluster/ha/prediction/impact.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
@@ -18,7 +25,6 @@ import { describeChecks, describeInDrill, holdField } from '../../src/features/d
 const marks = { fail: '❌', warn: '⚠️', pass: '✅' }
 const worstFirst = ['fail', 'warn', 'pass'] as const
 
-/** What a drill would do and test, and the checks before it. Changes nothing. */
 export default defineCommand({
   role: 'viewer',
   risk: 'reads',

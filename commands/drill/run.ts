@@ -1,3 +1,10 @@
+/**
+ * Breaks a node on purpose, measures how its guests recover, and puts everything back.
+ *
+ * The plan predicts where high availability (HA) will restart each guest, and is refused if one of the drill's checks
+ * fails; `drill plan` shows them all. Another person must approve it. workers/drills/drill.ts causes the fault, and
+ * compares what happens with the prediction.
+ */
 import { z } from 'zod'
 import { defineCommand, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
@@ -15,7 +22,6 @@ import { approvedPart } from '../../src/features/drills/predict.ts'
 import { listRiskierStates } from '../../src/features/drills/riskier-plans.ts'
 import drillWorker from '../../workers/drills/drill.ts'
 
-/** Breaks a node on purpose, measures how its guests recover, and puts everything back. */
 export default defineCommand({
   aliases: { es: ['ejecutar'] },
   role: 'operator',

@@ -1,3 +1,9 @@
+/**
+ * Runs a drill again and again: approved once, announced before each run, and cancelled with one click.
+ *
+ * A drill makes a node fail on purpose. Nobody confirms the single runs, so the schedule stores the effects that were
+ * approved, and a run that would do more is skipped. workers/drills/drill-schedule.ts saves the schedule.
+ */
 import { z } from 'zod'
 import { answer, defineCommand, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
@@ -20,13 +26,22 @@ import { formatRunTime, schedulesCard } from '../../src/features/drills/schedule
 import drillSchedule from '../../workers/drills/drill-schedule.ts'
 
 const minuteMs = 60_000
-const notices = { '1m': 1, '10m': 10, '1h': 60, '4h': 240, '1d': 1440 }
-const windows = { none: 0, '30m': 30, '1h': 60, '2h': 120, '4h': 240 }
+const previewedRunCount = 3
+const minutesByNotice = { '1m': 1, '10m': 10, '1h': 60, '4h': 240, '1d': 1440 }
+const minutesByWindow = { none: 0, '30m': 30, '1h': 60, '2h': 120, '4h': 240 }
 const minIntervalMs = 60 * minuteMs
-/** These can pass by the time of the first drill, and are made again before each one. */
-const temporary: readonly CheckCode[] = ['quorum', 'margin', 'busy', 'jobs', 'incidents', 'lrm', 'in-error', 'armed']
+/** These checks may pass by the time of the first drill and are repeated before each one, so they are ignored here. */
+const transientChecks: readonly CheckCode[] = [
+  'quorum',
+  'margin',
+  'busy',
+  'jobs',
+  'incidents',
+  'lrm',
+  'in-error',
+  'armed',
+]
 
-/** Runs a drill again and again: approved once, announced before each run, and cancelled with one click. */
 export default defineCommand({
   aliases: { es: ['programar'] },
   role: 'operator',
@@ -152,11 +167,11 @@ export default defineCommand({
 
     const { order, plan, otherNode, storages } = await planTypedDrill({ ...args, node: args.node }, context)
     const { node } = order
-    const noticeMs = notices[notice] * minuteMs
-    const withinMs = windows[window] * minuteMs
+    const noticeMs = minutesByNotice[notice] * minuteMs
+    const withinMs = minutesByWindow[window] * minuteMs
     const { pattern, next } = readTimes({ node, when, tz, noticeMs })
 
-    const lastingChecks = plan.checks.filter(({ code }) => !temporary.includes(code))
+    const lastingChecks = plan.checks.filter(({ code }) => !transientChecks.includes(code))
     const failure = describeFailure(lastingChecks, order, strings)
     if (failure) throw new UserError('checks-failed', failure)
 
@@ -184,7 +199,7 @@ function readTimes({ node, when, tz, noticeMs }: { node: string; when: string; t
 
   const pattern = parseSchedule(when)
   const next: number[] = []
-  while (pattern !== undefined && next.length < 3) {
+  while (pattern !== undefined && next.length < previewedRunCount) {
     const at = nextRunAfter({ pattern, tz }, next.at(-1) ?? Date.now() + noticeMs)
     if (at === undefined) break
     next.push(at)

@@ -1,3 +1,13 @@
+/**
+ * Puts a guest under high availability (HA), so that Proxmox restarts it on another node if its own node fails.
+ *
+ * Proxmox also accepts guests that cannot start anywhere else, for example with a disk on local storage, and that shows
+ * only when the node fails. So the plan refuses them, unless `anyway:true` is given.
+ *
+ * The nodes that a guest prefers are an HA group before Proxmox VE 9, and a node affinity rule from then on;
+ * `snapshot.rules` exists only in the second case. "Failback" means that HA moves the guest back when a preferred node
+ * returns. workers/ha/ha-config.ts writes the changes and waits until HA has applied them.
+ */
 import { z } from 'zod'
 import { storagesInUse } from '../../src/cluster/guests/config/parse.ts'
 import { type GuestFacts, guestTitle, readGuest } from '../../src/cluster/guests/guest.ts'
@@ -28,10 +38,6 @@ import { arg } from '../../src/core/values/args.ts'
 import type { StorageConfig } from '../../src/proxmox/port.ts'
 import haConfig, { type HaConfigPayload } from '../../workers/ha/ha-config.ts'
 
-/**
- * Adds a guest to HA. Proxmox accepts guests that cannot start on another node and fails only when their node does, so the
- * plan refuses them.
- */
 export default defineCommand({
   aliases: { es: ['agregar'] },
   role: 'operator',

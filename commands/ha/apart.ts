@@ -1,7 +1,11 @@
+/**
+ * Keeps guests on different nodes, so that no single failure stops them all.
+ *
+ * This is a negative resource affinity rule of Proxmox VE 9. workers/ha/ha-config.ts saves it.
+ */
 import { haRuleCommand } from '../../src/cluster/ha/ha-rule-command.ts'
 import haConfig from '../../workers/ha/ha-config.ts'
 
-/** Keeps guests on different nodes, so that no single failure stops them all. */
 export default haRuleCommand(haConfig, {
   kind: 'apart',
   aliases: { es: ['separar'] },

@@ -1,3 +1,10 @@
+/**
+ * Arms HA again after it was disarmed.
+ *
+ * While high availability (HA) is disarmed, Proxmox neither fences (resets) failed nodes nor recovers their guests.
+ * Only versions that can disarm have the entry `fencing` in their HA status, so its absence is the version check.
+ * Proxmox only queues the request, so workers/ha/ha-arm.ts waits for the new state.
+ */
 import { z } from 'zod'
 import { refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
@@ -6,7 +13,6 @@ import { pickClockNode } from '../../src/core/evidence/node-liveness.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import haArm from '../../workers/ha/ha-arm.ts'
 
-/** Arms HA again after it was disarmed. */
 export default defineCommand({
   aliases: { es: ['activar'] },
   role: 'admin',

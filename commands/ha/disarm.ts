@@ -1,3 +1,13 @@
+/**
+ * Suspends high availability (HA) in the whole cluster, for work on the network.
+ *
+ * A node that runs HA guests resets itself when it has been without quorum for 60 s, so that the others can safely take
+ * over its guests. This is called fencing, and restarting a switch can trigger it on every node. Disarming turns off
+ * both fencing and recovery until `ha arm`.
+ *
+ * Only versions that can disarm have the entry `fencing` in their HA status. Proxmox only queues the request, so
+ * workers/ha/ha-arm.ts waits for the new state.
+ */
 import { z } from 'zod'
 import { refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
@@ -7,7 +17,6 @@ import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import haArm from '../../workers/ha/ha-arm.ts'
 
-/** Disarms HA. Otherwise nodes that lose their network during maintenance reset themselves. */
 export default defineCommand({
   aliases: { es: ['desactivar'] },
   role: 'admin',

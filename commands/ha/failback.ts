@@ -1,3 +1,13 @@
+/**
+ * Moves guests back to the nodes where they ran before an incident. `node undrain` does that after planned maintenance.
+ *
+ * When a node fails, high availability (HA) restarts its guests elsewhere. Proxmox moves a guest back only if a rule
+ * prefers the old node, so the earlier places come from Quorum's own incidents. For example, after pve1 has failed and
+ * returned, `ha failback` moves web1 from pve2 back to pve1.
+ *
+ * A guest is left alone, with the reason on the card, if somebody has migrated it since or if an HA rule would undo or
+ * forbid the move. workers/ha/ha-failback.ts migrates the others one at a time.
+ */
 import { z } from 'zod'
 import type { WithStrings } from '../../src/cluster/guests/guest-command.ts'
 import { refuseWithoutQuorum, sidOf, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
@@ -16,7 +26,6 @@ import { type Choice, findAwayGuests } from '../../src/features/incidents/failba
 import { findIncident, visibleIncidents } from '../../src/features/incidents/incident-commands.ts'
 import haFailback from '../../workers/ha/ha-failback.ts'
 
-/** Moves guests back to the nodes where they ran before an incident. `node undrain` does that after planned maintenance. */
 export default defineCommand({
   aliases: { es: ['regresar'] },
   role: 'operator',
@@ -131,21 +140,21 @@ export default defineCommand({
     const { args, proxmox, cluster, translate, services, caller, signal } = context
     const strings = services.strings[caller.language]
 
-    const named = args.incident === undefined ? undefined : await findIncident(context, args.incident)
-    if (named && named.cluster !== cluster) {
-      throw new UserError('incident-elsewhere', { incident: named.id, other: named.cluster })
+    const namedIncident = args.incident === undefined ? undefined : await findIncident(context, args.incident)
+    if (namedIncident && namedIncident.cluster !== cluster) {
+      throw new UserError('incident-elsewhere', { incident: namedIncident.id, other: namedIncident.cluster })
     }
     const { nodes } = await proxmox.resources({ signal })
-    const choice = { incident: named?.id, node: args.node && findAnyNode(nodes, args.node, cluster).name }
+    const choice = { incident: namedIncident?.id, node: args.node && findAnyNode(nodes, args.node, cluster).name }
 
     const incidents = await visibleIncidents(context)
-    if (named && !incidents.some(({ id }) => id === named.id)) incidents.push(named)
+    if (namedIncident && !incidents.some(({ id }) => id === namedIncident.id)) incidents.push(namedIncident)
     const awayGuests = await findAwayGuests(proxmox, incidents, choice, signal)
     const drainedNodes = (await services.drains.list(cluster)).map(({ node }) => node)
-    const meantDrains = drainedNodes.filter((node) => node === (choice.node ?? node))
+    const relevantDrains = drainedNodes.filter((node) => node === (choice.node ?? node))
     if (awayGuests.length === 0) {
       const card = { title: translate('nothing'), text: explainNothing(context, choice) }
-      return answer(pointToUndrain(context, card, meantDrains))
+      return answer(pointToUndrain(context, card, relevantDrains))
     }
 
     const sids = new Set(awayGuests.filter(({ since }) => since === 'unchanged').map(({ sid }) => sid))
@@ -156,7 +165,7 @@ export default defineCommand({
     const leftFields = left.map((guest) => describeLeftGuest(context, guest))
     if (moves.length === 0) {
       const card = { title: translate('noneMovable'), fields: mergeIfMany(leftFields) }
-      return answer(pointToUndrain(context, card, meantDrains))
+      return answer(pointToUndrain(context, card, relevantDrains))
     }
 
     // The latest incident that has left guests elsewhere may be months old, and not the one that the person has in mind.

@@ -1,7 +1,12 @@
+/**
+ * Has HA migrate a guest to another node: a VM live, a container with a restart.
+ *
+ * Proxmox only queues the request for its high availability (HA) manager, which may drop it without an error. So
+ * workers/ha/ha-move.ts follows the guest and reports where it ends up.
+ */
 import { haMoveCommand } from '../../src/cluster/ha/ha-move-command.ts'
 import haMove from '../../workers/ha/ha-move.ts'
 
-/** Has HA migrate a guest to another node: a VM live, a container with a restart. */
 export default haMoveCommand(haMove, {
   how: 'migrate',
   aliases: { es: ['migrar'] },

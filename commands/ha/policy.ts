@@ -1,3 +1,10 @@
+/**
+ * Shows or sets what high availability (HA) does with the guests of a node that is shut down or rebooted on purpose.
+ *
+ * `migrate` moves them away first. `failover` stops them, and recovers them elsewhere if the node stays away. `freeze`
+ * stops them until the node returns. `conditional`, the default of Proxmox, is `failover` for a shutdown and `freeze`
+ * for a reboot. The policy applies to the whole cluster; workers/ha/ha-policy.ts sets it.
+ */
 import { z } from 'zod'
 import { refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
 import { answer, defineCommand, planJob } from '../../src/core/command.ts'
@@ -10,7 +17,6 @@ import haPolicy from '../../workers/ha/ha-policy.ts'
 
 const policies = ['conditional', 'freeze', 'failover', 'migrate'] as const
 
-/** The shutdown policy of HA. It does not apply to nodes that fail. */
 export default defineCommand({
   aliases: { es: ['política'] },
   role: 'operator',

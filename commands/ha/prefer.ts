@@ -1,3 +1,13 @@
+/**
+ * Saves the nodes that guests prefer: as a node affinity rule, or as an HA group before Proxmox VE 9. A rule must have
+ * a guest, so one without any is kept as a draft in Quorum until `ha add GUEST prefer:NAME` adds the first.
+ *
+ * For example, with `ha prefer web pve1:2 pve2:1 guests:100`, high availability (HA) runs VM 100 on pve1 while that
+ * node is online, and otherwise on pve2. A `sid` is HA's id of a guest, such as `vm:100`. `snapshot.rules` exists only
+ * on versions that have rules.
+ *
+ * A draft is saved at once. Everything else is written by workers/ha/ha-config.ts.
+ */
 import { z } from 'zod'
 import {
   guestsNamed,
@@ -27,10 +37,6 @@ import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import haConfig from '../../workers/ha/ha-config.ts'
 
-/**
- * Saves the nodes that guests prefer: as a node affinity rule, or as an HA group before Proxmox VE 9. A rule must have a
- * guest, so one without any is kept as a draft in Quorum until `ha add GUEST prefer:NAME` adds the first.
- */
 export default defineCommand({
   aliases: { es: ['preferir'] },
   role: 'operator',

@@ -1,3 +1,9 @@
+/**
+ * Removes a guest from HA and from its affinity rules. Its power state does not change.
+ *
+ * If that leaves a rule of high availability (HA) with too few guests, the rule is deleted too. Quorum keeps an emptied
+ * node affinity rule as a draft, so that its list of nodes is not lost. workers/ha/ha-config.ts writes the changes.
+ */
 import { z } from 'zod'
 import { disarmedState, findManaged, readHa, refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
 import { type HaChange, toResourceSettings } from '../../src/cluster/ha/changes.ts'
@@ -9,7 +15,6 @@ import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import haConfig, { type HaConfigPayload } from '../../workers/ha/ha-config.ts'
 
-/** Removes a guest from HA and from its affinity rules. Its power state does not change. */
 export default defineCommand({
   aliases: { es: ['quitar'] },
   role: 'operator',

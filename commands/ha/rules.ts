@@ -1,3 +1,10 @@
+/**
+ * All affinity rules (before Proxmox VE 9: HA groups), drafts included, and their conflicts.
+ *
+ * A node affinity rule says which nodes a guest prefers; a resource affinity rule keeps guests together or apart.
+ * Proxmox ignores a rule that it cannot satisfy, so the card warns of those. A draft is a rule without guests, which
+ * only Quorum stores because Proxmox does not accept it.
+ */
 import { z } from 'zod'
 import { readHa, sidOf } from '../../src/cluster/guests/ha-state.ts'
 import { type NodeAffinity, nodesText, toAffinities } from '../../src/cluster/ha/affinity.ts'
@@ -7,7 +14,6 @@ import { interpolate } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
 
-/** All affinity rules (before Proxmox VE 9: HA groups), drafts included, and their conflicts. */
 export default defineCommand({
   aliases: { es: ['reglas'] },
   role: 'viewer',
@@ -50,7 +56,7 @@ export default defineCommand({
   },
   examples: [{ input: 'ha rules', answers: true }],
   async plan({ proxmox, cluster, translate, services, caller, signal }) {
-    const { ha, labels, errors, common: shared } = services.strings[caller.language]
+    const { ha, labels, errors, common } = services.strings[caller.language]
     const [snapshot, drafts] = await Promise.all([readHa(proxmox, signal), services.drafts.list(cluster)])
 
     const affinities = toAffinities(snapshot)
@@ -69,7 +75,7 @@ export default defineCommand({
 
     const names = new Map(snapshot.guests.map((guest) => [sidOf(guest), guest.name]))
     const guestsCell = (sids: readonly string[]): Cell => {
-      if (sids.length === 0) return { text: shared.none }
+      if (sids.length === 0) return { text: common.none }
       return {
         text: sids.join(', '),
         short: sids.map((sid) => (names.has(sid) ? `${names.get(sid)} (${sid})` : sid)).join(', '),
@@ -97,7 +103,7 @@ export default defineCommand({
     const card: Answer = {
       title: translate('title', { cluster, count: rows.length }),
       state: warnings.length > 0 ? 'warning' : 'info',
-      fields: warnings.map((value) => ({ name: shared.warning, value })),
+      fields: warnings.map((value) => ({ name: common.warning, value })),
     }
 
     if (rows.length === 0) return answer({ ...card, text: translate('none') })

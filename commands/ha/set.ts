@@ -1,3 +1,13 @@
+/**
+ * Changes the HA settings of a guest that are given, and leaves the others.
+ *
+ * High availability (HA) puts a guest into the state `error` when it has given up starting or stopping it, and then
+ * leaves it alone. The only way out is `state:disabled`, and after that `state:started`.
+ *
+ * Before Proxmox VE 9 a guest names its HA group, and failback (returning to a preferred node) is a setting of that
+ * group. From 9 on a rule names its guests, and failback is a setting of each guest. workers/ha/ha-config.ts writes the
+ * changes.
+ */
 import { z } from 'zod'
 import {
   disarmedState,
@@ -17,7 +27,6 @@ import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import haConfig, { type HaConfigPayload } from '../../workers/ha/ha-config.ts'
 
-/** Changes the HA settings of a guest that are given, and leaves the others. */
 export default defineCommand({
   aliases: { es: ['ajustar'] },
   role: 'operator',

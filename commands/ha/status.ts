@@ -1,3 +1,13 @@
+/**
+ * The state of HA on one card. A node without quorum answers with outdated data, which the card points out.
+ *
+ * High availability (HA) in Proxmox has one manager for the cluster (the CRM, or "master"), which decides where guests
+ * run, and an agent on each node (the LRM), which starts and stops them. A node that loses quorum, the majority of
+ * votes, resets itself so that its guests can safely start elsewhere. This is called fencing.
+ *
+ * HA's own status lags: it lists the guests of a failed node as started for minutes. So such a guest is shown as
+ * running only if its node confirms that. A `sid` is HA's id of a guest, such as `vm:100`.
+ */
 import { z } from 'zod'
 import { describeOutage, readStorageOutage } from '../../src/cluster/ceph/storage-outages.ts'
 import { guestStateCell, haTone } from '../../src/cluster/guests/describe-guest.ts'
@@ -27,7 +37,7 @@ import type { ProxmoxPort, Strings } from '../../src/core/ports.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
 import type { Guest, HaEntry } from '../../src/proxmox/port.ts'
 
-/** The tones of guests that nobody has to look at. */
+/** The tones of guest states that need no attention. */
 const calmTones: readonly (Tone | undefined)[] = ['good', 'off', 'busy']
 
 /** HA states that say what a node is doing, which is unknown while it is offline. */
@@ -63,7 +73,6 @@ interface Texts {
   translate(key: string, values?: Values): string
 }
 
-/** The state of HA on one card. A node without quorum answers with outdated data, which the card points out. */
 export default defineCommand({
   aliases: { es: ['estado'] },
   role: 'viewer',
@@ -219,7 +228,7 @@ async function readStatus(
   }
 }
 
-/** A manager whose node has just failed is only called silent once Proxmox does so. */
+/** A manager on an offline node is rated `silent` only when its last update is old enough for Proxmox to doubt it too. */
 function rateManager({ ha, snapshot }: HaStatus): keyof typeof managerTones {
   const isOverdue = secondsSinceManagerUpdate(snapshot.entries) > silentAfterSeconds
   return ha.manager.verdict === 'offline' && isOverdue ? 'silent' : ha.manager.verdict

@@ -1,7 +1,11 @@
+/**
+ * Keeps guests on one node: if one of them migrates, all do.
+ *
+ * This is a positive resource affinity rule of Proxmox VE 9. workers/ha/ha-config.ts saves it.
+ */
 import { haRuleCommand } from '../../src/cluster/ha/ha-rule-command.ts'
 import haConfig from '../../workers/ha/ha-config.ts'
 
-/** Keeps guests on one node: if one of them migrates, all do. */
 export default haRuleCommand(haConfig, {
   kind: 'together',
   aliases: { es: ['juntar'] },

@@ -1,3 +1,9 @@
+/**
+ * Deletes an affinity rule, an HA group (before Proxmox VE 9) or a draft. Its guests stay in HA.
+ *
+ * A node affinity rule, which says where guests prefer to run, is deleted as by `ha group delete`. Any other rule keeps
+ * guests together or apart, and is deleted here. workers/ha/ha-config.ts does both.
+ */
 import { z } from 'zod'
 import { refuseWithoutQuorum, ruleName } from '../../src/cluster/guests/ha-state.ts'
 import { type HaChange, ruleSettings } from '../../src/cluster/ha/changes.ts'
@@ -9,7 +15,6 @@ import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import haConfig from '../../workers/ha/ha-config.ts'
 
-/** Deletes an affinity rule, an HA group (before Proxmox VE 9) or a draft. Its guests stay in HA. */
 export default defineCommand({
   aliases: { es: ['quitar-regla'] },
   role: 'operator',

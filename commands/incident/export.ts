@@ -108,9 +108,11 @@ const listItem = (name: string, value: string): string => `- ${name}: ${escapeMa
 
 const tableRow = (cells: string[]): string => `| ${cells.map(escapeMarkdown).join(' | ')} |`
 
+const maxCellLength = 500
+
 /** Makes a text fit for one cell of a Markdown table: one line, without markup, and not too long. */
 const escapeMarkdown = (text: string): string =>
   timestampsAsText(text)
     .replace(/\s+/g, ' ')
     .replace(/[\\|`<>[\]*_]/g, '\\$&')
-    .slice(0, 500)
+    .slice(0, maxCellLength)

@@ -89,8 +89,8 @@ const shortIdLength = 'i-4f2a'.length
 /** The beginning of the id, if commands find this incident and no other by it. */
 function shortId({ id }: Incident, searched: readonly Incident[]): string {
   const beginning = id.slice(0, shortIdLength)
-  const found = searched.filter((other) => other.id.startsWith(beginning))
-  return found.length === 1 && found[0]?.id === id ? beginning : id
+  const matches = searched.filter((other) => other.id.startsWith(beginning))
+  return matches.length === 1 && matches[0]?.id === id ? beginning : id
 }
 
 function chooseTone(incident: Incident): Tone {

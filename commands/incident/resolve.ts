@@ -1,3 +1,9 @@
+/**
+ * Resolves an incident. Its problems send no more alerts; a new problem opens another incident.
+ *
+ * An incident groups the problems that Quorum has seen in a cluster, and normally resolves itself when they are over.
+ * Resolving it by hand while something is still broken silences a real problem, so that needs a confirmation.
+ */
 import { z } from 'zod'
 import { defineCommand, planAction } from '../../src/core/command.ts'
 import { arg } from '../../src/core/values/args.ts'
@@ -6,7 +12,6 @@ import { createRenderContext } from '../../src/features/incidents/cards/incident
 import { changeIncident, explainButton, findIncidentToChange } from '../../src/features/incidents/incident-commands.ts'
 import { isBroken } from '../../src/features/incidents/incidents.ts'
 
-/** Resolves an incident. Its problems send no more alerts; a new problem opens another incident. */
 export default defineCommand({
   aliases: { es: ['resolver'] },
   role: 'operator',

@@ -1,3 +1,9 @@
+/**
+ * Removes a job from the queue, or stops its Proxmox task. The job's own card then lists what is left behind.
+ *
+ * A job is Quorum's unit of work, and may start several Proxmox tasks, each identified by a UPID. This command only
+ * asks for the cancellation; the worker process that runs the job stops the task and cleans up.
+ */
 import { z } from 'zod'
 import { defineCommand, planAction } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
@@ -6,7 +12,6 @@ import { shellLine } from '../../src/core/shell.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { findJob, mayChange } from '../../src/orders/job.ts'
 
-/** Removes a job from the queue, or stops its Proxmox task. The job's own card then lists what is left behind. */
 export default defineCommand({
   aliases: { es: ['cancelar'] },
   role: 'operator',

@@ -12,7 +12,7 @@ const maxJobs = 20
 /** Scheduled jobs stand above the others, and must leave room for them. */
 const maxScheduledAbove = 5
 
-/** Lists the jobs of the channel's cluster, or of all clusters that the asker may see. */
+/** Lists the jobs of the channel's cluster, or of all clusters that the caller may see. */
 export default defineCommand({
   aliases: { es: ['listar'] },
   role: 'viewer',
@@ -86,7 +86,7 @@ export default defineCommand({
     { input: 'job list scheduled:true', answers: true },
   ],
   async plan({ args, cluster, channel, caller, translate, services }) {
-    const { labels, jobStates, common: shared } = services.strings[caller.language]
+    const { labels, jobStates, common } = services.strings[caller.language]
     const lookup = { services, caller, channel }
     const filter = { live: args.live, limit: maxJobs }
     const listed = args.scheduled ? [] : await services.jobs.list(cluster === '' ? filter : { ...filter, cluster })
@@ -97,23 +97,23 @@ export default defineCommand({
     const scheduled = await visibleJobs(lookup, inCluster)
     const soonest = scheduled.slice(0, args.scheduled ? maxJobs : maxScheduledAbove)
 
-    const seen = [...soonest, ...others]
-    if (seen.length === 0) {
+    const shownJobs = [...soonest, ...others]
+    if (shownJobs.length === 0) {
       const title = translate('title', { count: 0 })
       if (args.scheduled) return answer({ title, text: translate('noneScheduled') })
       return answer({ title, text: translate(args.live ? 'noneLive' : 'none') })
     }
 
     const times = timeCells(
-      seen.map(({ createdAt }) => createdAt),
+      shownJobs.map(({ createdAt }) => createdAt),
       caller,
     )
-    const rows = seen.map((job, index) => {
+    const rows = shownJobs.map((job, index) => {
       const { id, title, state, cluster: place, position, locks } = job
       const progress = state === 'running' ? job.progress : undefined
       const details = [
         job.isScheduled ? translate('scheduledFor', { time: timestampMarkup(job.dueAtMs!, caller) }) : jobStates[state],
-        progress && interpolate(shared.stepOf, { step: progress.step, of: progress.of }),
+        progress && interpolate(common.stepOf, { step: progress.step, of: progress.of }),
         progress?.percent !== undefined && `${progress.percent} %`,
         position !== undefined && translate('place', { position }),
       ].filter(Boolean)
@@ -134,7 +134,7 @@ export default defineCommand({
     })
 
     const liveCount = others.filter(({ endedAt }) => endedAt === undefined).length
-    const failedCount = seen.filter(({ state }) => state === 'failed').length
+    const failedCount = shownJobs.filter(({ state }) => state === 'failed').length
     const verdicts: string[] = []
     if (scheduled.length > 0) verdicts.push(translate('scheduled', { count: scheduled.length }))
     if (liveCount > 0) verdicts.push(translate('live', { count: liveCount }))
@@ -143,7 +143,7 @@ export default defineCommand({
     const card: Answer = {
       title: `${translate('title', { count: scheduled.length + others.length })}: ${verdicts.join(', ') || translate('noneFailed')}`,
       table: tableOf(
-        [shared.job, translate('what'), labels.status, translate('who'), translate('when'), labels.cluster],
+        [common.job, translate('what'), labels.status, translate('who'), translate('when'), labels.cluster],
         rows,
         [translate('what'), labels.status, translate('when')],
       ),

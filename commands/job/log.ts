@@ -31,10 +31,10 @@ export default defineCommand({
   },
   examples: [{ input: 'job log j-4f2a9c', refuses: 'unknown-job' }],
   async plan({ args, channel, caller, services }) {
-    const { common: shared } = services.strings[caller.language]
+    const { common } = services.strings[caller.language]
     const job = await findJob({ services, caller, channel }, args.job)
     const log = await services.jobs.log(job.id, args.lines)
-    const title = interpolate(shared.logTitle, { title: `${job.title} (${shortJobId(job.id)})` })
-    return answer(log.length > 0 ? { title, log } : { title, text: shared.logEmpty })
+    const title = interpolate(common.logTitle, { title: `${job.title} (${shortJobId(job.id)})` })
+    return answer(log.length > 0 ? { title, log } : { title, text: common.logEmpty })
   },
 })

@@ -85,7 +85,7 @@ export default defineCommand({
       .filter(({ owner }) => owner !== undefined && owner !== job.id)
       .map(({ owner, name }) => translate('waitsFor', { owner, lock: lockName(name) }))
     const heldLocks = job.locks.filter(({ owner }) => owner === job.id).map(({ name }) => lockName(name))
-    // A scheduled job has not been at work while it waited, unless it never came to its time.
+    // The duration of a scheduled job counts from its due time, unless the job ended before that time.
     const { createdAt, dueAtMs = createdAt, endedAt = 0 } = job
     const beganAtMs = endedAt < dueAtMs ? createdAt : dueAtMs
     const stateText = job.isScheduled ? translate('scheduled') : strings.jobStates[job.state]
@@ -124,8 +124,8 @@ export default defineCommand({
     return answer(card)
 
     function describeError({ code, values, raw }: NonNullable<JobView['error']>) {
-      const own = services.catalogue.worker(job.worker)?.text[caller.language].errors
-      const error = toMessageError(strings, own, new UserError(code, values, { raw }), {
+      const workerErrors = services.catalogue.worker(job.worker)?.text[caller.language].errors
+      const error = toMessageError(strings, workerErrors, new UserError(code, values, { raw }), {
         job: job.id,
         command: '',
         line: '',

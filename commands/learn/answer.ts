@@ -1,3 +1,7 @@
+/**
+ * Answers the multiple-choice question of a lesson in the course. A lesson has a guided part and a graded challenge,
+ * each with its own question. The question of a challenge allows only one try.
+ */
 import { z } from 'zod'
 import { defineCommand } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'

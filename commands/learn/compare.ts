@@ -1,3 +1,8 @@
+/**
+ * An exercise of the course: a weighted comparison of three virtualization platforms, whose scores are fixed. The
+ * student changes the weights to see how the winner depends on them. The latest weights are saved with the student's
+ * progress. Outside the course the command works too, and saves nothing.
+ */
 import { z } from 'zod'
 import { defineCommand } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'

@@ -1,3 +1,8 @@
+/**
+ * Moves a student on through the course. A lesson is passed when its task is done and its question answered. If only
+ * the answer is missing, the question is shown again. When no required lesson is left, the card lists what remains:
+ * optional lessons, open challenges and the exam.
+ */
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'

@@ -1,3 +1,10 @@
+/**
+ * Records a student's diagnosis during the exam, in which the simulated cluster has three hidden faults. For example,
+ * `learn report frozen web1`.
+ *
+ * Each VM, node or storage has at most one report: a second one replaces it, and the cause `none` withdraws it. The
+ * answer does not say whether the diagnosis is right. The valid names are derived again from the seed of the attempt.
+ */
 import { z } from 'zod'
 import { defineCommand } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'

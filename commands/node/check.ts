@@ -1,3 +1,10 @@
+/**
+ * Checks all nodes, and the configured hosts that are in no cluster yet, against the requirements of Proxmox VE.
+ *
+ * Members are read through the API with Quorum's token. A host that has not joined yet does not know that token, so a
+ * worker process with its root password measures it; without one, its results are unknown. Each finding has a topic and
+ * a verdict, and the card has one row for each topic, with the worst verdict of all nodes.
+ */
 import { z } from 'zod'
 import {
   checkNodes,
@@ -22,7 +29,6 @@ import { tableOf } from '../../src/core/table.ts'
 import { arg, formatSize } from '../../src/core/values/args.ts'
 import type { Node } from '../../src/proxmox/port.ts'
 
-/** Checks all nodes, and the configured hosts that are in no cluster yet, against the requirements of Proxmox VE. */
 export default defineCommand({
   aliases: { es: ['revisar'] },
   role: 'viewer',

@@ -1,3 +1,12 @@
+/**
+ * Migrates all guests off a node. The plan lists those that have to stay, with the reason.
+ *
+ * Proxmox has a maintenance mode for this, but no API for it. So workers/nodes/node-drain.ts migrates the guests one by
+ * one, and Quorum itself remembers that the node is drained.
+ *
+ * High availability (HA) knows nothing of that, and would at once move back each guest that prefers this node. So the
+ * job first disables that "failback" for those guests. `node undrain` reverts both.
+ */
 import { z } from 'zod'
 import { type HaSnapshot, haDecidedOn, refuseWithoutQuorum, sidOf } from '../../src/cluster/guests/ha-state.ts'
 import type { PlacementFacts } from '../../src/cluster/guests/prediction.ts'
@@ -14,7 +23,6 @@ import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import nodeDrain from '../../workers/nodes/node-drain.ts'
 
-/** Migrates all guests off a node. The plan lists those that have to stay, with the reason. */
 export default defineCommand({
   aliases: { es: ['vaciar'] },
   role: 'operator',

@@ -1,3 +1,10 @@
+/**
+ * Shows the end of a node's system log, without secrets. A log tells of all guests and users, so viewers may not read
+ * it.
+ *
+ * `node log pve1 boot:previous` shows the last lines before a crash or reboot. Proxmox can select lines only by time
+ * and by systemd unit, so `search:` and `service:kernel` are applied here, to the last `maxLogLines` lines.
+ */
 import { z } from 'zod'
 import { logPrivilege } from '../../src/cluster/access/log-access.ts'
 import { readBootTime, readEndedBoot } from '../../src/cluster/nodes/logs/previous-boot.ts'
@@ -22,7 +29,6 @@ const maxSeconds = 7 * 86_400
 /** Slack and Discord show about this much of a log, so a longer one is attached too. */
 const maxShownCharacters = 2000
 
-/** Shows the end of a node's system log, without secrets. A log tells of all guests and users, so viewers may not read it. */
 export default defineCommand({
   aliases: { es: ['registro'] },
   role: 'operator',

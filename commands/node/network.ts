@@ -1,3 +1,12 @@
+/**
+ * Shows the network interfaces of the nodes, or changes one interface on several nodes, one node after another.
+ *
+ * Proxmox saves a network change as pending and applies it with a reload that it cannot undo, so a mistake can cut a
+ * node off. A node that runs guests under high availability (HA) then resets itself after 60 s. So the command refuses
+ * nodes that run such guests, and warns if the interface carries the node's management or cluster address.
+ *
+ * workers/nodes/node-network.ts goes on to the next node only when the previous one is back in the cluster.
+ */
 import { z } from 'zod'
 import { type HaSnapshot, readHa, refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
 import { describeInterface } from '../../src/cluster/nodes/network/network.ts'
@@ -31,7 +40,6 @@ const bondModes = [
   'balance-alb',
 ] as const
 
-/** Shows the network interfaces of the nodes, or changes one interface on several nodes, one node after another. */
 export default defineCommand({
   aliases: { es: ['red'] },
   role: 'admin',

@@ -1,3 +1,13 @@
+/**
+ * Lets one host install Proxmox VE unattended.
+ *
+ * The installer of Proxmox can fetch an "answer file" with its settings over HTTP. The bot serves that file once, to
+ * this host only, and only during the time given with `open:`. The installation erases a disk, so another person must
+ * approve. Without `open:` the command only shows the settings.
+ *
+ * The installation medium contains a token, so it is created on the bot's machine (`quorum medium`) and not in the
+ * chat.
+ */
 import { z } from 'zod'
 import { answerKeys } from '../../src/cluster/nodes/install/answer-file.ts'
 import type { InstallSettings } from '../../src/cluster/nodes/install/install.ts'
@@ -27,11 +37,6 @@ const settingKeys = Object.keys(examples) as SettingKey[]
 /** A fixed IP address needs all of these. With none of them, the host uses DHCP. */
 const addressKeys: readonly SettingKey[] = ['cidr', 'gateway', 'dns']
 
-/**
- * Lets one host fetch its answer file for an unattended installation, for a limited time. Since this erases a disk,
- * another person must approve. Without `open:` it only shows the settings. The installation medium is created on the
- * bot's machine, since it contains a token.
- */
 export default defineCommand({
   aliases: { es: ['preparar'] },
   role: 'admin',

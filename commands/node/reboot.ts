@@ -1,7 +1,12 @@
+/**
+ * Reboots a node, and waits until it is back in the cluster.
+ *
+ * Proxmox starts no task for a reboot, so workers/nodes/node-power.ts asks another member until the node is back with a
+ * later boot time.
+ */
 import { nodePowerCommand } from '../../src/cluster/nodes/node-power-command.ts'
 import nodePower from '../../workers/nodes/node-power.ts'
 
-/** Reboots a node, and waits until it is back in the cluster. */
 export default nodePowerCommand(nodePower, 'reboot', {
   aliases: { es: ['reiniciar'] },
   summary: {

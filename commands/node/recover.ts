@@ -1,3 +1,11 @@
+/**
+ * Lists the steps that are left when a node stays dead, each with its risk. It changes nothing itself.
+ *
+ * The order matters. A node that is only cut off still writes to its guests' disks, so it must be powered off first.
+ * Nothing can start without quorum (a majority of votes), so that comes next. High availability (HA) then recovers its
+ * guests by itself. "Stranded" guests are those without HA, which `node rescue` moves. "Held" guests are under HA, but
+ * in a state in which HA does not recover them.
+ */
 import { z } from 'zod'
 import { readHa } from '../../src/cluster/guests/ha-state.ts'
 import { describeHeldGuests, findHeldGuests } from '../../src/cluster/nodes/maintenance/held-guests.ts'
@@ -9,7 +17,6 @@ import { type Action, commandButton, type Field } from '../../src/core/message.t
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 
-/** Lists the steps that are left when a node stays dead, each with its risk. It changes nothing itself. */
 export default defineCommand({
   aliases: { es: ['recuperar'] },
   role: 'viewer',

@@ -1,3 +1,9 @@
+/**
+ * Renews the ACME certificate of a node. Proxmox has no API to renew the one that the cluster has signed.
+ *
+ * ACME is the protocol of authorities such as Let's Encrypt. The job gets the old expiry date, so that
+ * workers/nodes/certificate-renew.ts can tell whether the certificate was replaced.
+ */
 import { z } from 'zod'
 import { defineCommand, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
@@ -6,7 +12,6 @@ import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import certificateRenew, { readProxyCertificateEnd } from '../../workers/nodes/certificate-renew.ts'
 
-/** Renews the ACME certificate of a node. Proxmox has no API to renew the one that the cluster has signed. */
 export default defineCommand({
   aliases: { es: ['renovar-certificado'] },
   role: 'admin',

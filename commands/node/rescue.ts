@@ -1,3 +1,14 @@
+/**
+ * Moves a dead node's guests without HA to another node. Proxmox cannot read their configurations while their node is
+ * down, so the plan goes by the volumes that the target sees, and the job checks each configuration once it has moved.
+ *
+ * A guest belongs to the node in whose directory under /etc/pve its configuration file is. High availability (HA) moves
+ * these files for its own guests; for the others Proxmox has no API. So workers/nodes/node-rescue.ts shows the `mv`
+ * lines to a person.
+ *
+ * If the node is only cut off, its guests still run, and a second copy would destroy their disks. So the command is
+ * refused while the node answers.
+ */
 import { z } from 'zod'
 import {
   type ClosedNodes,
@@ -27,10 +38,6 @@ import nodeRescue from '../../workers/nodes/node-rescue.ts'
 /** The lines of this many guests fit into one message on every chat platform. */
 const maxGuestCount = 15
 
-/**
- * Moves a dead node's guests without HA to another node. Proxmox cannot read their configurations while their node is
- * down, so the plan goes by the volumes that the target sees, and the job checks each configuration once it has moved.
- */
 export default defineCommand({
   aliases: { es: ['rescatar'] },
   role: 'admin',

@@ -1,3 +1,9 @@
+/**
+ * Discards a node's pending network changes. It asks for confirmation, since they may be somebody else's work.
+ *
+ * Proxmox saves network edits as pending until somebody applies them, and then applies all of them together. `node
+ * network` therefore refuses a node that has any. workers/nodes/node-revert-network.ts discards them.
+ */
 import { z } from 'zod'
 import { defineCommand, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
@@ -6,7 +12,6 @@ import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import nodeRevertNetwork from '../../workers/nodes/node-revert-network.ts'
 
-/** Discards a node's pending network changes. It asks for confirmation, since they may be somebody else's work. */
 export default defineCommand({
   aliases: { es: ['revertir-red'] },
   role: 'admin',

@@ -1,3 +1,10 @@
+/**
+ * Changes the settings of a node that are given. Proxmox does that only while the node is online.
+ *
+ * Another node uses the Wake-on-LAN address to power this one on. The enterprise repositories of Proxmox and of Ceph
+ * need a subscription, so `repository:no-subscription` disables them and adds the free counterpart of each, where
+ * Proxmox offers one. workers/nodes/node-set.ts makes the changes.
+ */
 import { z } from 'zod'
 import { findCephRelease } from '../../src/cluster/hosts/packages/repositories.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
@@ -12,7 +19,6 @@ import nodeSet from '../../workers/nodes/node-set.ts'
 
 const macAddress = /^(?:[\da-f]{2}:){5}[\da-f]{2}$/i
 
-/** Changes the settings of a node that are given. Proxmox does that only while the node is online. */
 export default defineCommand({
   aliases: { es: ['ajustar'] },
   role: 'admin',

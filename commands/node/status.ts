@@ -1,3 +1,11 @@
+/**
+ * One node on a card. The node itself is asked, since the cluster's list shows a failed node's last report for a
+ * minute.
+ *
+ * A node that does not answer gets a short card with next steps. For one that does, the card is green only if the
+ * cluster has quorum, no guest is in trouble, all its storages are available, and there is no warning about a drain or
+ * about high availability (HA).
+ */
 import { z } from 'zod'
 import { guestStateCell } from '../../src/cluster/guests/describe-guest.ts'
 import { withKnownNames } from '../../src/cluster/guests/known-names.ts'
@@ -29,7 +37,6 @@ const answerTimeoutMs = 3000
 
 type Translate = (key: 'silent' | 'wake' | 'recover', values?: Values) => string
 
-/** One node on a card. The node itself is asked, since the cluster's list shows a failed node's last report for a minute. */
 export default defineCommand({
   aliases: { en: ['show'], es: ['estado', 'ver'] },
   role: 'viewer',
@@ -87,8 +94,8 @@ export default defineCommand({
   async plan(context) {
     const { args, proxmox, cluster, translate, services, caller, signal } = context
     if (args.node === undefined) {
-      const listWords = list.text[caller.language].strings as Record<string, string>
-      return list.plan({ ...context, translate: (key, values) => interpolate(listWords[key] ?? key, values) })
+      const listStrings = list.text[caller.language].strings as Record<string, string>
+      return list.plan({ ...context, translate: (key, values) => interpolate(listStrings[key] ?? key, values) })
     }
 
     const strings = services.strings[caller.language]

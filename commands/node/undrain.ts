@@ -1,3 +1,10 @@
+/**
+ * Reverses `node drain`. A note in the comment of an HA resource or group marks the failback that it disabled.
+ *
+ * Failback makes high availability (HA) move a guest to its preferred node. Once workers/nodes/node-undrain.ts has
+ * enabled it again, HA returns those guests by itself. The job migrates the others, from the list that the drain has
+ * stored. A container cannot migrate live, so a plan that restarts one needs a confirmation.
+ */
 import { z } from 'zod'
 import { haDecidedOn, refuseWithoutQuorum, sidOf } from '../../src/cluster/guests/ha-state.ts'
 import { findUnreplacedGuests, planReturn } from '../../src/cluster/ha/drain-return.ts'
@@ -11,7 +18,6 @@ import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import nodeUndrain from '../../workers/nodes/node-undrain.ts'
 
-/** Reverses `node drain`. A note in the comment of an HA resource or group marks the failback that it disabled. */
 export default defineCommand({
   aliases: { es: ['reactivar'] },
   role: 'operator',

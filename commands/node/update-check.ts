@@ -1,3 +1,9 @@
+/**
+ * Refreshes the package lists of the nodes (`apt update`) and lists the available updates.
+ *
+ * The refresh is a write for Proxmox, which the bot's read-only token may not send. So it is a job, run by
+ * workers/nodes/node-updates.ts.
+ */
 import { z } from 'zod'
 import { defineCommand, planJob } from '../../src/core/command.ts'
 import { listUpNodes } from '../../src/core/evidence/node-liveness.ts'
@@ -6,7 +12,6 @@ import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import nodeUpdates from '../../workers/nodes/node-updates.ts'
 
-/** Refreshes the package lists of the nodes and lists the updates. It is a job, since it needs the token `act`. */
 export default defineCommand({
   aliases: { es: ['actualizaciones'] },
   role: 'operator',

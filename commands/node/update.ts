@@ -1,3 +1,13 @@
+/**
+ * Updates the nodes one by one. An admin requests it, as for `node reboot`; an operator may approve it.
+ *
+ * For each node, workers/nodes/node-update.ts checks quorum and Ceph, migrates the guests away (a "drain"), installs,
+ * reboots for a new kernel and migrates them back. The plan works out every drain in advance, so that it can refuse
+ * before the first node is touched.
+ *
+ * An API token cannot install updates. That needs a worker process with root's password, or a person who pastes one
+ * line on each node.
+ */
 import { z } from 'zod'
 import { vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import type { ClusterModel } from '../../src/cluster/ha/cluster-model.ts'
@@ -27,7 +37,6 @@ const updateArgs = z.object({
 })
 type Args = z.output<typeof updateArgs>
 
-/** Updates the nodes one by one. An admin requests it, as for `node reboot`; an operator may approve it. */
 export default defineCommand({
   aliases: { en: ['upgrade'], es: ['actualizar'] },
   role: 'operator',

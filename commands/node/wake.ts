@@ -1,3 +1,10 @@
+/**
+ * Powers on a node by its configured power device, or else by a Wake-on-LAN packet from another node.
+ *
+ * A power device is the node's management controller (BMC, reached through Redfish) or a webhook. It works while the
+ * whole cluster is off. Wake-on-LAN does not, because Proxmox sends the packet from a node that is online.
+ * workers/nodes/node-wake.ts waits until the node is back in the cluster.
+ */
 import { z } from 'zod'
 import { hasPowerDevice, refuseAmbiguousDevice } from '../../src/cluster/nodes/power-device.ts'
 import { defineCommand, type Plan, planJob } from '../../src/core/command.ts'
@@ -19,7 +26,6 @@ const redfish = {
 }
 const webhook = { name: 'Webhook', shell: `curl --json '{"power":"on"}' URL` }
 
-/** Powers on a node by its configured power device, or else by a Wake-on-LAN packet from another node. */
 export default defineCommand({
   aliases: { es: ['encender'] },
   role: 'operator',

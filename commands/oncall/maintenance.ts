@@ -1,3 +1,8 @@
+/**
+ * Starts, lists or ends maintenance windows. During a window, expected events of the node send no alerts.
+ *
+ * The window exists only in Quorum. It is unrelated to the maintenance mode of Proxmox, and moves no guests.
+ */
 import { z } from 'zod'
 import { answer, defineCommand, planAction } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
@@ -6,9 +11,8 @@ import { readPermissions } from '../../src/core/permissions.ts'
 import { timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
 
-const hours = { '30m': 0.5, '1h': 1, '2h': 2, '4h': 4, '8h': 8, '24h': 24 }
+const hoursByChoice = { '30m': 0.5, '1h': 1, '2h': 2, '4h': 4, '8h': 8, '24h': 24 }
 
-/** Starts, lists or ends maintenance windows. During a window, expected events of the node send no alerts. */
 export default defineCommand({
   aliases: { es: ['mantenimiento'] },
   role: 'operator',
@@ -137,7 +141,7 @@ export default defineCommand({
       throw new UserError('no-such-node', { cluster, given: node, nodes: nodes.join(', '), first: nodes[0] ?? '' })
     }
 
-    const until = from + hours[args.for] * 3_600_000
+    const until = from + hoursByChoice[args.for] * 3_600_000
     const fields = [{ name: translate('until'), value: formatTime(until) }]
     if (why !== undefined) fields.push({ name: translate('why'), value: why })
     return planAction({

@@ -1,3 +1,10 @@
+/**
+ * Shows or sets the weekly rotation. One that is set here counts instead of the one in quorum.yaml.
+ *
+ * People take turns of one week, which change at the "handoff", such as `mon 09:00`. A swap, made by `oncall set` or
+ * `oncall swap`, overrides the rotation for a while. So the card can name another person as on call than the order
+ * suggests.
+ */
 import { z } from 'zod'
 import type { Turns } from '../../src/cluster/access/oncall-plan.ts'
 import { personErrors } from '../../src/cluster/access/team-errors.ts'
@@ -9,7 +16,6 @@ import { arg } from '../../src/core/values/args.ts'
 import { chainAt, turnAt } from '../../src/features/incidents/oncall/rotation.ts'
 import { describeHandoff, readRotation } from '../../src/features/incidents/oncall/typed-rotation.ts'
 
-/** Shows or sets the weekly rotation. One that is set here counts instead of the one in quorum.yaml. */
 export default defineCommand({
   aliases: { es: ['rotación', 'turnos'] },
   role: 'admin',
@@ -117,8 +123,8 @@ export default defineCommand({
       rotation ? translate('shown', { people: listPeople(rotation) }) : translate('none')
     const describe = (rotation: Turns | undefined): Field[] => {
       if (!rotation) return []
-      const ownSwaps = swaps.filter(({ person }) => rotation.everyone.includes(person))
-      const onCallAt = (at: number): string => chainAt(at, { rotation, tz }, ownSwaps)[0]!
+      const applicableSwaps = swaps.filter(({ person }) => rotation.everyone.includes(person))
+      const onCallAt = (at: number): string => chainAt(at, { rotation, tz }, applicableSwaps)[0]!
       const { until } = turnAt(now, rotation, tz)
       return [
         { name: translate('onCall'), value: onCallAt(now) },

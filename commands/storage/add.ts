@@ -1,3 +1,14 @@
+/**
+ * Adds a storage to the cluster. If its LUN may contain data, another person must approve, because Proxmox overwrites
+ * the first sector without a check.
+ *
+ * A LUN is a disk that a storage array offers over iSCSI; `base:` names the one on which an LVM storage is created. If
+ * the plan cannot show that overwriting it is harmless, it also needs `wipe:true`.
+ *
+ * Most warnings concern high availability (HA), which can recover a guest only on a node that reaches its disks.
+ * Passwords and keys are entered outside of the chat. workers/storage/storage-add.ts adds the storage and then checks
+ * it on every node, because Proxmox checks only one.
+ */
 import { z } from 'zod'
 import type { PlanDetails, WithStrings } from '../../src/cluster/guests/guest-command.ts'
 import { describeRisk, redundancyRisks } from '../../src/cluster/ha/storage-risks.ts'
@@ -53,10 +64,6 @@ interface NewStorage {
   lun: Lun | undefined
 }
 
-/**
- * Adds a storage to the cluster. If its LUN may contain data, another person must approve, because Proxmox overwrites
- * the first sector without a check.
- */
 export default defineCommand({
   aliases: { es: ['agregar'] },
   role: 'admin',

@@ -1,3 +1,11 @@
+/**
+ * Deletes one volume from a storage, unless a guest uses it.
+ *
+ * A volume is a disk, backup, ISO image or template, with an id such as `local:iso/old.iso`. On a storage that is not
+ * shared, the same id can name a different file on each node, so the node may have to be given. Disks and backups
+ * cannot be downloaded again, so deleting them needs an approval. workers/storage/storage-delete.ts checks the use
+ * again before it deletes.
+ */
 import { z } from 'zod'
 import type { PlanDetails, WithStrings } from '../../src/cluster/guests/guest-command.ts'
 import { refuseUsedVolume } from '../../src/cluster/guests/storage-users.ts'
@@ -16,7 +24,6 @@ import storageDelete from '../../workers/storage/storage-delete.ts'
 /** Content types that cannot be downloaded again. */
 const irreplaceableContent = new Set(['images', 'rootdir', 'backup'])
 
-/** Deletes one volume from a storage, unless a guest uses it. */
 export default defineCommand({
   aliases: { es: ['eliminar', 'borrar'] },
   role: 'admin',

@@ -1,3 +1,11 @@
+/**
+ * Lets a node download a file to a storage. The file does not pass through Quorum.
+ *
+ * Proxmox has one call for a URL and another for a container template from its own catalogue. For a URL, the file's
+ * extension decides the content type and so which storages can take it. A shared storage is preferred, because every
+ * node can then use the file. workers/storage/storage-download.ts checks the URL first, since Proxmox would save a web
+ * page as an ISO image.
+ */
 import { z } from 'zod'
 import type { WithStrings } from '../../src/cluster/guests/guest-command.ts'
 import {
@@ -23,7 +31,6 @@ import storageDownload from '../../workers/storage/storage-download.ts'
 /** The panel of each content type in the web interface. */
 const panels = { iso: 'ISO Images', vztmpl: 'CT Templates', import: 'Import' }
 
-/** Lets a node download a file to a storage. The file does not pass through Quorum. */
 export default defineCommand({
   aliases: { es: ['descargar'] },
   role: 'operator',

@@ -1,3 +1,10 @@
+/**
+ * Removes a storage from the configuration. Its data is kept.
+ *
+ * One storage can be built on another: for example, an LVM storage on a LUN (a disk) of an iSCSI storage, which Proxmox
+ * calls its base. The command refuses to remove such a base, or a storage that a guest uses.
+ * workers/storage/storage-remove.ts checks again that it is unchanged and unused.
+ */
 import { z } from 'zod'
 import { refuseUsedStorage } from '../../src/cluster/guests/storage-users.ts'
 import { findStorage } from '../../src/cluster/storage/find-storage.ts'
@@ -9,7 +16,6 @@ import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import storageRemove from '../../workers/storage/storage-remove.ts'
 
-/** Removes a storage from the configuration. Its data is kept. */
 export default defineCommand({
   aliases: { es: ['quitar'] },
   role: 'admin',
@@ -78,6 +84,7 @@ export default defineCommand({
       fields: Object.entries({ type, content, ...options }).map(([name, value]) => ({ name, value })),
       warnings: [translate('stays')],
       explain: { shell: [`pvesm remove ${id}`], clicks: [translate('clickMenu', { storage: id })] },
+      // If these settings change before the job starts, the person must confirm again.
       state: params,
     })
   },

@@ -1,3 +1,13 @@
+/**
+ * Changes the settings of a storage. The plan shows each value before and after.
+ *
+ * `shared` is only a claim: Proxmox then assumes that all nodes see the same data, and migrates guests without copying
+ * their disks. Limiting the nodes or ending the sharing can keep high availability (HA) from recovering guests, so the
+ * plan warns of both. It refuses to take away something that a guest needs.
+ *
+ * workers/storage/storage-update.ts gets the digest (a hash) of the storage configuration, and changes nothing if
+ * somebody has edited that since.
+ */
 import { z } from 'zod'
 import type { WithStrings } from '../../src/cluster/guests/guest-command.ts'
 import { readHa } from '../../src/cluster/guests/ha-state.ts'
@@ -16,7 +26,6 @@ import { arg } from '../../src/core/values/args.ts'
 import type { StorageConfig } from '../../src/proxmox/port.ts'
 import storageUpdate from '../../workers/storage/storage-update.ts'
 
-/** Changes the settings of a storage. The plan shows each value before and after. */
 export default defineCommand({
   aliases: { es: ['actualizar'] },
   role: 'admin',

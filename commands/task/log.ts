@@ -1,3 +1,9 @@
+/**
+ * Shows the end of the log of any Proxmox task.
+ *
+ * Proxmox runs each long operation as a task, identified by a long string called UPID; `task list` shows a short form
+ * of it. The argument may also be a guest, which means its newest task. A guest's name wins if it looks like an id.
+ */
 import { z } from 'zod'
 import { asDetail } from '../../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
@@ -23,7 +29,6 @@ import {
 } from '../../src/proxmox/tasks/task-history.ts'
 import { describeTask } from '../../src/proxmox/tasks/task-titles.ts'
 
-/** Shows the end of the log of any Proxmox task. */
 export default defineCommand({
   aliases: { es: ['registro'] },
   role: 'viewer',
@@ -135,14 +140,14 @@ export default defineCommand({
   },
 })
 
-async function chooseTask(proxmox: Proxmox, resources: Resources, given: string | undefined): Promise<Task> {
+async function chooseTask(proxmox: Proxmox, resources: Resources, typed: string | undefined): Promise<Task> {
   const { cluster } = proxmox
-  if (given === undefined) return findNewestTask(proxmox, resources, {})
+  if (typed === undefined) return findNewestTask(proxmox, resources, {})
 
-  const isGuestName = guestsCalled(resources.guests, given).length > 0
-  if (isTaskId(given) && !isGuestName) return findTask(proxmox, resources.nodes, given)
+  const isGuestName = guestsCalled(resources.guests, typed).length > 0
+  if (isTaskId(typed) && !isGuestName) return findTask(proxmox, resources.nodes, typed)
 
-  const vmid = findTaskVmid(resources, given, cluster)
+  const vmid = findTaskVmid(resources, typed, cluster)
   const guest = resources.guests.find((candidate) => candidate.vmid === vmid)
   // While its node is offline, an older task from another node would pass for the newest one.
   // `findNode` refuses an offline node.

@@ -1,3 +1,10 @@
+/**
+ * Gives a person a role on all clusters, or another account.
+ *
+ * These are Quorum's own roles, not permissions in Proxmox. They are stored by Quorum and apply in addition to those of
+ * quorum.yaml. One person can have several accounts, such as one in Slack and one in the web chat, and each of them
+ * acts with that person's role. So `planMember` decides for a new account too whether another person must approve.
+ */
 import { z } from 'zod'
 import { findColleague } from '../../src/cluster/access/find-colleague.ts'
 import { planMember } from '../../src/cluster/access/plan-member.ts'
@@ -7,7 +14,6 @@ import type { Field } from '../../src/core/message.ts'
 import { isRoleAtLeast, roles } from '../../src/core/roles.ts'
 import { arg } from '../../src/core/values/args.ts'
 
-/** Gives a person a role on all clusters, or another account. */
 export default defineCommand({
   aliases: { es: ['agregar', 'añadir'] },
   role: 'admin',

@@ -1,3 +1,9 @@
+/**
+ * Takes back what `team add` has given. It needs no approval, so that a stolen account can be shut out at once.
+ *
+ * Roles from quorum.yaml cannot be removed in the chat, and the answer says if one remains. The last admin cannot be
+ * removed.
+ */
 import { z } from 'zod'
 import {
   findColleague,
@@ -11,7 +17,6 @@ import { UserError } from '../../src/core/errors.ts'
 import type { Field } from '../../src/core/message.ts'
 import { arg } from '../../src/core/values/args.ts'
 
-/** Takes back what `team add` has given. It needs no approval, so that a stolen account can be shut out at once. */
 export default defineCommand({
   aliases: { es: ['quitar', 'eliminar'] },
   role: 'admin',

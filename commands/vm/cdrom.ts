@@ -1,3 +1,12 @@
+/**
+ * Ejects the disc from the CD-ROM drive of a VM, or inserts an ISO image. The VM may be running.
+ *
+ * In Proxmox a drive is a key of the VM's configuration, such as `ide2: local:iso/debian.iso,media=cdrom`. A disc can
+ * be changed at once, but a running VM gets a new drive only with its next start. A VM cannot start on a node that
+ * lacks the storage of its disc, so the plan warns of such nodes.
+ *
+ * workers/guests/vm-cdrom.ts refuses if the drive no longer holds what the plan showed.
+ */
 import { z } from 'zod'
 import { bootOrderWith, freePlace, isMissingFromBootOrder, noDisc } from '../../src/cluster/guests/cdrom.ts'
 import type { CdromDrive } from '../../src/cluster/guests/config/drives.ts'
@@ -24,7 +33,6 @@ import { arg } from '../../src/core/values/args.ts'
 import type { GuestConfig } from '../../src/proxmox/port.ts'
 import vmCdrom from '../../workers/guests/vm-cdrom.ts'
 
-/** Ejects the disc from the CD-ROM drive of a VM, or inserts an ISO image. The VM may be running. */
 export default defineCommand({
   role: 'operator',
   risk: 'changes',

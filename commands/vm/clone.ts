@@ -1,3 +1,10 @@
+/**
+ * Clones a template or VM. A template gets a linked clone where its storage allows it, a VM always a full one.
+ *
+ * A linked clone shares the template's disks and stores only its own changes, so it is created quickly but depends on
+ * the template. A full clone copies the disks. Proxmox can put a clone on another node only if the source's disks are
+ * on shared storage. workers/guests/vm-clone.ts chooses the VMID, if none is given, and clones.
+ */
 import { z } from 'zod'
 import { chooseNode } from '../../src/cluster/guests/create/choose-node.ts'
 import { nodesForClone, planClone } from '../../src/cluster/guests/create/clone-plan.ts'
@@ -9,7 +16,6 @@ import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import vmClone from '../../workers/guests/vm-clone.ts'
 
-/** Clones a template or VM. A template gets a linked clone where its storage allows it, a VM always a full one. */
 export default defineCommand({
   also: ['ct'],
   aliases: { es: ['clonar'] },

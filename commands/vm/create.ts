@@ -1,3 +1,14 @@
+/**
+ * Creates a VM: from a template or cloud image, with an ISO image to install from, or empty. Everything but the name
+ * has a default.
+ *
+ * Each way has its own worker in workers/guests/. vm-from-template.ts clones an installed VM. guest-provision.ts
+ * imports a cloud image, a ready system that cloud-init configures at its first boot with the user, key and address.
+ * vm-create.ts creates a VM with an empty disk, for which the rest of this file makes the plan.
+ *
+ * A preset chooses the virtual hardware. Windows has no drivers for Proxmox's VirtIO disks, so it gets a second CD-ROM
+ * drive with them, and Windows 11 also needs UEFI and a TPM.
+ */
 import { z } from 'zod'
 import { cloudImageNames } from '../../src/cluster/guests/create/cloud-init.ts'
 import { planFromTemplate } from '../../src/cluster/guests/create/from-template.ts'
@@ -36,7 +47,6 @@ import vmFromTemplate from '../../workers/guests/vm-from-template.ts'
 /** The arguments that cloud-init applies. */
 const imageArgs = ['user', 'key', 'ip', 'gateway', 'dns'] as const
 
-/** Creates a VM: from a template or cloud image, with an ISO image to install from, or empty. Everything but the name has a default. */
 export default defineCommand({
   aliases: { es: ['crear'] },
   role: 'operator',
@@ -280,14 +290,14 @@ export default defineCommand({
   },
 })
 
-type FieldWord = 'iso' | 'noIso' | 'drivers' | 'firmware'
-type WarningWord = 'rawTpm' | 'isoLocal' | 'driversLocal' | 'noDrivers' | 'tooSmall'
-type ClickWord =
+type FieldKey = 'iso' | 'noIso' | 'drivers' | 'firmware'
+type WarningKey = 'rawTpm' | 'isoLocal' | 'driversLocal' | 'noDrivers' | 'tooSmall'
+type ClickKey =
   `click${'Create' | 'General' | 'OsNone' | 'Os' | 'Type' | 'Drivers' | 'Firmware' | 'Agent' | 'Disk' | 'Cpu'}`
 
 /** The plan of a VM with an empty disk, on which somebody will install a system. */
 async function planEmptyVm(
-  context: WithStrings<FieldWord | WarningWord | ClickWord, NewGuestArgs>,
+  context: WithStrings<FieldKey | WarningKey | ClickKey, NewGuestArgs>,
   planned: PlannedGuest,
   preset: Preset,
 ): Promise<Plan> {
@@ -331,7 +341,7 @@ async function planEmptyVm(
 }
 
 function collectWarnings(
-  { translate }: WithStrings<WarningWord>,
+  { translate }: WithStrings<WarningKey>,
   { node, storages, iso }: PlannedGuest,
   { name, preset, storage, storageType, version, cores, memoryMiB, diskGiB }: VmSpec,
   drivers: Iso | undefined,
@@ -362,7 +372,7 @@ function collectWarnings(
 }
 
 /** The steps that create the same VM in the "Create VM" wizard of the web interface. */
-function listWizardClicks({ translate }: WithStrings<ClickWord>, node: string, spec: VmSpec): string[] {
+function listWizardClicks({ translate }: WithStrings<ClickKey>, node: string, spec: VmSpec): string[] {
   const { name, preset, iso, drivers, storage, cores, bridge } = spec
   const options = vmOptions(spec)
   const clicks = [translate('clickCreate'), translate('clickGeneral', { node, name })]

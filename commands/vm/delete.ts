@@ -1,3 +1,10 @@
+/**
+ * Deletes a stopped guest and its disks. A template is refused if linked clones still need its disks.
+ *
+ * Proxmox deletes only the volumes that the guest owns. Volumes of other guests and paths of the node stay, so the plan
+ * lists them apart. workers/guests/guest-delete.ts refuses if the guest runs or its configuration has changed since the
+ * confirmation.
+ */
 import { z } from 'zod'
 import type { Drive } from '../../src/cluster/guests/config/drives.ts'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
@@ -13,7 +20,6 @@ import { arg } from '../../src/core/values/args.ts'
 import type { Proxmox } from '../../src/proxmox/port.ts'
 import guestDelete from '../../workers/guests/guest-delete.ts'
 
-/** Deletes a stopped guest and its disks. A template is refused if linked clones still need its disks. */
 export default defineCommand({
   also: ['ct'],
   aliases: { es: ['eliminar', 'borrar'] },

@@ -60,8 +60,8 @@ export default defineCommand({
     const plan = { values: options, warnings: [translate('final')] }
     const shell = (guest: Guest) => `${guestCliName(guest)} delsnapshot ${guest.vmid} ${args.name}`
 
-    const given = singleGuest(args)
-    if (given === undefined) {
+    const typedGuest = singleGuest(args)
+    if (typedGuest === undefined) {
       return runOnSelection(context, await selectGuests(context), guestBulk, {
         ...plan,
         worker: 'snapshot-delete',
@@ -70,7 +70,7 @@ export default defineCommand({
       })
     }
 
-    const facts = await readUnlockedGuest(context, given)
+    const facts = await readUnlockedGuest(context, typedGuest)
     const { guest } = facts
     const snapshots = await proxmox.snapshots(guest, { signal })
     // This throws if the guest has no such snapshot.

@@ -1,3 +1,10 @@
+/**
+ * Sets or removes the expiry date of a guest or snapshot. A new or earlier date for a guest needs a confirmation.
+ *
+ * Proxmox has no expiry dates. Quorum stores one as a line in the description of the guest or snapshot, which
+ * workers/guests/guest-bulk.ts writes. An expired guest is shut down, not deleted. For an expired snapshot, Quorum asks
+ * whether to delete it.
+ */
 import { z } from 'zod'
 import { expiryIn, lifetimeField } from '../../src/cluster/guests/expiry/expiry.ts'
 import { readUnlockedGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
@@ -17,7 +24,6 @@ import type { Guest } from '../../src/proxmox/port.ts'
 import guestBulk from '../../workers/guests/guest-bulk.ts'
 import guestKeep from '../../workers/guests/guest-keep.ts'
 
-/** Sets or removes the expiry date of a guest or snapshot. A new or earlier date for a guest needs a confirmation. */
 export default defineCommand({
   ...changesOneOrMany,
   aliases: { es: ['conservar'] },

@@ -1,3 +1,13 @@
+/**
+ * Migrates a guest to another node. A running VM moves live; a running container is stopped and started again.
+ *
+ * The plan looks for everything that ties the guest to its node, such as a local disk, a passed-through device or a
+ * bridge that the target lacks. It reports all these obstacles at once, each with its remedy.
+ *
+ * A guest under high availability (HA) must be moved by HA, so its plan is left to `ha migrate`. Any other is migrated
+ * by workers/guests/guest-migrate.ts. A "closed" node takes no guests: it is drained, in maintenance mode or not ready
+ * for HA.
+ */
 import { z } from 'zod'
 import { chooseStorage } from '../../src/cluster/guests/create/choose-storage.ts'
 import {
@@ -31,7 +41,6 @@ import { arg, formatSize } from '../../src/core/values/args.ts'
 import guestMigrate from '../../workers/guests/guest-migrate.ts'
 import haMigrate from '../ha/migrate.ts'
 
-/** Migrates a guest to another node, through HA if HA manages it. What would prevent that is said first. */
 export default defineCommand({
   also: ['ct'],
   aliases: { es: ['migrar'] },
@@ -248,7 +257,7 @@ export default defineCommand({
       node,
       copy,
     )
-    // The button is that of the first one, and copying the disks works only once the others are solved.
+    // Local disks come last: the card has the button of the first obstacle, and copying helps only once the others are solved.
     obstacles.sort((a, b) => Number(a.why === 'local-disk') - Number(b.why === 'local-disk'))
     refuseAll(obstacles.map(({ why, ...values }) => new UserError(`migrate-${why}`, { ...values, vmid, node })))
 

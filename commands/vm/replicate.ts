@@ -1,3 +1,10 @@
+/**
+ * Runs a replication job of a guest now.
+ *
+ * Proxmox can copy a guest's local ZFS disks to another node on a schedule, so that the guest can start there with the
+ * data of the last run. The API only makes such a job due and starts no task, so workers/guests/guest-replicate.ts
+ * watches the job's state.
+ */
 import { z } from 'zod'
 import { changesGuest, readUnlockedGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
@@ -7,7 +14,6 @@ import { shellLine } from '../../src/core/shell.ts'
 import { arg } from '../../src/core/values/args.ts'
 import guestReplicate from '../../workers/guests/guest-replicate.ts'
 
-/** Runs a replication job of a guest now. */
 export default defineCommand({
   ...changesGuest,
   aliases: { es: ['replicar'] },

@@ -1,3 +1,10 @@
+/**
+ * Rolls a guest back to a snapshot. What it has written since is lost for good, so this needs an approval.
+ *
+ * Proxmox reverts the configuration together with the disks, so the plan lists the settings that differ. A snapshot
+ * that includes the memory resumes the VM by itself. After any other the guest is stopped, and is started again by
+ * default if it was running. workers/guests/snapshot-rollback.ts runs the rollback.
+ */
 import { z } from 'zod'
 import { changesGuest, readUnlockedGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
@@ -11,7 +18,6 @@ import snapshotRollback from '../../workers/guests/snapshot-rollback.ts'
 /** Keys that describe a snapshot, or that a rollback keeps or renews. */
 const ignoredKeys = /^(?:digest|description|parent|snaptime|vmstate|vmgenid|running.*|unused\d+)$/
 
-/** Rolls a guest back to a snapshot. What it has written since is lost for good, so this needs an approval. */
 export default defineCommand({
   ...changesGuest,
   aliases: { es: ['revertir'] },

@@ -1,3 +1,10 @@
+/**
+ * Changes the hardware and options of a guest.
+ *
+ * Proxmox applies some changes to a running guest at once, and keeps the others pending until its next start.
+ * workers/guests/guest-config.ts reports which is which. A confirmation is needed to lift the protection from deletion,
+ * and for each warning of `collectWarnings`.
+ */
 import { z } from 'zod'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { planConfigChanges } from '../../src/cluster/guests/config-change.ts'
@@ -28,7 +35,6 @@ const vmPages: Pages = {
 }
 const containerPages: Pages = { cores: 'Resources', memory: 'Resources', name: 'DNS → Hostname' }
 
-/** Changes the hardware and options of a guest. */
 export default defineCommand({
   ...changesGuest,
   aliases: { es: ['cambiar', 'configurar'] },

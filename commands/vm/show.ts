@@ -1,3 +1,10 @@
+/**
+ * One guest: its state, addresses, backups, configuration and load, with buttons for what it can do now.
+ *
+ * Only the guest's state and configuration are essential. Addresses, backups, snapshots, pending changes and the chart
+ * are read in parallel with a short timeout, so a slow storage or guest agent does not delay the card. If the guest's
+ * node is offline, the answer is that of `why`.
+ */
 import { z } from 'zod'
 import { describeBackup } from '../../src/cluster/backups/backups.ts'
 import { readGuestBackups } from '../../src/cluster/backups/ownership.ts'
@@ -29,11 +36,11 @@ import { toDataUrl } from '../../src/features/png/data-url.ts'
 import type { Guest, GuestConfig, GuestRef } from '../../src/proxmox/port.ts'
 import type { PendingChange } from '../../src/proxmox/replies/guest.ts'
 
+const maxAddresses = 6
 /** What takes longer is shown as unknown: Proxmox waits 3 s for a guest agent that does not run. */
 const detailsTimeoutMs = 1500
 const chartTimeoutMs = 2500
 
-/** One guest: its state, addresses, backups, configuration and load, with buttons for what it can do now. */
 export default defineCommand({
   also: ['ct'],
   aliases: { en: ['console'], es: ['ver', 'mostrar', 'consola'] },
@@ -156,7 +163,7 @@ export default defineCommand({
     { input: 'vm show wbe1', refuses: 'unknown-guest-near' },
   ],
   async plan(typedContext) {
-    // The helpers choose many words by the state of the guest, so they take any key.
+    // The helpers choose many texts by the state of the guest, so they take any key.
     const context = typedContext as typeof typedContext & Context
     const { args, proxmox, cluster, translate, services, caller, signal } = context
     const strings = services.strings[caller.language]
@@ -174,10 +181,10 @@ export default defineCommand({
     const { guest } = stored
     const current = { ...stored, config: withoutPending(stored.config, details.pending) }
     const fields = [...describeState(context, current, details), ...describeConfig(context, current).map(asDetail)]
-    if (isWorking(withOwnStatus(stored))) fields.push(...loadFields(guest, translate, strings))
+    if (isWorking(toCurrentGuest(stored))) fields.push(...loadFields(guest, translate, strings))
 
     const card: Answer = { title: buildTitle(context, stored), fields }
-    if (isTroubled(withOwnStatus(stored))) card.state = 'warning'
+    if (isTroubled(toCurrentGuest(stored))) card.state = 'warning'
     if (details.chart)
       card.image = { alt: translate('picture', { guest: guestTitle(guest) }), url: toDataUrl(details.chart) }
     card.actions = listActions(stored).map((action) => guestButton(action, guest.vmid, strings))
@@ -185,7 +192,7 @@ export default defineCommand({
   },
 })
 
-const withOwnStatus = ({ guest, state, config, storages }: GuestFacts): Guest & { isStorageUnavailable: boolean } => ({
+const toCurrentGuest = ({ guest, state, config, storages }: GuestFacts): Guest & { isStorageUnavailable: boolean } => ({
   ...guest,
   status: state.status,
   isStorageUnavailable: findUnreachableDisks({ storages }, guest.node, parseConfig(config).disks).length > 0,
@@ -195,10 +202,10 @@ type Translate = (key: string, values?: Values) => string
 type Context = WithStrings<string>
 type Details = Awaited<ReturnType<typeof readDetails>>
 
-/** What the card can do without. Each part is undefined if it cannot be read in time. */
+/** Reads the optional parts of the card. Each part is undefined if it cannot be read in time. */
 async function readDetails({ proxmox, services, cluster, caller }: WithStrings<never>, facts: GuestFacts) {
   const { guest } = facts
-  const isRunning = isWorking(withOwnStatus(facts))
+  const isRunning = isWorking(toCurrentGuest(facts))
   const reportsAddresses = isRunning && hasAgent(facts)
 
   const drawChart = async (signal: AbortSignal) => {
@@ -235,7 +242,7 @@ function listActions(facts: GuestFacts): Parameters<typeof guestButton>[0][] {
   if (config.lock !== undefined) return config.lock === 'suspended' ? ['vm start'] : []
   if (guest.template) return ['vm clone']
 
-  const condition = judgeGuest(withOwnStatus(facts))
+  const condition = judgeGuest(toCurrentGuest(facts))
   if (condition === 'stopped') return ['vm start', 'vm snapshot', 'backup run']
   if (condition === 'works') return ['vm shutdown', 'vm reboot', 'vm snapshot', 'backup run']
 
@@ -255,7 +262,7 @@ function buildTitle({ translate, services, caller }: Context, facts: GuestFacts)
   const stoppedText = translate(guest.kind === 'qemu' ? 'stoppedVm' : 'stoppedContainer')
   const stateText = isStopped
     ? stoppedText
-    : guestStateCell(withOwnStatus(facts), services.strings[caller.language]).text
+    : guestStateCell(toCurrentGuest(facts), services.strings[caller.language]).text
 
   const values = { guest: guestTitle(guest), node: guest.node, state: stateText }
   return translate(state.status === 'unknown' ? 'titleUnknown' : 'title', values)
@@ -267,9 +274,9 @@ function describeState(context: Context, facts: GuestFacts, details: Details): F
   const { none, unknown } = strings.common
   const { guest, state, config } = facts
   const { snapshots, pending } = details
-  const isRunning = isWorking(withOwnStatus(facts))
+  const isRunning = isWorking(toCurrentGuest(facts))
 
-  const status = guestStateCell(withOwnStatus(facts), strings)
+  const status = guestStateCell(toCurrentGuest(facts), strings)
   const statusText = isRunning ? `${status.text}, ${formatDuration(state.uptime)}` : status.text
   const snapshotNames = snapshots ? listNames(snapshots.toReversed(), strings) || none : unknown
   const pendingLines = pending?.map(({ key, next }) => `${key}: ${next ?? none}`)
@@ -298,7 +305,7 @@ function describeConsole({ proxmox, translate, services }: Context, guest: Guest
 
 function describeAddresses({ translate, services, caller }: Context, guest: Guest, { addresses }: Details): string {
   if (addresses === undefined && guest.kind === 'qemu') return translate('needsAgent')
-  return addresses?.slice(0, 6).join(', ') || services.strings[caller.language].common.unknown
+  return addresses?.slice(0, maxAddresses).join(', ') || services.strings[caller.language].common.unknown
 }
 
 function describeLastBackup({ services, caller }: Context, { backups: list }: Details): string {

@@ -1,3 +1,10 @@
+/**
+ * Takes a snapshot of one guest or of many.
+ *
+ * Proxmox can take a snapshot only if the storage and format of every disk support it. For a single guest the plan asks
+ * Proxmox first, and explains a refusal. Only a running VM can include its memory. `keep:7d` sets an expiry date, at
+ * which Quorum asks whether to delete the snapshot. workers/guests/guest-bulk.ts takes it.
+ */
 import { z } from 'zod'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { lifetimeField } from '../../src/cluster/guests/expiry/expiry.ts'
@@ -22,7 +29,6 @@ import type { Guest } from '../../src/proxmox/port.ts'
 import guestBulk from '../../workers/guests/guest-bulk.ts'
 import snapshotCreate from '../../workers/guests/snapshot-create.ts'
 
-/** Takes a snapshot of one guest or of many. */
 export default defineCommand({
   ...changesOneOrMany,
   aliases: { es: ['instantánea'] },

@@ -1,3 +1,9 @@
+/**
+ * Converts a stopped guest to a template.
+ *
+ * A template can be cloned but not started, and Proxmox cannot convert it back. It cannot have snapshots or be managed
+ * by high availability (HA), so the plan refuses both. workers/guests/guest-template.ts converts it.
+ */
 import { z } from 'zod'
 import { guestTitle, refuseRunning } from '../../src/cluster/guests/guest.ts'
 import { changesGuest, readUnlockedGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
@@ -7,7 +13,6 @@ import { UserError } from '../../src/core/errors.ts'
 import { arg } from '../../src/core/values/args.ts'
 import guestTemplate from '../../workers/guests/guest-template.ts'
 
-/** Converts a stopped guest to a template. */
 export default defineCommand({
   ...changesGuest,
   aliases: { es: ['plantilla'] },

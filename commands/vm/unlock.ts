@@ -1,3 +1,10 @@
+/**
+ * Removes the lock that an interrupted task has left. Proxmox allows that only to root@pam.
+ *
+ * During a backup, snapshot or migration, Proxmox writes a `lock` into the guest's configuration and refuses other
+ * changes. If the task dies, the lock stays. Removing it under a task that still runs is unsafe, so the plan looks for
+ * one on the guest's node and in the cluster's task list. workers/guests/guest-unset.ts logs in as root and removes it.
+ */
 import { z } from 'zod'
 import { guestTitle, readGuest } from '../../src/cluster/guests/guest.ts'
 import { changesGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
@@ -8,7 +15,6 @@ import { UserError } from '../../src/core/errors.ts'
 import { arg } from '../../src/core/values/args.ts'
 import guestUnset from '../../workers/guests/guest-unset.ts'
 
-/** Removes the lock that an interrupted task has left. Proxmox allows that only to root@pam. */
 export default defineCommand({
   ...changesGuest,
   aliases: { es: ['desbloquear'] },

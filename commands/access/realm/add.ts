@@ -1,3 +1,10 @@
+/**
+ * Adds an Active Directory or LDAP server as a realm: a source of accounts that Proxmox asks at login.
+ *
+ * Proxmox reads the directory with the account `bind`. Its password is no argument, so it never appears in the chat:
+ * workers/access/realm-add.ts waits until it has been entered elsewhere. From Proxmox VE 8 on, the job also lets
+ * Proxmox test the connection before it saves the realm.
+ */
 import { z } from 'zod'
 import { tokenWarnings } from '../../../src/cluster/access/describe.ts'
 import { defineCommand, planJob } from '../../../src/core/command.ts'
@@ -14,10 +21,6 @@ const builtInRealms = ['pam', 'pve']
 /** The names of the dialogs in the web interface. */
 const dialogs = { ad: 'Active Directory Server', ldap: 'LDAP Server' }
 
-/**
- * Adds an Active Directory or LDAP server as a realm. Its accounts have no permissions until somebody gives them a
- * role.
- */
 export default defineCommand({
   aliases: { es: ['agregar'] },
   role: 'admin',

@@ -1,3 +1,10 @@
+/**
+ * Copies the users and groups of a directory (Active Directory or LDAP) into Proxmox.
+ *
+ * A sync can delete accounts with all their permissions, so it takes two commands. `access realm test` makes a dry run
+ * and shows the changes with an id. This command needs that id as `seen:`. workers/access/realm-sync.ts repeats the dry
+ * run, and synchronizes only if the changes are still the same.
+ */
 import { z } from 'zod'
 import { tokenWarnings } from '../../../src/cluster/access/describe.ts'
 import { syncArgs } from '../../../src/cluster/access/realms.ts'
@@ -8,9 +15,6 @@ import { readPermissions } from '../../../src/core/permissions.ts'
 import { arg } from '../../../src/core/values/args.ts'
 import realmSync from '../../../workers/access/realm-sync.ts'
 
-/**
- * Synchronizes a realm. It needs the id of the changes from `access realm test`, so that nobody applies changes unseen.
- */
 export default defineCommand({
   aliases: { es: ['sincronizar'] },
   role: 'admin',

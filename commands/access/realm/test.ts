@@ -1,3 +1,9 @@
+/**
+ * Runs a realm sync as a dry run and shows which users would be added and removed.
+ *
+ * Proxmox runs even a dry run as a task, so this is a job (workers/access/realm-sync.ts) and not a plain read. Its
+ * result includes the id of the changes, which `access realm sync` requires.
+ */
 import { z } from 'zod'
 import { planSync, syncText } from '../../../src/cluster/access/sync-plan.ts'
 import { defineCommand, planJob } from '../../../src/core/command.ts'
@@ -5,7 +11,6 @@ import { readPermissions } from '../../../src/core/permissions.ts'
 import { arg } from '../../../src/core/values/args.ts'
 import realmSync from '../../../workers/access/realm-sync.ts'
 
-/** Runs a realm sync as a dry run and shows which users would be added and removed. */
 export default defineCommand({
   aliases: { es: ['probar'] },
   role: 'admin',

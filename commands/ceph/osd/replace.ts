@@ -1,3 +1,13 @@
+/**
+ * Replaces the disk of an OSD, in the order that keeps the data safest.
+ *
+ * Ceph keeps several copies of all data on OSDs, one daemon for each disk. `planReplacement` chooses one of three
+ * methods. With `move-first` the other OSDs take the data before the old one is destroyed. With `add-first` the new
+ * disk takes it. With `fewer-copies` neither is possible, and one copy is missing until the new disk is filled.
+ *
+ * Proxmox lets only root@pam create and destroy OSDs. So workers/ceph/ceph-osd-replace.ts needs a worker process with
+ * root's password, or else shows lines for a person to paste.
+ */
 import { z } from 'zod'
 import { planReplacement, type Replacement } from '../../../src/cluster/ceph/replace/replacement.ts'
 import { destroyOsdLine, placeOsdLine } from '../../../src/cluster/ceph/replace/steps.ts'
@@ -9,7 +19,6 @@ import { readPermissions } from '../../../src/core/permissions.ts'
 import { arg, formatSize } from '../../../src/core/values/args.ts'
 import cephOsdReplace from '../../../workers/ceph/ceph-osd-replace.ts'
 
-/** Replaces the disk of an OSD, in the order that keeps the data safest. */
 export default defineCommand({
   aliases: { es: ['reemplazar'] },
   role: 'admin',

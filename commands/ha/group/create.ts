@@ -1,3 +1,10 @@
+/**
+ * Creates an HA group: the nodes on which high availability (HA) prefers to run a set of guests.
+ *
+ * Proxmox VE 9 has replaced groups with node affinity rules, so there the group is saved as a rule, and its name must
+ * differ from that of every other rule. A rule needs a guest, so Quorum keeps an empty group as a draft until it gets
+ * one. workers/ha/ha-config.ts writes the changes.
+ */
 import { z } from 'zod'
 import { ruleName } from '../../../src/cluster/guests/ha-state.ts'
 import { planSavingGroup, readGroupFacts } from '../../../src/cluster/ha/group-plans.ts'
@@ -8,7 +15,6 @@ import { readPermissions } from '../../../src/core/permissions.ts'
 import { arg } from '../../../src/core/values/args.ts'
 import haConfig from '../../../workers/ha/ha-config.ts'
 
-/** Creates an HA group; on Proxmox VE 9 a node affinity rule. It needs no guests yet. */
 export default defineCommand({
   aliases: { en: ['add'], es: ['crear'] },
   role: 'operator',

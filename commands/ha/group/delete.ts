@@ -1,3 +1,9 @@
+/**
+ * Deletes an HA group, after a confirmation if it has guests.
+ *
+ * The group says on which nodes high availability (HA) prefers to run its guests. On Proxmox VE 9 it is a node affinity
+ * rule. workers/ha/ha-config.ts deletes it.
+ */
 import { z } from 'zod'
 import { planDeletingGroup, readGroupFacts } from '../../../src/cluster/ha/group-plans.ts'
 import { requireGroup } from '../../../src/cluster/ha/groups.ts'
@@ -6,7 +12,6 @@ import { readPermissions } from '../../../src/core/permissions.ts'
 import { arg } from '../../../src/core/values/args.ts'
 import haConfig from '../../../workers/ha/ha-config.ts'
 
-/** Deletes an HA group, after a confirmation if it has guests. */
 export default defineCommand({
   aliases: { en: ['remove'], es: ['eliminar'] },
   role: 'operator',

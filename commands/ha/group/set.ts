@@ -1,3 +1,9 @@
+/**
+ * Changes the settings of an HA group that are given, and leaves the others.
+ *
+ * The group says on which nodes high availability (HA) prefers to run its guests. On Proxmox VE 9 it is a node affinity
+ * rule, and `nofailback` is stored with each guest. workers/ha/ha-config.ts writes the changes.
+ */
 import { z } from 'zod'
 import { planSavingGroup, readGroupFacts } from '../../../src/cluster/ha/group-plans.ts'
 import { requireGroup } from '../../../src/cluster/ha/groups.ts'
@@ -6,7 +12,6 @@ import { readPermissions } from '../../../src/core/permissions.ts'
 import { arg } from '../../../src/core/values/args.ts'
 import haConfig from '../../../workers/ha/ha-config.ts'
 
-/** Changes the settings of an HA group that are given, and leaves the others. */
 export default defineCommand({
   aliases: { es: ['ajustar'] },
   role: 'operator',

@@ -1,3 +1,8 @@
+/**
+ * Removes a PCI, USB or serial device of the node from a guest. Proxmox allows that only to root@pam.
+ *
+ * An API token is refused, so workers/guests/guest-unset.ts logs in as root.
+ */
 import { z } from 'zod'
 import { parseConfig } from '../../../src/cluster/guests/config/parse.ts'
 import { changesGuest, readUnlockedGuest, runOnGuest } from '../../../src/cluster/guests/guest-command.ts'
@@ -7,7 +12,6 @@ import { UserError } from '../../../src/core/errors.ts'
 import { arg } from '../../../src/core/values/args.ts'
 import guestUnset from '../../../workers/guests/guest-unset.ts'
 
-/** Removes a PCI, USB or serial device of the node from a guest. Proxmox allows that only to root@pam. */
 export default defineCommand({
   ...changesGuest,
   aliases: { es: ['quitar'] },

@@ -1,3 +1,10 @@
+/**
+ * Adds an empty disk to a VM, on the bus of its boot disk, or a mount point to a container.
+ *
+ * Proxmox creates the volume when a drive is set to `STORAGE:SIZE`, such as `scsi1: local-lvm:50`. On file storage it
+ * would be raw, which allows no snapshots, so the plan asks for qcow2. A disk that keeps high availability (HA) from
+ * starting the guest on other nodes needs a confirmation. workers/guests/guest-config.ts sends the change.
+ */
 import { z } from 'zod'
 import { printOptions } from '../../../src/cluster/guests/config/grammar.ts'
 import { parseConfig } from '../../../src/cluster/guests/config/parse.ts'
@@ -12,7 +19,6 @@ import { defineCommand } from '../../../src/core/command.ts'
 import { arg, formatSize, GiB } from '../../../src/core/values/args.ts'
 import guestConfig from '../../../workers/guests/guest-config.ts'
 
-/** Adds an empty disk to a VM, on the bus of its boot disk, or a mount point to a container. */
 export default defineCommand({
   ...changesGuest,
   aliases: { es: ['agregar'] },

@@ -1,3 +1,10 @@
+/**
+ * Attaches an unused disk again: to a VM as a drive, to a container as a mount point.
+ *
+ * Proxmox keeps a detached volume in the guest's configuration under a key such as `unused0`. Assigning the volume to a
+ * drive removes that key. The earlier options of the drive are not stored anywhere, so they are lost.
+ * workers/guests/guest-config.ts sends the change.
+ */
 import { z } from 'zod'
 import { printOptions } from '../../../src/cluster/guests/config/grammar.ts'
 import { parseConfig } from '../../../src/cluster/guests/config/parse.ts'
@@ -11,7 +18,6 @@ import { defineCommand } from '../../../src/core/command.ts'
 import { arg } from '../../../src/core/values/args.ts'
 import guestConfig from '../../../workers/guests/guest-config.ts'
 
-/** Attaches an unused disk again: to a VM as a drive, to a container as a mount point. */
 export default defineCommand({
   ...changesGuest,
   aliases: { es: ['conectar'] },

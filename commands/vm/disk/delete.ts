@@ -1,3 +1,10 @@
+/**
+ * Deletes an unused disk with its data. An attached one has to be detached first.
+ *
+ * Proxmox lists a detached volume under a key such as `unused0`, and destroys the volume when that key is deleted. It
+ * does not check whether another guest uses the volume, so the plan reads the configurations of all guests whose nodes
+ * are online. workers/guests/disk-delete.ts deletes it.
+ */
 import { z } from 'zod'
 import { sourceOf } from '../../../src/cluster/guests/config/drives.ts'
 import { parseConfig } from '../../../src/cluster/guests/config/parse.ts'
@@ -11,7 +18,6 @@ import { UserError } from '../../../src/core/errors.ts'
 import { arg } from '../../../src/core/values/args.ts'
 import diskDelete from '../../../workers/guests/disk-delete.ts'
 
-/** Deletes an unused disk with its data. An attached one has to be detached first. */
 export default defineCommand({
   ...changesGuest,
   aliases: { es: ['eliminar', 'borrar'] },

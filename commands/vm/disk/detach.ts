@@ -1,3 +1,10 @@
+/**
+ * Detaches a disk. Proxmox keeps a volume of the guest as an unused disk; anything else only leaves the configuration.
+ *
+ * For example, the volume of `scsi1` becomes `unused0`, which `vm disk attach` can attach again. A path of the node,
+ * such as a bind mount, can be removed with an API token but added only by root@pam, so the plan shows the line for
+ * that. workers/guests/guest-config.ts sends the change.
+ */
 import { z } from 'zod'
 import { sourceOf } from '../../../src/cluster/guests/config/drives.ts'
 import { parseConfig } from '../../../src/cluster/guests/config/parse.ts'
@@ -12,7 +19,6 @@ import { shellOptions } from '../../../src/core/shell.ts'
 import { arg } from '../../../src/core/values/args.ts'
 import guestConfig from '../../../workers/guests/guest-config.ts'
 
-/** Detaches a disk. Proxmox keeps a volume of the guest as an unused disk; anything else only leaves the configuration. */
 export default defineCommand({
   ...changesGuest,
   aliases: { es: ['desconectar'] },

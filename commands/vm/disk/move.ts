@@ -1,3 +1,10 @@
+/**
+ * Moves a disk to another storage or converts its format: that of a VM also while it runs.
+ *
+ * Proxmox copies the volume, and deletes the old one when the guest uses the copy. So the plan refuses a volume that a
+ * snapshot still needs or that belongs to another guest. Volumes of containers, TPM state and cloud-init drives move
+ * only while the guest is stopped. workers/guests/disk-move.ts runs the move.
+ */
 import { z } from 'zod'
 import type { VolumeDrive } from '../../../src/cluster/guests/config/drives.ts'
 import { formatOf } from '../../../src/cluster/guests/config/drives.ts'
@@ -22,7 +29,6 @@ import { arg, formatSize } from '../../../src/core/values/args.ts'
 import type { StorageOnNode } from '../../../src/proxmox/port.ts'
 import diskMove from '../../../workers/guests/disk-move.ts'
 
-/** Moves a disk to another storage or converts its format: that of a VM also while it runs. */
 export default defineCommand({
   ...changesGuest,
   aliases: { es: ['mover'] },

@@ -1,3 +1,10 @@
+/**
+ * Grows a disk. It never shrinks one.
+ *
+ * An increase such as `+10G` is turned into an absolute size here, and workers/guests/disk-resize.ts gets only that
+ * size. Planning the same line again would add another 10G, so such a plan is marked `isCumulative` and its job cannot
+ * be retried.
+ */
 import { z } from 'zod'
 import { findStorage, refuseUnfitStorage } from '../../../src/cluster/guests/create/choose-storage.ts'
 import { readDiskBytes } from '../../../src/cluster/guests/disks/disk-facts.ts'
@@ -9,7 +16,6 @@ import { UserError } from '../../../src/core/errors.ts'
 import { arg, formatSize, MiB } from '../../../src/core/values/args.ts'
 import diskResize from '../../../workers/guests/disk-resize.ts'
 
-/** Grows a disk. It never shrinks one. */
 export default defineCommand({
   ...changesGuest,
   aliases: { es: ['ampliar'] },

@@ -63,11 +63,11 @@ export default defineCommand({
   ],
   async plan(context) {
     const { args, proxmox, translate, services, caller } = context
-    const { guest, nic: given, ...settings } = args
+    const { guest, nic: typedNic, ...settings } = args
     if (Object.keys(settings).length === 0) throw new UserError('nothing-to-change')
 
     const facts = await readUnlockedGuest(context, guest)
-    const nic = findNic(facts, given)
+    const nic = findNic(facts, typedNic)
     await requireBridge(proxmox, facts.guest.node, args.bridge)
 
     const mayLoseConnection = facts.state.status !== 'stopped'
