@@ -1,9 +1,16 @@
+/**
+ * Two wrappers of the Proxmox client that save requests for its lists.
+ *
+ * `withCache` may return old data, which is acceptable for suggestions while somebody types. `withSharedResources`
+ * never does: callers that arrive during a request share the next one. For example, if ten commands ask for the list of
+ * guests while it is being read, one more request answers all ten.
+ */
 import { setTimeout as delay } from 'node:timers/promises'
 import type { CallOptions } from './http/call-options.ts'
 import type { Proxmox } from './port.ts'
 
 /** The current request for a list, and the last list that arrived. */
-interface Cached {
+interface CacheEntry {
   at: number
   value: Promise<unknown>
   last: { value: unknown } | undefined
@@ -17,13 +24,13 @@ export function withCache(
   proxmox: Proxmox,
   { maxAgeMs, staleAfterMs, now }: { maxAgeMs: number; staleAfterMs: number; now: () => number },
 ): Proxmox {
-  const cache = new Map<string, Cached>()
+  const cache = new Map<string, CacheEntry>()
 
-  function findOrRequest(key: string, call: () => Promise<unknown>): Cached {
-    const known = cache.get(key)
-    if (known && now() - known.at < maxAgeMs) return known
+  function findOrRequest(key: string, call: () => Promise<unknown>): CacheEntry {
+    const entry = cache.get(key)
+    if (entry && now() - entry.at < maxAgeMs) return entry
 
-    const next: Cached = { at: now(), value: call(), last: known?.last }
+    const next: CacheEntry = { at: now(), value: call(), last: entry?.last }
     cache.set(key, next)
 
     next.value.then(
@@ -62,12 +69,12 @@ export function withCache(
 export function withSharedResources<P extends Proxmox>(proxmox: P): P {
   return {
     ...proxmox,
-    resources: shared((options) => proxmox.resources(options)),
-    clusterTasks: shared((options) => proxmox.clusterTasks(options)),
+    resources: coalesceCalls((options) => proxmox.resources(options)),
+    clusterTasks: coalesceCalls((options) => proxmox.clusterTasks(options)),
   }
 }
 
-function shared<T>(call: (options?: CallOptions) => Promise<T>): (options?: CallOptions) => Promise<T> {
+function coalesceCalls<T>(call: (options?: CallOptions) => Promise<T>): (options?: CallOptions) => Promise<T> {
   let current: Promise<unknown> = Promise.resolve()
   let next: Promise<T> | undefined
   return (options = {}) => {

@@ -1,7 +1,8 @@
+/** Derives from the version of Proxmox VE which features a cluster has, so that callers need not compare versions. */
 import type { Capabilities, Version } from './port.ts'
 
 /** HA rules have replaced HA groups in 9.0. */
-const capabilitiesOf = (version: Version): Capabilities => ({
+const toCapabilities = (version: Version): Capabilities => ({
   version,
   haRules: version.major >= 9,
   haGroups: version.major < 9,
@@ -12,27 +13,27 @@ const validForMs = 10 * 60_000
 
 /** Caches the version for ten minutes or until `forget`. Calls at the same time share one request; failures are not cached. */
 export class CapabilityProbe {
-  readonly #ask: () => Promise<Version>
+  readonly #readVersion: () => Promise<Version>
   readonly #now: () => number
-  #known: { since: number; answer: Promise<Capabilities> } | undefined
+  #cached: { since: number; answer: Promise<Capabilities> } | undefined
 
-  constructor(ask: () => Promise<Version>, now: () => number) {
-    this.#ask = ask
+  constructor(readVersion: () => Promise<Version>, now: () => number) {
+    this.#readVersion = readVersion
     this.#now = now
   }
 
   get(): Promise<Capabilities> {
-    if (this.#known && this.#now() - this.#known.since < validForMs) return this.#known.answer
-    const known = { since: this.#now(), answer: this.#ask().then(capabilitiesOf) }
-    this.#known = known
-    known.answer.catch(() => {
-      if (this.#known === known) this.#known = undefined
+    if (this.#cached && this.#now() - this.#cached.since < validForMs) return this.#cached.answer
+    const entry = { since: this.#now(), answer: this.#readVersion().then(toCapabilities) }
+    this.#cached = entry
+    entry.answer.catch(() => {
+      if (this.#cached === entry) this.#cached = undefined
     })
-    return known.answer
+    return entry.answer
   }
 
   /** For a failure that may be caused by an upgrade. */
   forget(): void {
-    this.#known = undefined
+    this.#cached = undefined
   }
 }

@@ -1,3 +1,12 @@
+/**
+ * Builds the clients of the Proxmox VE API from the calls in calls/ and the HTTP engine in http/.
+ *
+ * There are four, and each has only the methods that its credentials are meant for: read-only, writer, access
+ * management and root@pam. So code that holds the read-only client has no method with which to change the cluster.
+ *
+ * A client takes the addresses of several nodes, because any node answers for the whole cluster. It moves to another
+ * one when a node fails, but never repeats a write that may have taken effect. port.ts describes the interfaces.
+ */
 import { proxmoxApi } from 'proxmox-api'
 import { steadyNow } from '../core/time.ts'
 import { accessReads, accessWrites } from './calls/access.ts'
@@ -62,7 +71,7 @@ export const createProxmox = (options: ProxmoxOptions): Proxmox & Closable => op
 /** A client that can also change guests, HA, nodes and storages. */
 export function createProxmoxWriter(options: ProxmoxOptions): ProxmoxWriter & Closable {
   const { client, reads } = openClient(options)
-  return { ...reads, ...commonWrites(client), ...connectionMethods(options, reads) }
+  return { ...reads, ...commonWrites(client), ...buildConnectionMethods(options, reads) }
 }
 
 /** A client that can also change permissions, but nothing else. */
@@ -77,14 +86,14 @@ export function createProxmoxRoot(options: ProxmoxOptions): ProxmoxRoot {
   return {
     ...reads,
     ...commonWrites(client),
-    ...connectionMethods(options, reads),
+    ...buildConnectionMethods(options, reads),
     ...rootWrites(client),
     ...cephRootWrites(client),
     logIn: (callOptions) => logIn(reads, callOptions),
   }
 }
 
-const connectionMethods = (
+const buildConnectionMethods = (
   options: ProxmoxOptions,
   reads: Proxmox,
 ): Pick<ProxmoxWriter, 'openAsRoot' | 'isPinned'> => ({
@@ -150,8 +159,8 @@ function openClient(options: ProxmoxOptions): { client: Client; reads: Proxmox &
     },
   }
 
-  const cluster = clusterReads(client)
-  const capabilities = new CapabilityProbe(() => cluster.version(), now)
+  const clusterCalls = clusterReads(client)
+  const capabilities = new CapabilityProbe(() => clusterCalls.version(), now)
   const missingStatistics = new MissingStatistics(client)
 
   const reads = {
@@ -163,14 +172,14 @@ function openClient(options: ProxmoxOptions): { client: Client; reads: Proxmox &
     ...accessReads(client),
     ...backupReads(client),
     ...cephReads(client),
-    ...cluster,
+    ...clusterCalls,
     resources: async (callOptions?: CallOptions) =>
-      missingStatistics.fill(await cluster.resources(callOptions), callOptions),
+      missingStatistics.fill(await clusterCalls.resources(callOptions), callOptions),
     ...guestReads(client),
     ...haReads(client),
     ...healthReads(client),
     ...hostReads(client),
-    ...nodeReads(client, endpoints, cluster.joinInfo, options.nodes),
+    ...nodeReads(client, endpoints, clusterCalls.joinInfo, options.nodes),
     ...storageReads(client),
     ...taskReads(client),
     ...usageReads(client),

@@ -31,14 +31,14 @@ export async function requireSameCluster(
   const identities = await observe(Promise.all([readIdentity(root, options), readIdentity(cluster, options)]))
   if (!identities.isKnown) throw new Unavailable('root-unproven', { service, cause: identities.reason })
 
-  const [reached, wanted] = identities.value
-  const hasNode = reached.members.some(({ name }) => name === node)
-  if (!hasNode || reached.authority !== wanted.authority || hasOtherAddresses(reached, wanted)) {
+  const [actual, expected] = identities.value
+  const hasNode = actual.members.some(({ name }) => name === node)
+  if (!hasNode || actual.authority !== expected.authority || hasOtherAddresses(actual, expected)) {
     throw new UserError('root-other-host', { node, cluster: cluster.cluster })
   }
 
   // This can also differ within one cluster, at the moment when a node comes or goes.
-  if (describeState(reached) !== describeState(wanted)) throw new Unavailable('root-unproven', { service })
+  if (describeState(actual) !== describeState(expected)) throw new Unavailable('root-unproven', { service })
 }
 
 /** Makes the proof a part of `logIn`, so that no job can forget it. */
@@ -63,10 +63,10 @@ async function readIdentity(proxmox: Proxmox, options?: CallOptions): Promise<Id
   return { ...status, authority }
 }
 
-function hasOtherAddresses(reached: Identity, wanted: Identity): boolean {
-  return reached.members.some(({ name, ip }) => {
-    const wantedIp = wanted.members.find((member) => member.name === name)?.ip
-    return ip !== undefined && wantedIp !== undefined && ip !== wantedIp
+function hasOtherAddresses(actual: Identity, expected: Identity): boolean {
+  return actual.members.some(({ name, ip }) => {
+    const expectedIp = expected.members.find((member) => member.name === name)?.ip
+    return ip !== undefined && expectedIp !== undefined && ip !== expectedIp
   })
 }
 

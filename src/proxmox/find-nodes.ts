@@ -1,3 +1,13 @@
+/**
+ * Discovers the nodes of a cluster, so that the client can still reach it when its configured address is down.
+ *
+ * Every node serves the whole API. `/cluster/config/join` lists the address and certificate fingerprint of each member,
+ * so one trusted node is enough to learn the others. For example, with only pve1 configured, Quorum can report through
+ * pve2 that pve1 has failed.
+ *
+ * Reading the cluster's status also tells the client which node answers at an endpoint, and which nodes are cut off
+ * from the majority (the quorum) and should be asked later.
+ */
 import { listAbsentNodes } from '../core/evidence/node-liveness.ts'
 import { observe } from '../core/observed.ts'
 import type { Client } from './calls/api.ts'
@@ -44,38 +54,38 @@ export function nodeReads(
     return entries.isKnown ? entries.value.find(({ type }) => type === 'quorum')?.quorate : undefined
   }
 
-  const askEach = (origins: readonly string[], options?: CallOptions) =>
+  const requestStatuses = (origins: readonly string[], options?: CallOptions) =>
     origins.map((only) => clusterStatus({ timeoutMs: statusTimeoutMs, ...options, only }))
 
   async function learnNodes(options?: CallOptions): Promise<void> {
-    await Promise.allSettled(askEach(endpoints.unidentified, options))
-    const info = await joinInfo(undefined, { timeoutMs: statusTimeoutMs, ...options })
+    await Promise.allSettled(requestStatuses(endpoints.unidentified, options))
+    const joinDetails = await joinInfo(undefined, { timeoutMs: statusTimeoutMs, ...options })
     // A host that is in no cluster, or is just joining one, names no members.
-    if (info) {
-      knownNodes?.noteNames(info.members)
-      endpoints.learn(info.members)
+    if (joinDetails) {
+      knownNodes?.noteNames(joinDetails.members)
+      endpoints.learn(joinDetails.members)
     }
     knownNodes?.save()
   }
 
   async function reachableNodes(options?: CallOptions): Promise<string[]> {
     // Both at once, so that the time limit for a dead node passes only once. The known nodes may be enough.
-    const known = endpoints.origins
-    const asked = askEach(known, options)
-    const [statuses] = await Promise.all([collectAnswers(asked), learnNodes(options).catch(() => {})])
-    const learned = endpoints.origins.filter((origin) => !known.includes(origin))
-    statuses.push(...(await collectAnswers(askEach(learned, options))))
-    if (statuses.length === 0) await asked[0]
+    const knownOrigins = endpoints.origins
+    const statusRequests = requestStatuses(knownOrigins, options)
+    const [statuses] = await Promise.all([collectAnswers(statusRequests), learnNodes(options).catch(() => {})])
+    const learnedOrigins = endpoints.origins.filter((origin) => !knownOrigins.includes(origin))
+    statuses.push(...(await collectAnswers(requestStatuses(learnedOrigins, options))))
+    if (statuses.length === 0) await statusRequests[0]
 
-    const local = statuses.flatMap(({ members }) => members.filter((member) => member.local))
-    return [...new Set(local.map(({ name }) => name))].sort()
+    const answeringNodes = statuses.flatMap(({ members }) => members.filter((member) => member.local))
+    return [...new Set(answeringNodes.map(({ name }) => name))].sort()
   }
 
   return {
     clusterStatus: (options?: CallOptions) => clusterStatus(options),
     /** The status according to each node but these, asked at the same time. Nodes that do not answer are left out. */
     otherStatuses: (nodes: readonly string[], options?: CallOptions) =>
-      collectAnswers(askEach(endpoints.except(nodes), options)),
+      collectAnswers(requestStatuses(endpoints.except(nodes), options)),
     /**
      * Reads the addresses and certificates of all nodes, so that the cluster can be reached when the configured endpoints are
      * down. Only a node that is already trusted can name others. Needs `Sys.Audit` on `/`.

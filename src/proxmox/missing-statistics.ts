@@ -1,3 +1,11 @@
+/**
+ * Fills the gaps in `/cluster/resources`, the list of all nodes, guests and storages from which most commands start.
+ *
+ * Proxmox does not measure anything for that list. It returns what pvestatd, a daemon on each node, has last reported.
+ * If pvestatd hangs on a dead storage, for example, a healthy node and its guests are listed as `unknown`, and
+ * `vm start web1` would find no guest of that name. The direct calls to the node still work, so their answers are
+ * merged in.
+ */
 import { listAbsentNodes, listUpNodes } from '../core/evidence/node-liveness.ts'
 import { bestEffort } from '../core/observed.ts'
 import { requestEach } from '../core/parallel.ts'
@@ -16,7 +24,7 @@ import {
 /** The dead storage that blocks pvestatd often blocks these calls too, and every command waits for them. */
 const timeoutMs = 3000
 
-const keyOf = ({ node, storage }: StorageOnNode): string => `${node}/${storage}`
+const toStorageKey = ({ node, storage }: StorageOnNode): string => `${node}/${storage}`
 
 /**
  * Completes `/cluster/resources` where pvestatd has sent no statistics: for up to 10 s after a storage was added or a node has
@@ -37,14 +45,14 @@ export class MissingStatistics {
 
   async fill(resources: Resources, callOptions?: CallOptions): Promise<Resources> {
     const { api, read } = this.#client
-    const unknownKeys = resources.storages.filter(({ status }) => status === 'unknown').map(keyOf)
+    const unknownKeys = resources.storages.filter(({ status }) => status === 'unknown').map(toStorageKey)
     this.#failedStorages = new Set(unknownKeys.filter((key) => this.#failedStorages.has(key)))
 
     const offline = listAbsentNodes(resources.nodes)
-    const unreported = resources.nodes.filter(({ status }) => status === 'unknown').map(({ name }) => name)
-    const needsAsking = (row: StorageOnNode): boolean =>
-      row.status === 'unknown' && !offline.includes(row.node) && !this.#failedStorages.has(keyOf(row))
-    if (unreported.length === 0 && !resources.storages.some(needsAsking)) return resources
+    const unreportedNodes = resources.nodes.filter(({ status }) => status === 'unknown').map(({ name }) => name)
+    const needsDirectRead = (row: StorageOnNode): boolean =>
+      row.status === 'unknown' && !offline.includes(row.node) && !this.#failedStorages.has(toStorageKey(row))
+    if (unreportedNodes.length === 0 && !resources.storages.some(needsDirectRead)) return resources
 
     const statusCall = api({ ...callOptions, timeoutMs }).cluster.status.$get()
     const status = await bestEffort(read(ClusterStatusReply, statusCall), 'what is missing stays unknown')
@@ -54,8 +62,8 @@ export class MissingStatistics {
     const options = { ...callOptions, timeoutMs, only: (await statusCall).endpoint }
     const online = listUpNodes(status.members)
     const completed = structuredClone(resources)
-    const nodes = unreported.filter((name) => online.includes(name))
-    const storages = completed.storages.filter((row) => online.includes(row.node) && needsAsking(row))
+    const nodes = unreportedNodes.filter((name) => online.includes(name))
+    const storages = completed.storages.filter((row) => online.includes(row.node) && needsDirectRead(row))
 
     await Promise.all([
       requestEach(nodes, (name) => this.#fillNode(completed, name, options)),
@@ -86,6 +94,6 @@ export class MissingStatistics {
     const active = await bestEffort(read(StorageStatisticsReply, call), 'what is missing stays unknown', [])
     const figures = active.find((row) => row.storage === storage)
     if (figures) Object.assign(entry, figures)
-    else this.#failedStorages.add(keyOf(entry))
+    else this.#failedStorages.add(toStorageKey(entry))
   }
 }

@@ -1,3 +1,13 @@
+/**
+ * Keeps reads about the whole cluster away from a node that has lost quorum.
+ *
+ * A Proxmox cluster works only on the side of a network split that has a majority of the votes, the quorum. A node on
+ * the other side still answers reads with status 200, but from its last known data and with everybody else offline.
+ *
+ * For example, if pve1 is cut off from pve2 and pve3, it reports two failed nodes. This wrapper sees that pve1 has no
+ * quorum, finds that the others have it, and sends the reads there. A "side" is a node together with those that it
+ * still reaches.
+ */
 import { bestEffort } from '../core/observed.ts'
 import type { CallOptions } from './http/call-options.ts'
 import type { ClusterStatus, Proxmox } from './port.ts'
@@ -33,46 +43,46 @@ type Route = Pick<CallOptions, 'avoid' | 'prefer'>
  * as offline. If no node has quorum, the same one is asked every time. Costs one more request every two seconds.
  */
 export function withQuorumCheck(proxmox: Proxmox, now: () => number): Proxmox {
-  let found: { at: number; route: Promise<Route> } | undefined
+  let cachedRoute: { at: number; route: Promise<Route> } | undefined
   let othersDeadUntilMs = 0
   let lastRead: { atMs: number; nodeWithoutQuorum: string | undefined } | undefined
 
   async function chooseRoute(): Promise<Route> {
-    if (!found || now() - found.at >= validForMs) {
+    if (!cachedRoute || now() - cachedRoute.at >= validForMs) {
       // If the check fails, the call itself fails as well and reports the error.
-      found = { at: now(), route: bestEffort(findRoute(), 'the call reports its own failure', {}) }
+      cachedRoute = { at: now(), route: bestEffort(findRoute(), 'the call reports its own failure', {}) }
     }
 
-    const route = await found.route
+    const route = await cachedRoute.route
     lastRead = { atMs: now(), nodeWithoutQuorum: route.prefer }
     return route
   }
 
   async function findRoute(): Promise<Route> {
-    const first = await proxmox.clusterStatus()
-    if (first.cluster?.quorate !== false) {
+    const firstStatus = await proxmox.clusterStatus()
+    if (firstStatus.cluster?.quorate !== false) {
       othersDeadUntilMs = 0
       return {}
     }
 
     const areOthersKnownDead = now() < othersDeadUntilMs
-    const asking = askOtherNodes(listSide(first))
-    const others = areOthersKnownDead ? [] : await asking
+    const otherStatuses = askOtherNodes(listSide(firstStatus))
+    const others = areOthersKnownDead ? [] : await otherStatuses
 
     const hasQuorumElsewhere = others.some(({ cluster }) => cluster?.quorate)
-    if (!hasQuorumElsewhere) return routeToLargestSide([first, ...others.filter(({ cluster }) => cluster)])
+    if (!hasQuorumElsewhere) return routeToLargestSide([firstStatus, ...others.filter(({ cluster }) => cluster)])
 
-    const minorities = [first, ...others.filter(({ cluster }) => !cluster?.quorate)]
+    const minorities = [firstStatus, ...others.filter(({ cluster }) => !cluster?.quorate)]
     return { avoid: minorities.flatMap(listSide) }
   }
 
-  async function askOtherNodes(here: readonly string[]): Promise<ClusterStatus[]> {
-    const statuses = await proxmox.otherStatuses(here, { timeoutMs: otherNodesTimeoutMs })
+  async function askOtherNodes(localSide: readonly string[]): Promise<ClusterStatus[]> {
+    const statuses = await proxmox.otherStatuses(localSide, { timeoutMs: otherNodesTimeoutMs })
     othersDeadUntilMs = statuses.length === 0 ? now() + knownDeadForMs : 0
     return statuses
   }
 
-  const checked = Object.fromEntries(
+  const checkedCalls = Object.fromEntries(
     clusterCalls.map((name) => {
       const call: (options?: CallOptions) => Promise<unknown> = proxmox[name]
       return [
@@ -85,7 +95,7 @@ export function withQuorumCheck(proxmox: Proxmox, now: () => number): Proxmox {
 
   const nodeReadWithoutQuorum = (sinceMs: number): string | undefined =>
     lastRead && lastRead.atMs >= sinceMs ? lastRead.nodeWithoutQuorum : undefined
-  return { ...proxmox, ...checked, nodeReadWithoutQuorum }
+  return { ...proxmox, ...checkedCalls, nodeReadWithoutQuorum }
 }
 
 /** The node that answered and those that it reaches, by name. */

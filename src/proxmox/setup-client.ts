@@ -1,3 +1,7 @@
+/**
+ * The client with which `quorum setup` creates Quorum's own roles, users and API tokens in Proxmox. It talks to one
+ * node with the credentials that it is given, and lives only for the duration of one callback.
+ */
 import { proxmoxApi } from 'proxmox-api'
 import { z } from 'zod'
 import { Secret } from '../core/secret.ts'
@@ -63,13 +67,13 @@ export async function withSetupClient<T>(
     read: async (schema, call) => parseReply(schema, await call),
   }
   try {
-    return await use(setupCalls(client))
+    return await use(buildSetupCalls(client))
   } finally {
     await engine.close()
   }
 }
 
-function setupCalls(client: Client): SetupClient {
+function buildSetupCalls(client: Client): SetupClient {
   const { api, read } = client
   return {
     ...accessReads(client),

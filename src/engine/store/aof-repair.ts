@@ -14,8 +14,11 @@ import { type AofState, scanAof } from './aof-scan.ts'
 
 export type RepairResult = { kind: 'untouched' } | { kind: 'repaired' | 'refused'; message: string }
 
-/** An empty file with this ending stands beside a copy until the channels know of it. Any command of Quorum may have made it. */
-const unannouncedEnding = '.unannounced'
+/**
+ * An empty marker file with this suffix lies next to the copy until the repair has been announced in the chat. It is a
+ * file because the repair may be made by a Quorum command that is connected to no chat.
+ */
+const unannouncedSuffix = '.unannounced'
 
 /** No server may be running in the folder. */
 export async function repairAof(folder: string): Promise<RepairResult> {
@@ -35,10 +38,10 @@ export async function repairAof(folder: string): Promise<RepairResult> {
   const copyPath = join(folder, `${basename(path)}.damaged-${time}`)
   try {
     await writeToDisk(copyPath, content)
-    await writeFile(copyPath + unannouncedEnding, '', { mode: 0o600 })
+    await writeFile(copyPath + unannouncedSuffix, '', { mode: 0o600 })
     await truncate(path, state.keptBytes)
   } catch (error) {
-    await Promise.allSettled([rm(copyPath), rm(copyPath + unannouncedEnding)])
+    await Promise.allSettled([rm(copyPath), rm(copyPath + unannouncedSuffix)])
     const { code } = error as NodeJS.ErrnoException
     const message = `The end of ${path} is damaged, and Quorum could not copy the file aside and repair it (${code}). Nothing was cut off. Check the free space and the permissions of ${folder}, then start again.`
     return { kind: 'refused', message }
@@ -56,14 +59,17 @@ export async function describeAofDamage(folder: string): Promise<string | undefi
 
 /** Calls `announce` with the copy of each repair, unless such a call has succeeded before. */
 export async function announceRepairs(folder: string, announce: (copyPath: string) => Promise<void>): Promise<void> {
-  const marks = (await readdir(folder)).filter((name) => name.endsWith(unannouncedEnding))
-  for (const mark of marks) {
-    await announce(join(folder, basename(mark, unannouncedEnding)))
-    await rm(join(folder, mark), { force: true })
+  const markerFiles = (await readdir(folder)).filter((name) => name.endsWith(unannouncedSuffix))
+  for (const markerFile of markerFiles) {
+    await announce(join(folder, basename(markerFile, unannouncedSuffix)))
+    await rm(join(folder, markerFile), { force: true })
   }
 }
 
-/** In the order of loading. Redis 6.2 has one file. Later versions list a base and its increments in a manifest. */
+/**
+ * Lists the files in the order in which Redis loads them. Redis 6.2 has one file. Later versions list a base and its
+ * increments in a manifest.
+ */
 async function listAofFiles(folder: string): Promise<string[]> {
   const partsFolder = join(folder, 'appendonlydir')
   const manifestPath = join(partsFolder, 'appendonly.aof.manifest')
@@ -98,8 +104,8 @@ async function describeFirstDamage(paths: readonly string[]): Promise<string | u
 
 function describeDamage(path: string, state: AofState): string {
   const quoted = quoteForShell(path)
-  const place = state.kind === 'damaged-middle' ? ` at byte ${state.atByte}, and commands follow the damage` : ''
-  const lines = [`The private Redis cannot start: ${path} is damaged${place}. Quorum has not changed the file.`]
+  const location = state.kind === 'damaged-middle' ? ` at byte ${state.atByte}, and commands follow the damage` : ''
+  const lines = [`The private Redis cannot start: ${path} is damaged${location}. Quorum has not changed the file.`]
 
   if (state.kind === 'damaged-snapshot' || path.endsWith('.rdb')) {
     lines.push('A snapshot cannot be repaired. To see the damage:', `  redis-check-rdb ${quoted}`)

@@ -14,15 +14,15 @@ export type AofState =
   | { kind: 'damaged-middle'; atByte: number }
   | { kind: 'damaged-snapshot' }
 
-type Failure = 'incomplete' | 'invalid'
+type ParseFailure = 'incomplete' | 'invalid'
 
-const byteOf = (character: string): number => character.charCodeAt(0)
-const arrayMark = byteOf('*')
-const stringMark = byteOf('$')
-const digitZero = byteOf('0')
-const digitNine = byteOf('9')
-const carriageReturn = byteOf('\r')
-const lineFeed = byteOf('\n')
+const toByte = (character: string): number => character.charCodeAt(0)
+const arrayMark = toByte('*')
+const stringMark = toByte('$')
+const digitZero = toByte('0')
+const digitNine = toByte('9')
+const carriageReturn = toByte('\r')
+const lineFeed = toByte('\n')
 
 export function scanAof(file: Buffer): AofState {
   const hasSnapshot = /^(?:REDIS|VALKEY)/.test(file.toString('latin1', 0, 6))
@@ -57,7 +57,7 @@ function hasCommandAfter(file: Buffer, damagedAt: number): boolean {
 }
 
 /** `onlyWord` is the name of a command without arguments. */
-function readCommand(file: Buffer, at: number): { end: number; onlyWord?: string } | Failure {
+function readCommand(file: Buffer, at: number): { end: number; onlyWord?: string } | ParseFailure {
   const count = readLength(file, at, arrayMark)
   if (typeof count === 'string') return count
 
@@ -77,7 +77,7 @@ function readCommand(file: Buffer, at: number): { end: number; onlyWord?: string
 }
 
 /** Reads a line such as `$12\r\n`. */
-function readLength(file: Buffer, at: number, mark: number): { value: number; end: number } | Failure {
+function readLength(file: Buffer, at: number, mark: number): { value: number; end: number } | ParseFailure {
   if (at >= file.length) return 'incomplete'
   if (file[at] !== mark) return 'invalid'
 
@@ -92,7 +92,7 @@ function readLength(file: Buffer, at: number, mark: number): { value: number; en
   return typeof end === 'string' ? end : { value, end }
 }
 
-function skipLineEnd(file: Buffer, at: number): number | Failure {
+function skipLineEnd(file: Buffer, at: number): number | ParseFailure {
   if (at + 2 > file.length) return 'incomplete'
   return file[at] === carriageReturn && file[at + 1] === lineFeed ? at + 2 : 'invalid'
 }
@@ -102,7 +102,7 @@ const checksumBytes = 8
 /** Redis uses CRC-64/Jones. This is its polynomial with the lowest bit first. */
 const crcPolynomial = 0x95ac9329ac4bc9b5n
 
-function crcOfByte(byte: number): bigint {
+function computeByteCrc(byte: number): bigint {
   let crc = BigInt(byte)
   for (let bit = 0; bit < 8; bit++) crc = crc & 1n ? (crc >> 1n) ^ crcPolynomial : crc >> 1n
   return crc
@@ -111,7 +111,7 @@ function crcOfByte(byte: number): bigint {
 /** The snapshot ends where the end mark is followed by the checksum of everything so far, whatever its version. */
 function findSnapshotEnd(file: Buffer): number | undefined {
   // The checksum is kept in two halves, because a bigint for each byte would be slow.
-  const table = Array.from({ length: 256 }, (_, byte) => crcOfByte(byte))
+  const table = Array.from({ length: 256 }, (_, byte) => computeByteCrc(byte))
   const lowTable = Int32Array.from(table, (crc) => Number(BigInt.asIntN(32, crc)))
   const highTable = Int32Array.from(table, (crc) => Number(crc >> 32n))
 

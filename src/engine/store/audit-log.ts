@@ -1,6 +1,20 @@
+/**
+ * Stores the recent part of the audit trail (who ordered what, and what came of it) in a Redis stream.
+ *
+ * The trail is a chain: each entry is signed together with the signature of the one before it. The "head",
+ * `NUMBER.SIGNATURE`, names the newest entry. Old entries are moved to files, and the "floor" is the signed head of the
+ * last one that left Redis.
+ *
+ * All processes append without a lock. For example, if a bot and a worker both sign an entry after head 41, a Lua
+ * script accepts the first and returns head 42 to the second, which signs its entry again and retries. If a write is
+ * repeated because its answer was lost, the script finds its signature in the stream and does not add it twice.
+ */
 import type { AuditEntry, Head } from '../../core/audit.ts'
 import { Unavailable } from '../../core/errors.ts'
 import type { Redis } from './redis.ts'
+
+/** An entry is three pairs of name and value: `entry`, `prev` and `mac`. */
+const storedFieldCount = 6
 
 /** An entry as it is stored in Redis. */
 interface StoredEntry {
@@ -18,12 +32,12 @@ interface Options {
   now(): number
 }
 
-const beginning: Head = '0.start'
-/** Entries that wait for another write are written together, at most so many. */
+const initialHead: Head = '0.start'
+/** Entries that arrive during a write are sent together in the next one, up to this many. */
 const maxBatchSize = 200
 const pageSize = 500
 /** How many entries to search for a write whose answer was lost. */
-const lookBack = 200
+const duplicateSearchDepth = 200
 
 /**
  * Adds entries if the chain still ends where the writer expects. Otherwise another process was faster: the script returns
@@ -32,7 +46,7 @@ const lookBack = 200
  * KEYS stream head; ARGV expected next lookBack, then entry prev mac of each.
  */
 const addScript = `
-local head = redis.call('GET', KEYS[2]) or '${beginning}'
+local head = redis.call('GET', KEYS[2]) or '${initialHead}'
 if head ~= ARGV[1] then
   local mine = ARGV[#ARGV]
   for _, row in ipairs(redis.call('XREVRANGE', KEYS[1], '+', '-', 'COUNT', ARGV[3])) do
@@ -46,7 +60,7 @@ end
 redis.call('SET', KEYS[2], ARGV[2])
 return ''`
 
-interface Waiting {
+interface PendingEntry {
   entry: AuditEntry
   at: string
   done(): void
@@ -62,7 +76,7 @@ export class AuditLog {
   readonly unread = new Set<Head>()
   readonly #options: Options
   readonly #keys: { stream: string; head: string; floor: string }
-  readonly #waiting: Waiting[] = []
+  readonly #pending: PendingEntry[] = []
   #head: Head | undefined
   #isWriting = false
 
@@ -78,16 +92,16 @@ export class AuditLog {
    */
   append = (entry: AuditEntry): Promise<void> =>
     new Promise((done, failed) => {
-      this.#waiting.push({ entry, at: new Date(this.#options.now()).toISOString(), done, failed })
-      if (!this.#isWriting) this.#write()
+      this.#pending.push({ entry, at: new Date(this.#options.now()).toISOString(), done, failed })
+      if (!this.#isWriting) this.#flushPending()
     })
 
-  async #write(): Promise<void> {
+  async #flushPending(): Promise<void> {
     this.#isWriting = true
     try {
-      while (this.#waiting.length > 0) {
-        const batch = this.#waiting.splice(0, maxBatchSize)
-        const error = await this.#add(batch).then(
+      while (this.#pending.length > 0) {
+        const batch = this.#pending.splice(0, maxBatchSize)
+        const error = await this.#appendBatch(batch).then(
           () => undefined,
           (error: unknown) => error,
         )
@@ -101,18 +115,20 @@ export class AuditLog {
     }
   }
 
-  async #add(batch: readonly Waiting[]): Promise<void> {
+  async #appendBatch(batch: readonly PendingEntry[]): Promise<void> {
     const { redis } = this.#options
     const { stream, head } = this.#keys
     this.#head ??= await this.head().catch(throwUnavailable)
 
     for (;;) {
-      const before: Head = this.#head
-      const { rows, next } = this.#linkBatch(batch, before)
+      const expectedHead: Head = this.#head
+      const { rows, next } = this.#linkBatch(batch, expectedHead)
       const reply = String(
-        await redis.eval(addScript, 2, stream, head, before, next, lookBack, ...rows).catch(throwUnavailable),
+        await redis
+          .eval(addScript, 2, stream, head, expectedHead, next, duplicateSearchDepth, ...rows)
+          .catch(throwUnavailable),
       )
-      this.#head = reply === '' ? next : validHead(reply)
+      this.#head = reply === '' ? next : sanitizeHead(reply)
       if (reply === '') {
         this.unread.add(next)
         return
@@ -123,7 +139,7 @@ export class AuditLog {
     }
   }
 
-  #linkBatch(batch: readonly Waiting[], from: Head): { rows: string[]; next: Head } {
+  #linkBatch(batch: readonly PendingEntry[], from: Head): { rows: string[]; next: Head } {
     let next = from
     const rows = batch.flatMap(({ entry, at }) => {
       const link = this.#options.link(entry, at, next)
@@ -135,7 +151,7 @@ export class AuditLog {
 
   /** The number and signature of the newest entry. */
   async head(): Promise<Head> {
-    return validHead((await this.#options.redis.get(this.#keys.head)) ?? beginning)
+    return sanitizeHead((await this.#options.redis.get(this.#keys.head)) ?? initialHead)
   }
 
   /** The signed head of the newest entry that was deleted from Redis. The reader checks the signature. */
@@ -182,7 +198,9 @@ export class AuditLog {
     await this.#options.redis.eval(trimScript, 2, stream, key, id, floor)
   }
 
-  /** True for the first process that asks for this name within that time. */
+  /**
+   * Returns true only to the first process that claims this name within the time, so that one process does the work.
+   */
   async first(name: string, withinSeconds = 2 * 24 * 3600): Promise<boolean> {
     return (await this.#options.redis.set(`${this.#keys.stream}:once:${name}`, '1', 'EX', withinSeconds, 'NX')) === 'OK'
   }
@@ -211,7 +229,7 @@ repeat
 until count == 0
 return 1`
 
-const validHead = (head: string): Head => (/^\d{1,15}\.([\w-]{43}|start)$/.test(head) ? head : beginning)
+const sanitizeHead = (head: string): Head => (/^\d{1,15}\.([\w-]{43}|start)$/.test(head) ? head : initialHead)
 
 /** Somebody else may have written an entry with any fields. A missing field becomes empty, so its signature is wrong. */
 function toStoredEntry([id, fields]: [id: Buffer, fields: Buffer[]]): StoredEntry & { id: string } {
@@ -220,6 +238,6 @@ function toStoredEntry([id, fields]: [id: Buffer, fields: Buffer[]]): StoredEntr
 
   const getField = (name: string) => values.get(name) ?? Buffer.alloc(0)
   // Additional fields make the entry invalid too.
-  const entry = fields.length === 6 ? getField('entry') : Buffer.alloc(0)
+  const entry = fields.length === storedFieldCount ? getField('entry') : Buffer.alloc(0)
   return { id: id.toString(), entry, prev: getField('prev'), mac: getField('mac') }
 }

@@ -1,4 +1,12 @@
-/** A backup is one gzip file of JSON lines: a header, the keys of Redis, the files of the data folder, and a signature. */
+/**
+ * Writes and reads the file of a backup of Quorum's own data (not of guests).
+ *
+ * It is one gzip file of JSON lines: a header, one line for each key of Redis, one for each file of the data folder,
+ * and last a signature over the SHA-256 of all other lines. A file that was cut off lacks the signature and is refused.
+ *
+ * Reading does not check the signature, because the key may be in the header. The caller chooses the key and asks
+ * `isSignedWith`.
+ */
 import { createHash } from 'node:crypto'
 import { createReadStream, createWriteStream } from 'node:fs'
 import { rename, rm } from 'node:fs/promises'
@@ -33,10 +41,10 @@ const sign = (key: Buffer, checksum: string): string => new RecordCrypto(key).na
 
 /** The file gets its name only when it is complete, and only its owner can read it. */
 export async function writeBackupFile(path: string, { keys, files, ...header }: Backup, key: Buffer): Promise<void> {
-  function* lines(): Generator<string> {
+  function* generateLines(): Generator<string> {
     const hash = createHash('sha256')
     for (const value of [{ quorumBackup: currentFormat, ...header }, ...keys, ...files]) {
-      // Lines are also split at these two characters when they are read.
+      // `readline` also splits at the Unicode line and paragraph separators, so they are escaped.
       const line = JSON.stringify(value).replaceAll('\u2028', '\\u2028').replaceAll('\u2029', '\\u2029')
       hash.update(line)
       yield `${line}\n`
@@ -44,12 +52,16 @@ export async function writeBackupFile(path: string, { keys, files, ...header }: 
     yield `${JSON.stringify({ signature: sign(key, hash.digest('hex')) })}\n`
   }
 
-  const draft = `${path}.${process.pid}.part`
+  const partialPath = `${path}.${process.pid}.part`
   try {
-    await pipeline(lines, createGzip(), createWriteStream(draft, { mode: 0o600, flags: 'wx', flush: true }))
-    await rename(draft, path)
+    await pipeline(
+      generateLines,
+      createGzip(),
+      createWriteStream(partialPath, { mode: 0o600, flags: 'wx', flush: true }),
+    )
+    await rename(partialPath, path)
   } finally {
-    await rm(draft, { force: true })
+    await rm(partialPath, { force: true })
   }
 }
 

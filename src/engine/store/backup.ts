@@ -1,3 +1,4 @@
+/** Takes and restores a backup of Quorum's own data: its keys in Redis, and the files that belong to them. */
 import type { Backup } from './backup-file.ts'
 import { readDataFiles, restoreDataFiles } from './data-files.ts'
 import { recordLoss } from './data-loss.ts'

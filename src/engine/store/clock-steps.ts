@@ -15,9 +15,9 @@ const leaseSlackMs = 60_000
 /** The first line of a script that takes the lease `KEYS[1]` for `ARGV[2]` milliseconds. Its holder may be dead. */
 export const capLeaseLua = `if redis.call('PTTL', KEYS[1]) > ARGV[2] + ${leaseSlackMs} then redis.call('PEXPIRE', KEYS[1], ARGV[2]) end`
 
-/** Shortens the life of a key that is never set for longer than `longestMs`. */
-export async function capExpiry(redis: Redis, key: string, longestMs: number): Promise<void> {
-  await redis.eval(capLeaseLua, 1, key, '', Math.ceil(longestMs))
+/** Shortens the life of a key that is never set for longer than `maxMs`. */
+export async function capExpiry(redis: Redis, key: string, maxMs: number): Promise<void> {
+  await redis.eval(capLeaseLua, 1, key, '', Math.ceil(maxMs))
 }
 
 /** BullMQ scores a delayed job with its time in milliseconds, multiplied by this. */
@@ -44,25 +44,18 @@ end`
 const checkIntervalMs = 10_000
 
 /** Caps the delays and locks in a worker's queue, until the worker closes. */
-export function keepWaitsCapped(worker: Worker, redis: Redis, longestLockMs: number): void {
+export function keepWaitsCapped(worker: Worker, redis: Redis, maxLockMs: number): void {
   const check = (): void => {
     // A check that is left out or fails is made up for by the next one.
-    if (redis.status === 'ready') capWaits(worker, redis, longestLockMs).catch(() => {})
+    if (redis.status === 'ready') capWaits(worker, redis, maxLockMs).catch(() => {})
   }
   const timer = setInterval(check, checkIntervalMs).unref()
   worker.on('closing', () => clearInterval(timer))
 }
 
-async function capWaits(worker: Worker, redis: Redis, longestLockMs: number): Promise<void> {
+async function capWaits(worker: Worker, redis: Redis, maxLockMs: number): Promise<void> {
   const jobKeyPrefix = worker.toKey('')
-  await redis.eval(
-    capLocksScript,
-    2,
-    worker.toKey('stalled-check'),
-    worker.toKey('active'),
-    jobKeyPrefix,
-    longestLockMs,
-  )
+  await redis.eval(capLocksScript, 2, worker.toKey('stalled-check'), worker.toKey('active'), jobKeyPrefix, maxLockMs)
 
   const ids = (await redis.eval(overlongScript, 1, worker.toKey('delayed'), jobKeyPrefix, Date.now())) as string[]
   for (const id of ids) {

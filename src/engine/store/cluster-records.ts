@@ -1,3 +1,7 @@
+/**
+ * A base for the stores that keep named records for each cluster. It adds the per-cluster key and sorting to
+ * `SealedHash`, which signs the records and resolves concurrent writes.
+ */
 import type { RecordCrypto } from './record-crypto.ts'
 import type { RecordKind } from './record-monitor.ts'
 import type { Redis } from './redis.ts'

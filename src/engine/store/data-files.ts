@@ -1,4 +1,10 @@
-/** The files in the data folder that belong to the data in Redis. The key, a private Redis and the lab are not among them. */
+/**
+ * Reads and restores the files of the data folder that are part of a backup.
+ *
+ * Some facts are kept on the host, where a loss or rollback of Redis cannot undo them, such as which jobs have ended
+ * and the signatures of the audit trail. A restore treats them in two ways: it appends to the lists of jobs, and
+ * replaces everything else. The signing key, the files of a private Redis and the lab are not included here.
+ */
 import { appendFile, mkdir, readdir, readFile, rm, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { z } from 'zod'
@@ -11,7 +17,7 @@ export type StoredFile = z.output<typeof storedFile>
 const jobLists = ['ended-jobs', 'acted-jobs', 'told-ends']
 
 /** A restore replaces these. Newer heads and archives would make the restored audit trail look forged. */
-const replacedNames = (prefix: string): string[] => [
+const listReplacedNames = (prefix: string): string[] => [
   'audit-head.log',
   `audit-${prefix}`,
   'nodes',
@@ -20,8 +26,8 @@ const replacedNames = (prefix: string): string[] => [
 ]
 
 export function isDataFile(path: string, prefix: string): boolean {
-  const names = path.split('/')
-  return [...jobLists, ...replacedNames(prefix)].includes(names[0]!) && !names.includes('..')
+  const segments = path.split('/')
+  return [...jobLists, ...listReplacedNames(prefix)].includes(segments[0]!) && !segments.includes('..')
 }
 
 /** Safe while Quorum writes these files. */
@@ -29,8 +35,8 @@ export async function readDataFiles(dataDir: string, prefix: string): Promise<St
   const files: StoredFile[] = []
 
   // The loop also visits the paths that are added while it runs.
-  const paths = new Set([...jobLists, ...replacedNames(prefix)])
-  const addEntriesOf = async (folder: string): Promise<void> => {
+  const paths = new Set([...jobLists, ...listReplacedNames(prefix)])
+  const addFolderEntries = async (folder: string): Promise<void> => {
     for (const name of await listFinishedFiles(join(dataDir, folder))) paths.add(`${folder}/${name}`)
   }
 
@@ -39,13 +45,13 @@ export async function readDataFiles(dataDir: string, prefix: string): Promise<St
 
     try {
       const stats = await stat(fullPath)
-      if (stats.isDirectory()) await addEntriesOf(path)
+      if (stats.isDirectory()) await addFolderEntries(path)
       else files.push({ path, base64: await readFile(fullPath, 'base64') })
     } catch (error) {
       if (!isMissing(error)) throw error
 
       // The archive replaces the file of a month by one with another name, which the folder's listing may have missed.
-      if (path.includes('/')) await addEntriesOf(dirname(path))
+      if (path.includes('/')) await addFolderEntries(dirname(path))
     }
   }
   return files
@@ -63,7 +69,7 @@ async function listFinishedFiles(folder: string): Promise<string[]> {
 const isMissing = (error: unknown): boolean => (error as NodeJS.ErrnoException).code === 'ENOENT'
 
 export async function restoreDataFiles(dataDir: string, prefix: string, files: readonly StoredFile[]): Promise<void> {
-  for (const name of replacedNames(prefix)) await rm(join(dataDir, name), { recursive: true, force: true })
+  for (const name of listReplacedNames(prefix)) await rm(join(dataDir, name), { recursive: true, force: true })
   for (const { path, base64 } of files) {
     const fullPath = join(dataDir, path)
     await mkdir(dirname(fullPath), { recursive: true, mode: 0o700 })

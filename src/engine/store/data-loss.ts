@@ -1,4 +1,13 @@
-/** Redis can lose writes that it has confirmed: see docs/develop/architecture.md, "When Redis loses data". */
+/**
+ * Dates the last moment at which Redis may have lost writes that it had confirmed.
+ *
+ * A crash can lose the last second, a failover what the replica had not received, and a restore everything since the
+ * backup. A job from before that moment may have sent a request of which no record is left, so it searches the cluster
+ * before it sends anything. See "When Redis loses data" in docs/develop/architecture.md.
+ *
+ * Redis takes a new `run_id` at each start. The last one that was seen is stored with the data, so a different one
+ * reveals a restart or a failover.
+ */
 import type { Redis } from './redis.ts'
 
 /** Holds the `run_id` of the server that was last seen with this data, and the time of the last possible loss. */
@@ -26,6 +35,7 @@ export async function readLossTime(redis: Redis, prefix: string): Promise<number
 
 /** Records a loss of data that was deleted while the server kept running. */
 export async function recordLoss(redis: Redis, prefix: string): Promise<void> {
+  // No server has the run_id 0, so the next read takes this for a restart.
   await redis.set(lossKey(prefix), '0 0')
   await readLossTime(redis, prefix)
 }

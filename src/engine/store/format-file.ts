@@ -1,3 +1,10 @@
+/**
+ * A small file in the data folder that records whether this host has opened or migrated the data in Redis.
+ *
+ * Migrating from format 1 signs data that had no signature. Somebody who can write to Redis could delete the format
+ * mark and plant unsigned data, to have it signed in a second migration. This file is out of their reach, so
+ * `openStore` can refuse that.
+ */
 import { appendFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
@@ -6,7 +13,6 @@ type Fact = 'opened' | 'adopted'
 
 export const formatFileName = (prefix: string): string => `store-${prefix}.log`
 
-/** What a host remembers about the store outside Redis, where nobody can roll it back together with the format mark. */
 export class FormatFile {
   readonly #dataDir: string
   readonly #path: string

@@ -1,3 +1,7 @@
+/**
+ * The version of the layout of Quorum's data. It is stored in Redis as a signed record, the "format mark". `openStore`
+ * migrates data with a lower number, and a process refuses data with a higher one, which it could misread.
+ */
 import { z } from 'zod'
 import type { Redis } from './redis.ts'
 

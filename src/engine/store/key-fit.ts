@@ -1,3 +1,9 @@
+/**
+ * Checks whether the data in Redis was signed with the key that this process has.
+ *
+ * With another key every record would look forged. The check tries the format mark and then other signed records, and
+ * one valid signature is enough, so a single forged record cannot make the right key look wrong.
+ */
 import { formatKey } from './format.ts'
 import { RecordCrypto } from './record-crypto.ts'
 import type { Redis } from './redis.ts'
@@ -16,7 +22,7 @@ interface Sample {
 export async function checkKeyFit(store: { redis: Redis; prefix: string; key: Buffer }): Promise<KeyFit> {
   const recordCrypto = new RecordCrypto(store.key)
   let fit: KeyFit = 'no-data'
-  for await (const { purpose, id, sealed } of signedSamples(store.redis, store.prefix)) {
+  for await (const { purpose, id, sealed } of readSignedSamples(store.redis, store.prefix)) {
     if (sealed === null) continue
     if (recordCrypto.verify(purpose, id, sealed) !== undefined) return 'fits'
     fit = 'other-key'
@@ -25,7 +31,7 @@ export async function checkKeyFit(store: { redis: Redis; prefix: string; key: Bu
 }
 
 /** Formats 1 and 2 have no mark, but every installation that has run has a job, an order or a watcher's last poll. */
-async function* signedSamples(redis: Redis, prefix: string): AsyncGenerator<Sample> {
+async function* readSignedSamples(redis: Redis, prefix: string): AsyncGenerator<Sample> {
   const [mark = null] = await redis.mget(formatKey(prefix))
   yield { purpose: 'format', id: '', sealed: mark }
   for await (const { key, id } of scanKeys(redis, `${prefix}:run:`, 'hash')) {

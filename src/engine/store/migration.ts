@@ -1,3 +1,7 @@
+/**
+ * The parts that the migrations of stored data share. Finding a record is separate from converting it, so that
+ * `openStore` can use the same search to detect the format of data without changing anything.
+ */
 import { z } from 'zod'
 import type { RecordCrypto } from './record-crypto.ts'
 import { describeFault, type UnreadableRecord } from './records.ts'

@@ -1,3 +1,11 @@
+/**
+ * Prepares the data in Redis when a process starts: refuses what it cannot use, and migrates what is old.
+ *
+ * Quorum signs its records, and their layout has a version, the format. Formats 1 and 2 did not store that number, so
+ * it is detected from the records. Format 1 also left some data unsigned, which its migration signs ("adopts"). That
+ * must happen only once, or anybody who can write to Redis could have forged data signed. So the adoption is recorded
+ * in the format mark, in a file on the host and in the audit trail.
+ */
 import { currentFormat, type FormatMark, formatKey, formatMark, refuseNewerFormat, StoreRefused } from './format.ts'
 import { findUnsignedRecords } from './format-1/adopt.ts'
 import { findSignedRecords } from './format-1/migrate.ts'
@@ -25,25 +33,25 @@ export async function openStore(store: StoreOptions): Promise<void> {
   await refuseNewerFormat(store.redis, store.prefix)
   await refuseOtherKey(store)
 
-  const file = new FormatFile(store.dataDir, store.prefix)
+  const formatFile = new FormatFile(store.dataDir, store.prefix)
   for (;;) {
     const sealed = (await store.redis.mget(formatKey(store.prefix)))[0] ?? ''
     const { data: mark } = formatMark.safeParse(store.recordCrypto.verify('format', '', sealed))
 
     if (!mark) {
-      const format = await detectFormat(store, file)
-      await writeMark(store, sealed, { format, hasAdopted: file.has('adopted') })
+      const format = await detectFormat(store, formatFile)
+      await writeMark(store, sealed, { format, hasAdopted: formatFile.has('adopted') })
     } else if (mark.format === 1) {
-      await migrateFormat1(store, file, sealed)
+      await migrateFormat1(store, formatFile, sealed)
     } else if (mark.format === 3) {
       await migrateFormat3(store, mark, sealed)
     } else {
-      return file.add(mark.hasAdopted ? 'adopted' : 'opened')
+      return formatFile.add(mark.hasAdopted ? 'adopted' : 'opened')
     }
   }
 }
 
-/** Running on would discard cards as forged and break the chain of the audit trail for good. */
+/** With the wrong key, Quorum would discard valid records as forged and permanently break the audit trail's chain. */
 async function refuseOtherKey(store: StoreOptions): Promise<void> {
   if ((await checkKeyFit(store)) !== 'other-key') return
   throw new StoreRefused(
@@ -55,10 +63,13 @@ async function refuseOtherKey(store: StoreOptions): Promise<void> {
 const writeMark = ({ redis, prefix, recordCrypto }: StoreOptions, before: string, mark: FormatMark): Promise<boolean> =>
   rewriteString(redis, formatKey(prefix), before, recordCrypto.wrap('format', '', mark))
 
-/** Format 2 lacks only the mark. Unsigned data alone proves format 1 only where no later version is known to have run. */
-async function detectFormat(store: StoreOptions, file: FormatFile): Promise<number> {
+/**
+ * Data of format 2 only lacks the mark, so it counts as current. Unsigned data means format 1 only if no later version
+ * is known to have run.
+ */
+async function detectFormat(store: StoreOptions, formatFile: FormatFile): Promise<number> {
   if (await hasAny(findSignedRecords(store))) return 1
-  if (file.has('opened') || file.has('adopted') || (await hasSignedCard(store))) return currentFormat
+  if (formatFile.has('opened') || formatFile.has('adopted') || (await hasSignedCard(store))) return currentFormat
   return (await hasAny(findUnsignedRecords(store))) ? 1 : currentFormat
 }
 
@@ -71,12 +82,12 @@ async function hasSignedCard({ redis, prefix }: StoreOptions): Promise<boolean> 
   return false
 }
 
-async function migrateFormat1(store: StoreOptions, file: FormatFile, sealedMark: string): Promise<void> {
+async function migrateFormat1(store: StoreOptions, formatFile: FormatFile, sealedMark: string): Promise<void> {
   const { audit, log } = store
   const formats = { from: 1, to: currentFormat }
   log.info(formats, 'migrating the stored data')
 
-  const wasAdopted = file.has('adopted') || (await audit.hasMigration())
+  const wasAdopted = formatFile.has('adopted') || (await audit.hasMigration())
   if (!wasAdopted) await applyConversions(findUnsignedRecords(store), store)
   await applyConversions(findSignedRecords(store), store)
 

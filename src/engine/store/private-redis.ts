@@ -1,3 +1,12 @@
+/**
+ * Gives Quorum a Redis server of its own when none is configured.
+ *
+ * This file manages the server's folder: it makes it private, chooses where the Unix sockets go, and claims it so that
+ * a second Quorum process cannot start another server on the same files. redis-process.ts runs the server itself.
+ *
+ * With the data folder `/var/lib/quorum`, the server listens on `/var/lib/quorum/redis/redis.sock`, and the owning
+ * process answers with its id on `claim.sock` next to it.
+ */
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
@@ -45,16 +54,16 @@ const maxSocketPathBytes = 99
  */
 export async function startPrivateRedis(options: PrivateRedisOptions): Promise<PrivateRedis> {
   const folder = resolve(options.dir, 'redis')
-  const sockets = chooseSocketFolder(folder)
+  const socketFolder = chooseSocketFolder(folder)
   await makePrivate(folder)
-  await makePrivate(sockets)
+  await makePrivate(socketFolder)
 
-  const socketPath = join(sockets, 'redis.sock')
-  const claim = await claimFolder(join(sockets, 'claim.sock'), folder)
+  const socketPath = join(socketFolder, 'redis.sock')
+  const claim = await claimFolder(join(socketFolder, 'claim.sock'), folder)
   const { binary, warn = console.error } = options
   const start = () => launchRedis({ folder, socketPath, binary, warn })
   let server = await start().catch(async (error) => {
-    await release(claim)
+    await releaseClaim(claim)
     throw error
   })
 
@@ -66,8 +75,8 @@ export async function startPrivateRedis(options: PrivateRedisOptions): Promise<P
     },
     async stop() {
       await server.end()
-      await release(claim)
-      if (sockets !== folder) await rm(sockets, { recursive: true, force: true })
+      await releaseClaim(claim)
+      if (socketFolder !== folder) await rm(socketFolder, { recursive: true, force: true })
       if (options.kind === 'test') await rm(folder, { recursive: true, force: true })
     },
     kill9: () => server.kill9(),
@@ -131,7 +140,7 @@ async function claimFolder(path: string, folder: string): Promise<Server> {
   return server
 }
 
-async function release(claim: Server): Promise<void> {
+async function releaseClaim(claim: Server): Promise<void> {
   claim.close()
   await once(claim, 'close')
 }

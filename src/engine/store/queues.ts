@@ -1,5 +1,13 @@
-/** Opens BullMQ queues and workers with settings that let one process continue the jobs of another. */
-
+/**
+ * Opens BullMQ queues and workers with settings that let one process continue the jobs of another.
+ *
+ * BullMQ gives a running job a lock in Redis, which its process keeps renewing. When the lock expires, the job is
+ * "stalled" and goes to another process. Quorum relies on this after a crash, so a job may stall practically any number
+ * of times, and every processor must be safe to run again from the top.
+ *
+ * The rest of the file covers cases in which BullMQ alone misbehaves: a Redis that refuses writes, a job that one
+ * process runs twice at once, a clock that is set back, and writes lost in a reconnect.
+ */
 import { setTimeout as delay } from 'node:timers/promises'
 import {
   DelayedError,
@@ -37,7 +45,7 @@ export function openQueue<T = unknown>(name: string, { redis, prefix }: Installa
   return queue as Queue<T>
 }
 
-const afterRefusalMs = 1000
+const refusalBackoffMs = 1000
 
 /** If Redis refuses to hand out a job, BullMQ asks again without a pause, thousands of times a second. */
 class BackoffWorker<T> extends Worker<T> {
@@ -45,7 +53,7 @@ class BackoffWorker<T> extends Worker<T> {
     try {
       return await super.moveToActive(token, name)
     } catch (error) {
-      if (findWriteRefusal(String(error))) await delay(afterRefusalMs)
+      if (findWriteRefusal(String(error))) await delay(refusalBackoffMs)
       throw error
     }
   }
@@ -58,11 +66,16 @@ export function startQueueWorker<T>(
   work: Processor<T>,
   options: Pick<WorkerOptions, 'concurrency' | 'settings'> & { onError?(error: Error): void },
 ): Worker<T> {
-  const { onError = () => {}, ...rest } = options
+  const { onError = () => {}, ...workerOptions } = options
   const timing = { ...takeover, lockDuration: takeoverMs, stalledInterval: Math.round(takeoverMs / 2) }
   const processor = renewNeglectedLocks(work, takeoverMs)
 
-  const worker = new BackoffWorker<T>(name, processor, { connection: redis as never, prefix, ...timing, ...rest })
+  const worker = new BackoffWorker<T>(name, processor, {
+    connection: redis as never,
+    prefix,
+    ...timing,
+    ...workerOptions,
+  })
   worker.on('error', onError)
   keepWaitsCapped(worker, redis, takeoverMs)
   return worker

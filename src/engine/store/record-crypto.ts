@@ -1,6 +1,19 @@
+/**
+ * Signs and encrypts values with the installation's key, `QUORUM_KEY`.
+ *
+ * Jobs, approvals and chat messages all pass through Redis, and workers act on them with the cluster's credentials.
+ * Write access to Redis must not be enough to order a job, so a record is stored as `SIGNATURE.JSON` (HMAC-SHA256), and
+ * one with a wrong signature is treated as missing.
+ *
+ * The signature also covers a purpose, which is the kind of record, and an id. For example, the signed record of one
+ * job is invalid under the id of another. The keys for signing and for encrypting are derived separately, with HKDF.
+ */
 import { createCipheriv, createDecipheriv, createHmac, hkdfSync, randomBytes, timingSafeEqual } from 'node:crypto'
 import { canonical } from '../../core/canonical.ts'
 import { RecordMonitor } from './record-monitor.ts'
+
+const keyLength = 32
+const nameLength = 20
 
 // An encrypted value begins with a header of salt, IV and authentication tag. The lengths are in bytes.
 const saltLength = 16
@@ -30,15 +43,15 @@ export class RecordCrypto {
     onBadSignature = (_purpose: string) => {},
     readValue: ReadValue = (_purpose, _id, value) => value,
   ) {
-    if (key.length !== 32) throw new RangeError('the key must have 32 bytes')
+    if (key.length !== keyLength) throw new RangeError('the key must have 32 bytes')
 
     this.#onBadSignature = onBadSignature
     this.#readValue = readValue
     this.#rootKey = key
-    this.#signingKey = Buffer.from(hkdfSync('sha256', key, '', 'quorum sign v1', 32))
+    this.#signingKey = Buffer.from(hkdfSync('sha256', key, '', 'quorum sign v1', keyLength))
   }
 
-  #mac(purpose: string, id: string, body: string): Buffer {
+  #computeMac(purpose: string, id: string, body: string): Buffer {
     // With the lengths, two different triples never give the same bytes.
     return createHmac('sha256', this.#signingKey)
       .update(`${purpose.length}:${id.length}:${body.length}:${purpose}${id}${body}`)
@@ -47,7 +60,7 @@ export class RecordCrypto {
 
   wrap(purpose: string, id: string, value: unknown): string {
     const body = JSON.stringify(value)
-    return `${this.#mac(purpose, id, body).toString('base64url')}.${body}`
+    return `${this.#computeMac(purpose, id, body).toString('base64url')}.${body}`
   }
 
   /** The value, or undefined if it is unreadable or was not signed by this installation for this purpose and id. */
@@ -68,7 +81,7 @@ export class RecordCrypto {
 
     // Compared as text, because the same bytes can be written in several ways in base64url.
     const actual = Buffer.from(raw.slice(0, dot))
-    const expected = Buffer.from(this.#mac(purpose, id, body).toString('base64url'))
+    const expected = Buffer.from(this.#computeMac(purpose, id, body).toString('base64url'))
     if (dot < 0 || actual.length !== expected.length) return undefined
 
     return timingSafeEqual(actual, expected) ? JSON.parse(body) : undefined
@@ -81,7 +94,7 @@ export class RecordCrypto {
   encrypt(purpose: string, about: unknown, text: string): string {
     const salt = randomBytes(saltLength)
     const iv = randomBytes(ivLength)
-    const cipher = createCipheriv('aes-256-gcm', this.#cipherKey(purpose, salt), iv).setAAD(
+    const cipher = createCipheriv('aes-256-gcm', this.#deriveCipherKey(purpose, salt), iv).setAAD(
       toAssociatedData(purpose, about),
     )
 
@@ -100,7 +113,9 @@ export class RecordCrypto {
     const iv = bytes.subarray(saltLength, saltLength + ivLength)
     const tag = bytes.subarray(saltLength + ivLength, headerLength)
 
-    const decipher = createDecipheriv('aes-256-gcm', this.#cipherKey(purpose, salt), iv, { authTagLength: tagLength })
+    const decipher = createDecipheriv('aes-256-gcm', this.#deriveCipherKey(purpose, salt), iv, {
+      authTagLength: tagLength,
+    })
     decipher.setAAD(toAssociatedData(purpose, about)).setAuthTag(tag)
     try {
       return Buffer.concat([decipher.update(bytes.subarray(headerLength)), decipher.final()]).toString('utf8')
@@ -109,13 +124,16 @@ export class RecordCrypto {
     }
   }
 
-  #cipherKey(purpose: string, salt: Buffer): Buffer {
-    return Buffer.from(hkdfSync('sha256', this.#rootKey, salt, `quorum encrypt v1 ${purpose}`, 32))
+  #deriveCipherKey(purpose: string, salt: Buffer): Buffer {
+    return Buffer.from(hkdfSync('sha256', this.#rootKey, salt, `quorum encrypt v1 ${purpose}`, keyLength))
   }
 
   /** A short name for any JSON value. Without the key nobody can compute it. */
   name(value: unknown): string {
-    return this.#mac('name', '', canonical(value)).toString('base64url').replaceAll(/[-_]/g, 'x').slice(0, 20)
+    return this.#computeMac('name', '', canonical(value))
+      .toString('base64url')
+      .replaceAll(/[-_]/g, 'x')
+      .slice(0, nameLength)
   }
 }
 

@@ -1,3 +1,14 @@
+/**
+ * Notices when somebody other than Quorum deletes a record in Redis or puts back an older copy.
+ *
+ * Records are signed, but an older copy has a valid signature too, and a deleted record has none to check. So stores
+ * report the revision of each record that they use, and `check` reads a few of them again each time it is called. For
+ * example, if this process has seen revision 7 of an incident and Redis holds revision 5, the incident is reported as
+ * `rolled-back`.
+ *
+ * The revisions are only in this process's memory, so a change made while no process runs is not detected here.
+ */
+
 export type RecordKind =
   | 'job'
   | 'queue-entry'
@@ -49,7 +60,7 @@ interface TrackedRecord {
 /** A record is monitored for this long after the process last used it. Redis must keep it for longer. */
 export const monitorForMs = 24 * 3600_000
 const maxRecordsPerKind = 1000
-const readsPerKind = 25
+const readsPerKindAndCheck = 25
 
 /**
  * Detects records that were deleted from Redis or replaced by an older copy, which a signature cannot show. It remembers
@@ -85,9 +96,9 @@ export class RecordMonitor {
     const checks = [...this.#records].flatMap(([kind, records]) => {
       const unchecked = this.#unchecked.get(kind) ?? []
       const ids = unchecked.length > 0 ? unchecked : [...records.keys()]
-      this.#unchecked.set(kind, ids.slice(readsPerKind))
+      this.#unchecked.set(kind, ids.slice(readsPerKindAndCheck))
 
-      return ids.slice(0, readsPerKind).map(async (id) => {
+      return ids.slice(0, readsPerKindAndCheck).map(async (id) => {
         const problem = await this.#checkRecord(records, id)
         return problem ? [{ kind, id, problem }] : []
       })

@@ -1,6 +1,11 @@
 /**
- * Every kind of signed record, under the purpose that `RecordCrypto` signs it for. A schema names the fields that readers cannot do
- * without. It checks and never strips, so a new optional field needs no change here. docs/develop/extending.md has the rules.
+ * The schemas of all signed records in Redis, keyed by the purpose for which `RecordCrypto` signs them.
+ *
+ * A valid signature shows that Quorum wrote a record, but it may have been another version of Quorum. So `readRecord`
+ * also checks the shape, converts a record of format 1 where it can, and otherwise calls it unreadable.
+ *
+ * A schema names only the fields that readers cannot do without. It checks and never strips, so a new optional field
+ * needs no change here. docs/develop/extending.md has the rules.
  */
 import { z } from 'zod'
 import { roles } from '../../core/roles.ts'
@@ -20,7 +25,7 @@ const number = z.number()
 const language = z.enum(['en', 'es'])
 const object = z.object({})
 const listOf = (fields: z.ZodRawShape): z.ZodType => z.array(z.object(fields))
-const record = (fields: z.ZodRawShape): RecordDefinition => ({ schema: z.object(fields) })
+const defineRecord = (fields: z.ZodRawShape): RecordDefinition => ({ schema: z.object(fields) })
 
 const message = z.object({ title: text, state: text })
 const event = z.object({ kind: text, key: text, cluster: text, at: text, severity: text })
@@ -54,8 +59,8 @@ export const recordDefinitions: Readonly<Record<string, RecordDefinition>> = {
     }),
     fromFormat1: upgradePendingOrder,
   },
-  decision: record({ by: text, at: number }),
-  record: record({
+  decision: defineRecord({ by: text, at: number }),
+  record: defineRecord({
     ...order,
     id: text,
     worker: text,
@@ -64,31 +69,31 @@ export const recordDefinitions: Readonly<Record<string, RecordDefinition>> = {
     approvedBy: z.array(text),
     createdAt: number,
   }),
-  'run view': record({ state: text, endedAt: number.optional() }),
-  'run plan': record({ value: z.object({ title: text, shows: z.array(object) }) }),
+  'run view': defineRecord({ state: text, endedAt: number.optional() }),
+  'run plan': defineRecord({ value: z.object({ title: text, shows: z.array(object) }) }),
   'run step': { schema: object },
   // An intent that counted as absent would have its request sent again, so every signed one is read.
-  'run intent': record({ value: object }),
-  'run upid': record({ value: text }),
-  'run log': record({ value: z.array(text) }),
-  'run cancel': record({ value: text }),
-  task: record({ upid: text, logTail: z.array(text) }),
-  expected: record({ job: text, changes: listOf({ kinds: z.array(text) }), shown: object }),
-  'secret request': record({ label: text, person: text, purpose: text, target: text, language, until: number }),
+  'run intent': defineRecord({ value: object }),
+  'run upid': defineRecord({ value: text }),
+  'run log': defineRecord({ value: z.array(text) }),
+  'run cancel': defineRecord({ value: text }),
+  task: defineRecord({ upid: text, logTail: z.array(text) }),
+  expected: defineRecord({ job: text, changes: listOf({ kinds: z.array(text) }), shown: object }),
+  'secret request': defineRecord({ label: text, person: text, purpose: text, target: text, language, until: number }),
 
   // Messages.
-  inbox: record({
+  inbox: defineRecord({
     kind: z.enum(['said', 'clicked']),
     at: number,
     event: z.object({ event: text, identity: text, target: text }),
   }),
-  card: record({ target: text, message }),
+  card: defineRecord({ target: text, message }),
   posted: { schema: text },
-  replaced: record({ posted: text, version: number }),
-  message: record({ author: text, message }),
+  replaced: defineRecord({ posted: text, version: number }),
+  message: defineRecord({ author: text, message }),
   channel: { schema: number },
-  'web-link': record({ hash: text, identity: text, until: number }),
-  'web-session': record({ id: text, identity: text, until: number }),
+  'web-link': defineRecord({ hash: text, identity: text, until: number }),
+  'web-session': defineRecord({ id: text, identity: text, until: number }),
 
   // The watcher, incidents and on-call.
   'watch-memory': {
@@ -132,19 +137,25 @@ export const recordDefinitions: Readonly<Record<string, RecordDefinition>> = {
     schema: z.object({ cursor: number, pending: listOf({ event, job: text }) }),
     fromFormat1: upgradeIncidentCursor,
   },
-  'oncall-swap': record({ id: text, person: text, from: number, until: number }),
-  'oncall-window': record({ id: text, cluster: text, from: number, until: number }),
-  'oncall-pending': record({ page: text, incident: text, person: text, at: number }),
-  'oncall-shift': record({ person: text, sinceMs: number, seenAtMs: number }),
-  'oncall-shown': record({ person: text, identity: text }),
-  pager: record({ state: text, alerts: number }),
-  push: record({ id: text, cause: object, person: text, service: text, state: text, notBeforeMs: number }),
-  'page-request': record({ id: text, person: text, accounts: z.array(text), services: z.array(text), atMs: number }),
-  'page-notification': record({ how: text, to: text, result: text }),
-  'page-ack': record({ via: text, atMs: number }),
+  'oncall-swap': defineRecord({ id: text, person: text, from: number, until: number }),
+  'oncall-window': defineRecord({ id: text, cluster: text, from: number, until: number }),
+  'oncall-pending': defineRecord({ page: text, incident: text, person: text, at: number }),
+  'oncall-shift': defineRecord({ person: text, sinceMs: number, seenAtMs: number }),
+  'oncall-shown': defineRecord({ person: text, identity: text }),
+  pager: defineRecord({ state: text, alerts: number }),
+  push: defineRecord({ id: text, cause: object, person: text, service: text, state: text, notBeforeMs: number }),
+  'page-request': defineRecord({
+    id: text,
+    person: text,
+    accounts: z.array(text),
+    services: z.array(text),
+    atMs: number,
+  }),
+  'page-notification': defineRecord({ how: text, to: text, result: text }),
+  'page-ack': defineRecord({ via: text, atMs: number }),
 
   // People, roles and the rotation that were set in the chat.
-  team: record({
+  team: defineRecord({
     members: listOf({
       name: text,
       accounts: z.array(text),
@@ -156,8 +167,14 @@ export const recordDefinitions: Readonly<Record<string, RecordDefinition>> = {
   }),
 
   // Drills.
-  drill: record({ id: text, node: text, verdict: text, guests: listOf({ sid: text }), timeline: z.array(object) }),
-  'drill-schedule': record({
+  drill: defineRecord({
+    id: text,
+    node: text,
+    verdict: text,
+    guests: listOf({ sid: text }),
+    timeline: z.array(object),
+  }),
+  'drill-schedule': defineRecord({
     id: text,
     cluster: text,
     pattern: text,
@@ -172,9 +189,9 @@ export const recordDefinitions: Readonly<Record<string, RecordDefinition>> = {
   'drill-seen-to': { schema: text },
 
   // Guests and nodes.
-  expiry: record({ vmid: number, dueAt: number, next: text, order: z.object({ cluster: text, target: text }) }),
-  drain: record({ guests: listOf({ sid: text, name: text }) }),
-  shutdown: record({
+  expiry: defineRecord({ vmid: number, dueAt: number, next: text, order: z.object({ cluster: text, target: text }) }),
+  drain: defineRecord({ guests: listOf({ sid: text, name: text }) }),
+  shutdown: defineRecord({
     id: text,
     phase: z.enum(['stopping', 'down', 'starting', 'started']),
     shown: object,
@@ -183,24 +200,24 @@ export const recordDefinitions: Readonly<Record<string, RecordDefinition>> = {
     nodes: listOf({ name: text }),
     cephFlags: z.array(text),
   }),
-  ups: record({
+  ups: defineRecord({
     version: number,
     outage: z.object({ beganAtMs: number, stage: text, status: object, shown: object, notices: object }).optional(),
   }),
-  'ha draft': record({ name: text, nodes: listOf({ node: text }) }),
-  'install window': record({ by: text, target: text, until: number, settings: object }),
+  'ha draft': defineRecord({ name: text, nodes: listOf({ node: text }) }),
+  'install window': defineRecord({ by: text, target: text, until: number, settings: object }),
 
   // The health report.
-  'health-report': record({ checkedAtMs: number, seenAtSeconds: number, ofChecks: object, ofGuests: object }),
-  'health-announced': record({ roundCount: number, lastSeenAtMsById: object }),
-  'health-tokens': record({ faults: z.array(object), changeCount: number }),
-  'health-unwatched': record({ periods: z.array(object) }),
-  'health-snoozes': record({ untilMsById: object }),
-  'health-brief': record({ cluster: text, target: text, when: text, cronPattern: text, language, tz: text }),
+  'health-report': defineRecord({ checkedAtMs: number, seenAtSeconds: number, ofChecks: object, ofGuests: object }),
+  'health-announced': defineRecord({ roundCount: number, lastSeenAtMsById: object }),
+  'health-tokens': defineRecord({ faults: z.array(object), changeCount: number }),
+  'health-unwatched': defineRecord({ periods: z.array(object) }),
+  'health-snoozes': defineRecord({ untilMsById: object }),
+  'health-brief': defineRecord({ cluster: text, target: text, when: text, cronPattern: text, language, tz: text }),
 
   // What processes tell each other. It expires within minutes.
   rights: { schema: z.union([object, z.literal(true)]) },
-  'guest-counters': record({ rows: z.array(z.unknown()) }),
+  'guest-counters': defineRecord({ rows: z.array(z.unknown()) }),
   membership: { schema: remoteAnswer },
   'host-looks': { schema: remoteAnswer },
   'root-checks': { schema: remoteAnswer },

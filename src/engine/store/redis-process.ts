@@ -1,5 +1,10 @@
-/** Runs the private Redis: a server that Quorum starts on a Unix socket when no other one is configured. */
-
+/**
+ * Runs the process of the private Redis: a server that Quorum starts on a Unix socket when no other one is configured.
+ *
+ * A child process outlives a parent that is killed, and two servers on one folder would corrupt its files. So the
+ * server runs under a small shell script, the guard, which stops it as soon as Quorum's end of a pipe closes. A new
+ * start first waits for the previous server to end, and repairs an append-only file that a power cut has damaged.
+ */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'
@@ -10,6 +15,10 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { Redis } from 'ioredis'
 import { bestEffort } from '../../core/observed.ts'
 import { describeAofDamage, repairAof } from './aof-repair.ts'
+
+/** The guard exits with this code, as shells do, if it finds no server program. */
+const commandNotFoundCode = 127
+const logTailLines = 5
 
 /** The private Redis cannot be used. The message says what to do. */
 export class NoPrivateRedis extends Error {
@@ -89,17 +98,17 @@ export async function launchRedis(options: {
   if (repair.kind === 'refused') throw new NoPrivateRedis(repair.message)
   if (repair.kind === 'repaired') options.warn(repair.message)
 
-  const log = join(folder, 'redis.log')
-  const args = ['-c', guardScript, 'quorum-redis', binary, log, ...buildServerArguments(folder, socketPath)]
+  const logPath = join(folder, 'redis.log')
+  const args = ['-c', guardScript, 'quorum-redis', binary, logPath, ...buildServerArguments(folder, socketPath)]
   // Detached, so that Ctrl-C in a terminal does not stop Redis before the running jobs are back in the queue.
   const guard = spawn('/bin/sh', args, { cwd: folder, detached: true, stdio: ['pipe', 'pipe', 'ignore'] })
   guard.stdin?.on('error', () => {})
 
   const exit = once(guard, 'exit')
-  const failed = exit.then(async ([code]) => {
-    throw new NoPrivateRedis(await whyNot(code, log))
+  const rejectOnExit = exit.then(async ([code]) => {
+    throw new NoPrivateRedis(await describeExit(code, logPath))
   })
-  failed.catch(() => {})
+  rejectOnExit.catch(() => {})
 
   const end = async () => {
     guard.ref()
@@ -108,8 +117,8 @@ export async function launchRedis(options: {
   }
 
   try {
-    const pid = Number(await Promise.race([readFirstLine(guard), failed]))
-    await waitUntilReady(socketPath, failed)
+    const pid = Number(await Promise.race([readFirstLine(guard), rejectOnExit]))
+    await waitUntilReady(socketPath, rejectOnExit)
     unref(guard)
     return { pid, end, kill9: () => kill9(pid, guard, end) }
   } catch (error) {
@@ -149,13 +158,13 @@ async function readFirstLine(guard: ChildProcess): Promise<string> {
 }
 
 /** ioredis sends its first command only when the server has loaded its data. */
-async function waitUntilReady(socketPath: string, failed: Promise<never>): Promise<void> {
+async function waitUntilReady(socketPath: string, rejectOnExit: Promise<never>): Promise<void> {
   const deadlineMs = performance.now() + startTimeoutMs
   const retryStrategy = () => (performance.now() > deadlineMs ? null : probeIntervalMs)
   const redis = new Redis({ path: socketPath, maxRetriesPerRequest: null, retryStrategy })
   redis.on('error', () => {})
   try {
-    await Promise.race([redis.ping(), failed])
+    await Promise.race([redis.ping(), rejectOnExit])
   } finally {
     redis.disconnect()
   }
@@ -173,12 +182,12 @@ async function kill9(pid: number, guard: ChildProcess, end: () => Promise<void>)
   await end()
 }
 
-async function whyNot(code: number | null, log: string): Promise<string> {
-  if (code === 127) {
+async function describeExit(code: number | null, logPath: string): Promise<string> {
+  if (code === commandNotFoundCode) {
     return 'Neither redis-server nor valkey-server is installed: install one (apt install redis-server, brew install redis), or set REDIS_URL to a Redis that runs.'
   }
 
-  const logText = await bestEffort(readFile(log, 'utf8'), 'the log only adds detail to a failure', '')
-  const logTail = logText.trim().split('\n').slice(-5).join('\n')
-  return `The private Redis ended with code ${code}; the end of ${log}:\n${logTail}`
+  const logText = await bestEffort(readFile(logPath, 'utf8'), 'the log only adds detail to a failure', '')
+  const logTail = logText.trim().split('\n').slice(-logTailLines).join('\n')
+  return `The private Redis ended with code ${code}; the end of ${logPath}:\n${logTail}`
 }

@@ -1,3 +1,10 @@
+/**
+ * Opens ioredis connections to a Unix socket, a TCP server or a Sentinel group, with or without TLS.
+ *
+ * What a command should do while Redis is down depends on who waits for it. A BullMQ worker waits until Redis is back,
+ * a person in a chat needs an error within seconds, and a backup or restore must never have a command sent twice.
+ * `connect` serves the first two and `connectOnce` the third.
+ */
 import { isIP } from 'node:net'
 import { type ConnectionOptions, checkServerIdentity } from 'node:tls'
 import { Redis, type RedisOptions } from 'ioredis'
@@ -12,7 +19,7 @@ function toRedisOptions(address: RedisAddress): RedisOptions {
 
   if (address.kind === 'tcp') {
     const tcp: RedisOptions = { ...login, host: address.host, port: address.port }
-    if (address.tls) tcp.tls = tlsOptions(address)
+    if (address.tls) tcp.tls = buildTlsOptions(address)
     return tcp
   }
 
@@ -20,19 +27,19 @@ function toRedisOptions(address: RedisAddress): RedisOptions {
   // not used, because it ends a connection for good if the failover is announced while it reconnects.
   const sentinel: RedisOptions = { ...login, sentinels: address.sentinels, name: address.master, socketTimeout: 15_000 }
   if (address.sentinelPassword) sentinel.sentinelPassword = address.sentinelPassword.reveal()
-  return address.tls ? { ...sentinel, tls: trustOptions(address.ca), enableTLSForSentinelMode: true } : sentinel
+  return address.tls ? { ...sentinel, tls: buildTrustOptions(address.ca), enableTLSForSentinelMode: true } : sentinel
 }
 
 /** Hosted services route by the server name (SNI), which ioredis does not send by itself. An IP address is no valid name. */
-function tlsOptions({ host, ca }: { host: string; ca?: string | undefined }): ConnectionOptions {
-  return isIP(host) ? trustOptions(ca) : { ...trustOptions(ca), servername: host }
+function buildTlsOptions({ host, ca }: { host: string; ca?: string | undefined }): ConnectionOptions {
+  return isIP(host) ? buildTrustOptions(ca) : { ...buildTrustOptions(ca), servername: host }
 }
 
 /**
  * The chain is always verified, whatever NODE_TLS_REJECT_UNAUTHORIZED says. The certificate must also name the host, unless `ca`
  * holds that very certificate: this identifies the server too, and some hosted services put another name in theirs.
  */
-function trustOptions(ca: string | undefined): ConnectionOptions {
+function buildTrustOptions(ca: string | undefined): ConnectionOptions {
   // PEM has each certificate in base64 between two marks that begin and end with five hyphens.
   const pinned = (ca ?? '').replaceAll(/\s/g, '').split('-----')
   return {
@@ -67,7 +74,7 @@ class RequestRedis extends Redis {
   }
 }
 
-const waitingOptions = {
+const optionsByMode = {
   queue: { maxRetriesPerRequest: null },
   request: { maxRetriesPerRequest: 1, enableOfflineQueue: false, connectTimeout: requestTimeoutMs },
 }
@@ -76,11 +83,11 @@ const waitingOptions = {
  * Opens a connection. `queue`: commands wait until Redis is back, as BullMQ's workers need it. `request`: they fail within
  * two seconds, so that a person in a chat learns at once that Redis does not answer.
  */
-export function connect(address: RedisAddress, patience: 'queue' | 'request', onError: (error: Error) => void): Redis {
-  const options = { ...toRedisOptions(address), ...waitingOptions[patience], retryStrategy }
+export function connect(address: RedisAddress, mode: 'queue' | 'request', onError: (error: Error) => void): Redis {
+  const options = { ...toRedisOptions(address), ...optionsByMode[mode], retryStrategy }
   const settings = options as Omit<RedisOptions, 'replyMapping'>
 
-  const redis = patience === 'queue' ? new Redis(settings) : new RequestRedis(settings)
+  const redis = mode === 'queue' ? new Redis(settings) : new RequestRedis(settings)
   redis.on('error', onError)
   return redis
 }

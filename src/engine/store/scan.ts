@@ -1,3 +1,4 @@
+/** Iterates over keys with SCAN, which does not block Redis as KEYS does, but can return a key more than once. */
 import type { Redis } from './redis.ts'
 
 export type KeyType = 'string' | 'hash' | 'list' | 'set' | 'zset' | 'stream'

@@ -1,3 +1,13 @@
+/**
+ * A Redis hash of signed ("sealed") records that several processes can update safely.
+ *
+ * An update is optimistic: it reads the record, computes the new value, and a Lua script writes it only if the stored
+ * text still has the same checksum. For example, if two workers change one record at once, the slower one reads the
+ * other's result and applies its change to that.
+ *
+ * Every write raises the record's revision, and a deletion leaves a signed tombstone for a day. `RecordMonitor` uses
+ * both to tell Quorum's own changes from a deletion or rollback by somebody else.
+ */
 import type { RecordCrypto } from './record-crypto.ts'
 import { monitorForMs, type RecordKind, type RecordState, type TrackRecord } from './record-monitor.ts'
 import type { Redis } from './redis.ts'
@@ -51,7 +61,7 @@ export class SealedHash<T extends object> {
     )
   }
 
-  #id = (field: string) => this.#idPrefix + field
+  #toRecordId = (field: string) => this.#idPrefix + field
   #tombstoneKey = (field: string) => `${this.#options.key}:deleted:${field}`
 
   async get(field: string): Promise<T | undefined> {
@@ -64,7 +74,7 @@ export class SealedHash<T extends object> {
       const record = this.#unwrap(field, sealed)
       if (!record) return []
 
-      this.#track(this.#id(field), record.state)
+      this.#track(this.#toRecordId(field), record.state)
       return [record.value]
     })
   }
@@ -80,7 +90,7 @@ export class SealedHash<T extends object> {
   /** Stores and returns the result of `change`; undefined deletes. `change` is called again if another process was faster. */
   async update(field: string, change: (current: T | undefined) => T | undefined): Promise<T | undefined> {
     const { redis, recordCrypto, key, purpose } = this.#options
-    const id = this.#id(field)
+    const id = this.#toRecordId(field)
     const tombstoneKey = this.#tombstoneKey(field)
 
     for (;;) {
@@ -118,7 +128,7 @@ export class SealedHash<T extends object> {
 
   #unwrap(field: string, sealed: string): { value: T; state: RecordState } | undefined {
     const { recordCrypto, purpose } = this.#options
-    const stored = recordCrypto.unwrap<{ revision?: number }>(purpose, this.#id(field), sealed)
+    const stored = recordCrypto.unwrap<{ revision?: number }>(purpose, this.#toRecordId(field), sealed)
     if (!stored) return undefined
 
     // Earlier versions of Quorum stored no revision.

@@ -1,7 +1,16 @@
-/** All keys of an installation as plain values. Unlike DUMP, these can be written to any version of Redis or Valkey. */
+/**
+ * Reads and writes all Redis keys of an installation as plain values, for backup and restore. Unlike the output of
+ * DUMP, these can be written to any version of Redis or Valkey.
+ *
+ * Quorum may be running during a backup, so one Lua script reads all keys at a single moment. A restore replaces them
+ * in one transaction. For example, a hash with two fields becomes `rows: [[field1, value1], [field2, value2]]`, which
+ * are the arguments of the HSET that recreates it.
+ */
 import { isUtf8 } from 'node:buffer'
 import { z } from 'zod'
 import type { Redis } from './redis.ts'
+
+const maxRowsPerCommand = 500
 
 /** Texts hold one byte per character (Latin-1), so that values which are not UTF-8 survive too. */
 export const storedKey = z.object({
@@ -54,9 +63,9 @@ type ScriptReply = [key: Buffer, type: Buffer, ttlMs: number, rows: Buffer[][], 
 
 /** Leaves out other installations whose prefix begins with this one, such as `quorum:test`. Each has an audit trail. */
 function filterInstallationKeys(keys: readonly string[], prefix: string): Set<string> {
-  const starts = keys.filter((key) => key.endsWith(':audit:head')).map((key) => key.replace(/audit:head$/, ''))
-  const others = starts.filter((start) => start !== `${prefix}:`)
-  return new Set(keys.filter((key) => !others.some((start) => key.startsWith(start))))
+  const auditPrefixes = keys.filter((key) => key.endsWith(':audit:head')).map((key) => key.replace(/audit:head$/, ''))
+  const otherPrefixes = auditPrefixes.filter((start) => start !== `${prefix}:`)
+  return new Set(keys.filter((key) => !otherPrefixes.some((start) => key.startsWith(start))))
 }
 
 /**
@@ -111,12 +120,12 @@ const toRow = (values: Buffer[]): string[] => values.map((bytes) => bytes.toStri
 
 /** Replaces all keys of the installation in one transaction. What has expired since the snapshot is left out. */
 export async function writeSnapshot(redis: Redis, prefix: string, keys: readonly StoredKey[]): Promise<void> {
-  const present = filterInstallationKeys(await redis.keys(`${prefix}:*`), prefix)
+  const existingKeys = filterInstallationKeys(await redis.keys(`${prefix}:*`), prefix)
   const transaction = redis.multi()
-  for (const key of present) transaction.del(key)
+  for (const key of existingKeys) transaction.del(key)
 
   for (const { key, type, rows, expiresAtMs } of keys) {
-    const rowsPerCommand = type === 'stream' ? 1 : 500
+    const rowsPerCommand = type === 'stream' ? 1 : maxRowsPerCommand
     for (let i = 0; i < rows.length; i += rowsPerCommand) {
       const values = rows.slice(i, i + rowsPerCommand).flat()
       transaction.call(fillCommands[type], key, ...values.map(toArgument))

@@ -1,3 +1,7 @@
+/**
+ * The calls under `/access`: users, groups, roles, realms (sources of accounts, such as LDAP) and the access control
+ * list. The writes belong to a separate client, whose token may only manage access.
+ */
 import type { CallOptions } from '../http/call-options.ts'
 import type { Params } from '../http/params.ts'
 import {

@@ -1,3 +1,10 @@
+/**
+ * What the files in calls/ share: the typed proxy that builds a request, and the helpers that read its answer.
+ *
+ * Proxmox carries out a write either at once (`send`) or as a background task (`startTask`), whose id, the UPID, it
+ * returns. An unreadable answer to a write is not an ordinary failure, because the write may have happened. It becomes
+ * `OutcomeUnknown`, so that nobody sends it again.
+ */
 import type { Proxmox } from 'proxmox-api'
 import type { WebSocket } from 'undici'
 import type { z } from 'zod'

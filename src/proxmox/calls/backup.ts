@@ -1,3 +1,4 @@
+/** The calls for backups of guests, which Proxmox calls `vzdump`, and for the jobs that schedule them. */
 import type { CallOptions } from '../http/call-options.ts'
 import type { Params } from '../http/params.ts'
 import { BackupConfigReply, BackupJobsReply, UtcOffsetReply } from '../replies/backup.ts'

@@ -1,3 +1,13 @@
+/**
+ * The calls for Ceph, the distributed storage that Proxmox can run on its nodes.
+ *
+ * An OSD is the daemon of one disk. Monitors hold the cluster's map and answer only while a majority of them, a quorum,
+ * agrees. Managers collect statistics. The CRUSH map says where the copies of the data go.
+ *
+ * Proxmox has no call that says how far Ceph is set up, so the state is read from the error of the status call:
+ * `binary not installed`, for example, becomes `not-installed`. Two paths had other names in Proxmox VE 7.2, and are
+ * tried under those after a 501.
+ */
 import { bestEffort } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
 import { PveError } from '../errors/errors.ts'
@@ -28,9 +38,10 @@ type SafetyQuestion = { service: 'osd' | 'mon'; id: string | number; action: 'st
 export const cephReads = ({ api, read }: Client) => ({
   /** Ceph as one node sees it, with the status if it runs. */
   cephState: (node: string, options?: CallOptions) =>
-    stateOf(read(CephStatusReply, api(options).nodes.$(node).ceph.status.$get())),
+    resolveCephState(read(CephStatusReply, api(options).nodes.$(node).ceph.status.$get())),
   /** The same from whichever node answers: `not-installed` says nothing about the others. */
-  clusterCephState: (options?: CallOptions) => stateOf(read(CephStatusReply, api(options).cluster.ceph.status.$get())),
+  clusterCephState: (options?: CallOptions) =>
+    resolveCephState(read(CephStatusReply, api(options).cluster.ceph.status.$get())),
   /** The version by node, also without Ceph or its quorum. A node is listed only once Ceph is initialized. */
   cephVersions: (options?: CallOptions) =>
     read(CephVersionsReply, api(options).cluster.ceph.metadata.$get({ scope: 'versions' })),
@@ -105,10 +116,10 @@ export const cephRootWrites = ({ api }: Client) => ({
     startTask(api(options).nodes.$(node).disks.wipedisk.$put({ disk: devpath })),
 })
 
-type Reader = Pick<Client, 'api' | 'read'>
+type ReadClient = Pick<Client, 'api' | 'read'>
 
 /** Proxmox passes the call for the metadata on to no other node, so it fails on an endpoint that only runs guests. */
-async function readOsdNodes({ api, read }: Reader, options?: CallOptions): Promise<Map<number, string>> {
+async function readOsdNodes({ api, read }: ReadClient, options?: CallOptions): Promise<Map<number, string>> {
   try {
     return await read(CephOsdNodesReply, api(options).cluster.ceph.metadata.$get())
   } catch (error) {
@@ -118,8 +129,11 @@ async function readOsdNodes({ api, read }: Reader, options?: CallOptions): Promi
   }
 }
 
-/** It leaves out the OSDs of dead disks and offline nodes, and an id that is on disks of two nodes. */
-async function findOsdNodesByDisks({ api, read }: Reader, options?: CallOptions): Promise<Map<number, string>> {
+/**
+ * Finds the node of each OSD in the nodes' lists of disks. It leaves out the OSDs of dead disks and offline nodes, and
+ * an id that is on disks of two nodes.
+ */
+async function findOsdNodesByDisks({ api, read }: ReadClient, options?: CallOptions): Promise<Map<number, string>> {
   const versions = await read(CephVersionsReply, api(options).cluster.ceph.metadata.$get({ scope: 'versions' }))
   const lists = await requestEach(Object.keys(versions), async (node) => {
     const call = api(options).nodes.$(node).disks.list.$get({ 'include-partitions': true, skipsmart: true })
@@ -127,8 +141,8 @@ async function findOsdNodesByDisks({ api, read }: Reader, options?: CallOptions)
     return disks.flatMap(({ osdIds }) => osdIds.map((id) => ({ id, node })))
   })
 
-  const found = lists.flat()
-  const unambiguous = found.filter(({ id, node }) => found.every((other) => other.id !== id || other.node === node))
+  const osds = lists.flat()
+  const unambiguous = osds.filter(({ id, node }) => osds.every((other) => other.id !== id || other.node === node))
   return new Map(unambiguous.map(({ id, node }) => [id, node]))
 }
 
@@ -139,15 +153,15 @@ const stateMessages = [
   [/got timeout|rados_connect failed - Connection timed out/, 'no-quorum'],
 ] as const
 
-/** Proxmox tells how far Ceph is only through the errors of the status call. */
-async function stateOf(status: Promise<CephStatus>): Promise<CephState> {
+/** Turns the errors that mean "not set up" or "no quorum" into states, and throws all others. */
+async function resolveCephState(status: Promise<CephStatus>): Promise<CephState> {
   try {
     return { state: 'running', status: await status }
   } catch (error) {
     if (!(error instanceof PveError) || error.status !== 500) throw error
-    const known = stateMessages.find(([message]) => message.test(error.text))
-    if (!known) throw error
-    return { state: known[1] }
+    const match = stateMessages.find(([message]) => message.test(error.text))
+    if (!match) throw error
+    return { state: match[1] }
   }
 }
 
@@ -162,16 +176,16 @@ type AllCephPaths = CephPaths & {
 
 function callPools(api: Api, node: string, call: (pools: CephPaths['pool']) => Promise<Reply>): Promise<Reply> {
   const ceph = api.nodes.$(node).ceph as AllCephPaths
-  return orOldPath(call(ceph.pool), () => call(ceph.pools))
+  return fallBackToOldPath(call(ceph.pool), () => call(ceph.pools))
 }
 
 function getConfig(api: Api, node: string): Promise<Reply> {
   const ceph = api.nodes.$(node).ceph as AllCephPaths
-  return orOldPath(ceph.cfg.raw.$get(), () => ceph.config.$get())
+  return fallBackToOldPath(ceph.cfg.raw.$get(), () => ceph.config.$get())
 }
 
 /** After 501 nothing has happened, so a write may be sent to the old path too. */
-async function orOldPath(call: Promise<Reply>, callOldPath: () => Promise<Reply>): Promise<Reply> {
+async function fallBackToOldPath(call: Promise<Reply>, callOldPath: () => Promise<Reply>): Promise<Reply> {
   try {
     return await call
   } catch (error) {

@@ -1,3 +1,10 @@
+/**
+ * The calls about the cluster as a whole: its resources, options, membership and replication.
+ *
+ * Corosync is the service that keeps the membership. Each node has votes, and the cluster accepts changes only with a
+ * majority of them; a QDevice is an outside host that adds votes. Where Proxmox answers an ordinary state with an
+ * error, such as 424 for "in no cluster", the call returns a value instead.
+ */
 import { PveError } from '../errors/errors.ts'
 import type { CallOptions } from '../http/call-options.ts'
 import type { Params } from '../http/params.ts'

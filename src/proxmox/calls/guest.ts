@@ -1,3 +1,10 @@
+/**
+ * The calls for guests: VMs (`qemu` in Proxmox's paths) and containers (`lxc`). Most are the same for both kinds, and
+ * the methods hide the differences, such as `move_disk` and `move_volume`.
+ *
+ * A write that uses `startTask` returns the id of a Proxmox task, which can still fail afterwards. For example,
+ * starting a VM that already runs is accepted, and its task then ends with an error.
+ */
 import { PveError } from '../errors/errors.ts'
 import type { CallOptions } from '../http/call-options.ts'
 import type { Params } from '../http/params.ts'

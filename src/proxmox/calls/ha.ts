@@ -1,3 +1,9 @@
+/**
+ * The calls for Proxmox's high availability (HA), which restarts the guests of a failed node on other nodes.
+ *
+ * A guest under HA is a "resource" with a service id (`sid`) such as `vm:100`. Where it may run is set by groups before
+ * Proxmox VE 9, and by rules from then on.
+ */
 import type { CallOptions } from '../http/call-options.ts'
 import type { Params } from '../http/params.ts'
 import { HaStatusReply, ManagerStatusReply } from '../replies/ha.ts'

@@ -1,3 +1,7 @@
+/**
+ * The calls behind the health checks, and their fixes: disks, ZFS and LVM pools, certificates, package sources and
+ * replication. Some request the same path as a call in another file, and parse other fields of its answer.
+ */
 import type { CallOptions } from '../http/call-options.ts'
 import {
   AgentFileSystemsReply,

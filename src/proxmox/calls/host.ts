@@ -1,3 +1,9 @@
+/**
+ * The calls about one node as a machine: its clock, log, disks, network, packages and power.
+ *
+ * Any node accepts them and forwards them to the node in the path. So a call about pve2 can fail with status 595 (no
+ * connection to pve2) although the node that was asked is healthy.
+ */
 import type { CallOptions } from '../http/call-options.ts'
 import type { Params } from '../http/params.ts'
 import {
@@ -30,7 +36,7 @@ export const hostReads = ({ api, read }: Client) => ({
   nodeTime: (node: string, options?: CallOptions) => read(TimeReply, api(options).nodes.$(node).time.$get()),
   /** The same clock with its time zone. */
   nodeClock: (node: string, options?: CallOptions) => read(ClockReply, api(options).nodes.$(node).time.$get()),
-  /** The word of systemd, such as `running` or `dead`. */
+  /** The state of the time service as systemd names it, such as `running` or `dead`. */
   chronyState: (node: string, options?: CallOptions) =>
     read(ServiceStateReply, api(options).nodes.$(node).services.$('chrony').state.$get()),
   /** The output of `journalctl`, oldest first. Proxmox requires `Sys.Syslog` for this, which PVEAuditor lacks. */
@@ -84,7 +90,7 @@ export const hostWrites = ({ api }: Client) => ({
   /** Proxmox starts no task for this: the node goes offline, and the others report it. */
   hostPower: (node: string, command: 'shutdown' | 'reboot', options?: CallOptions) =>
     send(api(options).nodes.$(node).status.$post({ command })),
-  /** Another node sends the packet: give `avoid`. */
+  /** Another node must send the wake-on-LAN packet, so pass the sleeping node in `avoid`. */
   wakeHost: (node: string, options?: CallOptions) => send(api(options).nodes.$(node).wakeonlan.$post()),
   setWakeAddress: (node: string, wakeonlan: string, options?: CallOptions) =>
     send(api(options).nodes.$(node).config.$put({ wakeonlan })),

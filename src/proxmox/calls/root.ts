@@ -1,3 +1,7 @@
+/**
+ * The calls that Quorum makes as root@pam, mainly to create a cluster and to add or remove its nodes. Proxmox refuses
+ * those to every API token, even to one of root, so this client logs in with the password.
+ */
 import type { Secret } from '../../core/secret.ts'
 import type { CallOptions } from '../http/call-options.ts'
 import type { Params } from '../http/params.ts'
@@ -7,9 +11,9 @@ import { openTerminal, type TerminalProgram } from './terminal.ts'
 export interface JoinRequest {
   /** The member where the joining host logs in as root. */
   hostname: string
-  /** Of that member's certificate. */
+  /** The SHA-256 fingerprint of that member's certificate. */
   fingerprint: string
-  /** root's, on that member. */
+  /** The password of root on that member. */
   password: Secret
   /** The host's address on each link of the cluster, by `link0` to `link7`. */
   links: Params

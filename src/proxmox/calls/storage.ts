@@ -1,3 +1,8 @@
+/**
+ * The calls for storages. A storage is defined once for the whole cluster, in `storage.cfg`, but each node connects to
+ * it separately, so its state and contents are read through a node. A volume is one item on a storage, with an id
+ * (`volid`) such as `local:iso/debian.iso`.
+ */
 import { PveError } from '../errors/errors.ts'
 import type { CallOptions } from '../http/call-options.ts'
 import type { Params } from '../http/params.ts'
@@ -23,12 +28,12 @@ export const storageReads = ({ api, read }: Client) => ({
   storageContents: (node: string, storage: string, content?: string, options?: CallOptions) =>
     read(VolumesReply, storageAt(api(options), node, storage).content.$get({ content })),
   async storageState(node: string, storage: string, options?: CallOptions): Promise<StorageState> {
-    const at = storageAt(api(options), node, storage)
+    const storageApi = storageAt(api(options), node, storage)
     try {
-      const state = await read(StorageActiveReply, at.status.$get())
+      const state = await read(StorageActiveReply, storageApi.status.$get())
       if (state.active) return state
       // The status does not contain the reason, but a list of its contents fails with it.
-      await at.content.$get()
+      await storageApi.content.$get()
       return { active: false }
     } catch (error) {
       if (error instanceof PveError && error.status === 500) return { active: false, line: error.text }

@@ -1,3 +1,7 @@
+/**
+ * The calls for tasks, the background operations of Proxmox. A task's id, the UPID, names the node that runs it. Only
+ * that node knows the task, so the path is built from the UPID.
+ */
 import type { CallOptions } from '../http/call-options.ts'
 import type { Upid } from '../replies/task.ts'
 import { TaskLogReply, TaskReply, TasksReply } from '../replies/task.ts'

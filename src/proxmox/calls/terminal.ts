@@ -1,4 +1,10 @@
-/** The shell of a node, as the web interface opens it. The protocol is recorded in test/recordings/operations/term.jsonl.gz. */
+/**
+ * Opens a terminal on a node as the web interface does, for work that has no API call, such as installing updates.
+ *
+ * `termproxy` returns a port and a ticket. A WebSocket to `vncwebsocket` on the same endpoint then sends `user:ticket`,
+ * gets `OK`, and from there on carries the program's input and output. The protocol is recorded in
+ * test/recordings/operations/term.jsonl.gz.
+ */
 import { stripVTControlCharacters } from 'node:util'
 import type { WebSocket } from 'undici'
 import { z } from 'zod'

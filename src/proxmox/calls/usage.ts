@@ -1,3 +1,4 @@
+/** The history of CPU, memory, disk and network use, from Proxmox's round-robin databases (`rrddata`). */
 import type { CallOptions } from '../http/call-options.ts'
 import type { GuestRef } from '../replies/resources.ts'
 import { NodeUsageReply, UsageReply } from '../replies/usage.ts'

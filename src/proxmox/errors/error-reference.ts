@@ -5,7 +5,7 @@ import { toMessageError } from '../../syntax/error-message.ts'
 import { explainLine } from './explain.ts'
 import { knownErrors } from './known-errors.ts'
 
-const heads = {
+const pageHeadings = {
   en: `# Errors of Proxmox
 
 \`npm run docs\` makes this page from \`src/proxmox/errors/known-errors.ts\`. A card shows the cause, the next step and Proxmox's own line. Other errors are shown with that line alone.
@@ -24,5 +24,5 @@ export function errorReference(language: Language, strings: Strings): string {
     const { says, hint } = toMessageError(strings, undefined, new UserError(code, explainLine(example)?.values))
     return `| \`${example}\` | ${says} | ${hint} |`.replace(/\{(\w+)\}/g, (_, name: string) => name.toUpperCase())
   })
-  return `${[heads[language], '|---|---|---|', ...rows].join('\n')}\n`
+  return `${[pageHeadings[language], '|---|---|---|', ...rows].join('\n')}\n`
 }

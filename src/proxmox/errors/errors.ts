@@ -1,4 +1,12 @@
-/** The errors of the Proxmox client. Each says whether the call may have changed something, and so whether it can be repeated. */
+/**
+ * The errors of the Proxmox client. Each says whether the call may have changed something, and so whether it can be
+ * repeated.
+ *
+ * A write can fail before it is sent (`Unreachable`), be refused (`PveError`), or be sent and get no answer
+ * (`OutcomeUnknown`). Even an error status does not always mean that nothing happened, because a node forwards a call
+ * about another node and a reverse proxy may stand in front. For example, 595 means that the first node could not
+ * connect to the second, whereas 596 can come after the request was passed on.
+ */
 import { Unavailable } from '../../core/errors.ts'
 import { type Unobserved, unobserved } from '../../core/observed.ts'
 

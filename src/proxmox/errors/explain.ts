@@ -1,4 +1,12 @@
-/** Turns the errors of the Proxmox client into errors that have a text and a next step for people. */
+/**
+ * Turns the errors of the Proxmox client into errors that have a text and a next step for people.
+ *
+ * The result is `Unavailable` for a failure that may pass by itself, such as an unreachable node, and `UserError` for
+ * one that somebody must act on. Both carry a code, which selects the translated text.
+ *
+ * Proxmox answers nearly every refusal with status 500, so most causes are recognised by the message. For example,
+ * `VM is locked (backup)` becomes the code `guest-locked` with the value `lock: 'backup'`.
+ */
 import { Unavailable, UserError } from '../../core/errors.ts'
 import type { Values } from '../../core/language.ts'
 import {
@@ -83,32 +91,32 @@ function explainPveError(error: PveError, service: string, caller: Caller): User
 
   const raw = `${error.status} ${error.text || error.reason}`.trim()
   const vmid = /\/(?:qemu|lxc)\/(\d+)/.exec(error.path)?.[1]
-  const guest: Values = vmid === undefined ? {} : { vmid }
-  const refuse = (code: string, values: Values = {}): UserError =>
+  const guestValues: Values = vmid === undefined ? {} : { vmid }
+  const toUserError = (code: string, values: Values = {}): UserError =>
     new UserError(
       code,
-      { cluster: caller.cluster, user: caller.user, service, ...guest, ...values },
+      { cluster: caller.cluster, user: caller.user, service, ...guestValues, ...values },
       { raw, cause: error },
     )
 
-  if (isCephTimeout(error)) return refuse('pve-ceph-no-answer')
-  if (error.status === 401) return refuse('unauthorized', { owner: caller.user.split('!')[0] })
+  if (isCephTimeout(error)) return toUserError('pve-ceph-no-answer')
+  if (error.status === 401) return toUserError('unauthorized', { owner: caller.user.split('!')[0] })
 
   if (error.status === 403) {
-    if (explainLine(error.text)?.code === 'root-only') return refuse('root-only')
+    if (explainLine(error.text)?.code === 'root-only') return toUserError('root-only')
     // Proxmox writes `Permission check failed (/vms/100, VM.PowerMgmt)`.
     const [, path, privilege] = /\(([^,()]+), ([^()]+)\)/.exec(error.text) ?? []
-    return path === undefined ? refuse('forbidden-unsaid') : refuse('forbidden', { path, privilege })
+    return path === undefined ? toUserError('forbidden-unsaid') : toUserError('forbidden', { path, privilege })
   }
 
   const parameterErrors = Object.entries(error.fields)
   const hotplug = parameterErrors.find(([, text]) => explainLine(text)?.code === 'hotplug-failed')
-  if (hotplug) return new UserError('hotplug-failed', guest, { raw: hotplug.join(': ').trim(), cause: error })
+  if (hotplug) return new UserError('hotplug-failed', guestValues, { raw: hotplug.join(': ').trim(), cause: error })
   if (parameterErrors.length > 0) {
     const fields = parameterErrors.map(([name, text]) => `${name}: ${text.trim()}`).join('; ')
-    return refuse('rejected-parameters', { fields })
+    return toUserError('rejected-parameters', { fields })
   }
 
-  const known = explainLine(error.text)
-  return known ? refuse(known.code, known.values) : refuse('proxmox-refused')
+  const knownError = explainLine(error.text)
+  return knownError ? toUserError(knownError.code, knownError.values) : toUserError('proxmox-refused')
 }

@@ -1,3 +1,9 @@
+/**
+ * Turns an HTTP response of Proxmox into a `Reply` or an error.
+ *
+ * Success is always status 200 with a JSON body `{"data": …}`. A refusal has its text in the body's `message` and its
+ * first line in the HTTP reason phrase. Some, such as 401 and 595, have no body, so the reason phrase is the fallback.
+ */
 import { replaceTimestampMarks } from '../../core/time.ts'
 import { BadReply, type Call, PveError, TruncatedReply } from '../errors/errors.ts'
 import type { Reply } from '../replies/reply.ts'
@@ -12,11 +18,14 @@ import type { Answer } from './exchange.ts'
 export function readAnswer(call: Call, answer: Answer, redact: (text: string) => string): Reply {
   const { method, path } = call
   const body = parseObject(answer.body)
-  if (answer.status !== 200) throw refusal(call, answer, body, redact)
+  if (answer.status !== 200) throw toPveError(call, answer, body, redact)
   if (!body || !('data' in body)) {
     const bytes = Buffer.byteLength(answer.body)
-    const Failure = !body && answer.body.startsWith('{') ? TruncatedReply : BadReply
-    throw new Failure({ method, path }, `${answer.endpoint} answered with ${bytes} bytes of ${kindOf(answer)}`)
+    const ErrorClass = !body && answer.body.startsWith('{') ? TruncatedReply : BadReply
+    throw new ErrorClass(
+      { method, path },
+      `${answer.endpoint} answered with ${bytes} bytes of ${describeContentType(answer)}`,
+    )
   }
   return { method, path, endpoint: answer.endpoint, data: body.data, total: body.total, changes: body.changes }
 }
@@ -31,12 +40,12 @@ function parseObject(text: string): Record<string, unknown> | undefined {
   }
 }
 
-function kindOf(answer: Answer): string {
+function describeContentType(answer: Answer): string {
   const type = answer.contentType.split(';')[0]?.trim() || 'unnamed type'
   return type.includes('json') ? `${type} that is cut or not Proxmox's` : type
 }
 
-function refusal(
+function toPveError(
   call: Call,
   { endpoint, status, reason }: Answer,
   body: Record<string, unknown> | undefined,

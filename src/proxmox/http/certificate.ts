@@ -1,3 +1,10 @@
+/**
+ * Looks at the TLS certificate of a node without sending a request.
+ *
+ * By default a Proxmox node has a certificate from its cluster's own authority, which nothing else trusts.
+ * `readCertificate` fetches it so that a person can compare the fingerprint, and `inspectCertificate` says whether the
+ * configured trust would accept it.
+ */
 import type { X509Certificate } from 'node:crypto'
 import { hostOf } from '../../config/address.ts'
 import { CertificateMismatch, CertificateUntrusted } from '../errors/errors.ts'
@@ -11,7 +18,7 @@ export interface Certificate {
   validUntil: number
 }
 
-/** The result of a look at the certificate of a node. */
+/** The result of checking the certificate of a node. */
 export type CertificateInspection =
   | ({ kind: 'trusted' } & Certificate)
   | { kind: 'other-certificate'; got: string | undefined }
@@ -53,11 +60,11 @@ const impossibleFingerprint = '00'.repeat(32)
 /** The certificate that a node shows, regardless of its issuer, so that a person can compare it. Sends nothing. */
 export async function readCertificate(endpoint: string, timeoutMs: number): Promise<Certificate | { why: string }> {
   // A refused pin names the fingerprint, so there is no need for a connector that accepts every certificate.
-  let look = await inspectCertificate(endpoint, { fingerprints: [impossibleFingerprint] }, timeoutMs)
-  if (look.kind === 'other-certificate' && look.got !== undefined) {
-    look = await inspectCertificate(endpoint, { fingerprints: [look.got] }, timeoutMs)
+  let inspection = await inspectCertificate(endpoint, { fingerprints: [impossibleFingerprint] }, timeoutMs)
+  if (inspection.kind === 'other-certificate' && inspection.got !== undefined) {
+    inspection = await inspectCertificate(endpoint, { fingerprints: [inspection.got] }, timeoutMs)
   }
-  return look.kind === 'trusted' || look.kind === 'silent' ? look : { why: look.kind }
+  return inspection.kind === 'trusted' || inspection.kind === 'silent' ? inspection : { why: inspection.kind }
 }
 
 /** Node gives no subject for a certificate that has only alternative names. */

@@ -1,3 +1,10 @@
+/**
+ * Authenticates requests to Proxmox, with an API token or with a password.
+ *
+ * A token is one fixed header. A password is exchanged at `/access/ticket` for a ticket, which is sent as a cookie, and
+ * a CSRF token, which every method but GET needs too. A ticket lasts two hours and is renewed by presenting it in place
+ * of the password. Calls that need a ticket at the same moment share one login.
+ */
 import { z } from 'zod'
 import { Secret } from '../../core/secret.ts'
 import { BadReply, type Method, PveError, TfaRequired } from '../errors/errors.ts'
@@ -29,10 +36,10 @@ export interface Session {
 export type Login = (params: { username: string; password: string }) => Promise<Reply>
 
 export function createCredentials(auth: Auth, login: Login, now: () => number): Credentials {
-  return 'token' in auth ? tokenCredentials(auth.token) : ticketCredentials(auth.root, login, now)
+  return 'token' in auth ? createTokenCredentials(auth.token) : createTicketCredentials(auth.root, login, now)
 }
 
-function tokenCredentials(token: { id: string; secret: Secret | string }): Credentials {
+function createTokenCredentials(token: { id: string; secret: Secret | string }): Credentials {
   // The name of a user can be an e-mail address: the realm follows the last @.
   const [, user, tokenid] = /^([^\s!]+@[^\s!@]+)!([^\s!=]+)$/.exec(token.id) ?? []
   if (user === undefined || tokenid === undefined) {
@@ -49,12 +56,15 @@ function tokenCredentials(token: { id: string; secret: Secret | string }): Crede
   }
 }
 
-/** A shorter secret, such as `root`, is also a common word: if it were missing in the text, everybody could guess it. */
-const minRemovedLength = 8
+/**
+ * Shorter secrets are not redacted. One such as `root` is also a common word, and the gap in a known message would
+ * reveal it.
+ */
+const minRedactedLength = 8
 
 export const removeSecrets = (text: string, secrets: readonly string[]): string =>
   secrets
-    .filter((secret) => secret.length >= minRemovedLength)
+    .filter((secret) => secret.length >= minRedactedLength)
     .reduce((rest, secret) => rest.replaceAll(secret, '[secret]'), text)
 
 /** A ticket is valid for two hours, or until the cluster changes its key. It is renewed after one hour. */
@@ -73,20 +83,20 @@ interface Ticket extends Session {
   issuedAtMs: number
 }
 
-function ticketCredentials(
+function createTicketCredentials(
   account: { password: Secret | string; user?: string | undefined },
   login: Login,
   now: () => number,
 ): Credentials {
   const user = account.user ?? 'root@pam'
   const password = Secret.of(account.password)
-  let current: Ticket | undefined
+  let currentTicket: Ticket | undefined
   let pendingLogin: Promise<Ticket> | undefined
 
   async function logIn(): Promise<Ticket> {
-    if (current === undefined || now() - current.issuedAtMs >= ticketValidMs) return requestTicket(password)
+    if (currentTicket === undefined || now() - currentTicket.issuedAtMs >= ticketValidMs) return requestTicket(password)
     try {
-      return await requestTicket(current.text)
+      return await requestTicket(currentTicket.text)
     } catch (error) {
       // The cluster may have changed its key.
       if (error instanceof PveError && error.status === 401) return requestTicket(password)
@@ -107,20 +117,20 @@ function ticketCredentials(
   return {
     identity: { user },
     async session() {
-      if (current !== undefined && now() - current.issuedAtMs < renewAfterMs) return current
+      if (currentTicket !== undefined && now() - currentTicket.issuedAtMs < renewAfterMs) return currentTicket
 
       pendingLogin ??= logIn().finally(() => {
         pendingLogin = undefined
       })
-      current = await pendingLogin
-      return current
+      currentTicket = await pendingLogin
+      return currentTicket
     },
     discard(session) {
-      if (session === current) current = undefined
+      if (session === currentTicket) currentTicket = undefined
       return true
     },
     redact(text) {
-      const secrets = current ? [password, current.text, current.csrf] : [password]
+      const secrets = currentTicket ? [password, currentTicket.text, currentTicket.csrf] : [password]
       const revealed = secrets.map((secret) => secret.reveal())
       return removeSecrets(text, revealed)
     },

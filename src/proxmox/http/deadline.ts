@@ -1,3 +1,9 @@
+/**
+ * One time limit for everything that a call to Proxmox needs: the login, the connection, the body and any retries.
+ *
+ * It also follows the caller's own abort signal, and keeps the two causes apart: an endpoint that has timed out is
+ * asked later the next time, whereas a cancelled call says nothing about the endpoint.
+ */
 import { setMaxListeners } from 'node:events'
 
 /** A time limit for a whole call with all its attempts. Call `end`, or the timer keeps the process alive. */
@@ -13,31 +19,31 @@ export interface Deadline {
 
 // Not AbortSignal.timeout with AbortSignal.any: their timers cannot be cleared, and Node 20 loses track of signals that
 // only such a chain holds.
-export function startDeadline(timeoutMs: number, outer?: AbortSignal): Deadline {
+export function startDeadline(timeoutMs: number, callerSignal?: AbortSignal): Deadline {
   const controller = new AbortController()
   const { signal } = controller
-  const until = performance.now() + timeoutMs
+  const endsAtMs = performance.now() + timeoutMs
   const timer = setTimeout(
     () => controller.abort(new DOMException(`no answer within ${Math.round(timeoutMs)} ms`, 'TimeoutError')),
     timeoutMs,
   )
-  const cancel = () => controller.abort(outer?.reason)
-  if (outer?.aborted) cancel()
-  else if (outer) {
+  const cancel = () => controller.abort(callerSignal?.reason)
+  if (callerSignal?.aborted) cancel()
+  else if (callerSignal) {
     // Many calls of one plan listen to it at once.
-    setMaxListeners(0, outer)
-    outer.addEventListener('abort', cancel, { once: true })
+    setMaxListeners(0, callerSignal)
+    callerSignal.addEventListener('abort', cancel, { once: true })
   }
   return {
     signal,
     get isCancelled() {
-      return outer?.aborted ?? false
+      return callerSignal?.aborted ?? false
     },
-    remainingMs: () => Math.max(0, until - performance.now()),
+    remainingMs: () => Math.max(0, endsAtMs - performance.now()),
     race: (work) => race(work, signal),
     end() {
       clearTimeout(timer)
-      outer?.removeEventListener('abort', cancel)
+      callerSignal?.removeEventListener('abort', cancel)
     },
   }
 }
@@ -46,12 +52,12 @@ async function race<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
   work.catch(() => {}) // Otherwise a failure after the abort would be an unhandled rejection.
   signal.throwIfAborted()
   let onAbort = () => {}
-  const gaveUp = new Promise<never>((_, reject) => {
+  const aborted = new Promise<never>((_, reject) => {
     onAbort = () => reject(signal.reason)
     signal.addEventListener('abort', onAbort, { once: true })
   })
   try {
-    return await Promise.race([work, gaveUp])
+    return await Promise.race([work, aborted])
   } finally {
     signal.removeEventListener('abort', onAbort)
   }

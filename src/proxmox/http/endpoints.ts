@@ -1,3 +1,13 @@
+/**
+ * Decides in which order the nodes of a cluster are asked.
+ *
+ * Every Proxmox node serves the API for the whole cluster, so any endpoint (the `https://HOST:PORT` of a node) will do
+ * while it is healthy. But a dead node costs a timeout, and one that is cut off from the majority, the quorum, answers
+ * with old data and refuses most writes. So the endpoints are ranked for each call; `#listDrawbacks` has the rules.
+ *
+ * For example, when pve1 fails and pve2 answers, later calls go to pve2, and stay there after pve1 is back. Ranking
+ * never drops an endpoint: a bad one is still tried after the others.
+ */
 import { isIP } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { CallOptions } from './call-options.ts'
@@ -45,7 +55,7 @@ export class Endpoints {
   readonly #nodes: KnownNodes
   readonly #failedUntil = new Map<string, number>()
   readonly #preferredNode: string | undefined
-  #answeredLast: string | undefined
+  #lastAnsweredOrigin: string | undefined
 
   /** `now` in milliseconds. An endpoint that failed is asked last for `pauseMs`. `prefer`: the node to ask first by default. */
   constructor(
@@ -85,11 +95,11 @@ export class Endpoints {
 
   /** A learned address may be out of reach, and a new process does not know yet which configured one is the node's. */
   #listOriginsOf(node: string): readonly string[] {
-    const ownOrigins = this.origins.filter((origin) => this.#belongsTo(origin, node))
-    if (ownOrigins.length === 0) return this.origins
+    const nodeOrigins = this.origins.filter((origin) => this.#belongsTo(origin, node))
+    if (nodeOrigins.length === 0) return this.origins
 
-    const isConfigured = ownOrigins.some((origin) => this.#configured.includes(origin))
-    return isConfigured ? ownOrigins : [...this.unidentified, ...ownOrigins]
+    const isConfigured = nodeOrigins.some((origin) => this.#configured.includes(origin))
+    return isConfigured ? nodeOrigins : [...this.unidentified, ...nodeOrigins]
   }
 
   /** Which reasons to ask another endpoint first apply to this one, the strongest reason first. */
@@ -98,7 +108,7 @@ export class Endpoints {
     const hasFailedRecently = (this.#failedUntil.get(origin) ?? 0) > this.#now()
     const isPreferred = prefer !== undefined && this.#belongsTo(origin, prefer)
     const isSilent = this.#nodes.silentOrigins.has(origin)
-    const hasAnsweredLast = origin === this.#answeredLast
+    const hasAnsweredLast = origin === this.#lastAnsweredOrigin
     return [isAvoided, hasFailedRecently, !isPreferred, this.#isOutsideQuorum(origin), isSilent, !hasAnsweredLast]
   }
 
@@ -114,12 +124,12 @@ export class Endpoints {
 
   answered(origin: string): void {
     this.reached(origin)
-    this.#answeredLast = origin
+    this.#lastAnsweredOrigin = origin
     this.#failedUntil.delete(origin)
   }
 
   failed(origin: string): void {
-    if (this.#answeredLast === origin) this.#answeredLast = undefined
+    if (this.#lastAnsweredOrigin === origin) this.#lastAnsweredOrigin = undefined
     this.#nodes.silentOrigins.add(origin)
     this.#failedUntil.set(origin, this.#now() + this.#pauseMs)
   }
@@ -146,10 +156,10 @@ export class Endpoints {
 
   /** Remembers the nodes as a trusted member describes them, except those without a valid address or certificate. */
   learn(members: readonly { name: string; address?: string; fingerprint?: string }[]): void {
-    const described = members.flatMap(({ name, address, fingerprint }) =>
-      address && isIP(address) && fingerprint ? [{ name, origin: originOfAddress(address), fingerprint }] : [],
+    const validNodes = members.flatMap(({ name, address, fingerprint }) =>
+      address && isIP(address) && fingerprint ? [{ name, origin: addressToOrigin(address), fingerprint }] : [],
     )
-    this.#nodes.learn(described)
+    this.#nodes.learn(validNodes)
   }
 
   /** Whether the endpoint is in the configuration, which then also says how to verify its certificate. */
@@ -157,7 +167,7 @@ export class Endpoints {
     return this.#configured.some((configured) => new URL(configured).origin === new URL(origin).origin)
   }
 
-  /** The certificate that an endpoint must show that only the cluster has named. Undefined if it is no member (any more). */
+  /** The fingerprint that a learned endpoint must show. Undefined if no current member has that address. */
   fingerprintAt(origin: string): string | undefined {
     return this.#nodes.fingerprintAt(origin)
   }
@@ -173,8 +183,8 @@ export class Endpoints {
   }
 
   #belongsTo(origin: string, node: string): boolean {
-    const known = this.#nodes.nameAt(origin)
-    return known === undefined ? new URL(origin).hostname.split('.')[0] === node : known === node
+    const knownName = this.#nodes.nameAt(origin)
+    return knownName === undefined ? new URL(origin).hostname.split('.')[0] === node : knownName === node
   }
 }
 
@@ -185,4 +195,4 @@ function compareDrawbacks(a: readonly boolean[], b: readonly boolean[]): number 
   return a[index] ? 1 : -1
 }
 
-const originOfAddress = (address: string): string => endpointOrigin(address.includes(':') ? `[${address}]` : address)
+const addressToOrigin = (address: string): string => endpointOrigin(address.includes(':') ? `[${address}]` : address)

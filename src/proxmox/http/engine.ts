@@ -1,3 +1,11 @@
+/**
+ * The HTTP layer of the Proxmox client: it encodes a call, authenticates it, limits its time and parses the response.
+ * transport.ts chooses the node and sends it.
+ *
+ * A write must never take effect twice, so this file repeats a call only once, and only after an answer which proves
+ * that nothing happened: 401 for a ticket that has become invalid, or 596 from a node that did not trust the
+ * certificate of the node to which it should forward the call.
+ */
 import type { ApiRequestable } from 'proxmox-api'
 import type { WebSocket } from 'undici'
 import {
@@ -72,8 +80,8 @@ export class Engine {
   ): Promise<Reply> {
     const call = { method: method.toUpperCase() as Method, path: path.slice(apiPath.length) || '/' }
     const slowTimeoutMs = slowLimitMs(call.method, template.slice(apiPath.length))
-    const usualTimeoutMs = call.method === 'GET' ? this.#options.readTimeoutMs : this.#options.writeTimeoutMs
-    const target: Target = {
+    const defaultTimeoutMs = call.method === 'GET' ? this.#options.readTimeoutMs : this.#options.writeTimeoutMs
+    const encodedCall: EncodedCall = {
       call,
       url: escapePath(path, template),
       form: encodeParams(params),
@@ -81,10 +89,10 @@ export class Engine {
       repeatable: call.method === 'GET',
     }
 
-    const deadline = startDeadline(options.timeoutMs ?? slowTimeoutMs ?? usualTimeoutMs, options.signal)
+    const deadline = startDeadline(options.timeoutMs ?? slowTimeoutMs ?? defaultTimeoutMs, options.signal)
     try {
       const session = await this.#awaitSession(call, deadline)
-      return await this.#send(session, target, deadline, options, 'first')
+      return await this.#send(session, encodedCall, deadline, options, 'first')
     } finally {
       deadline.end()
     }
@@ -101,19 +109,23 @@ export class Engine {
 
   async #send(
     session: Session,
-    target: Target,
+    encodedCall: EncodedCall,
     deadline: Deadline,
     options: RequestOptions,
     attempt: 'first' | 'second',
   ): Promise<Reply> {
-    const { call } = target
+    const { call } = encodedCall
     const mayRetry = attempt === 'first'
-    const answer = await this.#transport.send(buildRequest(target, session.headers(call.method)), deadline, options)
+    const answer = await this.#transport.send(
+      buildRequest(encodedCall, session.headers(call.method)),
+      deadline,
+      options,
+    )
 
     // Tickets become invalid when the cluster's key changes. With 401 nothing was changed, so a write may be repeated too.
     if (answer.status === 401 && mayRetry && this.#credentials.discard(session)) {
       const newSession = await this.#awaitSession(call, deadline)
-      return this.#send(newSession, target, deadline, options, 'second')
+      return this.#send(newSession, encodedCall, deadline, options, 'second')
     }
 
     try {
@@ -121,7 +133,7 @@ export class Engine {
     } catch (error) {
       if (mayRetry && wasNotForwarded(error) && deadline.remainingMs() > forwardRetryMs) {
         await deadline.race(new Promise((resolve) => setTimeout(resolve, forwardRetryMs).unref()))
-        return this.#send(session, target, deadline, options, 'second')
+        return this.#send(session, encodedCall, deadline, options, 'second')
       }
 
       const isWrite = call.method !== 'GET'
@@ -143,7 +155,7 @@ export class Engine {
 
   async #logIn(params: { username: string; password: string }): Promise<Reply> {
     const call: Call = { method: 'POST', path: '/access/ticket' }
-    const target: Target = {
+    const encodedCall: EncodedCall = {
       call,
       url: `${apiPath}${call.path}`,
       form: encodeParams(params),
@@ -153,7 +165,7 @@ export class Engine {
 
     const deadline = startDeadline(this.#options.readTimeoutMs)
     try {
-      const answer = await this.#transport.send(buildRequest(target, {}), deadline)
+      const answer = await this.#transport.send(buildRequest(encodedCall, {}), deadline)
       return readAnswer(call, answer, (text) => removeSecrets(text, [params.password]))
     } finally {
       deadline.end()
@@ -162,7 +174,7 @@ export class Engine {
 }
 
 /** A call and its encoded form. */
-interface Target extends Pick<Outgoing, 'isSlow' | 'repeatable'> {
+interface EncodedCall extends Pick<Outgoing, 'isSlow' | 'repeatable'> {
   call: Call
   /** Escaped, with /api2/json. */
   url: string
@@ -173,7 +185,10 @@ interface Target extends Pick<Outgoing, 'isSlow' | 'repeatable'> {
 const wasNotForwarded = (error: unknown): boolean =>
   error instanceof PveError && error.status === 596 && !error.mayHaveTakenEffect
 
-function buildRequest({ call, url, form, isSlow, repeatable }: Target, authHeaders: Record<string, string>): Outgoing {
+function buildRequest(
+  { call, url, form, isSlow, repeatable }: EncodedCall,
+  authHeaders: Record<string, string>,
+): Outgoing {
   const request: Outgoing = {
     ...call,
     url,

@@ -1,3 +1,10 @@
+/**
+ * One HTTP request and its response, on undici's low-level dispatcher.
+ *
+ * The Proxmox client must know whether a failed request can have reached the server: a write that was never sent may go
+ * to another node, and one that was sent must not. So this file has a handler of its own, which notes the moment at
+ * which undici starts to write and reports it as `ExchangeFailed.sent`.
+ */
 import type { Dispatcher } from 'undici'
 
 /** An HTTP response with any status. */
@@ -49,7 +56,7 @@ class AnswerHandler implements Dispatcher.DispatchHandler {
   readonly #resolve: (answer: Answer) => void
   readonly #reject: (error: ExchangeFailed) => void
   readonly #chunks: Buffer[] = []
-  #bytes = 0
+  #receivedBytes = 0
   #controller: Dispatcher.DispatchController | undefined
 
   constructor(
@@ -63,8 +70,8 @@ class AnswerHandler implements Dispatcher.DispatchHandler {
     this.#check = check
     this.#resolve = resolve
     this.#reject = reject
-    if (signal.aborted) this.#giveUp()
-    else signal.addEventListener('abort', this.#giveUp, { once: true })
+    if (signal.aborted) this.#onAbort()
+    else signal.addEventListener('abort', this.#onAbort, { once: true })
   }
 
   /** undici calls it with the connection ready, right before it writes. */
@@ -91,21 +98,21 @@ class AnswerHandler implements Dispatcher.DispatchHandler {
 
   onResponseData(controller: Dispatcher.DispatchController, chunk: Buffer): void {
     this.#chunks.push(chunk)
-    this.#bytes += chunk.length
-    if (this.#bytes > maxBodyBytes) controller.abort(new Error('the answer is larger than 64 MiB'))
+    this.#receivedBytes += chunk.length
+    if (this.#receivedBytes > maxBodyBytes) controller.abort(new Error('the answer is larger than 64 MiB'))
   }
 
   onResponseEnd(): void {
-    this.#signal.removeEventListener('abort', this.#giveUp)
+    this.#signal.removeEventListener('abort', this.#onAbort)
     this.#resolve({ ...this.#answer, body: Buffer.concat(this.#chunks).toString('utf8') })
   }
 
   onResponseError(_controller: Dispatcher.DispatchController, error: Error): void {
-    this.#signal.removeEventListener('abort', this.#giveUp)
+    this.#signal.removeEventListener('abort', this.#onAbort)
     this.#reject(new ExchangeFailed(this.#controller !== undefined, error))
   }
 
-  readonly #giveUp = (): void => {
+  readonly #onAbort = (): void => {
     this.#reject(new ExchangeFailed(this.#controller !== undefined, this.#signal.reason))
     this.#controller?.abort(this.#signal.reason)
   }

@@ -1,3 +1,10 @@
+/**
+ * Remembers which nodes a cluster has, at which address each answers, and which certificate it must show.
+ *
+ * The configuration may name a single node, and the others are learned from it. They are also saved in a file, so that
+ * a process which starts while that node is down can still reach the cluster. `KnownNodes` additionally lets the
+ * clients of one process share which endpoints have just failed.
+ */
 import { chmodSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import type { Duplex } from 'node:stream'
@@ -13,7 +20,7 @@ const KnownNode = z.object({
 })
 export type KnownNode = z.output<typeof KnownNode>
 
-const Contents = z.object({ trust: z.string(), nodes: z.array(KnownNode), names: z.array(z.string()).optional() })
+const FileContents = z.object({ trust: z.string(), nodes: z.array(KnownNode), names: z.array(z.string()).optional() })
 
 interface StoredNodes {
   nodes: readonly KnownNode[]
@@ -44,7 +51,7 @@ export class KnownNodesFile {
         trust,
         nodes,
         names = nodes.map(({ name }) => name),
-      } = Contents.parse(JSON.parse(readFileSync(this.#path, 'utf8')))
+      } = FileContents.parse(JSON.parse(readFileSync(this.#path, 'utf8')))
       return trust === this.#trust ? { nodes, names } : noNodes
     } catch {
       return noNodes
@@ -54,10 +61,10 @@ export class KnownNodesFile {
   /** Replaces the whole file at once, since several processes use it. */
   write(stored: StoredNodes): void {
     mkdirSync(dirname(this.#path), { recursive: true, mode: 0o700 })
-    const draft = `${this.#path}.${process.pid}`
-    writeFileSync(draft, JSON.stringify({ trust: this.#trust, ...stored }), { mode: 0o600 })
-    chmodSync(draft, 0o600)
-    renameSync(draft, this.#path)
+    const temporaryPath = `${this.#path}.${process.pid}`
+    writeFileSync(temporaryPath, JSON.stringify({ trust: this.#trust, ...stored }), { mode: 0o600 })
+    chmodSync(temporaryPath, 0o600)
+    renameSync(temporaryPath, this.#path)
   }
 }
 
@@ -69,7 +76,7 @@ export class KnownNodes {
   readonly silentOrigins = new Set<string>()
   readonly #file: KnownNodesFile | undefined
   /** Origin → name of the node that answers there. */
-  readonly #names = new Map<string, string>()
+  readonly #namesByOrigin = new Map<string, string>()
   #members: readonly KnownNode[]
   #listedNames: readonly string[]
   #stored: StoredNodes
@@ -97,7 +104,7 @@ export class KnownNodes {
 
   /** The name of the node at an endpoint. What the node itself has answered counts more than what a member says. */
   nameAt(origin: string): string | undefined {
-    return this.#names.get(origin) ?? this.#members.find((member) => member.origin === origin)?.name
+    return this.#namesByOrigin.get(origin) ?? this.#members.find((member) => member.origin === origin)?.name
   }
 
   /** The certificate that a member must show at an endpoint that the configuration does not name. */
@@ -112,7 +119,7 @@ export class KnownNodes {
 
   /** Remembers which node answers at an endpoint. */
   identify(origin: string, node: string): void {
-    this.#names.set(origin, node)
+    this.#namesByOrigin.set(origin, node)
   }
 
   /** Replaces the list by the one of a trusted member. */

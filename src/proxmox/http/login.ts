@@ -1,3 +1,10 @@
+/**
+ * Logs a person in to one node, including the second factor, which the regular client cannot ask anybody for.
+ *
+ * With two-factor authentication, Proxmox answers the password with an incomplete ticket (`PVE:!tfa!…`). A second
+ * request sends that ticket as the challenge and the code as the password, for example `totp:123456`, and gets the
+ * complete ticket.
+ */
 import { z } from 'zod'
 import { Secret } from '../../core/secret.ts'
 import { steadyNow } from '../../core/time.ts'
@@ -35,12 +42,12 @@ export function sendSecondFactor(
   node: TrustedNode,
   username: string,
   challenge: Secret,
-  typed: string,
+  typedCode: string,
 ): Promise<LoginResult> {
-  const code = typed.replace(/\s/g, '')
+  const code = typedCode.replace(/\s/g, '')
   return requestTicket(node, {
     username,
-    password: `${factorKindOf(code)}:${code}`,
+    password: `${detectFactorKind(code)}:${code}`,
     'tfa-challenge': challenge.reveal(),
   })
 }
@@ -64,7 +71,7 @@ export async function isProxmoxVe(node: TrustedNode): Promise<boolean> {
   }
 }
 
-function factorKindOf(code: string): 'totp' | 'recovery' | 'yubico' {
+function detectFactorKind(code: string): 'totp' | 'recovery' | 'yubico' {
   if (/^\d+$/.test(code)) return 'totp'
   return code.includes('-') ? 'recovery' : 'yubico'
 }

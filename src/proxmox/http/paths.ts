@@ -1,3 +1,10 @@
+/**
+ * Keeps the names in the path of a call from changing which path is requested.
+ *
+ * Names of nodes, storages and snapshots come from chat messages and from Proxmox's answers. Unchecked, a snapshot
+ * called `..` could turn the path of a snapshot into that of its guest. So each argument is validated and then
+ * percent-encoded.
+ */
 import { InvalidName } from '../errors/errors.ts'
 
 /** A volume, such as `local:iso/debian.iso`, is the only argument that may have a slash. */
@@ -11,22 +18,22 @@ const volumePath = /\/storage\/\*\/content\/\*$/
  * character, escaped or not: no node, guest, storage or UPID does
  */
 export function escapePath(path: string, template: string): string {
-  const given = path.split('/')
-  const wanted = template.split('/')
-  if (given.length !== wanted.length) throw new TypeError(`path does not fit ${template}`)
+  const segments = path.split('/')
+  const templateSegments = template.split('/')
+  if (segments.length !== templateSegments.length) throw new TypeError(`path does not fit ${template}`)
 
-  return given
-    .map((part, i) => {
-      if (wanted[i] !== '*') return checkFixedSegment(part, i)
-      const isVolume = i === wanted.length - 1 && volumePath.test(template)
-      return isVolume ? part.split('%2F').map(escapeArgument).join('/') : escapeArgument(part)
+  return segments
+    .map((segment, i) => {
+      if (templateSegments[i] !== '*') return checkFixedSegment(segment, i)
+      const isVolume = i === templateSegments.length - 1 && volumePath.test(template)
+      return isVolume ? segment.split('%2F').map(escapeArgument).join('/') : escapeArgument(segment)
     })
     .join('/')
 }
 
-function checkFixedSegment(part: string, position: number): string {
-  if (position > 0 && !/^[A-Za-z0-9_-]+$/.test(part)) throw new TypeError(`no such path: ${JSON.stringify(part)}`)
-  return part
+function checkFixedSegment(segment: string, position: number): string {
+  if (position > 0 && !/^[A-Za-z0-9_-]+$/.test(segment)) throw new TypeError(`no such path: ${JSON.stringify(segment)}`)
+  return segment
 }
 
 function escapeArgument(value: string): string {

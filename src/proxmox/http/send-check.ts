@@ -1,3 +1,9 @@
+/**
+ * Lets a job veto its own write at the last moment.
+ *
+ * A process can freeze between deciding to send and sending, and another one may own the job by then. The check travels
+ * in `AsyncLocalStorage`, so that it reaches the transport without being a parameter of every call.
+ */
 import { AsyncLocalStorage } from 'node:async_hooks'
 
 const checks = new AsyncLocalStorage<() => void>()

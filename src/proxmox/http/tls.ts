@@ -1,3 +1,10 @@
+/**
+ * Verifies the certificate of a Proxmox node before any credentials are sent to it.
+ *
+ * Nodes usually have certificates from their cluster's own authority, so there are three kinds of trust: the system's
+ * authorities, a given authority (`ca`), and pinned SHA-256 fingerprints. No setting turns verification off. With pins
+ * alone Node's own check is disabled, and the fingerprint is compared here before undici gets the socket.
+ */
 import type { X509Certificate } from 'node:crypto'
 import { Socket } from 'node:net'
 import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls'
@@ -69,17 +76,17 @@ export function memberConnector(trust: TlsTrust, connectTimeoutMs: number): buil
   if (!readMemberFingerprints) return connector
 
   return (options, callback) => {
-    connector(options, async (...first) => {
-      const cause = first[0]?.cause
+    connector(options, async (...firstResult) => {
+      const cause = firstResult[0]?.cause
       const isRefused = cause instanceof CertificateMismatch || cause instanceof CertificateUntrusted
       const fingerprints = isRefused ? await bestEffort(readMemberFingerprints(), 'the certificate stays refused') : []
       const pins = (fingerprints ?? []).filter(isFingerprint)
-      if (pins.length === 0) return callback(...first)
+      if (pins.length === 0) return callback(...firstResult)
 
-      const asMember = trustingConnector({ fingerprints: pins }, connectTimeoutMs)
-      asMember(options, (...second) => {
-        if (second[0] === null) connector = asMember
-        callback(...second)
+      const memberPinnedConnector = trustingConnector({ fingerprints: pins }, connectTimeoutMs)
+      memberPinnedConnector(options, (...secondResult) => {
+        if (secondResult[0] === null) connector = memberPinnedConnector
+        callback(...secondResult)
       })
     })
   }
@@ -112,8 +119,10 @@ function asUntrusted(endpoint: string, error: Error): CertificateUntrusted | und
 }
 
 function findMismatch(endpoint: string, pins: readonly string[], certificate: X509Certificate | undefined) {
-  const got = certificate?.fingerprint256
-  return got !== undefined && pins.includes(got) ? undefined : new CertificateMismatch(endpoint, pins, got)
+  const actualFingerprint = certificate?.fingerprint256
+  return actualFingerprint !== undefined && pins.includes(actualFingerprint)
+    ? undefined
+    : new CertificateMismatch(endpoint, pins, actualFingerprint)
 }
 
 /** In upper case with colons, as Node and Proxmox write it. @throws TypeError for anything but 32 bytes in hex */

@@ -1,3 +1,13 @@
+/**
+ * Sends a request to one of the nodes of a cluster, and fails over to the others.
+ *
+ * Any Proxmox node can answer any call. A read changes nothing, so it goes from endpoint to endpoint until one answers
+ * or its deadline ends. For example, with 10 s and a first node that hangs, that node gets 5 s and the others get the
+ * rest.
+ *
+ * A write goes to the next endpoint only if it was certainly not sent. Once it may have arrived, a failure is
+ * `OutcomeUnknown`, and the caller must look for its effect instead of repeating it.
+ */
 import type { Socket } from 'node:net'
 import { Agent, type buildConnector, WebSocket } from 'undici'
 import { LostJob } from '../../core/errors.ts'
@@ -52,17 +62,17 @@ interface TransportOptions {
 
 export function createTransport(settings: TransportOptions): Transport {
   const { endpoints } = settings
-  const common = {
+  const agentOptions = {
     connect: createConnector(settings),
     connections: maxConnections,
     // `Deadline` limits the whole request instead.
     headersTimeout: 0,
     bodyTimeout: 0,
   }
-  const readAgent = new Agent({ ...common, keepAliveTimeout: keepAliveMs, keepAliveMaxTimeout: keepAliveMs })
+  const readAgent = new Agent({ ...agentOptions, keepAliveTimeout: keepAliveMs, keepAliveMaxTimeout: keepAliveMs })
   // If the server closes a reused connection, nobody knows whether it received the write. So each write gets a new
   // connection (`pipelining: 0` switches keep-alive off).
-  const writeAgent = new Agent({ ...common, pipelining: 0 })
+  const writeAgent = new Agent({ ...agentOptions, pipelining: 0 })
 
   function attempt(outgoing: Outgoing, endpoint: string, deadline: Deadline): Promise<Answer> {
     const options = {
@@ -96,8 +106,8 @@ export function createTransport(settings: TransportOptions): Transport {
         }
 
         // An endpoint that the caller insisted on does not become the first choice for others.
-        const isInsistedOn = preference?.only !== undefined || preference?.onlyNode !== undefined
-        if (isInsistedOn) endpoints.reached(endpoint)
+        const isForcedEndpoint = preference?.only !== undefined || preference?.onlyNode !== undefined
+        if (isForcedEndpoint) endpoints.reached(endpoint)
         else endpoints.answered(endpoint)
         return answer
       } catch (error) {
@@ -134,21 +144,22 @@ export function createTransport(settings: TransportOptions): Transport {
 
 /** Checks configured endpoints as the configuration says. For others, a trusted node has named the certificate. */
 function createConnector({ endpoints, tls, connectTimeoutMs }: TransportOptions): buildConnector.connector {
-  const configured = memberConnector(tls, connectTimeoutMs)
-  const learned = new Map<string, buildConnector.connector>()
+  const configuredConnector = memberConnector(tls, connectTimeoutMs)
+  const connectorsByFingerprint = new Map<string, buildConnector.connector>()
   return (options, callback) => {
     const endpoint = `https://${options.host}`
     const pipe = endpoints.connectInProcess(endpoint)
     // undici needs only a stream, but expects it after this call has returned.
     if (pipe) return queueMicrotask(() => callback(null, pipe as Socket))
 
-    if (endpoints.isConfigured(endpoint)) return configured(options, callback)
+    if (endpoints.isConfigured(endpoint)) return configuredConnector(options, callback)
 
     const fingerprint = endpoints.fingerprintAt(endpoint)
     if (fingerprint === undefined) return callback(new NotConnected(new Error('not a member any more')), null)
 
-    const connector = learned.get(fingerprint) ?? trustingConnector({ fingerprints: [fingerprint] }, connectTimeoutMs)
-    learned.set(fingerprint, connector)
+    const connector =
+      connectorsByFingerprint.get(fingerprint) ?? trustingConnector({ fingerprints: [fingerprint] }, connectTimeoutMs)
+    connectorsByFingerprint.set(fingerprint, connector)
     connector(options, callback)
   }
 }
@@ -171,6 +182,8 @@ function unwrapFailure(error: unknown): { sent: boolean; cause: unknown } {
 function chooseError(call: Call, { cluster, endpoints }: TransportOptions, attempts: readonly Attempt[]): Error {
   // A wrong certificate at a configured endpoint is the most useful error, because it does not go away by itself.
   const causes = attempts.filter(({ endpoint }) => endpoints.isConfigured(endpoint)).map(({ cause }) => cause)
-  const refused = causes.find((cause) => cause instanceof CertificateMismatch || cause instanceof CertificateUntrusted)
-  return refused ?? new Unreachable(call, cluster, attempts)
+  const certificateError = causes.find(
+    (cause) => cause instanceof CertificateMismatch || cause instanceof CertificateUntrusted,
+  )
+  return certificateError ?? new Unreachable(call, cluster, attempts)
 }

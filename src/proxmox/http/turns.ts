@@ -6,23 +6,23 @@ export class Turns<T extends object> {
 
   /** Up to `limit` candidates without a request in progress, urgent ones first. */
   pick(candidates: readonly T[], limit: number, urgent: (candidate: T) => boolean): T[] {
-    const rank = (one: T) => [urgent(one) ? 0 : 1, this.#lastTurn.get(one) ?? 0] as const
+    const rank = (item: T) => [urgent(item) ? 0 : 1, this.#lastTurn.get(item) ?? 0] as const
     return candidates
-      .filter((one) => !this.#inProgress.has(one))
-      .map((one) => ({ one, rank: rank(one) }))
+      .filter((item) => !this.#inProgress.has(item))
+      .map((item) => ({ one: item, rank: rank(item) }))
       .sort((a, b) => a.rank[0] - b.rank[0] || a.rank[1] - b.rank[1])
       .slice(0, limit)
-      .map(({ one }) => one)
+      .map(({ one: item }) => item)
   }
 
-  async take(one: T, work: () => Promise<void>): Promise<void> {
+  async take(item: T, work: () => Promise<void>): Promise<void> {
     this.#turn++
-    this.#lastTurn.set(one, this.#turn)
-    this.#inProgress.add(one)
+    this.#lastTurn.set(item, this.#turn)
+    this.#inProgress.add(item)
     try {
       await work()
     } finally {
-      this.#inProgress.delete(one)
+      this.#inProgress.delete(item)
     }
   }
 }

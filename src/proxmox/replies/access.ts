@@ -1,3 +1,7 @@
+/**
+ * Schemas for the answers under `/access`. In Proxmox a role is a set of privileges, and an entry of the access control
+ * list gives a role to a user, group or token on a path such as `/vms/100`.
+ */
 import { z } from 'zod'
 import { Flag, ListText, Num, present, Text } from './parse.ts'
 
@@ -69,7 +73,7 @@ export const UsersReply = z.array(
     })),
 )
 
-/** What a user has registered; recovery keys alone ask for nothing at login. */
+/** True if the user has a second factor. Recovery keys alone do not make Proxmox ask for one at login. */
 export const FactorsReply: z.ZodType<boolean> = z
   .array(z.object({ type: z.string().optional(), enable: z.unknown().optional() }))
   .transform((factors) => factors.some(({ type }) => type !== 'recovery'))

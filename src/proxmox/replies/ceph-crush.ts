@@ -1,4 +1,9 @@
-/** The CRUSH map, which Proxmox returns as the text of `crushtool -d`. */
+/**
+ * Parses Ceph's CRUSH map, which Proxmox returns as the text of `crushtool -d`.
+ *
+ * The map is a tree of "buckets" (roots, racks, hosts) with the OSDs, the daemons of the disks, as leaves, and rules
+ * that say how copies are spread over it. Each is a section such as `host pve1 {` … `item osd.0` … `}`.
+ */
 import { z } from 'zod'
 
 export interface CrushBucket {

@@ -1,3 +1,10 @@
+/**
+ * The schema for Ceph's status, which Proxmox passes on in Ceph's own nested form. It is flattened here.
+ *
+ * An OSD is the daemon of one disk: "up" means that it runs, and "in" that Ceph places data on it. Objects are stored
+ * in placement groups (PGs), whose states, such as `active+clean`, say whether they are usable and have all their
+ * copies.
+ */
 import { z } from 'zod'
 import { Flag, Num, Text } from './parse.ts'
 

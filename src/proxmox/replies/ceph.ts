@@ -1,5 +1,16 @@
+/**
+ * Schemas for Proxmox's answers about the parts of Ceph: OSDs (one daemon for each disk), monitors, managers, pools,
+ * flags and the configuration. ceph-status.ts has the overall status.
+ *
+ * Proxmox lists OSDs as the leaves of the CRUSH tree, in which Ceph groups them into "buckets" such as hosts and racks.
+ * The tree is flattened here, and each OSD keeps the bucket directly above it.
+ */
 import { z } from 'zod'
 import { Flag, ListText, Num, Text } from './parse.ts'
+
+const missingSizeBytes = 1024
+/** How far from a whole number the computed count of data chunks may be, because the rate is a float. */
+const chunkCountTolerance = 0.05
 
 export interface CephOsd {
   id: number
@@ -43,9 +54,9 @@ const CrushItem = z.object({
   },
 })
 
-function osdsBelow(bucket: z.infer<typeof CrushItem>): Omit<CephOsd, 'node'>[] {
+function listOsdsBelow(bucket: z.infer<typeof CrushItem>): Omit<CephOsd, 'node'>[] {
   return (bucket.children ?? []).flatMap((item) => {
-    if (item.type !== 'osd') return osdsBelow(item)
+    if (item.type !== 'osd') return listOsdsBelow(item)
     return {
       id: item.id,
       bucket: { type: bucket.type, name: bucket.name },
@@ -53,7 +64,7 @@ function osdsBelow(bucket: z.infer<typeof CrushItem>): Omit<CephOsd, 'node'>[] {
       isIn: item.in,
       deviceClass: item.device_class,
       // Proxmox turns a missing size into 1 KiB.
-      totalBytes: item.total_space > 1024 ? item.total_space : 0,
+      totalBytes: item.total_space > missingSizeBytes ? item.total_space : 0,
       usedBytes: item.bytes_used,
       crushWeight: item.crush_weight,
       pgCount: item.pgs,
@@ -64,7 +75,7 @@ function osdsBelow(bucket: z.infer<typeof CrushItem>): Omit<CephOsd, 'node'>[] {
 
 export const CephOsdsReply: z.ZodType<Omit<CephOsd, 'node'>[]> = z.object({ root: CrushItem }).transform(({ root }) => {
   // A host can be below several roots.
-  const byId = new Map(osdsBelow(root).map((osd) => [osd.id, osd]))
+  const byId = new Map(listOsdsBelow(root).map((osd) => [osd.id, osd]))
   return [...byId.values()].sort((a, b) => a.id - b.id)
 })
 
@@ -146,7 +157,7 @@ export interface CephPool {
 function countDataChunks(size: number, rate: number | undefined): number | undefined {
   if (!rate) return undefined
   const count = Math.round(size / rate)
-  return Math.abs(size / rate - count) < 0.05 ? count : undefined
+  return Math.abs(size / rate - count) < chunkCountTolerance ? count : undefined
 }
 
 export const CephPoolsReply: z.ZodType<CephPool[]> = z.array(

@@ -1,3 +1,10 @@
+/**
+ * Schemas for Proxmox's answers about the cluster's membership, replication and resource mappings.
+ *
+ * Membership is kept by corosync. Each node has votes and an address on up to eight networks, the "links", and the
+ * cluster is "quorate" while a majority of the votes is present. A QDevice is an outside host that adds votes. Values
+ * from corosync's configuration arrive as text (`"nodeid": "3"`), which `Num` converts.
+ */
 import { z } from 'zod'
 import { Flag, listsOf, Num, present, rowsOf, Text } from './parse.ts'
 
@@ -55,7 +62,7 @@ export interface CorosyncNode extends Votes {
 export const CorosyncNodesReply: z.ZodType<CorosyncNode[]> = z.array(
   z
     .looseObject({ name: z.string().optional(), node: z.string(), quorum_votes: Num.default(1) })
-    .transform((row) => ({ name: row.name ?? row.node, votes: row.quorum_votes, ...linksOf(row) })),
+    .transform((row) => ({ name: row.name ?? row.node, votes: row.quorum_votes, ...parseLinks(row) })),
 )
 
 export const VotesReply: z.ZodType<Votes[]> = CorosyncNodesReply.transform((nodes) =>
@@ -63,7 +70,7 @@ export const VotesReply: z.ZodType<Votes[]> = CorosyncNodesReply.transform((node
 )
 
 /** `ring0_addr`, `ring1_addr`, …, in their order. */
-function linksOf(row: Record<string, unknown>): Pick<CorosyncNode, 'links' | 'linkNumbers'> {
+function parseLinks(row: Record<string, unknown>): Pick<CorosyncNode, 'links' | 'linkNumbers'> {
   const linkNumbers = [0, 1, 2, 3, 4, 5, 6, 7].filter((number) => row[`ring${number}_addr`] !== undefined)
   return { linkNumbers, links: linkNumbers.map((number) => String(row[`ring${number}_addr`])) }
 }
@@ -91,7 +98,7 @@ export interface JoinMember extends CorosyncNode {
 export interface JoinInfo {
   /** The cluster's own name, which need not be the one in our configuration. */
   name: string
-  /** Of corosync.conf; grows with each change. */
+  /** The version of corosync.conf, which grows with each change. */
   version: number
   /** The member where the host should log in. */
   preferred: string
@@ -111,7 +118,7 @@ const JoinMemberRow: z.ZodType<JoinMember> = z
       name: row.name,
       nodeid: row.nodeid,
       votes: row.quorum_votes,
-      ...linksOf(row),
+      ...parseLinks(row),
       address: row.pve_addr || undefined,
       fingerprint: row.pve_fp?.toUpperCase() || undefined,
     }),

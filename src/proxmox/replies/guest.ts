@@ -1,3 +1,10 @@
+/**
+ * Schemas for Proxmox's answers about single guests (VMs and containers): state, configuration, pending changes,
+ * snapshots and addresses.
+ *
+ * They remove Proxmox's quirks, so that callers need not know them. For example, a paused VM arrives as
+ * `status: running` with `qmpstatus: paused`, which is QEMU's own state, and leaves here as `paused`.
+ */
 import { z } from 'zod'
 import { Flag, Num, present, Text } from './parse.ts'
 
@@ -116,10 +123,10 @@ export const SnapshotsReply: z.ZodType<GuestSnapshot[]> = z
   .transform((rows) => {
     const current = rows.find(({ name }) => name === 'current')
     const parentByName = new Map(rows.map(({ name, parent }) => [name, parent]))
-    const depthOf = (name: string): number => countAncestors(name, parentByName)
+    const getDepth = (name: string): number => countAncestors(name, parentByName)
     return rows
       .filter((row) => row !== current)
-      .sort((a, b) => a.snaptime - b.snaptime || depthOf(a.name) - depthOf(b.name))
+      .sort((a, b) => a.snaptime - b.snaptime || getDepth(a.name) - getDepth(b.name))
       .map(({ name, description, snaptime, vmstate }) => ({
         name,
         description: description.trim(),
@@ -132,8 +139,12 @@ export const SnapshotsReply: z.ZodType<GuestSnapshot[]> = z
 /** Of two snapshots from the same second, the one with fewer ancestors is the older. */
 function countAncestors(name: string, parentByName: ReadonlyMap<string, string | undefined>): number {
   const ancestors = new Set<string>()
-  for (let one = parentByName.get(name); one !== undefined && !ancestors.has(one); one = parentByName.get(one)) {
-    ancestors.add(one)
+  for (
+    let ancestor = parentByName.get(name);
+    ancestor !== undefined && !ancestors.has(ancestor);
+    ancestor = parentByName.get(ancestor)
+  ) {
+    ancestors.add(ancestor)
   }
   return ancestors.size
 }
@@ -141,7 +152,7 @@ function countAncestors(name: string, parentByName: ReadonlyMap<string, string |
 export const FeatureReply: z.ZodType<boolean> = z.object({ hasFeature: Flag }).transform(({ hasFeature }) => hasFeature)
 
 /** Without loopback and link-local addresses, IPv4 first. */
-const reachable = (addresses: string[]): string[] =>
+const selectReachable = (addresses: string[]): string[] =>
   addresses
     .filter((address) => !/^(?:$|127\.|169\.254\.|::1$|fe80:)/i.test(address))
     .sort((a, b) => Number(a.includes(':')) - Number(b.includes(':')))
@@ -150,11 +161,13 @@ const AgentInterface = z.object({ 'ip-addresses': z.array(z.object({ 'ip-address
 
 export const AgentAddressesReply: z.ZodType<string[]> = z
   .object({ result: z.array(AgentInterface).catch([]) })
-  .transform(({ result }) => reachable(result.flatMap((one) => one['ip-addresses']).map((one) => one['ip-address'])))
+  .transform(({ result }) =>
+    selectReachable(result.flatMap((entry) => entry['ip-addresses']).map((entry) => entry['ip-address'])),
+  )
 
 export const ContainerAddressesReply: z.ZodType<string[]> = z
   .array(z.object({ inet: Text.default(''), inet6: Text.default('') }))
   .nullish()
   .transform((rows) =>
-    reachable((rows ?? []).flatMap(({ inet, inet6 }) => [inet, inet6]).map((cidr) => cidr.split('/')[0]!)),
+    selectReachable((rows ?? []).flatMap(({ inet, inet6 }) => [inet, inet6]).map((cidr) => cidr.split('/')[0]!)),
   )

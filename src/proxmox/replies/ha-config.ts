@@ -1,4 +1,10 @@
-/** Schemas for Proxmox's HA configuration: resources, rules or groups, and the HA settings of the datacenter. */
+/**
+ * Schemas for the configuration of Proxmox's high availability (HA), which restarts guests when their node fails.
+ *
+ * A "resource" is a guest under HA. Where it should run is set by groups before Proxmox VE 9.0 and by affinity rules
+ * from then on, and both forms are read. For example, the nodes `pve1:3,pve2` mean pve1 while it is online, and
+ * otherwise pve2. ha.ts has what HA is doing at the moment.
+ */
 import { z } from 'zod'
 import { Flag, FlagOn, ListText, Num, present, rowsOf, Text } from './parse.ts'
 

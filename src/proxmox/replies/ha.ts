@@ -1,3 +1,12 @@
+/**
+ * Schemas for the current state of Proxmox's high availability (HA).
+ *
+ * One node, the master, runs the cluster resource manager (CRM), which decides where each guest ("service") runs. A
+ * local resource manager (LRM) on every node carries that out. "Fencing" makes sure that a lost node is off before its
+ * guests start elsewhere.
+ *
+ * Proxmox offers this state twice: as a list of mixed entries made for display, and as the managers' raw data.
+ */
 import { z } from 'zod'
 import { Flag, Num, present, rowsOf, Text } from './parse.ts'
 

@@ -1,3 +1,10 @@
+/**
+ * Schemas for the answers that the health checks read: SMART values of disks, ZFS and LVM pools, certificates, package
+ * sources, replication, and the file systems inside a VM.
+ *
+ * The last come from the guest agent, a program inside the VM. Whoever controls the VM controls that answer, so its
+ * size and numbers are limited.
+ */
 import { z } from 'zod'
 import { Flag, Num, Text } from './parse.ts'
 

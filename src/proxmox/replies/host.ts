@@ -1,3 +1,10 @@
+/**
+ * Schemas for Proxmox's answers about one node as a machine: hardware, disks, package repositories, clock and log.
+ *
+ * Proxmox leaves out what it does not know, and its fields differ between versions, so most have a default or a
+ * fallback. For example, the kernel's release comes from `current-kernel` where that exists, and otherwise from the
+ * text in `kversion`.
+ */
 import { z } from 'zod'
 import { Flag, ListText, Num, present, Text } from './parse.ts'
 
@@ -5,9 +12,9 @@ export interface HostStatus {
   /** As the kernel names them: `vmx`, `svm`, `hypervisor`. */
   flags: string[]
   sockets: number
-  /** Physical. */
+  /** Physical cores. */
   cores: number
-  /** Threads. */
+  /** Hardware threads. */
   cpus: number
   /** Bytes. */
   memory: number
@@ -52,11 +59,11 @@ export const HostStatusReply: z.ZodType<HostStatus> = z
   )
 
 /** Proxmox reports 100 minus the percentage used, and NVMe counts up to 255 percent on a disk past its rated life. */
-const LOWEST_WEAROUT = -155
+const lowestWearout = -155
 
 /** `wearout` is the remaining life in percent, or a text such as `N/A`. */
 function parseLifeLeftPercent(wearout: unknown): number | undefined {
-  const isPlausible = typeof wearout === 'number' && wearout >= LOWEST_WEAROUT && wearout <= 100
+  const isPlausible = typeof wearout === 'number' && wearout >= lowestWearout && wearout <= 100
   return isPlausible ? Math.max(0, wearout) : undefined
 }
 

@@ -1,3 +1,7 @@
+/**
+ * Schemas for the network interfaces of a node. Proxmox saves a change as pending until it is applied, and lists the
+ * interfaces with their pending changes, so a listed setting need not be in effect yet.
+ */
 import { z } from 'zod'
 import { Flag, ListText, Num, present } from './parse.ts'
 

@@ -1,3 +1,4 @@
+/** The schema for `apt/versions`, in which Proxmox names the installed version of a package `OldVersion`. */
 import { z } from 'zod'
 import { Text } from './parse.ts'
 

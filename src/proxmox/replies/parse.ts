@@ -1,3 +1,11 @@
+/**
+ * The building blocks of all schemas for Proxmox's answers.
+ *
+ * Proxmox is written in Perl, and its JSON is loosely typed: one key can be `3` in one call and `"3"` in the next,
+ * booleans are 0 and 1, a list can be one text, and a missing value is either absent or null. `Flag`, `Num`, `Text` and
+ * `ListText` accept these forms and give one type each. For example, `{ "template": "1", "tags": "a;b" }` is read as
+ * `true` and `['a', 'b']`.
+ */
 import { z } from 'zod'
 import { BadReply } from '../errors/errors.ts'
 import type { Reply } from './reply.ts'
@@ -10,7 +18,7 @@ import { inStableOrder } from './stable-order.ts'
 export function parseReply<T>(schema: z.ZodType<T>, reply: Reply, data: unknown = reply.data): T {
   const parsed = schema.safeParse(removeNulls(inStableOrder(reply, data)))
   if (parsed.success) return parsed.data
-  const issue = deepest(parsed.error.issues[0] as z.core.$ZodIssue)
+  const issue = findDeepestIssue(parsed.error.issues[0] as z.core.$ZodIssue)
   throw new BadReply(reply, issue.message, ['data', ...issue.path].join('.'))
 }
 
@@ -33,20 +41,23 @@ function removeNulls(value: unknown): unknown {
 }
 
 // If none of several forms fits, the one that fits furthest shows best what is wrong.
-function deepest(issue: z.core.$ZodIssue, above: PropertyKey[] = []): { message: string; path: string[] } {
-  const path = [...above, ...issue.path]
+function findDeepestIssue(
+  issue: z.core.$ZodIssue,
+  parentPath: PropertyKey[] = [],
+): { message: string; path: string[] } {
+  const path = [...parentPath, ...issue.path]
   const branches = issue.code === 'invalid_union' ? issue.errors.flat() : []
   const best = branches.toSorted((a, b) => b.path.length - a.path.length)[0]
-  return best ? deepest(best, path) : { message: issue.message, path: path.map(String) }
+  return best ? findDeepestIssue(best, path) : { message: issue.message, path: path.map(String) }
 }
 
-const Switch = z.union([z.literal([0, 1, '0', '1', '']), z.boolean()]).optional()
+const RawFlag = z.union([z.literal([0, 1, '0', '1', '']), z.boolean()]).optional()
 
 /** Proxmox's booleans: 0 and 1 as numbers or texts, Perl's empty text, and left out for false. */
-export const Flag = Switch.transform((value) => value === true || Number(value ?? 0) === 1)
+export const Flag = RawFlag.transform((value) => value === true || Number(value ?? 0) === 1)
 
 /** The same for a setting whose default is true. */
-export const FlagOn = Switch.transform((value) => value === undefined || value === true || Number(value) === 1)
+export const FlagOn = RawFlag.transform((value) => value === undefined || value === true || Number(value) === 1)
 
 /** A number, or one in quotes: the same key may be sent as either in two calls. */
 export const Num = z.union([
@@ -82,7 +93,7 @@ export function rowsOf<T>(types: readonly string[], row: z.ZodType<T>): z.ZodTyp
       if (!types.includes(value.type)) return []
       const parsed = row.safeParse(value)
       if (parsed.success) return [parsed.data]
-      const { path, message } = deepest(parsed.error.issues[0] as z.core.$ZodIssue)
+      const { path, message } = findDeepestIssue(parsed.error.issues[0] as z.core.$ZodIssue)
       context.addIssue({ code: 'custom', message, path: [index, ...path] })
       return []
     }),

@@ -1,3 +1,11 @@
+/**
+ * The schema for `/cluster/resources`, Proxmox's single list of all guests, nodes and storages, which is split here by
+ * the `type` of each row.
+ *
+ * The list is cheap, but it is a cache of what each node reports about every 10 s. A new guest has no name at first,
+ * and the guests of a failed node can stay `running` for a while. The `…StatisticsReply` schemas read the same figures
+ * from a node directly, for when the list lacks them. "CRM" is the manager of Proxmox's high availability (HA).
+ */
 import { z } from 'zod'
 import type { HiddenList } from '../../core/evidence/hidden-lists.ts'
 import { GuestStatus } from './guest.ts'

@@ -15,28 +15,28 @@ export const compareNames = (a: string, b: string): number => collator.compare(a
 
 const isRow = (value: unknown): value is Row => typeof value === 'object' && value !== null && !Array.isArray(value)
 
-const textOf = (value: unknown): string => (typeof value === 'string' || typeof value === 'number' ? String(value) : '')
+const toText = (value: unknown): string => (typeof value === 'string' || typeof value === 'number' ? String(value) : '')
 
 /** Rows that are equal in all the keys keep their order. */
-const rowsBy =
+const sortRowsBy =
   (...keys: string[]): Sort =>
   (data) => {
     if (!Array.isArray(data)) return
-    data.sort((a, b) => keys.reduce((order, key) => order || compareNames(textOf(a?.[key]), textOf(b?.[key])), 0))
+    data.sort((a, b) => keys.reduce((order, key) => order || compareNames(toText(a?.[key]), toText(b?.[key])), 0))
   }
 
-const names: Sort = (data) => {
-  if (Array.isArray(data)) data.sort((a, b) => compareNames(textOf(a), textOf(b)))
+const sortNames: Sort = (data) => {
+  if (Array.isArray(data)) data.sort((a, b) => compareNames(toText(a), toText(b)))
 }
 
-const field =
+const sortField =
   (name: string, sort: Sort): Sort =>
   (data) => {
     if (isRow(data)) sort(data[name])
   }
 
 /** A field of each row, such as `pve2,pve1`. */
-const commaList =
+const sortCommaList =
   (name: string): Sort =>
   (data) => {
     if (!Array.isArray(data)) return
@@ -47,35 +47,35 @@ const commaList =
 
 /** The lists that Proxmox does not sort, by path, with `*` for a parameter. Some schemas sort theirs by meaning. */
 const sortsByPath: Record<string, Sort[]> = {
-  '/access/acl': [rowsBy('path', 'type', 'ugid', 'roleid')],
-  '/access/domains': [rowsBy('realm')],
-  '/access/groups': [rowsBy('groupid')],
-  '/access/roles': [rowsBy('roleid')],
-  '/access/users/*/token': [rowsBy('tokenid')],
-  '/cluster/config/nodes': [rowsBy('node')],
-  '/cluster/ha/groups': [rowsBy('group')],
-  '/cluster/ha/resources': [rowsBy('sid')],
-  '/cluster/mapping/dir': [rowsBy('id')],
-  '/cluster/mapping/pci': [rowsBy('id')],
-  '/cluster/mapping/usb': [rowsBy('id')],
-  '/cluster/status': [rowsBy('type', 'name')],
-  '/cluster/tasks': [rowsBy('node')],
-  '/nodes': [rowsBy('node')],
-  '/nodes/*/aplinfo': [rowsBy('template')],
-  '/nodes/*/apt/update': [rowsBy('Package')],
-  '/nodes/*/disks/lvmthin': [rowsBy('vg', 'lv')],
-  '/nodes/*/lxc': [rowsBy('vmid')],
-  '/nodes/*/lxc/*/pending': [rowsBy('key')],
-  '/nodes/*/lxc/*/snapshot': [rowsBy('name')],
-  '/nodes/*/network': [rowsBy('iface')],
-  '/nodes/*/qemu': [rowsBy('vmid')],
-  '/nodes/*/qemu/*/migrate': [field('local_disks', rowsBy('volid')), field('local_resources', names)],
-  '/nodes/*/qemu/*/pending': [rowsBy('key')],
-  '/nodes/*/qemu/*/snapshot': [rowsBy('name')],
-  '/nodes/*/scan/lvm': [rowsBy('vg')],
-  '/nodes/*/scan/lvmthin': [rowsBy('lv')],
-  '/nodes/*/storage': [rowsBy('storage'), commaList('content')],
-  '/storage': [rowsBy('storage'), commaList('nodes')],
+  '/access/acl': [sortRowsBy('path', 'type', 'ugid', 'roleid')],
+  '/access/domains': [sortRowsBy('realm')],
+  '/access/groups': [sortRowsBy('groupid')],
+  '/access/roles': [sortRowsBy('roleid')],
+  '/access/users/*/token': [sortRowsBy('tokenid')],
+  '/cluster/config/nodes': [sortRowsBy('node')],
+  '/cluster/ha/groups': [sortRowsBy('group')],
+  '/cluster/ha/resources': [sortRowsBy('sid')],
+  '/cluster/mapping/dir': [sortRowsBy('id')],
+  '/cluster/mapping/pci': [sortRowsBy('id')],
+  '/cluster/mapping/usb': [sortRowsBy('id')],
+  '/cluster/status': [sortRowsBy('type', 'name')],
+  '/cluster/tasks': [sortRowsBy('node')],
+  '/nodes': [sortRowsBy('node')],
+  '/nodes/*/aplinfo': [sortRowsBy('template')],
+  '/nodes/*/apt/update': [sortRowsBy('Package')],
+  '/nodes/*/disks/lvmthin': [sortRowsBy('vg', 'lv')],
+  '/nodes/*/lxc': [sortRowsBy('vmid')],
+  '/nodes/*/lxc/*/pending': [sortRowsBy('key')],
+  '/nodes/*/lxc/*/snapshot': [sortRowsBy('name')],
+  '/nodes/*/network': [sortRowsBy('iface')],
+  '/nodes/*/qemu': [sortRowsBy('vmid')],
+  '/nodes/*/qemu/*/migrate': [sortField('local_disks', sortRowsBy('volid')), sortField('local_resources', sortNames)],
+  '/nodes/*/qemu/*/pending': [sortRowsBy('key')],
+  '/nodes/*/qemu/*/snapshot': [sortRowsBy('name')],
+  '/nodes/*/scan/lvm': [sortRowsBy('vg')],
+  '/nodes/*/scan/lvmthin': [sortRowsBy('lv')],
+  '/nodes/*/storage': [sortRowsBy('storage'), sortCommaList('content')],
+  '/storage': [sortRowsBy('storage'), sortCommaList('nodes')],
 }
 
 const sortsByPattern = Object.entries(sortsByPath).map(([path, sorts]) => ({

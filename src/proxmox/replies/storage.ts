@@ -1,3 +1,7 @@
+/**
+ * Schemas for Proxmox's answers about storages: their definitions in `storage.cfg`, their volumes (disks, backups, ISO
+ * images), their state on one node, and what a server or a node offers for a new storage.
+ */
 import { z } from 'zod'
 import { Flag, ListText, Num, present, Text } from './parse.ts'
 
@@ -72,7 +76,7 @@ export interface StorageState {
   /** Bytes; absent where it has no figures, as LUNs have none. */
   total?: number
   free?: number
-  /** Proxmox's own line on why not, where it gives one. */
+  /** Proxmox's message about why the storage is inactive, if it gives one. */
   line?: string
 }
 
@@ -92,11 +96,11 @@ export const VolumeGroupsReply = z.object({ children: z.array(Group).default([])
   })),
 )
 
-/** How the disks of a ZFS pool stand together. */
+/** The state and layout of a ZFS pool. */
 export interface ZfsPool {
   /** `ONLINE`, `DEGRADED`, … */
   state: string
-  /** What the data lies on: `mirror-0`, `raidz1-0`, or a disk by itself. */
+  /** The virtual devices that hold the data: `mirror-0`, `raidz1-0`, or a single disk. */
   vdevs: { name: string; state: string; isDisk: boolean }[]
 }
 
@@ -107,11 +111,11 @@ const VdevGroup = Vdev.extend({ children: z.array(Vdev).default([]) })
 export const ZfsPoolReply: z.ZodType<ZfsPool> = z
   .object({ name: z.string(), state: z.string().default('UNKNOWN'), children: z.array(VdevGroup).default([]) })
   .transform(({ name, state, children }) => {
-    const data = children.find((one) => one.name === name)?.children ?? children
-    const vdevs = data.map((one) => ({
-      name: one.name,
-      state: one.state ?? state,
-      isDisk: one.children.length === 0,
+    const data = children.find((child) => child.name === name)?.children ?? children
+    const vdevs = data.map((child) => ({
+      name: child.name,
+      state: child.state ?? state,
+      isDisk: child.children.length === 0,
     }))
     return { state, vdevs }
   })
@@ -137,7 +141,7 @@ export const UrlFactsReply = z
 export type Scan = 'nfs' | 'cifs' | 'iscsi' | 'lvm' | 'lvmthin' | 'zfs'
 
 /** The key that names what was found. */
-const names: Record<Scan, string> = {
+const nameKeyByScan: Record<Scan, string> = {
   nfs: 'path',
   cifs: 'share',
   iscsi: 'target',
@@ -148,8 +152,8 @@ const names: Record<Scan, string> = {
 
 export const scanReply = (what: Scan): z.ZodType<string[]> =>
   z
-    .array(z.looseObject({ [names[what]]: z.string() }))
-    .transform((rows) => [...new Set(rows.map((row) => String(row[names[what]])))])
+    .array(z.looseObject({ [nameKeyByScan[what]]: z.string() }))
+    .transform((rows) => [...new Set(rows.map((row) => String(row[nameKeyByScan[what]])))])
 
 export interface StorageSample {
   atSeconds: number

@@ -1,3 +1,10 @@
+/**
+ * Schemas for tasks, the background operations of Proxmox, each of which has an id called UPID.
+ *
+ * Proxmox describes a task in two ways. In a list, `status` is `RUNNING`, absent, or the result. For a single task it
+ * is `running` or `stopped`, with the result in `exitstatus`. Both become a `Task` whose `exit` is set once it has
+ * ended. A failed task still has HTTP status 200.
+ */
 import { z } from 'zod'
 import { Num, present, Text } from './parse.ts'
 import { cutText } from './reply.ts'

@@ -1,3 +1,10 @@
+/**
+ * What is known about one Proxmox task (a background operation, identified by its UPID) while `TaskPoller` follows it.
+ *
+ * The knowledge comes from three sources that can disagree for some seconds: the node's list of tasks, the task's own
+ * status, and its log. The log is read in pages. Its last 20 lines are kept, and the progress is parsed from each page.
+ * Proxmox ends every log with a line such as `TASK OK`, which can be the first sign that the task is over.
+ */
 import type { Task, TaskLog, Upid } from '../port.ts'
 import { type ParsedUpid, parseUpid } from '../replies/upid.ts'
 import { percentOf } from './progress.ts'
@@ -35,7 +42,7 @@ export class FollowedTask {
   /** The number of lines up to the end of `logTail`. */
   #tailEnd = 0
   #nextLine = 0
-  #readAfterEnd = false
+  #wasLogReadAfterEnd = false
 
   constructor(upid: Upid) {
     this.parsed = parseUpid(upid)
@@ -60,29 +67,29 @@ export class FollowedTask {
 
   /** The task is running, or its log has not been read since it ended. */
   get hasUnreadLog(): boolean {
-    return this.wantsLog && !this.#readAfterEnd
+    return this.wantsLog && !this.#wasLogReadAfterEnd
   }
 
   /** Takes over what a task list or the task's own status says. */
   update(task: Task): void {
-    const { unknownSince: _, ...known } = this.#state
+    const { unknownSince: _, ...previousState } = this.#state
     this.isUnlisted = false
 
     // A task that has ended stays so, because a list may be older than its own status.
     if (task.exit === undefined) {
-      this.#state = known
+      this.#state = previousState
       return
     }
 
-    this.#state = { ...known, running: false, exit: task.exit }
+    this.#state = { ...previousState, running: false, exit: task.exit }
     if (task.endtime !== undefined) this.#state.endtime = task.endtime
   }
 
   /** The node no longer has the task. */
   markVanished(): void {
-    const { unknownSince: _, ...known } = this.#state
-    this.#state = { ...known, running: false }
-    this.#readAfterEnd = true
+    const { unknownSince: _, ...previousState } = this.#state
+    this.#state = { ...previousState, running: false }
+    this.#wasLogReadAfterEnd = true
   }
 
   markUnreachable(nowMs: number): void {
@@ -97,7 +104,7 @@ export class FollowedTask {
   /** Adds a page of the log. `wasRunning`: when the page was requested. */
   addLog(page: TaskLog, start: number, wasRunning: boolean): void {
     const end = start + page.lines.length
-    const isWhole = page.total <= end
+    const hasReachedEnd = page.total <= end
 
     // A page that continues the tail begins with its last line again.
     const earlierLines = start === this.#tailEnd - 1 ? this.#state.logTail.slice(0, -1) : []
@@ -109,13 +116,13 @@ export class FollowedTask {
     if (percent !== undefined) this.#state.percent = percent
 
     // Of a log that is much longer than a page, only the end is read.
-    this.#nextLine = isWhole ? Math.max(0, page.total - 1) : Math.max(end, page.total - tailLines)
-    this.hasLastLine = isWhole && (logTail.at(-1)?.startsWith('TASK ') ?? false)
-    if (isWhole && !wasRunning) this.#readAfterEnd = true
+    this.#nextLine = hasReachedEnd ? Math.max(0, page.total - 1) : Math.max(end, page.total - tailLines)
+    this.hasLastLine = hasReachedEnd && (logTail.at(-1)?.startsWith('TASK ') ?? false)
+    if (hasReachedEnd && !wasRunning) this.#wasLogReadAfterEnd = true
   }
 
   /** The log could not be read. If the task has ended, it is not tried again. */
   skipLog(): void {
-    if (!this.#state.running) this.#readAfterEnd = true
+    if (!this.#state.running) this.#wasLogReadAfterEnd = true
   }
 }

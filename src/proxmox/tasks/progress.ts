@@ -1,3 +1,8 @@
+/**
+ * Reads the progress of a Proxmox task from its log, because the API reports only "running" or "stopped". Each program
+ * that a task runs prints its progress in its own way, so there is a pattern for each, with a sample line.
+ */
+
 /** Task types whose logs tell the progress. */
 const typesWithPercent: ReadonlySet<string> = new Set([
   'download',
@@ -44,29 +49,29 @@ const memoryLine = /\bmigration active, transferred (\S+) (\S+) of (\S+) (\S+) V
 export function percentOf(type: string, lines: readonly string[]): number | undefined {
   if (!typesWithPercent.has(type)) return undefined
   for (const line of lines.toReversed()) {
-    const percent = percentIn(line)
+    const percent = parsePercent(line)
     if (percent !== undefined) return percent
   }
   return undefined
 }
 
-function percentIn(line: string): number | undefined {
+function parsePercent(line: string): number | undefined {
   for (const pattern of percentLines) {
-    const found = pattern.exec(line)?.[1]
-    if (found !== undefined) return atMost100(Number(found))
+    const percentText = pattern.exec(line)?.[1]
+    if (percentText !== undefined) return clampPercent(Number(percentText))
   }
   const [, done, doneUnit, total, totalUnit] = memoryLine.exec(line) ?? []
   if (total === undefined) return undefined
   // Memory that changes meanwhile is sent again, so the sum may exceed the total.
-  return atMost100((100 * bytes(done, doneUnit)) / bytes(total, totalUnit))
+  return clampPercent((100 * toBytes(done, doneUnit)) / toBytes(total, totalUnit))
 }
 
 const units: readonly string[] = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB']
 
-function bytes(amount: string | undefined, unit: string | undefined): number {
+function toBytes(amount: string | undefined, unit: string | undefined): number {
   return Number(amount) * 1024 ** units.indexOf(unit ?? '')
 }
 
-function atMost100(percent: number): number | undefined {
+function clampPercent(percent: number): number | undefined {
   return Number.isFinite(percent) ? Math.min(100, percent) : undefined
 }

@@ -1,4 +1,10 @@
-/** Lists and finds the tasks that Proxmox's nodes have run, for the `task` commands. */
+/**
+ * Lists and finds the tasks (background operations) that Proxmox's nodes have run, for the `task` commands.
+ *
+ * A person can name a task in three ways: by Proxmox's own long id, the UPID; by a short id such as
+ * `pve1-6b2e238d-107b`; or by the hash that Quorum shows, such as `t-4f2a9c`. The first two contain the node and the
+ * start time, so one request finds the task. The hash does not, so the histories of all nodes are searched.
+ */
 import { createHash } from 'node:crypto'
 import { UserError } from '../../core/errors.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
@@ -42,8 +48,8 @@ export const taskResult = ({ exit }: Task, strings: Strings): string =>
   exit === undefined ? strings.jobStates.running : redact(exit)
 
 /** A deleted guest has no name any more, but its tasks are still listed. @throws UserError as `findGuest` */
-export const findTaskVmid = ({ guests }: Resources, given: string, cluster: string): number =>
-  /^[1-9]\d{2,8}$/.test(given) ? Number(given) : findGuest(guests, given, cluster).vmid
+export const findTaskVmid = ({ guests }: Resources, input: string, cluster: string): number =>
+  /^[1-9]\d{2,8}$/.test(input) ? Number(input) : findGuest(guests, input, cluster).vmid
 
 /** The tasks of these nodes, newest first, in one request for each. `unreadNodes` are offline or do not answer. */
 export async function readTasks(
@@ -64,35 +70,35 @@ export async function readTasks(
   }
 }
 
-export const isTaskId = (given: string): boolean =>
-  /^UPID:/i.test(given) || shortIdPattern.test(given) || shownIdPattern.test(given)
+export const isTaskId = (input: string): boolean =>
+  /^UPID:/i.test(input) || shortIdPattern.test(input) || shownIdPattern.test(input)
 
 /** The task with this UPID, short id or shown id. @throws UserError `unknown-task`, `ambiguous-id`, and as `findNode` */
-export async function findTask(proxmox: Proxmox, nodes: readonly Node[], given: string): Promise<Task> {
-  if (shownIdPattern.test(given)) return findByShownId(proxmox, nodes, given)
+export async function findTask(proxmox: Proxmox, nodes: readonly Node[], input: string): Promise<Task> {
+  if (shownIdPattern.test(input)) return findByShownId(proxmox, nodes, input)
 
-  const shortId = (isUpid(given) ? shortIdOf(given) : given).toLowerCase()
+  const shortId = (isUpid(input) ? shortIdOf(input) : input).toLowerCase()
   const [, nodeName, hexTime] = shortIdPattern.exec(shortId) ?? []
-  if (nodeName === undefined || hexTime === undefined) throw new UserError('unknown-task', { given })
+  if (nodeName === undefined || hexTime === undefined) throw new UserError('unknown-task', { given: input })
 
   const startSeconds = Number.parseInt(hexTime, 16)
   const node = findNode(nodes, nodeName, proxmox.cluster).name
   const tasks = await proxmox.tasks(node, { source: 'all', since: startSeconds, until: startSeconds, limit: 1000 })
 
   const task = tasks.find(({ upid }) => shortIdOf(upid).toLowerCase() === shortId)
-  if (!task) throw new UserError('unknown-task', { given })
+  if (!task) throw new UserError('unknown-task', { given: input })
   return task
 }
 
-async function findByShownId(proxmox: Proxmox, nodes: readonly Node[], given: string): Promise<Task> {
+async function findByShownId(proxmox: Proxmox, nodes: readonly Node[], input: string): Promise<Task> {
   const { tasks, unreadNodes } = await readTasks(proxmox, nodes, { limit: maxSearchedPerNode })
-  const matches = tasks.filter(({ upid }) => shownTaskId(upid) === given.toLowerCase())
+  const matches = tasks.filter(({ upid }) => shownTaskId(upid) === input.toLowerCase())
 
   const [task] = matches
   if (!task && unreadNodes.length > 0) throw new UserError('no-tasks')
-  if (!task) throw new UserError('unknown-task', { given })
+  if (!task) throw new UserError('unknown-task', { given: input })
   if (matches.length === 1) return task
 
   const ids = matches.map(({ upid }) => shortIdOf(upid)).join(', ')
-  throw new UserError('ambiguous-id', { given, ids, list: 'task list' })
+  throw new UserError('ambiguous-id', { given: input, ids, list: 'task list' })
 }

@@ -1,3 +1,13 @@
+/**
+ * Polls Proxmox for the state of the tasks that jobs are waiting for.
+ *
+ * A long operation, such as a migration, runs as a task with an id (UPID), and Proxmox must be asked whether it has
+ * ended. If each job asked for itself, a hundred jobs would send a hundred requests a second. Instead jobs put their
+ * UPIDs on a shared `TaskBoard`, and one process, which holds a lease, polls for all of them and publishes the states.
+ *
+ * The poller only reads and keeps nothing durable. If its process dies, another one takes the lease within about 5 s
+ * and rebuilds the states from the board and from Proxmox.
+ */
 import { PveError } from '../errors/errors.ts'
 import { Turns } from '../http/turns.ts'
 import type { Proxmox, Upid } from '../port.ts'
@@ -53,10 +63,10 @@ const logPageLines = 500
 /** After a crash, another process starts to poll after this time. */
 const leaseMs = 5 * roundMs
 /** An unchanged state is published again only after this time. */
-const repeatMs = 3_000
+const republishAfterMs = 3_000
 const noSuchTask = /no such task|unable to parse/
 /** A node lists running tasks first, then the last ended ones. Tasks that nobody waits for are in the list too. */
-const spareLines = 50
+const extraListRows = 50
 
 /**
  * Follows all tasks of a cluster for all processes. Each round asks each node with unfinished tasks once, whatever their
@@ -80,7 +90,7 @@ export class TaskPoller {
   start(): void {
     if (this.#running) return
     const stop = new AbortController()
-    this.#running = { stop, ended: this.#rounds(stop.signal) }
+    this.#running = { stop, ended: this.#runRounds(stop.signal) }
   }
 
   /** Begins no further round. Answers that are still under way are published. */
@@ -93,26 +103,26 @@ export class TaskPoller {
 
   /** One round; resolves when its answers are published, with the number of requests it made. */
   async round(): Promise<number> {
-    return this.#round(async () => {})
+    return this.#runRound(async () => {})
   }
 
-  /** Sends half of the requests after `halfway`, so that no second has more requests than a round. */
-  async #round(halfway: () => Promise<void>): Promise<number> {
+  /** Sends half of the requests after `waitHalfRound`, so that no second has more requests than a round. */
+  async #runRound(waitHalfRound: () => Promise<void>): Promise<number> {
     // While Redis is down, rounds would pile up and then all send their requests at once.
     if (this.#isReadingBoard) return 0
     await this.#readBoard()
     if (this.#tasks.size === 0) return 0
-    const ended = this.#all((task) => !task.isRunning).map((task) => this.#publish(task))
+    const ended = this.#filterTasks((task) => !task.isRunning).map((task) => this.#publish(task))
     const lists = this.#readLists()
     const firstHalf = Promise.all([...ended, ...lists])
     firstHalf.catch(() => {}) // It is awaited below. Until then a failure would be an unhandled rejection.
-    await halfway()
+    await waitHalfRound()
     const secondHalf = [...this.#readStatuses(), ...this.#readLogs()]
     await Promise.all([firstHalf, ...secondHalf])
     return lists.length + secondHalf.length
   }
 
-  async #rounds(stop: AbortSignal): Promise<void> {
+  async #runRounds(stop: AbortSignal): Promise<void> {
     let isIdle = false
     let hasNewTask = false
     const { board, clock, onError, tempo = 1, restMs = 0 } = this.#options
@@ -127,7 +137,7 @@ export class TaskPoller {
       isIdle = false
       hasNewTask = false
       // Not awaited: a node that answers slowly must not delay the tasks of the others.
-      void this.#round(() => clock.wait(roundMs / tempo / 2, stop)).then(
+      void this.#runRound(() => clock.wait(roundMs / tempo / 2, stop)).then(
         (requests) => {
           isIdle = requests === 0
         },
@@ -146,7 +156,7 @@ export class TaskPoller {
     const { board } = this.#options
     this.#isReadingBoard = true
     try {
-      if (await board.lead(leaseMs)) return this.#follow(await board.tracked())
+      if (await board.lead(leaseMs)) return this.#syncTracked(await board.tracked())
       this.#tasks.clear()
       this.#published.clear()
     } finally {
@@ -154,10 +164,10 @@ export class TaskPoller {
     }
   }
 
-  #follow(tracked: readonly TrackedTask[]): void {
-    const wanted = new Set(tracked.map(({ upid }) => upid))
+  #syncTracked(tracked: readonly TrackedTask[]): void {
+    const trackedUpids = new Set(tracked.map(({ upid }) => upid))
     for (const [upid, task] of this.#tasks) {
-      if (wanted.has(upid) || (!task.isRunning && task.hasUnreadLog)) continue
+      if (trackedUpids.has(upid) || (!task.isRunning && task.hasUnreadLog)) continue
       this.#tasks.delete(upid)
       this.#published.delete(upid)
     }
@@ -170,21 +180,21 @@ export class TaskPoller {
   }
 
   #readLists(): Promise<void>[] {
-    const nodes = new Set(this.#all((task) => task.isRunning).map((task) => task.parsed.node))
+    const nodes = new Set(this.#filterTasks((task) => task.isRunning).map((task) => task.parsed.node))
     return [...nodes].filter((node) => !this.#busyNodes.has(node)).map((node) => this.#readList(node))
   }
 
   async #readList(node: string): Promise<void> {
-    const tasks = this.#all((task) => task.parsed.node === node && (task.isRunning || !task.hasEndtime))
+    const tasks = this.#filterTasks((task) => task.parsed.node === node && (task.isRunning || !task.hasEndtime))
     const since = Math.min(...tasks.map((task) => task.parsed.starttime))
     this.#busyNodes.add(node)
     try {
-      const filter = { source: 'all', since, limit: tasks.length + spareLines } as const
+      const filter = { source: 'all', since, limit: tasks.length + extraListRows } as const
       const list = await this.#options.proxmox.tasks(node, filter, { timeoutMs })
-      const found = new Map(list.map((task) => [task.upid, task]))
+      const tasksByUpid = new Map(list.map((task) => [task.upid, task]))
       for (const task of tasks) {
-        const line = found.get(task.state.upid)
-        if (line) task.update(line)
+        const listedTask = tasksByUpid.get(task.state.upid)
+        if (listedTask) task.update(listedTask)
         else task.isUnlisted = true
       }
     } catch {
@@ -196,7 +206,7 @@ export class TaskPoller {
   }
 
   #readStatuses(): Promise<void>[] {
-    const running = this.#all((task) => task.isRunning && !task.isUnknown)
+    const running = this.#filterTasks((task) => task.isRunning && !task.isUnknown)
     const hasProbablyEnded = (task: FollowedTask) => task.hasLastLine || task.isUnlisted
     const chosen = this.#statusTurns.pick(running, statusesPerRound, hasProbablyEnded)
     return chosen.map((task) => this.#statusTurns.take(task, () => this.#readStatus(task)))
@@ -213,7 +223,7 @@ export class TaskPoller {
   }
 
   #readLogs(): Promise<void>[] {
-    const unread = this.#all((task) => task.hasUnreadLog && !task.isUnknown)
+    const unread = this.#filterTasks((task) => task.hasUnreadLog && !task.isUnknown)
     const chosen = this.#logTurns.pick(unread, logsPerRound, (task) => !task.isRunning)
     return chosen.map((task) => this.#logTurns.take(task, () => this.#readLog(task)))
   }
@@ -235,7 +245,7 @@ export class TaskPoller {
     const text = JSON.stringify(state)
     const atMs = this.#options.clock.now()
     const last = this.#published.get(state.upid)
-    if (this.#tasks.get(state.upid) !== task || (last?.text === text && atMs - last.atMs < repeatMs)) return
+    if (this.#tasks.get(state.upid) !== task || (last?.text === text && atMs - last.atMs < republishAfterMs)) return
     this.#published.set(state.upid, { text, atMs })
     try {
       await this.#options.board.publish(state.upid, state)
@@ -245,7 +255,7 @@ export class TaskPoller {
     }
   }
 
-  #all(wanted: (task: FollowedTask) => boolean): FollowedTask[] {
-    return [...this.#tasks.values()].filter(wanted)
+  #filterTasks(predicate: (task: FollowedTask) => boolean): FollowedTask[] {
+    return [...this.#tasks.values()].filter(predicate)
   }
 }

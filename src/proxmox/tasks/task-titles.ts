@@ -1,3 +1,7 @@
+/**
+ * Turns Proxmox's task types into titles for people. A task names its guest only by VMID, and VMIDs are used again, so
+ * an old task must not get the name of the guest that has the number today.
+ */
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import { interpolate } from '../../core/language.ts'
 import type { Strings } from '../../core/ports.ts'

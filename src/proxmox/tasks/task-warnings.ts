@@ -1,3 +1,9 @@
+/**
+ * Collects the warnings of a Proxmox task that counts as successful, so that the job's message can show them.
+ *
+ * A task that ends with `WARNINGS: 2` has the texts only in its log. Some tasks even end with `OK` after a part has
+ * failed: deleting a VM, for example, logs `Could not remove disk` and goes on.
+ */
 import { bestEffort } from '../../core/observed.ts'
 import { redact } from '../../core/redact.ts'
 import type { Proxmox } from '../port.ts'
@@ -35,8 +41,8 @@ export async function readTaskWarnings(
     lines = [...(page?.lines ?? []), ...logTail]
   }
 
-  const found = lines.flatMap((line, index) => (warningPattern.test(line) ? [withDetails(lines, index)] : []))
-  const warnings = [...new Set(found)].map((text) => redact(text).slice(0, maxWarningLength))
+  const matches = lines.flatMap((line, index) => (warningPattern.test(line) ? [withDetails(lines, index)] : []))
+  const warnings = [...new Set(matches)].map((text) => redact(text).slice(0, maxWarningLength))
 
   // The exit status, such as `WARNINGS: 7`, tells people that there is more than they see.
   const isIncomplete = warnings.length === 0 || warnings.length > shownWarningCount

@@ -1,6 +1,12 @@
 /**
- * Signs what format 1 stored without a signature: cards, web messages and the state that lists show of a job. Anybody with
- * access to Redis could have written these, so nothing that orders or allows something is taken from them.
+ * Signs what format 1 (the first layout of Quorum's data in Redis) stored without a signature: cards, which are the
+ * chat messages that Quorum edits, messages of the web chat, and the state that lists show of a job.
+ *
+ * Anybody with access to Redis could have written these, so nothing that orders or allows something is taken from them.
+ * For example, a card with a button that is not in the list below stays unsigned, and is therefore ignored.
+ *
+ * Each conversion is one guarded write that removes the unsigned form, so an interrupted migration finds only what is
+ * left.
  */
 import { z } from 'zod'
 import type { Conversion, Migration } from '../migration.ts'
@@ -59,7 +65,7 @@ export async function* findUnsignedRecords(migration: Migration): AsyncGenerator
   }
 }
 
-/** What format 2 has signed in the same card since is newer, and stays. */
+/** A field that format 2 has already signed is newer than the unsigned one, so it is kept. */
 async function adoptCard(key: string, id: string, hash: Hash, { redis, recordCrypto }: Migration): Promise<void> {
   const card = {
     target: text.parse(hash.target),
@@ -68,11 +74,15 @@ async function adoptCard(key: string, id: string, hash: Hash, { redis, recordCry
     language: hash.language || undefined,
     onlyTo: hash.onlyTo || undefined,
   }
-  const set: Hash = {}
-  if (!hash.sealed) set.sealed = recordCrypto.wrap('card', id, card)
+  const fieldsToSet: Hash = {}
+  if (!hash.sealed) fieldsToSet.sealed = recordCrypto.wrap('card', id, card)
   if (hash.posted && !recordCrypto.verify('posted', id, hash.posted))
-    set.posted = recordCrypto.wrap('posted', id, hash.posted)
-  await rewriteHash(redis, key, { onlyIf: ['message', hash.message!], set, remove: ['key', ...Object.keys(card)] })
+    fieldsToSet.posted = recordCrypto.wrap('posted', id, hash.posted)
+  await rewriteHash(redis, key, {
+    onlyIf: ['message', hash.message!],
+    set: fieldsToSet,
+    remove: ['key', ...Object.keys(card)],
+  })
 }
 
 async function adoptView(key: string, id: string, hash: Hash, { redis, recordCrypto }: Migration): Promise<void> {
@@ -93,15 +103,15 @@ async function* findWebMessages(
   const key = `${prefix}:chan:${channel}:bodies`
   const bodies = await redis.hgetall(key)
   const times = await redis.hgetall(`${prefix}:chan:${channel}:times`)
-  const timeOf = (field: string): number => Number(times[field]) || 0
+  const getTime = (field: string): number => Number(times[field]) || 0
   const unsigned = Object.entries(bodies).filter(([, json]) => json.startsWith('{'))
   // Format 1 had no list of channels. The newest message comes first, so that it dates the channel there.
-  for (const [field, json] of unsigned.sort(([a], [b]) => timeOf(b) - timeOf(a))) {
+  for (const [field, json] of unsigned.sort(([a], [b]) => getTime(b) - getTime(a))) {
     const id = `${channel}/${field}`
     const apply = async (): Promise<void> => {
       const body = oldWebMessage.parse(JSON.parse(json))
       if (!body.onlyTo)
-        await redis.hsetnx(`${prefix}:channel-times`, channel, recordCrypto.wrap('channel', channel, timeOf(field)))
+        await redis.hsetnx(`${prefix}:channel-times`, channel, recordCrypto.wrap('channel', channel, getTime(field)))
       await rewriteHash(redis, key, { onlyIf: [field, json], set: { [field]: recordCrypto.wrap('message', id, body) } })
     }
     yield { kind: 'message', id, apply }

@@ -1,3 +1,9 @@
+/**
+ * Converts the schedules of drills (planned failures of a node) from format 1, the first layout of Quorum's data.
+ *
+ * Format 1 stored what happened at each due time in a separate hash. The current format has it in the schedule's
+ * `runs`, with other names for the outcomes and for the reasons to skip a run.
+ */
 import { z } from 'zod'
 import type { Fields } from './fields.ts'
 import { upgradeApprovedEffects } from './jobs.ts'

@@ -1,3 +1,4 @@
+/** Helpers that reshape stored JSON objects in a migration, without a full type for each old shape. */
 import { z } from 'zod'
 
 export type Fields = Record<string, unknown>

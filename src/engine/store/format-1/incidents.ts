@@ -1,3 +1,8 @@
+/**
+ * Converts incidents, and the position up to which cluster events were turned into incidents, from format 1 (the first
+ * layout of Quorum's data). Each function throws for a value of another shape, so that `readRecord` can try it on any
+ * record that fails the current schema.
+ */
 import { z } from 'zod'
 import { type Fields, rename } from './fields.ts'
 

@@ -1,3 +1,8 @@
+/**
+ * Converts the record of a job from format 1, the first layout of Quorum's data, so that a job which was queued before
+ * an upgrade still runs after it. The workers `host-*` become `node-*`, and some payloads get other keys. steps.ts
+ * converts the progress that the job has made.
+ */
 import { z } from 'zod'
 import { type Fields, fieldsOf, rename } from './fields.ts'
 import { upgradePath } from './orders.ts'
@@ -11,13 +16,13 @@ export const oldJob = z.looseObject({
 })
 export type OldJob = z.output<typeof oldJob>
 
-/** Format 1 counted retries in steps of this size. */
-const stagesPerRun = 100
+/** Format 1 stored the number of the run as `orderBase`, which grew by this much with each retry. */
+const orderBasePerRun = 100
 
 /** The job gets no plan hash, so it runs as it was ordered and approved, as it would have in format 1. */
 export function upgradeJob({ orderBase, ...job }: OldJob, tz: string): Fields {
   return {
-    run: orderBase / stagesPerRun,
+    run: orderBase / orderBasePerRun,
     ...job,
     worker: job.worker.replace(/^host-/, 'node-'),
     path: upgradePath(job.path),

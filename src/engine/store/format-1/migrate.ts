@@ -1,4 +1,11 @@
-/** Finds the records that format 1 has signed, and signs them again in today's shape. */
+/**
+ * Finds the records that format 1 (the first layout of Quorum's data in Redis) has signed, and signs them again in the
+ * current shape. A record with a wrong signature is left alone, so a migration never makes a forged one valid.
+ *
+ * The generators only find records. Each yields a `Conversion`, whose `apply` writes only if the stored value is still
+ * the one that was read. So several processes can migrate at once, and after a crash the next start finds just the
+ * records that still have the old shape.
+ */
 import type { Conversion, Migration } from '../migration.ts'
 import { readRecord } from '../records.ts'
 import { rewriteHash, rewriteString } from '../rewrite.ts'
@@ -28,7 +35,7 @@ interface StoredValue {
 }
 
 async function* findSingleValues({ redis, prefix }: Migration): AsyncGenerator<StoredValue> {
-  async function inField(kind: string, id: string, key: string, field: string): Promise<StoredValue> {
+  async function readHashField(kind: string, id: string, key: string, field: string): Promise<StoredValue> {
     const sealed = (await redis.hget(key, field)) ?? ''
     return {
       kind,
@@ -37,24 +44,24 @@ async function* findSingleValues({ redis, prefix }: Migration): AsyncGenerator<S
       replace: (next) => rewriteHash(redis, key, { onlyIf: [field, sealed], set: { [field]: next } }),
     }
   }
-  async function inString(kind: string, id: string, key: string): Promise<StoredValue> {
+  async function readStringKey(kind: string, id: string, key: string): Promise<StoredValue> {
     const sealed = (await redis.get(key)) ?? ''
     return { kind, id, sealed, replace: (next) => rewriteString(redis, key, sealed, next) }
   }
   for await (const { key, id } of scanKeys(redis, `${prefix}:pending:`, 'hash')) {
-    yield inField('pending', id, key, 'sealed')
+    yield readHashField('pending', id, key, 'sealed')
   }
   for await (const { key, id } of scanKeys(redis, `${prefix}:incidents:one:`, 'hash')) {
-    yield inField('incident', id, key, 'sealed')
+    yield readHashField('incident', id, key, 'sealed')
   }
   for await (const { key, id } of scanKeys(redis, `${prefix}:incidents:cursor:`, 'string')) {
-    yield inString('incident-cursor', id, key)
+    yield readStringKey('incident-cursor', id, key)
   }
   for await (const { key } of scanKeys(redis, `${prefix}:watch:`, 'hash')) {
     const watcher = key.replace(/:kept$/, '')
     const [revision, lastCursor] = await redis.hmget(key, 'revision', 'last')
-    yield inField('watch-memory', `${watcher}#${revision}.${lastCursor ?? 0}`, key, 'memory')
-    yield inString('watch-beat', watcher, `${watcher}:beat`)
+    yield readHashField('watch-memory', `${watcher}#${revision}.${lastCursor ?? 0}`, key, 'memory')
+    yield readStringKey('watch-beat', watcher, `${watcher}:beat`)
   }
 }
 
@@ -77,11 +84,11 @@ async function convertJob(
     const stored = /^(step|intent|upid):/.test(field) && recordCrypto.verify(`run ${field}`, id, sealed)
     if (stored) progress[field] = fieldsOf(stored).value
   }
-  const set: Record<string, string> = { record: recordCrypto.wrap('record', id, upgradeJob(job, tz)) }
+  const fieldsToSet: Record<string, string> = { record: recordCrypto.wrap('record', id, upgradeJob(job, tz)) }
   for (const [field, value] of Object.entries(upgradeProgress(job, progress, Date.now()))) {
-    set[field] = recordCrypto.wrap(`run ${field}`, id, { value })
+    fieldsToSet[field] = recordCrypto.wrap(`run ${field}`, id, { value })
   }
-  await rewriteHash(redis, key, { onlyIf: ['record', hash.record!], set, remove: Object.keys(progress) })
+  await rewriteHash(redis, key, { onlyIf: ['record', hash.record!], set: fieldsToSet, remove: Object.keys(progress) })
 }
 
 async function* findSchedules(migration: Migration): AsyncGenerator<Conversion> {

@@ -1,3 +1,14 @@
+/**
+ * Converts the progress of a job from format 1, the first layout of Quorum's data, so that a job which an upgrade
+ * interrupts continues without sending a request twice.
+ *
+ * A job's hash has three kinds of progress fields: `step:` holds the result of a finished step, `intent:` records that
+ * a request was about to be sent, and `upid:` holds the id of the Proxmox task that it started. After the colon come an
+ * optional child job (`3/`), the step's name, and an optional iteration (`#2`).
+ *
+ * The table below lists the steps whose name or result differs. For example, `step:aside` of `host-drain` becomes
+ * `step:failbacks`. Steps that are not listed keep both.
+ */
 import { z } from 'zod'
 import { type Fields, fieldsOf, mapValues, rename } from './fields.ts'
 import type { OldJob } from './jobs.ts'
@@ -8,7 +19,9 @@ type StepUpgrade = 'repeat' | { name?: string; result?(stored: unknown, payload:
 const chosenGuest: StepUpgrade = { result: (vmid, { node }) => ({ vmid, node }) }
 const nodeStates: Fields = { back: 'back', away: 'still-down', 'never-gone': 'never-down' }
 
-/** By worker and step, with their names of format 1. `name#2` is one round of a step, `name` all other rounds. */
+/**
+ * By worker and step, with their names of format 1. `name#2` matches one iteration of a step, `name` all the others.
+ */
 const stepUpgrades: Readonly<Record<string, Readonly<Record<string, StepUpgrade>>>> = {
   'vm-create': { choose: chosenGuest, check: 'repeat' },
   'vm-clone': { choose: chosenGuest, check: 'repeat' },
@@ -46,12 +59,12 @@ const stepUpgrades: Readonly<Record<string, Readonly<Record<string, StepUpgrade>
 export function upgradeProgress(job: OldJob, progress: Fields, nowMs: number): Fields {
   const upgraded: Fields = {}
   for (const [field, value] of Object.entries(progress)) {
-    const [, type, part = '', name = '', round = ''] = /^(\w+):(\d+\/)?(.*?)(#\d+)?$/.exec(field) ?? []
-    const { worker, payload } = part === '' ? job : partOf(job, Number.parseInt(part, 10))
-    const ofRound = stepUpgrades[worker]?.[name + (round || '#1')]
-    const upgrade = ofRound ?? stepUpgrades[worker]?.[name] ?? {}
+    const [, type, part = '', name = '', iteration = ''] = /^(\w+):(\d+\/)?(.*?)(#\d+)?$/.exec(field) ?? []
+    const { worker, payload } = part === '' ? job : findChildJob(job, Number.parseInt(part, 10))
+    const iterationUpgrade = stepUpgrades[worker]?.[name + (iteration || '#1')]
+    const upgrade = iterationUpgrade ?? stepUpgrades[worker]?.[name] ?? {}
     if (upgrade === 'repeat') continue
-    const newField = `${type}:${part}${upgrade.name ?? name}${ofRound ? '' : round}`
+    const newField = `${type}:${part}${upgrade.name ?? name}${iterationUpgrade ? '' : iteration}`
     if (type === 'intent') upgraded[newField] = upgradeIntent(value, nowMs)
     else if (type === 'step' && upgrade.result)
       upgraded[newField] = { result: upgrade.result(fieldsOf(value).result, payload) }
@@ -60,7 +73,7 @@ export function upgradeProgress(job: OldJob, progress: Fields, nowMs: number): F
   return upgraded
 }
 
-function partOf(job: OldJob, partNumber: number): Pick<OldJob, 'worker' | 'payload'> {
+function findChildJob(job: OldJob, partNumber: number): Pick<OldJob, 'worker' | 'payload'> {
   if (job.worker === 'blueprint-validate') return { worker: 'drill', payload: {} }
   const part = z.array(z.unknown()).parse(job.payload.parts)[partNumber - 1]
   return z.object({ worker: z.string(), payload: z.looseObject({}) }).parse(part)

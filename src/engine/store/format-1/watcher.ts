@@ -1,3 +1,10 @@
+/**
+ * Converts the watcher's stored state from format 1, the first layout of Quorum's data.
+ *
+ * The watcher polls a cluster and reports what differs from its previous poll, so it must remember nodes, guests, HA
+ * services and which problems it has already reported. In each `rename` below, the key is the name in format 1 and the
+ * value is the current one.
+ */
 import { z } from 'zod'
 import { type Fields, fieldsOf, mapValues, rename } from './fields.ts'
 
