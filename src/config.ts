@@ -1,4 +1,14 @@
-/** The entry to config/: reads quorum.yaml, the environment and the key, and reports all their faults at once. */
+/**
+ * The entry to config/: reads quorum.yaml, the environment and the signing key, and reports all their faults at once.
+ *
+ * The file passes through these stages: parse the YAML with positions, expand shorthands, fill in `${NAME}` and
+ * `${file:PATH}`, check each value against the schema, check values against each other, and assemble the `Config`.
+ * Unless the YAML itself is broken, a fault does not stop the later checks, so one run lists them all with line and
+ * column.
+ *
+ * Every kind of process reads the same file but gets only the secrets that it uses. The bot, for example, never reads
+ * root's password. The "lab" is Quorum on a simulated cluster, and needs no file.
+ */
 import { dirname, relative, resolve } from 'node:path'
 import type { Config } from './config/assemble.ts'
 import { assemble } from './config/assemble.ts'
@@ -45,7 +55,7 @@ export function loadConfig({ role, env = process.env, path }: LoadOptions): Conf
     text === undefined ? { faults: [] } : parseConfig(text, role, env, dirname(file ?? resolve('.', 'lab')))
   faults.push(...parsed.faults)
 
-  if (faults.length > 0 || !('contents' in parsed)) throw new ConfigFaults(faults, shownPath(file))
+  if (faults.length > 0 || !('contents' in parsed)) throw new ConfigFaults(faults, formatPath(file))
   return assemble(parsed.contents, { file, role, port: environment.port })
 }
 
@@ -77,13 +87,13 @@ function parseConfig(text: string, role: ProcessRole, env: Env, folder: string) 
   const { source, faults } = readSource(text)
   if (!source) return { faults }
 
-  const written = expandShorthands(source.data ?? {})
-  const { data, findings } = fillReferences(written, { env, folder, role })
+  const unfilledData = expandShorthands(source.data ?? {})
+  const { data, findings } = fillReferences(unfilledData, { env, folder, role })
   const unfilledPaths = new Set(findings.map(({ path }) => pathText(path)))
 
   const result = fileSchema(role, folder).safeParse(data, { reportInput: true })
   const issues = (result.error?.issues ?? []).flatMap((issue) => faultsOf(issue, source))
-  const crossFaults = [...findings, ...crossChecks(data, written, role)].map((finding) => toFault(finding, source))
+  const crossFaults = [...findings, ...crossChecks(data, unfilledData, role)].map((finding) => toFault(finding, source))
 
   // If a reference could not be replaced, the schema's complaint about the value is left out.
   const valueFaults = [...crossFaults, ...issues.filter(({ path }) => !unfilledPaths.has(path))]
@@ -99,7 +109,7 @@ const toFault = ({ path, says, hint }: Finding, source: Source): Fault => ({
 })
 
 /** A file below the working folder is shown by its relative path, so that editors can open it. */
-function shownPath(file: string | undefined): string {
+function formatPath(file: string | undefined): string {
   if (file === undefined) return 'environment'
 
   const relativePath = relative('.', file)

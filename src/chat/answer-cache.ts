@@ -1,3 +1,11 @@
+/**
+ * Caches what Slack or Discord says about a person, such as their groups, which decide their role in Quorum.
+ *
+ * Asking for every command would be slow and use up rate limits. The cache also bridges an outage of the platform's
+ * API: the last answer is used until it is ten minutes old. After that the result is undefined, so a role that somebody
+ * has lost cannot outlive a long outage.
+ */
+
 interface Options {
   /** An answer is used for this long without asking again. */
   freshMs: number
@@ -21,17 +29,17 @@ export class AnswerCache<T> {
 
   set(key: string, value: T): void {
     const now = this.#options.now()
-    for (const [other, { at }] of this.#answers) if (now - at > forgetAfterMs) this.#answers.delete(other)
+    for (const [otherKey, { at }] of this.#answers) if (now - at > forgetAfterMs) this.#answers.delete(otherKey)
     this.#answers.set(key, { value, at: now })
   }
 
   /** If the platform does not answer, an earlier answer is used as long as it is recent enough. */
-  async get(key: string, ask: () => Promise<T>, freshMs = this.#options.freshMs): Promise<T | undefined> {
-    const known = this.#answers.get(key)
-    const ageMs = known === undefined ? Number.POSITIVE_INFINITY : this.#options.now() - known.at
-    if (known && ageMs < freshMs) return known.value
+  async get(key: string, fetchValue: () => Promise<T>, freshMs = this.#options.freshMs): Promise<T | undefined> {
+    const cached = this.#answers.get(key)
+    const ageMs = cached === undefined ? Number.POSITIVE_INFINITY : this.#options.now() - cached.at
+    if (cached && ageMs < freshMs) return cached.value
 
-    const request = this.#requests.get(key) ?? ask()
+    const request = this.#requests.get(key) ?? fetchValue()
     this.#requests.set(key, request)
 
     try {
@@ -40,7 +48,7 @@ export class AnswerCache<T> {
       return value
     } catch (error) {
       this.#options.onError(error as Error)
-      return ageMs < maxStaleMs ? known?.value : undefined
+      return ageMs < maxStaleMs ? cached?.value : undefined
     } finally {
       this.#requests.delete(key)
     }

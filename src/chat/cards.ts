@@ -1,10 +1,19 @@
-/** What Slack and Discord share in showing a card, which is a message that Quorum edits whenever its state changes. */
+/**
+ * What Slack and Discord share in showing a card, which is a message that Quorum edits whenever its state changes. For
+ * example, `vm start web1` has one card that goes from queued through running to done.
+ *
+ * Both platforms limit the length of a message and read markup in its text. The helpers here shorten logs by whole
+ * lines, and keep values such as MAC addresses from turning into emoji. The types are the contract with the delivery of
+ * cards, which retries a failed post unless the error is `gone`.
+ */
 import type { Card } from '../core/cards/outbox.ts'
 import type { Language } from '../core/language.ts'
 import type { AttachedFile, Field, Message, Progress, State } from '../core/message.ts'
 import { isShellLine } from '../core/shell.ts'
 import { en } from '../text/en.ts'
 import { es } from '../text/es.ts'
+
+const progressBarLength = 20
 
 export interface Log {
   info(about: object, text: string): void
@@ -37,10 +46,10 @@ export interface CardStyle {
 
 export type GetCardStyle = (card: Pick<ShownCard, 'target' | 'language' | 'student'>) => CardStyle
 
-const passingStates: readonly State[] = ['queued', 'running', 'stale']
+const transientStates: readonly State[] = ['queued', 'running', 'stale']
 
 /** Whether another state follows soon: its edit may wait while final states are sent. */
-export const isPassing = ({ message }: { message: Message }): boolean => passingStates.includes(message.state)
+export const isPassing = ({ message }: { message: Message }): boolean => transientStates.includes(message.state)
 
 const strings = {
   en: { more: (count: number) => `and ${count} more`, earlier: (count: number) => `(${count} earlier lines)` },
@@ -51,9 +60,9 @@ const strings = {
 export const andMore = (count: number, language: Language): string => strings[language].more(count)
 
 /** The last lines that fit into `maxLength` characters, and how many came before them. */
-function newestLines(lines: readonly string[], maxLength: number, language: Language): string {
-  const whole = lines.join('\n')
-  if (whole.length <= maxLength) return whole
+function takeNewestLines(lines: readonly string[], maxLength: number, language: Language): string {
+  const fullText = lines.join('\n')
+  if (fullText.length <= maxLength) return fullText
 
   const room = maxLength - strings[language].earlier(lines.length).length
   let firstIndex = lines.length
@@ -69,8 +78,8 @@ function newestLines(lines: readonly string[], maxLength: number, language: Lang
 
 /** The first whole lines that fit into `maxLength` characters, and how many follow. */
 export function firstLines(lines: readonly string[], maxLength: number, language: Language): string {
-  const whole = lines.join('\n')
-  if (whole.length <= maxLength) return whole
+  const fullText = lines.join('\n')
+  if (fullText.length <= maxLength) return fullText
 
   let room = maxLength - andMore(lines.length, language).length
   const count = lines.findIndex((line) => {
@@ -83,7 +92,7 @@ export function firstLines(lines: readonly string[], maxLength: number, language
 /** Which lines a card shows of a long log: the end of a task's log, but the beginning of an export, whose file has the rest. */
 export function excerptFor({ log = [], files = [] }: Message): typeof firstLines {
   const isExport = files.some(({ text }) => text === `${log.join('\n')}\n`)
-  return isExport ? firstLines : newestLines
+  return isExport ? firstLines : takeNewestLines
 }
 
 export const readFileBytes = ({ text, base64 }: AttachedFile): Buffer =>
@@ -102,7 +111,10 @@ export const protectFromEmoji = (text: string): string =>
     hasEmojiCode(word) && !/^(?:`|https?:)/.test(word) ? `\`${word}\`` : word,
   )
 
-/** Whether a card answers what somebody has just typed or clicked. Copies for approvers have a `~` in their key. */
+/**
+ * Whether a card answers what somebody has just typed or clicked, which shows in the prefix of its key. Copies for
+ * approvers have a `~` in their key.
+ */
 export const isAnswer = ({ key }: Pick<ShownCard, 'key'>): boolean => /^[cr]-[^~]*$/.test(key)
 
 /** The id on this platform of the person who waits for the card of a job, if they have ordered it there. */
@@ -133,8 +145,8 @@ export const withNote = (message: Message, note: string): Message => ({
 /** `████░░░░ 42 % · 3/6`, its bar as code so that all characters are equally wide. */
 export function progressText({ percent = 0, stepPercent = percent, step, of }: Progress): string {
   const shownPercent = Math.max(0, Math.min(100, Math.round(stepPercent)))
-  const filledCount = Math.round(shownPercent / 5)
-  return `\`${'█'.repeat(filledCount)}${'░'.repeat(20 - filledCount)}\` ${shownPercent} % · ${step}/${of}`
+  const filledCount = Math.round(shownPercent / (100 / progressBarLength))
+  return `\`${'█'.repeat(filledCount)}${'░'.repeat(progressBarLength - filledCount)}\` ${shownPercent} % · ${step}/${of}`
 }
 
 /** Whether the URL of a field is https and has no character that ends a link in Slack or Discord. */

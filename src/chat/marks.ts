@@ -1,4 +1,10 @@
-/** How Slack and Discord write marks, tables without columns, and the command of a card. Nothing here is escaped yet. */
+/**
+ * Writes values as text in the same way for Slack and Discord. The results are not escaped; each platform does that.
+ *
+ * A value can have a "mark": a tone (good, bad, …), which becomes a coloured dot, and a percentage, which becomes a
+ * bar. For example, memory at 60 % gets the bar `▰▰▰▱▱` before its text. There are also helpers for tables where there
+ * is no room for columns, and for when a platform refuses the layout of a card (a message of Quorum).
+ */
 import type { Language } from '../core/language.ts'
 import { type Field, type Mark, type Message, toneIcons } from '../core/message.ts'
 import { arrangeTable, type Cell } from '../core/table.ts'

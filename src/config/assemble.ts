@@ -1,7 +1,14 @@
+/**
+ * Turns the validated contents of quorum.yaml into the `Config` that the rest of Quorum uses.
+ *
+ * The file is written for people and the `Config` for code. For example, `audit.keep: 400d` becomes `keepMs`, and a
+ * cluster's single `token` becomes its tokens for reading and for acting. For the lab, which runs on a simulated
+ * cluster, real clusters, power devices and pagers are removed, so that an experiment cannot reach them.
+ */
 import { classSizes, type FileContents } from './schema.ts'
 import { findSecretUse, type ProcessRole } from './secret-places.ts'
 
-interface Source {
+interface ConfigSource {
   /** Absolute path of the configuration file; absent if none was read. */
   file: string | undefined
   role: ProcessRole
@@ -19,25 +26,25 @@ type Section<Name extends keyof FileContents> = FileContents[Name]
  */
 export type Config = ReturnType<typeof normalize>
 
-export function assemble(contents: FileContents, source: Source): Config {
+export function assemble(contents: FileContents, source: ConfigSource): Config {
   const config = normalize(contents, source)
   return source.role === 'lab' ? withoutRealWorld(config) : config
 }
 
 function normalize(
-  { approvals, heartbeat, drills, health, audit, http, ...same }: FileContents,
-  { file, role, port }: Source,
+  { approvals, heartbeat, drills, health, audit, http, ...sections }: FileContents,
+  { file, role, port }: ConfigSource,
 ) {
-  const { solo, ...others } = approvals
+  const { solo, ...approvalCounts } = approvals
   const listen = port === undefined ? { host: '127.0.0.1', port: 8485 } : { host: '0.0.0.0', port }
   return {
-    ...same,
+    ...sections,
     file,
-    clusters: same.clusters.map((cluster) => normalizeCluster(cluster, role)),
-    hosts: same.hosts.map((host) => ({ ...host, tls: host.tls ?? {} })),
+    clusters: sections.clusters.map((cluster) => normalizeCluster(cluster, role)),
+    hosts: sections.hosts.map((host) => ({ ...host, tls: host.tls ?? {} })),
     /** How many OTHER people must approve. `soloMs`: one person may confirm twice, this far apart. */
-    approvals: { ...others, soloMs: solo },
-    oncall: { ...same.oncall, policy: normalizePolicy(same.oncall) },
+    approvals: { ...approvalCounts, soloMs: solo },
+    oncall: { ...sections.oncall, policy: normalizePolicy(sections.oncall) },
     heartbeat: heartbeat && { url: heartbeat.url, intervalMs: heartbeat.every },
     drills: { proofMaxAgeMs: drills.provenWithin * dayMs, remind: drills.remind },
     health: { isInBackground: health.background === 'on', intervalMs: health.every },
@@ -50,8 +57,8 @@ function normalizeCluster(cluster: Section<'clusters'>[number], role: ProcessRol
   const { name, endpoints, token, tokens, tls = {}, root, poll } = cluster
   const mayAct = findSecretUse(role, ['clusters', name, 'tokens', 'act']) !== 'never'
   // Managing access needs a token of its own, so `token` is not used for it.
-  const both = { read: token, act: mayAct ? token : undefined, access: undefined }
-  return { name, endpoints, tokens: tokens ?? both, tls, root, pollMs: poll, ...normalizePower(cluster) }
+  const tokensFromSingle = { read: token, act: mayAct ? token : undefined, access: undefined }
+  return { name, endpoints, tokens: tokens ?? tokensFromSingle, tls, root, pollMs: poll, ...normalizePower(cluster) }
 }
 
 export interface UpsConfig {
@@ -86,17 +93,17 @@ function normalizePolicy({
   rotation,
   pager,
 }: Section<'oncall'>): Record<'critical' | 'warning' | 'info', Steps> {
-  const steps = (written: typeof policy.critical, notify: Steps[number]['notify']): Steps =>
-    written?.map(({ after, notify }) => ({ afterMs: after, notify })) ?? [{ afterMs: 0, notify }]
+  const toSteps = (configuredSteps: typeof policy.critical, notify: Steps[number]['notify']): Steps =>
+    configuredSteps?.map(({ after, notify }) => ({ afterMs: after, notify })) ?? [{ afterMs: 0, notify }]
 
   const everybody: Steps[number]['notify'][number][] = ['channel']
   if (rotation) everybody.push('person')
   if (pager) everybody.push('pager')
 
   return {
-    critical: steps(policy.critical, everybody),
-    warning: steps(policy.warning, ['channel']),
-    info: steps(policy.info, ['channel']),
+    critical: toSteps(policy.critical, everybody),
+    warning: toSteps(policy.warning, ['channel']),
+    info: toSteps(policy.info, ['channel']),
   }
 }
 

@@ -1,4 +1,11 @@
-/** Checks of quorum.yaml that concern several values at once, which the schema of a single value cannot make. */
+/**
+ * Checks of quorum.yaml that concern several values at once, which the schema of a single value cannot make: for
+ * example, a role for a person who is not listed, or an on-call policy that names a pager when there is none.
+ *
+ * They run on the raw data, also when the schema has refused it, so that one start reports every fault. `ConfigValue`
+ * therefore tolerates missing keys and wrong types, and carries the path that is later turned into a line number. Each
+ * check is a generator of findings, which say what is wrong and what to write instead.
+ */
 import { closestMatches } from '../core/closest-matches.ts'
 import { parseDurationMs } from '../core/values/duration.ts'
 import { hostAndPort, hostOf, isLinkLocal, isLoopback } from './address.ts'
@@ -9,7 +16,7 @@ import { isMap } from './shorthands.ts'
 import { upsRuleDefaults } from './ups-kinds.ts'
 
 /** A value in the file with its place. It can be of any type, since these checks also run on a file with other errors. */
-class Place {
+class ConfigValue {
   readonly value: unknown
   readonly path: Path
 
@@ -19,22 +26,22 @@ class Place {
   }
 
   /** Goes to the value of a key, which the file need not have. */
-  at(key: string): Place {
+  at(key: string): ConfigValue {
     const child = isMap(this.value) && Object.hasOwn(this.value, key) ? this.value[key] : undefined
-    return new Place(child, [...this.path, key])
+    return new ConfigValue(child, [...this.path, key])
   }
 
   /** Every value at `clusters.*.name`, where `*` is each item of a list or each entry of a map. */
-  all(pattern: string): Place[] {
-    let places: Place[] = [this]
+  all(pattern: string): ConfigValue[] {
+    let places: ConfigValue[] = [this]
     for (const key of pattern.split('.')) {
       places = places.flatMap((place) => (key === '*' ? place.#entries() : [place.at(key)]))
     }
     return places.filter(({ isGiven }) => isGiven)
   }
 
-  #entries(): Place[] {
-    if (Array.isArray(this.value)) return this.value.map((item, i) => new Place(item, [...this.path, i]))
+  #entries(): ConfigValue[] {
+    if (Array.isArray(this.value)) return this.value.map((item, i) => new ConfigValue(item, [...this.path, i]))
     return isMap(this.value) ? Object.keys(this.value).map((key) => this.at(key)) : []
   }
 
@@ -57,8 +64,8 @@ class Place {
  * references filled in; `written` still has the secrets that this process does not use.
  */
 export function crossChecks(data: unknown, written: unknown, role: ProcessRole): Finding[] {
-  const file = new Place(data)
-  const withAllSecrets = new Place(written)
+  const file = new ConfigValue(data)
+  const withAllSecrets = new ConfigValue(written)
 
   return [
     ...checkDuplicates(file),
@@ -70,13 +77,13 @@ export function crossChecks(data: unknown, written: unknown, role: ProcessRole):
     ...checkOncallPolicy(file),
     ...checkPowerSources(withAllSecrets),
     ...checkUpsRules(file),
-    ...checkOwnPlaces(file),
+    ...checkRunsQuorumOn(file),
     ...checkProbes(file, role),
     ...checkInstallations(withAllSecrets),
   ]
 }
 
-function* checkDuplicates(file: Place): Iterable<Finding> {
+function* checkDuplicates(file: ConfigValue): Iterable<Finding> {
   yield* findRepeated(file.all('clusters.*.name'), 'is the name of another cluster too')
   yield* findRepeated(file.all('clusters.*.endpoints.*'), 'is listed already')
   yield* checkHostNames(file.all('hosts.*'))
@@ -88,35 +95,35 @@ function* checkDuplicates(file: Place): Iterable<Finding> {
   yield* findRepeated(withFixedPort, 'is taken by another listener of this file')
 }
 
-function* checkHostNames(hosts: Place[]): Iterable<Finding> {
-  const clusterOf = (host: Place) => host.at('cluster').text
-  const nameOf = (host: Place) => host.at('name')
-  for (const cluster of new Set(hosts.map(clusterOf))) {
-    const names = hosts.filter((host) => clusterOf(host) === cluster).map(nameOf)
+function* checkHostNames(hosts: ConfigValue[]): Iterable<Finding> {
+  const getCluster = (host: ConfigValue) => host.at('cluster').text
+  const getName = (host: ConfigValue) => host.at('name')
+  for (const cluster of new Set(hosts.map(getCluster))) {
+    const names = hosts.filter((host) => getCluster(host) === cluster).map(getName)
     yield* findRepeated(names, 'is the name of another host too')
   }
 
   // An installation medium finds its host by the name alone, and erases a disk there.
   const installable = hosts.filter((host) => host.at('install').isGiven)
-  yield* findRepeated(installable.map(nameOf), 'is the name of another host with install too')
+  yield* findRepeated(installable.map(getName), 'is the name of another host with install too')
 }
 
-const keyOf = ({ path }: Place) => parseEntryKey(String(path.at(-1)))
+const parseKey = ({ path }: ConfigValue) => parseEntryKey(String(path.at(-1)))
 
-function* findRepeated(places: Place[], says: string): Iterable<Finding> {
-  const known = new Set<string>()
+function* findRepeated(places: ConfigValue[], says: string): Iterable<Finding> {
+  const seen = new Set<string>()
   for (const place of places) {
     const text = place.text?.toLowerCase().replace(/\/$/, '')
     if (text === undefined) continue
-    if (known.has(text)) yield place.finding(says, 'Keep one of the two, or rename this one.')
-    known.add(text)
+    if (seen.has(text)) yield place.finding(says, 'Keep one of the two, or rename this one.')
+    seen.add(text)
   }
 }
 
-function* checkNames(file: Place, role: ProcessRole): Iterable<Finding> {
+function* checkNames(file: ConfigValue, role: ProcessRole): Iterable<Finding> {
   const clusters = ['channels.*.cluster', 'roles.*.clusters.*', 'hosts.*.cluster'].flatMap((path) => file.all(path))
   for (const entry of [...file.all('power.*'), ...file.all('probes.*')]) {
-    clusters.push(new Place(keyOf(entry).cluster, entry.path))
+    clusters.push(new ConfigValue(parseKey(entry).cluster, entry.path))
   }
   // The lab brings clusters of its own.
   if (role !== 'lab') yield* findUnlisted(clusters, 'cluster', file.all('clusters.*.name'), 'clusters')
@@ -128,19 +135,19 @@ function* checkNames(file: Place, role: ProcessRole): Iterable<Finding> {
   yield* findUnlisted(people, 'person', file.all('people.*.name'), 'people')
 }
 
-function* findUnlisted(names: Place[], kind: string, listed: Place[], section: string): Iterable<Finding> {
-  const known = listed.flatMap(({ text }) => text ?? [])
+function* findUnlisted(names: ConfigValue[], kind: string, listed: ConfigValue[], section: string): Iterable<Finding> {
+  const listedNames = listed.flatMap(({ text }) => text ?? [])
   for (const name of names) {
-    if (name.text === undefined || known.includes(name.text)) continue
+    if (name.text === undefined || listedNames.includes(name.text)) continue
 
-    const [similarName] = closestMatches(name.text, known, 1)
-    const contents = known.length > 0 ? `${section} has ${known.join(', ')}.` : `${section} has nobody yet.`
+    const [similarName] = closestMatches(name.text, listedNames, 1)
+    const contents = listedNames.length > 0 ? `${section} has ${listedNames.join(', ')}.` : `${section} has nobody yet.`
     const hint = similarName ? `Did you mean ${similarName}?` : `Add it; ${contents}`
     yield name.finding(`names a ${kind} that ${section} does not have`, hint)
   }
 }
 
-function* checkClusterTokens(written: Place): Iterable<Finding> {
+function* checkClusterTokens(written: ConfigValue): Iterable<Finding> {
   for (const cluster of written.all('clusters.*')) {
     if (!isMap(cluster.value)) continue
 
@@ -155,7 +162,7 @@ function* checkClusterTokens(written: Place): Iterable<Finding> {
   }
 }
 
-function* checkWebSignIn(file: Place): Iterable<Finding> {
+function* checkWebSignIn(file: ConfigValue): Iterable<Finding> {
   const web = file.at('chat').at('web')
   const host = hostAndPort(web.at('listen').text ?? '127.0.0.1:8484')?.host
   if (web.at('signIn').text !== 'none' || host === undefined || isLoopback(host)) return
@@ -164,7 +171,7 @@ function* checkWebSignIn(file: Place): Iterable<Finding> {
   yield web.at('signIn').finding(says, 'Write signIn: link, or listen on 127.0.0.1.')
 }
 
-function* checkSlackTokens(file: Place, role: ProcessRole): Iterable<Finding> {
+function* checkSlackTokens(file: ConfigValue, role: ProcessRole): Iterable<Finding> {
   const slack = file.at('chat').at('slack')
   const [app, bot] = [slack.at('appToken'), slack.at('botToken')]
   if (bot.text?.startsWith('xapp-')) yield bot.finding('is an app-level token', 'The bot token begins with xoxb-.')
@@ -179,7 +186,7 @@ function* checkSlackTokens(file: Place, role: ProcessRole): Iterable<Finding> {
   )
 }
 
-function* checkContacts(written: Place): Iterable<Finding> {
+function* checkContacts(written: ConfigValue): Iterable<Finding> {
   for (const person of written.all('people.*')) {
     if (!isMap(person.value)) continue
 
@@ -196,7 +203,7 @@ function* checkContacts(written: Place): Iterable<Finding> {
   }
 }
 
-function* checkOncallPolicy(file: Place): Iterable<Finding> {
+function* checkOncallPolicy(file: ConfigValue): Iterable<Finding> {
   const oncall = file.at('oncall')
 
   for (const notified of oncall.all('policy.*.*.notify.*')) {
@@ -220,7 +227,7 @@ function* checkOncallPolicy(file: Place): Iterable<Finding> {
   }
 }
 
-function* checkPowerSources(written: Place): Iterable<Finding> {
+function* checkPowerSources(written: ConfigValue): Iterable<Finding> {
   for (const node of written.all('power.*')) {
     if (node.at('redfish').isGiven && node.at('webhook').isGiven) {
       yield node.finding('has both redfish and webhook', 'Keep the one that switches this node.')
@@ -237,9 +244,9 @@ function* checkPowerSources(written: Place): Iterable<Finding> {
 }
 
 /** The countdown and the wait for a guest both pass on battery, before any node is shut down. */
-function* checkUpsRules(file: Place): Iterable<Finding> {
+function* checkUpsRules(file: ConfigValue): Iterable<Finding> {
   for (const rule of file.all('clusters.*.ups.shutdown')) {
-    const readMs = (key: string, usual = '') => parseDurationMs(rule.at(key).text ?? usual) ?? Number.NaN
+    const readMs = (key: string, defaultText = '') => parseDurationMs(rule.at(key).text ?? defaultText) ?? Number.NaN
     const waitMs = readMs('countdown', upsRuleDefaults.countdown) + readMs('forceAfter', upsRuleDefaults.forceAfter)
     const endsBeforeNodes = readMs('runtimeLeft') <= waitMs
     if (!endsBeforeNodes) continue
@@ -249,7 +256,7 @@ function* checkUpsRules(file: Place): Iterable<Finding> {
   }
 }
 
-function* checkOwnPlaces(file: Place): Iterable<Finding> {
+function* checkRunsQuorumOn(file: ConfigValue): Iterable<Finding> {
   for (const place of file.all('clusters.*.runsQuorumOn')) {
     if (isMap(place.value) && place.at('guest').isGiven === place.at('node').isGiven) {
       yield place.finding('needs either guest or node', 'Write { guest: 100 } or { node: pve1 }.')
@@ -257,9 +264,9 @@ function* checkOwnPlaces(file: Place): Iterable<Finding> {
   }
 }
 
-function* checkProbes(file: Place, role: ProcessRole): Iterable<Finding> {
+function* checkProbes(file: ConfigValue, role: ProcessRole): Iterable<Finding> {
   for (const probe of file.all('probes.*')) {
-    if (!/^(?:vm|ct):[1-9]\d{2,8}$/.test(keyOf(probe).name)) {
+    if (!/^(?:vm|ct):[1-9]\d{2,8}$/.test(parseKey(probe).name)) {
       yield probe.finding('is not the name of a guest', 'Write "vm:NUMBER" or "ct:NUMBER", in quotes.')
     }
 
@@ -281,7 +288,7 @@ function* checkProbes(file: Place, role: ProcessRole): Iterable<Finding> {
 }
 
 /** An unattended installation erases a disk, so its machine, disk and network must be given completely. */
-function* checkInstallations(written: Place): Iterable<Finding> {
+function* checkInstallations(written: ConfigValue): Iterable<Finding> {
   const hosts = written.all('hosts.*').filter((host) => host.at('install').isGiven)
   for (const host of hosts) {
     const install = host.at('install')
@@ -296,8 +303,8 @@ function* checkInstallations(written: Place): Iterable<Finding> {
       yield disk.finding('needs either serial or wwn', 'Write { serial: … } or { wwn: "0x…" }.')
     }
 
-    const given = ['cidr', 'gateway', 'dns'].filter((name) => install.at(name).isGiven)
-    if (given.length === 1 || given.length === 2) {
+    const networkKeys = ['cidr', 'gateway', 'dns'].filter((name) => install.at(name).isGiven)
+    if (networkKeys.length === 1 || networkKeys.length === 2) {
       yield install.finding('needs cidr, gateway and dns together', 'Give all three, or none for DHCP.')
     }
   }

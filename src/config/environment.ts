@@ -1,3 +1,7 @@
+/**
+ * Reads and validates the environment variables that configure a process, such as `REDIS_URL`. A wrong value becomes a
+ * fault with a hint instead of an exception, so that all of them can be listed together with those of quorum.yaml.
+ */
 import { X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
@@ -7,6 +11,8 @@ import { ConfigFaults, type Fault, outside } from './faults.ts'
 import { keyBytes, keyFault } from './key.ts'
 import { type RedisAddress, redisAddress } from './redis-url.ts'
 import type { Env } from './references.ts'
+
+const maxPort = 65_535
 
 const logLevels = ['fatal', 'error', 'warn', 'info', 'debug', 'trace', 'silent'] as const
 export type LogLevel = (typeof logLevels)[number]
@@ -84,7 +90,7 @@ function parseLogLevel(text: string): LogLevel | Fault {
 
 function parsePort(text: string): number | Fault {
   const number = /^\d{1,5}$/.test(text) ? Number(text) : Number.NaN
-  if (number <= 65_535) return number
+  if (number <= maxPort) return number
   return outside('PORT', 'must be a port from 0 to 65535', 'Set PORT=8485, or unset it and write http.listen.')
 }
 

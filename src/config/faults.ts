@@ -1,3 +1,8 @@
+/**
+ * How errors in the configuration are represented and printed. Each says where it is, what is wrong (`says`) and what
+ * to do (`hint`). The place is written as `quorum.yaml:LINE:COLUMN`, which editors can open.
+ */
+
 /** What is wrong, and the next step. Neither text ever contains the value of a secret. */
 export interface Problem {
   says: string

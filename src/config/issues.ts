@@ -1,3 +1,10 @@
+/**
+ * Turns zod's validation issues into faults that say what is wrong in quorum.yaml, on which line, and what to write.
+ *
+ * The schemas of kinds.ts use an issue's `message` to carry what is needed here: the sentence for a custom issue, the
+ * hint for a list, and the allowed keys for a map. The last gives "Did you mean endpoints?" for `endpionts`. A wrong
+ * value is quoted only if it cannot be a secret.
+ */
 import type { z } from 'zod'
 import { closestMatches } from '../core/closest-matches.ts'
 import { type Fault, type Path, type Problem, pathText } from './faults.ts'
@@ -18,7 +25,7 @@ export function faultsOf(issue: Issue, source: Source): Fault[] {
 function describeIssue(issue: Issue, path: Path, source: Source): Problem {
   if (issue.code === 'custom') {
     const { hint, showValue } = issue.params as IssueParams
-    return { says: issue.message + (showValue ? shownValue(path, source) : ''), hint }
+    return { says: issue.message + (showValue ? formatValue(path, source) : ''), hint }
   }
   if (issue.code === 'too_small') return { says: 'needs at least one entry', hint: issue.message }
 
@@ -34,8 +41,8 @@ function describeIssue(issue: Issue, path: Path, source: Source): Problem {
 
 const missingOr = (issue: Issue, says: string): string => (issue.input === undefined ? 'is missing' : says)
 
-function describeUnknownKey(key: string, path: Path, known: string, source: Source): Fault {
-  const keys = known.split(' ')
+function describeUnknownKey(key: string, path: Path, allowedKeys: string, source: Source): Fault {
+  const keys = allowedKeys.split(' ')
   const [similarKey] = closestMatches(key, keys, 1)
   const keyPath = [...path, key]
   return {
@@ -47,7 +54,7 @@ function describeUnknownKey(key: string, path: Path, known: string, source: Sour
 }
 
 /** The value as written, for the end of a sentence. Empty if it can be a secret. */
-function shownValue(path: Path, source: Source): string {
+function formatValue(path: Path, source: Source): string {
   const written = source.written(path)
   if (written === undefined) return ''
 

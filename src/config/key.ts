@@ -1,3 +1,9 @@
+/**
+ * Loads or creates the installation's key, with which Quorum signs what it stores in Redis and encrypts secrets.
+ *
+ * All processes of an installation need the same key, and with another one nothing that is stored can be verified. So
+ * an existing file is never replaced, even if it is damaged: the process stops and asks for the old one.
+ */
 import { randomBytes } from 'node:crypto'
 import { linkSync, mkdirSync, readFileSync, statSync, unlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -31,9 +37,9 @@ export function keyBytes(text: string): Buffer | undefined {
  */
 export function loadKey({ env, dataDir }: { env: Env; dataDir: string }): Buffer {
   if (env.QUORUM_KEY) {
-    const given = keyBytes(env.QUORUM_KEY)
-    if (!given) throw new ConfigFaults([keyFault])
-    return given
+    const envKey = keyBytes(env.QUORUM_KEY)
+    if (!envKey) throw new ConfigFaults([keyFault])
+    return envKey
   }
 
   const file = join(dataDir, 'key')

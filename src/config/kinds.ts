@@ -1,8 +1,17 @@
+/**
+ * The building blocks of the schema of quorum.yaml: zod types whose errors are whole sentences with a hint.
+ *
+ * A value can be typed in the file or come from `${NAME}`, which is always text. So `leaf` turns every scalar into text
+ * and parses that, and `8` and `"8"` mean the same. For example, `duration('1s', '24h')` reads `5m` as 300000 and
+ * refuses `2d` with "must be a duration from 1s to 24h". Secrets are wrapped in `Secret`, so that they are not logged.
+ */
 import { z } from 'zod'
 import { Secret } from '../core/secret.ts'
 import { parseChoice } from '../core/values/choice.ts'
 import { parseDurationMs } from '../core/values/duration.ts'
 import { withoutInvisible } from '../syntax/pasted.ts'
+
+const dayMs = 86_400_000
 
 /**
  * What the types below add to an issue of zod, whose message is what the fault says. Issues that zod raises by itself have the
@@ -14,7 +23,7 @@ export interface IssueParams {
   showValue: boolean
 }
 
-class Wrong extends Error {
+class InvalidValueError extends Error {
   readonly hint: string | undefined
 
   constructor(says: string, hint?: string) {
@@ -25,7 +34,7 @@ class Wrong extends Error {
 
 /** Refuses a value in the `parse` of a `leaf` with a sentence of its own. */
 export function wrong(says: string, hint?: string): never {
-  throw new Wrong(says, hint)
+  throw new InvalidValueError(says, hint)
 }
 
 /** What each kind of value must be, for docs/reference/configuration.md. */
@@ -51,7 +60,7 @@ export const leaf = <T>(expects: string, hint: string, parse: (text: string) => 
       try {
         return parse(String(value)) ?? refuse(`must be ${expects}`, { showValue: true })
       } catch (error) {
-        if (error instanceof Wrong) return refuse(error.message, { hint: error.hint ?? hint })
+        if (error instanceof InvalidValueError) return refuse(error.message, { hint: error.hint ?? hint })
         throw error
       }
     })
@@ -65,7 +74,7 @@ export const map = <S extends z.core.$ZodLooseShape>(shape: S) =>
 export const named = <T extends z.ZodType>(value: T, example: string) =>
   z.record(z.string(), value, { error: () => `Write ${example}.` })
 
-/** @param least the smallest number of entries */
+/** @param min the smallest number of entries */
 export const list = <T extends z.ZodType>(item: T, example: string, min = 1) => {
   const error = () => `Write ${example}.`
   return z.array(item, { error }).min(min, { error })
@@ -95,7 +104,7 @@ export const duration = (min: string, max: string) =>
 /** `90d` → 90. */
 export const days = (min: number, max: number) =>
   leaf(`a number of days from ${min}d to ${max}d`, 'Write a whole number and d: 90d.', (text) => {
-    const count = (parseDurationMs(text) ?? Number.NaN) / 86_400_000
+    const count = (parseDurationMs(text) ?? Number.NaN) / dayMs
     return Number.isInteger(count) && count >= min && count <= max ? count : undefined
   })
 

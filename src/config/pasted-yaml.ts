@@ -1,3 +1,10 @@
+/**
+ * Deals with YAML that was copied from a web page, a chat or a word processor.
+ *
+ * Code fences and no-break spaces in the indentation are harmless and are removed. Curly quotes and invisible
+ * characters in a value are reported instead: YAML would accept them as part of it, and a token would then be refused
+ * for no visible reason.
+ */
 import { hasUndecodedBytes, withLineFeeds } from './text-file.ts'
 
 export type StrayCharacter = 'curly-quotes' | 'no-break-space' | 'invisible-character' | 'encoding'

@@ -1,5 +1,9 @@
-/** The kinds of value in quorum.yaml that describe people: their accounts, channels, languages and on-call times. */
-
+/**
+ * The kinds of value in quorum.yaml that describe people: their accounts, channels, languages and on-call times.
+ *
+ * Accounts and channels are written with their platform, such as `slack:U1` or `discord:42`. For Slack and Discord only
+ * ids are accepted, because people can change their display names, and roles are granted by these values.
+ */
 import { closestMatches } from '../core/closest-matches.ts'
 import { languages } from '../core/language.ts'
 import { normalizeTimes } from '../core/values/times.ts'
@@ -62,10 +66,10 @@ const minuteOfDay = (hours: string | undefined, minutes: string | undefined) => 
 
 /** `22:00-07:00` → minutes of the day. */
 export const quietHours = leaf('two times of the day', 'Write FROM-TO in 24 hours: "22:00-07:00".', (text) => {
-  const found = new RegExp(`^${timeOfDayPattern}-${timeOfDayPattern}$`).exec(normalizeTimes(text))
-  if (!found) return undefined
+  const match = new RegExp(`^${timeOfDayPattern}-${timeOfDayPattern}$`).exec(normalizeTimes(text))
+  if (!match) return undefined
 
-  const hours = { fromMinute: minuteOfDay(found[1], found[2]), toMinute: minuteOfDay(found[3], found[4]) }
+  const hours = { fromMinute: minuteOfDay(match[1], match[2]), toMinute: minuteOfDay(match[3], match[4]) }
   if (hours.fromMinute === hours.toMinute)
     wrong('begins and ends at the same time', 'Leave quiet out for no quiet hours.')
   return hours

@@ -1,3 +1,7 @@
+/**
+ * Parses `REDIS_URL` into the address of a single server, a Unix socket, or a group of Sentinels, which are processes
+ * that tell a client which Redis server is the master. The URL can hold a password, so no fault quotes it.
+ */
 import { Secret } from '../core/secret.ts'
 import { hostAndPort } from './address.ts'
 import { ConfigFaults, type Fault, outside } from './faults.ts'

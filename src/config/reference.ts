@@ -67,7 +67,7 @@ export function exampleOf(section: string): string {
   return paragraph.trim()
 }
 
-function tableRow({ path, expects, presence }: Setting): string {
+function writeTableRow({ path, expects, presence }: Setting): string {
   const readers = (['bot', 'worker', 'root-worker'] as const).filter((role) =>
     [path, path.slice(0, -1)].some((place) => findSecretUse(role, place) === 'needs'),
   )
@@ -87,7 +87,7 @@ function writeSection(section: string, settings: readonly Setting[]): string {
   return [
     `## ${section}\n\n\`\`\`yaml\n${exampleOf(section)}\n\`\`\`\n`,
     '| Key | Value | Default, if the key above it is set | Secret, read by |\n|---|---|---|---|',
-    ...settings.filter(({ path }) => path[0] === section).map(tableRow),
+    ...settings.filter(({ path }) => path[0] === section).map(writeTableRow),
     '',
   ].join('\n')
 }

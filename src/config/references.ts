@@ -1,4 +1,10 @@
-/** Fills in the references to environment variables and files with which quorum.yaml names its secrets. */
+/**
+ * Fills in the references to environment variables and files with which quorum.yaml names its secrets.
+ *
+ * All processes share one file, but each needs only some of its secrets (secret-places.ts). A secret that this process
+ * does not use is dropped before its reference is read. For example, a worker starts without `SLACK_BOT_TOKEN` although
+ * the file refers to it, so that token need not exist on the worker's machine.
+ */
 import { statSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { closestMatches } from '../core/closest-matches.ts'
@@ -24,11 +30,11 @@ const dropped = Symbol('dropped')
  */
 export function fillReferences(data: unknown, options: Options): { data: unknown; findings: Finding[] } {
   const findings: Finding[] = []
-  const filled = fill(data, [], options, findings)
+  const filled = fillValue(data, [], options, findings)
   return { data: filled === dropped ? undefined : filled, findings }
 }
 
-function fill(value: unknown, path: Path, options: Options, findings: Finding[]): unknown {
+function fillValue(value: unknown, path: Path, options: Options, findings: Finding[]): unknown {
   const use = findSecretUse(options.role, path)
   // The key of a power webhook stays without its value, so that the bot plans with the same device as the workers.
   if (use === 'never') return path[0] === 'power' ? undefined : dropped
@@ -49,34 +55,34 @@ function fill(value: unknown, path: Path, options: Options, findings: Finding[])
 function fillContents(value: unknown, path: Path, options: Options, findings: Finding[]): unknown {
   if (typeof value === 'string') return fillText(value, path, options, findings)
   if (Array.isArray(value)) {
-    return value.map((item, i) => fill(item, [...path, i], options, findings)).filter((item) => item !== dropped)
+    return value.map((item, i) => fillValue(item, [...path, i], options, findings)).filter((item) => item !== dropped)
   }
   if (typeof value !== 'object' || value === null) return value
 
-  const entries = Object.entries(value).map(([key, item]) => [key, fill(item, [...path, key], options, findings)])
+  const entries = Object.entries(value).map(([key, item]) => [key, fillValue(item, [...path, key], options, findings)])
   return Object.fromEntries(entries.filter(([, item]) => item !== dropped))
 }
 
 function fillText(text: string, path: Path, options: Options, findings: Finding[]): string {
-  return text.replace(/\$\$\{|\$\{([^}]*)(\}?)/g, (whole, reference: string | undefined, close: string | undefined) => {
+  return text.replace(/\$\$\{|\$\{([^}]*)(\}?)/g, (match, reference: string | undefined, close: string | undefined) => {
     if (reference === undefined) return '${'
 
-    const found = close === '' ? malformed : lookUp(reference, options)
-    if (typeof found === 'string') return found
+    const resolved = close === '' ? malformedReference : lookUp(reference, options)
+    if (typeof resolved === 'string') return resolved
 
-    findings.push({ path, ...found })
-    return whole
+    findings.push({ path, ...resolved })
+    return match
   })
 }
 
-const malformed: Problem = {
+const malformedReference: Problem = {
   says: `has a \${ that is neither \${NAME} nor \${file:PATH}`,
   hint: `Write \${NAME} or \${file:PATH}; a plain \${ is written $\${.`,
 }
 
 function lookUp(reference: string, { env, folder }: Options): string | Problem {
   if (reference.startsWith('file:')) return readReferencedFile(reference.slice('file:'.length), folder)
-  if (!/^[A-Za-z_]\w*$/.test(reference)) return malformed
+  if (!/^[A-Za-z_]\w*$/.test(reference)) return malformedReference
   return env[reference] ?? describeUnsetVariable(reference, env)
 }
 
@@ -91,22 +97,22 @@ function describeUnsetVariable(name: string, env: Env): Problem {
 
 function readReferencedFile(name: string, folder: string): string | Problem {
   const file = resolve(folder, name)
-  const refuse = (why: string): Problem => ({
-    says: `takes its value from the file ${file}, which ${why}`,
+  const refuse = (reason: string): Problem => ({
+    says: `takes its value from the file ${file}, which ${reason}`,
     hint: `Check the path (a relative one starts at ${folder}) and that this user may read it: ls -l ${file}`,
   })
-  if (name === '') return malformed
+  if (name === '') return malformedReference
 
   try {
     const stats = statSync(file)
     if (!stats.isFile()) return refuse('is not a file')
     if (stats.size > maxFileBytes) return refuse('is larger than 64 KiB')
 
-    const read = readTextFile(file, maxFileBytes)
-    if ('cause' in read) return refuse(describeFileProblem(read, maxFileBytes))
-    if (hasUndecodedBytes(read.text)) return refuse('is not saved as UTF-8')
+    const result = readTextFile(file, maxFileBytes)
+    if ('cause' in result) return refuse(describeFileProblem(result, maxFileBytes))
+    if (hasUndecodedBytes(result.text)) return refuse('is not saved as UTF-8')
 
-    const text = read.text.replace(/\n+$/, '')
+    const text = result.text.replace(/\n+$/, '')
     return text === '' ? refuse('is empty') : text
   } catch (error) {
     return refuse(unreadable(error))

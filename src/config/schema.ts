@@ -1,3 +1,10 @@
+/**
+ * The schema of quorum.yaml: every key, its kind of value and its default. The reference documentation is generated
+ * from it, and cross-checks.ts has the rules that involve several values.
+ *
+ * The schema depends on the process that reads the file, because a secret or a file is required only where it is used.
+ * Defaults are given with zod's `prefault`, which parses them like input, so they are written as in the file: `'2s'`.
+ */
 import { z } from 'zod'
 import { eventKinds, severities } from '../core/cluster-events.ts'
 import { roles } from '../core/roles.ts'
@@ -53,7 +60,7 @@ const pool = matching(
   'the name of a pool',
   'Write it as Proxmox shows it: Datacenter → Permissions → Pools.',
 )
-const snowflake = matching(/^\d{1,20}$/, 'an id of digits', 'In Discord: Developer Mode, then Copy Server ID.')
+const discordId = matching(/^\d{1,20}$/, 'an id of digits', 'In Discord: Developer Mode, then Copy Server ID.')
 const redisPrefix = matching(/^[\w{}.:-]{1,64}$/, 'letters, digits or - _ . : { }', 'Leave it out for quorum.')
 
 const tokenId = leaf('the id of an API token', 'Write USER@REALM!NAME, for example quorum@pve!bot.', (text) => {
@@ -61,12 +68,12 @@ const tokenId = leaf('the id of an API token', 'Write USER@REALM!NAME, for examp
   return /^[^\s:/!]+@[A-Za-z][\w.-]*![A-Za-z][\w.-]+$/.test(text) ? text : wrong('must be the id of an API token')
 })
 
-const solo = duration('1s', '24h')
+const soloDelay = duration('1s', '24h')
 const soloOrOff = z
   .unknown()
   .transform((value, context): number | undefined => {
     if (parseBoolean(String(value)) === false) return undefined
-    const result = solo.safeParse(value)
+    const result = soloDelay.safeParse(value)
     for (const issue of result.error?.issues ?? []) context.addIssue({ ...issue, code: 'custom' })
     return result.data
   })
@@ -80,7 +87,7 @@ const steps = list(
 /** A severity for each kind of event, instead of its own. */
 const eventSeverities = Object.fromEntries(eventKinds.map((kind) => [kind, oneOf(...severities).optional()]))
 
-const ownPlace = map({ guest: wholeNumber(100, 999_999_999).optional(), node: nodeName.optional() })
+const quorumLocation = map({ guest: wholeNumber(100, 999_999_999).optional(), node: nodeName.optional() })
 
 const token = map({ id: tokenId, secret: tokenSecret })
 
@@ -93,7 +100,7 @@ const chat = map({
   }).optional(),
   discord: map({
     token: tokenSecret.optional(),
-    guilds: list(snowflake, '["123456789012345678"]', 0).prefault([]),
+    guilds: list(discordId, '["123456789012345678"]', 0).prefault([]),
     apiUrl: apiUrl('/api').optional(),
   }).optional(),
   web: map({
@@ -108,7 +115,7 @@ const channel = map({
   language: language.optional(),
 })
 
-const grant = map({
+const roleGrant = map({
   role: oneOf(...roles),
   who: list(somebody, '[ana, "slack:group:S1"]'),
   clusters: list(clusterName, '[main]').optional(),
@@ -168,11 +175,11 @@ export function fileSchema(role: ProcessRole, folder: string) {
     root: map({ password: secretFor(secret, 'clusters', '*', 'root', 'password') }).optional(),
     poll: duration('250ms', '5m').prefault('2s'),
     ups: ups.optional(),
-    runsQuorumOn: ownPlace.optional(),
+    runsQuorumOn: quorumLocation.optional(),
   })
-  const example = '[{ name: main, endpoints: […], token: { id: …, secret: … } }]'
+  const clustersExample = '[{ name: main, endpoints: […], token: { id: …, secret: … } }]'
   // The lab brings clusters of its own.
-  const clusters = role === 'lab' ? list(cluster, example, 0).prefault([]) : list(cluster, example)
+  const clusters = role === 'lab' ? list(cluster, clustersExample, 0).prefault([]) : list(cluster, clustersExample)
 
   const host = map({
     name: nodeName,
@@ -227,7 +234,7 @@ export function fileSchema(role: ProcessRole, folder: string) {
     chat: chat.prefault({}),
     channels: list(channel, '[{ post: ["slack:C0123"] }]', 0).prefault([]),
     people: list(personWithContacts, '[{ name: ana, ids: ["slack:U1"] }]', 0).prefault([]),
-    roles: list(grant, '[{ role: admin, who: [ana] }]', 0).prefault([]),
+    roles: list(roleGrant, '[{ role: admin, who: [ana] }]', 0).prefault([]),
     approvals: approvals.prefault({}),
     oncall: map({ ...oncall.shape, pushover: pushoverApplication.optional() }).prefault({}),
     heartbeat: heartbeat.optional(),

@@ -1,3 +1,10 @@
+/**
+ * Which kind of process may read which secret of quorum.yaml.
+ *
+ * The bot takes input from everybody in the chat, so it does not get the token for acting or root's password, unless
+ * one token serves for both reading and acting. The same table also marks the values that an error message must never
+ * quote.
+ */
 import type { Path } from './faults.ts'
 
 /**

@@ -1,3 +1,11 @@
+/**
+ * Parses a YAML file into plain values, and remembers where each one stands, so that a later check can report
+ * `clusters[0].poll` with its line and column.
+ *
+ * Before parsing, the text is cleaned of what pasting adds, its `${…}` references are masked, and its size is checked.
+ * None of this moves a value. Syntax errors get Quorum's own texts, because the parser's messages quote the file, which
+ * can contain secrets.
+ */
 import { type Document, isScalar, LineCounter, parseDocument, visit } from 'yaml'
 import { type Fault, type Path, pathText } from './faults.ts'
 import { mask } from './mask.ts'
@@ -24,12 +32,12 @@ export interface SourceFault extends Fault {
 /** Reads YAML 1.2, and so JSON. A key without a value counts as absent. `${…}` needs no quotes, also inside of `{ }`. */
 export function readSource(text: string): { source?: Source; faults: SourceFault[] } {
   const lines = new LineCounter()
-  const position = (offset: number) => {
+  const toPosition = (offset: number) => {
     const { line, col } = lines.linePos(offset)
     return { line: Math.max(line, 1), column: Math.max(col, 1) }
   }
   const faultAt = (offset: number, cause: SyntaxCause, path: Path = []): SourceFault => ({
-    ...position(offset),
+    ...toPosition(offset),
     path: pathText(path),
     cause,
     ...syntaxProblem(cause),
@@ -55,15 +63,15 @@ export function readSource(text: string): { source?: Source; faults: SourceFault
   const faults = reader.refused.map(({ offset, path, cause }) => faultAt(offset, cause, path))
 
   const findOffset = (path: Path, offsets: Map<string, number>): number => {
-    const ownOffset = offsets.get(JSON.stringify(path)) ?? reader.values.get(JSON.stringify(path))
-    if (ownOffset !== undefined) return ownOffset
+    const exactOffset = offsets.get(JSON.stringify(path)) ?? reader.values.get(JSON.stringify(path))
+    if (exactOffset !== undefined) return exactOffset
     return path.length === 0 ? 0 : findOffset(path.slice(0, -1), reader.values)
   }
 
   const source: Source = {
     data,
-    at: (path) => position(findOffset(path, reader.values)),
-    atKey: (path) => position(findOffset(path, reader.keys)),
+    at: (path) => toPosition(findOffset(path, reader.values)),
+    atKey: (path) => toPosition(findOffset(path, reader.keys)),
     written: (path) => reader.texts.get(JSON.stringify(path)),
   }
   return { source, faults }

@@ -1,3 +1,4 @@
+/** The sentence and the hint for each way in which a file can fail to be usable YAML. */
 import type { ErrorCode } from 'yaml'
 import type { Problem } from './faults.ts'
 import type { StrayCharacter } from './pasted-yaml.ts'

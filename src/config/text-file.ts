@@ -1,3 +1,7 @@
+/**
+ * Reads the small text files of the configuration, whichever editor or system saved them. Windows tools can write
+ * UTF-16, a byte order mark and CRLF, and read as plain UTF-8 those would end up in keys and passwords.
+ */
 import { closeSync, openSync, readSync } from 'node:fs'
 
 /** Why a file gives no text. `unreadable` carries the error of the system. */

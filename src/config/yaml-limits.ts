@@ -1,3 +1,7 @@
+/**
+ * Limits on YAML files, so that a faulty or hostile one cannot exhaust the stack or the memory. A small file can do
+ * that by deep nesting, or by aliases of aliases that multiply when they are expanded ("billion laughs").
+ */
 import { Lexer } from 'yaml'
 
 /** What a YAML file may hold. Files are read in the bot, which answers nobody meanwhile. */

@@ -1,3 +1,10 @@
+/**
+ * Converts a parsed YAML document into plain values, in place of the library's `toJS`.
+ *
+ * It records the position of every key and value for error messages, counts values while it expands aliases so that a
+ * small file cannot grow without limit, and keeps a scalar as text if converting would change it. For example, the
+ * password `007` stays `'007'`, and a Discord id of 18 digits is not rounded.
+ */
 import {
   type Alias,
   type Document,
@@ -78,8 +85,8 @@ export class YamlReader {
     this.texts.set(JSON.stringify(path), written)
 
     const isVerbatim = type !== 'PLAIN' || path.at(-1) === 'password'
-    const stray = findStrayCharacter(written)
-    if (stray && (!isVerbatim || hasUndecodedBytes(written))) this.#refuse(offset, path, stray)
+    const strayCharacter = findStrayCharacter(written)
+    if (strayCharacter && (!isVerbatim || hasUndecodedBytes(written))) this.#refuse(offset, path, strayCharacter)
 
     if (typeof value === 'string') return unmask(value)
     // As numbers, passwords would lose leading zeros, and ids of Discord their last digits.

@@ -1,3 +1,10 @@
+/**
+ * Suggests values while somebody fills in a slash command in Discord, and lists the fields of a form for missing ones.
+ *
+ * Discord asks for suggestions as the person types, before any command is sent and so before Quorum's usual check of
+ * roles. Suggestions reveal names of guests, nodes and jobs, so the check is made here too. For example, somebody whose
+ * role is limited to the pool `web` is offered only the guests of that pool.
+ */
 import type { Choice } from '../../core/cards/choices.ts'
 import type { Language } from '../../core/language.ts'
 import type { FormField, Target } from '../../core/message.ts'
@@ -18,14 +25,14 @@ interface Options extends Addressing, OwnLists {
   languageOf(identity: Identity, locales: readonly string[]): Promise<Language>
 }
 
-interface Allowed {
+interface AllowedCommand {
   entry: Entry
   cluster: string | undefined
   /** The pools to which the asker's role is limited. */
   pools?: string[] | undefined
 }
 
-interface Question {
+interface HelpRequest {
   identity: Identity
   target: Target
   path: string
@@ -34,7 +41,7 @@ interface Question {
   locales: readonly string[]
 }
 
-interface Typing {
+interface TypedArgument {
   argument: string
   typed: string
 }
@@ -42,9 +49,9 @@ interface Typing {
 /** Helps people to fill in the options of a command, with names from the cluster. */
 export interface ArgumentHelp {
   /** The values of `argument` that contain what is typed so far; none for people who may not run the command there. */
-  complete(question: Question & Typing & { limit: number }): Promise<Choice[]>
+  complete(request: HelpRequest & TypedArgument & { limit: number }): Promise<Choice[]>
   /** The fields of a form for the other arguments. A command that would be refused has no form: its answer says why. */
-  missingFields(question: Question): Promise<FormField[] | undefined>
+  missingFields(request: HelpRequest): Promise<FormField[] | undefined>
 }
 
 const filterNames = (typed: string, names: readonly string[]): Choice[] =>
@@ -54,7 +61,7 @@ const filterNames = (typed: string, names: readonly string[]): Choice[] =>
 
 export function argumentHelp(ports: Options): ArgumentHelp {
   /** Finds the command and its cluster, if the asker may run it there. */
-  async function checkAllowed({ identity, target, path, values }: Question): Promise<Allowed | undefined> {
+  async function checkAllowed({ identity, target, path, values }: HelpRequest): Promise<AllowedCommand | undefined> {
     const entry = ports.catalogue.get(path)
     if (!entry || !takesCommands({ identity, target }, ports)) return undefined
     if (values.cluster !== undefined && !ports.clusterNames.includes(values.cluster)) return undefined
@@ -64,7 +71,7 @@ export function argumentHelp(ports: Options): ArgumentHelp {
     return isRoleAtLeast(role, entry.command.role) ? { entry, cluster, pools } : undefined
   }
 
-  function findVisibleCluster({ entry, cluster, pools }: Allowed): ProxmoxPort | undefined {
+  function findVisibleCluster({ entry, cluster, pools }: AllowedCommand): ProxmoxPort | undefined {
     if (cluster === undefined || entry.command.cluster === false) return undefined
     const proxmox = ports.proxmox(cluster)
     return proxmox && limitToPools(proxmox, pools)
@@ -80,12 +87,12 @@ export function argumentHelp(ports: Options): ArgumentHelp {
     }
   }
 
-  async function listValues(allowed: Allowed, question: Question & Typing): Promise<Choice[]> {
-    const { argument, typed } = question
+  async function listValues(allowed: AllowedCommand, request: HelpRequest & TypedArgument): Promise<Choice[]> {
+    const { argument, typed } = request
     const { entry, cluster, pools } = allowed
 
     if (argument === 'at' && takesAt(entry.command)) {
-      return completeTime(typed, await ports.languageOf(question.identity, question.locales))
+      return completeTime(typed, await ports.languageOf(request.identity, request.locales))
     }
 
     const schema = findArg(entry.command.args, argument)
@@ -94,41 +101,41 @@ export function argumentHelp(ports: Options): ArgumentHelp {
       return filterNames(typed, paths)
     }
 
-    const lists = pools === undefined ? limitLists(await listAllowedClusters(question)) : undefined
+    const lists = pools === undefined ? limitLists(await listAllowedClusters(request)) : undefined
     return completeValue(entry, argument, typed, { proxmox: findVisibleCluster(allowed), cluster, lists })
   }
 
-  async function listAllowedClusters(question: Question): Promise<string[]> {
-    const found = await Promise.all(
-      ports.clusterNames.map((cluster) => checkAllowed({ ...question, values: { cluster } })),
+  async function listAllowedClusters(request: HelpRequest): Promise<string[]> {
+    const allowedByCluster = await Promise.all(
+      ports.clusterNames.map((cluster) => checkAllowed({ ...request, values: { cluster } })),
     )
-    return ports.clusterNames.filter((_, i) => found[i])
+    return ports.clusterNames.filter((_, i) => allowedByCluster[i])
   }
 
-  async function listAllowedValues(question: Question & Typing): Promise<Choice[]> {
-    if (question.argument === 'cluster') return filterNames(question.typed, await listAllowedClusters(question))
+  async function listAllowedValues(request: HelpRequest & TypedArgument): Promise<Choice[]> {
+    if (request.argument === 'cluster') return filterNames(request.typed, await listAllowedClusters(request))
 
-    const found = await checkAllowed(question)
-    return found ? listValues(found, question) : []
+    const allowed = await checkAllowed(request)
+    return allowed ? listValues(allowed, request) : []
   }
 
   return {
-    complete: async (question) => (await listAllowedValues(question)).slice(0, question.limit),
-    async missingFields(question) {
-      const found = await checkAllowed(question)
-      if (!found) return undefined
+    complete: async (request) => (await listAllowedValues(request)).slice(0, request.limit),
+    async missingFields(request) {
+      const allowed = await checkAllowed(request)
+      if (!allowed) return undefined
 
-      const lacksCluster = found.cluster === undefined && found.entry.command.cluster !== false
+      const lacksCluster = allowed.cluster === undefined && allowed.entry.command.cluster !== false
       if (lacksCluster) return undefined
 
-      const language = await ports.languageOf(question.identity, question.locales)
+      const language = await ports.languageOf(request.identity, request.locales)
       const fields = await buildFormFields(
-        found.entry.command,
-        { ...question.values },
+        allowed.entry.command,
+        { ...request.values },
         language,
-        findVisibleCluster(found),
+        findVisibleCluster(allowed),
       )
-      return fields.filter(({ name }) => !(name in question.values))
+      return fields.filter(({ name }) => !(name in request.values))
     },
   }
 }

@@ -1,3 +1,10 @@
+/**
+ * Checks that the bot can answer in the channel of an interaction (a command, a click or a form) before taking it.
+ *
+ * Discord delivers a command also from a channel in which the bot may not post. The job would then run while its
+ * messages could not be shown there. Replying to the interaction itself needs no permission, so the person can be told
+ * which one is missing.
+ */
 import { ChannelType, type Interaction } from 'discord.js'
 import { interpolate } from '../../core/language.ts'
 import { translate } from '../texts.ts'
@@ -8,7 +15,7 @@ import { localesOf } from './interaction.ts'
 /** This leaves time to look up a form within the 3 s that Discord waits. */
 const fetchTimeoutMs = 900
 
-/** Discord offers commands also where the bot cannot post. This finds out why, and says what to change there. */
+/** Returns what must be changed in the channel, in the person's language, or undefined if the bot can post there. */
 export async function findObstacle(interaction: Interaction): Promise<string | undefined> {
   if (interaction.guildId === null) return undefined
 
@@ -16,14 +23,14 @@ export async function findObstacle(interaction: Interaction): Promise<string | u
   const access = await loadChannel(interaction)
   if (access === 'denied' && interaction.appPermissions.has('ViewChannel')) return translate('notInThread', locales)
 
-  const missing = neededPermissions(interaction).filter((name) => !interaction.appPermissions.has(name))
+  const missing = listNeededPermissions(interaction).filter((name) => !interaction.appPermissions.has(name))
   if (missing.length === 0) return undefined
   return interpolate(translate('lacksPermissions', locales), {
     permissions: missing.map((name) => translate(name, locales)).join(', '),
   })
 }
 
-function neededPermissions(interaction: Interaction): ('ViewChannel' | 'SendMessages' | 'SendMessagesInThreads')[] {
+function listNeededPermissions(interaction: Interaction): ('ViewChannel' | 'SendMessages' | 'SendMessagesInThreads')[] {
   const onlyEditsCard = interaction.isButton() && !interaction.customId.startsWith('run.')
   if (onlyEditsCard) return ['ViewChannel']
   return ['ViewChannel', interaction.channel?.isThread() ? 'SendMessagesInThreads' : 'SendMessages']

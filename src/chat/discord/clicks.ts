@@ -1,4 +1,10 @@
-/** Takes the clicks on buttons and the submitted forms that Discord delivers. */
+/**
+ * Handles the button clicks and submitted forms that Discord delivers.
+ *
+ * A button is on a card, one of Quorum's messages, and its `custom_id` names the card and the action. Most clicks are
+ * only stored in the inbox, from which the bot handles them later. A button that opens a form is the exception: Discord
+ * shows a form only as the first response, within 3 s, so the form is looked up here under a time limit.
+ */
 import { type ButtonInteraction, MessageFlags, type ModalSubmitInteraction } from 'discord.js'
 import { pickLanguage } from '../../core/language.ts'
 import { type FormField, readButtonId } from '../../core/message.ts'

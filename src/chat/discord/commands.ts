@@ -1,4 +1,10 @@
-/** Takes Discord's slash commands, and completes their options while people type. */
+/**
+ * Handles Discord's slash commands, and completes their options while people type.
+ *
+ * Quorum parses lines of text in all chats, so a slash command is turned back into one, such as `/vm start guest:web1`,
+ * and stored in the inbox. If arguments are missing, a form opens instead. The line so far travels in the form's
+ * `custom_id`, so nothing has to be remembered until the form is sent.
+ */
 import type { AutocompleteInteraction, ChatInputCommandInteraction } from 'discord.js'
 import { bestEffort } from '../../core/observed.ts'
 import { listMissingArguments } from '../../syntax/parse.ts'
@@ -36,10 +42,10 @@ export async function completeOption(interaction: AutocompleteInteraction, ports
   const path = readCommandPath(interaction)
 
   const request = { ...callerOf(interaction), path, values, argument: name, typed: String(value), limit: maxChoices }
-  const completing = withTimeLimit(completionTimeoutMs, ports.argumentHelp.complete(request))
-  const found = (await bestEffort(completing, 'these are only suggestions')) ?? []
+  const completion = withTimeLimit(completionTimeoutMs, ports.argumentHelp.complete(request))
+  const suggestions = (await bestEffort(completion, 'these are only suggestions')) ?? []
 
-  const choices = found
+  const choices = suggestions
     .filter((choice) => choice.value !== '' && choice.value.length <= maxChoiceLength)
     .map((choice) => ({ name: cut(plain(choice.label).trim(), maxChoiceLength) || choice.value, value: choice.value }))
   await interaction.respond(choices)

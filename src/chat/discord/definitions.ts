@@ -1,3 +1,11 @@
+/**
+ * Builds the definitions of Discord's slash commands from Quorum's catalogue of commands. layout.ts decides which
+ * command goes where.
+ *
+ * Discord allows 8000 characters for all names, descriptions and choices of one slash command, and `/vm` alone has 25
+ * subcommands with their options. So each definition is built with ever shorter descriptions of its options until it
+ * fits. Spanish is given twice, because Discord has the locales `es-ES` and `es-419` but no plain `es`.
+ */
 import {
   type APIApplicationCommandBasicOption,
   type APIApplicationCommandIntegerOption,
@@ -29,11 +37,11 @@ export type Definition = RESTPostAPIChatInputApplicationCommandsJSONBody
 const maxChoices = 25
 /** Discord's limit for all names, descriptions and values of a command together. */
 export const maxCharacters = 8000
-const longestDescription = 100
+const maxDescriptionLength = 100
 /** Descriptions of options are shortened to the first of these lengths with which a command is within that limit. */
-const descriptionLengths = [longestDescription, 80, 70, 60, 50, 45, 40, 35, 30, 25, 20, 15, 10, 5]
+const descriptionLengths = [maxDescriptionLength, 80, 70, 60, 50, 45, 40, 35, 30, 25, 20, 15, 10, 5]
 
-const common = {
+const commonStrings = {
   explain: { en: 'Only show plan', es: 'Solo ver el plan' },
   at: { en: 'Later. As 02:00', es: 'Luego. Como 02:00' },
   cluster: { en: 'Cluster', es: 'Clúster' },
@@ -57,14 +65,16 @@ type Strings = Readonly<Record<Language, string>>
  */
 export function definitions(catalogue: Catalogue, clusters: readonly string[] = []): Definition[] {
   const commands = slashCommands(catalogue)
-  return commands.map((command) => fitted((limit) => definitionOf(command, limit, { catalogue, clusters, commands })))
+  return commands.map((command) =>
+    buildWithinLimit((limit) => buildDefinition(command, limit, { catalogue, clusters, commands })),
+  )
 }
 
 export function freeTextDefinition(): Definition {
   const summary = { en: 'Say what you want in your own words', es: 'Di lo que quieres con tus palabras' }
   const examples = { en: 'Such as: start web1', es: 'Por ejemplo: inicia web1' }
-  const line = { type: OptionType.String as const, ...described(freeText.option, examples), required: true }
-  return definition(freeText.command, summary, [line])
+  const line = { type: OptionType.String as const, ...describeName(freeText.option, examples), required: true }
+  return toDefinition(freeText.command, summary, [line])
 }
 
 interface Context {
@@ -73,39 +83,39 @@ interface Context {
   commands: readonly SlashCommand[]
 }
 
-function definitionOf({ name, word, entries, isFormer }: SlashCommand, limit: number, context: Context): Definition {
-  const [only] = entries
-  if (entries.length === 1 && only?.path === word)
-    return definition(name, summaryOf(only), optionsOf(only, limit, context))
+function buildDefinition({ name, word, entries, isFormer }: SlashCommand, limit: number, context: Context): Definition {
+  const [firstEntry] = entries
+  if (entries.length === 1 && firstEntry?.path === word)
+    return toDefinition(name, getSummary(firstEntry), buildOptions(firstEntry, limit, context))
 
   const depth = word.split(' ').length
-  const makeSubcommand = isFormer ? formerNameOf : subcommand
-  const options = groupByWord(entries, depth).map(([child, inside]) => {
-    if (wordAt(inside[0]!, depth + 1) === '') return makeSubcommand(child, inside[0]!, limit, context)
+  const makeSubcommand = isFormer ? buildFormerSubcommand : buildSubcommand
+  const options = groupByWord(entries, depth).map(([child, childEntries]) => {
+    if (wordAt(childEntries[0]!, depth + 1) === '') return makeSubcommand(child, childEntries[0]!, limit, context)
 
-    const below = inside.map((entry) => makeSubcommand(wordAt(entry, depth + 1), entry, limit, context))
-    return subcommandGroup(child, below)
+    const subcommands = childEntries.map((entry) => makeSubcommand(wordAt(entry, depth + 1), entry, limit, context))
+    return buildSubcommandGroup(child, subcommands)
   })
   for (const entry of entries) {
     const formerName = formerSubcommand(entry.path)
-    if (formerName) options.push(formerNameOf(formerName, entry, limit, context))
+    if (formerName) options.push(buildFormerSubcommand(formerName, entry, limit, context))
   }
-  return definition(name, groupStrings(word, context.catalogue), options)
+  return toDefinition(name, groupStrings(word, context.catalogue), options)
 }
 
-const summaryOf = ({ command }: Entry): Strings => ({ en: command.text.en.summary, es: command.text.es.summary })
+const getSummary = ({ command }: Entry): Strings => ({ en: command.text.en.summary, es: command.text.es.summary })
 
 function groupStrings(name: string, { groups }: Catalogue): Strings {
   const group = groups.get(name)
   return group ? { en: group.text.en.summary, es: group.text.es.summary } : { en: name, es: name }
 }
 
-function fitted(make: (limit: number) => Definition): Definition {
+function buildWithinLimit(build: (limit: number) => Definition): Definition {
   for (const limit of descriptionLengths) {
-    const made = make(limit)
-    if (characters(made) <= maxCharacters) return made
+    const definition = build(limit)
+    if (characters(definition) <= maxCharacters) return definition
   }
-  return make(1)
+  return build(1)
 }
 
 /** Leaves out the last sentences or clauses, and cuts within one only if the first is too long. */
@@ -115,64 +125,68 @@ function shorten(text: string, limit: number): string {
 }
 
 /** A name with its description in English and Spanish. */
-function described(name: string, { en, es }: Strings, limit = longestDescription) {
+function describeName(name: string, { en, es }: Strings, limit = maxDescriptionLength) {
   const description = shorten(en, limit) || name
   const spanish = shorten(es, limit) || name
   if (spanish === description) return { name, description }
   return { name, description, description_localizations: { 'es-ES': spanish, 'es-419': spanish } }
 }
 
-const definition = (name: string, strings: Strings, options: NonNullable<Definition['options']>): Definition => ({
-  ...described(name, strings),
+const toDefinition = (name: string, strings: Strings, options: NonNullable<Definition['options']>): Definition => ({
+  ...describeName(name, strings),
   default_member_permissions: String(PermissionFlagsBits.UseApplicationCommands),
   options,
 })
 
 /** `vm disk add` is the subcommand `add` in the group `disk`, which counts as one of the 25 options of `/vm`. */
-function subcommandGroup(name: string, options: APIApplicationCommandSubcommandOption[]) {
+function buildSubcommandGroup(name: string, options: APIApplicationCommandSubcommandOption[]) {
   // Discord requires a description of the group, but lists only those of its subcommands.
   return { type: OptionType.SubcommandGroup as const, name, description: name, options }
 }
 
-function subcommand(
+function buildSubcommand(
   name: string,
   entry: Entry,
   limit: number,
   context: Context,
 ): APIApplicationCommandSubcommandOption {
-  const options = optionsOf(entry, limit, context)
-  return { type: OptionType.Subcommand, ...described(name, summaryOf(entry)), options }
+  const options = buildOptions(entry, limit, context)
+  return { type: OptionType.Subcommand, ...describeName(name, getSummary(entry)), options }
 }
 
 /** Says which name is the current one, so that a newcomer does not look for a difference between the two. */
-function formerNameOf(
+function buildFormerSubcommand(
   name: string,
   entry: Entry,
   limit: number,
   context: Context,
 ): APIApplicationCommandSubcommandOption {
   const current = slashNameOf(entry, context.commands)
-  const strings = { en: `${common.formerName.en} ${current}`, es: `${common.formerName.es} ${current}` }
-  return { type: OptionType.Subcommand, ...described(name, strings), options: optionsOf(entry, limit, context) }
+  const strings = { en: `${commonStrings.formerName.en} ${current}`, es: `${commonStrings.formerName.es} ${current}` }
+  return { type: OptionType.Subcommand, ...describeName(name, strings), options: buildOptions(entry, limit, context) }
 }
 
-function optionsOf(entry: Entry, limit: number, { clusters }: Context): APIApplicationCommandBasicOption[] {
+function buildOptions(entry: Entry, limit: number, { clusters }: Context): APIApplicationCommandBasicOption[] {
   const { own, shared } = splitArguments(entry)
-  const options = own.map((name) => argumentOption(entry, name, limit))
+  const options = own.map((name) => buildArgumentOption(entry, name, limit))
   if (shared.length > 0) {
     const usage = shared.map((name) => `${name}:…`).join(' ')
-    options.push({ type: OptionType.String, ...described('more', { en: usage, es: usage }) })
+    options.push({ type: OptionType.String, ...describeName('more', { en: usage, es: usage }) })
   }
   if (entry.command.cluster !== false && clusters.length > 1) {
     // As choices, the names would count towards the limit once in every subcommand.
-    options.push({ type: OptionType.String, ...described('cluster', common.cluster, limit), autocomplete: true })
+    options.push({
+      type: OptionType.String,
+      ...describeName('cluster', commonStrings.cluster, limit),
+      autocomplete: true,
+    })
   }
   if (entry.command.risk !== 'reads')
-    options.push({ type: OptionType.Boolean, ...described('explain', common.explain, limit) })
+    options.push({ type: OptionType.Boolean, ...describeName('explain', commonStrings.explain, limit) })
   if (hasAtOption(entry)) {
     options.push({
       type: OptionType.String,
-      ...described('at', common.at, limit),
+      ...describeName('at', commonStrings.at, limit),
       max_length: maxTimeLength,
       autocomplete: true,
     })
@@ -180,10 +194,10 @@ function optionsOf(entry: Entry, limit: number, { clusters }: Context): APIAppli
   return options
 }
 
-function argumentOption(entry: Entry, name: string, limit: number): APIApplicationCommandBasicOption {
+function buildArgumentOption(entry: Entry, name: string, limit: number): APIApplicationCommandBasicOption {
   const facts = describeArg(entry.command.args.shape[name] as z.ZodType)
-  const made = option(facts, described(name, argumentStrings(entry, name), limit))
-  return facts.required ? { ...made, required: true } : made
+  const baseOption = option(facts, describeName(name, argumentStrings(entry, name), limit))
+  return facts.required ? { ...baseOption, required: true } : baseOption
 }
 
 function argumentStrings({ command: { args, text } }: Entry, name: string): Strings {
@@ -192,34 +206,39 @@ function argumentStrings({ command: { args, text } }: Entry, name: string): Stri
   return { en: text.en.args[name] ?? name, es: text.es.args[name] ?? name }
 }
 
-function option(facts: ArgFacts, about: ReturnType<typeof described>): APIApplicationCommandBasicOption {
+function option(
+  facts: ArgFacts,
+  nameAndDescription: ReturnType<typeof describeName>,
+): APIApplicationCommandBasicOption {
   const { kind, options = [], min, max, longest } = facts
-  if (kind === 'boolean') return { type: OptionType.Boolean, ...about }
+  if (kind === 'boolean') return { type: OptionType.Boolean, ...nameAndDescription }
   if (kind === 'integer' || kind === 'vmid') {
-    const integer: APIApplicationCommandIntegerOption = { type: OptionType.Integer, ...about }
+    const integer: APIApplicationCommandIntegerOption = { type: OptionType.Integer, ...nameAndDescription }
     if (min !== undefined) integer.min_value = min
     if (max !== undefined) integer.max_value = max
     return integer
   }
 
-  const text = { type: OptionType.String as const, ...about, max_length: longest }
-  if (isCompleted(about.name, facts) || options.length > maxChoices) return { ...text, autocomplete: true }
+  const text = { type: OptionType.String as const, ...nameAndDescription, max_length: longest }
+  if (isCompleted(nameAndDescription.name, facts) || options.length > maxChoices) return { ...text, autocomplete: true }
   if (kind !== 'choice') return text
-  return { type: OptionType.String, ...about, choices: options.map((value) => ({ name: value, value })) }
+  return { type: OptionType.String, ...nameAndDescription, choices: options.map((value) => ({ name: value, value })) }
 }
 
-interface Counted {
+interface CountedPart {
   name: string
   description?: string
   description_localizations?: Partial<Record<string, string | null>> | null
-  options?: readonly Counted[]
+  options?: readonly CountedPart[]
   choices?: readonly { name: string; value: string | number }[]
 }
 
 /** The characters that count for Discord's limit; of a text in several languages the longest counts. */
-export function characters(part: Counted | Definition): number {
-  const { name, description = '', description_localizations, options = [], choices = [] } = part as Counted
+export function characters(part: CountedPart | Definition): number {
+  const { name, description = '', description_localizations, options = [], choices = [] } = part as CountedPart
   const texts = [description, ...Object.values(description_localizations ?? {})].map((text) => text?.length ?? 0)
-  const inChoices = choices.reduce((sum, choice) => sum + choice.name.length + String(choice.value).length, 0)
-  return name.length + Math.max(...texts) + inChoices + options.reduce((sum, option) => sum + characters(option), 0)
+  const choiceCharacters = choices.reduce((sum, choice) => sum + choice.name.length + String(choice.value).length, 0)
+  return (
+    name.length + Math.max(...texts) + choiceCharacters + options.reduce((sum, option) => sum + characters(option), 0)
+  )
 }

@@ -1,3 +1,10 @@
+/**
+ * Sends a card (one of Quorum's messages) in the richest form that Discord accepts.
+ *
+ * A "drawing" is one rendering of the card as a request body. Discord may refuse one because it is invalid or too
+ * large, or because the bot may not attach files, and the same body would be refused again. So there is a list of them:
+ * with files, without files, and finally a short text.
+ */
 import type { RawFile } from 'discord.js'
 import type { Message } from '../../core/message.ts'
 import { type CardStyle, withNote } from '../cards.ts'
@@ -12,13 +19,13 @@ export interface Drawing<Body = Rendered> {
 }
 
 /** The card as it should look, then simpler ones for when Discord refuses it. */
-export function drawingsOf(message: Message, key: string, look: CardStyle): Drawing[] {
-  const short = { body: renderShort(message, key, undefined, look) }
-  const complete = withOverflowFiles(message, look.language)
-  const files = filesOf(complete)
-  if (files.length === 0) return [{ body: render(message, key, look) }, short]
-  const textOnly = withNote(withoutFiles(message), translate('noFilesInDiscord', [look.language]))
-  return [{ body: render(complete, key, look), files }, { body: render(textOnly, key, look) }, short]
+export function drawingsOf(message: Message, key: string, style: CardStyle): Drawing[] {
+  const short = { body: renderShort(message, key, undefined, style) }
+  const messageWithFiles = withOverflowFiles(message, style.language)
+  const files = filesOf(messageWithFiles)
+  if (files.length === 0) return [{ body: render(message, key, style) }, short]
+  const textOnly = withNote(withoutFiles(message), translate('noFilesInDiscord', [style.language]))
+  return [{ body: render(messageWithFiles, key, style), files }, { body: render(textOnly, key, style) }, short]
 }
 
 /** A drawing as an edit. Discord would otherwise keep the earlier content and files of the message. */
@@ -32,14 +39,14 @@ export async function send<Body>(
   drawings: Drawing<Body>[],
   request: (drawing: Drawing<Body>) => Promise<unknown>,
 ): Promise<string> {
-  const [drawing, ...simpler] = drawings
+  const [drawing, ...fallbacks] = drawings
   try {
     return ((await request(drawing!)) as { id: string }).id
   } catch (error) {
     // The permission that is missing may be the one to attach files.
     const mayLackFilePermission = drawing?.files !== undefined && isCode(error, Code.missingPermissions)
     const isRefused = isCode(error, Code.invalidBody, Code.tooLarge) || mayLackFilePermission
-    if (!isRefused || simpler.length === 0) throw error
-    return send(simpler, request)
+    if (!isRefused || fallbacks.length === 0) throw error
+    return send(fallbacks, request)
   }
 }

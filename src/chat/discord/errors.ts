@@ -1,3 +1,7 @@
+/**
+ * Sorts Discord's errors by what the delivery of Quorum's messages should do: wait after a rate limit, give up after a
+ * permanent refusal such as a deleted channel, and retry after anything else.
+ */
 import { DiscordAPIError, RateLimitError } from 'discord.js'
 import type { DeliveryErrors } from '../cards.ts'
 

@@ -1,3 +1,11 @@
+/**
+ * Remembers the token of each interaction (a command, a click or a form) until Quorum's answer is ready.
+ *
+ * Discord shows a message to one person alone only through that token. Quorum answers asynchronously, with a message
+ * called a card, whose key follows from the interaction's id. The sender looks the token up by that key. After a
+ * restart the tokens are gone, and it falls back to a direct message or the channel.
+ */
+
 /** An interaction that was acknowledged: its token can show messages to this one person for 15 minutes. */
 export interface OpenInteraction {
   token: string

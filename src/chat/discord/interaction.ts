@@ -1,3 +1,11 @@
+/**
+ * What the handlers of all Discord interactions (commands, clicks and forms) share: reading who asked and where, and
+ * acknowledging in time.
+ *
+ * Discord drops an interaction that is not answered within 3 s. So it is acknowledged at once and stored in Quorum's
+ * inbox, and the real answer follows as a message. After a reconnect Discord can deliver an interaction again; the
+ * event id is made from the interaction's id, so both deliveries count as one.
+ */
 import {
   type ButtonInteraction,
   type ChatInputCommandInteraction,
@@ -12,7 +20,7 @@ import type { OpenInteraction } from './interaction-tokens.ts'
 import type { ListenPorts } from './listen.ts'
 import { threadKey } from './place.ts'
 
-/** Discord waits 3 s for an answer. Looking something up before it may take this much of them. */
+/** The share of Discord's 3 s that a lookup before the first response may take. */
 export const lookUpMs = 1500
 
 export const localesOf = ({ locale, guildLocale }: Interaction): string[] =>
@@ -24,8 +32,12 @@ export const eventOf = ({ id }: Interaction): string => `discord:${id}`
 export function callerOf(interaction: Interaction): Pick<TypedLine, 'identity' | 'target' | 'locales'> {
   const { channel, channelId, guildId, user } = interaction
   const identity = `discord:${user.id}`
-  const place = channel?.isThread() ? (channel.parentId ?? channelId) : channelId
-  return { identity, target: guildId === null ? identity : `discord:${place}`, locales: localesOf(interaction) }
+  const targetChannelId = channel?.isThread() ? (channel.parentId ?? channelId) : channelId
+  return {
+    identity,
+    target: guildId === null ? identity : `discord:${targetChannelId}`,
+    locales: localesOf(interaction),
+  }
 }
 
 /** A command as the inbox stores it. One from a thread is answered in that thread. */
@@ -49,21 +61,23 @@ export async function acknowledgeAndStore(
   store: () => Promise<void>,
 ): Promise<void> {
   const isOnCard = interaction.isButton() || (interaction.isModalSubmit() && interaction.isFromMessage())
-  const answer = isOnCard ? interaction.deferUpdate() : interaction.deferReply({ flags: MessageFlags.Ephemeral })
-  const acknowledged = answer.then(
+  const acknowledgement = isOnCard
+    ? interaction.deferUpdate()
+    : interaction.deferReply({ flags: MessageFlags.Ephemeral })
+  const acknowledged = acknowledgement.then(
     () => true,
     (error: unknown) => {
       if (!isAnswered(error)) log.warn({ error: (error as Error).message }, 'an interaction could not be acknowledged')
       return isCode(error, Code.alreadyAcknowledged)
     },
   )
-  const open: OpenInteraction = {
+  const openInteraction: OpenInteraction = {
     kind: isOnCard ? 'update' : 'reply',
     token: interaction.token,
     userId: interaction.user.id,
     acknowledged,
   }
-  for (const card of cards) tokens.keep(card, open)
+  for (const card of cards) tokens.keep(card, openInteraction)
 
   try {
     await store()

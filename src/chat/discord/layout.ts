@@ -1,4 +1,10 @@
-/** Distributes Quorum's commands and their arguments over Discord's slash commands, within Discord's limits. */
+/**
+ * Distributes Quorum's commands and their arguments over Discord's slash commands, within Discord's limits.
+ *
+ * The first word of a command is the slash command and the rest are subcommands, so `vm disk add` is `/vm disk add`.
+ * Discord allows 25 subcommands and 25 options. A subcommand that does not fit becomes a command of its own, such as
+ * `/vm-replicate`, and arguments that do not fit share one text option, `more`.
+ */
 import type { z } from 'zod'
 import { describeArg } from '../../core/values/args.ts'
 import { takesAt } from '../../syntax/at-argument.ts'

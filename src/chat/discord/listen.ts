@@ -1,3 +1,8 @@
+/**
+ * The entry point for everything that people do in Discord. Each "interaction" is a slash command, a request for
+ * suggestions, a click or a submitted form. It is refused if it comes from a server that is not configured or from a
+ * channel in which the bot cannot answer, and otherwise passed to the handler of its kind.
+ */
 import { GuildMemberFlags, type Interaction, MessageFlags } from 'discord.js'
 import type { Message } from '../../core/message.ts'
 import type { OpenForm } from '../../dialog/forms.ts'

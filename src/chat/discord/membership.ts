@@ -1,3 +1,10 @@
+/**
+ * Finds out which Discord roles a person has, because Quorum's configuration can grant its own roles to those.
+ *
+ * For example, a member with the Discord role 9 is in the groups `discord:role:9` and `discord:*`. The latter means
+ * every full member, so it excludes guests and people who have not yet accepted the server's rules. Answers are cached
+ * for a minute, and each interaction refreshes the entry of its author.
+ */
 import { type REST, Routes } from 'discord.js'
 import type { Identity, Membership } from '../../core/roles.ts'
 import { AnswerCache } from '../answer-cache.ts'
@@ -28,12 +35,12 @@ export interface MembershipOptions {
  * a time, which needs no privileged intent. While Discord cannot be asked, nobody gains a group.
  */
 export class DiscordMembership implements Membership {
-  readonly #o: MembershipOptions
+  readonly #options: MembershipOptions
   readonly #members: AnswerCache<Member | undefined>
   readonly #names = new Map<Identity, string>()
 
   constructor(options: MembershipOptions) {
-    this.#o = options
+    this.#options = options
     const { now, log } = options
     const onError = ({ message }: Error) => log.warn({ error: message }, 'Discord does not say who a member is')
     this.#members = new AnswerCache({ freshMs, now, onError })
@@ -43,14 +50,14 @@ export class DiscordMembership implements Membership {
     const user = /^discord:(\d+)$/.exec(identity)?.[1]
     if (user === undefined) return []
     const members = await Promise.all(
-      this.#o.guilds.map((guild) => this.#members.get(`${guild} ${user}`, () => this.#ask(guild, user))),
+      this.#options.guilds.map((guild) => this.#members.get(`${guild} ${user}`, () => this.#fetchMember(guild, user))),
     )
-    return [...new Set(members.flatMap((member) => (member ? groupsOfMember(member) : [])))]
+    return [...new Set(members.flatMap((member) => (member ? listGroups(member) : [])))]
   }
 
   /** Remembers what an interaction says about its author. */
   set(guild: string, user: string, member: Member): void {
-    if (this.#o.guilds.includes(guild)) this.#members.set(`${guild} ${user}`, member)
+    if (this.#options.guilds.includes(guild)) this.#members.set(`${guild} ${user}`, member)
   }
 
   /** The name that Discord showed in the last interaction of this person. */
@@ -62,9 +69,9 @@ export class DiscordMembership implements Membership {
     this.#names.set(`discord:${user}`, name)
   }
 
-  async #ask(guild: string, user: string): Promise<Member | undefined> {
+  async #fetchMember(guild: string, user: string): Promise<Member | undefined> {
     try {
-      const member = (await this.#o.rest.get(Routes.guildMember(guild, user))) as {
+      const member = (await this.#options.rest.get(Routes.guildMember(guild, user))) as {
         roles: string[]
         pending?: boolean
         flags?: number
@@ -79,7 +86,7 @@ export class DiscordMembership implements Membership {
   }
 }
 
-function groupsOfMember({ roles, isPending, isBot, isGuest }: Member): string[] {
+function listGroups({ roles, isPending, isBot, isGuest }: Member): string[] {
   if (isBot) return []
 
   const groups = roles.map((role) => `discord:role:${role}`)

@@ -1,3 +1,7 @@
+/**
+ * Adds the mentions by which a message notifies people in Discord, such as those who are on call. Messages contain
+ * names and logs that others control, so mentions are off by default and only the listed ids are allowed.
+ */
 import { ComponentType } from 'discord.js'
 import type { Identity } from '../../core/roles.ts'
 import type { Drawing } from './drawings.ts'
@@ -11,10 +15,10 @@ interface MessageBody {
 }
 
 function readIds(identities: readonly Identity[]): { users: string[]; roles: string[] } {
-  const listed = identities.slice(0, maxMentions)
+  const limitedIdentities = identities.slice(0, maxMentions)
   return {
-    users: listed.flatMap((identity) => /^discord:(\d+)$/.exec(identity)?.[1] ?? []),
-    roles: listed.flatMap((identity) => /^discord:role:(\d+)$/.exec(identity)?.[1] ?? []),
+    users: limitedIdentities.flatMap((identity) => /^discord:(\d+)$/.exec(identity)?.[1] ?? []),
+    roles: limitedIdentities.flatMap((identity) => /^discord:role:(\d+)$/.exec(identity)?.[1] ?? []),
   }
 }
 

@@ -1,3 +1,9 @@
+/**
+ * Shows one of Quorum's forms as a modal dialog of Discord, and reads the submitted values.
+ *
+ * A modal has at most five fields, and a menu at most 25 options. So a long form is reduced to its main fields, or to
+ * the required ones with the empty ones first, and a field with too many options becomes a text input.
+ */
 import {
   type APILabelComponent,
   type APIModalInteractionResponseCallbackData,
@@ -22,29 +28,29 @@ export function modal(
   return {
     custom_id: customId,
     title: cut(plain(title), limits.title),
-    components: shownFields(fields).map(labelledInput),
+    components: selectFields(fields).map(buildLabelledInput),
   }
 }
 
 /** Secrets are left out: Discord could read them, so they are entered elsewhere. */
-function shownFields(fields: readonly FormField[]): FormField[] {
+function selectFields(fields: readonly FormField[]): FormField[] {
   const all = fields.filter(({ type }) => type !== 'secret')
   if (all.length <= maxFields) return all
 
-  const main = all.filter(({ isAdvanced }) => !isAdvanced)
-  if (main.length <= maxFields) return main
+  const mainFields = all.filter(({ isAdvanced }) => !isAdvanced)
+  if (mainFields.length <= maxFields) return mainFields
 
-  const empty = ({ value }: FormField) => Number(value === undefined || value === '')
-  return main
+  const rankEmpty = ({ value }: FormField) => Number(value === undefined || value === '')
+  return mainFields
     .filter(({ required }) => required)
-    .sort((a, b) => empty(b) - empty(a))
+    .sort((a, b) => rankEmpty(b) - rankEmpty(a))
     .slice(0, maxFields)
 }
 
 /** A label that is too long becomes the description, below the name of the field. */
-function labelledInput(field: FormField): APILabelComponent {
+function buildLabelledInput(field: FormField): APILabelComponent {
   const text = plain(field.label).trim() || field.name
-  const component = isMenu(field) ? menu(field) : input(field)
+  const component = isMenu(field) ? buildMenu(field) : buildTextInput(field)
   if (text.length <= limits.label) return { type: ComponentType.Label, label: text, component }
 
   return {
@@ -67,7 +73,7 @@ const isMenu = (field: FormField): boolean => {
   )
 }
 
-function menu(field: FormField): APILabelComponent['component'] {
+function buildMenu(field: FormField): APILabelComponent['component'] {
   const unique = listOptions(field).filter(({ value }, i, all) => all.findIndex((other) => other.value === value) === i)
   return {
     type: ComponentType.StringSelect,
@@ -80,7 +86,7 @@ function menu(field: FormField): APILabelComponent['component'] {
   }
 }
 
-function input({ name, required, value }: FormField): APITextInputComponent {
+function buildTextInput({ name, required, value }: FormField): APITextInputComponent {
   const component: APITextInputComponent = {
     type: ComponentType.TextInput,
     custom_id: name,

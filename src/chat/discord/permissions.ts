@@ -1,3 +1,7 @@
+/**
+ * The permissions that the bot needs in a Discord server: the link that invites it with them, and a check of which ones
+ * it has. Discord encodes a set of permissions as one integer, with a bit for each.
+ */
 import { PermissionFlagsBits, REST, Routes } from 'discord.js'
 import type { Secret } from '../../core/secret.ts'
 
@@ -44,17 +48,17 @@ export const joinedServers = async (access: Access): Promise<string[]> =>
 export async function lookAtPermissions(
   access: Access & { guilds: readonly string[] },
 ): Promise<{ held: string[]; wanted: string[] }> {
-  const served = (await readServers(access)).filter(
+  const servedServers = (await readServers(access)).filter(
     ({ id }) => access.guilds.length === 0 || access.guilds.includes(id),
   )
-  if (served.length === 0) throw new Error('the bot is in none of the servers')
+  if (servedServers.length === 0) throw new Error('the bot is in none of the servers')
 
   const held = Object.entries(usedPermissions)
-    .filter(([, bit]) => served.every(({ permissions }) => grants(BigInt(permissions), bit)))
+    .filter(([, bit]) => servedServers.every(({ permissions }) => hasPermission(BigInt(permissions), bit)))
     .map(([name]) => name)
   return { held, wanted: Object.keys(usedPermissions) }
 }
 
 /** An administrator has every permission. */
-const grants = (permissions: bigint, bit: bigint): boolean =>
+const hasPermission = (permissions: bigint, bit: bigint): boolean =>
   (permissions & PermissionFlagsBits.Administrator) !== 0n || (permissions & bit) !== 0n

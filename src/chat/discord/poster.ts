@@ -1,8 +1,13 @@
 /**
- * Posts one message in a channel, a thread or a person's direct messages, and opens the last two when needed. After a lost answer
- * it looks for the message before it posts again. sender.ts decides who may see a card, and where it goes after a refusal.
+ * Posts one message in a channel, a thread or a person's direct messages, and opens the last two when needed. sender.ts
+ * decides who may see a card (a message that Quorum edits later), and where it goes after a refusal.
+ *
+ * A post can succeed although its answer is lost, and the retry must not show the card twice. So each post has a nonce,
+ * by which Discord recognises a repeat, and a retry first searches the last 50 messages for the card's marker id.
+ *
+ * Ids do not show their kind. A target is tried as a channel first, and as a person if Discord does not know that
+ * channel.
  */
-
 import { type REST, Routes, ThreadAutoArchiveDuration } from 'discord.js'
 import type { Message } from '../../core/message.ts'
 import type { ShownCard } from '../cards.ts'
@@ -12,6 +17,8 @@ import { withMentions } from './mentions.ts'
 import { ephemeral, type Place, parsePlace, threadIdOf } from './place.ts'
 import { markerId } from './render.ts'
 import { cut, plain } from './texts.ts'
+
+const maxThreadNameLength = 100
 
 export interface PosterOptions {
   /** With the bot token. It must neither retry nor wait for a rate limit: the delivery of cards does both. */
@@ -54,8 +61,8 @@ export class DiscordPoster {
 
   /** Posts in the thread where the command was typed, else below the card that it belongs to, else to its target. */
   async postInPlace(post: Post, rootPosted: string | undefined): Promise<string> {
-    const typedIn = threadIdOf(post.card.thread)
-    if (typedIn !== undefined) return this.postOnce(post, typedIn)
+    const commandThreadId = threadIdOf(post.card.thread)
+    if (commandThreadId !== undefined) return this.postOnce(post, commandThreadId)
 
     const root = parsePlace(rootPosted ?? ephemeral)
     return root.channel === ephemeral ? this.postToTarget(post) : this.#postInThread(post, root)
@@ -81,7 +88,7 @@ export class DiscordPoster {
 
   async #openThread(card: ShownCard, { channel, message }: Place): Promise<void> {
     const title = (await this.#options.card(card.thread!))?.message.title ?? card.message.title
-    const name = cut(plain(title).replace(/\s+/g, ' ').trim(), 100) || 'Quorum'
+    const name = cut(plain(title).replace(/\s+/g, ' ').trim(), maxThreadNameLength) || 'Quorum'
     const body = { name, auto_archive_duration: ThreadAutoArchiveDuration.OneDay }
     await this.#options.rest.post(Routes.threads(channel, message), { body }).catch((error: unknown) => {
       if (!isCode(error, Code.threadExists)) throw error
@@ -91,26 +98,26 @@ export class DiscordPoster {
   /** Posts to the card's target: a channel, or a person in their direct messages. */
   async postToTarget(post: Post): Promise<string> {
     const target = idOf(post.card.target)
-    const known = this.#directMessages.get(target)
+    const directChannelId = this.#directMessages.get(target)
     try {
-      return await this.postOnce(post, known ?? target)
+      return await this.postOnce(post, directChannelId ?? target)
     } catch (error) {
-      if (known !== undefined || !isCode(error, Code.unknownChannel)) throw error
+      if (directChannelId !== undefined || !isCode(error, Code.unknownChannel)) throw error
 
       const body = { recipient_id: target }
-      const opened = await this.#options.rest.post(Routes.userChannels(), { body }).catch((refused) => {
-        // It is no person either.
-        throw codeOf(refused) === undefined ? refused : error
+      const directChannel = await this.#options.rest.post(Routes.userChannels(), { body }).catch((openError) => {
+        // The target is not a person either, so "unknown channel" is the error to report.
+        throw codeOf(openError) === undefined ? openError : error
       })
-      const { id } = opened as { id: string }
+      const { id } = directChannel as { id: string }
       this.#directMessages.set(target, id)
       return this.postOnce(post, id)
     }
   }
 
   async postOnce(post: Post, channel: string, repliesTo?: object): Promise<string> {
-    const earlier = post.isRetry ? await this.#findPosted(post.card, channel) : undefined
-    if (earlier !== undefined) return `${channel}/${earlier}`
+    const existingId = post.isRetry ? await this.#findPosted(post.card, channel) : undefined
+    if (existingId !== undefined) return `${channel}/${existingId}`
 
     const settings: Record<string, unknown> = { nonce: post.nonce, enforce_nonce: true }
     if (repliesTo) settings.message_reference = repliesTo

@@ -1,3 +1,9 @@
+/**
+ * Sends "ephemeral" messages, which only one person sees, such as a refusal of their command.
+ *
+ * They go through the webhook of that person's interaction (their command or click), whose token lasts 15 minutes.
+ * Without a usable token the result is `no-token`, and the caller must find another way to reach the person.
+ */
 import { MessageFlags, type REST, Routes } from 'discord.js'
 import { asEdit, type Drawing, send } from './drawings.ts'
 import { Code, isCode } from './errors.ts'
@@ -54,8 +60,8 @@ export class PrivateReplies {
     if (kind === 'reply')
       return rest.patch(Routes.webhookMessage(applicationId, token), { ...asEdit({ body, files }), auth: false })
 
-    const hidden = { ...body, flags: body.flags | MessageFlags.Ephemeral }
+    const ephemeralBody = { ...body, flags: body.flags | MessageFlags.Ephemeral }
     const query = new URLSearchParams({ wait: 'true' })
-    return rest.post(Routes.webhook(applicationId, token), { body: hidden, files, query, auth: false })
+    return rest.post(Routes.webhook(applicationId, token), { body: ephemeralBody, files, query, auth: false })
   }
 }

@@ -1,5 +1,14 @@
+/**
+ * Registers Quorum's slash commands with Discord, which offers people only what is registered.
+ *
+ * To avoid needless writes, the registered commands are read and compared first. Discord returns them with added ids
+ * and without empty or false values, so both sides are reduced to the same keys before the comparison.
+ */
 import { InteractionContextType, type REST, Routes } from 'discord.js'
 import type { Definition } from './definitions.ts'
+
+/** Discord's integration type for an app that is installed in a server, not in a person's account. */
+const guildInstall = 0
 
 export interface Registration {
   rest: Pick<REST, 'get' | 'put'>
@@ -10,17 +19,17 @@ export interface Registration {
 }
 
 /** A server, or the application as a whole, with the commands that it should have. */
-interface Place {
+interface CommandScope {
   name: string
   route: `/${string}`
   wanted: readonly object[]
 }
 
 /** The commands that belong to no single server. Only these can be offered in direct messages. */
-function globalCommands({ guilds, commands }: Registration): object[] {
+function buildGlobalCommands({ guilds, commands }: Registration): object[] {
   const { Guild, BotDM } = InteractionContextType
   const contexts = guilds.length === 0 ? [Guild, BotDM] : [BotDM]
-  return commands.map((command) => ({ ...command, contexts, integration_types: [0] }))
+  return commands.map((command) => ({ ...command, contexts, integration_types: [guildInstall] }))
 }
 
 /**
@@ -30,20 +39,20 @@ function globalCommands({ guilds, commands }: Registration): object[] {
 export async function register(registration: Registration): Promise<{ changed: string[]; failed: string[] }> {
   const { rest, guilds, commands, log } = registration
   const { id } = (await rest.get(Routes.currentApplication())) as { id: string }
-  const places: Place[] = guilds.map((guild) => ({
+  const scopes: CommandScope[] = guilds.map((guild) => ({
     name: guild,
     route: Routes.applicationGuildCommands(id, guild),
     wanted: commands,
   }))
-  places.push({ name: 'everywhere', route: Routes.applicationCommands(id), wanted: globalCommands(registration) })
+  scopes.push({ name: 'everywhere', route: Routes.applicationCommands(id), wanted: buildGlobalCommands(registration) })
 
   const result = { changed: [] as string[], failed: [] as string[] }
-  for (const { name, route, wanted } of places) {
+  for (const { name, route, wanted } of scopes) {
     try {
       const registered = (await rest.get(route, {
         query: new URLSearchParams({ with_localizations: 'true' }),
       })) as object[]
-      if (isSame(registered, wanted)) continue
+      if (areCommandsEqual(registered, wanted)) continue
 
       await rest.put(route, { body: wanted })
       result.changed.push(name)
@@ -97,7 +106,7 @@ function toComparable(value: unknown): unknown {
   return entries
 }
 
-function isSame(registered: readonly object[], wanted: readonly object[]): boolean {
+function areCommandsEqual(registered: readonly object[], wanted: readonly object[]): boolean {
   // Discord fills in the type of a command, so only the types of its options are compared.
   const describe = (command: object): string => JSON.stringify(toComparable({ ...command, type: undefined }))
   const describeAll = (commands: readonly object[]): string => JSON.stringify(commands.map(describe).sort())

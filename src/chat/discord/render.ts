@@ -1,3 +1,14 @@
+/**
+ * Renders a card, Quorum's platform-neutral message, as Discord's "components v2": a coloured container with texts, a
+ * picture, files and buttons.
+ *
+ * Discord refuses a whole message whose texts exceed 4000 characters together, and a card can hold a table of hundreds
+ * of guests. So the texts are written from top to bottom against one budget, and a table or shell script that does not
+ * fit is also attached as a file. Text from people and guests is escaped, and mentions are off.
+ *
+ * The first component carries an id derived from the card's key. Nobody sees it, but after a lost answer the sender
+ * finds the message by it instead of posting again.
+ */
 import { createHash } from 'node:crypto'
 import {
   type APIComponentInContainer,
@@ -33,6 +44,12 @@ import { fieldText, forInlineCode, isDetail, markPrefix, plainValues } from '../
 import { translate } from '../texts.ts'
 import { alignedLines, tableText } from './table.ts'
 import { code, codeOverhead, cut, escaped, plain } from './texts.ts'
+
+/** Room that is kept for the line "and N more". */
+const moreLineLength = 16
+const buttonsPerRow = 5
+const maxUrlLength = 2048
+const maxAltLength = 1024
 
 /** Discord's limit for all texts of a message together is 4000 characters. */
 const maxTextLength = 3900
@@ -84,9 +101,9 @@ export const markerId = (card: string): number =>
 export function render(message: Message, card: string, { language, simulated }: CardStyle): Rendered {
   const components: APIComponentInContainer[] = [
     ...layOutTexts(message, language).parts.map(textDisplay),
-    ...imageGallery(message),
+    ...buildImageGallery(message),
     ...attachedFiles(message),
-    ...buttonRows(message.actions ?? [], card),
+    ...buildButtonRows(message.actions ?? [], card),
   ]
   if (simulated !== undefined) components.push(textDisplay(footer(simulated)))
 
@@ -109,12 +126,12 @@ export function renderShort(
     if (sentence !== undefined) lines.push(linkChannels(escaped(sentence, 500), error))
   }
 
-  // A card for one person stands in a channel here, so it says no more than it must.
+  // With `to`, a private card is shown in a public channel, so its values are left out.
   if (to === undefined) {
-    if (message.quote) lines.push(block(message.quote, limits.hint + codeOverhead))
+    if (message.quote) lines.push(codeBlock(message.quote, limits.hint + codeOverhead))
     const values = plainValues(message).join('\n')
     if (values !== '') lines.push(escaped(values, limits.plainValues))
-    if (message.request) lines.push(requestLine(message.request))
+    if (message.request) lines.push(writeRequestLine(message.request))
   }
 
   if (simulated !== undefined) lines.push(footer(simulated))
@@ -163,7 +180,7 @@ export function renderNotice(card: string, person: string, { language }: CardSty
 const footer = (simulated: string) => `-# **${simulated}**`
 
 /** Discord reads neither markdown nor mentions between backticks. */
-function requestLine({ by, line }: Requested): string {
+function writeRequestLine({ by, line }: Requested): string {
   const command = cut(forInlineCode(plain(line)).replace(/^\/pve (?=[a-z])/, '/'), limits.line) || '–'
   return `-# ${escaped(forInlineCode(by), limits.person)}: \`${command}\``
 }
@@ -201,32 +218,38 @@ class TextBudget {
 /** Writes the texts of a card from top to bottom. */
 function layOutTexts(message: Message, language: Language): { parts: string[]; isTableWhole: boolean } {
   const { error, quote, table, log, fields = [], progress, image } = message
-  const request = message.request ? requestLine(message.request) : ''
+  const request = message.request ? writeRequestLine(message.request) : ''
   const budget = new TextBudget(maxTextLength - request.length)
 
   budget.add(() => `**${iconOf(message)} ${escaped(message.title, limits.title)}**`)
   if (error) {
     const { says, raw, hint } = error
     budget.addPlain(says, limits.says)
-    if (raw) budget.add((room) => block(raw, Math.min(limits.raw, room)))
+    if (raw) budget.add((room) => codeBlock(raw, Math.min(limits.raw, room)))
     budget.add((room) => linkChannels(escaped(`→ ${hint}`, Math.min(limits.hint, room)), error))
   }
   budget.addPlain(message.text, limits.text)
-  if (quote) budget.add((room) => block(quote, room))
+  if (quote) budget.add((room) => codeBlock(quote, room))
   if (progress) budget.add(() => `${progressText(progress)} ${escaped(progress.label ?? '', limits.label)}`.trimEnd())
 
   const mainFields = fields.filter((field) => !isDetail(field))
-  budget.add((room) => fieldLines(mainFields, fieldLine, room, language))
+  budget.add((room) => writeFieldLines(mainFields, writeFieldLine, room, language))
 
   // Details follow the table, but a long table must not take their room.
-  const details = fieldLines(fields.filter(isDetail), detailLine, table ? budget.room / 2 : budget.room, language)
+  const details = writeFieldLines(
+    fields.filter(isDetail),
+    writeDetailLine,
+    table ? budget.room / 2 : budget.room,
+    language,
+  )
   const shownTable = table && tableText(table, budget.room - details.length, language)
   if (shownTable) budget.add(() => shownTable.text)
   budget.add(() => details)
 
-  if (log?.length) budget.add((room) => block(excerptFor(message)(log.map(plain), room - codeOverhead, language), room))
+  if (log?.length)
+    budget.add((room) => codeBlock(excerptFor(message)(log.map(plain), room - codeOverhead, language), room))
 
-  const isImageHidden = image && !findPicture(message) && !isPublic(image.url)
+  const isImageHidden = image && !findPicture(message) && !isFetchableUrl(image.url)
   if (isImageHidden) budget.addPlain(image.alt, limits.label)
 
   if (request !== '') budget.parts.push(request)
@@ -247,17 +270,22 @@ export function withOverflowFiles(message: Message, language: Language): Message
   return { ...message, files }
 }
 
-function block(text: string, maxLength: number): string {
-  const kept = cut(plain(text).trimEnd(), maxLength - codeOverhead)
-  return kept.trim() === '' ? '' : code(kept)
+function codeBlock(text: string, maxLength: number): string {
+  const cutText = cut(plain(text).trimEnd(), maxLength - codeOverhead)
+  return cutText.trim() === '' ? '' : code(cutText)
 }
 
-function fieldLines(fields: readonly Field[], write: typeof fieldLine, maxLength: number, language: Language): string {
+function writeFieldLines(
+  fields: readonly Field[],
+  write: typeof writeFieldLine,
+  maxLength: number,
+  language: Language,
+): string {
   const lines: string[] = []
   let length = 0
   for (const [index, field] of fields.entries()) {
     const line = write(field, language)
-    if (length + line.length + 16 > maxLength) {
+    if (length + line.length + moreLineLength > maxLength) {
       lines.push(andMore(fields.length - index, language))
       break
     }
@@ -267,40 +295,41 @@ function fieldLines(fields: readonly Field[], write: typeof fieldLine, maxLength
   return lines.join('\n')
 }
 
-function fieldLine(field: Field, language: Language): string {
+function writeFieldLine(field: Field, language: Language): string {
   const { name, value, url } = field
   const head = `**${escaped(name, limits.fieldName)}**`
-  if (isLinkable(url)) return `${head} ${markPrefix(field)}${link(url, field.short ?? value)}`
+  if (isLinkable(url)) return `${head} ${markPrefix(field)}${writeLink(url, field.short ?? value)}`
   if (isShellField(field)) return `${head}\n${code(firstLines(plain(value).split('\n'), limits.shell, language))}`
 
   const text = fieldText(field)
   // Several lines are usually commands to copy.
-  if (text.includes('\n')) return `${markPrefix(field)}${head}\n${block(field.short ?? value, limits.field)}`
+  if (text.includes('\n')) return `${markPrefix(field)}${head}\n${codeBlock(field.short ?? value, limits.field)}`
   return `${head} ${escaped(text || '–', limits.field)}`
 }
 
 /** Small type ends with its line, so a detail has only one. */
-function detailLine(field: Field, language: Language): string {
+function writeDetailLine(field: Field, language: Language): string {
   const value = (field.short ?? field.value).replaceAll('\n', ' · ')
-  return `-# ${fieldLine({ ...field, short: value }, language)}`
+  return `-# ${writeFieldLine({ ...field, short: value }, language)}`
 }
 
-function link(url: string, label: string): string {
+function writeLink(url: string, label: string): string {
   // Discord does not render a link whose label contains a URL.
   if (label.includes('://')) return `<${url}>`
   // Between backticks nothing is escaped, so a bracket there could end the label.
   return `[${escaped(plain(label).replace(/[\s`]+/g, ' '), limits.label)}](${url})`
 }
 
-const isPublic = (url: string): boolean => /^https?:\/\//.test(url) && URL.canParse(url) && url.length <= 2048
+const isFetchableUrl = (url: string): boolean =>
+  /^https?:\/\//.test(url) && URL.canParse(url) && url.length <= maxUrlLength
 
 /** In base64: Discord's limit for a file is 10 MiB. */
-const longestPicture = 12_000_000
+const maxPictureBase64Length = 12_000_000
 
 /** The picture that a message contains (`data:image/png;base64,…`). It is sent as a file, which the message names. */
 function findPicture({ image }: Message): { name: string; data: Buffer; contentType: string } | undefined {
   const data = /^data:image\/(png|jpeg|gif);base64,([A-Za-z0-9+/=]+)$/.exec(image?.url ?? '')
-  if (!data || data[2]!.length > longestPicture) return undefined
+  if (!data || data[2]!.length > maxPictureBase64Length) return undefined
   return { name: `picture.${data[1]}`, data: Buffer.from(data[2]!, 'base64'), contentType: `image/${data[1]}` }
 }
 
@@ -323,31 +352,33 @@ export function withoutFiles({ files: _, ...message }: Message): Message {
 const attachedFiles = ({ files = [] }: Message): APIComponentInContainer[] =>
   files.map(({ name }) => ({ type: ComponentType.File, file: { url: `attachment://${name}` } }))
 
-function imageGallery(message: Message): APIComponentInContainer[] {
+function buildImageGallery(message: Message): APIComponentInContainer[] {
   const { image } = message
   const attached = findPicture(message)
   const url = attached ? `attachment://${attached.name}` : image?.url
   if (!image || url === undefined) return []
-  if (!attached && !isPublic(url)) return []
+  if (!attached && !isFetchableUrl(url)) return []
 
-  const description = cut(plain(image.alt), 1024)
+  const description = cut(plain(image.alt), maxAltLength)
   const item = description ? { media: { url }, description } : { media: { url } }
   return [{ type: ComponentType.MediaGallery, items: [item] }]
 }
 
-const styles = { primary: ButtonStyle.Primary, danger: ButtonStyle.Danger, plain: ButtonStyle.Secondary } as const
+const buttonStyles = { primary: ButtonStyle.Primary, danger: ButtonStyle.Danger, plain: ButtonStyle.Secondary } as const
 
 /** Discord takes five buttons in a row, and a card shows two rows. */
-function buttonRows(actions: readonly Action[], card: string): APIComponentInContainer[] {
+function buildButtonRows(actions: readonly Action[], card: string): APIComponentInContainer[] {
   const buttons = actions
     .filter((action) => buttonId(action, card).length <= limits.id)
     .map((action) => ({
       type: ComponentType.Button as const,
-      style: styles[action.style ?? 'plain'],
+      style: buttonStyles[action.style ?? 'plain'],
       custom_id: buttonId(action, card),
       label: cut(plain(action.label), limits.button) || action.id,
     }))
 
-  const rows = [buttons.slice(0, 5), buttons.slice(5, 10)].filter((row) => row.length > 0)
+  const rows = [buttons.slice(0, buttonsPerRow), buttons.slice(buttonsPerRow, 2 * buttonsPerRow)].filter(
+    (row) => row.length > 0,
+  )
   return rows.map((components) => ({ type: ComponentType.ActionRow, components }))
 }

@@ -1,3 +1,17 @@
+/**
+ * Decides where and how each card appears in Discord. A card is a message that Quorum edits as its state changes.
+ *
+ * The delivery of cards calls `post` once and then `edit`, and stores the returned place. After a crash or a lost
+ * answer it calls `post` again with `isRetry`, and the poster then looks for the earlier message in the channel before
+ * it sends.
+ *
+ * Most branches concern cards for one person (`onlyTo`). Discord shows a private message only through the token of that
+ * person's command or click, which lasts 15 minutes. Without it, an answer goes to their direct messages, and only a
+ * refusal may appear in the channel, in a short form.
+ *
+ * A card that nobody asked for, such as an incident, is first posted as plain text and then edited into its layout,
+ * because push notifications show nothing of that layout.
+ */
 import { createHash } from 'node:crypto'
 import { ChannelType, Routes } from 'discord.js'
 import { pushTitleOf } from '../../core/cards/push.ts'
@@ -21,6 +35,8 @@ import { DiscordPoster, idOf, type Post, type PosterOptions } from './poster.ts'
 import { PrivateReplies, type ReplyResult } from './private-replies.ts'
 import { filesOf, renderNotice, renderPush, renderShort } from './render.ts'
 import type { SlashSyntax } from './syntax.ts'
+
+const maxNonceLength = 25
 
 interface Options extends PosterOptions {
   applicationId: string
@@ -79,9 +95,9 @@ export class DiscordSender {
 
   async #post(card: ShownCard, { isRetry, rootPosted, replacedPosted = '' }: PostAttempt): Promise<string> {
     const person = findOnlyReader(card)
-    const nonce = nonceOf(card.key + replacedPosted)
+    const nonce = computeNonce(card.key + replacedPosted)
     if (person !== undefined && !isRefusal(card))
-      return this.#postPrivateAnswer({ card, drawings: this.#drawingsOf(card), nonce, isRetry }, person)
+      return this.#postPrivateAnswer({ card, drawings: this.#buildDrawings(card), nonce, isRetry }, person)
 
     const interaction = await this.#privateReplies.findInteraction(card.key)
     if (person !== undefined) {
@@ -93,22 +109,22 @@ export class DiscordSender {
       const post = { card, drawings, nonce, isRetry }
       return this.#poster.postInPlace(post, rootPosted).catch((error) => this.#postElsewhere(post, rootPosted, error))
     }
-    const look = this.#options.lookOf(card)
+    const style = this.#options.lookOf(card)
 
     // Nobody is watching for an unexpected card, so people first see it as a notification.
     const isUnexpected = !isAnswer(card) || card.mentions !== undefined
     const isAttachment = card.thread !== undefined && filesOf(card.message).length > 0
     if (person === undefined && isUnexpected && !isAttachment) {
       const push = { ...card.message, title: pushTitleOf(card.message) }
-      const pushed = await postAs([{ body: renderPush(push, card.key, look) }])
-      await this.#redraw(card, parsePlace(pushed))
-      return pushed
+      const pushPosted = await postAs([{ body: renderPush(push, card.key, style) }])
+      await this.#redraw(card, parsePlace(pushPosted))
+      return pushPosted
     }
 
     const drawings =
       person === undefined
-        ? this.#drawingsOf(card)
-        : [{ body: renderShort(this.#options.syntax.rewrite(card.message), card.key, person, look) }]
+        ? this.#buildDrawings(card)
+        : [{ body: renderShort(this.#options.syntax.rewrite(card.message), card.key, person, style) }]
     const posted = await postAs(drawings)
     if (interaction?.kind === 'reply') this.#privateReplies.removeThinking(card.key, interaction)
     return posted
@@ -128,7 +144,7 @@ export class DiscordSender {
       return isForOnePerson ? posted : this.#post(card, { isRetry: false, rootPosted, replacedPosted: posted })
     }
 
-    // Everybody saw that the cluster was being read, but how it ended concerns the asker alone.
+    // The interim state was public, but the result is for the requester alone, so the public message is replaced.
     if (isForOnePerson && !isRefusal(card)) {
       await this.#delete(place)
       return this.#post(card, { isRetry: false, rootPosted, replacedPosted: posted })
@@ -162,9 +178,12 @@ export class DiscordSender {
 
         // The notice has its own key, so that an interim message of the card is not taken for it.
         const key = `${card.key}~unsent`
-        const look = this.#options.lookOf(card)
-        const drawings = [{ body: renderShort(describeUnsentAnswer(look.language), key, person, look) }]
-        return this.#poster.postInPlace({ ...post, card: { ...card, key }, drawings, nonce: nonceOf(key) }, undefined)
+        const style = this.#options.lookOf(card)
+        const drawings = [{ body: renderShort(describeUnsentAnswer(style.language), key, person, style) }]
+        return this.#poster.postInPlace(
+          { ...post, card: { ...card, key }, drawings, nonce: computeNonce(key) },
+          undefined,
+        )
       })
 
     // Such a place is never edited, so the answer cannot replace the notice later.
@@ -191,7 +210,7 @@ export class DiscordSender {
 
     const recipient = idOf(card.target)
     const drawings = [{ body: renderNotice(card.key, recipient, this.#options.lookOf(card)) }]
-    const post = { card, drawings, nonce: nonceOf(card.key), isRetry }
+    const post = { card, drawings, nonce: computeNonce(card.key), isRetry }
     const posted = await this.#poster.postOnce(post, threadIdOf(thread) ?? idOf(target))
 
     // The card of the thread may answer somebody else's command.
@@ -203,11 +222,11 @@ export class DiscordSender {
   }
 
   #showPrivately(card: ShownCard, interaction: OpenInteraction | undefined): Promise<ReplyResult> {
-    return this.#privateReplies.show(() => this.#drawingsOf(card), interaction)
+    return this.#privateReplies.show(() => this.#buildDrawings(card), interaction)
   }
 
   async #redraw(card: ShownCard, { channel, message }: Place): Promise<void> {
-    const drawings = this.#drawingsOf(card).map((drawing) => withMentions(drawing, card.mentions))
+    const drawings = this.#buildDrawings(card).map((drawing) => withMentions(drawing, card.mentions))
     await send(drawings, (drawing) =>
       this.#options.rest.patch(Routes.channelMessage(channel, message), asEdit(drawing)),
     )
@@ -225,7 +244,7 @@ export class DiscordSender {
     if (place.channel !== ephemeral) await this.#delete(place).catch(() => {})
   }
 
-  #drawingsOf(card: ShownCard): Drawing[] {
+  #buildDrawings(card: ShownCard): Drawing[] {
     return drawingsOf(this.#options.syntax.rewrite(card.message), card.key, this.#options.lookOf(card))
   }
 
@@ -238,23 +257,28 @@ export class DiscordSender {
     const { card } = post
     if (!isPlaceClosed(refusal) || card.origin) throw refusal
 
-    const look = this.#options.lookOf(card)
-    const moved = { ...card, message: withNote(card.message, translate('movedHere', [look.language])) }
+    const style = this.#options.lookOf(card)
+    const movedCard = { ...card, message: withNote(card.message, translate('movedHere', [style.language])) }
     const person = await findWaitingPerson(card, 'discord', this.#options.findRequester)
-    const toPerson =
+    const directMessagePosts =
       person === undefined
         ? []
-        : [{ ...post, card: { ...card, target: `discord:${person}` }, drawings: this.#drawingsOf(moved) }]
+        : [{ ...post, card: { ...card, target: `discord:${person}` }, drawings: this.#buildDrawings(movedCard) }]
 
     const thread = threadIdOf(card.thread) ?? parsePlace(rootPosted ?? ephemeral).channel
-    let alternatives: Post[] = toPerson
+    let alternatives: Post[] = directMessagePosts
     if (thread !== ephemeral) {
-      const short = {
-        body: renderShort(this.#options.syntax.rewrite(moved.message), card.key, findOnlyReader(card) ?? person, look),
+      const shortDrawing = {
+        body: renderShort(
+          this.#options.syntax.rewrite(movedCard.message),
+          card.key,
+          findOnlyReader(card) ?? person,
+          style,
+        ),
       }
       const isConfidential = card.onlyTo !== undefined || (await this.#isPrivate(thread))
-      if (isConfidential) alternatives = [...toPerson, { ...post, drawings: [short] }]
-      else alternatives = [{ ...post, drawings: this.#drawingsOf(moved) }, ...toPerson]
+      if (isConfidential) alternatives = [...directMessagePosts, { ...post, drawings: [shortDrawing] }]
+      else alternatives = [{ ...post, drawings: this.#buildDrawings(movedCard) }, ...directMessagePosts]
     }
 
     for (const alternative of alternatives) {
@@ -285,5 +309,6 @@ const findOnlyReader = ({ onlyTo }: ShownCard): string | undefined =>
 /** Of the cards for one person, only a refusal may stand in a channel when it cannot be shown in private. */
 const isRefusal = ({ message }: ShownCard): boolean => message.error !== undefined
 
-/** Discord takes at most 25 characters. */
-const nonceOf = (text: string): string => createHash('sha256').update(text).digest('base64url').slice(0, 25)
+/** Derives the nonce from the card, so that a retry has the same one. */
+const computeNonce = (text: string): string =>
+  createHash('sha256').update(text).digest('base64url').slice(0, maxNonceLength)

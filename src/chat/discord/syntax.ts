@@ -1,3 +1,10 @@
+/**
+ * Rewrites the commands that Quorum's messages suggest into the form that Discord accepts.
+ *
+ * Messages are written once for all chats, with commands as plain lines. In Discord the same command is a slash command
+ * with English names and named options, so a copied `vm start web1` would not work there. Candidates are found by
+ * pattern and read with the real parser. Whatever does not parse as a command is left unchanged.
+ */
 import { UserError } from '../../core/errors.ts'
 import type { Message } from '../../core/message.ts'
 import { describeArg, findArg } from '../../core/values/args.ts'
@@ -58,14 +65,14 @@ export class SlashSyntax {
 
   /** A line that is no command stays as it is. */
   #rewriteLine(line: string): string {
-    const read = /^[/a-z][^`]*$/.test(line) ? tryReadLine(line, this.#catalogue) : undefined
-    if (!read) return line
+    const parsedLine = /^[/a-z][^`]*$/.test(line) ? tryReadLine(line, this.#catalogue) : undefined
+    if (!parsedLine) return line
 
     // The name of a group alone is read as a request for help, but in a text it is only a word.
-    const isGroupName = this.#catalogue.groupNamed(line) && read.entry.path === 'help'
+    const isGroupName = this.#catalogue.groupNamed(line) && parsedLine.entry.path === 'help'
     if (isGroupName) return line
 
-    const { entry, rest } = read
+    const { entry, rest } = parsedLine
     const { name, word } = this.#commands.find(({ entries }) => entries.includes(entry))!
     const slashCommand = `/${name}${entry.path.slice(word.length)}`
 
@@ -74,11 +81,11 @@ export class SlashSyntax {
     if (isUsage) return [slashCommand, ...rest.map(({ text }) => text)].join(' ')
 
     try {
-      const given = assignArguments(rest, entry.command)
-      const lacksOption = given.at !== undefined && !hasAtOption(entry)
+      const assigned = assignArguments(rest, entry.command)
+      const lacksOption = assigned.at !== undefined && !hasAtOption(entry)
       if (lacksOption) return `/${freeText.command} ${freeText.option}:${line.replace(/^\/(?:pve )?/, '')}`
 
-      return [slashCommand, ...writeOptions(entry, given)].join(' ')
+      return [slashCommand, ...writeOptions(entry, assigned)].join(' ')
     } catch (error) {
       if (error instanceof UserError) return line
       throw error
@@ -89,13 +96,13 @@ export class SlashSyntax {
 /** Values have no quotes, since Discord would make them part of the value. */
 function writeOptions(entry: Entry, { values, cluster, explain, at }: GivenArguments): string[] {
   const { shared } = splitArguments(entry)
-  const given = Object.entries(values)
-  const options = given
+  const entries = Object.entries(values)
+  const options = entries
     .filter(([name]) => !shared.includes(name))
     .map(([name, value]) => `${name}:${writeOptionValue(entry, name, value)}`)
 
   // Arguments without an option of their own are typed into the option `more`.
-  const more = completedLine('', Object.fromEntries(given.filter(([name]) => shared.includes(name)))).trim()
+  const more = completedLine('', Object.fromEntries(entries.filter(([name]) => shared.includes(name)))).trim()
   if (more) options.push(`more:${more}`)
 
   if (cluster) options.push(`cluster:${cluster}`)

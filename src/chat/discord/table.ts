@@ -1,4 +1,10 @@
-/** Discord has no tables, so this writes one as a code block or as a list. */
+/**
+ * Writes a table for Discord, which has no tables.
+ *
+ * A code block keeps columns aligned, but only until a phone wraps its lines. So a narrow table without emoji becomes a
+ * code block, and any other a list with one entry for each row, such as `**web1** · running · pve1`. With more than
+ * three columns each value is labelled with its heading, if all rows still fit.
+ */
 import stringWidth from 'string-width'
 import type { Language } from '../../core/language.ts'
 import type { Table } from '../../core/message.ts'
@@ -15,15 +21,15 @@ const maxPaddedWidth = 80
 const maxHeadingsLength = 500
 const rightToLeft = /[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc]/
 
-const oneLine = (text: string): string => text.replace(/\s+/g, ' ').trim() || '–'
+const toOneLine = (text: string): string => text.replace(/\s+/g, ' ').trim() || '–'
 
 /** Text from right to left is isolated, so that it does not reverse its neighbours. */
 const isolateDirection = (text: string): string => (rightToLeft.test(text) ? `\u2068${text}\u2069` : text)
 
 const padToWidth = (text: string, width: number): string => text + ' '.repeat(Math.max(0, width - stringWidth(text)))
 
-function align(texts: readonly (readonly string[])[]): string[] {
-  const rows = texts.map((row) => row.map((text) => isolateDirection(oneLine(plain(text)))))
+function alignColumns(texts: readonly (readonly string[])[]): string[] {
+  const rows = texts.map((row) => row.map((text) => isolateDirection(toOneLine(plain(text)))))
   const widths = (rows[0] ?? []).map((_, i) =>
     Math.max(0, ...rows.map((row) => stringWidth(row[i] ?? '')).filter((width) => width <= maxPaddedWidth)),
   )
@@ -37,7 +43,7 @@ function align(texts: readonly (readonly string[])[]): string[] {
 }
 
 /** Every row with its full values, in aligned columns. */
-export const alignedLines = ({ columns, rows }: Table): string[] => align([columns, ...rows])
+export const alignedLines = ({ columns, rows }: Table): string[] => alignColumns([columns, ...rows])
 
 /**
  * A table in at most `maxLength` characters. A narrow one is a code block. Any other is a list, whose lines can wrap and hold dots
@@ -54,12 +60,12 @@ export function tableText(table: Table, maxLength: number, language: Language): 
   }
 
   // One character more than fits, so that a cell that had to be cut is never shown.
-  const writeCell = (text: string): string => isolateDirection(escaped(oneLine(text), maxLength + 1))
+  const writeCell = (text: string): string => isolateDirection(escaped(toOneLine(text), maxLength + 1))
 
   const writeList = (headings: string[], writeRow: (row: Cell[]) => string): Excerpt => {
-    const head = `-# ${escaped(headings.map(oneLine).join(' · '), Math.min(maxHeadingsLength, Math.floor(maxLength / 2)))}`
-    const { text, isWhole } = writeFirst(rows, writeRow, maxLength - head.length - 1, language)
-    return { text: `${head}\n${text}`.trimEnd(), isWhole }
+    const headingLine = `-# ${escaped(headings.map(toOneLine).join(' · '), Math.min(maxHeadingsLength, Math.floor(maxLength / 2)))}`
+    const { text, isWhole } = writeFirst(rows, writeRow, maxLength - headingLine.length - 1, language)
+    return { text: `${headingLine}\n${text}`.trimEnd(), isWhole }
   }
 
   const writeName = ([first]: Cell[]): string => `${markPrefix(first!)}**${writeCell(first!.short ?? first!.text)}**`
@@ -79,6 +85,6 @@ function alignForPhone(columns: string[], rows: Cell[][]): string[] | undefined 
   const hasSymbols = rows.some((row) => row.some((cell) => /[\p{Extended_Pictographic}▰▱█░]/u.test(cellText(cell))))
   if (hasSymbols) return undefined
 
-  const lines = align([columns, ...rows.map((row) => row.map(cellText))])
+  const lines = alignColumns([columns, ...rows.map((row) => row.map(cellText))])
   return lines.every((line) => stringWidth(line) <= phoneWidth) ? lines : undefined
 }

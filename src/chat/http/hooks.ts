@@ -1,7 +1,15 @@
+/**
+ * The webhook through which Proxmox can tell Quorum that something has happened.
+ *
+ * Quorum learns about a cluster by polling it, and a notification only triggers the next poll early. So a forged or
+ * repeated one cannot raise a false alarm, and a lost one only costs the time until the regular poll.
+ */
 import { createHash, timingSafeEqual } from 'node:crypto'
 import { Hono } from 'hono'
 import { bodyLimit } from 'hono/body-limit'
 import type { Secret } from '../../core/secret.ts'
+
+const maxBodyBytes = 256 * 1024
 
 interface HookPorts {
   secret: Secret
@@ -16,7 +24,7 @@ interface HookPorts {
  */
 export function proxmoxHook({ secret, clusters, wake }: HookPorts): Hono {
   const app = new Hono()
-  app.use('/hooks/*', bodyLimit({ maxSize: 256 * 1024, onError: (c) => c.body(null, 413) }))
+  app.use('/hooks/*', bodyLimit({ maxSize: maxBodyBytes, onError: (c) => c.body(null, 413) }))
 
   app.post('/hooks/proxmox/:cluster?', async (c) => {
     const sentSecret =

@@ -1,3 +1,9 @@
+/**
+ * The endpoints with which operators monitor a Quorum process: readiness, and metrics for Prometheus.
+ *
+ * They have no authentication. Behind a reverse proxy on the same machine every request comes from the loopback
+ * address, so `forLocalRequests` judges by the headers instead.
+ */
 import { Hono } from 'hono'
 import { collectDefaultMetrics, Registry } from 'prom-client'
 import { hostOf, isLoopback } from '../../config/address.ts'

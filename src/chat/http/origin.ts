@@ -1,3 +1,10 @@
+/**
+ * Protects the web pages from requests that another site makes a visitor's browser send.
+ *
+ * Listening on 127.0.0.1 is not enough for that. Any page can post to a local port, which shows in the `Origin` header,
+ * and a site can make its own name resolve to 127.0.0.1 (DNS rebinding), which shows in the `Host` header.
+ */
+
 /** The names of this machine. The page of another site cannot have them as its `Host`. */
 const loopback = /^(?:localhost|127(?:\.\d{1,3}){3}|\[::1\])$/i
 

@@ -1,3 +1,10 @@
+/**
+ * The web page on which a person hands Quorum a secret, such as a password that a job needs.
+ *
+ * A secret typed into Slack or Discord would be stored by that platform. So the chat only shows a one-time link and a
+ * code, and the secret goes from the browser straight to the bot. This file has the form and its HTTP checks; the `box`
+ * port checks the code, counts the tries and keeps the secret.
+ */
 import { type Context, Hono } from 'hono'
 import { bodyLimit } from 'hono/body-limit'
 import { acceptLanguage, interpolate, type Language, pickLanguage } from '../../core/language.ts'
@@ -5,6 +12,8 @@ import { en } from '../../text/en.ts'
 import { es } from '../../text/es.ts'
 import { isOurHost, isOurOrigin } from './origin.ts'
 import { escaped, plainPage, plainPageHeaders } from './plain-page.ts'
+
+const maxBodyBytes = 32 * 1024
 
 const texts = { en: en.pages, es: es.pages }
 
@@ -33,11 +42,11 @@ interface SecretPorts {
 export function secretPages(ports: SecretPorts): Hono {
   const app = new Hono()
   app.use('/secret/*', async (c, next) => refuseOtherSites(c, ports.publicUrl, next))
-  app.use('/secret/*', bodyLimit({ maxSize: 32 * 1024, onError: (c) => c.text('', 413) }))
+  app.use('/secret/*', bodyLimit({ maxSize: maxBodyBytes, onError: (c) => c.text('', 413) }))
 
   app.get('/secret/:handle', async (c) => {
     const request = await ports.box.look(c.req.param('handle'))
-    return request ? sendPage(c, 200, request.language, formPage(request)) : sendGonePage(c)
+    return request ? sendPage(c, 200, request.language, buildFormPage(request)) : sendGonePage(c)
   })
 
   app.post('/secret/:handle', async (c) => {
@@ -55,12 +64,17 @@ export function secretPages(ports: SecretPorts): Hono {
     }
 
     if (result === 'unfit')
-      return sendPage(c, 422, request.language, formPage(request, interpolate(strings.unfit, { most: ports.longest })))
+      return sendPage(
+        c,
+        422,
+        request.language,
+        buildFormPage(request, interpolate(strings.unfit, { most: ports.longest })),
+      )
     return sendPage(
       c,
       403,
       request.language,
-      formPage(request, interpolate(strings.wrongCode, { left: result.triesLeft })),
+      buildFormPage(request, interpolate(strings.wrongCode, { left: result.triesLeft })),
     )
   })
 
@@ -109,7 +123,7 @@ function sendGonePage(c: Context): Response {
   return sendPage(c, 404, language, { title: strings.requestGone, body: `<p>${escaped(strings.requestGoneHint)}</p>` })
 }
 
-function formPage(request: SecretRequest, fault?: string): Page {
+function buildFormPage(request: SecretRequest, fault?: string): Page {
   const strings = texts[request.language]
   const { job, step = '' } = request
 

@@ -1,8 +1,14 @@
+/**
+ * Builds Slack's text blocks within a limit for the whole message.
+ *
+ * Besides the limit of each block, Slack refuses a message that is too long in total. Escaping makes a text longer (`<`
+ * becomes `&lt;`), so the budget counts what is actually sent. `mrkdwn` is Slack's own markup.
+ */
 import type { KnownBlock, MrkdwnElement } from '@slack/types'
 import { timestampsAsText } from '../../core/time.ts'
 import { cutCode, cutEscaped, escapeText, unescapeText } from './texts.ts'
 
-const longestLinkLabel = 200
+const maxLinkLabelLength = 200
 
 /** `verbatim`: Slack does not turn words of the text into links or mentions. */
 export const mrkdwn = (text: string): MrkdwnElement => ({ type: 'mrkdwn', text, verbatim: true })
@@ -28,14 +34,14 @@ export class TextBudget {
   }
 
   link(url: string, label: string): string {
-    const link = `<${escapeText(url)}|${cutCode(label.replace(/\s+/g, ' '), longestLinkLabel)}>`
+    const link = `<${escapeText(url)}|${cutCode(label.replace(/\s+/g, ' '), maxLinkLabelLength)}>`
     this.left -= link.length
     return link
   }
 
   #take(cut: (text: string, maxLength: number) => string, text: string, maxLength: number): string {
-    const kept = cut(text, Math.max(1, Math.min(maxLength, this.left))) || '–'
-    this.left -= kept.length
-    return kept
+    const shortened = cut(text, Math.max(1, Math.min(maxLength, this.left))) || '–'
+    this.left -= shortened.length
+    return shortened
   }
 }

@@ -1,3 +1,10 @@
+/**
+ * Handles clicks on the buttons of cards, the messages that Quorum posts and edits in Slack.
+ *
+ * A click is stored in Quorum's inbox and handled from there. Slack wants an acknowledgement within 3 s and does not
+ * deliver a click again, so a person is told privately if theirs could not be stored. The event id is made of the
+ * message, the time of the click and the person, so a duplicate counts once.
+ */
 import type { App, BlockAction } from '@slack/bolt'
 import { readButtonId } from '../../core/message.ts'
 import type { Click } from '../../orders/events.ts'

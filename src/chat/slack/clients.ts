@@ -1,3 +1,10 @@
+/**
+ * Creates the clients of Slack's Web API.
+ *
+ * There are three with the same token, so that the kinds of call do not wait for each other: final states of messages,
+ * progress that is soon replaced, and calls that must finish within Slack's 3 s for a click. Quorum does its own
+ * retries and rate limiting, so the SDK's are switched off.
+ */
 import { type Logger, LogLevel, webApi } from '@slack/bolt'
 import type { Secret } from '../../core/secret.ts'
 import { steadyNow } from '../../core/time.ts'
@@ -40,13 +47,13 @@ export function clientOptions(apiUrl: string | undefined, timeout: number) {
 /** @param names which groups the configuration names: for the others Slack is not asked, so their scope is not needed */
 export function openClients(options: SlackAccess & { names: { members: boolean; groups: boolean } }): SlackClients {
   const { botToken, apiUrl, log, names } = options
-  const client = (timeout: number) =>
+  const createClient = (timeout: number) =>
     new webApi.WebClient(botToken.reveal(), { ...clientOptions(apiUrl, timeout), logger: sdkLogger(log) })
   const health = new SlackHealth(log)
-  const interactive = client(interactiveTimeoutMs)
+  const interactive = createClient(interactiveTimeoutMs)
   return {
-    final: client(callTimeoutMs),
-    edits: client(callTimeoutMs),
+    final: createClient(callTimeoutMs),
+    edits: createClient(callTimeoutMs),
     interactive,
     health,
     responses: new ResponseUrls(steadyNow),

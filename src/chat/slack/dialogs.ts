@@ -1,3 +1,12 @@
+/**
+ * Opens Quorum's forms as modal dialogs in Slack, and handles what people do in them. modal.ts draws them.
+ *
+ * Slack allows 3 s for each step: to open a dialog with the `trigger_id` of a command or click, to answer a submission,
+ * and to return suggestions. So the lookups have shorter limits and a fallback. For example, if checking the values
+ * takes too long, they are stored unchecked, and the bot checks them when it handles the form.
+ *
+ * A form belongs to a card, one of Quorum's messages. Submitting or closing it is stored as a click on that card.
+ */
 import type { App, BlockAction } from '@slack/bolt'
 import type { ModalView } from '@slack/types'
 import { bestEffort } from '../../core/observed.ts'
@@ -27,7 +36,7 @@ import { cut } from './texts.ts'
 const findTimeoutMs = 1800
 const checkTimeoutMs = 800
 const completeTimeoutMs = 2000
-const longestFieldError = 300
+const maxFieldErrorLength = 300
 
 /** Opens the dialog that `find` returns; `none` if it returns none. */
 export async function openDialog(
@@ -94,7 +103,7 @@ function listenToSubmissions(app: App, { inbox, forms, membership, log }: Listen
     )
     const errors = Object.entries<string>(faults)
       .filter(([name]) => name in values)
-      .map(([name, text]) => [name, cut(text, longestFieldError)])
+      .map(([name, text]) => [name, cut(text, maxFieldErrorLength)])
     if (errors.length > 0) return ack({ response_action: 'errors', errors: Object.fromEntries(errors) })
 
     const identity = identityOf(body.user.id)
@@ -139,8 +148,8 @@ function listenToSuggestions(app: App, { forms }: ListenPorts): void {
 
     const caller = { ...metadata, identity: identityOf(body.user.id) }
     const field = options.action_id.slice(fieldAction.length)
-    const completing = withTimeLimit(completeTimeoutMs, forms.choices(caller, field, options.value))
-    const found = (await bestEffort(completing, 'these are only suggestions')) ?? []
-    await ack({ options: selectOptions(found, options.value) })
+    const completion = withTimeLimit(completeTimeoutMs, forms.choices(caller, field, options.value))
+    const choices = (await bestEffort(completion, 'these are only suggestions')) ?? []
+    await ack({ options: selectOptions(choices, options.value) })
   })
 }

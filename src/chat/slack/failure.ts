@@ -1,3 +1,8 @@
+/**
+ * Sorts the errors of Slack's Web API by what to do about them. Slack reports a failure as a code such as
+ * `channel_not_found`, and the kind of that code decides whether to wait, retry, post elsewhere or give up.
+ */
+
 /** What a failed call means for the message or the dialog that it is about. */
 type FailureKind =
   /** Too many calls: Slack says when the next one may come. */
@@ -14,7 +19,7 @@ type FailureKind =
   | 'refused'
 
 /** By Slack's error code (docs.slack.dev/reference/methods); every other code is `refused`. */
-const kinds: Readonly<Record<string, FailureKind>> = {
+const kindsByCode: Readonly<Record<string, FailureKind>> = {
   channel_not_found: 'gone',
   is_archived: 'gone',
   message_not_found: 'gone',
@@ -85,6 +90,6 @@ export function classifyFailure(error: unknown): Failure {
   if (code === 'slack_webapi_rate_limited_error') return { kind: 'throttled', retryAfterMs }
 
   const slackCode = data?.error
-  const kind = slackCode === undefined ? 'unavailable' : (kinds[slackCode] ?? 'refused')
+  const kind = slackCode === undefined ? 'unavailable' : (kindsByCode[slackCode] ?? 'refused')
   return { kind, code: slackCode, retryAfterMs, scope: data?.needed }
 }

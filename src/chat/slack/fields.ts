@@ -1,3 +1,9 @@
+/**
+ * Lays out the fields of a card (the name and value pairs of one of Quorum's messages) as Slack blocks.
+ *
+ * Slack shows up to ten `fields` of a section in two columns, which suits `Node: pve1` but squeezes a sentence on a
+ * phone. So consecutive short fields share a section, and a long one ends it and gets a section of its own.
+ */
 import type { KnownBlock, MrkdwnElement } from '@slack/types'
 import type { Language } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
@@ -57,9 +63,9 @@ export function detailBlocks(details: readonly Field[], language: Language, budg
 }
 
 export function shellBlock({ name, value }: Field, language: Language, budget: TextBudget): KnownBlock {
-  const head = budget.escaped(name, limits.name)
+  const label = budget.escaped(name, limits.name)
   const lines = budget.codeLines(value.split('\n'), limits.shell, (all, room) => firstLines(all, room, language))
-  return section(`*${head}*\n${lines}`)
+  return section(`*${label}*\n${lines}`)
 }
 
 function writeValue(field: Field, budget: TextBudget): string {

@@ -1,3 +1,9 @@
+/**
+ * Uploads the picture and the attachments of one of Quorum's messages to Slack.
+ *
+ * A picture such as a chart comes as a `data:` URL, but Slack's image block takes only an address that Slack can fetch.
+ * So it is uploaded as a file into the message's thread, together with any attached texts.
+ */
 import type { webApi } from '@slack/bolt'
 import type { Message } from '../../core/message.ts'
 import { readFileBytes } from '../cards.ts'

@@ -1,3 +1,9 @@
+/**
+ * Tracks which calls Slack is refusing, so that an operator learns of a broken installation.
+ *
+ * A revoked token, a missing scope or an archived channel makes every message fail in the same way, and the bot cannot
+ * report that in Slack. So it is logged once with its remedy, and listed until the same call succeeds in that channel.
+ */
 import type { Log } from '../cards.ts'
 import { classifyFailure, type Failure } from './failure.ts'
 
@@ -15,7 +21,7 @@ const harmlessCodes = new Set([
 /** What Slack refuses at the moment. Each refusal is logged once, with what to do, until the same call succeeds again. */
 export class SlackHealth {
   readonly #log: Log
-  readonly #troubles = new Map<string, string>()
+  readonly #troublesByCall = new Map<string, string>()
   #isRevoked = false
 
   constructor(log: Log) {
@@ -29,7 +35,7 @@ export class SlackHealth {
 
   /** Returns one line for each refused call: `chat.postMessage in C1: is_archived`. */
   troubles(): string[] {
-    return [...this.#troubles.values()]
+    return [...this.#troublesByCall.values()]
   }
 
   /** Runs a call and notes whether Slack refuses it. */
@@ -38,7 +44,7 @@ export class SlackHealth {
     try {
       const answer = await call()
       this.#isRevoked = false
-      if (this.#troubles.delete(key)) this.#log.info({ method, channel }, 'Slack accepts this call again')
+      if (this.#troublesByCall.delete(key)) this.#log.info({ method, channel }, 'Slack accepts this call again')
       return answer
     } catch (error) {
       this.#recordFailure(key, method, channel, classifyFailure(error))
@@ -53,9 +59,9 @@ export class SlackHealth {
 
     const where = channel === undefined ? '' : ` in ${channel}`
     const trouble = `${method}${where}: ${code}${scope === undefined ? '' : ` (${scope})`}`
-    if (this.#troubles.get(key) === trouble) return
+    if (this.#troublesByCall.get(key) === trouble) return
 
-    this.#troubles.set(key, trouble)
+    this.#troublesByCall.set(key, trouble)
     this.#log.error({ method, channel, code, scope }, describeRemedy(failure))
   }
 }

@@ -1,3 +1,10 @@
+/**
+ * Quorum's Home tab in Slack: the state of each cluster, what waits for this person, and the open incidents.
+ *
+ * The tab is a snapshot for one person, published when they open or refresh it. It changes nothing itself: each entry
+ * links to its card, the message on which the whole plan or incident is shown with its buttons. A view has at most 100
+ * blocks, so the summaries come first, and a cluster's details are added only if they still fit.
+ */
 import type { App, BlockAction } from '@slack/bolt'
 import type { HomeView, KnownBlock, SectionBlock } from '@slack/types'
 import { interpolate, type Language } from '../../core/language.ts'
@@ -58,19 +65,19 @@ const linkFreshMs = 60 * 60_000
 export function homeView({ look, updated, content }: HomePage, links: ReadonlyMap<string, string>): HomeView {
   const { language, simulated } = look
   const refresh = plainText(translate('refresh', [language]), limits.button)
-  const foot: KnownBlock[] = [
+  const footer: KnownBlock[] = [
     smallText(cutEscaped(interpolate(translate('updated', [language]), { time: updated }), limits.text)),
     { type: 'actions', elements: [{ type: 'button', action_id: refreshAction, text: refresh }] },
   ]
-  if (simulated !== undefined) foot.push(smallText(`*${simulated}*`))
+  if (simulated !== undefined) footer.push(smallText(`*${simulated}*`))
 
   if (typeof content === 'string') {
     const reason = translate(content === 'no-role' ? 'homeNoRole' : 'homeUnreadable', [language])
-    return { type: 'home', blocks: [section(reason), ...foot] }
+    return { type: 'home', blocks: [section(reason), ...footer] }
   }
 
   const clusters = content.clusters.slice(0, limits.clusters)
-  const blocks = clusters.map(({ name, status }) => verdictBlock(name, status, content.clusters.length))
+  const blocks = clusters.map(({ name, status }) => clusterSummaryBlock(name, status, content.clusters.length))
   if (clusters.length < content.clusters.length) {
     blocks.push(section(andMore(content.clusters.length - clusters.length, language)))
   }
@@ -83,19 +90,23 @@ export function homeView({ look, updated, content }: HomePage, links: ReadonlyMa
   const budget = new TextBudget()
   for (const { name, status } of clusters) {
     const details = clusterBlocks(name, status, language, budget)
-    if (blocks.length + details.length + foot.length <= limits.blocks) blocks.push(...details)
+    if (blocks.length + details.length + footer.length <= limits.blocks) blocks.push(...details)
   }
-  return { type: 'home', blocks: [...blocks, ...foot] }
+  return { type: 'home', blocks: [...blocks, ...footer] }
 }
 
 const header = (text: string): KnownBlock => ({ type: 'header', text: plainText(text, limits.header) })
 
 function summaryBlock({ title, state, text }: HomeEntry['message']): SectionBlock {
-  const head = `*${cutEscaped(`${stateIcons[state]} ${title.replaceAll('*', '∗')}`, limits.title)}*`
-  return { type: 'section', text: mrkdwn(text ? `${head}\n${cutEscaped(text, limits.text)}` : head) }
+  const titleLine = `*${cutEscaped(`${stateIcons[state]} ${title.replaceAll('*', '∗')}`, limits.title)}*`
+  return { type: 'section', text: mrkdwn(text ? `${titleLine}\n${cutEscaped(text, limits.text)}` : titleLine) }
 }
 
-function verdictBlock(name: string, { title, state, text, error, actions }: Message, clusterCount: number): KnownBlock {
+function clusterSummaryBlock(
+  name: string,
+  { title, state, text, error, actions }: Message,
+  clusterCount: number,
+): KnownBlock {
   const needsName = clusterCount > 1 && !title.includes(name)
 
   // A button needs a card, so the tab shows the line of one that cannot wait.
@@ -150,9 +161,9 @@ export function listenToHome(
   log: Log,
 ): void {
   const onError = ({ message }: Error) => log.warn({ error: message }, 'Slack gives no link to a card')
-  const knownLinks = new AnswerCache<string | undefined>({ freshMs: linkFreshMs, now: steadyNow, onError })
+  const linkCache = new AnswerCache<string | undefined>({ freshMs: linkFreshMs, now: steadyNow, onError })
 
-  async function askForLink(posted: string): Promise<string | undefined> {
+  async function fetchPermalink(posted: string): Promise<string | undefined> {
     const { channel, ts, isPrivate } = parsePlace(posted)
     return isPrivate ? undefined : (await final.chat.getPermalink({ channel, message_ts: ts })).permalink
   }
@@ -161,12 +172,14 @@ export function listenToHome(
     const links = new Map<string, string>()
     if (typeof content === 'string') return links
 
-    const shown = [content.waiting, content.incidents ?? []].flatMap((entries) => entries.slice(0, limits.entries))
-    const asking = shown.map(async ({ posted }) => {
-      const url = posted && (await knownLinks.get(posted, () => askForLink(posted)))
+    const shownEntries = [content.waiting, content.incidents ?? []].flatMap((entries) =>
+      entries.slice(0, limits.entries),
+    )
+    const lookups = shownEntries.map(async ({ posted }) => {
+      const url = posted && (await linkCache.get(posted, () => fetchPermalink(posted)))
       if (url) links.set(posted, url)
     })
-    await Promise.all(asking)
+    await Promise.all(lookups)
     return links
   }
 

@@ -1,3 +1,10 @@
+/**
+ * Registers the handlers for everything that people do in Slack, and handles the slash command `/pve` itself.
+ *
+ * Handlers do not run commands. They store the event in Quorum's inbox in Redis, from which it is handled even after a
+ * crash. Slack shows an error unless it gets an acknowledgement within 3 s, so there are also catch-alls for events
+ * that Quorum has no use for.
+ */
 import type { App, webApi } from '@slack/bolt'
 import type { Forms, OpenForm } from '../../dialog/forms.ts'
 import type { Click, TypedLine } from '../../orders/events.ts'
@@ -39,7 +46,7 @@ export function listen(app: App, ports: ListenPorts): void {
   app.shortcut(/.*/, ({ ack }) => ack())
 }
 
-interface Teams {
+interface WorkspaceIds {
   team_id?: string
   team?: { id?: string } | null
   view?: { app_installed_team_id?: string }
@@ -49,7 +56,7 @@ interface Teams {
 /** The app may be installed in other workspaces too, and shared channels have members of others. */
 function ignoreOtherWorkspaces(app: App, { membership, log }: ListenPorts): void {
   app.use(async (args) => {
-    const { team_id, team, view, authorizations = [] } = args.body as Teams
+    const { team_id, team, view, authorizations = [] } = args.body as WorkspaceIds
     const ids = [
       team_id,
       team?.id,

@@ -1,5 +1,10 @@
+/**
+ * The manifest from which an admin creates Quorum's Slack app with the right scopes, command and events. In Socket Mode
+ * the bot connects out to Slack, so it needs no public address.
+ */
+
 /** The scopes of the app, and what the bot uses each for. */
-const scopes = {
+const purposeByScope = {
   commands: '/pve',
   'chat:write': 'cards, their edits, refusals to one person',
   'chat:write.public': 'cards where a command was typed and the bot is not a member',
@@ -13,7 +18,7 @@ const scopes = {
   'usergroups:read': 'roles by user group',
 }
 
-export const botScopes: readonly string[] = Object.keys(scopes)
+export const botScopes: readonly string[] = Object.keys(purposeByScope)
 
 /** A link that opens Slack's page for a new app with this manifest. */
 export const newAppLink = (app: object): string =>

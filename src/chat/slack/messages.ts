@@ -1,3 +1,10 @@
+/**
+ * Takes commands that arrive as ordinary Slack messages: mentions of the bot, and direct messages to it. Mentions are
+ * needed because an app's slash commands cannot be used in threads.
+ *
+ * Slack can deliver an event more than once. Each message is stored in Quorum's inbox under an id that is the same for
+ * every delivery, so its command runs once.
+ */
 import { createHash } from 'node:crypto'
 import type { App } from '@slack/bolt'
 import type { MessageEvent } from '@slack/types'
@@ -34,11 +41,11 @@ export function listenToMessages(app: App, ports: ListenPorts): void {
     if (command === undefined) return
 
     const message = { ...event, user: event.user }
-    if (event.edited) return tellAuthor(message, 'editIgnored', ports)
+    if (event.edited) return notifyAuthor(message, 'editIgnored', ports)
 
     // A message that changes without an edit, as when a link gets its preview, may come again under a new event id.
     const textHash = createHash('sha256').update(event.text).digest('base64url')
-    await store(message, `${event.channel}:${event.ts}:${textHash}`, command, ports)
+    await storeMessage(message, `${event.channel}:${event.ts}:${textHash}`, command, ports)
   })
 
   app.event('message', async ({ event, body }) => {
@@ -48,15 +55,15 @@ export function listenToMessages(app: App, ports: ListenPorts): void {
     if (('bot_id' in message && message.bot_id) || message.user === membership.self?.user) return
 
     if ('edited' in message && message.edited)
-      return tellAuthor({ ...message, channel: event.channel }, 'editIgnored', ports)
+      return notifyAuthor({ ...message, channel: event.channel }, 'editIgnored', ports)
     if (event.subtype === 'message_changed') return
 
-    await store(message, body.event_id, readDirectMessage(message.text, membership.self?.user), ports)
+    await storeMessage(message, body.event_id, readDirectMessage(message.text, membership.self?.user), ports)
   })
 }
 
 /** @param id the same whenever Slack delivers this message */
-async function store(message: PersonMessage, id: string, command: string, ports: ListenPorts): Promise<void> {
+async function storeMessage(message: PersonMessage, id: string, command: string, ports: ListenPorts): Promise<void> {
   const { inbox, membership, responses, log } = ports
   const { user, channel, thread_ts } = message
   const typedLine: TypedLine = {
@@ -72,17 +79,17 @@ async function store(message: PersonMessage, id: string, command: string, ports:
   await inbox.said(typedLine).catch((error: Error) => {
     log.error({ error: error.message }, 'a message from Slack could not be stored')
     // Bolt has acknowledged the event already, so Slack does not deliver it again.
-    return tellAuthor(message, 'notStored', ports)
+    return notifyAuthor(message, 'notStored', ports)
   })
 }
 
 /** Says why a message does not run. Its author would otherwise wait for an answer. */
-async function tellAuthor(
+async function notifyAuthor(
   { user, channel, thread_ts }: PersonMessage,
-  why: 'editIgnored' | 'notStored',
+  reason: 'editIgnored' | 'notStored',
   ports: ListenPorts,
 ): Promise<void> {
-  const note = { channel, user, text: translate(why, await ports.membership.localesOf(user)) }
+  const note = { channel, user, text: translate(reason, await ports.membership.localesOf(user)) }
   await ports.interactive.chat
     .postEphemeral(thread_ts === undefined ? note : { ...note, thread_ts })
     .catch((error: Error) => ports.log.warn({ error: error.message }, 'the author of an ignored message was not told'))

@@ -1,3 +1,11 @@
+/**
+ * Draws one of Quorum's forms as a modal dialog of Slack, and reads the submitted values. dialogs.ts handles the
+ * events.
+ *
+ * A form asks for the arguments of a command, and belongs to a card, the message that shows that command. The dialog
+ * first has only the main fields and a button for the advanced ones. It carries the card's key in `private_metadata`,
+ * and each input has the name of its field as `block_id`, so any bot process can handle the submission.
+ */
 import type { ViewOutput } from '@slack/bolt'
 import type {
   ExternalSelect,
@@ -39,12 +47,12 @@ export const moreOptions = 'more-options'
 const noteBlock = 'more-options-note'
 
 // Secrets are entered elsewhere, because Slack could read them here.
-const askedFields = ({ fields }: OpenForm): FormField[] =>
+const listAskedFields = ({ fields }: OpenForm): FormField[] =>
   fields.filter(({ type }) => type !== 'secret').slice(0, limits.fields)
 
 /** A form as a dialog of Slack, with a button for its advanced fields. `private_metadata` has its card and the card's channel. */
 export function modal(form: OpenForm, target: string): ModalView {
-  const fields = askedFields(form)
+  const fields = listAskedFields(form)
   const mainFields = fields.filter(({ isAdvanced }) => !isAdvanced)
   const blocks = [
     section(cutEscaped(form.text, limits.text) || '–'),
@@ -80,11 +88,11 @@ export const hasMoreOptions = ({ blocks }: OpenView): boolean => blocks.some(({ 
  */
 export function withAllFields(view: OpenView, form: OpenForm, faults: Record<string, string> = {}): ModalView {
   const blocks = view.blocks.filter(({ block_id }) => block_id !== moreOptions && block_id !== noteBlock)
-  const added = askedFields(form).filter(({ name }) => !blocks.some(({ block_id }) => block_id === name))
+  const newFields = listAskedFields(form).filter(({ name }) => !blocks.some(({ block_id }) => block_id === name))
 
   // A field with a fault comes first, so that nobody has to scroll to it.
-  const hasFault = ({ name }: FormField): number => Number(name in faults)
-  for (const field of added.toSorted((a, b) => hasFault(b) - hasFault(a))) {
+  const rankFault = ({ name }: FormField): number => Number(name in faults)
+  for (const field of newFields.toSorted((a, b) => rankFault(b) - rankFault(a))) {
     const block = inputBlock(field, form)
     const fault = faults[field.name]
     if (fault !== undefined) block.hint = plainText(`⚠️ ${fault}`, limits.hint)
@@ -123,12 +131,12 @@ function inputBlock(field: FormField, form: OpenForm): InputBlock {
 /** The kind of input that suits a field. */
 function inputElement(field: FormField, form: OpenForm): InputBlock['element'] {
   const action_id = fieldAction + field.name
-  const options = listChoices(field).map(toOption).filter(fitsSlack)
-  const chosen = options.find(({ value }) => value === field.value)
+  const options = listChoices(field).map(toOption).filter(isValidOption)
+  const selectedOption = options.find(({ value }) => value === field.value)
 
   if (field.type === 'boolean') {
     const buttons: RadioButtons = { type: 'radio_buttons', action_id, options }
-    if (chosen) buttons.initial_option = chosen
+    if (selectedOption) buttons.initial_option = selectedOption
     return buttons
   }
 
@@ -136,15 +144,15 @@ function inputElement(field: FormField, form: OpenForm): InputBlock['element'] {
   if (hasSuggestions || options.length > limits.options) {
     const select: ExternalSelect = { type: 'external_select', action_id, min_query_length: 0 }
     const { value } = field
-    if (value && fitsSlack({ value })) select.initial_option = toOption({ value, label: value })
+    if (value && isValidOption({ value })) select.initial_option = toOption({ value, label: value })
     return select
   }
 
   // A value that is none of the options stays as it was typed, so that it can be corrected.
-  const hasOtherValue = field.value !== undefined && !chosen
+  const hasOtherValue = field.value !== undefined && !selectedOption
   if (options.length > 0 && !hasOtherValue) {
     const select: StaticSelect = { type: 'static_select', action_id, options }
-    if (chosen) select.initial_option = chosen
+    if (selectedOption) select.initial_option = selectedOption
     return select
   }
 
@@ -163,7 +171,7 @@ const toOption = ({ value, label }: { value: string; label: string }): PlainText
   value,
 })
 
-const fitsSlack = ({ value }: { value: string }) => value.length > 0 && value.length <= limits.value
+const isValidOption = ({ value }: { value: string }) => value.length > 0 && value.length <= limits.value
 
 /** The options for what is typed so far. They include the typed text itself, since lists may be old. */
 export function selectOptions(
@@ -176,20 +184,20 @@ export function selectOptions(
 
   const shown = others.slice(0, text === '' ? limits.options : limits.options - 1)
   if (text !== '') shown.push(typedChoice)
-  return shown.map(toOption).filter(fitsSlack)
+  return shown.map(toOption).filter(isValidOption)
 }
 
-type State = Record<
+type ViewStateValues = Record<
   string,
   Record<string, { value?: string | null | undefined; selected_option?: { value: string } | null | undefined }>
 >
 
 /** The values of a dialog by field; that of an empty field is an empty text. */
-export function submittedValues(values: State): Record<string, string> {
+export function submittedValues(values: ViewStateValues): Record<string, string> {
   return Object.fromEntries(
     Object.entries(values).map(([name, block]) => {
-      const [entered] = Object.values(block)
-      return [name, entered?.selected_option?.value ?? entered?.value ?? '']
+      const [inputState] = Object.values(block)
+      return [name, inputState?.selected_option?.value ?? inputState?.value ?? '']
     }),
   )
 }

@@ -1,4 +1,13 @@
-/** Rate limiting for posting and editing cards, which are the bot's messages in Slack. */
+/**
+ * Keeps the posts and edits of cards (the messages that Quorum updates as a job advances) within Slack's rate limits.
+ *
+ * Posts are limited for each channel, but edits for the whole workspace, so twenty running jobs share about 50 edits a
+ * minute. Their results must not queue behind their progress. So a final state reserves the next free time, and a
+ * "passing" state, such as a percentage, is sent only when nothing else is due.
+ *
+ * Nothing here sleeps. Each method returns how long to wait, and the caller asks again then, with the card's newest
+ * state.
+ */
 
 interface Rate {
   intervalMs: number
@@ -12,12 +21,12 @@ interface Rate {
  */
 const editRate: Rate = { intervalMs: 1250, burst: 2 }
 const postRate: Rate = { intervalMs: 1000, burst: 2 }
-const longestWaitMs = 30_000
+const maxWaitMs = 30_000
 
 /** Spreads calls that share a limit. A caller that has to wait gets a time of its own, so that nobody overtakes it. */
 class Schedule {
   readonly #rate: Rate
-  readonly #reserved = new Map<string, number>()
+  readonly #reservedAtByCaller = new Map<string, number>()
   /** When the next call would be due if all came evenly. */
   dueAt = 0
 
@@ -32,11 +41,11 @@ class Schedule {
 
   /** Returns the milliseconds that the caller has to wait. With 0 it may call now, and the call is counted. */
   take(caller: string, now: number): number {
-    const reservedAt = this.#reserved.get(caller)
+    const reservedAt = this.#reservedAtByCaller.get(caller)
     if (reservedAt !== undefined) {
       if (reservedAt > now) return reservedAt - now
 
-      this.#reserved.delete(caller)
+      this.#reservedAtByCaller.delete(caller)
       return 0
     }
 
@@ -44,19 +53,19 @@ class Schedule {
     this.dueAt = Math.max(this.dueAt, now) + this.#rate.intervalMs
     if (allowedAt <= now) return 0
 
-    this.#reserved.set(caller, allowedAt)
+    this.#reservedAtByCaller.set(caller, allowedAt)
     return allowedAt - now
   }
 
   /** Moves everything so that the next call comes at `until`. */
   pause(until: number): void {
-    const firstCallAt = Math.min(until, ...this.#reserved.values())
-    for (const [caller, at] of this.#reserved) this.#reserved.set(caller, at + until - firstCallAt)
+    const firstCallAt = Math.min(until, ...this.#reservedAtByCaller.values())
+    for (const [caller, at] of this.#reservedAtByCaller) this.#reservedAtByCaller.set(caller, at + until - firstCallAt)
     this.dueAt = Math.max(this.dueAt + until - firstCallAt, until + this.#leewayMs)
   }
 
   isIdle(now: number): boolean {
-    return this.#reserved.size === 0 && this.dueAt <= now
+    return this.#reservedAtByCaller.size === 0 && this.dueAt <= now
   }
 }
 
@@ -69,7 +78,7 @@ export class Pace {
   readonly #edits = new Schedule(editRate)
   readonly #posts = new Map<string, Schedule>()
   /** When to ask again for cards in passing states. */
-  readonly #passing = new Map<string, number>()
+  readonly #passingTurnAtByCard = new Map<string, number>()
   #passingDueAt = 0
 
   constructor(now: () => number) {
@@ -81,26 +90,26 @@ export class Pace {
     const now = this.#now()
     if (isPassing) return this.#editWhenIdle(card, now)
 
-    this.#passing.delete(card)
+    this.#passingTurnAtByCard.delete(card)
     return this.#edits.take(card, now)
   }
 
   /** Allows the edit only if no other one is due. Otherwise the card gets a time to ask again, which reserves nothing. */
   #editWhenIdle(card: string, now: number): number {
-    const turnAt = this.#passing.get(card) ?? this.#passingDueAt
+    const turnAt = this.#passingTurnAtByCard.get(card) ?? this.#passingDueAt
     if (this.#edits.dueAt <= now && turnAt <= now) {
-      this.#passing.delete(card)
+      this.#passingTurnAtByCard.delete(card)
       this.#edits.take(card, now)
       this.#passingDueAt = Math.max(this.#passingDueAt, this.#edits.dueAt)
       return 0
     }
 
-    const isWaitingForTurn = turnAt > now && this.#passing.has(card)
+    const isWaitingForTurn = turnAt > now && this.#passingTurnAtByCard.has(card)
     if (isWaitingForTurn) return turnAt - now
 
     const nextTurnAt = Math.max(this.#edits.dueAt, this.#passingDueAt)
-    this.#passing.set(card, nextTurnAt)
-    this.#passingDueAt = Math.min(nextTurnAt + editRate.intervalMs, now + longestWaitMs)
+    this.#passingTurnAtByCard.set(card, nextTurnAt)
+    this.#passingDueAt = Math.min(nextTurnAt + editRate.intervalMs, now + maxWaitMs)
     return Math.max(1, nextTurnAt - now)
   }
 

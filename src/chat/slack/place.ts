@@ -1,3 +1,8 @@
+/**
+ * The text in which Quorum stores where a card (a message that it edits later) was posted in Slack. Slack identifies a
+ * message by its channel and its timestamp, `ts`, and a thread by the `ts` of its first message.
+ */
+
 export const identityOf = (user: string): string => `slack:${user}`
 export const targetOf = (channel: string): string => `slack:${channel}`
 
@@ -22,14 +27,14 @@ export function parsePlace(posted: string): Place {
   return { channel, ts, root: root || undefined, isPrivate: mark === 'p' }
 }
 
-const personThread = 'slack-ts:'
+const personThreadPrefix = 'slack-ts:'
 
 /** The thread below a message of a person, in the form of a card's key. */
-export const threadKey = (channel: string, ts: string): string => `${personThread}${channel}/${ts}`
+export const threadKey = (channel: string, ts: string): string => `${personThreadPrefix}${channel}/${ts}`
 
 /** The first message of the thread for a card. `rootPosted`: the place of the card that the thread belongs to. */
 export function threadOf(thread: string | undefined, rootPosted: string | undefined): string | undefined {
-  if (thread?.startsWith(personThread)) return thread.slice(thread.indexOf('/') + 1)
+  if (thread?.startsWith(personThreadPrefix)) return thread.slice(thread.indexOf('/') + 1)
   if (rootPosted === undefined) return undefined
   const { ts, root } = parsePlace(rootPosted)
   return root ?? ts

@@ -1,3 +1,10 @@
+/**
+ * Renders a card, Quorum's platform-neutral message, in Slack's Block Kit.
+ *
+ * Slack refuses a whole message if one text or the number of blocks exceeds its limit, so every part is cut. The
+ * buttons and the line that says who asked are laid out first, so that a long log or table never pushes them out. If
+ * Slack still refuses the blocks, `renderPlain` gives the main content as text.
+ */
 import type { ActionsBlock, Button, KnownBlock } from '@slack/types'
 import type { Language } from '../../core/language.ts'
 import { type Action, buttonId, iconOf, type Message, type Requested } from '../../core/message.ts'
@@ -8,7 +15,7 @@ import { detailBlocks, fieldBlocks, shellBlock } from './fields.ts'
 import { tableBlocks } from './table.ts'
 import { cut, cutCode, cutEscaped, plainText } from './texts.ts'
 
-/** Slack's limits: docs.slack.dev/reference/block-kit. */
+/** The longest that each part may be, within Slack's limits (docs.slack.dev/reference/block-kit). */
 const limits = {
   title: 250,
   section: 3000,
@@ -20,9 +27,15 @@ const limits = {
   confirmText: 300,
   confirmButton: 30,
   blocks: 48,
+  notification: 300,
+  progressLabel: 200,
+  log: 2500,
+  rawError: 1500,
+  hint: 1000,
+  alt: 1000,
 }
 /** `chat.update` takes 4000 bytes of text. */
-const longestPlainBytes = 3900
+const maxPlainBytes = 3900
 
 export interface Rendered {
   /** What notifications show. */
@@ -42,7 +55,7 @@ export function render(message: Message, card: string, { language, simulated }: 
 
   const heading = section(`*${budget.escaped(title.replaceAll('*', '∗'), limits.title)}*`)
   const blocks = [heading, ...bodyBlocks(message, language, budget)].slice(0, limits.blocks - footer.length)
-  return { text: cutCode(title, 300), blocks: [...blocks, ...footer] }
+  return { text: cutCode(title, limits.notification), blocks: [...blocks, ...footer] }
 }
 
 function bodyBlocks(message: Message, language: Language, budget: TextBudget): KnownBlock[] {
@@ -52,7 +65,7 @@ function bodyBlocks(message: Message, language: Language, budget: TextBudget): K
   if (text) blocks.push(section(budget.escaped(text, limits.section)))
   if (quote) blocks.push({ type: 'section', text: plainText(quote, limits.section) })
   if (progress) {
-    const label = progress.label ? ` ${budget.escaped(progress.label, 200)}` : ''
+    const label = progress.label ? ` ${budget.escaped(progress.label, limits.progressLabel)}` : ''
     blocks.push(section(progressText(progress) + label))
   }
 
@@ -75,8 +88,8 @@ export function renderPlain(message: Message): Rendered {
   const footer = request ? `\n${writePlainRequest(request)}` : ''
 
   for (let maxLength = limits.section; ; maxLength = Math.floor(maxLength * 0.8)) {
-    const whole = linkChannels(cutEscaped(body, maxLength), error) + footer
-    if (Buffer.byteLength(whole) <= longestPlainBytes) return { text: whole, blocks: [] }
+    const plainBody = linkChannels(cutEscaped(body, maxLength), error) + footer
+    if (Buffer.byteLength(plainBody) <= maxPlainBytes) return { text: plainBody, blocks: [] }
   }
 }
 
@@ -94,7 +107,7 @@ const writePlainRequest = ({ by, line }: Requested): string =>
 const inlineCode = (text: string): string => `\`${cutCode(forInlineCode(text), limits.line) || '–'}\``
 
 function logBlock(message: Message, language: Language, budget: TextBudget): KnownBlock {
-  const maxLength = Math.min(2500, budget.left)
+  const maxLength = Math.min(limits.log, budget.left)
   return section(
     budget.codeLines(message.log ?? [], maxLength, (lines, room) => excerptFor(message)(lines, room, language)),
   )
@@ -104,15 +117,15 @@ function errorBlocks(error: Message['error'], budget: TextBudget): KnownBlock[] 
   if (!error) return []
 
   const blocks: KnownBlock[] = [section(budget.escaped(error.says, limits.section))]
-  if (error.raw) blocks.push(section(budget.codeBlock(error.raw, 1500)))
-  blocks.push(section(`→ ${linkChannels(budget.escaped(error.hint, 1000), error)}`))
+  if (error.raw) blocks.push(section(budget.codeBlock(error.raw, limits.rawError)))
+  blocks.push(section(`→ ${linkChannels(budget.escaped(error.hint, limits.hint), error)}`))
   return blocks
 }
 
 /** Slack fetches a picture from its address. A picture inside the message is uploaded instead (files.ts). */
 function imageBlocks(image: Message['image']): KnownBlock[] {
   if (!image || !/^https:\/\/\S{1,2990}$/.test(image.url)) return []
-  return [{ type: 'image', image_url: image.url, alt_text: plainText(image.alt, 1000).text }]
+  return [{ type: 'image', image_url: image.url, alt_text: plainText(image.alt, limits.alt).text }]
 }
 
 function actionBlocks(message: Message, card: string): ActionsBlock[] {
@@ -130,12 +143,12 @@ function renderButton(action: Action, message: Message, card: string): Button {
 
   const button: Button = { type: 'button', action_id: buttonId(action, card), value: card, text }
   if (style !== undefined) button.style = style
-  if (style === 'danger') button.confirm = confirmation(label, message.title)
+  if (style === 'danger') button.confirm = buildConfirmDialog(label, message.title)
   return button
 }
 
 /** Slack asks again before it sends the click. `No` is the same word in Spanish. */
-const confirmation = (label: string, title: string) => ({
+const buildConfirmDialog = (label: string, title: string) => ({
   title: plainText(label, limits.confirmTitle),
   text: plainText(title, limits.confirmText),
   confirm: plainText(label, limits.confirmButton),

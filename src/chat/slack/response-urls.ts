@@ -1,3 +1,9 @@
+/**
+ * Answers a person in Slack through the `response_url` that comes with their command or click.
+ *
+ * Quorum answers asynchronously, with a message called a card, so the URL is remembered under the key of that card.
+ * After a restart the URLs are gone, and `send` returns false.
+ */
 import { bestEffort } from '../../core/observed.ts'
 import type { Rendered } from './render.ts'
 
@@ -12,7 +18,7 @@ const requestTimeoutMs = 5000
  */
 export class ResponseUrls {
   readonly #now: () => number
-  readonly #urls = new Map<string, { url: string | undefined; user: string; at: number; uses: number }>()
+  readonly #entriesByCard = new Map<string, { url: string | undefined; user: string; at: number; uses: number }>()
 
   constructor(now: () => number) {
     this.#now = now
@@ -21,28 +27,28 @@ export class ResponseUrls {
   /** A message that mentions the bot has no URL; its author is kept all the same. */
   keep(card: string, url: string | undefined, user: string): void {
     const now = this.#now()
-    for (const [other, { at }] of this.#urls) {
+    for (const [otherCard, { at }] of this.#entriesByCard) {
       if (now - at < validMs) break
-      this.#urls.delete(other)
+      this.#entriesByCard.delete(otherCard)
     }
 
-    this.#urls.delete(card)
-    this.#urls.set(card, { url, user, at: now, uses: 0 })
+    this.#entriesByCard.delete(card)
+    this.#entriesByCard.set(card, { url, user, at: now, uses: 0 })
   }
 
   /** The Slack id of the person whom the card answers. */
   callerOf(card: string): string | undefined {
-    return this.#urls.get(card)?.user
+    return this.#entriesByCard.get(card)?.user
   }
 
   /** Whether an earlier state of the card was shown this way. */
   wasUsed(card: string): boolean {
-    return (this.#urls.get(card)?.uses ?? 0) > 0
+    return (this.#entriesByCard.get(card)?.uses ?? 0) > 0
   }
 
   /** Shows the card to the person who typed the command. False if there is no URL, or it does not work any more. */
   async send(card: string, { text, blocks }: Rendered): Promise<boolean> {
-    const entry = this.#urls.get(card)
+    const entry = this.#entriesByCard.get(card)
     if (entry?.url === undefined) return false
 
     const isExpired = entry.uses >= maxUses || this.#now() - entry.at >= validMs

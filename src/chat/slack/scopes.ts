@@ -1,3 +1,7 @@
+/**
+ * Compares the scopes (permissions) of the Slack tokens with those that Quorum uses. A token keeps the scopes with
+ * which its app was installed, so it can lack one that a later release of Quorum needs.
+ */
 import { webApi } from '@slack/bolt'
 import type { Secret } from '../../core/secret.ts'
 import { clientOptions } from './clients.ts'

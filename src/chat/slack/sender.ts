@@ -1,3 +1,14 @@
+/**
+ * Decides where and how each card appears in Slack. A card is a message that Quorum edits as its state changes.
+ *
+ * The delivery of cards calls `post` once and then `edit`, stores the returned place, and retries after any error but
+ * `gone`. A post can succeed although its answer is lost, or the process can crash before the place is stored. So each
+ * message carries the card's key as metadata, and a retry searches for it before posting again. Ephemeral messages,
+ * which one person sees, cannot be searched or edited.
+ *
+ * People can type `/pve` where the bot may not post, such as in a private channel. A short answer then goes through the
+ * command's `response_url`, and a job's card to the person's direct messages, whose channel ids begin with `D`.
+ */
 import { pushTitleOf } from '../../core/cards/push.ts'
 import { iconOf, type Message } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
@@ -31,7 +42,7 @@ interface Options {
 }
 
 /** How many messages are searched for one whose answer was lost. */
-const searchedMessages = 50
+const searchedMessageCount = 50
 const maxPushLength = 300
 
 interface Attempt {
@@ -58,19 +69,23 @@ export class SlackSender {
     this.#options = options
   }
 
-  async post(card: ShownCard, again: boolean, rootPosted: string | undefined): Promise<string> {
-    return this.#post(card, rootPosted, { isRetry: again })
+  async post(card: ShownCard, isRetry: boolean, rootPosted: string | undefined): Promise<string> {
+    return this.#post(card, rootPosted, { isRetry })
   }
 
   async #post(card: ShownCard, rootPosted: string | undefined, { isRetry }: Attempt): Promise<string> {
-    const person = personOf(card)
+    const person = findOnlyReader(card)
     const thread = threadOf(card.thread, rootPosted)
     // The card of the thread may have been moved to the asker's direct messages.
-    const addressed = rootPosted?.startsWith('D') ? { ...card, target: targetOf(parsePlace(rootPosted).channel) } : card
+    const addressedCard = rootPosted?.startsWith('D')
+      ? { ...card, target: targetOf(parsePlace(rootPosted).channel) }
+      : card
 
     try {
       const place = await (person === undefined
-        ? this.#postToAll(addressed, { thread, isRetry }).catch((error) => this.#postToCaller(card, error, { isRetry }))
+        ? this.#postPublicly(addressedCard, { thread, isRetry }).catch((error) =>
+            this.#postToCaller(card, error, { isRetry }),
+          )
         : this.#postPrivately(card, person, { isRetry }))
       await this.#deleteReplaced(card)
       return formatPlace(place)
@@ -81,11 +96,11 @@ export class SlackSender {
 
   async edit(card: ShownCard, posted: string, rootPosted: string | undefined): Promise<string> {
     const place = parsePlace(posted)
-    const person = personOf(card)
+    const person = findOnlyReader(card)
     if (place.isPrivate) return person === undefined ? this.#post(card, rootPosted, { isRetry: false }) : posted
 
     try {
-      const isMovedToCaller = place.channel.startsWith('D') && place.channel !== channelOf(card)
+      const isMovedToCaller = place.channel.startsWith('D') && place.channel !== getChannelId(card)
       if (person === undefined || isMovedToCaller) {
         await this.#update(card, place)
         if (!isPassing(card) && this.#options.clients.responses.wasUsed(card.key))
@@ -93,7 +108,7 @@ export class SlackSender {
         return posted
       }
 
-      // Everybody saw that the cluster was being read; how it ended concerns the asker alone.
+      // The interim state was public, but the result is for the requester alone, so the public message is replaced.
       await this.#delete(place)
       return formatPlace(await this.#postPrivately(card, person, { isRetry: false }))
     } catch (error) {
@@ -102,7 +117,7 @@ export class SlackSender {
   }
 
   /** Uploads the files of a card into its thread. If Slack refuses them, text that says the same is posted instead. */
-  async attach(card: ShownCard, posted: string, again: boolean): Promise<void> {
+  async attach(card: ShownCard, posted: string, isRetry: boolean): Promise<void> {
     const { message } = card
     const { channel, ts, root, isPrivate } = parsePlace(posted)
     const { health, final } = this.#options.clients
@@ -114,7 +129,7 @@ export class SlackSender {
     if (card.onlyTo !== undefined && !channel.startsWith('D')) throw new Error('the private card has not moved yet')
 
     try {
-      const isUploaded = again && (await this.#hasFile(channel, thread, uploads[0]!.title))
+      const isUploaded = isRetry && (await this.#hasFile(channel, thread, uploads[0]!.title))
       if (isUploaded) return
       await health.watch('files.uploadV2', channel, () => uploadFiles(final, uploads, { channel, thread }))
     } catch (error) {
@@ -126,8 +141,8 @@ export class SlackSender {
       if (isOutsideChannel)
         reply.text = `${translate('noFilesInSlack', [this.#options.lookOf(card).language])}\n${reply.text}`
 
-      await this.#call('post', 'chat.postMessage', channel, () => final.chat.postMessage(reply)).catch((refused) => {
-        throw this.#toDeliveryError(refused)
+      await this.#call('post', 'chat.postMessage', channel, () => final.chat.postMessage(reply)).catch((postError) => {
+        throw this.#toDeliveryError(postError)
       })
     }
   }
@@ -135,11 +150,11 @@ export class SlackSender {
   /** Slack shares a file with everybody in its channel, so a private card with files becomes a direct message. */
   async #postPrivately(card: ShownCard, person: string, attempt: Attempt): Promise<Place> {
     if (uploadsOf(card.message).length === 0)
-      return this.#postToOne(card, person).catch((error) => this.#postToCaller(card, error, attempt))
+      return this.#postEphemeral(card, person).catch((error) => this.#postToCaller(card, error, attempt))
 
     const { language } = this.#options.lookOf(card)
     try {
-      const place = await this.#postToAll({ ...card, target: targetOf(person) }, attempt)
+      const place = await this.#postPublicly({ ...card, target: targetOf(person) }, attempt)
       const pointer: Message = { title: card.message.title, state: 'info', text: translate('sentDirectly', [language]) }
       await bestEffort(this.#postNote({ ...card, message: pointer }, person), 'the direct message notifies its reader')
       return place
@@ -151,7 +166,7 @@ export class SlackSender {
 
   /** Tells a person something where they have asked, also if the bot may not post there. */
   #postNote(note: ShownCard, person: string): Promise<Place> {
-    return this.#postToOne(note, person).catch(async (error) => {
+    return this.#postEphemeral(note, person).catch(async (error) => {
       if (classifyFailure(error).kind === 'gone') await this.#respond(note)
       throw error
     })
@@ -167,12 +182,13 @@ export class SlackSender {
     if (classifyFailure(refusal).kind !== 'gone') throw refusal
 
     const caller =
-      personOf(card) ??
+      findOnlyReader(card) ??
       this.#options.clients.responses.callerOf(key) ??
       (await findWaitingPerson(card, 'slack', this.#options.findRequester))
     if (caller === undefined) throw refusal
     if (message.state === 'waiting' && (await this.#options.refuseUnseenApproval?.(key))) throw refusal
-    if (card.replaced) return this.#postToAll({ ...this.#withMovedNote(card), target: targetOf(caller) }, { isRetry })
+    if (card.replaced)
+      return this.#postPublicly({ ...this.#withMovedNote(card), target: targetOf(caller) }, { isRetry })
 
     const needsMessage = message.job !== undefined || uploadsOf(message).length > 0
     if (!needsMessage) {
@@ -180,7 +196,7 @@ export class SlackSender {
       if (isInterim || (await this.#respond(card, 'notInChannel'))) throw refusal
     }
 
-    const place = await this.#postToAll({ ...card, target: targetOf(caller) }, { isRetry })
+    const place = await this.#postPublicly({ ...card, target: targetOf(caller) }, { isRetry })
     await this.#respond(card, 'notInChannel', 'seeDirectMessages')
     return place
   }
@@ -193,18 +209,18 @@ export class SlackSender {
     )
   }
 
-  async #postToAll(card: ShownCard, { thread, isRetry }: Attempt & { thread?: string | undefined }): Promise<Place> {
-    const earlier = isRetry ? await this.#findPosted(card, thread) : undefined
-    if (earlier) return earlier
+  async #postPublicly(card: ShownCard, { thread, isRetry }: Attempt & { thread?: string | undefined }): Promise<Place> {
+    const existingPlace = isRetry ? await this.#findPosted(card, thread) : undefined
+    if (existingPlace) return existingPlace
 
-    this.#throwIfThrottled(this.#options.pace.post(card.key, channelOf(card)))
+    this.#throwIfThrottled(this.#options.pace.post(card.key, getChannelId(card)))
     try {
       return await this.#postMessage(card, thread)
     } catch (error) {
       if (thread === undefined || !isThreadClosed(error)) throw error
 
-      const earlierInChannel = isRetry ? await this.#findPosted(card, undefined) : undefined
-      return earlierInChannel ?? this.#postMessage(this.#withMovedNote(card), undefined)
+      const existingInChannel = isRetry ? await this.#findPosted(card, undefined) : undefined
+      return existingInChannel ?? this.#postMessage(this.#withMovedNote(card), undefined)
     }
   }
 
@@ -213,13 +229,13 @@ export class SlackSender {
   }
 
   async #postMessage(card: ShownCard, thread: string | undefined): Promise<Place> {
-    const channel = channelOf(card)
+    const channel = getChannelId(card)
     const metadata = { event_type: 'quorum_card', event_payload: { key: card.key } }
     const inThread = thread === undefined ? {} : { thread_ts: thread }
-    const more = { metadata, unfurl_links: false, unfurl_media: false, ...inThread }
+    const postOptions = { metadata, unfurl_links: false, unfurl_media: false, ...inThread }
 
     const posted = await this.#send(card, 'post', 'chat.postMessage', (body) =>
-      this.#options.clients.final.chat.postMessage({ channel, ...body, ...more }),
+      this.#options.clients.final.chat.postMessage({ channel, ...body, ...postOptions }),
     )
 
     // A message to a person is in their direct messages, and can be edited only there.
@@ -227,8 +243,8 @@ export class SlackSender {
   }
 
   /** Slack shows these messages only in threads that have replies, so below a card they go to the channel. */
-  async #postToOne(card: ShownCard, user: string): Promise<Place> {
-    const channel = channelOf(card)
+  async #postEphemeral(card: ShownCard, user: string): Promise<Place> {
+    const channel = getChannelId(card)
     const root = threadOf(card.thread, undefined)
     const inThread = root === undefined ? {} : { thread_ts: root }
     const { message_ts } = await this.#send(card, 'post', 'chat.postEphemeral', (body) =>
@@ -258,10 +274,10 @@ export class SlackSender {
 
   /** The message with the key of this card, if an earlier try has posted it. */
   async #findPosted(card: ShownCard, thread: string | undefined): Promise<Place | undefined> {
-    const to = channelOf(card)
+    const targetId = getChannelId(card)
     const afterTs = card.replaced && parsePlace(card.replaced.posted).ts
     try {
-      const channel = isPersonId(to) ? await this.#directMessagesWith(to) : to
+      const channel = isPersonId(targetId) ? await this.#openDirectMessages(targetId) : targetId
       const messages = await this.#readMessages(channel, thread, afterTs)
       const newer = messages.filter(({ ts }) => Number(ts) > Number(afterTs ?? 0))
       const ts = newer.find(({ metadata }) => metadata?.event_payload?.key === card.key)?.ts
@@ -281,7 +297,7 @@ export class SlackSender {
   /** The newest messages of a channel, or the first replies in one of its threads after `afterTs`. */
   async #readMessages(channel: string, thread: string | undefined, afterTs = '0'): Promise<ListedMessage[]> {
     const { health, final } = this.#options.clients
-    const page = { channel, limit: searchedMessages, include_all_metadata: true }
+    const page = { channel, limit: searchedMessageCount, include_all_metadata: true }
     const { messages } = await (thread === undefined
       ? health.watch('conversations.history', channel, () => final.conversations.history(page))
       : health.watch('conversations.replies', channel, () =>
@@ -291,7 +307,7 @@ export class SlackSender {
   }
 
   /** Slack posts to a person by their id, but lists messages only by the id of the conversation with them. */
-  async #directMessagesWith(user: string): Promise<string> {
+  async #openDirectMessages(user: string): Promise<string> {
     const { health, final } = this.#options.clients
     const { channel } = await health.watch('conversations.open', undefined, () =>
       final.conversations.open({ users: user }),
@@ -311,7 +327,7 @@ export class SlackSender {
     kind: 'post' | 'edit',
     method: string,
     call: (body: Rendered) => Promise<T>,
-    channel = channelOf(card),
+    channel = getChannelId(card),
   ): Promise<T> {
     try {
       return await this.#call(kind, method, channel, () => call(this.#render(card)))
@@ -343,9 +359,9 @@ export class SlackSender {
   }
 }
 
-const channelOf = ({ target }: ShownCard): string => target.slice('slack:'.length)
+const getChannelId = ({ target }: ShownCard): string => target.slice('slack:'.length)
 
 const isPersonId = (id: string): boolean => /^[UW]/.test(id)
 
-const personOf = ({ onlyTo }: ShownCard): string | undefined =>
+const findOnlyReader = ({ onlyTo }: ShownCard): string | undefined =>
   onlyTo?.startsWith('slack:') ? onlyTo.slice('slack:'.length) : undefined

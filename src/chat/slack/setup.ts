@@ -1,3 +1,4 @@
+/** The requests with which Quorum's setup finds people in a Slack workspace and posts a first message. */
 import { webApi } from '@slack/bolt'
 import type { Secret } from '../../core/secret.ts'
 import { callTimeoutMs, clientOptions } from './clients.ts'

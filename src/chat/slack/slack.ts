@@ -1,3 +1,10 @@
+/**
+ * Starts the Slack side of the bot: the receivers, the Bolt app and its handlers.
+ *
+ * Slack can reach a bot in two ways. In Socket Mode the bot opens WebSockets and needs no public address; Slack sends
+ * each event to one of them and replaces them every few hours. Otherwise Slack posts signed requests to
+ * `/slack/events`. If Slack is down at the start, the bot starts anyway, so the other chats keep working.
+ */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { App, HTTPReceiver, type Receiver } from '@slack/bolt'
 import type { Secret } from '../../core/secret.ts'

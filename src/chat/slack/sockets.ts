@@ -1,11 +1,15 @@
+/**
+ * Keeps one Socket Mode connection to Slack open. Slack ends each connection after some hours, so a normal end is
+ * followed by a new connection at once. Only a failed attempt waits, from 0.5 s doubling up to 30 s.
+ */
 import { setTimeout as pause } from 'node:timers/promises'
 import { type Logger, SocketModeReceiver } from '@slack/bolt'
 import type { Secret } from '../../core/secret.ts'
 import type { Log } from '../cards.ts'
 import { callTimeoutMs, clientOptions } from './clients.ts'
 
-const firstWaitMs = 500
-const longestWaitMs = 30_000
+const firstRetryDelayMs = 500
+const maxRetryDelayMs = 30_000
 const closeTimeoutMs = 1000
 
 interface SocketOptions {
@@ -35,23 +39,23 @@ export function openSocket({ appToken, apiUrl, logger, log }: SocketOptions): So
     installerOptions: { clientOptions: clientOptions(apiUrl, callTimeoutMs) },
   })
   const { client } = receiver
-  const ended = new AbortController()
+  const closeController = new AbortController()
 
   async function connectUntilClosed(onFirstTry: () => void): Promise<void> {
-    let waitMs = firstWaitMs
-    while (!ended.signal.aborted) {
+    let waitMs = firstRetryDelayMs
+    while (!closeController.signal.aborted) {
       const disconnected = new Promise<void>((resolve) => client.once('disconnected', () => resolve()))
       try {
         await client.start()
         onFirstTry()
-        waitMs = firstWaitMs
+        waitMs = firstRetryDelayMs
         await disconnected
       } catch (error) {
         onFirstTry()
-        if (ended.signal.aborted) return
+        if (closeController.signal.aborted) return
         log.warn({ error: (error as Error)?.message, againInMs: waitMs }, 'no socket to Slack')
-        await pause(waitMs, undefined, { signal: ended.signal }).catch(() => {})
-        waitMs = Math.min(waitMs * 2, longestWaitMs)
+        await pause(waitMs, undefined, { signal: closeController.signal }).catch(() => {})
+        waitMs = Math.min(waitMs * 2, maxRetryDelayMs)
       }
     }
   }
@@ -61,7 +65,7 @@ export function openSocket({ appToken, apiUrl, logger, log }: SocketOptions): So
     isConnected: () => client.websocket?.isActive() === true,
     keepConnected: () => new Promise((resolve) => void connectUntilClosed(resolve)),
     async close() {
-      ended.abort()
+      closeController.abort()
       if (client.websocket) await Promise.race([client.disconnect().catch(() => {}), pause(closeTimeoutMs)])
     },
   }

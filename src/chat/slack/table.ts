@@ -1,3 +1,7 @@
+/**
+ * Renders a table as Slack's table block. Slack refuses the whole message if a table exceeds its limits, so the rows
+ * that do not fit are replaced by a last row such as "and 12 more", and extra columns are named below the table.
+ */
 import type { KnownBlock, TableBlock } from '@slack/types'
 import type { Language } from '../../core/language.ts'
 import type { Table } from '../../core/message.ts'
@@ -19,9 +23,11 @@ export function tableBlocks(table: Table, language: Language): KnownBlock[] {
   const texts = rows.map((row) => row.map(cellText))
   const blocks: KnownBlock[] = [tableBlock(columns, texts, language)]
 
-  const hidden = columns.slice(limits.columns)
-  if (hidden.length > 0) {
-    blocks.push(smallText(cutEscaped(`${translate('hiddenColumns', [language])} ${hidden.join(', ')}`, limits.note)))
+  const hiddenColumns = columns.slice(limits.columns)
+  if (hiddenColumns.length > 0) {
+    blocks.push(
+      smallText(cutEscaped(`${translate('hiddenColumns', [language])} ${hiddenColumns.join(', ')}`, limits.note)),
+    )
   }
   return blocks
 }

@@ -1,4 +1,10 @@
-/** Asks Slack whether it accepts what Quorum draws. `blocks.validate` needs no scope and posts nothing. */
+/**
+ * Asks Slack whether it accepts what Quorum draws.
+ *
+ * Slack's exact rules for blocks can be checked only by Slack itself, and a refused message would otherwise show only
+ * when somebody needs it. So a sample of each kind of message and view goes through the real renderers to
+ * `blocks.validate`, which needs no scope and posts nothing.
+ */
 import { webApi } from '@slack/bolt'
 import type { Message } from '../../core/message.ts'
 import type { Secret } from '../../core/secret.ts'
@@ -28,7 +34,7 @@ interface Validation {
 function drawSamples() {
   const look = { language: 'en', simulated: 'SAMPLE' } as const
   const time = timestampMarkup(Date.now(), { language: 'en', tz: 'UTC' })
-  const card = (parts: Partial<Message>) => ({
+  const renderSample = (parts: Partial<Message>) => ({
     message: { blocks: render({ title: 'Sample', state: 'info', ...parts }, 'c-sample', look).blocks },
   })
 
@@ -65,15 +71,15 @@ function drawSamples() {
   }
 
   return {
-    answer: card(status),
-    table: card({ table }),
-    job: card({
+    answer: renderSample(status),
+    table: renderSample({ table }),
+    job: renderSample({
       state: 'running',
       progress: { step: 1, of: 2, percent: 50, label: 'Sample' },
       log: ['TASK OK'],
       request: { by: 'Ana', line: 'vm start web1' },
     }),
-    decision: card({
+    decision: renderSample({
       state: 'waiting',
       actions: [
         { id: 'approve', label: 'Approve', style: 'danger' },
@@ -81,8 +87,11 @@ function drawSamples() {
         { id: 'cancel', label: 'Cancel' },
       ],
     }),
-    error: card({ state: 'failed', error: { code: 'sample', says: 'Sample', hint: '`status`', raw: 'TASK ERROR' } }),
-    picture: card({ image: { alt: 'Sample', url: 'https://example.com/sample.png' } }),
+    error: renderSample({
+      state: 'failed',
+      error: { code: 'sample', says: 'Sample', hint: '`status`', raw: 'TASK ERROR' },
+    }),
+    picture: renderSample({ image: { alt: 'Sample', url: 'https://example.com/sample.png' } }),
     form: { view: modal(form, 'slack:sample') },
     home: { view: homeView({ look, updated: time, content }, new Map([['sample', 'https://example.com/']])) },
   }

@@ -1,3 +1,7 @@
+/**
+ * The error answers of the web chat's API. Each is JSON with a stable `code`, what happened (`says`) and the next step
+ * (`hint`), in the language of the browser. An unexpected error is logged, and the answer has only the id of its entry.
+ */
 import type { Context } from 'hono'
 import type { Unavailable, UserError } from '../../core/errors.ts'
 import { acceptLanguage, interpolate, pickLanguage, type Values } from '../../core/language.ts'
@@ -119,18 +123,18 @@ export const localesOf = (c: Context): string[] => acceptLanguage(c.req.header('
 /** Answers a request with what went wrong, in the language of the person. */
 export function answerError(error: unknown, c: Context, { explain, report }: FaultPorts): Response {
   const language = pickLanguage(...localesOf(c)) ?? 'en'
-  const answer = (code: string, texts: readonly [string, string], values: Values, status: number) => {
+  const sendError = (code: string, texts: readonly [string, string], values: Values, status: number) => {
     const [says, hint] = texts.map((text) => interpolate(text, values))
     return c.json({ error: { code, says, hint } }, status as 400)
   }
 
   if (error instanceof ApiFault) {
     const fault = faults[error.code]
-    return answer(error.code, fault[language], error.values, fault.status)
+    return sendError(error.code, fault[language], error.values, fault.status)
   }
 
   const code = explain(error)?.code === 'redis-gone' ? 'redis-gone' : 'internal'
   const { says, hint } = strings[language].errors[code]
   const incident = code === 'internal' ? report(error, { path: c.req.path }) : ''
-  return answer(code, [says, hint], { incident }, code === 'internal' ? 500 : 503)
+  return sendError(code, [says, hint], { incident }, code === 'internal' ? 500 : 503)
 }

@@ -1,3 +1,10 @@
+/**
+ * The API of the course, in which each student has a simulated Proxmox cluster of their own.
+ *
+ * A student's routes read that cluster, cut and restore the power or network of its nodes, and set the speed of its
+ * clock. A teacher's routes show the progress, grades and chats of the whole class, and each checks first that a
+ * teacher asks.
+ */
 import type { Context, Hono } from 'hono'
 import { z } from 'zod'
 import { type Language, pickLanguage } from '../../core/language.ts'
@@ -25,7 +32,7 @@ export interface ClassroomPorts {
   chat(student: string, seq: number): Promise<ListedMessage[]>
 }
 
-const person = requests.message.pick({ user: true })
+const userQuery = requests.message.pick({ user: true })
 const chatQuery = requests.list.pick({ after: true }).extend({ student: z.string().min(1).max(100) })
 const nodeChange = z.union([
   z.object({ power: z.enum(['on', 'off']) }).transform(({ power }) => power),
@@ -35,7 +42,7 @@ const changeKinds = { off: 'cut-power', on: 'restore-power', cut: 'cut-network',
 /** A faster clock would take the processor from the rest of the class. */
 const clockChange = z.object({ speed: z.number().min(1).max(50) })
 
-const readIdentity = (c: Context<Signed>): string => readQuery(c, person).user
+const readIdentity = (c: Context<Signed>): string => readQuery(c, userQuery).user
 const chooseLanguage = (c: Context): Language => pickLanguage(...localesOf(c)) ?? 'en'
 
 /** What the page shows of the course. A student's routes name no student: each one is about the person who asks. */

@@ -1,3 +1,10 @@
+/**
+ * The pages on which people enter a class run by `quorum class`, without accounts.
+ *
+ * A student gives a name and the PIN of the class the first time, and a personal PIN to return. The teacher's link
+ * carries a key, which is posted in place of a PIN. `admit` decides who gets in; this file has the forms, the session
+ * cookie, and a limit on wrong PINs for each network address.
+ */
 import { getConnInfo } from '@hono/node-server/conninfo'
 import { type Context, Hono } from 'hono'
 import { type Bilingual, interpolate, type Language, pickLanguage } from '../../core/language.ts'
@@ -5,6 +12,8 @@ import { steadyNow } from '../../core/time.ts'
 import { escaped, plainPage } from '../http/plain-page.ts'
 import { localesOf } from './api-fault.ts'
 import { formHeaders, type Sessions, sessionCookie, setSessionCookie } from './sign-in.ts'
+
+const countingWindowMs = 60_000
 
 export interface Applicant {
   name: string
@@ -106,7 +115,7 @@ function limitWrongPins(admit: Admit): (address: string, applicant: Applicant) =
   let countedSinceMs = 0
 
   return async (address, applicant) => {
-    if (steadyNow() - countedSinceMs > 60_000) {
+    if (steadyNow() - countedSinceMs > countingWindowMs) {
       wrongCounts.clear()
       countedSinceMs = steadyNow()
     }

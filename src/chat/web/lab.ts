@@ -1,6 +1,12 @@
+/**
+ * Connects the web chat to the lab, in which Quorum runs against a simulated Proxmox cluster. The page reads that
+ * cluster and causes failures in it through `/api/lab`, which is a proxy for the simulator's control API.
+ */
 import type { Context, Hono } from 'hono'
 import { ApiFault, localesOf } from './api-fault.ts'
 import type { Signed } from './session.ts'
+
+const forwardTimeoutMs = 5000
 
 export interface LabPorts {
   /** The address of the simulated cluster's control API. Absent outside of the lab. */
@@ -34,7 +40,10 @@ async function forward(c: Context, labControl: string): Promise<Response> {
     request.headers = { 'content-type': c.req.header('content-type') ?? '' }
   }
 
-  const reply = await fetch(new URL(path, labControl), { ...request, signal: AbortSignal.timeout(5000) }).catch(() => {
+  const reply = await fetch(new URL(path, labControl), {
+    ...request,
+    signal: AbortSignal.timeout(forwardTimeoutMs),
+  }).catch(() => {
     throw new ApiFault('lab-gone')
   })
   const type = reply.headers.get('content-type') ?? 'application/json'

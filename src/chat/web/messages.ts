@@ -1,3 +1,10 @@
+/**
+ * The routes of the web chat for messages and clicks.
+ *
+ * A posted line is written to its channel and stored in the bot's inbox, like a message from Slack or Discord, and the
+ * request ends with 202. The answer arrives later as a card, a message that the bot edits as its job advances. Clients
+ * get it from the event stream, or by asking for what has changed `after` a sequence number.
+ */
 import type { Hono } from 'hono'
 import type { Message } from '../../core/message.ts'
 import type { Click, TypedLine } from '../../orders/events.ts'
@@ -23,7 +30,12 @@ export interface MessagePorts extends ReadPorts {
   listChannels(): Promise<{ name: string; at?: string }[]>
   /** The channel that shows this card. */
   channelOf(card: string): Promise<string | undefined>
-  complete(ask: { identity: string; channel: string; text: string; locales: string[] }): Promise<Completion[]>
+  complete(completionRequest: {
+    identity: string
+    channel: string
+    text: string
+    locales: string[]
+  }): Promise<Completion[]>
   /** Without it everybody may write in every channel. */
   mayWrite?(identity: string, channel: string): boolean
   newId(): string
@@ -39,15 +51,15 @@ export function messageRoutes(app: Hono<Signed>, ports: MessagePorts): void {
 
     const id = `m-${newId()}`
     const entry: ChannelEntry = { id, author: user, message: { title: text, state: 'info' } }
-    const typed: TypedLine = { event: id, identity: user, target: `web:${channel}`, text, locales: localesOf(c) }
+    const typedLine: TypedLine = { event: id, identity: user, target: `web:${channel}`, text, locales: localesOf(c) }
     if (thread !== undefined) {
       entry.threadId = thread
       entry.message.thread = thread
-      typed.thread = thread
+      typedLine.thread = thread
     }
 
     await channels.write(channel, entry)
-    await inbox.said(typed)
+    await inbox.said(typedLine)
     return c.json({ id }, 202)
   })
 
@@ -82,13 +94,13 @@ export function messageRoutes(app: Hono<Signed>, ports: MessagePorts): void {
   app.get('/api/channels', async (c) => {
     const all = await ports.listChannels()
     const identity = c.get('session')?.identity
-    const isOpen = await Promise.all(all.map(({ name }) => identity === undefined || mayRead(identity, name)))
-    return c.json({ channels: all.filter((_, i) => isOpen[i]) })
+    const isReadable = await Promise.all(all.map(({ name }) => identity === undefined || mayRead(identity, name)))
+    return c.json({ channels: all.filter((_, i) => isReadable[i]) })
   })
 
   app.get('/api/complete', async (c) => {
     const { user, channel, text } = readQuery(c, requests.completion)
-    const ask = { identity: user, channel: `web:${channel}`, text, locales: localesOf(c) }
-    return c.json({ items: await ports.complete(ask) })
+    const completionRequest = { identity: user, channel: `web:${channel}`, text, locales: localesOf(c) }
+    return c.json({ items: await ports.complete(completionRequest) })
   })
 }

@@ -1,3 +1,8 @@
+/**
+ * Replaces the time markup in a message for clients of the web API. Quorum marks times so that each chat can show them
+ * in the reader's zone. Here they become readable text, plus a list with which the page replaces that text by local
+ * times.
+ */
 import type { ListedMessage, ListedTime } from '../../core/message.ts'
 import { hasTimestamps, splitTimestamps, timestampsAsText } from '../../core/time.ts'
 
@@ -6,7 +11,7 @@ export function withPlainTimes<T extends Pick<ListedMessage, 'message'>>(listed:
   const json = JSON.stringify(listed.message)
   if (!hasTimestamps(json)) return listed
   const times = new Map<string, ListedTime>()
-  const read = (_: string, value: unknown) => {
+  const reviveTimestamps = (_: string, value: unknown) => {
     if (typeof value !== 'string') return value
     for (const part of splitTimestamps(value)) {
       if (typeof part === 'string') continue
@@ -15,7 +20,7 @@ export function withPlainTimes<T extends Pick<ListedMessage, 'message'>>(listed:
     }
     return timestampsAsText(value)
   }
-  const message = JSON.parse(json, read)
+  const message = JSON.parse(json, reviveTimestamps)
   // Clients replace them in this order: `03:12 GMT-5` is also the end of `17 Dec, 03:12 GMT-5`.
   const sorted = [...times.values()].sort((a, b) => b.text.length - a.text.length)
   return { ...listed, message, times: sorted }

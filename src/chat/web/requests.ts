@@ -1,3 +1,9 @@
+/**
+ * Validates the requests of the web chat's API.
+ *
+ * Without sign-in, a request names its own `user`. With sign-in, that field is overwritten from the session before
+ * validation, so no route can be made to act as somebody else.
+ */
 import type { Context } from 'hono'
 import { z } from 'zod'
 import { isActionId } from '../../core/message.ts'

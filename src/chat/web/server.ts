@@ -1,3 +1,10 @@
+/**
+ * Assembles the web chat, Quorum's own alternative to Slack and Discord, as a Hono app.
+ *
+ * The order of the middleware matters. Every request is first checked for its `Host` and `Origin`, and then for its
+ * size. With sign-in, the API also needs a session; the page's files and the sign-in pages do not. The routes for the
+ * simulated lab, real clusters and the course exist only if their ports are given.
+ */
 import { type Context, Hono } from 'hono'
 import { bodyLimit } from 'hono/body-limit'
 import { isOurHost, isOurOrigin } from '../http/origin.ts'
@@ -36,7 +43,7 @@ export function webChat(ports: WebPorts): Hono<Signed> {
   app.onError((error, c) => answerError(error, c, ports))
   app.notFound((c) => answerError(new ApiFault('not-found'), c, ports))
 
-  app.use((c, next) => guard(c, publicUrl, next))
+  app.use((c, next) => refuseOtherSites(c, publicUrl, next))
   // Looking for a body builds a whole `Request`, which costs more than the rest of a GET. No route reads the body of one.
   const limitBody = bodyLimit({ maxSize: maxBodyBytes, onError: refuseLargeBody })
   app.use((c, next) => (c.req.method === 'GET' ? next() : limitBody(c, next)))
@@ -70,7 +77,11 @@ function requireSignIn(app: Hono<Signed>, ports: WebPorts): void {
 }
 
 function servePage(app: Hono<Signed>, ports: WebPorts): void {
-  const assets = pageAssets({ signIn: ports.signIn, cluster: clusterKindOf(ports), course: courseKindOf(ports) })
+  const assets = pageAssets({
+    signIn: ports.signIn,
+    cluster: chooseClusterKind(ports),
+    course: chooseCourseKind(ports),
+  })
 
   for (const [path, { body, type }] of assets) {
     const headers = { 'content-type': type, 'content-security-policy': contentSecurityPolicy }
@@ -78,18 +89,18 @@ function servePage(app: Hono<Signed>, ports: WebPorts): void {
   }
 }
 
-function clusterKindOf({ labControl, listClusters }: LabPorts & ClusterPorts): ClusterKind {
+function chooseClusterKind({ labControl, listClusters }: LabPorts & ClusterPorts): ClusterKind {
   if (labControl !== undefined) return 'lab'
   return listClusters ? 'real' : 'none'
 }
 
-function courseKindOf({ classroom, admit }: CoursePorts): CourseKind {
+function chooseCourseKind({ classroom, admit }: CoursePorts): CourseKind {
   if (admit) return 'class'
   return classroom ? 'on' : 'off'
 }
 
 /** Refuses requests that the page of another site makes a browser send, also by pointing its own name here (DNS rebinding). */
-async function guard(c: Context, publicUrl: string | undefined, next: () => Promise<void>): Promise<void> {
+async function refuseOtherSites(c: Context, publicUrl: string | undefined, next: () => Promise<void>): Promise<void> {
   const host = c.req.header('host') ?? ''
   if (!isOurHost(host, publicUrl)) throw new ApiFault('wrong-host', { name: host.replace(/:\d+$/, '') || '-' })
 

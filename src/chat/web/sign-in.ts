@@ -1,3 +1,10 @@
+/**
+ * Signs people in to the web chat, which has no passwords.
+ *
+ * Whoever runs Quorum makes a one-time link with `quorum web-login NAME`, and redeeming it sets a session cookie. The
+ * chat can be reached both over plain HTTP on its own machine and over HTTPS through a proxy, so there are two cookies,
+ * and the HTTPS address accepts only the one that plain HTTP cannot have set.
+ */
 import { type Context, Hono } from 'hono'
 import { deleteCookie, getCookie, setCookie } from 'hono/cookie'
 import { acceptLanguage, interpolate, type Language, pickLanguage } from '../../core/language.ts'
@@ -42,7 +49,7 @@ export function sessionCookie(c: Context, publicUrl: string | undefined): string
 const isSecure = (publicUrl: string | undefined) => publicUrl?.startsWith('https://') === true
 
 /** Proxies can replace the `Host`, but not the `Origin`. */
-function cameByTls(c: Context, publicUrl: string | undefined): boolean {
+function isTlsRequest(c: Context, publicUrl: string | undefined): boolean {
   if (publicUrl === undefined || !isSecure(publicUrl)) return false
   return isPublicHost(c.req.header('host') ?? '', publicUrl) || c.req.header('origin') === new URL(publicUrl).origin
 }
@@ -56,8 +63,10 @@ export function signInPages(sessions: Sessions, publicUrl: string | undefined): 
 
   app.get('/sign-in', async (c) => {
     const link = c.req.query('link') ?? ''
-    const found = await sessions.look(link)
-    return typeof found === 'string' ? sendLinkFailure(c, found) : sendSignInPage(c, link, found.identity)
+    const linkStatus = await sessions.look(link)
+    return typeof linkStatus === 'string'
+      ? sendLinkFailure(c, linkStatus)
+      : sendSignInPage(c, link, linkStatus.identity)
   })
 
   app.post('/sign-in', async (c) => {
@@ -85,7 +94,7 @@ export function setSessionCookie(
   session: Session & { cookie: string },
   publicUrl: string | undefined,
 ): void {
-  const secure = cameByTls(c, publicUrl)
+  const secure = isTlsRequest(c, publicUrl)
   setCookie(c, secure ? cookieNames.secure : cookieNames.plain, session.cookie, {
     path: '/',
     httpOnly: true,
@@ -113,10 +122,13 @@ function sendSignInPage(c: Context, link: string, identity: string): Response {
   return c.body(plainPage({ language, title: strings.signIn, body }), 200, formHeaders)
 }
 
-function sendLinkFailure(c: Context, why: LinkFailure): Response {
+function sendLinkFailure(c: Context, failure: LinkFailure): Response {
   const language = chooseLanguage(c)
   const strings = texts[language]
-  const hint = why === 'slow' ? strings.slow : interpolate(strings.linkGoneHint, { command: 'quorum web-login NAME' })
+  const hint =
+    failure === 'slow' ? strings.slow : interpolate(strings.linkGoneHint, { command: 'quorum web-login NAME' })
   const page = plainPage({ language, title: strings.linkGone, body: `<p>${escaped(hint)}</p>` })
-  return why === 'slow' ? c.body(page, 429, { ...formHeaders, 'retry-after': '60' }) : c.body(page, 404, formHeaders)
+  return failure === 'slow'
+    ? c.body(page, 429, { ...formHeaders, 'retry-after': '60' })
+    : c.body(page, 404, formHeaders)
 }

@@ -1,3 +1,12 @@
+/**
+ * Pushes the messages of a channel to the browser as server-sent events.
+ *
+ * Every new message and every edit gets the next sequence number of its channel, `seq`. The stream sends whatever is
+ * newer than the last `seq` that it sent, and then sleeps until the channel changes or a heartbeat is due. A browser
+ * that reconnects sends that number as `Last-Event-ID`, so it continues where it stopped.
+ *
+ * Session and role are checked on every read, so signing out or losing a role also takes effect on an open stream.
+ */
 import type { Hono } from 'hono'
 import { streamSSE } from 'hono/streaming'
 import type { ListedMessage } from '../../core/message.ts'
@@ -55,7 +64,7 @@ export function streamRoute(app: Hono<Signed>, ports: StreamPorts): void {
       await stream.write('retry: 1000\n\n')
 
       while (!stream.aborted) {
-        const woken = new Promise<void>((resolve) => {
+        const wakeUp = new Promise<void>((resolve) => {
           wake = resolve
         })
         const changed = await read(seq).catch(async (error: unknown) =>
@@ -71,7 +80,7 @@ export function streamRoute(app: Hono<Signed>, ports: StreamPorts): void {
         if (isBehind) continue
 
         const timer = setTimeout(wake, changed ? heartbeatMs : retryMs)
-        await woken
+        await wakeUp
         clearTimeout(timer)
         if (!stream.aborted) await stream.write(heartbeat)
       }

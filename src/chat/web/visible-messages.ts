@@ -1,3 +1,7 @@
+/**
+ * Decides which messages of a web chat channel a person may see, for both the list and the event stream. A message with
+ * `onlyTo` is for that person alone; the others need a role in the channel.
+ */
 import type { ListedMessage } from '../../core/message.ts'
 import { ApiFault } from './api-fault.ts'
 import type { Listed } from './page/wire.ts'

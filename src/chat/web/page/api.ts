@@ -1,3 +1,7 @@
+/**
+ * The page's client of the web chat's JSON API. A failed request throws a `Fault` with the server's explanation.
+ * Posting a line or a click only queues it; the answer arrives later as a message in the channel's event stream.
+ */
 import type { Language } from '../../../core/language.ts'
 import type { ApiError, Completion, Listed, ListedChannel } from './wire.ts'
 

@@ -1,3 +1,10 @@
+/**
+ * Collects the files of the web chat's page. Unlike the rest of this folder, it runs on the server.
+ *
+ * There is no bundler: the browser loads the compiled modules one by one, and Preact and htm through an import map. The
+ * files are read once into memory, without the modules of features that are off. The server's settings reach the page
+ * as `data-` attributes of `<html>`.
+ */
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -21,11 +28,11 @@ const coreScripts = ['job-id.js', 'message.js', 'table.js']
 
 const courseStyles = ['course/lesson.css', 'course/teacher.css']
 
-const here = dirname(fileURLToPath(import.meta.url))
-const root = packageRoot(here)
-const sources = join(root, 'src/chat/web/page')
-const compiled = join(root, 'dist/src/chat/web/page')
-const index = readFileSync(join(sources, 'index.html'), 'utf8')
+const moduleFolder = dirname(fileURLToPath(import.meta.url))
+const root = findPackageRoot(moduleFolder)
+const sourceFolder = join(root, 'src/chat/web/page')
+const compiledFolder = join(root, 'dist/src/chat/web/page')
+const indexHtml = readFileSync(join(sourceFolder, 'index.html'), 'utf8')
 
 /**
  * The page loads only files of this server, runs no inline script except the import map and no eval, and turns no string into
@@ -33,7 +40,7 @@ const index = readFileSync(join(sources, 'index.html'), 'utf8')
  */
 export const contentSecurityPolicy = [
   "default-src 'none'",
-  `script-src 'self' '${importMapHash(index)}'`,
+  `script-src 'self' '${hashImportMap(indexHtml)}'`,
   "style-src 'self'",
   "img-src 'self' data:",
   "connect-src 'self'",
@@ -60,34 +67,36 @@ export function pageAssets({
   const settings = `data-sign-in="${signIn}" data-course="${course}" data-cluster="${cluster}"`
   const styles = course === 'off' ? [] : courseStyles
   const links = styles.map((name) => `<link rel="stylesheet" href="/page/${name}">`).join('')
-  const html = index.replace('<html lang="en">', `<html lang="en" ${settings}>`).replace('</head>', `${links}</head>`)
+  const html = indexHtml
+    .replace('<html lang="en">', `<html lang="en" ${settings}>`)
+    .replace('</head>', `${links}</head>`)
   const hasPanel = cluster !== 'none' || course !== 'off'
   const assets = new Map<string, Asset>([
     ['/', { body: Buffer.from(html), type: 'text/html; charset=utf-8' }],
-    ['/page.css', file(join(sources, 'page.css'), 'text/css; charset=utf-8')],
-    ['/page/icon.svg', file(join(sources, 'icon.svg'), 'image/svg+xml')],
+    ['/page.css', readAsset(join(sourceFolder, 'page.css'), 'text/css; charset=utf-8')],
+    ['/page/icon.svg', readAsset(join(sourceFolder, 'icon.svg'), 'image/svg+xml')],
   ])
-  for (const name of styles) assets.set(`/page/${name}`, file(join(sources, name), 'text/css; charset=utf-8'))
+  for (const name of styles) assets.set(`/page/${name}`, readAsset(join(sourceFolder, name), 'text/css; charset=utf-8'))
 
-  const used = scripts()
+  const usedScripts = listScripts()
     .filter((name) => course !== 'off' || !name.startsWith('course/'))
     .filter((name) => signIn === 'link' || name !== 'session-parts.js')
     .filter((name) => hasPanel || !name.startsWith('cluster/'))
-  for (const name of used) assets.set(`/page/${name}`, withoutComments(script(join(compiled, name))))
+  for (const name of usedScripts) assets.set(`/page/${name}`, withoutComments(readScript(join(compiledFolder, name))))
   for (const name of coreScripts)
-    assets.set(`/core/${name}`, withoutComments(script(join(root, 'dist/src/core', name))))
-  for (const [name, path] of vendored()) assets.set(`/vendor/${name}`, script(path))
+    assets.set(`/core/${name}`, withoutComments(readScript(join(root, 'dist/src/core', name))))
+  for (const [name, path] of listVendorScripts()) assets.set(`/vendor/${name}`, readScript(path))
   return assets
 }
 
 /** Listed from the sources, so that files in dist/ whose source was deleted are not served. */
-function scripts(): string[] {
-  return readdirSync(sources, { recursive: true, encoding: 'utf8' })
+function listScripts(): string[] {
+  return readdirSync(sourceFolder, { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.ts') && name !== 'assets.ts')
     .map((name) => name.replace(/\.ts$/, '.js'))
 }
 
-function vendored(): [string, string][] {
+function listVendorScripts(): [string, string][] {
   const { resolve } = createRequire(import.meta.url)
   return [
     ['preact.js', resolve('preact')],
@@ -96,7 +105,7 @@ function vendored(): [string, string][] {
   ]
 }
 
-function script(path: string): Asset {
+function readScript(path: string): Asset {
   if (!existsSync(path)) throw new Error(`${path} is missing: run \`npm run build\` first.`)
   const code = readFileSync(path, 'utf8').replace(/\n\/\/# sourceMappingURL=.*\s*$/, '\n')
   return { body: Buffer.from(code), type: 'text/javascript; charset=utf-8' }
@@ -108,15 +117,15 @@ function withoutComments({ body, type }: Asset): Asset {
   return { body: Buffer.from(code.replace(/^[ \t]+/gm, '')), type }
 }
 
-function file(path: string, type: string): Asset {
+function readAsset(path: string, type: string): Asset {
   return { body: readFileSync(path), type }
 }
 
-function importMapHash(html: string): string {
+function hashImportMap(html: string): string {
   const map = /<script type="importmap">([\s\S]*?)<\/script>/.exec(html)?.[1] ?? ''
   return `sha256-${createHash('sha256').update(map).digest('base64')}`
 }
 
-function packageRoot(from: string): string {
-  return existsSync(join(from, 'package.json')) ? from : packageRoot(dirname(from))
+function findPackageRoot(from: string): string {
+  return existsSync(join(from, 'package.json')) ? from : findPackageRoot(dirname(from))
 }

@@ -1,3 +1,10 @@
+/**
+ * Draws the messages of the web chat with Preact: the lines that people type, and Quorum's cards.
+ *
+ * A card is one message that Quorum edits as its state changes, for example from queued to running to done. It has a
+ * title and a state, and any of these parts: text, fields, progress, a table, a log, a picture, files, an error, and
+ * buttons or a form. The same data is rendered for Slack and Discord elsewhere.
+ */
 import type { VNode } from 'preact'
 import { shortJobId } from '../../../core/job-id.ts'
 import { type Action, forPeople, type Message, offerCode, type State } from '../../../core/message.ts'
@@ -17,24 +24,24 @@ import type { Thread as ThreadOf } from './timeline.ts'
 import type { Listed } from './wire.ts'
 
 /** A channel shows only the newest replies of a longer thread, with a link to all of them. */
-const wholeUpTo = 3
-const newestShown = 2
+const maxUnfoldedReplies = 3
+const foldedReplyCount = 2
 
 /** A message with its replies; `isOpen` shows all of them. */
 export function Thread({ card, replies, isEcho, isOpen }: ThreadOf & { isOpen: boolean }): VNode {
   const { strings, channel } = usePage()
-  const isWhole = isOpen || replies.length <= wholeUpTo
-  const shown = isWhole ? replies : replies.slice(-newestShown)
-  const reply = (listed: Listed) => html`<li key=${listed.id}><${Entry} listed=${listed} replies=${0} /></li>`
+  const showsAllReplies = isOpen || replies.length <= maxUnfoldedReplies
+  const shown = showsAllReplies ? replies : replies.slice(-foldedReplyCount)
+  const renderReply = (listed: Listed) => html`<li key=${listed.id}><${Entry} listed=${listed} replies=${0} /></li>`
   return html`<li class="thread">
     <${Entry} listed=${card} replies=${replies.length} isEcho=${isEcho} />
-    ${!isWhole && html`<a class="all-replies" href=${hrefOf(channel, addressOf(card))}>${strings.allReplies(replies.length)}<${Icon} name="chevron" /></a>`}
-    ${shown.length > 0 && html`<ol class="replies">${shown.map(reply)}</ol>`}
+    ${!showsAllReplies && html`<a class="all-replies" href=${hrefOf(channel, getThreadAddress(card))}>${strings.allReplies(replies.length)}<${Icon} name="chevron" /></a>`}
+    ${shown.length > 0 && html`<ol class="replies">${shown.map(renderReply)}</ol>`}
   </li>`
 }
 
 /** The name of a thread in the page's address: the id of its incident, or of its first message. */
-const addressOf = ({ id, message }: Listed): string => message.incident ?? id
+const getThreadAddress = ({ id, message }: Listed): string => message.incident ?? id
 
 interface EntryProps {
   listed: Listed
@@ -58,7 +65,7 @@ function TypedLine({ listed }: { listed: Listed }): VNode {
 }
 
 /** These states are shown in words next to the title. The others only have an icon, and words for screen readers. */
-const passing: ReadonlySet<State> = new Set(['queued', 'running', 'waiting', 'stale'])
+const labelledStates: ReadonlySet<State> = new Set(['queued', 'running', 'waiting', 'stale'])
 
 function Card({ listed, replies, isEcho }: EntryProps): VNode {
   const { strings } = usePage()
@@ -71,7 +78,7 @@ function Card({ listed, replies, isEcho }: EntryProps): VNode {
     <header class="card-head">
       <${Icon} name=${isOffer ? 'unknown' : message.state} />
       <h2>${message.title}</h2>
-      <span class="aside"><span class=${passing.has(message.state) ? 'state' : 'unseen'}>${state}</span><${Time} listed=${listed} /></span>
+      <span class="aside"><span class=${labelledStates.has(message.state) ? 'state' : 'unseen'}>${state}</span><${Time} listed=${listed} /></span>
     </header>
     <${Parts} message=${message} />
     <${CardActions} listed=${listed} clicks=${clicks} />
@@ -82,7 +89,7 @@ function Card({ listed, replies, isEcho }: EntryProps): VNode {
 const withFaultAsTitle = (message: Message): Message => ({ ...message, title: message.error?.says ?? message.title })
 
 /** Longer fields follow after the table. */
-const longestFact = 200
+const maxShortFieldLength = 200
 
 function Parts({ message }: { message: Message }): VNode {
   const { text, quote, fields = [], table, progress, log, image, files, error } = message
@@ -90,17 +97,17 @@ function Parts({ message }: { message: Message }): VNode {
   const details = fields.filter(({ weight }) => weight === 'detail')
   const mainFields = fields.filter(({ weight }) => weight !== 'detail')
   // Bars come first, so that they stand side by side.
-  const facts = mainFields
-    .filter(({ value }) => value.length <= longestFact)
+  const shortFields = mainFields
+    .filter(({ value }) => value.length <= maxShortFieldLength)
     .sort((a, b) => Number('percent' in b) - Number('percent' in a))
-  const texts = mainFields.filter(({ value }) => value.length > longestFact)
+  const longFields = mainFields.filter(({ value }) => value.length > maxShortFieldLength)
   return html`
     ${text && html`<${RichText} text=${text} />`}
     ${quote && html`<p class="text quote">${quote}</p>`}
-    <${FieldsPart} fields=${facts} />
+    <${FieldsPart} fields=${shortFields} />
     ${progress && html`<${ProgressPart} progress=${progress} title=${message.title} />`}
     ${table && html`<${TablePart} table=${table} />`}
-    <${FieldsPart} fields=${texts} />
+    <${FieldsPart} fields=${longFields} />
     <${FieldsPart} fields=${details} kind="details" />
     ${log?.length ? html`<${Log} lines=${log} />` : null}
     ${image && html`<${Picture} image=${image} />`}
@@ -146,8 +153,10 @@ function Log({ lines }: { lines: string[] }): VNode {
 
 /** Pictures from elsewhere are not loaded; the Content-Security-Policy would block them too. */
 function Picture({ image }: { image: { alt: string; url: string } }): VNode {
-  const ours = /^\/(?!\/)|^data:image\//.test(image.url)
-  return ours ? html`<img class="picture" src=${image.url} alt=${image.alt} />` : html`<p class="text">${image.alt}</p>`
+  const isOwnUrl = /^\/(?!\/)|^data:image\//.test(image.url)
+  return isOwnUrl
+    ? html`<img class="picture" src=${image.url} alt=${image.alt} />`
+    : html`<p class="text">${image.alt}</p>`
 }
 
 /** Who asked with which line, and the job or incident that the card is about. */
@@ -171,6 +180,6 @@ function Time({ listed }: { listed: Listed }): VNode | null {
   const date = new Date(listed.at ?? Number.NaN)
   if (Number.isNaN(date.getTime())) return null
   const time = date.toLocaleTimeString(language, { hour: 'numeric', minute: '2-digit' })
-  const href = isReadOnly ? undefined : hrefOf(channel, listed.threadId ?? addressOf(listed))
+  const href = isReadOnly ? undefined : hrefOf(channel, listed.threadId ?? getThreadAddress(listed))
   return html`<a class="time" href=${href} title=${date.toLocaleString(language)}><time datetime=${listed.at}>${time}</time></a>`
 }

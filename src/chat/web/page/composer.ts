@@ -1,3 +1,10 @@
+/**
+ * The input line of the web chat, which behaves like a shell prompt.
+ *
+ * The keys have two modes. While suggestions are shown, the arrows choose one, Tab accepts it and Escape closes the
+ * list. Otherwise the arrows walk through the lines sent before. Sending clears the input at once, and a failure puts
+ * the line back unless something else has been typed since.
+ */
 import type { VNode } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { ErrorPart } from './error-part.ts'
@@ -22,57 +29,57 @@ export function Composer({ draft, history, ask, onSend }: ComposerProps): VNode 
   const [text, setText] = useState('')
   const [query, setQuery] = useState<string>()
   const [active, setActive] = useState(-1)
-  const [past, setPast] = useState(0) // lines back in the history; 0 is the line being written
+  const [historyOffset, setHistoryOffset] = useState(0) // lines back in the history; 0 is the line being written
   const [fault, setFault] = useState<ApiError>()
   const items = useCompletion(query, ask)
 
   useFocusKeys(input)
   useEffect(() => {
     if (!draft) return
-    write(draft.text)
+    setLine(draft.text)
     input.current?.focus()
   }, [draft])
 
-  /** Sets the line; `asking` shows completions for it. */
-  function write(next: string, asking = false): void {
+  /** Sets the line; `showsSuggestions` shows completions for it. */
+  function setLine(next: string, showsSuggestions = false): void {
     setText(next)
-    setQuery(asking ? next : undefined)
+    setQuery(showsSuggestions ? next : undefined)
     setActive(-1)
-    setPast(0)
+    setHistoryOffset(0)
   }
 
   async function send(event: Event): Promise<void> {
     event.preventDefault()
     const line = text.trim()
     if (line === '') return
-    write('')
+    setLine('')
     setFault(undefined)
-    const failed = await onSend(line)
-    setFault(failed)
-    if (failed) setText((typedSince) => typedSince || line)
+    const sendError = await onSend(line)
+    setFault(sendError)
+    if (sendError) setText((typedSince) => typedSince || line)
   }
 
   function accept(index: number): void {
     const item = items[index]
-    if (item) write(item.value, item.value !== text)
+    if (item) setLine(item.value, item.value !== text)
     input.current?.focus()
   }
 
   function recall(lines: number): void {
     const line = lines === 0 ? '' : history.at(-lines)
     if (line === undefined) return
-    write(line)
-    setPast(lines)
+    setLine(line)
+    setHistoryOffset(lines)
   }
 
-  function keyDown(event: KeyboardEvent): void {
-    const act = event.isComposing ? undefined : keyActions()[event.shiftKey ? `Shift+${event.key}` : event.key]
-    if (!act) return
+  function handleKeyDown(event: KeyboardEvent): void {
+    const action = event.isComposing ? undefined : getKeyActions()[event.shiftKey ? `Shift+${event.key}` : event.key]
+    if (!action) return
     event.preventDefault()
-    act()
+    action()
   }
 
-  function keyActions(): Record<string, (() => void) | undefined> {
+  function getKeyActions(): Record<string, (() => void) | undefined> {
     const count = items.length
     if (count > 0) {
       return {
@@ -83,11 +90,11 @@ export function Composer({ draft, history, ask, onSend }: ComposerProps): VNode 
         Escape: () => setQuery(undefined),
       }
     }
-    const browsing = text === '' || past > 0
+    const isBrowsingHistory = text === '' || historyOffset > 0
     return {
-      ArrowUp: browsing ? () => recall(past + 1) : undefined,
-      ArrowDown: past > 0 ? () => recall(past - 1) : undefined,
-      Escape: text === '' ? undefined : () => write(''),
+      ArrowUp: isBrowsingHistory ? () => recall(historyOffset + 1) : undefined,
+      ArrowDown: historyOffset > 0 ? () => recall(historyOffset - 1) : undefined,
+      Escape: text === '' ? undefined : () => setLine(''),
     }
   }
 
@@ -100,8 +107,8 @@ export function Composer({ draft, history, ask, onSend }: ComposerProps): VNode 
         enterkeyhint="send" placeholder=${strings.placeholder} role="combobox" aria-label=${strings.type}
         aria-autocomplete="list" aria-expanded=${items.length > 0} aria-controls="suggestions"
         aria-activedescendant=${items[active] ? `suggestion-${active}` : undefined}
-        onInput=${(event: Event) => write((event.currentTarget as HTMLInputElement).value, true)}
-        onKeyDown=${keyDown} onBlur=${() => setQuery(undefined)}
+        onInput=${(event: Event) => setLine((event.currentTarget as HTMLInputElement).value, true)}
+        onKeyDown=${handleKeyDown} onBlur=${() => setQuery(undefined)}
       />
       <button type="submit" class="button primary send" aria-label=${strings.send} disabled=${text.trim() === ''}><${Icon} name="send" /></button>
     </div>
@@ -118,28 +125,29 @@ function Suggestions({ items, active, onPick }: SuggestionsProps): VNode {
   const { strings } = usePage()
   const list = useRef<HTMLUListElement>(null)
   useEffect(() => list.current?.children[active]?.scrollIntoView({ block: 'nearest' }), [active])
-  // mousedown would move the focus, which closes the list before the click
-  const option = ({ label, note }: Completion, index: number) =>
+  // The default of mousedown is prevented, because it would move the focus and close the list before the click.
+  const renderOption = ({ label, note }: Completion, index: number) =>
     html`<li id=${`suggestion-${index}`} role="option" aria-selected=${index === active}
       onMouseDown=${(event: Event) => event.preventDefault()} onClick=${() => onPick(index)}>
       <span class="suggested">${label}</span>${note && html`<span class="note">${note}</span>`}
     </li>`
   return html`<ul ref=${list} id="suggestions" class="suggestions" role="listbox" aria-label=${strings.suggestions} hidden=${items.length === 0}>
-    ${items.map(option)}
+    ${items.map(renderOption)}
   </ul>`
 }
 
 /** Ctrl+K, and / outside of fields, move the focus to the input line. */
 function useFocusKeys(input: { current: HTMLInputElement | null }): void {
   useEffect(() => {
-    const pressed = (event: KeyboardEvent) => {
-      const inField = (event.target as Element).closest('input, select, textarea') !== null
-      const wanted = event.ctrlKey || event.metaKey ? event.key === 'k' : event.key === '/' && !inField && !event.altKey
-      if (!wanted) return
+    const handleShortcut = (event: KeyboardEvent) => {
+      const isInField = (event.target as Element).closest('input, select, textarea') !== null
+      const isShortcut =
+        event.ctrlKey || event.metaKey ? event.key === 'k' : event.key === '/' && !isInField && !event.altKey
+      if (!isShortcut) return
       if (event.key !== '/') event.preventDefault()
       input.current?.focus()
     }
-    document.addEventListener('keydown', pressed)
-    return () => document.removeEventListener('keydown', pressed)
+    document.addEventListener('keydown', handleShortcut)
+    return () => document.removeEventListener('keydown', handleShortcut)
   }, [])
 }

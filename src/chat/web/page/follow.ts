@@ -1,3 +1,10 @@
+/**
+ * Keeps the page's copy of a channel up to date over an unreliable connection.
+ *
+ * The server numbers every new message and edit in a channel (`seq`) and pushes them as server-sent events. For
+ * example, a phone that has seen number 40 and wakes up an hour later opens a new stream, fetches everything from 40
+ * on, and only then passes on the events that arrived meanwhile.
+ */
 import { errorOf, listMessages, streamUrl } from './api.ts'
 import type { ApiError, Listed } from './wire.ts'
 
@@ -15,7 +22,7 @@ interface Listener {
 
 const retryMs = { first: 500, max: 8000 }
 /** The server sends a heartbeat every 15 seconds. */
-const longestSilenceMs = 40_000
+const maxSilenceMs = 40_000
 
 /**
  * Follows a channel by its event stream, without missing anything: whenever the stream opens, what has changed since the last
@@ -28,25 +35,25 @@ export function follow(channel: string, listener: Listener): { stop(): void; rec
   let newest: Listed | undefined
   let isFirst = true
   /** Events that wait for the messages before them. */
-  let waiting: Listed[] | undefined = []
-  let waitMs = retryMs.first
-  let timer: ReturnType<typeof setTimeout> | undefined
+  let bufferedEvents: Listed[] | undefined = []
+  let retryDelayMs = retryMs.first
+  let retryTimer: ReturnType<typeof setTimeout> | undefined
   let silenceTimer: ReturnType<typeof setTimeout> | undefined
   let source = open()
   document.addEventListener('visibilitychange', reconnect)
 
   function open(): EventSource {
-    const opened = new EventSource(streamUrl(channel))
+    const eventSource = new EventSource(streamUrl(channel))
     expectHeartbeat()
-    for (const type of ['open', 'message', 'heartbeat']) opened.addEventListener(type, expectHeartbeat)
-    opened.addEventListener('open', () => void catchUp(opened))
-    opened.addEventListener('message', ({ data }) => {
+    for (const type of ['open', 'message', 'heartbeat']) eventSource.addEventListener(type, expectHeartbeat)
+    eventSource.addEventListener('open', () => void catchUp(eventSource))
+    eventSource.addEventListener('message', ({ data }) => {
       const message: Listed = JSON.parse(data)
-      if (waiting) waiting.push(message)
-      else take([message])
+      if (bufferedEvents) bufferedEvents.push(message)
+      else deliver([message])
     })
-    opened.addEventListener('error', () => handleError(opened))
-    return opened
+    eventSource.addEventListener('error', () => handleError(eventSource))
+    return eventSource
   }
 
   /** A connection can die without an error, for example when a phone changes its network. */
@@ -55,68 +62,68 @@ export function follow(channel: string, listener: Listener): { stop(): void; rec
     silenceTimer = setTimeout(() => {
       listener.onLink('reconnecting')
       reconnect()
-    }, longestSilenceMs)
+    }, maxSilenceMs)
   }
 
   function reconnect(): void {
-    clearTimeout(timer)
+    clearTimeout(retryTimer)
     clearTimeout(silenceTimer)
     source.close()
     if (document.visibilityState === 'visible') source = open()
   }
 
-  async function catchUp(opened: EventSource): Promise<void> {
-    waiting ??= []
+  async function catchUp(eventSource: EventSource): Promise<void> {
+    bufferedEvents ??= []
     try {
       // The newest known message is read again: a server that lacks it has another history, with other numbers.
-      const known = newest
-      const { messages } = await listMessages(channel, known ? known.seq - 1 : 0)
-      if (isStopped || source !== opened) return
-      if (known && !messages.some(({ id, at }) => id === known.id && at === known.at)) return startOver()
+      const lastKnown = newest
+      const { messages } = await listMessages(channel, lastKnown ? lastKnown.seq - 1 : 0)
+      if (isStopped || source !== eventSource) return
+      if (lastKnown && !messages.some(({ id, at }) => id === lastKnown.id && at === lastKnown.at)) return startOver()
 
-      take([...messages, ...(waiting ?? [])])
-      waiting = undefined
-      waitMs = retryMs.first
+      deliver([...messages, ...(bufferedEvents ?? [])])
+      bufferedEvents = undefined
+      retryDelayMs = retryMs.first
       listener.onFault(undefined)
-      if (opened.readyState === EventSource.OPEN) listener.onLink('live')
+      if (eventSource.readyState === EventSource.OPEN) listener.onLink('live')
     } catch (thrown) {
-      if (isStopped || source !== opened) return
+      if (isStopped || source !== eventSource) return
       listener.onFault(errorOf(thrown))
-      if (opened.readyState === EventSource.OPEN) retry(() => void catchUp(opened))
+      if (eventSource.readyState === EventSource.OPEN) retry(() => void catchUp(eventSource))
     }
   }
 
   function startOver(): void {
     newest = undefined
-    waiting = []
+    bufferedEvents = []
     isFirst = true
     listener.onHistoryReplaced()
     reconnect()
   }
 
-  function take(messages: Listed[]): void {
+  function deliver(messages: Listed[]): void {
     for (const message of messages) if (message.seq > (newest?.seq ?? 0)) newest = message
     listener.onMessages(messages, isFirst)
     isFirst = false
   }
 
-  function handleError(opened: EventSource): void {
+  function handleError(eventSource: EventSource): void {
     listener.onLink('reconnecting')
-    if (opened.readyState !== EventSource.CLOSED) return
-    void catchUp(opened) // to learn the reason, which EventSource does not give
+    if (eventSource.readyState !== EventSource.CLOSED) return
+    void catchUp(eventSource) // to learn the reason, which EventSource does not give
     retry(reconnect)
   }
 
   function retry(action: () => void): void {
-    clearTimeout(timer)
-    timer = setTimeout(action, waitMs)
-    waitMs = Math.min(waitMs * 2, retryMs.max)
+    clearTimeout(retryTimer)
+    retryTimer = setTimeout(action, retryDelayMs)
+    retryDelayMs = Math.min(retryDelayMs * 2, retryMs.max)
   }
 
   function stop(): void {
     isStopped = true
     clearTimeout(silenceTimer)
-    clearTimeout(timer)
+    clearTimeout(retryTimer)
     document.removeEventListener('visibilitychange', reconnect)
     source.close()
   }

@@ -1,3 +1,8 @@
+/**
+ * The form with which a message of the web chat asks for the missing arguments of a command. The server describes the
+ * fields and validates the values; its faults come back with the next revision of the message and are shown at their
+ * fields.
+ */
 import type { VNode } from 'preact'
 import { useEffect, useId, useRef, useState } from 'preact/hooks'
 import type { Action, Form, FormField } from '../../../core/message.ts'
@@ -10,7 +15,7 @@ type Values = Record<string, string>
 type Faults = Readonly<Record<string, string>>
 
 /** In a form without advanced fields, more optional fields are folded, so that the required ones and the button are visible together. */
-const optionalShown = 4
+const maxUnfoldedOptionalFields = 4
 
 interface FormPartProps {
   form: Form
@@ -27,28 +32,28 @@ export function FormPart({ form, actions, faults = {}, clicks }: FormPartProps):
   const { strings } = usePage()
   const element = useRef<HTMLFormElement>(null)
   const label = (id: string, fallback: string) => actions.find((action) => action.id === id)?.label ?? fallback
-  const [values, setValues] = useState(() => initial(form))
+  const [values, setValues] = useState(() => getInitialValues(form))
   const isSent = clicks.isSent('form.submit') || clicks.isSent('form.cancel')
-  const faulty = Object.keys(faults).join()
-  useEffect(() => element.current?.querySelector<HTMLElement>('[aria-invalid=true]')?.focus(), [faulty])
+  const faultyFieldNames = Object.keys(faults).join()
+  useEffect(() => element.current?.querySelector<HTMLElement>('[aria-invalid=true]')?.focus(), [faultyFieldNames])
 
   function submit(event: Event): void {
     event.preventDefault()
-    clicks.click('form.submit', filled(form, values))
+    clicks.click('form.submit', getFilledValues(form, values))
     setValues(withoutSecrets(form, values))
   }
 
-  const field = (one: FormField) =>
-    html`<${Field} key=${one.name} field=${one} value=${values[one.name] ?? ''} fault=${faults[one.name]}
-      onChange=${(value: string) => setValues((before) => ({ ...before, [one.name]: value }))} />`
-  const folded = foldedFields(form)
+  const renderField = (field: FormField) =>
+    html`<${Field} key=${field.name} field=${field} value=${values[field.name] ?? ''} fault=${faults[field.name]}
+      onChange=${(value: string) => setValues((before) => ({ ...before, [field.name]: value }))} />`
+  const folded = selectFoldedFields(form)
   return html`<form class="form" ref=${element} onSubmit=${submit} autocomplete="off">
     <fieldset disabled=${isSent}>
-      ${form.fields.filter((one) => !folded.includes(one)).map(field)}
+      ${form.fields.filter((field) => !folded.includes(field)).map(renderField)}
       ${
         folded.length > 0 &&
         html`<details class="more" open=${folded.some(({ name }) => faults[name])}>
-          <summary>${strings.moreFields(folded.length)}</summary><div class="more-fields">${folded.map(field)}</div>
+          <summary>${strings.moreFields(folded.length)}</summary><div class="more-fields">${folded.map(renderField)}</div>
         </details>`
       }
       <div class="actions">
@@ -60,10 +65,10 @@ export function FormPart({ form, actions, faults = {}, clicks }: FormPartProps):
 }
 
 /** A required field is never folded: a browser cannot point at a hidden field that is empty. */
-function foldedFields({ fields }: Form): FormField[] {
+function selectFoldedFields({ fields }: Form): FormField[] {
   const optional = fields.filter(({ required }) => !required)
   if (fields.some(({ isAdvanced }) => isAdvanced)) return optional.filter(({ isAdvanced }) => isAdvanced)
-  return optional.length > optionalShown && optional.length < fields.length ? optional : []
+  return optional.length > maxUnfoldedOptionalFields && optional.length < fields.length ? optional : []
 }
 
 interface FieldProps {
@@ -79,13 +84,13 @@ function Field({ field, value, fault, onChange }: FieldProps): VNode {
   // `Memory. Default: 2G` is a name and an explanation.
   const [name, help] = field.label.split(/[;.] (.*)/s)
   const label = html`<label for=${id}><span>${name}${help && html` <span class="help">${help}</span>`}</span>${field.required && field.type !== 'boolean' && html`<span class="required">${strings.required}</span>`}</label>`
-  const wrong = fault && html`<p class="fault" id=${`${id}-fault`}>${fault}</p>`
+  const faultMessage = fault && html`<p class="fault" id=${`${id}-fault`}>${fault}</p>`
   const aria = fault ? { 'aria-invalid': 'true', 'aria-describedby': `${id}-fault` } : {}
   if (isCheckbox(field)) {
     const toggle = (event: Event) => onChange(String((event.currentTarget as HTMLInputElement).checked))
-    return html`<div class="field box"><input id=${id} name=${field.name} type="checkbox" checked=${value === 'true'} onChange=${toggle} ...${aria} />${label}${wrong}</div>`
+    return html`<div class="field box"><input id=${id} name=${field.name} type="checkbox" checked=${value === 'true'} onChange=${toggle} ...${aria} />${label}${faultMessage}</div>`
   }
-  return html`<div class="field">${label}<${Control} field=${field} value=${value} onChange=${onChange} aria=${{ id, ...aria }} />${wrong}</div>`
+  return html`<div class="field">${label}<${Control} field=${field} value=${value} onChange=${onChange} aria=${{ id, ...aria }} />${faultMessage}</div>`
 }
 
 interface ControlProps extends Omit<FieldProps, 'fault'> {
@@ -95,18 +100,18 @@ interface ControlProps extends Omit<FieldProps, 'fault'> {
 function Control({ field, value, onChange, aria }: ControlProps): VNode {
   const { strings } = usePage()
   const change = (event: Event) => onChange((event.currentTarget as HTMLInputElement).value)
-  const common = { ...aria, name: field.name, required: field.required, value }
+  const commonProps = { ...aria, name: field.name, required: field.required, value }
   if (field.type !== 'select' && field.type !== 'boolean') {
     const type = field.type === 'secret' ? 'password' : field.type
     const secret = field.type === 'secret' ? { autocomplete: 'new-password' } : { autocomplete: 'off' }
-    return html`<input ...${common} ...${secret} type=${type} step=${type === 'number' ? 'any' : undefined} onInput=${change} />`
+    return html`<input ...${commonProps} ...${secret} type=${type} step=${type === 'number' ? 'any' : undefined} onInput=${change} />`
   }
   const yesOrNo = [
     { value: 'true', label: strings.yes },
     { value: 'false', label: strings.no },
   ]
   const options = field.type === 'boolean' ? yesOrNo : field.options
-  return html`<select ...${common} onChange=${change}>
+  return html`<select ...${commonProps} onChange=${change}>
     ${(value === '' || !field.required) && html`<option value="">${field.required ? strings.choose : strings.byDefault}</option>`}
     ${options?.map((option) => html`<option value=${option.value} selected=${option.value === value}>${option.label}</option>`)}
   </select>`
@@ -116,11 +121,11 @@ function Control({ field, value, onChange, aria }: ControlProps): VNode {
 const isCheckbox = ({ type, required, value }: FormField): boolean =>
   type === 'boolean' && (required || value !== undefined)
 
-function initial(form: Form): Values {
+function getInitialValues(form: Form): Values {
   return Object.fromEntries(form.fields.map((field) => [field.name, field.value ?? (isCheckbox(field) ? 'false' : '')]))
 }
 
-function filled(form: Form, values: Values): Values {
+function getFilledValues(form: Form, values: Values): Values {
   const sent = form.fields.filter(({ name }) => values[name] !== '')
   return Object.fromEntries(sent.map(({ name }) => [name, values[name] ?? '']))
 }

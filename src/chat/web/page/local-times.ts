@@ -1,3 +1,8 @@
+/**
+ * Shows the times in messages in the browser's time zone. The server writes each time as text in a named zone, and
+ * lists these texts with their instants in `times`. They can be anywhere in a message, so they are replaced in its
+ * JSON.
+ */
 import type { Timeline } from './timeline.ts'
 import type { Listed } from './wire.ts'
 
@@ -9,9 +14,9 @@ const formats = {
 
 /** The messages with their times in this browser's zone. */
 export const withLocalTimes = (timeline: Timeline, language: string): Timeline =>
-  new Map([...timeline].map(([id, listed]) => [id, localized(listed, language)]))
+  new Map([...timeline].map(([id, listed]) => [id, localizeMessage(listed, language)]))
 
-function localized(listed: Listed, language: string): Listed {
+function localizeMessage(listed: Listed, language: string): Listed {
   const { times, message } = listed
   if (!times) return listed
   const postedOn = new Date(listed.at ?? '').toDateString()

@@ -1,3 +1,12 @@
+/**
+ * The root of the web chat's page, a Preact app with htm templates in place of JSX.
+ *
+ * `App` connects the parts: the sidebar of channels, the messages of the open channel with the input line, a panel with
+ * the cluster, and in the course a panel with the lesson or the class (a "room"). The channel and thread are in the
+ * URL's hash, the preferences in localStorage, and the messages come from the server's event stream.
+ *
+ * The page has no logic of commands. It posts lines and clicks, and draws the messages that the bot answers with.
+ */
 import type { VNode } from 'preact'
 import { render } from 'preact'
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
@@ -21,15 +30,15 @@ import { Sidebar } from './sidebar.ts'
 import { type Strings, wordsOf } from './texts.ts'
 import { findThread, threads } from './timeline.ts'
 
-const signedIn = document.documentElement.dataset.signIn === 'link'
-const sessionParts = signedIn ? await import('./session-parts.ts') : undefined
+const usesSignIn = document.documentElement.dataset.signIn === 'link'
+const sessionParts = usesSignIn ? await import('./session-parts.ts') : undefined
 
 function App(): VNode {
   const [settings, change] = useSettings()
   const { user, language, theme, history } = settings
   const route = useRoute(settings.channel)
   const { channel } = route
-  const speaker = useMemo<Speaker>(() => ({ user: signedIn ? undefined : user, language }), [user, language])
+  const speaker = useMemo<Speaker>(() => ({ user: usesSignIn ? undefined : user, language }), [user, language])
   const chat = useChannel(channel, settings.read[channel])
 
   const course = useCourse(speaker)
@@ -42,12 +51,12 @@ function App(): VNode {
   const roomKind = isPractice ? 'practice' : 'class'
   const panel = useClusterPanel(speaker, channel, isPractice || room ? roomKind : 'channel')
 
-  const [drawer, setDrawer] = useState(false)
-  const menu = useRef<HTMLButtonElement>(null)
+  const [isDrawerOpen, setDrawerOpen] = useState(false)
+  const menuButton = useRef<HTMLButtonElement>(null)
   const closeDrawer = () => {
-    if (!drawer) return
-    setDrawer(false)
-    menu.current?.focus()
+    if (!isDrawerOpen) return
+    setDrawerOpen(false)
+    menuButton.current?.focus()
   }
 
   const [draft, setDraft] = useState<{ text: string }>()
@@ -69,8 +78,8 @@ function App(): VNode {
   )
   const { strings } = page
 
-  const all = useMemo(() => threads(withLocalTimes(chat.timeline, language)), [chat.timeline, language])
-  const thread = route.thread === undefined ? undefined : findThread(all, route.thread)
+  const allThreads = useMemo(() => threads(withLocalTimes(chat.timeline, language)), [chat.timeline, language])
+  const thread = route.thread === undefined ? undefined : findThread(allThreads, route.thread)
 
   const postAndShow = (text: string, to = channel) => {
     location.hash = hrefOf(to)
@@ -80,19 +89,19 @@ function App(): VNode {
     change({ history: remember(history, text) })
     if (isPractice || (course?.mayStudy && course.parts.isLearnLine(text))) return postAndShow(text, course.channel)
     // Without a role a channel can be read once something was typed there.
-    const sent = () => chat.fault && chat.reconnect()
-    return postMessage(speaker, channel, text, thread?.card.id).then(sent, errorOf)
+    const reconnectIfRefused = () => chat.fault && chat.reconnect()
+    return postMessage(speaker, channel, text, thread?.card.id).then(reconnectIfRefused, errorOf)
   }
 
   const starters = room?.starters ?? panel.starters ?? strings.starters
   const { summary } = panel
   // The lab is rendered every second; the messages only when they change.
   const messages = useMemo(() => {
-    let shown = all
+    let shown = allThreads
     if (route.thread !== undefined) shown = thread ? [thread] : []
     return html`<${MessageList} key=${`${channel}/${route.thread}`} threads=${shown} isThread=${route.thread !== undefined}
       loaded=${chat.link === 'live'} firstUnread=${chat.firstUnread} starters=${starters} summary=${summary} />`
-  }, [route, all, chat.link, chat.firstUnread, starters, summary])
+  }, [route, allThreads, chat.link, chat.firstUnread, starters, summary])
   if (sessionParts && chat.fault?.code === 'sign-in') return html`<${sessionParts.SignedOut} language=${language} />`
 
   const hasCluster = panel.view !== undefined
@@ -108,11 +117,11 @@ function App(): VNode {
   ]
 
   return html`<${PageContext.Provider} value=${page}>
-    <div class=${[...classes, drawer && 'drawer'].filter(Boolean).join(' ')}>
-      <${Sidebar} settings=${settings} change=${change} channel=${channel} channels=${channels} course=${course} session=${sessionParts && html`<${sessionParts.SignedIn} studentName=${course?.name} />`} open=${drawer} onClose=${closeDrawer} />
+    <div class=${[...classes, isDrawerOpen && 'drawer'].filter(Boolean).join(' ')}>
+      <${Sidebar} settings=${settings} change=${change} channel=${channel} channels=${channels} course=${course} session=${sessionParts && html`<${sessionParts.SignedIn} studentName=${course?.name} />`} open=${isDrawerOpen} onClose=${closeDrawer} />
       <div class="veil" onClick=${closeDrawer}></div>
       <header class="top">
-        <button type="button" class="icon-button menu" ref=${menu} aria-label=${strings.menu} aria-expanded=${drawer} aria-controls="sidebar" onClick=${() => setDrawer(!drawer)}>
+        <button type="button" class="icon-button menu" ref=${menuButton} aria-label=${strings.menu} aria-expanded=${isDrawerOpen} aria-controls="sidebar" onClick=${() => setDrawerOpen(!isDrawerOpen)}>
           <${Icon} name="menu" />${channels.some(({ unread }) => unread) && html`<span class="unread"></span>`}
         </button>
         <${Heading} route=${route} room=${room} words=${strings} />
@@ -123,8 +132,8 @@ function App(): VNode {
           html`<button type="button" class="button small show-cluster" aria-pressed=${settings.cluster} onClick=${() => change({ cluster: !settings.cluster })}><${Icon} name="nodes" />${strings.cluster}</button>`
         }
       </header>
-      <${OpenIncidents} threads=${all} />
-      ${course && room && html`<${course.parts.Panel} member=${course} room=${room} speaker=${speaker} lab=${panel.lab} threads=${all} post=${postAndShow} />`}
+      <${OpenIncidents} threads=${allThreads} />
+      ${course && room && html`<${course.parts.Panel} member=${course} room=${room} speaker=${speaker} lab=${panel.lab} threads=${allThreads} post=${postAndShow} />`}
       <main class="chat" aria-label=${strings.chat}>
         ${messages}
         <${LinkLine} chat=${chat} words=${strings} />
@@ -190,5 +199,5 @@ function useDocument(language: string, theme: string, title: string): void {
   }, [title])
 }
 
-const place = document.getElementById('app')
-if (place) render(html`<${App} />`, place)
+const rootElement = document.getElementById('app')
+if (rootElement) render(html`<${App} />`, rootElement)

@@ -1,3 +1,10 @@
+/**
+ * The scrolling list of messages in the web chat.
+ *
+ * Quorum edits its messages while their jobs run, so the list changes height without any new message. It therefore
+ * follows size changes with a ResizeObserver. A new message that is taller than the window is shown from its beginning,
+ * and following stops only when the person scrolls up, not when the browser does because a message shrank.
+ */
 import type { VNode } from 'preact'
 import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { Thread } from './card.ts'
@@ -8,8 +15,8 @@ import { Command } from './rich-text.ts'
 import type { Strings } from './texts.ts'
 import type { Thread as ThreadOf } from './timeline.ts'
 
-const shownAtFirst = 150
-const nearPx = 60
+const pageSize = 150
+const nearEndPx = 60
 
 interface MessageListProps {
   threads: readonly ThreadOf[]
@@ -27,13 +34,13 @@ interface MessageListProps {
 /** The messages, newest at the bottom. It follows new ones as long as the person has not scrolled away. */
 export function MessageList({ threads, isThread, loaded, firstUnread, starters, summary }: MessageListProps): VNode {
   const { strings } = usePage()
-  const [shown, setShown] = useState(shownAtFirst)
+  const [shownCount, setShownCount] = useState(pageSize)
   const { box, content, pinned, toEnd } = useFollowing(isThread)
-  const visible = threads.slice(-shown)
+  const visible = threads.slice(-shownCount)
   return html`<div class="messages-box">
     <div class="messages" ref=${box} tabindex="0" role="region" aria-label=${strings.messages}>
       <ol ref=${content}>
-        ${threads.length > shown && html`<li class="earlier"><button type="button" class="button" onClick=${() => setShown(shown + shownAtFirst)}>${strings.earlier}</button></li>`}
+        ${threads.length > shownCount && html`<li class="earlier"><button type="button" class="button" onClick=${() => setShownCount(shownCount + pageSize)}>${strings.earlier}</button></li>`}
         ${visible.flatMap((thread, index) => [
           html`<${Day} key=${`day ${thread.card.id}`} at=${thread.card.at} before=${visible[index - 1]?.card.at} />`,
           thread.card.id === firstUnread && html`<li key="new" class="rule new"><span>${strings.newSince}</span></li>`,
@@ -61,23 +68,23 @@ function Empty({
 /** The date above the first message of a day. */
 function Day({ at, before }: { at: string | undefined; before: string | undefined }): VNode | null {
   const { language } = usePage()
-  const dayOf = (iso: string) =>
+  const formatDay = (iso: string) =>
     new Date(iso).toLocaleDateString(language, { weekday: 'long', day: 'numeric', month: 'long' })
-  if (at === undefined || (before !== undefined && dayOf(before) === dayOf(at))) return null
-  return html`<li class="rule"><span>${dayOf(at)}</span></li>`
+  if (at === undefined || (before !== undefined && formatDay(before) === formatDay(at))) return null
+  return html`<li class="rule"><span>${formatDay(at)}</span></li>`
 }
 
-const rangeOf = (box: HTMLElement): number => box.scrollHeight - box.clientHeight
+const getScrollRange = (box: HTMLElement): number => box.scrollHeight - box.clientHeight
 
 /**
  * How far to scroll for the newest message: to its end, or to its beginning where it is taller than the window, with
  * the line that it answers.
  */
-function endOf(box: HTMLElement, isThread: boolean): number {
+function getFollowPosition(box: HTMLElement, isThread: boolean): number {
   const last = box.querySelector<HTMLElement>('.thread:last-child')
   const before = last?.previousElementSibling as HTMLElement | null
   const first = before?.querySelector('.said') ? before : last
-  const end = rangeOf(box)
+  const end = getScrollRange(box)
   return first && !isThread ? Math.min(end, first.offsetTop) : end
 }
 
@@ -85,17 +92,17 @@ function useFollowing(isThread: boolean) {
   const box = useRef<HTMLDivElement>(null)
   const content = useRef<HTMLOListElement>(null)
   const [pinned, setPinned] = useState(true)
-  const following = useRef(true)
+  const isFollowing = useRef(true)
   const lastTopPx = useRef(0)
   const lastRangePx = useRef(0)
   /** The newest thread, once it has been in view to its end. From then on its end is followed, however tall it grows. */
-  const seenWhole = useRef<Element | null>(null)
+  const fullySeenThread = useRef<Element | null>(null)
   const toEnd = () => {
     const element = box.current
     if (!element) return
     const last = element.querySelector('.thread:last-child')
-    const rangePx = rangeOf(element)
-    const endPx = last === seenWhole.current ? rangePx : endOf(element, isThread)
+    const rangePx = getScrollRange(element)
+    const endPx = last === fullySeenThread.current ? rangePx : getFollowPosition(element, isThread)
     // Does not scroll back up if the person has read on in a tall message.
     element.scrollTop = Math.max(element.scrollTop, endPx)
     lastTopPx.current = element.scrollTop
@@ -103,31 +110,31 @@ function useFollowing(isThread: boolean) {
 
     // What replaces a card in progress, or a form, is read from its beginning.
     const isProvisional = last?.querySelector('.state-running, .state-queued, form')
-    seenWhole.current = element.clientHeight > 0 && endPx === rangePx && !isProvisional ? last : null
+    fullySeenThread.current = element.clientHeight > 0 && endPx === rangePx && !isProvisional ? last : null
   }
 
   useEffect(() => {
     const element = box.current
-    const scrolled = () => {
+    const handleScroll = () => {
       if (!element || element.clientHeight === 0) return // hidden on a phone: no position to judge by
       // The event of our own scrolling can come after the next message, so only a move upwards ends the following.
       // The browser itself moves upwards when a card shrinks for a moment while it is edited.
-      const isMovedByPerson = element.scrollTop < lastTopPx.current && rangeOf(element) === lastRangePx.current
-      if (element.scrollTop > endOf(element, isThread) - nearPx) following.current = true
-      else if (isMovedByPerson) following.current = false
+      const isMovedByPerson = element.scrollTop < lastTopPx.current && getScrollRange(element) === lastRangePx.current
+      if (element.scrollTop > getFollowPosition(element, isThread) - nearEndPx) isFollowing.current = true
+      else if (isMovedByPerson) isFollowing.current = false
       lastTopPx.current = element.scrollTop
-      lastRangePx.current = rangeOf(element)
-      setPinned(following.current)
+      lastRangePx.current = getScrollRange(element)
+      setPinned(isFollowing.current)
     }
-    element?.addEventListener('scroll', scrolled, { passive: true })
-    return () => element?.removeEventListener('scroll', scrolled)
+    element?.addEventListener('scroll', handleScroll, { passive: true })
+    return () => element?.removeEventListener('scroll', handleScroll)
   }, [])
 
   useLayoutEffect(() => {
-    const sizes = new ResizeObserver(() => following.current && toEnd())
-    if (box.current) sizes.observe(box.current)
-    if (content.current) sizes.observe(content.current)
-    return () => sizes.disconnect()
+    const resizeObserver = new ResizeObserver(() => isFollowing.current && toEnd())
+    if (box.current) resizeObserver.observe(box.current)
+    if (content.current) resizeObserver.observe(content.current)
+    return () => resizeObserver.disconnect()
   }, [])
 
   return { box, content, pinned, toEnd }

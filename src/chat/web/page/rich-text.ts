@@ -1,3 +1,7 @@
+/**
+ * Draws the little markup that Quorum's texts have: inline code and fenced blocks. Everything else stays plain text. A
+ * suggested command becomes a button that puts it into the input line, so the person still decides to send it.
+ */
 import type { VNode } from 'preact'
 import { html } from './html.ts'
 import { usePage } from './page-context.ts'
@@ -8,17 +12,17 @@ interface Piece {
 }
 
 /** Splits a text at `code` and at fenced blocks. */
-function pieces(text: string): Piece[] {
-  const found = text.matchAll(/```(?:\w*\n)?([\s\S]*?)\n?```\n?|`([^`\n]+)`|[^`]+|`/g)
-  return [...found].map(([whole, block, code]) => {
+function splitAtCode(text: string): Piece[] {
+  const matches = text.matchAll(/```(?:\w*\n)?([\s\S]*?)\n?```\n?|`([^`\n]+)`|[^`]+|`/g)
+  return [...matches].map(([match, block, code]) => {
     if (block !== undefined) return { kind: 'block', value: block }
-    return code === undefined ? { kind: 'text', value: whole } : { kind: 'code', value: code }
+    return code === undefined ? { kind: 'text', value: match } : { kind: 'code', value: code }
   })
 }
 
 /** Plain text with its newlines; a command in backticks that begins with /pve can be clicked. */
 export function RichText({ text }: { text: string }): VNode {
-  return html`<div class="text">${pieces(text).map(Span)}</div>`
+  return html`<div class="text">${splitAtCode(text).map(Span)}</div>`
 }
 
 function Span({ kind, value }: Piece): VNode | string {
@@ -40,18 +44,18 @@ export function Command({ text, label = text }: { text: string; label?: string }
  */
 export function Hint({ text, commands }: { text: string; commands: readonly string[] | undefined }): VNode | null {
   if (text.trim() === '') return null
-  const parts = commands ? split(text, commands) : pieces(text)
+  const parts = commands ? splitAtCommands(text, commands) : splitAtCode(text)
   if (!commands && parts.every((part) => part.kind === 'text') && !/[.!?…]\s*$/.test(text)) {
     return html`<p class="hint"><${Command} text=${text.trim()} /></p>`
   }
-  return html`<p class="hint">${parts.map(({ kind, value }) => (kind === 'text' ? pieces(value).map(Span) : html`<${Command} text=${value} />`))}</p>`
+  return html`<p class="hint">${parts.map(({ kind, value }) => (kind === 'text' ? splitAtCode(value).map(Span) : html`<${Command} text=${value} />`))}</p>`
 }
 
 /** Splits a text at the commands, with or without backticks around them. */
-function split(text: string, commands: readonly string[]): Piece[] {
+function splitAtCommands(text: string, commands: readonly string[]): Piece[] {
   if (commands.length === 0) return [{ kind: 'text', value: text }]
   const longestFirst = [...commands].sort((a, b) => b.length - a.length)
-  const either = longestFirst.map((command) => command.replace(/[.*+?^${}()|[\]\\]/g, '\\$&')).join('|')
-  const parts = text.split(new RegExp(`\`?(${either})\`?`))
+  const alternatives = longestFirst.map((command) => command.replace(/[.*+?^${}()|[\]\\]/g, '\\$&')).join('|')
+  const parts = text.split(new RegExp(`\`?(${alternatives})\`?`))
   return parts.map((value, index) => ({ kind: index % 2 ? 'code' : 'text', value }))
 }

@@ -17,18 +17,18 @@ export function hrefOf(channel: string, thread?: string): string {
 /** Where the page is. An address without a channel is completed with `channel`, so that Back can return to it. */
 export function useRoute(channel: string): Route {
   const [hash, setHash] = useState(() => {
-    if (!parse(location.hash)) history.replaceState(null, '', hrefOf(channel))
+    if (!parseHash(location.hash)) history.replaceState(null, '', hrefOf(channel))
     return location.hash
   })
   useEffect(() => {
-    const changed = () => setHash(location.hash)
-    addEventListener('hashchange', changed)
-    return () => removeEventListener('hashchange', changed)
+    const handleHashChange = () => setHash(location.hash)
+    addEventListener('hashchange', handleHashChange)
+    return () => removeEventListener('hashchange', handleHashChange)
   }, [])
-  return useMemo(() => parse(hash) ?? { channel }, [hash])
+  return useMemo(() => parseHash(hash) ?? { channel }, [hash])
 }
 
-function parse(hash: string): Route | undefined {
+function parseHash(hash: string): Route | undefined {
   try {
     const [channel, thread] = hash.replace(/^#/, '').split('/').map(decodeURIComponent)
     if (!channel) return undefined

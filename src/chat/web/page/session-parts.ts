@@ -1,3 +1,4 @@
+/** The parts of the page for a web chat with sign-in. They are loaded only there, so their texts are in this file. */
 import type { VNode } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import type { Language } from '../../../core/language.ts'
@@ -30,12 +31,12 @@ const es: typeof en = {
   joinAgain: 'Entrar otra vez a la clase',
 }
 
-const wordsOf = { en, es }
+const stringsByLanguage = { en, es }
 
 /** Who is signed in, and the button to sign out. */
 export function SignedIn({ studentName }: { studentName: string | undefined }): VNode {
   const { language } = usePage()
-  const strings = wordsOf[language]
+  const strings = stringsByLanguage[language]
   const [name, setName] = useState<string>()
   // If nobody is signed in, the chat says so.
   useEffect(() => {
@@ -44,18 +45,18 @@ export function SignedIn({ studentName }: { studentName: string | undefined }): 
       () => undefined,
     )
   }, [])
-  const leave = () =>
+  const signOut = () =>
     postAs({ language }, '/api/sign-out', {}).then(
       () => location.reload(),
       () => undefined,
     )
   return html`<p class="signed-in">${name === undefined ? strings.signedIn : strings.signedInAs(studentName ?? name)}</p>
-    ${name !== undefined && html`<button type="button" class="button" onClick=${leave}>${strings.signOut}</button>`}`
+    ${name !== undefined && html`<button type="button" class="button" onClick=${signOut}>${strings.signOut}</button>`}`
 }
 
 /** The whole page for somebody without a session. Most such people have no shell, so the command comes last. */
 export function SignedOut({ language }: { language: Language }): VNode {
-  const strings = wordsOf[language]
+  const strings = stringsByLanguage[language]
   const help =
     courseKind === 'class'
       ? html`<p><a href="join">${strings.joinAgain}</a></p>`

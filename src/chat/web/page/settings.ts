@@ -1,3 +1,7 @@
+/**
+ * Keeps the preferences of the web chat in localStorage. Every value has a default, so the page also works where
+ * storage is blocked or empty.
+ */
 import { useEffect, useState } from 'preact/hooks'
 import type { Language } from '../../../core/language.ts'
 
@@ -20,14 +24,14 @@ export interface Settings {
   history: string[]
 }
 
-const key = 'quorum'
+const storageKey = 'quorum'
 const historyLength = 100
 
 /** The stored settings, and a function that changes some of them. */
 export function useSettings(): [Settings, (change: Partial<Settings>) => void] {
-  const [settings, set] = useState(read)
-  useEffect(() => write(settings), [settings])
-  return [settings, (change) => set((before) => ({ ...before, ...change }))]
+  const [settings, setSettings] = useState(loadSettings)
+  useEffect(() => saveSettings(settings), [settings])
+  return [settings, (change) => setSettings((previous) => ({ ...previous, ...change }))]
 }
 
 /** The history with one more line: the newest last, no line twice in a row. */
@@ -35,40 +39,40 @@ export function remember(history: string[], line: string): string[] {
   return history.at(-1) === line ? history : [...history, line].slice(-historyLength)
 }
 
-function read(): Settings {
-  const stored = parse()
+function loadSettings(): Settings {
+  const stored = parseStored()
   return {
     user: stored.user || 'admin',
     channel: stored.channel || 'general',
     read: stored.read ?? {},
     since: stored.since || undefined,
     cluster: stored.cluster ?? true,
-    language: chosenAtJoin() ?? stored.language ?? browserLanguage(),
+    language: takeLanguageFromUrl() ?? stored.language ?? browserLanguage(),
     theme: stored.theme ?? 'system',
     history: stored.history ?? [],
   }
 }
 
 /** Empty if the browser forbids storage, or another program wrote there. */
-function parse(): Partial<Settings> {
+function parseStored(): Partial<Settings> {
   try {
-    const stored: unknown = JSON.parse(localStorage.getItem(key) ?? '{}')
+    const stored: unknown = JSON.parse(localStorage.getItem(storageKey) ?? '{}')
     return typeof stored === 'object' && stored !== null ? stored : {}
   } catch {
     return {}
   }
 }
 
-function write(settings: Settings): void {
+function saveSettings(settings: Settings): void {
   try {
-    localStorage.setItem(key, JSON.stringify(settings))
+    localStorage.setItem(storageKey, JSON.stringify(settings))
   } catch {
     // The storage is forbidden or full. The page works without it.
   }
 }
 
 /** The page for joining a class hands over its language once. */
-function chosenAtJoin(): Language | undefined {
+function takeLanguageFromUrl(): Language | undefined {
   const language = new URLSearchParams(location.search).get('language')
   if (language !== 'en' && language !== 'es') return undefined
   history.replaceState(null, '', location.pathname + location.hash)

@@ -1,3 +1,7 @@
+/**
+ * The sidebar of the web chat, which is a drawer on a narrow screen. "Adding" a channel only opens its address, because
+ * a channel exists once something is posted in it. Without sign-in, the sidebar also lets one choose whom to speak as.
+ */
 import type { VNode } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { type Course, courseKind } from './hooks/use-course.ts'
@@ -28,8 +32,8 @@ export function Sidebar({ settings, change, channel, channels, course, session, 
   useEffect(() => {
     if (open) aside.current?.querySelector<HTMLElement>('[aria-current]')?.focus()
   }, [open])
-  const leave = (event: KeyboardEvent) => event.key === 'Escape' && onClose()
-  return html`<aside class="sidebar" id="sidebar" ref=${aside} onKeyDown=${leave}>
+  const closeOnEscape = (event: KeyboardEvent) => event.key === 'Escape' && onClose()
+  return html`<aside class="sidebar" id="sidebar" ref=${aside} onKeyDown=${closeOnEscape}>
     <div class="brand">
       <img src="/page/icon.svg" alt="" width="20" height="20" /><strong>Quorum</strong>
       <button type="button" class="icon-button close" aria-label=${strings.close} onClick=${onClose}><${Icon} name="close" /></button>
@@ -63,7 +67,7 @@ function Channels({ open, channels, onClose }: ChannelsProps): VNode {
     location.hash = hrefOf(channel)
     onClose()
   }
-  const link = ({ name, unread }: ChannelMark) =>
+  const renderLink = ({ name, unread }: ChannelMark) =>
     html`<li key=${name}>
       <a href=${hrefOf(name)} class=${unread ? 'has-unread' : ''} aria-current=${name === open ? 'page' : undefined} onClick=${onClose}>
         <span class="hash" aria-hidden="true">#</span><span class="channel-name">${name}</span>
@@ -72,7 +76,7 @@ function Channels({ open, channels, onClose }: ChannelsProps): VNode {
     </li>`
   return html`<nav class="channels" aria-label=${strings.channels}>
     <h2>${strings.channels}</h2>
-    <ul>${channels.map(link)}</ul>
+    <ul>${channels.map(renderLink)}</ul>
     <form class="new-channel" onSubmit=${add}>
       <input type="text" value=${name} maxlength="64" placeholder=${strings.newChannel} aria-label=${strings.newChannel}
         onInput=${(event: Event) => setName((event.currentTarget as HTMLInputElement).value)} />
@@ -85,23 +89,23 @@ const people = ['viewer', 'operator', 'admin', 'student']
 
 function Person({ user, onChange }: { user: string; onChange: (user: string) => void }): VNode {
   const { strings } = usePage()
-  const [other, setOther] = useState(!people.includes(user))
+  const [hasCustomName, setHasCustomName] = useState(!people.includes(user))
   const choose = (event: Event) => {
     const { value } = event.currentTarget as HTMLSelectElement
-    setOther(value === '')
+    setHasCustomName(value === '')
     if (value !== '') onChange(value)
   }
-  const name = (event: Event) => {
+  const handleNameInput = (event: Event) => {
     const typed = (event.currentTarget as HTMLInputElement).value.trim()
     if (typed !== '') onChange(typed)
   }
   return html`<div class="person">
     <label for="person">${strings.speakAs}</label>
-    <select id="person" value=${other ? '' : user} onChange=${choose}>
-      ${people.map((person) => html`<option value=${person} selected=${!other && person === user}>${person}</option>`)}
-      <option value="" selected=${other}>${strings.otherName}</option>
+    <select id="person" value=${hasCustomName ? '' : user} onChange=${choose}>
+      ${people.map((person) => html`<option value=${person} selected=${!hasCustomName && person === user}>${person}</option>`)}
+      <option value="" selected=${hasCustomName}>${strings.otherName}</option>
     </select>
-    ${other && html`<input type="text" class="other-name" aria-label=${strings.name} placeholder=${strings.name} maxlength="64" defaultValue=${people.includes(user) ? '' : user} onInput=${name} />`}
+    ${hasCustomName && html`<input type="text" class="other-name" aria-label=${strings.name} placeholder=${strings.name} maxlength="64" defaultValue=${people.includes(user) ? '' : user} onInput=${handleNameInput} />`}
   </div>`
 }
 

@@ -1,3 +1,7 @@
+/**
+ * Draws a table in the web chat without scrolling sideways, on any screen. CSS alone cannot tell which layout fits, so
+ * up to three are tried and measured: one line for each row, wrapped cells, and rows stacked as blocks.
+ */
 import type { RefObject, VNode } from 'preact'
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { Table } from '../../../core/message.ts'
@@ -7,12 +11,12 @@ import { MarkedValue } from './marked-value.ts'
 import { usePage } from './page-context.ts'
 
 /** A longer cell is wrapped. */
-const longestUnbroken = 28
+const maxUnwrappedLength = 28
 /** A table with a longer cell is text to read, so all of its rows are shown. */
-const longestDatum = 48
+const maxDataCellLength = 48
 const rowsShownAtFirst = 10
 /** A button is not worth it for fewer rows. */
-const fewestFoldedRows = 3
+const minFoldedRows = 3
 
 /** Columns are easier to compare than stacked rows, so a wrapped table may be this much taller. */
 const wrappedHeightAllowance = 1.3
@@ -25,14 +29,14 @@ export function TablePart({ table, showsAllRows = false }: { table: Table; shows
   const box = useLayout()
   const [isUnfolded, setUnfolded] = useState(showsAllRows)
   const { columns, rows } = arrangeTable(table)
-  const kinds = columns.map((_, column) => (isNumeric(rows, column) ? 'number' : ''))
-  const isProse = rows.some((cells) => cells.some((cell) => shownText(cell).length > longestDatum))
-  const isFolded = !isUnfolded && !isProse && rows.length >= rowsShownAtFirst + fewestFoldedRows
+  const columnClasses = columns.map((_, column) => (isNumeric(rows, column) ? 'number' : ''))
+  const isProse = rows.some((cells) => cells.some((cell) => shownText(cell).length > maxDataCellLength))
+  const isFolded = !isUnfolded && !isProse && rows.length >= rowsShownAtFirst + minFoldedRows
 
   const renderCell = (cell: Cell, column: number): VNode => {
     const { length } = shownText(cell)
     const isBlank = length === 0 && cell.tone === undefined && cell.percent === undefined
-    const classes = [kinds[column], length > longestUnbroken && 'long', isBlank && 'blank'].filter(Boolean)
+    const classes = [columnClasses[column], length > maxUnwrappedLength && 'long', isBlank && 'blank'].filter(Boolean)
     return html`<td class=${classes.join(' ')} data-heading=${columns[column]}>
       <${MarkedValue} mark=${cell} name=${columns[column]} text=${cell.text}>${cell.text}<//>
     </td>`
@@ -42,7 +46,7 @@ export function TablePart({ table, showsAllRows = false }: { table: Table; shows
   return html`<div class="table-part">
     <div class="table" ref=${box}>
       <table>
-        <thead><tr>${columns.map((name, column) => html`<th scope="col" class=${kinds[column]}>${name}</th>`)}</tr></thead>
+        <thead><tr>${columns.map((name, column) => html`<th scope="col" class=${columnClasses[column]}>${name}</th>`)}</tr></thead>
         <tbody>${shownRows.map((cells) => html`<tr>${cells.map(renderCell)}</tr>`)}</tbody>
       </table>
     </div>
@@ -65,10 +69,10 @@ function useLayout(): RefObject<HTMLDivElement | null> {
     arrange()
 
     // A change of size inside the observer's callback would be reported as a loop.
-    const sizes = new ResizeObserver(() => requestAnimationFrame(arrange))
-    sizes.observe(element)
-    sizes.observe(element.firstElementChild!)
-    return () => sizes.disconnect()
+    const resizeObserver = new ResizeObserver(() => requestAnimationFrame(arrange))
+    resizeObserver.observe(element)
+    resizeObserver.observe(element.firstElementChild!)
+    return () => resizeObserver.disconnect()
   }, [])
   return box
 }

@@ -1,4 +1,14 @@
+/**
+ * The page's model of a channel: its messages by id, and their grouping into threads.
+ *
+ * Quorum edits its messages ("cards"), so one id arrives many times, from both the event stream and the list, and not
+ * always in order. `revision` counts the edits of one message and `seq` all changes in the channel; `merge` uses them
+ * to keep the newest copy.
+ */
 import type { Listed } from './wire.ts'
+
+/** Ends the search for the root of a thread, in case replies form a cycle. */
+const maxHops = 4
 
 /** The messages of a channel in the order in which they were posted, each in its newest revision. Never mutated. */
 export type Timeline = ReadonlyMap<string, Listed>
@@ -13,9 +23,9 @@ export interface Thread {
 export function merge(timeline: Timeline, listed: readonly Listed[]): Timeline {
   const next = new Map(timeline)
   for (const entry of listed) {
-    const known = next.get(entry.id)
+    const existing = next.get(entry.id)
     // Revisions go back when Redis loses data; `seq` does not.
-    if (!known || entry.seq > known.seq || entry.revision >= known.revision) next.set(entry.id, entry)
+    if (!existing || entry.seq > existing.seq || entry.revision >= existing.revision) next.set(entry.id, entry)
   }
   // The server lists messages by their latest change.
   return new Map([...next].sort(([, a], [, b]) => (a.at ?? '').localeCompare(b.at ?? '')))
@@ -31,28 +41,28 @@ export function newestOf(entries: Iterable<{ at?: string }>): string {
 /** Cards with their replies. A reply to a card that is not loaded is a thread of its own. */
 export function threads(timeline: Timeline): Thread[] {
   const byCard = new Map<string, Thread>()
-  const typed = new Set<string>()
+  const typedLines = new Set<string>()
   for (const entry of timeline.values()) {
     const { author, message } = entry
-    if (author !== 'quorum') typed.add(message.title)
-    if (cardOf(entry, timeline) === entry)
-      byCard.set(entry.id, { card: entry, replies: [], isEcho: author === 'quorum' && typed.has(message.title) })
+    if (author !== 'quorum') typedLines.add(message.title)
+    if (findRootCard(entry, timeline) === entry)
+      byCard.set(entry.id, { card: entry, replies: [], isEcho: author === 'quorum' && typedLines.has(message.title) })
   }
   for (const entry of timeline.values()) {
-    const card = cardOf(entry, timeline)
+    const card = findRootCard(entry, timeline)
     if (card !== entry) byCard.get(card.id)?.replies.push(entry)
   }
   return [...byCard.values()]
 }
 
 /** The thread whose first message has this id, or the first that is about this incident. */
-export const findThread = (all: readonly Thread[], id: string): Thread | undefined =>
-  all.find(({ card }) => card.id === id) ?? all.find(({ card }) => card.message.incident === id)
+export const findThread = (allThreads: readonly Thread[], id: string): Thread | undefined =>
+  allThreads.find(({ card }) => card.id === id) ?? allThreads.find(({ card }) => card.message.incident === id)
 
 /** The first card of a thread: a reply can be to a reply. A message that replies to itself, directly or not, is its own card. */
-function cardOf(entry: Listed, timeline: Timeline): Listed {
+function findRootCard(entry: Listed, timeline: Timeline): Listed {
   let card = entry
-  for (let hops = 0; hops < 4; hops++) {
+  for (let hops = 0; hops < maxHops; hops++) {
     const parent = timeline.get(card.threadId ?? card.message.thread ?? card.id)
     if (!parent || parent === card) return card
     card = parent

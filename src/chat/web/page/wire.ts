@@ -1,3 +1,4 @@
+/** The JSON that the web chat's server and its page exchange. "Lab" is the simulated Proxmox cluster. */
 import type { ListedMessage, MessageError, Table } from '../../../core/message.ts'
 import type { TextNode } from '../../../core/text-node.ts'
 

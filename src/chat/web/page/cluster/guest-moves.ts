@@ -1,6 +1,10 @@
+/**
+ * Animates a guest (a VM or container) that has moved to another node in the cluster panel. After each render the new
+ * positions are compared with the previous ones, which is the FLIP technique.
+ */
 import { useLayoutEffect, useRef } from 'preact/hooks'
 
-interface Place {
+interface Position {
   node: string
   left: number
   top: number
@@ -13,24 +17,25 @@ const moveMs = 900
  * Places are relative to the picture, so scrolling is no movement. Nothing slides for people who asked for less motion.
  */
 export function useGuestMoves(picture: { current: HTMLElement | null }): void {
-  const before = useRef(new Map<string, Place>())
+  const previousPositions = useRef(new Map<string, Position>())
   useLayoutEffect(() => {
-    const after = places(picture.current)
-    for (const [element, sid, place] of after) {
-      const old = before.current.get(sid)
-      if (old && old.node !== place.node) slide(element, old.left - place.left, old.top - place.top)
+    const after = measurePositions(picture.current)
+    for (const [element, sid, position] of after) {
+      const previous = previousPositions.current.get(sid)
+      if (previous && previous.node !== position.node)
+        slide(element, previous.left - position.left, previous.top - position.top)
     }
-    before.current = new Map(after.map(([, sid, place]) => [sid, place]))
+    previousPositions.current = new Map(after.map(([, sid, position]) => [sid, position]))
   })
 }
 
-function places(picture: HTMLElement | null): [HTMLElement, string, Place][] {
+function measurePositions(picture: HTMLElement | null): [HTMLElement, string, Position][] {
   if (!picture) return []
   const origin = picture.getBoundingClientRect()
   return [...picture.querySelectorAll<HTMLElement>('[data-sid]')].map((element) => {
     const { left, top } = element.getBoundingClientRect()
-    const place = { node: element.dataset.on ?? '', left: left - origin.left, top: top - origin.top }
-    return [element, element.dataset.sid ?? '', place]
+    const position = { node: element.dataset.on ?? '', left: left - origin.left, top: top - origin.top }
+    return [element, element.dataset.sid ?? '', position]
   })
 }
 

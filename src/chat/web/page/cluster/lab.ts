@@ -1,3 +1,8 @@
+/**
+ * The parts of the cluster panel that only a simulated cluster, the "lab", has: switches for the power and network of
+ * each node, the mains, the speed of the clock, and a reset. It also converts the simulator's state into the form in
+ * which real clusters are drawn. A cluster is "quorate" while a majority of its nodes' votes is present.
+ */
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import { html } from '../html.ts'
@@ -6,6 +11,9 @@ import { Segments } from '../sidebar.ts'
 import type { Lab, LabNode, LabUps, PanelNode, PanelQuorum } from '../wire.ts'
 import { ClusterIcon, type ClusterIconName } from './icons.ts'
 import { useClusterStrings } from './texts.ts'
+
+/** As seconds this is the year 5138, and as milliseconds 1973, so a smaller time is in seconds. */
+const minEpochMs = 1e11
 
 /** Changes the lab. `path`: below the lab's address. */
 type ChangeLab = (path: string, body: object) => void
@@ -19,7 +27,7 @@ export function describeLabQuorum({ nodes, quorate }: Lab): PanelQuorum {
 }
 
 export function describeLabNode(node: LabNode, lab: Lab): PanelNode {
-  const condition = conditionOf(node)
+  const condition = getCondition(node)
   const shown = lab.guests
     .filter((guest) => guest.node === node.name)
     .map((guest) => ({ ...guest, ha: typeof guest.ha === 'string' ? guest.ha : guest.ha?.state }))
@@ -33,7 +41,7 @@ export function describeLabNode(node: LabNode, lab: Lab): PanelNode {
   }
 }
 
-function conditionOf({ power, network, online }: LabNode): PanelNode['condition'] {
+function getCondition({ power, network, online }: LabNode): PanelNode['condition'] {
   if (power === 'off') return 'poweredOff'
   if (network === 'cut') return 'networkCut'
   return online ? 'online' : 'offline'
@@ -84,7 +92,7 @@ const clockFormat = {
 /** Milliseconds, seconds or ISO 8601. */
 function Clock({ now }: { now: string | number }): VNode {
   const { language } = usePage()
-  const date = new Date(typeof now === 'number' && now < 1e11 ? now * 1000 : now)
+  const date = new Date(typeof now === 'number' && now < minEpochMs ? now * 1000 : now)
   const text = Number.isNaN(date.getTime()) ? '–' : date.toLocaleString(language, clockFormat)
   return html`<output class="now">${text}</output>`
 }
@@ -93,22 +101,22 @@ function Reset({ scenario, changeLab }: { scenario: string; changeLab: ChangeLab
   const strings = useClusterStrings()
   const { cancel } = usePage().strings
   const [chosen, setChosen] = useState<string>()
-  const [asking, setAsking] = useState(false)
-  const wanted = chosen ?? scenario
+  const [isConfirming, setConfirming] = useState(false)
+  const selectedScenario = chosen ?? scenario
   const reset = () => {
-    setAsking(false)
-    changeLab('reset', { scenario: wanted })
+    setConfirming(false)
+    changeLab('reset', { scenario: selectedScenario })
   }
   return html`<div class="reset" role="group" aria-label=${strings.reset}>
-    <select aria-label=${strings.scenario} value=${wanted} onChange=${(event: Event) => setChosen((event.currentTarget as HTMLSelectElement).value)}>
-      ${[...new Set([scenario, ...scenarios])].map((name) => html`<option value=${name} selected=${name === wanted}>${name}</option>`)}
+    <select aria-label=${strings.scenario} value=${selectedScenario} onChange=${(event: Event) => setChosen((event.currentTarget as HTMLSelectElement).value)}>
+      ${[...new Set([scenario, ...scenarios])].map((name) => html`<option value=${name} selected=${name === selectedScenario}>${name}</option>`)}
     </select>
     ${
-      asking
+      isConfirming
         ? html`<span class="sure" role="alert">${strings.resetSure}</span>
             <button type="button" class="button danger" onClick=${reset}>${strings.resetYes}</button>
-            <button type="button" class="button" onClick=${() => setAsking(false)}>${cancel}</button>`
-        : html`<button type="button" class="button" onClick=${() => setAsking(true)}>${strings.reset}</button>`
+            <button type="button" class="button" onClick=${() => setConfirming(false)}>${cancel}</button>`
+        : html`<button type="button" class="button" onClick=${() => setConfirming(true)}>${strings.reset}</button>`
     }
   </div>`
 }

@@ -1,3 +1,9 @@
+/**
+ * Draws one Proxmox node in the cluster panel, with its votes, load, guests (VMs and containers) and storages.
+ *
+ * Proxmox keeps listing the last known state of the guests of a failed node. So such a guest has its state written out,
+ * and the state `started` of high availability (HA) is not shown for it, because it would read as "running".
+ */
 import type { ComponentChildren, VNode } from 'preact'
 import { Meter, percentText } from '../bar.ts'
 import { html } from '../html.ts'
@@ -58,15 +64,15 @@ function Guest({ guest, isNodeOnline }: { guest: PanelGuest; isNodeOnline: boole
   const strings = useClusterStrings()
   const { sid, vmid, name, node, ha } = guest
   const status = guest.template ? 'template' : guest.status
-  const says = strings.guestStates[status] ?? status
+  const statusText = strings.guestStates[status] ?? status
   const isInDoubt = status === 'unknown' || (!isNodeOnline && status !== 'template')
   // HA keeps the state `started` for the guests of a failed node until it fences the node.
   const haText = isInDoubt && ha === 'started' ? strings.managedByHa : ha && `HA ${ha}`
-  const notes = [isInDoubt && says, haText].filter(Boolean)
+  const notes = [isInDoubt && statusText, haText].filter(Boolean)
 
-  return html`<li class="guest guest-${status}" data-sid=${sid} data-on=${node} title="${sid} ${name}: ${says}">
+  return html`<li class="guest guest-${status}" data-sid=${sid} data-on=${node} title="${sid} ${name}: ${statusText}">
     <${ClusterIcon} name=${guestIcons[status] ?? 'stop'} /><span class="vmid">${vmid}</span><span class="guest-name">${name}</span>
-    ${!isInDoubt && html`<span class="unseen">${says}</span>`}
+    ${!isInDoubt && html`<span class="unseen">${statusText}</span>`}
     ${notes.length > 0 && html`<span class="ha ha-${ha}">${notes.join(' · ')}</span>`}
   </li>`
 }

@@ -1,3 +1,8 @@
+/**
+ * The cluster panel next to the chat, in its two forms: a simulated cluster (the "lab") with switches that cause
+ * failures, and real clusters, which can only be viewed. When polling fails, the last state stays and is marked as old.
+ * The page loads this module only when it has a cluster to draw.
+ */
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import type { Language } from '../../../../core/language.ts'

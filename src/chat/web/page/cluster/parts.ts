@@ -1,3 +1,7 @@
+/**
+ * The parts that the panels of simulated and real clusters share: the quorum (whether a majority of the nodes' votes is
+ * present), the grid of nodes, and Proxmox's running tasks.
+ */
 import type { ComponentChildren, VNode } from 'preact'
 import { useRef } from 'preact/hooks'
 import { Bar, percentText } from '../bar.ts'

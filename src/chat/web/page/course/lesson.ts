@@ -1,3 +1,7 @@
+/**
+ * The panel in which a student reads the open lesson of the course, or a welcome before the first one. Its buttons only
+ * send commands to the student's chat, where the answers appear.
+ */
 import type { VNode } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import { Bar } from '../bar.ts'
@@ -33,9 +37,9 @@ export function LessonPanel({ course, personalPin, send }: LessonProps): VNode {
   const { lesson, passedCount, lessonCount } = course
   const passed = strings.passedOf(passedCount, lessonCount)
   const isExam = lesson.number === 0
-  const place = isExam ? strings.exam : `${strings.lesson} ${lesson.number}`
+  const lessonLabel = isExam ? strings.exam : `${strings.lesson} ${lesson.number}`
   return html`<header>
-      <p class="none"><span>${place}</span><span>${passed}</span></p>
+      <p class="none"><span>${lessonLabel}</span><span>${passed}</span></p>
       <${Bar} label=${passed} percent=${(100 * passedCount) / lessonCount} />
     </header>
     <h2>${lesson.title}</h2>

@@ -1,3 +1,9 @@
+/**
+ * The entry to the course's part of the page, which is loaded only where the course is on.
+ *
+ * The course adds "rooms", which are channels with a panel beside them. A student's room is their private channel with
+ * the open lesson, and a teacher's room is the channel `class` with the progress of all students.
+ */
 import type { VNode } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import type { Language } from '../../../../core/language.ts'
@@ -49,10 +55,10 @@ export function Links({ member, onClose }: { member: Member; onClose: () => void
     else if (open.startsWith('learn.')) location.replace(hrefOf(member.channel))
   }, [open, member])
   if (rooms.length === 0) return null
-  const link = ({ channel, title }: Room): VNode =>
+  const renderLink = ({ channel, title }: Room): VNode =>
     html`<li><a href=${hrefOf(channel)} aria-current=${channel === open ? 'page' : undefined} onClick=${onClose}>${title}</a></li>`
   const { course } = courseStrings[language]
-  return html`<nav class="channels" aria-label=${course}><h2>${course}</h2><ul>${rooms.map(link)}</ul></nav>`
+  return html`<nav class="channels" aria-label=${course}><h2>${course}</h2><ul>${rooms.map(renderLink)}</ul></nav>`
 }
 
 interface PanelProps {
@@ -88,9 +94,9 @@ export function Panel({ member, room, speaker, lab, threads, post }: PanelProps)
 function usePhone(): boolean {
   const [isPhone, setPhone] = useState(phoneWidth.matches)
   useEffect(() => {
-    const follow = (): void => setPhone(phoneWidth.matches)
-    phoneWidth.addEventListener('change', follow)
-    return () => phoneWidth.removeEventListener('change', follow)
+    const handleChange = (): void => setPhone(phoneWidth.matches)
+    phoneWidth.addEventListener('change', handleChange)
+    return () => phoneWidth.removeEventListener('change', handleChange)
   }, [])
   return isPhone
 }

@@ -1,3 +1,7 @@
+/**
+ * Lets a teacher read a student's chat. It polls for what has changed since the newest sequence number (`seq`) that it
+ * has, and draws the result with the chat's own components in a read-only page context.
+ */
 import type { VNode } from 'preact'
 import { useEffect, useMemo, useRef } from 'preact/hooks'
 import { getAs, type Speaker } from '../api.ts'
@@ -31,7 +35,10 @@ export function StudentChat({ speaker, student: { identity, name }, onClose }: S
 
   const read = (previous: Timeline = new Map()): Promise<Timeline> => readChanges(speaker, identity, previous)
   const { value: timeline, fault } = useReading(read, [speaker, identity])
-  const all = useMemo(() => threads(withLocalTimes(timeline ?? new Map(), page.language)), [timeline, page.language])
+  const allThreads = useMemo(
+    () => threads(withLocalTimes(timeline ?? new Map(), page.language)),
+    [timeline, page.language],
+  )
 
   const readOnlyPage = useMemo<Page>(
     () => ({ ...page, strings: { ...page.strings, messages: title }, studentName: name, isReadOnly: true }),
@@ -48,7 +55,7 @@ export function StudentChat({ speaker, student: { identity, name }, onClose }: S
     </div>
     ${fault && html`<${ErrorPart} error=${fault} alert=${true} />`}
     ${timeline?.size === 0 && html`<p class="none">${strings.noMessages}</p>`}
-    <${PageContext.Provider} value=${readOnlyPage}><${MessageList} threads=${all} isThread /><//>`
+    <${PageContext.Provider} value=${readOnlyPage}><${MessageList} threads=${allThreads} isThread /><//>`
 }
 
 async function readChanges(speaker: Speaker, student: string, timeline: Timeline): Promise<Timeline> {

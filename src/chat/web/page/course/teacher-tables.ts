@@ -1,3 +1,7 @@
+/**
+ * The teacher's two tables of the class: where each student is now, and the gradebook with a column for each lesson. A
+ * student's name is a button that opens their chat.
+ */
 import type { ComponentChildren, VNode } from 'preact'
 import { arrangeTable } from '../../../../core/table.ts'
 import { getAs, type Speaker } from '../api.ts'

@@ -1,3 +1,10 @@
+/**
+ * The teacher's panel of the course: the invitation, a message to all, the students' progress or grades, and switches
+ * that cut a node in every student's simulated cluster.
+ *
+ * The panel only reads through the API. Its actions are ordinary `class …` commands sent to the chat, so they pass the
+ * same checks as typed ones.
+ */
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import { getAs, type Speaker } from '../api.ts'
@@ -42,7 +49,7 @@ export function TeacherPanel({ speaker, send, post }: TeacherProps): VNode {
 
   const { invitation, table, size, personalPins } = roster
   const { timeZone } = Intl.DateTimeFormat().resolvedOptions()
-  const button = (label: string, line: string): VNode =>
+  const renderButton = (label: string, line: string): VNode =>
     html`<button type="button" class="button" onClick=${() => send(line)}>${label}</button>`
 
   function renderStudents(): VNode {
@@ -65,12 +72,12 @@ export function TeacherPanel({ speaker, send, post }: TeacherProps): VNode {
     </div>
     ${renderStudents()}
     <div class="actions">
-      ${button(strings.exportGrades, `class export grades tz:${timeZone}`)}${button(strings.exportResults, 'class export')}
+      ${renderButton(strings.exportGrades, `class export grades tz:${timeZone}`)}${renderButton(strings.exportResults, 'class export')}
     </div>
     <h3>${strings.forAll}</h3>
     <div class="node-switches">${nodes.map(
       (node) =>
-        html`<div class="actions">${button(strings.cut(node), `class cut ${node}`)}${button(strings.restore(node), `class restore ${node}`)}</div>`,
+        html`<div class="actions">${renderButton(strings.cut(node), `class cut ${node}`)}${renderButton(strings.restore(node), `class restore ${node}`)}</div>`,
     )}</div>
     ${
       personalPins.length > 0 &&

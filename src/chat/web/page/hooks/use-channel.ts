@@ -1,3 +1,7 @@
+/**
+ * The Preact state of the open channel: its messages, the state of the connection, where the "new messages" line goes,
+ * and what a screen reader should announce. follow.ts does the networking.
+ */
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { follow, type Link } from '../follow.ts'
 import { merge, newestOf, type Timeline } from '../timeline.ts'
@@ -16,7 +20,7 @@ export interface Channel {
   isHistoryReplaced: boolean
 }
 
-const empty: Channel = {
+const initialState: Channel = {
   timeline: new Map(),
   link: 'connecting',
   fault: undefined,
@@ -30,49 +34,49 @@ const empty: Channel = {
  * reads a channel again that could not be read.
  */
 export function useChannel(channel: string, readUntil: string | undefined): Channel & { reconnect(): void } {
-  const [state, set] = useState(empty)
+  const [state, setState] = useState(initialState)
   const reconnect = useRef(() => {})
   useEffect(() => {
-    set(empty)
+    setState(initialState)
     let newest = readUntil ?? ''
     /** Set while the page is hidden: what is posted later is marked as new when it is shown again. */
     let seenUntil = readUntil
-    const noteHidden = () => {
+    const handleVisibilityChange = () => {
       if (document.visibilityState === 'hidden') seenUntil = newest
     }
-    document.addEventListener('visibilitychange', noteHidden)
-    const following = follow(channel, {
+    document.addEventListener('visibilitychange', handleVisibilityChange)
+    const subscription = follow(channel, {
       onMessages(messages, isFirst) {
         const until = seenUntil
         seenUntil = undefined
         newest = newestOf([{ at: newest }, ...messages])
-        const unread = until === undefined ? undefined : firstPosted(messages, until)
-        set((before) => {
-          const news = isFirst ? undefined : messages.findLast((message) => isNews(message, before.timeline))
+        const unread = until === undefined ? undefined : findFirstPostedAfter(messages, until)
+        setState((previous) => {
+          const news = isFirst ? undefined : messages.findLast((message) => isNews(message, previous.timeline))
           return {
-            ...before,
-            timeline: merge(before.timeline, messages),
-            firstUnread: until === undefined ? before.firstUnread : unread?.id,
-            news: news ?? before.news,
-            isHistoryReplaced: before.isHistoryReplaced && !news,
+            ...previous,
+            timeline: merge(previous.timeline, messages),
+            firstUnread: until === undefined ? previous.firstUnread : unread?.id,
+            news: news ?? previous.news,
+            isHistoryReplaced: previous.isHistoryReplaced && !news,
           }
         })
       },
-      onHistoryReplaced: () => set({ ...empty, isHistoryReplaced: true }),
-      onLink: (link) => set((before) => ({ ...before, link })),
-      onFault: (fault) => set((before) => ({ ...before, fault })),
+      onHistoryReplaced: () => setState({ ...initialState, isHistoryReplaced: true }),
+      onLink: (link) => setState((previous) => ({ ...previous, link })),
+      onFault: (fault) => setState((previous) => ({ ...previous, fault })),
     })
-    reconnect.current = following.reconnect
+    reconnect.current = subscription.reconnect
     return () => {
-      document.removeEventListener('visibilitychange', noteHidden)
-      following.stop()
+      document.removeEventListener('visibilitychange', handleVisibilityChange)
+      subscription.stop()
     }
   }, [channel])
   return { ...state, reconnect: () => reconnect.current() }
 }
 
 /** The first card that Quorum posted in the channel itself after that time. */
-function firstPosted(messages: readonly Listed[], after: string): Listed | undefined {
+function findFirstPostedAfter(messages: readonly Listed[], after: string): Listed | undefined {
   const posted = messages.filter(({ at = '', author, threadId }) => author === 'quorum' && !threadId && at > after)
   return posted.sort((a, b) => (a.at ?? '').localeCompare(b.at ?? ''))[0]
 }

@@ -4,24 +4,24 @@ import type { ListedChannel } from '../wire.ts'
 
 const intervalMs = 5000
 
-/** The channels that exist, looked at again every few seconds while the page can be seen. */
+/** The channels that exist, fetched again every few seconds while the page is visible. */
 export function useChannels(): readonly ListedChannel[] {
-  const [channels, set] = useState<readonly ListedChannel[]>([])
+  const [channels, setChannels] = useState<readonly ListedChannel[]>([])
   useEffect(() => {
-    const look = () => {
+    const refresh = () => {
       if (document.visibilityState === 'hidden') return
       // When the server does not answer, the open channel says so.
       listChannels().then(
-        (answer) => set(answer.channels),
+        (answer) => setChannels(answer.channels),
         () => undefined,
       )
     }
-    const timer = setInterval(look, intervalMs)
-    document.addEventListener('visibilitychange', look)
-    look()
+    const timer = setInterval(refresh, intervalMs)
+    document.addEventListener('visibilitychange', refresh)
+    refresh()
     return () => {
       clearInterval(timer)
-      document.removeEventListener('visibilitychange', look)
+      document.removeEventListener('visibilitychange', refresh)
     }
   }, [])
   return channels

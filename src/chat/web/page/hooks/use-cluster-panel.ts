@@ -1,3 +1,8 @@
+/**
+ * Chooses and polls the cluster that is shown next to a channel. A student's channel has their own simulated cluster,
+ * and the teacher's has none. Any other channel has the shared simulated cluster (the "lab") or the real ones,
+ * depending on how the server was started.
+ */
 import type { VNode } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import type { Speaker } from '../api.ts'

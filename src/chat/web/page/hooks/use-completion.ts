@@ -1,7 +1,7 @@
 import { useEffect, useState } from 'preact/hooks'
 import type { Completion } from '../wire.ts'
 
-const pauseMs = 80
+const debounceMs = 80
 
 /**
  * Completions of what is typed, asked for after a short pause; an answer that comes after the text changed is dropped.
@@ -11,19 +11,19 @@ export function useCompletion(
   text: string | undefined,
   ask: (text: string, signal: AbortSignal) => Promise<{ items: Completion[] }>,
 ): Completion[] {
-  const [found, setFound] = useState<{ text: string; items: Completion[] }>({ text: '', items: [] })
+  const [result, setResult] = useState<{ text: string; items: Completion[] }>({ text: '', items: [] })
   useEffect(() => {
     if (!text?.trim()) return
     const abort = new AbortController()
     const timer = setTimeout(() => {
       ask(text, abort.signal)
-        .then(({ items }) => setFound({ text, items }))
+        .then(({ items }) => setResult({ text, items }))
         .catch(() => undefined)
-    }, pauseMs)
+    }, debounceMs)
     return () => {
       clearTimeout(timer)
       abort.abort()
     }
   }, [text])
-  return found.text === text ? found.items : []
+  return result.text === text ? result.items : []
 }

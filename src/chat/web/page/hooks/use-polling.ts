@@ -1,3 +1,7 @@
+/**
+ * Polls a JSON address for the cluster panel. The next request starts only after the previous answer, so a slow server
+ * gets no pile of them. If `refresh` overtakes a request, the older answer is dropped.
+ */
 import { useCallback, useEffect, useRef, useState } from 'preact/hooks'
 import { Fault, getAs, type Speaker } from '../api.ts'
 
@@ -7,7 +11,7 @@ export interface Polled<T> {
   link: 'unknown' | 'live' | 'lost' | 'absent'
 }
 
-const unknown: Polled<never> = { value: undefined, link: 'unknown' }
+const initialState: Polled<never> = { value: undefined, link: 'unknown' }
 const timeoutMs = 15_000
 
 /** Reads an address again and again while the page is visible. Without an address nothing is read. */
@@ -16,10 +20,10 @@ export function usePolling<T>(
   address: string | undefined,
   intervalMs: number,
 ): Polled<T> & { refresh(): void } {
-  const [polled, setPolled] = useState<Polled<T>>(unknown)
+  const [polled, setPolled] = useState<Polled<T>>(initialState)
   const poll = useRef(async (): Promise<void> => undefined)
 
-  useEffect(() => setPolled(unknown), [address, speaker.user])
+  useEffect(() => setPolled(initialState), [address, speaker.user])
   useEffect(() => {
     if (address === undefined) return
     let timer: ReturnType<typeof setTimeout> | undefined
@@ -28,11 +32,11 @@ export function usePolling<T>(
     poll.current = async () => {
       clearTimeout(timer)
       if (isStopped || document.visibilityState === 'hidden') return
-      const ownNumber = ++pollCount
+      const pollNumber = ++pollCount
       const answer = await read<T>(speaker, address)
-      if (isStopped || ownNumber !== pollCount) return
+      if (isStopped || pollNumber !== pollCount) return
 
-      setPolled((before) => ({ ...before, ...answer }))
+      setPolled((previous) => ({ ...previous, ...answer }))
       if (answer.link !== 'absent') timer = setTimeout(poll.current, intervalMs)
     }
     const pollNow = (): void => void poll.current()
@@ -53,7 +57,7 @@ async function read<T>(speaker: Speaker, address: string): Promise<Partial<Polle
     return { value: await getAs<T>(speaker, address, AbortSignal.timeout(timeoutMs)), link: 'live' }
   } catch (thrown) {
     if (!(thrown instanceof Fault)) return { link: 'lost' }
-    if (thrown.error.code === 'not-started' || thrown.error.code === 'sign-in') return unknown
+    if (thrown.error.code === 'not-started' || thrown.error.code === 'sign-in') return initialState
     return thrown.status === 404 ? { value: undefined, link: 'absent' } : { link: 'lost' }
   }
 }

@@ -1,3 +1,7 @@
+/**
+ * Marks the channels with unread messages. The server keeps no read state, so the browser stores the time of the newest
+ * message that it has shown in each channel. A channel that was never opened counts from the first visit to the page.
+ */
 import { useEffect } from 'preact/hooks'
 import type { Settings } from '../settings.ts'
 import { newestOf, type Timeline } from '../timeline.ts'
@@ -11,7 +15,7 @@ export interface ChannelMark {
 
 /** All channels, with those that have unread messages marked. */
 export function useUnread(
-  open: string,
+  openChannel: string,
   timeline: Timeline,
   { read, since }: Settings,
   change: (change: Partial<Settings>) => void,
@@ -19,20 +23,22 @@ export function useUnread(
   const channels = useChannels()
   const newest = newestOf(timeline.values())
 
-  useEffect(() => change({ channel: open }), [open])
+  useEffect(() => change({ channel: openChannel }), [openChannel])
   useEffect(() => {
     // Just after a change of channel the timeline still has the messages of the previous one.
-    const isOfOpen = timeline.values().next().value?.channel === open
-    if (isOfOpen && newest > (read[open] ?? '')) change({ read: { ...read, [open]: newest } })
-  }, [open, newest])
+    const belongsToOpenChannel = timeline.values().next().value?.channel === openChannel
+    if (belongsToOpenChannel && newest > (read[openChannel] ?? '')) change({ read: { ...read, [openChannel]: newest } })
+  }, [openChannel, newest])
   useEffect(() => {
     if (since === undefined && channels.length > 0) change({ since: newestOf(channels) || new Date().toISOString() })
   }, [channels])
 
   const marks = channels.map(({ name, at = '' }) => ({
     name,
-    unread: name !== open && since !== undefined && at > (read[name] ?? since),
+    unread: name !== openChannel && since !== undefined && at > (read[name] ?? since),
   }))
-  const isListed = marks.some(({ name }) => name === open)
-  return (isListed ? marks : [...marks, { name: open, unread: false }]).sort((a, b) => a.name.localeCompare(b.name))
+  const isListed = marks.some(({ name }) => name === openChannel)
+  return (isListed ? marks : [...marks, { name: openChannel, unread: false }]).sort((a, b) =>
+    a.name.localeCompare(b.name),
+  )
 }
