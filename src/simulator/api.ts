@@ -1,4 +1,9 @@
-/** All endpoints of the simulated Proxmox. A new file in endpoints/ must be imported here and listed under its topic. */
+/**
+ * All endpoints of the simulated Proxmox. A new file in endpoints/ must be imported here and listed under its topic.
+ *
+ * A handler is registered under the method and path of Proxmox's API schema, such as `GET /nodes/{node}/qemu`. A call
+ * that the schema has but no file handles is answered with 501.
+ */
 
 import { routes as acl } from './endpoints/access/acl.ts'
 import { routes as pools } from './endpoints/access/pools.ts'

@@ -1,6 +1,10 @@
 /**
  * The control API of the simulator, which Proxmox does not have: power, network, storage and time. `GET /api/lab`,
  * `POST /api/lab/nodes/NAME`, `/api/lab/clock`, `/api/lab/reset`. Served by `quorum sim` and by the lab's web chat.
+ *
+ * Tests and people cause failures with it. For example, `POST /api/lab/nodes/pve1` with `{"power":"off"}` cuts that
+ * node's power, and the simulated Proxmox API then shows the consequences as they unfold. There is no login, so
+ * `serveControl` accepts only requests from this machine.
  */
 
 import type { Server } from 'node:http'

@@ -1,4 +1,11 @@
-/** TCP ports on loopback that answer while a guest runs, to measure its downtime. Opened for a guest when first asked for. */
+/**
+ * TCP ports on loopback that answer while a guest runs, to measure its downtime. Opened for a guest when first asked
+ * for.
+ *
+ * A drill probes a guest's own service, because Proxmox can list a guest as running when it is not. These ports stand
+ * for such a service. One is open only while the guest has booted, is not paused, and reaches its disks and the
+ * network.
+ */
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { bootTimeOf } from './model/guests.ts'

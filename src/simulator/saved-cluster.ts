@@ -1,4 +1,11 @@
-/** Saves a simulated cluster and starts it again. Every field of `SimCluster` that is plain data is carried, also new ones. */
+/**
+ * Saves a simulated cluster and starts it again. Every field of `SimCluster` that is plain data is carried, also new
+ * ones.
+ *
+ * Timers and running code cannot be saved. So a cluster is first run until it is idle (`settle`), and after a restore
+ * its high availability (HA) daemons start again from the saved configuration. The course uses this to keep each
+ * student's cluster while it is not in use.
+ */
 import { randomInt } from 'node:crypto'
 import { deserialize, serialize } from 'node:v8'
 import { createRandom } from './base/random.ts'

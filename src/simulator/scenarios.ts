@@ -1,4 +1,10 @@
-/** The scenarios with which a lab can start. */
+/**
+ * The scenarios with which a lab can start.
+ *
+ * Each has three hosts, a NAS, a disk array and an Active Directory. In `empty` and `azuay` the hosts are freshly
+ * installed and in no cluster. `cluster` joins them, and adds the shared storages and a VM template. `odd` adds a guest
+ * for each special case to that, and `ceph` adds a healthy Ceph with three VMs.
+ */
 
 import { GIB } from './base/sizes.ts'
 import { addCeph, addCephGuests } from './ceph-scenario.ts'

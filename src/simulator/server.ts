@@ -1,8 +1,13 @@
 /**
  * The HTTPS server of a node.
  *
- * Only a machine that is on refuses a connection, so the port is closed only while the node boots or its pveproxy has ended. A real
- * node that is off lets connections time out. Here they are dropped without a byte, so that nobody has to wait.
+ * Only a machine that is on refuses a connection, so the port is closed only while the node boots or its pveproxy has
+ * ended. A real node that is off lets connections time out. Here they are dropped without a byte, so that nobody has to
+ * wait.
+ *
+ * Each node has its own server, which follows the node's power and certificate, as Proxmox's web server pveproxy would.
+ * A request passes through requests/wire.ts, which parses it, and requests/dispatch.ts, which runs its handler.
+ * `sim.intercept` lets a test delay, refuse or lose it in between.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { createServer, Server } from 'node:https'

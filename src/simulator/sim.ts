@@ -1,4 +1,12 @@
-/** Starts a simulated Proxmox cluster: nodes with HTTPS servers, and an API that controls power, network and time. */
+/**
+ * Starts a simulated Proxmox cluster: nodes with HTTPS servers, and an API that controls power, network and time.
+ *
+ * This is the simulator's entry point. The cluster lives in memory, but its nodes speak Proxmox's API over real TLS, so
+ * a client needs no special mode. It imitates release 7.2, 8.4 or 9.2, and runs no guests or Proxmox code.
+ *
+ * For example, `startSim({ port: 0, speed: 10 })` gives three clustered nodes on free ports, whose time runs ten times
+ * as fast. The result has their addresses and tokens, and the state itself as `cluster`.
+ */
 import { randomInt } from 'node:crypto'
 import type { Duplex } from 'node:stream'
 import { allRoutes } from './api.ts'

@@ -1,6 +1,10 @@
 /**
- * Simulated time. It starts at real time and runs `speed` times as fast. All times of the simulated Proxmox come from it.
- * Pending timers follow a change of speed immediately.
+ * Simulated time. It starts at real time and runs `speed` times as fast. All times of the simulated Proxmox come from
+ * it. Pending timers follow a change of speed immediately.
+ *
+ * It is a queue of timers sorted by simulated time, with one real timer armed for the earliest. At speed 10, a task
+ * that sleeps 30 simulated seconds ends after 3 real ones. `advance` jumps from timer to timer, so a test can pass
+ * through minutes of a failover without waiting.
  */
 
 /** Real time: Node's timers, or those of a test. `now`: milliseconds. */

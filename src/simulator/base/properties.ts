@@ -1,4 +1,7 @@
-/** Lists and property strings in one text. schema/property-string.ts checks property strings. */
+/**
+ * Parses and prints two text formats of Proxmox: lists such as `iso,backup`, and "property strings" such as
+ * `local:vm-100-disk-0,size=8G`. Nothing is validated here; schema/property-string.ts parses with the schema's keys.
+ */
 
 /** Separated by commas, semicolons or white space. Undefined is empty. */
 export const splitList = (text: unknown) =>

@@ -1,4 +1,10 @@
-/** What happens to Ceph outside of Proxmox's API. Each function throws `RangeError` for something that does not exist. */
+/**
+ * What happens to Ceph outside of Proxmox's API. Each function throws `RangeError` for something that does not exist.
+ *
+ * These are the hardware faults and conditions that a test or a student can cause: pulling and inserting disks, filling
+ * a pool, and blocking a monitor. An OSD is Ceph's storage daemon for one disk. Ceph's state is updated at once where
+ * the change affects it.
+ */
 
 import type { DiskDevice } from '../model/hardware.ts'
 import type { SimCluster, SimNode } from '../model/model.ts'

@@ -1,4 +1,12 @@
-/** The CRUSH map: the buckets above the OSDs, and the rules of the pools. */
+/**
+ * The CRUSH map: the buckets above the OSDs, and the rules of the pools.
+ *
+ * CRUSH is how Ceph decides where data goes. Its map is a tree of "buckets", by default root → host → OSD (the daemon
+ * of one disk). A pool's rule names a failure domain, such as `host`, and puts each copy into a different one.
+ *
+ * The simulator stores no tree. Each OSD carries its path of buckets, and the tree is built from these when it is
+ * shown.
+ */
 
 import { GIB } from '../base/sizes.ts'
 import type { Bucket, Ceph, CephPool, CrushRule, Osd } from '../model/ceph.ts'

@@ -1,4 +1,14 @@
-/** Which daemons run, and when the monitors notice. Durations are Ceph's defaults or those of test/recordings/ceph.jsonl.gz. */
+/**
+ * Which daemons run, and when the monitors notice. Durations are Ceph's defaults or those of
+ * test/recordings/ceph.jsonl.gz.
+ *
+ * The monitors decide by majority, and record two things about each OSD (the daemon of one disk): whether it is up, and
+ * whether it is "in", so that it is assigned data. For example, after a node loses power its OSDs are marked down in 20
+ * s. After 10 minutes they are marked out and their data is rebuilt elsewhere, unless the flag `noout` is set or too
+ * few OSDs are still in.
+ *
+ * No daemon really runs. Each function derives the state from the nodes' power and network and from stored times.
+ */
 import type { Ceph, CephDaemon, Osd } from '../model/ceph.ts'
 import type { DiskDevice } from '../model/hardware.ts'
 import { isRunning, nodeByName, type SimCluster, type SimNode } from '../model/model.ts'
@@ -57,7 +67,7 @@ function haveAllOsdsEnded(sim: SimCluster, { osds }: Ceph): boolean {
   return osds.length > 0 && osds.every(hasEnded)
 }
 
-/** Peering replays the few writes that the OSDs have missed which went off first. */
+/** After a full stop, outdated copies count as current: peering replays the few writes that they have missed. */
 function restart(ceph: Ceph): void {
   ceph.restartedAt = ceph.updatedAt
   ceph.placementKey = ''

@@ -1,3 +1,4 @@
+/** The releases of Ceph that Proxmox offers, and the installation of one. No package is simulated, only its version. */
 import type { SimNode } from '../model/model.ts'
 
 const VERSIONS: Record<string, string> = {

@@ -1,4 +1,14 @@
-/** Where the copies of each placement group belong, one per failure domain, and the state that follows from where they are. */
+/**
+ * Where the copies of each placement group belong, one per failure domain, and the state that follows from where they
+ * are.
+ *
+ * Ceph divides a pool into placement groups and stores each on `size` OSDs (the daemons of disks) in different failure
+ * domains, usually nodes. A group serves data while at least `minSize` of its copies are up. Its `targets` are the OSDs
+ * that should have it, and its `holders` those with a current copy; recovery.ts closes the gap.
+ *
+ * Real Ceph chooses the targets with its CRUSH algorithm. Here they are spread by the size of the OSDs, with a hash for
+ * the order, which is as repeatable but gives other OSDs.
+ */
 
 import { sha1Hex } from '../base/random.ts'
 import type { Ceph, CephPool, Osd, PlacementGroup } from '../model/ceph.ts'

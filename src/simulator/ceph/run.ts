@@ -1,4 +1,10 @@
-/** Lets time pass for Ceph. Everything follows from stored times, so a saved cluster goes on where it was. */
+/**
+ * Lets time pass for Ceph. Everything follows from stored times, so a saved cluster goes on where it was.
+ *
+ * Every five simulated seconds, and when the API reads or changes Ceph, the steps run in order: monitors, managers,
+ * OSDs (the daemons of disks), placement of the data, recovery. Without a majority of monitors, all but the first are
+ * skipped. The result is each pool's size and condition, which is how storages and guests notice the state of Ceph.
+ */
 import type { Ceph, CephPool } from '../model/ceph.ts'
 import type { SimCluster } from '../model/model.ts'
 import { type PoolCondition, usedOn } from '../model/storages.ts'

@@ -1,4 +1,13 @@
-/** The HA daemons (pve-ha-crm, pve-ha-lrm) of all simulated nodes. They start with their node and end with its power. */
+/**
+ * The HA daemons (pve-ha-crm, pve-ha-lrm) of all simulated nodes. They start with their node and end with its power.
+ *
+ * High availability (HA) has two daemons on each node. The cluster resource manager (CRM) decides where guests run, and
+ * only one CRM is master at a time. The local resource manager (LRM) starts and stops the guests of its node. Their
+ * logic is in ../ha/; this file calls it in rounds on the simulated clock.
+ *
+ * The node's watchdog is checked before each round. An active LRM that loses quorum stops updating it, so the node
+ * resets itself about a minute later. This is how Proxmox fences a node.
+ */
 
 import { resetNode } from '../endpoints/nodes/node-power.ts'
 import { type Crm, createCrm } from '../ha/crm.ts'
@@ -94,7 +103,7 @@ function startDaemons(sim: SimCluster, node: SimNode, locks: ClusterLocks): Daem
     const schedule = (seconds: number) => {
       const timer = sim.clock.after(seconds, () => {
         if (!power.isOn) return
-        // Not the present time: with a fast clock on a slow machine, a round can be a minute late.
+        // This uses the scheduled time, because with a fast clock on a slow machine a round can run a minute late.
         if (watchdog.hasExpired(timer.at)) return resetNode(sim, node)
         const next = round()
         if (next !== undefined) schedule(next)

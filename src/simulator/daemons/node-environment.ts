@@ -1,4 +1,13 @@
-/** The `HaEnvironment` of a simulated node. Actions on guests are tasks of root@pam. */
+/**
+ * The `HaEnvironment` of a simulated node. Actions on guests are tasks of root@pam.
+ *
+ * The high availability (HA) logic in ../ha/ knows nothing of the simulator. It reads the configuration, takes locks
+ * and acts on guests only through this interface, as Proxmox's does through `PVE::HA::Env`. A `sid` such as `vm:100` is
+ * HA's id of a guest.
+ *
+ * Locks are files in the cluster's shared /etc/pve, so taking or releasing one needs quorum. An action runs the same
+ * code as the API's task, so a start by HA appears as `qmstart` in the task list.
+ */
 
 import { sha1Hex } from '../base/random.ts'
 import { containerMigration } from '../endpoints/lxc/lxc-migration.ts'

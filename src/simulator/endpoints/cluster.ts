@@ -1,4 +1,10 @@
-/** Status, log, tasks and options of the cluster, and the next free VMID. */
+/**
+ * Status, log, tasks and options of the cluster, and the next free VMID.
+ *
+ * The node that is asked answers from its own view. So a node that is cut off lists the others as offline, and the
+ * tasks of an offline node are those that it last reported. `nextid` reserves nothing: two clients can get the same
+ * VMID (the numeric id of a guest).
+ */
 
 import { badParams, fail } from '../base/fault.ts'
 import { parseProperties, splitList } from '../base/properties.ts'

@@ -1,4 +1,10 @@
-/** `/cluster/config`: corosync.conf, where all values are text. /cluster/status has numbers instead. */
+/**
+ * `/cluster/config`: corosync.conf, where all values are text. /cluster/status has numbers instead.
+ *
+ * Corosync is the service through which the nodes count their votes. Its configuration lists each node with up to eight
+ * network addresses, called `linkN` in calls and `ringN_addr` in answers. This file reads the parameters and shapes the
+ * answers; system/join.ts creates, joins and removes.
+ */
 import { fail, PveFault } from '../base/fault.ts'
 import { sha1Hex } from '../base/random.ts'
 import { type Corosync, type CorosyncNode, nodeByName } from '../model/model.ts'

@@ -1,4 +1,10 @@
-/** `/cluster/notifications`: webhook targets and matchers. Targets by mail or Gotify are not simulated. */
+/**
+ * `/cluster/notifications`: webhook targets and matchers. Targets by mail or Gotify are not simulated.
+ *
+ * In Proxmox a target says where a notification goes, and a matcher says which notifications go to which targets.
+ * Bodies and the values of headers and secrets are Base64 in the API, and are stored decoded here.
+ * system/notifications.ts does the matching and sending.
+ */
 import { fail } from '../base/fault.ts'
 import { parseProperties, splitList } from '../base/properties.ts'
 import type { Json } from '../base/reply.ts'

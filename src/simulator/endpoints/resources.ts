@@ -1,4 +1,12 @@
-/** GET `/cluster/resources` and `/nodes`: all nodes, guests, storages, pools and SDN zones with their last figures. */
+/**
+ * GET `/cluster/resources` and `/nodes`: all nodes, guests, storages, pools and SDN zones with their last figures.
+ *
+ * Proxmox asks no node for this list. It combines the configuration with what each node's status daemon, pvestatd, sent
+ * in its last update, every ten seconds. The delays are imitated: a new guest is `unknown` and has no name at first,
+ * and the guests of a dead node keep their last state for five minutes.
+ *
+ * What the caller may not audit is left out without an error. For nodes, only the figures are left out.
+ */
 
 import type { Json } from '../base/reply.ts'
 import { formatSid, type GuestConfig } from '../model/guests.ts'

@@ -1,6 +1,9 @@
 /**
- * Ways in which a guest ends or freezes without a task. `/cluster/resources` shows each after pvestatd's next update, so
- * within ten seconds. All throw a `RangeError` unless the guest runs.
+ * Ways in which a guest ends or freezes without a task. `/cluster/resources` shows each after pvestatd's next update,
+ * so within ten seconds. All throw a `RangeError` unless the guest runs.
+ *
+ * They differ mainly in what they leave in the node's journal, which is all that a client has for telling a crash from
+ * an out-of-memory kill or a `poweroff` inside the guest.
  */
 import { findGuestOnNode } from '../endpoints/guests/guest-configs.ts'
 import { kill, launch, removeProcess, setQmpStatus } from '../endpoints/qemu/qemu-process.ts'

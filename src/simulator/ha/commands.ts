@@ -1,4 +1,11 @@
-/** The queue `crm_commands`: requests of the API and of ha-manager, which the cluster resource manager reads once a round. */
+/**
+ * The queue `crm_commands`: requests of the API and of ha-manager, which the cluster resource manager reads once a
+ * round.
+ *
+ * A command is a line such as `migrate vm:100 pve2`. The API has answered long before it is read, so the caller never
+ * learns of a refusal. A move or stop is only noted in the service's `cmd` here; service-states.ts carries it out. A
+ * "service" is a guest that high availability manages, and the LRM is its agent on each node.
+ */
 import type { HaManagerStatus } from '../model/ha.ts'
 import { isDisarmed, startArming, startDisarming } from './disarm.ts'
 import type { Round } from './service-states.ts'

@@ -1,4 +1,12 @@
-/** The cluster resource manager (pve-ha-crm) of one node. Only the one with the manager lock is master. */
+/**
+ * The cluster resource manager (pve-ha-crm) of one node. Only the one with the manager lock is master.
+ *
+ * Every node runs one, and each round it tries to take or renew the lock. The master decides where the guests under
+ * high availability run (manager.ts); the others wait as `slave`. If the master's node dies, its lock expires after two
+ * minutes and another takes over.
+ *
+ * A master that loses quorum steps down here and closes its watchdog.
+ */
 import { isDisarmed } from './disarm.ts'
 import type { HaEnvironment } from './environment.ts'
 import { createManager, type Manager } from './manager.ts'

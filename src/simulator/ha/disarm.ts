@@ -1,4 +1,12 @@
-/** `disarm-ha`: the LRMs release their locks and watchdogs, and services are frozen or ignored until `arm-ha`. */
+/**
+ * `disarm-ha`: the LRMs release their locks and watchdogs, and services are frozen or ignored until `arm-ha`.
+ *
+ * An LRM is the agent of high availability (HA) on a node, and a service is a guest that HA manages. While its watchdog
+ * is open, a node that loses quorum resets itself, so disarming makes work on the network safe.
+ *
+ * It has two stages. `disarming` lasts until all moves and recoveries have ended and every online LRM has confirmed;
+ * only then is the state `disarmed`.
+ */
 import type { HaManagerStatus, HaService } from '../model/ha.ts'
 import { enter, FREEZABLE, type Round } from './service-states.ts'
 

@@ -1,6 +1,10 @@
 /**
- * What the HA daemons of one node can read and do, like Proxmox's `PVE::HA::Env`. node-environment.ts implements it for the
- * simulated nodes; the tests implement it to replay recorded scenarios.
+ * What the HA daemons of one node can read and do, like Proxmox's `PVE::HA::Env`. node-environment.ts implements it for
+ * the simulated nodes; the tests implement it to replay recorded scenarios.
+ *
+ * High availability (HA) has two daemons. The cluster resource manager (CRM), on the node that is master, writes the
+ * wanted state of each guest. The local resource manager (LRM) on each node carries it out and reports an exit code. A
+ * `sid` such as `vm:100` names a guest.
  */
 import type { GuestType } from '../model/guests.ts'
 import type { HaConfig } from '../model/ha.ts'

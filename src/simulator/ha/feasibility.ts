@@ -1,4 +1,10 @@
-/** Contradictions between HA rules, with Proxmox's texts. A new rule with one is refused, an existing one is ignored. */
+/**
+ * Contradictions between HA rules, with Proxmox's texts. A new rule with one is refused, an existing one is ignored.
+ *
+ * High availability (HA) has node affinity rules, which tie guests ("resources") to nodes, and resource affinity rules,
+ * which keep guests together (positive) or apart (negative). For example, four guests cannot be kept apart on three
+ * nodes, and two guests cannot be both together and apart. A contradiction between rules is reported for each of them.
+ */
 
 import { splitList } from '../base/properties.ts'
 import type { HaRule } from '../model/ha.ts'

@@ -1,4 +1,9 @@
-/** The locks in /etc/pve/priv/lock. A lock that its owner has not renewed for two minutes can be taken by others. */
+/**
+ * The locks in /etc/pve/priv/lock. A lock that its owner has not renewed for two minutes can be taken by others.
+ *
+ * High availability uses them to elect its master and to prove that a node is dead. A node that cannot renew its lock
+ * is reset by its watchdog after one minute, so whoever gets the lock after two can safely start its guests.
+ */
 
 const LOCK_SECONDS = 120
 

@@ -1,6 +1,13 @@
 /**
  * The local resource manager (pve-ha-lrm) of one node: starts, stops and moves the node's services as the CRM's status
  * requests it, while it has the node's agent lock.
+ *
+ * The CRM is the cluster-wide manager of high availability, and a service is a guest that it manages. The lock and the
+ * watchdog together keep a guest from running twice. An LRM that loses quorum can renew neither, so its node is reset
+ * after 60 s, before the CRM can take the lock at 120 s. An idle LRM holds neither, so its node is not reset.
+ *
+ * `state` says whether the daemon has the lock. `mode` tells the CRM what the node intends: for example, `restart`
+ * makes it freeze the services instead of recovering them elsewhere.
  */
 import type { HaLrmStatus, HaService } from '../model/ha.ts'
 import { isMaintenanceRequested } from './commands.ts'

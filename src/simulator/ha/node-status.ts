@@ -1,4 +1,11 @@
-/** The states of the nodes in the status of the HA manager: `online`, `maintenance`, `unknown`, `fence`, `gone`. */
+/**
+ * The states of the nodes in the status of the HA manager: `online`, `maintenance`, `unknown`, `fence`, `gone`.
+ *
+ * High availability (HA) has no state "offline", because a silent node may still run its guests. Such a node is
+ * `unknown`. If it has guests under HA, it goes to `fence` after 60 s, and stays there until the manager gets the
+ * node's own lock. That proves that its watchdog has reset it. The node is then `unknown` again, and its guests can
+ * start elsewhere.
+ */
 import type { HaEnvironment } from './environment.ts'
 
 /** How long a node may be offline before its services are fenced. */

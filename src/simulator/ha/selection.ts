@@ -1,4 +1,12 @@
-/** Selects the node for a service: by its rules, then by the number of services on each node. */
+/**
+ * Selects the node for a service: by its rules, then by the number of services on each node.
+ *
+ * A service is a guest under high availability. Nodes with a guest that it must avoid are dropped, and of the rest,
+ * those with the highest priority remain. Guests that it must stay with narrow these to one. The service stays where it
+ * is if that is among them, and otherwise goes to the least used one.
+ *
+ * For example, with `pve1:2,pve2:1` a guest on pve2 moves as soon as pve1 is online, unless its `failback` is off.
+ */
 import type { HaService } from '../model/ha.ts'
 import type { NodeAffinity, Rules } from './rules.ts'
 

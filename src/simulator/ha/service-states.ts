@@ -1,10 +1,15 @@
 /**
- * The states of an HA service and the transitions between them. The cluster resource manager (CRM) checks them once a round,
- * and again within the round until no state changes. The local resource manager (LRM) of a node carries out each state.
+ * The states of an HA service and the transitions between them. The cluster resource manager (CRM) checks them once a
+ * round, and again within the round until no state changes. The local resource manager (LRM) of a node carries out each
+ * state.
  *
  *     (new) → request_start → started ⇄ migrate, relocate        started → error → (disabled) → stopped
  *     (new) → request_stop → stopped → request_start             any, if its node is lost → fence → recovery → started
  *     started, stopped, request_stop ⇄ freeze (its node restarts, or HA is disarmed)
+ *
+ * A service is a guest under high availability (HA), named by a `sid` such as `vm:100`. Each state is a request to the
+ * LRM with a new `uid`, and the CRM waits for the exit code under that uid. To "fence" a node is to make sure that it
+ * is dead before its guests start elsewhere. The states are those of Proxmox's `PVE::HA::Manager`.
  */
 import type { HaConfig, HaResource, HaService } from '../model/ha.ts'
 import { type HaEnvironment, type HaSettings, RESULT } from './environment.ts'

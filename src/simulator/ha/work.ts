@@ -1,4 +1,13 @@
-/** The workers of one LRM: at most `max_workers` at a time and one for each service. */
+/**
+ * The workers of one LRM: at most `max_workers` at a time and one for each service.
+ *
+ * The LRM is the agent of high availability on a node. Each round it turns the state that the cluster's manager (CRM)
+ * wants for each guest ("service") into a request. A worker compares that with the guest, and starts, stops or moves it
+ * if needed. This is also how a crashed guest comes back: the next request for `started` finds it stopped.
+ *
+ * The exit code goes back to the CRM under the request's `uid`. A failed start is first tried again on this node,
+ * `max_restart` times, without the CRM learning of it.
+ */
 import type { HaLrmStatus, HaService } from '../model/ha.ts'
 import { type GuestAction, type HaEnvironment, RESULT } from './environment.ts'
 

@@ -1,4 +1,12 @@
-/** What corosync, its transport knet, and pmxcfs log on each node when the members of the cluster change. */
+/**
+ * What corosync, its transport knet, and pmxcfs log on each node when the members of the cluster change.
+ *
+ * Corosync tracks the members by passing a token between them, and pmxcfs is the shared file system /etc/pve. A node
+ * that shuts down signs off, while one that fails is noticed by a lost token. The others' logs show which it was.
+ *
+ * The simulator changes the membership in one step, so the lines of the timeouts before it are written then, dated
+ * back.
+ */
 import {
   clusterNodes,
   isQuorate,

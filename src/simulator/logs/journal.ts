@@ -1,4 +1,10 @@
-/** The systemd journal of a node. It is plain data, so it outlives a reboot and is saved with the cluster. */
+/**
+ * The systemd journal of a node. It is plain data, so it outlives a reboot and is saved with the cluster.
+ *
+ * The other files in this folder supply the texts, and endpoints/nodes/logs.ts serves them. Entries are kept in the
+ * order of their time, so a message can be dated back. Each has the id of its boot, by which a client finds the last
+ * lines before a crash. Only about the last 3000 are kept.
+ */
 
 import { sha1Hex } from '../base/random.ts'
 import type { Journal } from '../model/journal.ts'
@@ -51,7 +57,7 @@ export function writeLog(place: NodeContext, messages: readonly LogMessage[]): v
   for (const message of messages) insert(place.node, journal, message, message.time ?? now)
 }
 
-/** For lines that the simulator would not write by itself. However many they are, they push no others out. */
+/** Adds lines that the simulator would not write by itself, and raises the limit so that no older lines are dropped. */
 export function appendLog(place: NodeContext, messages: readonly LogMessage[]): void {
   updateJournal(place).keptEntries += messages.length
   writeLog(place, messages)

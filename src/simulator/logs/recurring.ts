@@ -7,15 +7,15 @@ type TimedMessage = LogMessage & { time: number }
 
 interface Schedule {
   periodSeconds: number
-  /** One of its times. */
+  /** Any one time at which the message is written. */
   anchor: number
-  /** Of a long stretch only the last times are written, since the journal would drop the others. */
+  /** After a long gap only this many of the latest messages are written, since the journal would drop the others. */
   maxCount: number
 }
 
 const CRON_HOURLY: Schedule = { periodSeconds: 3600, anchor: 17 * 60 + 1, maxCount: 72 }
 
-/** Those after `from`, up to `to`. */
+/** Returns the messages that are due after `from` and up to `to`, in simulated seconds. */
 export function recurringMessages(node: SimNode, from: number, to: number): TimedMessage[] {
   const messages = listTimes(CRON_HOURLY, from, to).flatMap(cronMessages)
   if (node.cardHangsSince === undefined) return messages

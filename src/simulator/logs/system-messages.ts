@@ -1,4 +1,10 @@
-/** What systemd and the watchdog log when a node boots, shuts down or is fenced. Proxmox VE 7 has systemd 247. */
+/**
+ * What systemd and the watchdog log when a node boots, shuts down or is fenced. Proxmox VE 7 has systemd 247.
+ *
+ * An orderly shutdown ends with `Journal stopped`, while after a power cut the log just ends. A node is "fenced" when
+ * its watchdog resets it because it has lost quorum. Clients tell these cases apart by the wording, which differs
+ * between releases, so both the old and the new wording are imitated.
+ */
 
 import { isPve9, type NodeContext, type SimCluster } from '../model/model.ts'
 import { runningKernel } from '../model/packages.ts'

@@ -1,4 +1,10 @@
-/** The Ceph of a cluster: ceph.conf and the maps of its monitors. ceph/ makes it react to failures and to time. */
+/**
+ * The Ceph of a cluster: ceph.conf and the maps of its monitors. ceph/ makes it react to failures and to time.
+ *
+ * Monitors keep the cluster's map and need a majority. An OSD is the storage daemon of one disk. A pool is divided into
+ * placement groups, each of which has its copies on several OSDs. CRUSH is the tree of "buckets" (such as hosts) and
+ * the rules by which those OSDs are chosen.
+ */
 import type { Backing } from './storages.ts'
 
 export interface CephPackages {

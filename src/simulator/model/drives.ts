@@ -1,4 +1,10 @@
-/** Drives and network cards in the configuration of a guest. */
+/**
+ * Drives and network cards in the configuration of a guest.
+ *
+ * Proxmox stores each device as one text under a key that names its slot, such as `scsi0:
+ * local-lvm:vm-100-disk-0,size=32G` or `net0: virtio=BC:24:11:00:00:01,bridge=vmbr0`. The part before the first comma
+ * of a drive is a volume, a path of the node, or a word such as `none`. The predicates here tell these apart.
+ */
 import { fail } from '../base/fault.ts'
 import { parseProperties, printProperties } from '../base/properties.ts'
 import { formatSize, parseSize } from '../base/sizes.ts'

@@ -1,3 +1,5 @@
+/** The entries of a node's systemd journal. logs/journal.ts writes them. */
+
 export interface JournalEntry {
   /** Counts up in the order of writing. */
   serial: number

@@ -1,6 +1,12 @@
 /**
- * The work of guests, and how long it makes a node and its other guests wait. The fields are those of pvestatd. The amounts and
- * the waiting times are invented: no recording has a cluster under load.
+ * The work of guests, and how long it makes a node and its other guests wait. The fields are those of pvestatd. The
+ * amounts and the waiting times are invented: no recording has a cluster under load.
+ *
+ * pvestatd is Proxmox's status daemon. "Pressure" is Linux's measure of how much of the time processes wait for the
+ * CPU, the disks or memory. Here it is zero until the guests and tasks of a node want 70 % of its CPU or disks, or 90 %
+ * of its memory, and then grows linearly.
+ *
+ * Only changes of the load are stored, with their time, so the figures of any past moment can be computed for a chart.
  */
 
 import { MIB } from '../base/sizes.ts'

@@ -1,8 +1,14 @@
 /**
  * The state of the simulation: nodes, and the contents of /etc/pve for each cluster (or single node). Plain data and
- * functions that read it. The files beside it have the parts of /etc/pve; endpoints/ changes the state.
+ * functions that read it. The other files in this folder have the parts of /etc/pve; endpoints/ changes the state.
  *
  * Times are simulated seconds (clock.ts), sizes bytes.
+ *
+ * /etc/pve is the file system (pmxcfs) that Proxmox keeps identical on all nodes, and corosync is the service that
+ * decides which nodes are members. A node can write there only with quorum, a majority of the votes.
+ *
+ * What is true and what a node believes are kept apart on purpose. `power` and `network` are the truth; `seesOnline`,
+ * `isQuorate` and `viewOf` give one node's view, which may lag or be frozen.
  */
 
 import type { Clock } from '../base/clock.ts'
@@ -104,7 +110,7 @@ export interface SimNode {
   ip: string
   domain: string
   power: Power
-  /** Only after a shutdown has it signed off from the others. */
+  /** Why it is off. After a shutdown the other nodes know that it has left; after a cut they wait for a timeout. */
   offBy?: 'shutdown' | 'cut'
   /** Nothing switches it on, as with a broken power supply. */
   staysOff?: boolean

@@ -1,3 +1,5 @@
+/** The notification settings of Proxmox: a target says where to send, and a matcher which notifications go to it. */
+
 export interface WebhookTarget {
   name: string
   url: string

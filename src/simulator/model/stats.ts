@@ -1,4 +1,13 @@
-/** The figures that pvestatd collects: load, memory, uptime. They are invented, but the same for the same node and time. */
+/**
+ * The figures that pvestatd collects: load, memory, uptime. They are invented, but the same for the same node and time.
+ *
+ * pvestatd is the status daemon of each node. It sends its figures to the cluster every ten seconds, and they expire
+ * after five minutes. So `/cluster/resources` still shows a VM as stopped just after its start, and the guests of a
+ * dead node as running. `guestFigures` imitates that lag, and `localGuestFigures` gives the node's own current view.
+ *
+ * No timer runs for this. A change stores the old figures with its time, and a read works out whether an update has
+ * passed since.
+ */
 
 import type { Clock } from '../base/clock.ts'
 import { MIB } from '../base/sizes.ts'
@@ -215,7 +224,7 @@ export function rememberTasks(node: SimNode, config: ClusterConfig = node.config
 export const hasFigures = ({ createdAt }: GuestConfig, clock: Clock) =>
   createdAt === undefined || hasUpdatedSince(createdAt, clock)
 
-/** pvestatd counts its intervals from its own start, so the time of day does not decide what a simulated story shows. */
+/** pvestatd counts its intervals from its own start, so a simulation behaves the same at any time of day. */
 const nextUpdateAfter = (time: number, { startedAt }: Clock): number =>
   startedAt + (Math.floor((time - startedAt) / INTERVAL) + 1) * INTERVAL
 

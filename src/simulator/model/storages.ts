@@ -1,4 +1,10 @@
-/** storage.cfg, and the disks and servers behind it. */
+/**
+ * storage.cfg, and the disks and servers behind it.
+ *
+ * A `StorageEntry` is only configuration, and a `Backing` is the disk space with its volumes. They are separate as in
+ * reality: a NAS keeps its files when its storage is removed, and a configured storage can be unreachable. `local-lvm`
+ * is one entry with a backing on each node, while an NFS share has one backing for all.
+ */
 
 import { listUsedStorages } from './drives.ts'
 import type { ConfigKeys, GuestProcess } from './guests.ts'

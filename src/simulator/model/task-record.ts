@@ -1,3 +1,5 @@
+/** A task of Proxmox, and the parts of its id (UPID). system/tasks.ts runs tasks. */
+
 export interface UpidParts {
   node: string
   pid: number

@@ -5,7 +5,7 @@ export interface UpsSettings {
   lowRuntimeSeconds: number
   /** From empty to full. */
   rechargeSeconds: number
-  /** `real`: a fast clock does not speed the battery up, since it does not speed up the program that reads it. */
+  /** With `real`, the battery ignores a fast clock, because the program that polls it runs in real time. */
   pace: 'simulated' | 'real'
 }
 

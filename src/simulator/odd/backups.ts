@@ -1,3 +1,9 @@
+/**
+ * Part of the scenario `odd`: backups that a naive client restores or judges wrongly.
+ *
+ * Some have raw LXC lines, a bind mount or a USB device, which only root@pam can restore. Two belong to an earlier
+ * guest with the same VMID. One has failed its verification, and one is still being written.
+ */
 import { GIB } from '../base/sizes.ts'
 import type { ConfigKeys, GuestConfig } from '../model/guests.ts'
 import type { SimCluster } from '../model/model.ts'

@@ -1,4 +1,9 @@
-/** Drives that are no ordinary volumes of their guest, or whose configuration says less than usual. */
+/**
+ * Drives that are no ordinary volumes of their guest, or whose configuration says less than usual.
+ *
+ * These guests are part of the scenario `odd`, and each is named after its special case. For example, `no-size` has a
+ * disk without `size=`, and `physical-disk` has a device of the node and a volume of another VM.
+ */
 
 import { GIB } from '../base/sizes.ts'
 import { requireVolume } from '../endpoints/storage/storage-access.ts'

@@ -1,4 +1,10 @@
-/** Guests that can start on other nodes without shared disks, and guests that cannot although their disks are shared. */
+/**
+ * Guests that can start on other nodes without shared disks, and guests that cannot although their disks are shared.
+ *
+ * They are part of the scenario `odd`, and test predictions of where a guest can run. The first kind has replicas of
+ * its ZFS disks on other nodes, of all disks or only of some. The second needs something that not every node has, such
+ * as a folder, a bridge or a mapped device. A few only look as if they did.
+ */
 
 import { GIB } from '../base/sizes.ts'
 import type { SimCluster } from '../model/model.ts'

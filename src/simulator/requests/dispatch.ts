@@ -1,6 +1,12 @@
 /**
- * Handles an API call in the same order as Proxmox: login, path, permissions, forwarding to another node, parameters, then
- * the endpoint's handler. Order and texts: test/recordings/err.jsonl.gz, limited.jsonl.gz, failover.jsonl.gz.
+ * Handles an API call in the same order as Proxmox: login, path, permissions, forwarding to another node, parameters,
+ * then the endpoint's handler. Order and texts: test/recordings/err.jsonl.gz, limited.jsonl.gz, failover.jsonl.gz.
+ *
+ * Any node takes any call. Its web server, pveproxy, forwards a call such as `/nodes/pve2/…` to that node. `entry` is
+ * the node that received the call and `node` the one that executes it. A failed forwarding has Proxmox's own status
+ * codes: 595 if the node cannot be reached, and 596 if its certificate is not trusted.
+ *
+ * The order decides which error a client sees. For example, a forbidden call with a bad parameter gets 403, not 400.
  */
 import { badParams, forbidden, PveFault } from '../base/fault.ts'
 import type { Reply } from '../base/reply.ts'

@@ -1,6 +1,9 @@
 /**
- * Perl returns the keys of a hash in a new order in each process, and so does Proxmox wherever it does not sort them. The
- * handlers answer in the order of the model; this file shuffles their answers.
+ * Perl returns the keys of a hash in a new order in each process, and so does Proxmox wherever it does not sort them.
+ * The handlers answer in the order of the model; this file shuffles their answers.
+ *
+ * So a client that relies on the order of nodes, of the words in `content`, or of an object's keys fails in tests as it
+ * would on a real cluster. The shuffling is seeded, so a failure can be repeated.
  */
 import type { Random } from '../base/random.ts'
 import { type Json, Reply } from '../base/reply.ts'

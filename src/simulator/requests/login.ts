@@ -1,6 +1,12 @@
 /**
- * Authentication: API tokens, tickets with their CSRF tokens, passwords.
- * Source: pve-docs "User Management" and test/recordings/auth.jsonl.gz, err.jsonl.gz.
+ * Authentication: API tokens, tickets with their CSRF tokens, passwords. Source: pve-docs "User Management" and
+ * test/recordings/auth.jsonl.gz, err.jsonl.gz.
+ *
+ * An API token is sent with each request as `Authorization: PVEAPIToken=USER!NAME=SECRET`. A login with a password
+ * gives a ticket instead: a signed cookie that is valid for two hours. With a ticket, every call other than GET also
+ * needs the CSRF token.
+ *
+ * Tickets have Proxmox's format, but are signed with an HMAC of the cluster's `ticketKey` instead of an RSA key.
  */
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import { PveFault } from '../base/fault.ts'

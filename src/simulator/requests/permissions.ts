@@ -1,6 +1,13 @@
 /**
- * What a user or token may do: ACLs with propagation, roles, pools, tokens with separated privileges.
- * Rules: pve-docs, chapter "User Management", section "Permission Management"; texts: test/recordings/limited.jsonl.gz.
+ * What a user or token may do: ACLs with propagation, roles, pools, tokens with separated privileges. Rules: pve-docs,
+ * chapter "User Management", section "Permission Management"; texts: test/recordings/limited.jsonl.gz.
+ *
+ * An entry of the access control list (ACL) gives a role, which is a set of privileges, on a path. Roles are inherited
+ * down the path, but an entry further down replaces them instead of adding to them. For example, somebody with
+ * Administrator on / and PVEAuditor on /vms/100 can only read that VM.
+ *
+ * The first half of the file computes privileges. The second evaluates the check that the API schema declares for each
+ * endpoint.
  */
 
 import { badParams, forbidden } from '../base/fault.ts'

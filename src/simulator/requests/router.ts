@@ -1,4 +1,13 @@
-/** What the handler of an endpoint gets and returns, and how it reads its parameters. */
+/**
+ * What the handler of an endpoint gets and returns, and how it reads its parameters.
+ *
+ * dispatch.ts has already checked the login, the endpoint's permissions and the parameters when a handler runs. A
+ * handler returns the `data` of the answer, or throws a `PveFault`. Long work goes into `ctx.task`, which returns the
+ * task's id (UPID) at once.
+ *
+ * The helpers at the end imitate writes to /etc/pve, the file system (pmxcfs) that the nodes share. It is read-only
+ * without quorum.
+ */
 import { PveFault } from '../base/fault.ts'
 import { splitList } from '../base/properties.ts'
 import type { Json } from '../base/reply.ts'

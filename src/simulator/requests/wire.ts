@@ -1,6 +1,10 @@
 /**
  * Reads requests and writes answers as Proxmox's HTTP server does, errors of that server included. Recorded in
  * test/recordings/wire.jsonl.gz and err.jsonl.gz.
+ *
+ * A success is `{"data": …}`. An error has its text in the HTTP reason phrase, and most errors repeat it in a JSON
+ * body; those of the HTTP server itself have plain text or no body. The server's limits are imitated too, so that a
+ * client meets them in tests: no chunked requests, no body for GET or DELETE, and at most 512 KiB except for uploads.
  */
 
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http'

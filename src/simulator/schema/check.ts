@@ -1,4 +1,13 @@
-/** Checks parameters against the schema, with Proxmox's errors. */
+/**
+ * Checks parameters against the schema, with Proxmox's errors.
+ *
+ * Proxmox declares the parameters of each call in a dialect of JSON Schema, and answers 400 with one text for each bad
+ * parameter. The texts here are Proxmox's, including Perl's names for types.
+ *
+ * The dialect has three additions. `scsi[n]` stands for `scsi0`, `scsi1` and so on. A "property string" such as
+ * `virtio,bridge=vmbr0` has a schema for its own keys. And a parameter can have variants, chosen by the value of
+ * another.
+ */
 import type { Keys, ParamFacts } from './facts.ts'
 import { formatError } from './formats.ts'
 import { parsePropertyString } from './property-string.ts'

@@ -1,4 +1,10 @@
-/** Proxmox's named formats and its errors about them. */
+/**
+ * Proxmox's named formats and its errors about them.
+ *
+ * The API schema often gives only the name of a format, such as `pve-vmid` or `pve-storage-id`; its rule is in
+ * Proxmox's Perl code. This file has those rules, and addresses.ts those for network addresses. Some are looser than
+ * the original: a calendar event is checked only for the shape of its parts.
+ */
 import { splitList } from '../base/properties.ts'
 import { ADDRESS_FORMATS, checkBy, checkPattern, type FormatCheck } from './addresses.ts'
 

@@ -1,4 +1,10 @@
-/** Reads pve-*.json: the API schemas of three Proxmox VE releases in a compact form. */
+/**
+ * Reads pve-*.json: the API schemas of three Proxmox VE releases in a compact form.
+ *
+ * To keep the files small, parameters and formats that repeat are stored once and referred to by name. Loading expands
+ * these references, compiles the patterns, and builds a tree of path segments in which verify.ts finds the endpoint of
+ * a request.
+ */
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'

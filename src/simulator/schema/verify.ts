@@ -1,4 +1,10 @@
-/** Finds the endpoint of a request and verifies its parameters, with Proxmox's errors. */
+/**
+ * Finds the endpoint of a request and verifies its parameters, with Proxmox's errors.
+ *
+ * For example, `/nodes/pve1/qemu/100/config` matches the template `/nodes/{node}/qemu/{vmid}/config`, and `node` and
+ * `vmid` become parameters like those of the query and body. A form sends only texts, so verified values are converted
+ * to the types that the schema declares. check.ts has the checks of single values.
+ */
 import { asText, checkKeys, factsWith, findFacts, type ParamErrors } from './check.ts'
 import type { EndpointFacts, Keys, ParamFacts, PathNode, PveSchema } from './facts.ts'
 

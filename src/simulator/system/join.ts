@@ -1,6 +1,13 @@
 /**
- * Creates a cluster, joins nodes to it and removes them. Texts and times: test/recordings/{cluster,join,delnode}.jsonl.gz
- * and trace-join-*.json.gz.
+ * Creates a cluster, joins nodes to it and removes them. Texts and times:
+ * test/recordings/{cluster,join,delnode}.jsonl.gz and trace-join-*.json.gz.
+ *
+ * In Proxmox the new node performs the join. It logs in on a member as root, has itself added to corosync.conf (the
+ * list of members, with their addresses or "links"), and replaces its own /etc/pve with the cluster's. Then it waits
+ * for quorum and gets a certificate from the cluster's authority.
+ *
+ * The awkward states in between are imitated. The node refuses all logins while it restarts its services, and a join
+ * that fails late leaves a member with a vote but no certificate.
  */
 import { fail, PveFault } from '../base/fault.ts'
 import {

@@ -1,4 +1,10 @@
-/** Notifications of Proxmox (since 8.3): matchers and webhook targets. */
+/**
+ * Notifications of Proxmox (since 8.3): matchers and webhook targets.
+ *
+ * A matcher selects notifications by severity and fields, and names the targets that get them. A webhook target is an
+ * HTTP request whose headers and body are templates. The only events simulated are the two that high availability (HA)
+ * sends when it fences a failed node: that it begins, and that it has succeeded. The request is really sent.
+ */
 
 import { isIP } from 'node:net'
 import { writeLog } from '../logs/journal.ts'

@@ -1,4 +1,11 @@
-/** Simulates the two shell lines with which people recover guests when other nodes stay offline. Proxmox has no API for either. */
+/**
+ * Simulates the two shell lines with which people recover guests when other nodes stay offline. Proxmox has no API for
+ * either.
+ *
+ * `pvecm expected N` lowers the number of votes that the cluster expects, so that the remaining nodes have quorum
+ * again. Moving a guest's file in /etc/pve to another node's folder gives the guest to that node. No shell runs: a line
+ * is matched against these two patterns.
+ */
 import { fail } from '../base/fault.ts'
 import {
   clusterNodes,

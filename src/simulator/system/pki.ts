@@ -1,4 +1,9 @@
-/** Certificate authorities and nodes' certificates. Keys on elliptic curves are generated in milliseconds. */
+/**
+ * Certificate authorities and nodes' certificates. Keys on elliptic curves are generated in milliseconds.
+ *
+ * As in Proxmox, each cluster or lone host has its own authority, which signs the certificates of its nodes. They are
+ * real certificates, so clients verify TLS against the simulator as they would against a cluster.
+ */
 import { X509Certificate } from 'node:crypto'
 import { generate } from 'selfsigned'
 import type { NodeCertificate } from '../model/model.ts'

@@ -1,6 +1,13 @@
 /**
- * Tasks of Proxmox: the call returns a UPID at once; log and result follow. Formats, and the keys of the different lists:
- * test/recordings/task.jsonl.gz and tasks.jsonl.gz.
+ * Tasks of Proxmox: the call returns a UPID at once; log and result follow. Formats, and the keys of the different
+ * lists: test/recordings/task.jsonl.gz and tasks.jsonl.gz.
+ *
+ * A UPID is the task's id, and spells out its node, process, start time, type, subject and user. A task ends with `OK`,
+ * `WARNINGS: n` or the text of its error.
+ *
+ * Proxmox forks a process for each task; here it is an async function that sleeps on the simulated clock. Stopping the
+ * task, or cutting its node's power, makes that sleep reject. `canCleanUp` tells the two apart, because only a stopped
+ * task can still undo its work.
  */
 import { logWorkerStart } from '../logs/guest-messages.ts'
 import { daemonPid, writeLog } from '../logs/journal.ts'

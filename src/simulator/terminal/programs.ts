@@ -1,4 +1,13 @@
-/** The programs in a node's terminal. Their output without faults is recorded in test/recordings/operations/term.jsonl.gz. */
+/**
+ * The programs in a node's terminal. Their output without faults is recorded in
+ * test/recordings/operations/term.jsonl.gz.
+ *
+ * Proxmox has no API call that installs updates or Ceph. Its web interface opens a terminal and runs apt there, so a
+ * client has to read the output and answer the prompts. This file prints that output, and can imitate a package that
+ * fails, asks about a configuration file or would remove `proxmox-ve`.
+ *
+ * Nothing is executed. The shell knows a fixed list of command lines.
+ */
 import { installCeph } from '../ceph/install.ts'
 import { isRunning, type NodeContext } from '../model/model.ts'
 import { endAbandonedDpkg, type UpdatedPackage, unconfiguredPackages } from '../model/packages.ts'

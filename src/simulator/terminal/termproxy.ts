@@ -1,4 +1,10 @@
-/** The terminal of a node: a task that waits for one WebSocket. Recorded in test/recordings/operations/term.jsonl.gz. */
+/**
+ * The terminal of a node: a task that waits for one WebSocket. Recorded in test/recordings/operations/term.jsonl.gz.
+ *
+ * `termproxy` returns a ticket and a port. The client has ten seconds to open `vncwebsocket` with them, sends
+ * `USER:TICKET` as its first line, and gets `OK`. Only root@pam with a login ticket gets the requested program
+ * (programs.ts); anybody else, also an API token, sees a login prompt.
+ */
 import { on, once } from 'node:events'
 import type { WebSocket } from 'ws'
 import { fail, PveFault } from '../base/fault.ts'

@@ -1,4 +1,10 @@
-/** A UPS that feeds all nodes: its mains, and a battery that drains and charges. */
+/**
+ * A UPS that feeds all nodes: its mains, and a battery that drains and charges.
+ *
+ * The battery drains in proportion to the number of nodes that are on, so each node that shuts down extends the
+ * runtime. When it is empty, all nodes lose power. Charging and draining are linear, which those of a real battery are
+ * not.
+ */
 
 import { cutPower } from '../endpoints/nodes/node-power.ts'
 import type { SimCluster } from '../model/model.ts'

@@ -1,4 +1,10 @@
-/** Gives a simulated cluster a UPS, and answers for it on loopback as NUT's upsd does. Only `LIST VAR` is simulated. */
+/**
+ * Gives a simulated cluster a UPS, and answers for it on loopback as NUT's upsd does. Only `LIST VAR` is simulated.
+ *
+ * NUT (Network UPS Tools) has a line protocol over TCP. `LIST VAR ups` returns lines such as `VAR ups ups.status "OB
+ * DISCHRG"`, where OL means on mains power, OB on battery and LB a low battery. The server can also imitate two faults:
+ * stale data, and accepting a connection without ever answering.
+ */
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { createInterface } from 'node:readline'

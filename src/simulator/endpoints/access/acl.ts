@@ -1,4 +1,12 @@
-/** Permissions (ACL), roles and groups. */
+/**
+ * Permissions (ACL), roles and groups.
+ *
+ * An entry of Proxmox's access control list gives a user, group or API token (`ugid`) a role, which is a set of
+ * privileges, on a path such as /vms/100. With `propagate` it also applies below that path. This file edits the
+ * entries; requests/permissions.ts evaluates them.
+ *
+ * All of this is in /etc/pve/user.cfg, so each change takes that file's lock and fails without quorum.
+ */
 import { badParams, fail } from '../../base/fault.ts'
 import { type AclEntry, removeGroup, removeGroupAcl } from '../../model/access.ts'
 import {

@@ -1,4 +1,10 @@
-/** Resource pools. */
+/**
+ * Resource pools.
+ *
+ * A pool groups guests and storages, so that one permission on /pool/NAME covers them all. A guest is in at most one
+ * pool, and a storage may be in several. Pools can be nested, as in `school/lab`. Proxmox takes the pool's name in the
+ * path or as a parameter, and both forms share their handlers here.
+ */
 import { fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
 import type { Pool } from '../../model/access.ts'

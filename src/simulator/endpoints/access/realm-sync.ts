@@ -1,6 +1,12 @@
 /**
  * `/access/domains/{realm}/sync`: a task that copies the accounts of an LDAP server to user.cfg. Its log lines are
  * Proxmox's. No recording has the errors of the server itself, so they are LDAP's names for them.
+ *
+ * A realm is a source of accounts. Its sync adds and updates users as `name@realm` and groups as `name-realm`. Those
+ * that have vanished from the directory are removed only as `remove-vanished` says. A dry run does the same work on a
+ * copy of the configuration, so its log has the same lines.
+ *
+ * No LDAP is spoken: the directory is an object in `sim.directories`, and search filters are not applied.
  */
 import { badParams, fail } from '../../base/fault.ts'
 import {

@@ -1,4 +1,10 @@
-/** `/access/domains`: authentication realms. Properties of each type: pve-docs, "Authentication Realms", and the schema. */
+/**
+ * `/access/domains`: authentication realms. Properties of each type: pve-docs, "Authentication Realms", and the schema.
+ *
+ * A realm is a source of accounts: the built-in `pam` and `pve`, or an LDAP, Active Directory or OpenID server. The API
+ * schema allows the options of all types together, so the handlers check which ones belong to the given type. The
+ * server is contacted only with `check-connection`, and the password is stored but never returned.
+ */
 import { fail } from '../../base/fault.ts'
 import { sha1Hex } from '../../base/random.ts'
 import type { Realm } from '../../model/access.ts'

@@ -1,4 +1,12 @@
-/** Tickets and passwords. */
+/**
+ * Tickets and passwords.
+ *
+ * A ticket is Proxmox's session token, which a login returns together with a CSRF token. It is renewed by sending it in
+ * place of the password. A user with a second factor first gets a partial ticket, and sends that back as
+ * `tfa-challenge` with the code. A failed login is answered only after three seconds, as in Proxmox.
+ *
+ * The codes of a second factor are not computed; each user has a set of accepted responses.
+ */
 import { badParams, fail, forbidden, PveFault } from '../../base/fault.ts'
 import type { User } from '../../model/access.ts'
 import { logToCluster } from '../../model/model.ts'

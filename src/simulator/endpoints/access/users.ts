@@ -1,4 +1,10 @@
-/** Users and their API tokens. */
+/**
+ * Users and their API tokens.
+ *
+ * A user's id includes the realm, as in `ana@pve`, and a token's id is `ana@pve!name`. A token's secret is returned
+ * only by the call that creates it. With `privsep`, the default, a token needs permissions of its own in addition to
+ * its user's. Deleting a user or token also deletes its permissions.
+ */
 
 import { badParams, fail } from '../../base/fault.ts'
 import { splitList } from '../../base/properties.ts'

@@ -1,4 +1,9 @@
-/** The configuration and the state of replication jobs. These replies were not recorded from a real cluster. */
+/**
+ * The configuration and the state of replication jobs. These replies were not recorded from a real cluster.
+ *
+ * A replication job of Proxmox copies a guest's ZFS disks to another node on a schedule. No job really runs here: its
+ * times are computed as if it ran every 15 minutes, and tests set the fields that make it fail or stall.
+ */
 
 import { fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'

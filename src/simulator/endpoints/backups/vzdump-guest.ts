@@ -1,4 +1,10 @@
-/** The backup of one guest: its volumes are read, and an archive is written that also has its configuration. */
+/**
+ * The backup of one guest: its volumes are read, and an archive is written that also has its configuration.
+ *
+ * It imitates the log and the duration of vzdump, and holds the guest's lock `backup` meanwhile. No data is copied: the
+ * archive is a volume with a size and a copy of the configuration, from which a restore builds the guest again. A
+ * compressed archive is given 45 % of the used bytes.
+ */
 
 import { fail } from '../../base/fault.ts'
 import { GIB, MIB, renderBytes } from '../../base/sizes.ts'

@@ -1,4 +1,10 @@
-/** How a backup stops, pauses and starts a guest. Only some of these steps are tasks of their own. */
+/**
+ * How a backup stops, pauses and starts a guest. Only some of these steps are tasks of their own.
+ *
+ * vzdump has three modes. `snapshot` leaves the guest running, `suspend` pauses a VM, and `stop` shuts the guest down.
+ * A VM is interrupted only until its backup has begun, but a container in the mode `stop` stays off until the end.
+ * These changes show in the guest lists like any other, so a monitoring client has to tell them from failures.
+ */
 import type { GuestConfig } from '../../model/guests.ts'
 import type { NodeContext } from '../../model/model.ts'
 import { canCleanUp, startTask, type TaskHandle } from '../../system/tasks.ts'

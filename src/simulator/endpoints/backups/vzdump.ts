@@ -1,6 +1,9 @@
 /**
- * `vzdump`: one task backs up all guests of a call. After an error the others are still backed up, and the task ends with
- * `job errors`. Recorded in test/recordings/daily/backup.jsonl.gz.
+ * `vzdump`: one task backs up all guests of a call. After an error the others are still backed up, and the task ends
+ * with `job errors`. Recorded in test/recordings/daily/backup.jsonl.gz.
+ *
+ * vzdump is Proxmox's backup tool. Only the log says which guest failed. Guests of other nodes are skipped, and if none
+ * is left the call answers `OK` instead of a task id. vzdump-guest.ts backs up each guest; old backups are not pruned.
  */
 import { fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'

@@ -1,4 +1,10 @@
-/** What Proxmox checks before a call reaches Ceph, with its errors. */
+/**
+ * What Proxmox checks before a call reaches Ceph, with its errors.
+ *
+ * The error tells how far Ceph is set up, and clients rely on that: `binary not installed` without packages, `not
+ * initialized` without ceph.conf, `rados_connect failed` without a monitor, and `got timeout` after five seconds while
+ * the monitors have no majority or hold an election.
+ */
 import { BlockList, isIPv6 } from 'node:net'
 import { fail } from '../../base/fault.ts'
 import { sha1Hex } from '../../base/random.ts'
@@ -22,7 +28,7 @@ export function configuredCeph(place: NodeContext): Ceph {
   return ceph
 }
 
-/** It takes Proxmox's timeout to find out that they do not answer. */
+/** Whether the monitors answer. If they exist but do not, this returns only after Proxmox's timeout. */
 export async function reachesMonitors({ sim, node }: NodeContext, ceph: Ceph): Promise<boolean> {
   if (ceph.monitors.length === 0) return false
   if (node.network === 'up' && ceph.quorum.length > 0 && ceph.updatedAt >= ceph.electionEndsAt) return true

@@ -1,4 +1,10 @@
-/** ceph.conf and the flags of the OSD map. */
+/**
+ * ceph.conf and the flags of the OSD map.
+ *
+ * `init` is the first step of a Ceph setup, after the packages: it writes ceph.conf, and starts no daemon. The flags
+ * change how Ceph treats its OSDs (the daemons of disks); for example, `noout` keeps it from rebuilding the data of one
+ * that is down. Proxmox sets a single flag within the call, but several flags in a task.
+ */
 
 import { fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'

@@ -1,4 +1,12 @@
-/** Monitors and managers, and starting and stopping any daemon of Ceph. */
+/**
+ * Monitors and managers, and starting and stopping any daemon of Ceph.
+ *
+ * Monitors keep Ceph's cluster map and need a majority; one manager is active, and the others stand by. Creating the
+ * first monitor also creates a manager, in a task of its own.
+ *
+ * A trap of Proxmox is imitated on purpose: if two first monitors are created at the same time, both tasks end OK, but
+ * the second has founded its own cluster and never joins (`split`).
+ */
 
 import { fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'

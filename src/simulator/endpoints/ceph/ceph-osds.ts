@@ -1,4 +1,10 @@
-/** `/nodes/{node}/ceph/osd`. An OSD has one whole disk: separate devices for its database and log are not simulated. */
+/**
+ * `/nodes/{node}/ceph/osd`. An OSD has one whole disk: separate devices for its database and log are not simulated.
+ *
+ * An OSD is Ceph's storage daemon for one disk. It is "up" while it runs and "in" while Ceph assigns data to it, and
+ * Proxmox destroys only one that is neither. Two traps of Proxmox are imitated: the task that creates an OSD ends
+ * seconds before the OSD is up, and the task that destroys one ends OK even if wiping the disk fails.
+ */
 
 import { badParams, fail, PveFault } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'

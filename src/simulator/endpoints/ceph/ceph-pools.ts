@@ -1,4 +1,10 @@
-/** `/nodes/{node}/ceph/pool`. Erasure-coded pools are listed, but cannot be created here. */
+/**
+ * `/nodes/{node}/ceph/pool`. Erasure-coded pools are listed, but cannot be created here.
+ *
+ * A Ceph pool keeps `size` copies of its data and serves it while `min_size` of them are up. It is divided into
+ * `pg_num` placement groups. Proxmox first creates the pool and then applies the settings one by one, so a task that
+ * fails on a setting leaves the pool behind. With `add_storages` it also adds a storage of the same name.
+ */
 
 import { fail, PveFault } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'

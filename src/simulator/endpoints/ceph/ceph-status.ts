@@ -1,4 +1,10 @@
-/** The status of Ceph, its CRUSH map and releases, and the versions and hosts of its daemons. */
+/**
+ * The status of Ceph, its CRUSH map and releases, and the versions and hosts of its daemons.
+ *
+ * Proxmox passes the JSON of `ceph status` on, so the keys are Ceph's: `monmap` for the monitors, `osdmap` for the OSDs
+ * (the daemons of disks), and `pgmap` for the placement groups, into which the pools are divided. Only a part of Ceph's
+ * keys is simulated.
+ */
 
 import { sha1Hex } from '../../base/random.ts'
 import type { Json } from '../../base/reply.ts'

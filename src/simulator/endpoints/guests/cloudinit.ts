@@ -1,6 +1,9 @@
 /**
- * `/nodes/{node}/qemu/{vmid}/cloudinit`: what the cloud-init drive tells the system of a VM. Changes reach the drive of a
- * running VM only when it is written again. Recorded in test/recordings/daily/cloudinit.jsonl.gz.
+ * `/nodes/{node}/qemu/{vmid}/cloudinit`: what the cloud-init drive tells the system of a VM. Changes reach the drive of
+ * a running VM only when it is written again. Recorded in test/recordings/daily/cloudinit.jsonl.gz.
+ *
+ * Cloud-init configures a VM at boot from a small CD image, which Proxmox generates from keys such as `ciuser` and
+ * `ipconfig0`. No image exists here: the keys of the running process stand for what is on it.
  */
 
 import { parseProperties } from '../../base/properties.ts'

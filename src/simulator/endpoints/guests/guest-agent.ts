@@ -1,6 +1,12 @@
 /**
- * The QEMU guest agent. It runs in a VM that was started with the option `agent` and whose system reacts to ACPI requests
- * (qemu-process.ts). Recorded in test/recordings/daily/agent.jsonl.gz.
+ * The QEMU guest agent. It runs in a VM that was started with the option `agent` and whose system reacts to ACPI
+ * requests (qemu-process.ts). Recorded in test/recordings/daily/agent.jsonl.gz.
+ *
+ * The agent is a service inside the VM through which Proxmox asks for addresses, file systems and more. It answers only
+ * after the VM has booted, and not while the VM is paused or cannot reach a disk.
+ *
+ * The answers are invented and name Debian 13 as the system. Commands such as `shutdown` and `fsfreeze-freeze` are
+ * accepted but have no effect.
  */
 import { fail } from '../../base/fault.ts'
 import { parseProperties } from '../../base/properties.ts'

@@ -1,4 +1,10 @@
-/** Reads the configuration of VMs and containers. */
+/**
+ * Reads the configuration of VMs and containers.
+ *
+ * A change that cannot be applied to a running guest stays pending until its next start. As in Proxmox, `config`
+ * returns the values with these changes applied, unless `current=1` is given; `pending` lists both. The `digest` is a
+ * hash that a client can send with a change, so that it fails if somebody else was faster.
+ */
 
 import type { Json } from '../../base/reply.ts'
 import type { GuestConfig, GuestSnapshot, GuestType } from '../../model/guests.ts'

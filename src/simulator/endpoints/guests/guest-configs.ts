@@ -1,4 +1,12 @@
-/** Guests' configuration files: finds, checks, changes and deletes them. */
+/**
+ * Guests' configuration files: finds, checks, changes and deletes them.
+ *
+ * Each guest has one file in /etc/pve, the file system that all nodes share. The folder that holds the file decides
+ * which node the guest is on, so other nodes answer that it does not exist. Without quorum /etc/pve is read-only.
+ *
+ * The `lock` here is a key in that file, such as `backup`, which makes other calls refuse. It differs from the file
+ * locks of guest-locks.ts, for which calls wait.
+ */
 
 import { fail } from '../../base/fault.ts'
 import { splitList } from '../../base/properties.ts'

@@ -1,4 +1,10 @@
-/** Deletes VMs and containers. Only a lock is reported in the task, other errors at once. */
+/**
+ * Deletes VMs and containers. Only a lock is reported in the task, other errors at once.
+ *
+ * Proxmox refuses a guest that runs or is protected, and without `purge` one under high availability (HA). It deletes
+ * only the volumes that the guest owns. The checks run again in the task, because the guest may have changed while the
+ * task waited for its file lock.
+ */
 
 import { fail } from '../../base/fault.ts'
 import { splitList } from '../../base/properties.ts'

@@ -1,4 +1,10 @@
-/** For guests under HA, Proxmox sends a request to HA and the task ends; test/recordings/ha.jsonl.gz. */
+/**
+ * For guests under HA, Proxmox sends a request to HA and the task ends; test/recordings/ha.jsonl.gz.
+ *
+ * HA is high availability, and a `sid` is its id of a guest. The tasks `hastart`, `hastop` and `hamigrate` end OK after
+ * about a second, before anything has happened to the guest. The HA manager reads the request in its next round and may
+ * drop it. The real work is a later task of root@pam, such as `qmstart`.
+ */
 import { fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
 import { isHaManaged } from '../../model/ha.ts'

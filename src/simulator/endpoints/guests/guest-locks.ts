@@ -1,6 +1,10 @@
 /**
- * File locks of a node: only one task at a time works on a guest, but several clones of it can run together. Recorded in
- * test/recordings/race.jsonl.gz.
+ * File locks of a node: only one task at a time works on a guest, but several clones of it can run together. Recorded
+ * in test/recordings/race.jsonl.gz.
+ *
+ * For example, a stop that is sent while a shutdown waits for the guest logs `trying to acquire lock...`, and fails
+ * with `got timeout` if the shutdown takes ten more seconds. These locks exist only on the node. The key `lock` in a
+ * guest's configuration is another mechanism, in guest-configs.ts.
  */
 import { fail } from '../../base/fault.ts'
 import type { NodeContext, SimNode } from '../../model/model.ts'

@@ -1,4 +1,9 @@
-/** Files and programs in a running VM, as the guest agent shows them. A VM knows `cat`, `uname` and a little of `sh`. */
+/**
+ * Files and programs in a running VM, as the guest agent shows them. A VM knows `cat`, `uname` and a little of `sh`.
+ *
+ * As with the real agent, `exec` returns only a process id, and the client polls `exec-status` for the result. Nothing
+ * is executed: the output is made up. Files are kept in memory, and are lost when the VM's process ends.
+ */
 import { fail, PveFault } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
 import type { GuestProcess } from '../../model/guests.ts'

@@ -1,4 +1,12 @@
-/** Snapshots of VMs and containers. Except for reserved names, errors are reported in the task (daily/snapshot.jsonl.gz). */
+/**
+ * Snapshots of VMs and containers. Except for reserved names, errors are reported in the task
+ * (daily/snapshot.jsonl.gz).
+ *
+ * A snapshot stores a copy of the configuration and names its parent, so the snapshots form a tree. The list has an
+ * extra entry `current` for the present state. With `vmstate`, the snapshot of a running VM includes its memory.
+ *
+ * Disks have no contents here, so a rollback restores only the configuration and the sizes of the disks.
+ */
 
 import { fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'

@@ -1,4 +1,10 @@
-/** POST `template`, and `feature`: whether a guest can be cloned, copied or have snapshots. */
+/**
+ * POST `template`, and `feature`: whether a guest can be cloned, copied or have snapshots.
+ *
+ * Converting a guest to a template renames its volumes from `vm-…` to `base-…`, which makes them the base of linked
+ * clones. Proxmox refuses a guest that runs or has snapshots. A feature depends on the type of storage and the format
+ * of each disk; storage-types.ts has those rules.
+ */
 
 import { badParams, fail } from '../../base/fault.ts'
 import { driveValue, isCdrom, isCloudinit, isPath, listDisks, listDrives, listMounts } from '../../model/drives.ts'
@@ -20,7 +26,7 @@ export const routes: Routes = {
   },
   'POST /nodes/{node}/lxc/{vmid}/template'(ctx) {
     check(ctx, 'lxc')
-    // The answer does not tell the task.
+    // For a container, Proxmox starts a task but does not return its id.
     convert(ctx, 'lxc')
   },
   'GET /nodes/{node}/qemu/{vmid}/feature': (ctx) => feature(ctx, 'qemu'),

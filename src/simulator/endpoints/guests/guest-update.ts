@@ -1,6 +1,12 @@
 /**
- * Changes the configuration of a VM or container. As in Proxmox, each change is first pending. All of them take effect at once
- * for a guest that is off, and some of them while it runs.
+ * Changes the configuration of a VM or container. As in Proxmox, each change is first pending. All of them take effect
+ * at once for a guest that is off, and some of them while it runs.
+ *
+ * For example, a running VM gets a new SCSI disk at once, but more cores only at its next start. Its option `hotplug`
+ * decides which kinds of device can change while it runs.
+ *
+ * Removing or replacing a disk does not delete its volume: it stays in the configuration as `unused0`, `unused1` and so
+ * on. Removing that key deletes the volume.
  */
 import { badParams, fail } from '../../base/fault.ts'
 import { splitList } from '../../base/properties.ts'

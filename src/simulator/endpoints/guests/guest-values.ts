@@ -1,4 +1,10 @@
-/** The keys in the configuration of VMs and containers, and how Proxmox stores the values of a call. */
+/**
+ * The keys in the configuration of VMs and containers, and how Proxmox stores the values of a call.
+ *
+ * Proxmox does not return a value as it was sent. It sorts tags and the options of a drive, adds a MAC address to a
+ * network card, and masks the cloud-init password. This is imitated, so that a client which compares its request with
+ * the result meets the same differences as on a real cluster.
+ */
 import { badParams, fail } from '../../base/fault.ts'
 import { parseProperties, printProperties, splitList } from '../../base/properties.ts'
 import { type Drive, isDriveKey, isNetKey, parseDrive, parseNet, printDrive, printNet } from '../../model/drives.ts'

@@ -1,4 +1,11 @@
-/** Local disks of a guest that migrates: copied while it is stopped, mirrored by QEMU while it runs. */
+/**
+ * Local disks of a guest that migrates: copied while it is stopped, mirrored by QEMU while it runs.
+ *
+ * A disk on shared storage stays where it is, but one on local storage needs a new volume on the target. The callers
+ * run the steps in order: create and fill the copies, point the configuration at them, then delete the originals; after
+ * an error they delete the copies instead. No data moves. A copy only takes the time of a gigabit link and writes
+ * Proxmox's log lines.
+ */
 
 import { MIB, renderBytes } from '../../base/sizes.ts'
 import { isDriveKey, parseDrive, printDrive } from '../../model/drives.ts'

@@ -1,4 +1,9 @@
-/** Migrations of VMs and containers: the checks before the task, and what both tasks do alike. */
+/**
+ * Migrations of VMs and containers: the checks before the task, and what both tasks do alike.
+ *
+ * A `Migration` is the context of one task, whose `log` and `sleep` add Proxmox's timestamps and fail when the target
+ * becomes unreachable. The phases themselves are in qemu/qemu-migration.ts and lxc/lxc-migration.ts.
+ */
 import { badParams, fail } from '../../base/fault.ts'
 import { readRules } from '../../ha/rules.ts'
 import { logTime } from '../../logs/local-time.ts'

@@ -1,6 +1,11 @@
 /**
- * `startall` and `stopall`, which a node also runs when it boots and when it shuts down. Both end with OK whatever happens to
- * the guests: test/recordings/operations/all.jsonl.gz. Their order: test/recordings/maintenance/shutdown.jsonl.gz.
+ * `startall` and `stopall`, which a node also runs when it boots and when it shuts down. Both end with OK whatever
+ * happens to the guests: test/recordings/operations/all.jsonl.gz. Their order:
+ * test/recordings/maintenance/shutdown.jsonl.gz.
+ *
+ * A guest's option `startup`, such as `order=2,up=30,down=60`, gives its place in the order, the pause after its start
+ * and its time to shut down. Guests with the same order form a group and are handled in parallel, each in a child task.
+ * `stopall` takes the groups in reverse. Guests under high availability (HA) are left to HA.
  */
 import { fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'

@@ -1,4 +1,13 @@
-/** Status of high availability. Texts: Status.pm of pve-ha-manager, and test/recordings/ha.jsonl.gz. */
+/**
+ * Status of high availability. Texts: Status.pm of pve-ha-manager, and test/recordings/ha.jsonl.gz.
+ *
+ * The cluster resource manager (CRM, or "master") and the local resource manager (LRM) of each node write their state
+ * into files in /etc/pve. These calls only present those files, and ask no daemon. So a dead daemon shows only as an
+ * old timestamp, and a node without quorum answers 200 with outdated data.
+ *
+ * A "service" is a guest that high availability (HA) manages. Its `crm_state` is the manager's own state, and its
+ * `state` is the word that the web interface shows.
+ */
 
 import type { Json } from '../../base/reply.ts'
 import { needsAgent } from '../../ha/lrm.ts'

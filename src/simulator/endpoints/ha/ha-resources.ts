@@ -1,6 +1,10 @@
 /**
- * `/cluster/ha/resources`: the guests that HA manages. Also the calls that only queue a command for the CRM. Recorded in
- * test/recordings/ha.jsonl.gz and err.jsonl.gz.
+ * `/cluster/ha/resources`: the guests that HA manages. Also the calls that only queue a command for the CRM. Recorded
+ * in test/recordings/ha.jsonl.gz and err.jsonl.gz.
+ *
+ * HA is high availability, the CRM is its cluster-wide manager, and a `sid` such as `vm:100` names a guest. These calls
+ * change the configuration or queue a command, and then answer. Nothing happens to the guest until the CRM's next round
+ * (ha/manager.ts). So a migration that a rule forbids is still answered with 200.
  */
 import { fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'

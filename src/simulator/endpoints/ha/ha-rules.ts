@@ -1,6 +1,10 @@
 /**
- * `/cluster/ha/rules`: the node and resource affinity rules of Proxmox VE 9. Recorded in test/recordings/ha.jsonl.gz and
- * err.jsonl.gz.
+ * `/cluster/ha/rules`: the node and resource affinity rules of Proxmox VE 9. Recorded in test/recordings/ha.jsonl.gz
+ * and err.jsonl.gz.
+ *
+ * A node affinity rule says on which nodes high availability (HA) prefers to run some guests. A resource affinity rule
+ * keeps guests together or apart. A rule that contradicts the others is refused when it is saved. One that becomes
+ * contradictory later stays in the list with `errors`, and HA ignores it.
  */
 
 import { fail, PveFault } from '../../base/fault.ts'

@@ -1,4 +1,10 @@
-/** POST `/nodes/{node}/lxc/{vmid}/clone`: a full copy of a container, or a linked clone of a template. */
+/**
+ * POST `/nodes/{node}/lxc/{vmid}/clone`: a full copy of a container, or a linked clone of a template.
+ *
+ * A linked clone shares the template's volumes, and is the default for a template. The new container is locked with
+ * `create` until its volumes exist, and is removed again after an error. Bind mounts, which are directories of the
+ * node, cannot be cloned.
+ */
 import { fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
 import { type DriveEntry, driveValue, isMountKey, listDisks, parseDrive } from '../../model/drives.ts'

@@ -1,4 +1,10 @@
-/** Changes the configuration and the volumes of containers. Recorded in test/recordings/daily/lxc.jsonl.gz. */
+/**
+ * Changes the configuration and the volumes of containers. Recorded in test/recordings/daily/lxc.jsonl.gz.
+ *
+ * A container's volumes are `rootfs` and the mount points `mp0`, `mp1` and so on. Unlike a VM's disk, a volume can be
+ * moved only while the container is stopped. A resize also grows the file system, and its task ends OK even if that
+ * part fails.
+ */
 
 import { badParams, fail, forbidden, PveFault } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'

@@ -1,6 +1,10 @@
 /**
  * POST `/nodes/{node}/lxc`: creates a container from a template, or with `restore` from a backup. Recorded in
  * test/recordings/daily/lxc.jsonl.gz and backup.jsonl.gz.
+ *
+ * The configuration appears at once with the lock `create`, which reserves the VMID; the task then creates the volumes.
+ * For a restore the parameter `ostemplate` names the backup. Only root@pam gets everything back: for any other caller a
+ * bind mount fails the task, and raw `lxc.*` lines are dropped with a warning.
  */
 
 import { fail, forbidden } from '../../base/fault.ts'

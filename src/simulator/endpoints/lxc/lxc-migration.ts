@@ -1,6 +1,10 @@
 /**
- * Migration of containers, with the task `vzmigrate`. Proxmox cannot migrate them live: a running one is stopped and started
- * again on the target. Recorded in test/recordings/daily/lxc.jsonl.gz.
+ * Migration of containers, with the task `vzmigrate`. Proxmox cannot migrate them live: a running one is stopped and
+ * started again on the target. Recorded in test/recordings/daily/lxc.jsonl.gz.
+ *
+ * Volumes on local storage are copied while the container is off, unless the target has a replica of them. A bind mount
+ * (a directory of the node) stops the migration unless it is marked as shared. For a container under high availability
+ * (HA), the call only passes a request to HA.
  */
 
 import { fail } from '../../base/fault.ts'

@@ -1,4 +1,11 @@
-/** Starts and stops containers. Unlike for VMs, a wrong state is an error of the call: test/recordings/daily/lxc.jsonl.gz. */
+/**
+ * Starts and stops containers. Unlike for VMs, a wrong state is an error of the call:
+ * test/recordings/daily/lxc.jsonl.gz.
+ *
+ * For example, stopping a stopped container is answered with 500, while the same call for a VM gives a task that ends
+ * OK. For a container under high availability (HA), start, stop and shutdown only pass a request to HA, which later
+ * runs the task bodies that this file exports.
+ */
 
 import { badParams, fail } from '../../base/fault.ts'
 import { listDisks, listUsedStorages } from '../../model/drives.ts'

@@ -1,4 +1,9 @@
-/** The volumes of a container: `rootfs` and mount points. */
+/**
+ * The volumes of a container: `rootfs` and mount points.
+ *
+ * A value such as `local-lvm:8` asks Proxmox for a new volume of 8 GiB. It becomes a raw image with a file system, or
+ * on ZFS a `subvol`. A value that begins with `/` is a path of the node and needs no volume.
+ */
 import { badParams } from '../../base/fault.ts'
 import { KIB, MIB } from '../../base/sizes.ts'
 import { driveValue, isMountKey, isPath, parseDrive } from '../../model/drives.ts'

@@ -1,4 +1,10 @@
-/** A node's repositories and packages. The handles and files are those of Proxmox's library proxmox-apt. */
+/**
+ * A node's repositories and packages. The handles and files are those of Proxmox's library proxmox-apt.
+ *
+ * A "handle" such as `no-subscription` names one of Proxmox's standard repositories, and only those are simulated. A
+ * new node has the enterprise repository but no subscription, so refreshing its package lists fails until that is
+ * disabled. The API cannot install updates; that happens in a terminal (terminal/programs.ts).
+ */
 import { fail } from '../../base/fault.ts'
 import { sha1Hex } from '../../base/random.ts'
 import { configuredRepositories, describeRepository, refreshErrors, standardHandles } from '../../model/repositories.ts'

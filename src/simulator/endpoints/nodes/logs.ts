@@ -1,6 +1,10 @@
 /**
- * A node's journal: `syslog` is the output of `journalctl -o short`, `journal` that of mini-journalreader. Unlike journalctl,
- * `syslog` passes control characters on, so that clients meet the worst case.
+ * A node's journal: `syslog` is the output of `journalctl -o short`, `journal` that of mini-journalreader. Unlike
+ * journalctl, `syslog` passes control characters on, so that clients meet the worst case.
+ *
+ * `syslog` selects by local time and systemd unit, and returns numbered pages. `journal` selects by epoch seconds or by
+ * cursors, and its answer is always compressed. Both read the entries that logs/journal.ts keeps, and mark where the
+ * node has booted.
  */
 import { fail, type PveFault } from '../../base/fault.ts'
 import { Reply } from '../../base/reply.ts'
@@ -14,7 +18,7 @@ export const routes: Routes = {
   'GET /nodes/{node}/journal': readJournal,
 }
 
-/** Unlike in the log of a task, a limit of 0 also means this. */
+/** A limit of 0 also selects this default. In the log of a task, 0 means no limit. */
 const DEFAULT_LIMIT = 50
 
 const UNIT_ALIASES: Record<string, string> = { postfix: 'postfix@-', sshd: 'ssh' }
@@ -107,7 +111,7 @@ function formatHeader({ node }: Context, entries: JournalEntry[]): string {
 
 /** The lines stand between two cursors. A message of several lines is one text. */
 function readJournal(ctx: Context): Reply {
-  // The reader ends with its usage, and the shell's pipe hides that from the API.
+  // mini-journalreader exits with a usage error, which the shell's pipe hides, so the API sends an empty answer.
   if (hasConflictingRange(ctx)) return new GzipReply('')
 
   const { entries } = updateJournal(ctx)
@@ -121,7 +125,7 @@ function readJournal(ctx: Context): Reply {
     data.push(formatPrefix(entry) + entry.text)
   }
 
-  // The reader stops on the first entry after the range, and tells of its boot too.
+  // The reader stops on the first entry after the range, and also marks a reboot before that entry.
   const stoppedOn = entries[end] ?? entries.at(-1)
   if (stoppedOn && isOfAnotherBoot(stoppedOn, selected.at(-1))) data.push('-- Reboot --')
   if (stoppedOn) data.push(formatCursor(stoppedOn))

@@ -1,4 +1,12 @@
-/** The network interfaces of a node. Changes are in `interfaces.new` until they are applied or reverted. */
+/**
+ * The network interfaces of a node. Changes are in `interfaces.new` until they are applied or reverted.
+ *
+ * As in Proxmox, the list shows the interfaces with their pending changes, and has the difference as `changes`. `PUT
+ * /nodes/{node}/network` applies all of them in one task.
+ *
+ * Only a bridge with a missing port makes that task fail. A wrong address does not cut the simulated node off; that
+ * takes `cutNetwork` in node-power.ts.
+ */
 import { badParams } from '../../base/fault.ts'
 import { splitList } from '../../base/properties.ts'
 import { Reply } from '../../base/reply.ts'
@@ -87,7 +95,7 @@ function checkConflicts(ctx: Context): void {
   }
 }
 
-/** What the call does not name stays as it is. */
+/** Settings that are not in the call keep their values. */
 function update(ctx: Context) {
   const before = findInterface(ctx)
   checkConflicts(ctx)

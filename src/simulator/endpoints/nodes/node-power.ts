@@ -1,6 +1,14 @@
 /**
  * Power and network of simulated nodes: power loss, boot, shutdown and network cuts, and how corosync and pmxcfs react.
  * Durations are measured in test/recordings/trace-*.json.gz.
+ *
+ * Corosync decides which nodes are members, and pmxcfs is the shared file system /etc/pve. A node's real state
+ * (`power`, `network`) changes at once, but the cluster's view of it (`member`) follows only after corosync's timeouts.
+ * So for seven seconds after a power cut, the others still list the node as online. An orderly shutdown is noticed as
+ * soon as the node halts.
+ *
+ * A node that loses its network keeps running, and answers from a frozen copy of /etc/pve. The timers of a boot or
+ * shutdown check that the node is still in the same boot, because its power may have been cut meanwhile.
  */
 
 import { logMembershipChange } from '../../logs/corosync-messages.ts'

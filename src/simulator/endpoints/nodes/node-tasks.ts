@@ -1,4 +1,10 @@
-/** A node's tasks: lists, status, log, stop. Recorded in test/recordings/tasks.jsonl.gz and task.jsonl.gz. */
+/**
+ * A node's tasks: lists, status, log, stop. Recorded in test/recordings/tasks.jsonl.gz and task.jsonl.gz.
+ *
+ * A task is a long operation of Proxmox, identified by a string called UPID. The list has only finished tasks unless
+ * `source` says otherwise. The field `status` has two meanings, as in Proxmox: in the list it is the result, and in the
+ * status call it is `running` or `stopped`, with the result in `exitstatus`.
+ */
 import { badParams, fail } from '../../base/fault.ts'
 import { Reply } from '../../base/reply.ts'
 import type { TaskRecord, UpidParts } from '../../model/task-record.ts'

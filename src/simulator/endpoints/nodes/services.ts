@@ -1,4 +1,9 @@
-/** A node's systemd services. */
+/**
+ * A node's systemd services.
+ *
+ * Stopping a service mostly changes only its listed state. There are two exceptions: the daemons of high availability
+ * really stop and start, and a restart of pveproxy creates the node's certificate if it is missing.
+ */
 
 import { emit, type SimNode } from '../../model/model.ts'
 import type { Context, Routes } from '../../requests/router.ts'

@@ -1,6 +1,11 @@
 /**
- * Clones a VM. The new configuration appears soon after the call, with the lock `clone`, and gets its disks one by one. Until it
- * appears, a second call for the same new VMID gets a task too, which then fails. test/recordings/race.jsonl.gz shows that.
+ * Clones a VM. The new configuration appears soon after the call, with the lock `clone`, and gets its disks one by one.
+ * Until it appears, a second call for the same new VMID gets a task too, which then fails.
+ * test/recordings/race.jsonl.gz shows that.
+ *
+ * A full clone copies the disks. A linked clone shares those of a template, and is the default for one. The clone is
+ * always built on the source's node, and only its configuration then moves to `target`, so another node needs shared
+ * storage. After an error the new VM and its volumes are removed.
  */
 import { badParams, fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'

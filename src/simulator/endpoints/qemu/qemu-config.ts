@@ -1,4 +1,10 @@
-/** Changes a VM's configuration, at once (PUT) or in a task (POST). */
+/**
+ * Changes a VM's configuration, at once (PUT) or in a task (POST).
+ *
+ * Both methods check the keys and the caller's privileges, then take the VM's file lock, create the requested disks and
+ * record the change. guests/guest-update.ts decides what takes effect at once and what stays pending. If the call has a
+ * `digest` (a hash of the configuration), it fails when somebody has changed the VM since.
+ */
 import { badParams, fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
 import { isUnusedKey } from '../../model/drives.ts'

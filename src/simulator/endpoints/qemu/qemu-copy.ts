@@ -1,4 +1,10 @@
-/** Copies a VM's disk: linked, by qemu-img while the VM is stopped, or by QEMU while it runs. */
+/**
+ * Copies a VM's disk: linked, by qemu-img while the VM is stopped, or by QEMU while it runs.
+ *
+ * Clones and disk moves both use it. A linked copy only refers to a template's disk. The disk of a running VM is
+ * "mirrored": QEMU copies it while the VM goes on writing. No data moves here; each way takes its time, uses space and
+ * writes the log lines and errors of the real tool.
+ */
 import { fail } from '../../base/fault.ts'
 import { renderBytes } from '../../base/sizes.ts'
 import { type DriveEntry, driveValue, isCloudinit } from '../../model/drives.ts'

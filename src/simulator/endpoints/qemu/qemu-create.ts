@@ -1,6 +1,10 @@
 /**
- * POST `/nodes/{node}/qemu`. The configuration exists from the first moment, with the lock `create` and the description;
- * the task creates the disks. Recorded in test/recordings/qemu.jsonl.gz and race.jsonl.gz.
+ * POST `/nodes/{node}/qemu`. The configuration exists from the first moment, with the lock `create` and the
+ * description; the task creates the disks. Recorded in test/recordings/qemu.jsonl.gz and race.jsonl.gz.
+ *
+ * So of two calls for the same VMID, the second is refused at once, while a storage that is full shows only in the
+ * task's result. `start=1` starts the VM in a second task, which the first does not wait for. With `archive` the call
+ * is a restore (qemu-restore.ts).
  */
 import { fail, forbidden } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'

@@ -1,4 +1,9 @@
-/** Makes a VM's disk larger, and moves it to another storage. */
+/**
+ * Makes a VM's disk larger, and moves it to another storage.
+ *
+ * A size is absolute (`64G`) or an increase (`+10G`), and a disk never shrinks. A move copies the volume and then
+ * switches the VM to the copy. The old volume stays in the configuration as `unusedN`, unless `delete=1` is given.
+ */
 import { badParams, fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
 import { parseSize } from '../../base/sizes.ts'

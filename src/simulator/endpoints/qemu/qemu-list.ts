@@ -1,4 +1,10 @@
-/** Reads the VMs of a node: the list and `status/current`. */
+/**
+ * Reads the VMs of a node: the list and `status/current`.
+ *
+ * These calls look at the node's processes, so unlike `/cluster/resources` they are never out of date. `status` is only
+ * `running` or `stopped`. That a VM is paused or frozen by an I/O error shows in `qmpstatus`, the state that QEMU
+ * itself reports.
+ */
 
 import type { Json } from '../../base/reply.ts'
 import { MIB } from '../../base/sizes.ts'
@@ -54,7 +60,7 @@ function balloonFigures({ keys }: GuestConfig) {
   return balloon > 0 ? { balloon_min: balloon * MIB, shares: Number(keys.shares ?? 1000) } : {}
 }
 
-/** It visits all guests of the node, so a list calls it once. */
+/** This loops over all guests of the node, so a list calls it once and not for each VM. */
 const readPressure = ({ node, now }: Context): Record<string, number> => measureNode(node).pressure(now)
 
 /** Proxmox waits this long for a silent QEMU, and then gives `running` as its state. */

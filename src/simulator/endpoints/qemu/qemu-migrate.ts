@@ -1,4 +1,10 @@
-/** GET and POST `migrate`: the preconditions, and the errors before the task. */
+/**
+ * GET and POST `migrate`: the preconditions, and the errors before the task.
+ *
+ * GET lists what ties a VM to its node, such as local disks and devices, and which nodes could take it. Its keys differ
+ * between the releases of Proxmox. POST checks little: most obstacles fail only in the task (qemu-migration.ts). For a
+ * VM under high availability (HA), it only passes a request to HA.
+ */
 
 import { fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'

@@ -1,6 +1,12 @@
 /**
  * The `qmigrate` task, with Proxmox's log (test/recordings/migrate.jsonl.gz). Memory and local disks are copied over a
  * network of one gigabit.
+ *
+ * It follows the three phases of Proxmox. The first locks the VM, checks its devices and copies the disks that are not
+ * in use. The second, only for a running VM, copies its disks and memory while it runs. The third moves the
+ * configuration file, and only from then on is the VM on the target.
+ *
+ * Memory is copied once at a fixed rate; pages that the VM changes meanwhile are not simulated.
  */
 
 import { fail } from '../../base/fault.ts'

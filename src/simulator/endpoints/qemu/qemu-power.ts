@@ -1,6 +1,10 @@
 /**
- * Starts and stops VMs. Which errors come before the task and which in it: test/recordings/qemu.jsonl.gz, locked2.jsonl.gz.
- * For VMs under HA the calls only send a request to HA: ha.jsonl.gz.
+ * Starts and stops VMs. Which errors come before the task and which in it: test/recordings/qemu.jsonl.gz,
+ * locked2.jsonl.gz. For VMs under HA the calls only send a request to HA: ha.jsonl.gz.
+ *
+ * `stop` kills the VM's process, and `shutdown` asks its system to power off and waits. Start, stop and shutdown are
+ * the calls that go to high availability (HA). The exported `…Worker` functions are the bodies of their tasks, which HA
+ * and a node's `startall` and `stopall` run too.
  */
 
 import { fail } from '../../base/fault.ts'

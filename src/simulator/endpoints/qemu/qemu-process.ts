@@ -3,6 +3,10 @@
  *
  * A VM reacts to ACPI requests within 5 to 15 seconds, always the same for the same VMID. With the tag `no-acpi` (or
  * `acpi: 0`) it does not react, like a VM without an operating system.
+ *
+ * Nothing is executed: a process is an entry in `node.processes`, which containers use too. Its `qmpstatus` is QEMU's
+ * own state, such as `paused` or `io-error`. An ACPI request is the virtual power button. The cluster's list of guests
+ * lags behind by up to ten seconds, so each change first saves the figures that the list still shows.
  */
 
 import { fail } from '../../base/fault.ts'
@@ -85,7 +89,7 @@ export function kill(place: NodeContext, vmid: number, end: ProcessEnd = 'killed
   removeProcess(place, vmid, end)
 }
 
-/** Pending changes of the configuration take effect. */
+/** Ends the process without a log line, and applies the guest's pending changes if the node has quorum. */
 export function removeProcess(place: NodeContext, vmid: number, end: ProcessEnd = 'killed') {
   const { sim, node } = place
   const guest = findGuestOnNode(place, vmid)

@@ -1,4 +1,12 @@
-/** The parameter `archive` of POST `/nodes/{node}/qemu`: creates a VM from a backup of vzdump, or overwrites one. */
+/**
+ * The parameter `archive` of POST `/nodes/{node}/qemu`: creates a VM from a backup of vzdump, or overwrites one.
+ *
+ * A simulated backup holds only the VM's configuration, so the restore creates empty disks of the same sizes and takes
+ * the time that reading them would. Devices of the node in the backup need root@pam, which is checked only in the task.
+ * As in Proxmox, a failed restore to a new VMID leaves an empty VM behind.
+ *
+ * One difference: the disks of an overwritten VM are deleted only after the new ones are complete.
+ */
 
 import { badParams, fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'

@@ -1,4 +1,10 @@
-/** The privileges that each key of a VM's configuration needs, in addition to those of the endpoint. */
+/**
+ * The privileges that each key of a VM's configuration needs, in addition to those of the endpoint.
+ *
+ * For example, `cores` needs VM.Config.CPU on the VM, and a new disk also needs Datastore.AllocateSpace on its storage.
+ * Some values, such as a USB device or a path of the node, are allowed only to root@pam with a login ticket. No
+ * privilege replaces that, so even root's API tokens are refused.
+ */
 import { badParams, fail, forbidden } from '../../base/fault.ts'
 import {
   isCdrom,

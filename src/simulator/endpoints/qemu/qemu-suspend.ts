@@ -1,4 +1,10 @@
-/** Saves a VM's memory to a volume: for hibernation, which keeps the lock `suspended`, and for snapshots. */
+/**
+ * Saves a VM's memory to a volume: for hibernation, which keeps the lock `suspended`, and for snapshots.
+ *
+ * Proxmox allocates twice the VM's memory plus 500 MiB for it, and names the volume in the key `vmstate`. It also
+ * records the machine type and CPU that the VM ran with, because the memory can be loaded only into the same hardware.
+ * Starting a hibernated VM deletes the volume.
+ */
 import { fail } from '../../base/fault.ts'
 import { MIB, renderBytes } from '../../base/sizes.ts'
 import { isNetKey, listDisks } from '../../model/drives.ts'

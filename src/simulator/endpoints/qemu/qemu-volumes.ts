@@ -1,4 +1,10 @@
-/** The volumes of a VM's drives: new ones, and which of them belong to the VM. */
+/**
+ * The volumes of a VM's drives: new ones, and which of them belong to the VM.
+ *
+ * A drive's value either names an existing volume or asks for a new one: `local-lvm:32` for 32 GiB,
+ * `local-lvm:cloudinit` for a cloud-init drive, or `local-lvm:0,import-from=VOLUME` for a copy of an image. The request
+ * is replaced by the new volume's id, such as `local-lvm:vm-100-disk-0,size=32G`.
+ */
 import { fail } from '../../base/fault.ts'
 import { KIB, MIB } from '../../base/sizes.ts'
 import { type Drive, driveValue, isDisk, isDriveKey, isEmptyCdrom, parseDrive, printDrive } from '../../model/drives.ts'

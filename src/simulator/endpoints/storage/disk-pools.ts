@@ -1,4 +1,10 @@
-/** The ZFS pools and thin pools on the disks of a node. */
+/**
+ * The ZFS pools and thin pools on the disks of a node.
+ *
+ * Proxmox builds these answers from the output of `zpool` and LVM. A ZFS pool consists of "vdevs", which are single
+ * disks or groups such as a mirror. The states and error counts are those that a scenario or test has set; the usage of
+ * a ZFS pool is not simulated.
+ */
 import { fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
 import { type SimNode, viewOf } from '../../model/model.ts'

@@ -1,4 +1,10 @@
-/** Finds storages and volumes, with Proxmox's errors. */
+/**
+ * Finds storages and volumes, with Proxmox's errors.
+ *
+ * A volume id has the form `STORAGE:NAME`, such as `local:iso/debian.iso`. Using one takes three steps, each with its
+ * own errors: the storage must be in storage.cfg, be enabled for this node, and be activated, which for Proxmox means
+ * mounting or connecting it. Activation gives the `Backing`, the simulated disk space that holds the volumes.
+ */
 import { fail, PveFault } from '../../base/fault.ts'
 import {
   type ClusterConfig,

@@ -1,4 +1,12 @@
-/** `/storage`: the sections of storage.cfg. */
+/**
+ * `/storage`: the sections of storage.cfg.
+ *
+ * That file is shared by the cluster, and a section only says where a storage is. Proxmox tries a new storage only on
+ * the node that takes the call, so it may still fail on the others. Removing a section deletes no data.
+ *
+ * One dangerous behaviour is imitated: an LVM storage with a `base` overwrites the start of that LUN (a disk of an
+ * iSCSI array), even if the volume group cannot be created afterwards.
+ */
 
 import { badParams, fail } from '../../base/fault.ts'
 import { splitList } from '../../base/properties.ts'

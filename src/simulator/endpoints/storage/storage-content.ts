@@ -1,4 +1,10 @@
-/** `/nodes/{node}/storage/{storage}/content`: the volumes of a storage. */
+/**
+ * `/nodes/{node}/storage/{storage}/content`: the volumes of a storage.
+ *
+ * A volume is a guest's disk, an ISO image, a template or a backup. Deleting one is a task. As in Proxmox, it does not
+ * check whether a guest still uses the volume; only a protected backup and the base of linked clones are refused.
+ * Listing a Ceph pool that has too few copies hangs for 30 s and then fails.
+ */
 import { badParams, fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
 import { GIB, KIB, MIB } from '../../base/sizes.ts'

@@ -1,4 +1,12 @@
-/** `/nodes/{node}/storage/{storage}/prunebackups`: which backups the retention options keep. */
+/**
+ * `/nodes/{node}/storage/{storage}/prunebackups`: which backups the retention options keep.
+ *
+ * The options apply to each guest's backups, in order from `keep-last` to `keep-yearly`, and each passes over the
+ * periods that already have a kept backup. For example, `keep-last=1,keep-daily=2` keeps the newest backup, and the
+ * newest of each of two earlier days. Protected backups are kept and do not count.
+ *
+ * Only backup files are handled, not the backups on a Proxmox Backup Server.
+ */
 
 import { parseProperties } from '../../base/properties.ts'
 import { logTime } from '../../logs/local-time.ts'

@@ -1,4 +1,10 @@
-/** `/nodes/{node}/scan` and `disks/lvm`: what can become a storage. */
+/**
+ * `/nodes/{node}/scan` and `disks/lvm`: what can become a storage.
+ *
+ * Before a storage is added, Proxmox can list a server's NFS exports, SMB shares, iSCSI targets or backup datastores,
+ * and a node's own volume groups and pools. Nothing is sent over a network here. The servers are entries of
+ * `sim.shared`, with keys such as `nfs:SERVER:EXPORT`, and an unknown one fails after a delay like an unreachable one.
+ */
 import { fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
 import { MIB } from '../../base/sizes.ts'

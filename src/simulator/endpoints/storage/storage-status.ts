@@ -1,3 +1,9 @@
+/**
+ * `/nodes/{node}/storage`: the storages as one node sees them, with their size and usage.
+ *
+ * `enabled` says that the configuration allows the storage on this node, and `active` that the node can reach it. As in
+ * Proxmox, an unreachable storage is no error: it is listed with all figures 0.
+ */
 import type { Json } from '../../base/reply.ts'
 import type { StorageEntry } from '../../model/storages.ts'
 import { findBacking, isStorageOnNode, usedOn } from '../../model/storages.ts'

@@ -1,6 +1,10 @@
 /**
  * The types of storage: properties in storage.cfg, contents, image formats, names of volumes. Source: pve-docs, chapter
  * "Proxmox VE Storage", and the API schema.
+ *
+ * The type decides how a disk is named and what it can do. On file storage a disk is `100/vm-100-disk-0.qcow2`, and has
+ * snapshots only in the format qcow2. On thin LVM, ZFS and Ceph it is `vm-100-disk-0`, and the storage itself takes the
+ * snapshots. A name with `base-` belongs to a template, and a linked clone's name may begin with that of its base.
  */
 import { fail } from '../../base/fault.ts'
 import type { StorageEntry, Volume } from '../../model/storages.ts'

@@ -1,6 +1,10 @@
 /**
- * Creates, resizes, clones and deletes volumes. Thick storages use the whole size at once, thin ones only what was written.
- * The texts are those of qemu-img, LVM, ZFS and Ceph.
+ * Creates, resizes, clones and deletes volumes. Thick storages use the whole size at once, thin ones only what was
+ * written. The texts are those of qemu-img, LVM, ZFS and Ceph.
+ *
+ * A volume is only a record with a name and a size. So a 1 TiB disk can be created on a small thin pool, while thick
+ * LVM refuses it for lack of space. Creating and deleting on a shared storage take a cluster-wide lock, and so fail
+ * without quorum.
  */
 import { fail } from '../../base/fault.ts'
 import { GIB, MIB } from '../../base/sizes.ts'
