@@ -3,7 +3,7 @@
  *
  * A blueprint expresses less than Proxmox does: it has no containers, no templates, no VMs with several disks, and only
  * two links of Corosync (the cluster protocol). Such things are returned by name in `omitted`, so that nobody takes the
- * file for a complete copy. Settings of a VM beyond those in `exportGuest` are dropped without notice.
+ * file for a complete copy. Settings of a VM beyond those in `exportGuest` are not exported, and are not listed there.
  */
 import { parseConfig } from '../../cluster/guests/config/parse.ts'
 import type { Preset } from '../../cluster/guests/create/presets.ts'

@@ -1,9 +1,9 @@
 /**
  * What `cluster shutdown` stores in Redis, so that `cluster start` can put the cluster back as it was.
  *
- * Proxmox does not remember which guests ran: a node that boots starts those with the option `onboot`, and no others.
- * The record therefore lists the guests that ran and those that were off, and what the shutdown changed in HA and Ceph.
- * A start removes each entry that it has restored, so a record that is not `started` describes the work that remains.
+ * Outside HA, Proxmox does not remember which guests ran: a node that boots starts those with the option `onboot`. The
+ * record therefore lists the guests that ran and those that were off, and what the shutdown changed in HA and Ceph. A
+ * start removes each entry that it has restored, so a record that is not `started` describes the work that remains.
  */
 import type { Startup } from '../../cluster/guests/config/startup.ts'
 import type { Language } from '../../core/language.ts'

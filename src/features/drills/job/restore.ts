@@ -196,7 +196,7 @@ export async function undoFaultOnce(context: DrillContext): Promise<UndoResult> 
 }
 
 interface HelpRequest {
-  /** Counts from 1. Each round posts a new message; after a crash the message of the same round is edited. */
+  /** Counts from 1. Each iteration posts a new message; after a crash the message of the same one is edited. */
   iteration: number
   lastUndo: UndoResult
   isReminder: boolean

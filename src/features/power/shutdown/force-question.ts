@@ -18,7 +18,7 @@ import type { ShutdownContext } from './shutdown-job.ts'
 export const questionLine = 'question'
 
 const maxGuestsShown = 10
-/** The round of the step `guests` that stores whether the job has asked. Its first result stays. */
+/** The iteration of the step `guests` that stores whether the job has asked. Its first result stays. */
 const askedIteration = 99
 
 /** Names the cluster in the command, because a button in a thread does not know the cluster of its job. */

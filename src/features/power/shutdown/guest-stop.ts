@@ -21,7 +21,7 @@ import { isFailedCall, type ShutdownContext } from './shutdown-job.ts'
 /** Times are on the clock of Proxmox. */
 export interface GuestStop {
   guest: RunningGuest
-  /** The round of its shutdown in the step `guests`. The next round is its stop by force. */
+  /** The iteration of its shutdown in the step `guests`. The next one is its forced stop. */
   iteration: number
   isThroughHa: boolean
   sighting: GuestObservation
@@ -45,7 +45,7 @@ const resumableStates = ['paused', 'suspended']
 /** A VM in one of these states would not notice a request to shut down. */
 const haltedStates = [...resumableStates, 'io-error', 'internal-error', 'guest-panicked', 'prelaunch']
 
-/** Each guest has ten rounds of the step `guests`: the first for its resume, and two for each pass. */
+/** Each guest has ten iterations of the step `guests`: the first for its resume, and two for each pass. */
 export const findStopIteration = (vmid: number, pass: number): number => 10 * vmid + 2 * pass
 
 /** Whether the guest is halted or Proxmox keeps refusing its shutdown, so that waiting will not help. */

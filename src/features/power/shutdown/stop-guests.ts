@@ -65,7 +65,7 @@ const haDelaySeconds = 40
 const forcedStopTimeoutSeconds = 20
 const maxSilenceMs = 120_000
 
-/** The rounds of the step `guests` are the passes, the question, the backups of each node, then ten for each VMID. */
+/** The iterations of the step `guests` are the passes, the question, the backups of each node, then ten for each VMID. */
 const firstBackupIteration = 100
 
 /** One pass over the guests that run. Each poll reads them, decides whose turn it is, and sends what is due. */

@@ -58,7 +58,7 @@ const downTimeoutMs = 300_000
 /** A busy node misses a request, and one whose API is ending resets it. */
 const silentProbesNeeded = 3
 const intervalMs = 500
-/** The round of the step `nodes` that stores which nodes are still exposed. It is above those of the nodes. */
+/** The iteration of the step `nodes` that stores which nodes are still exposed. It is above those of the nodes. */
 const exposedIteration = 1000
 
 async function probeNode({ proxmox }: ShutdownContext, node: SeenNode, route: Preference): Promise<NodeAnswer> {
@@ -216,7 +216,7 @@ export class NodeStopper {
     return probeNode(this.#shutdown.context, node, { onlyNode: this.#findGateway(node.name) ?? node.name })
   }
 
-  /** Each node has two rounds of the step `nodes`: its command, and what has come of it. */
+  /** Each node has two iterations of the step `nodes`: its command, and the result of that. */
   async #command(node: SeenNode): Promise<void> {
     const iteration = 2 * this.#nodes.indexOf(node) + 2
     const delivery = await this.#shutdown.context.runStep('nodes', () => this.#deliver(node, iteration), iteration + 1)

@@ -21,7 +21,7 @@ import { toMessageError } from '../../../syntax/error-message.ts'
 import type { ShutdownRecord } from '../shutdown-record.ts'
 import { followTask, isOnBattery, requirePower, type StartContext, waitUntil } from './context.ts'
 
-/** Each guest has two rounds of the step `guests`. A VMID is at least 100, so the lowest rounds are free for the step itself. */
+/** Each guest has two iterations of the step `guests`. A VMID is at least 100, so the lowest ones are free for the step itself. */
 export const findGuestIteration = (vmid: number, change: 'move' | 'start'): number =>
   2 * vmid + Number(change === 'start')
 

@@ -26,7 +26,7 @@ const nodeBootMs = 8 * 60_000
 export const waitForQuorumMinutes = 30
 export const waitForOthersMinutes = 5
 
-/** Round 1 of the step has its result, and round 2 belongs to the request to a person. */
+/** Iteration 1 of the step `nodes` stores its result, and iteration 2 the request to a person. */
 const firstSwitchIteration = 3
 
 type PowerOnResults = Map<string, PowerOnResult>

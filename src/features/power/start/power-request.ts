@@ -12,7 +12,7 @@ export interface NodeForPerson {
   reason: string
 }
 
-/** The round of the step `nodes` that stores whether the request was posted. */
+/** The iteration of the step `nodes` that stores whether the request was posted. */
 const postedIteration = 2
 
 export class PowerRequest {
