@@ -1,9 +1,13 @@
-import { spawnSync } from 'node:child_process'
+/**
+ * Finds the programs that the lab and the tests start, such as Redis, and installs a missing one with the system's package
+ * manager. If that is not possible or not allowed, the error names the line to run by hand.
+ */
 import { accessSync, constants, statSync } from 'node:fs'
 import { delimiter, join } from 'node:path'
 import { lastLines, step } from './children.mjs'
 import { Fault } from './fault.mjs'
 import { findNtfy, installNtfy } from './ntfy.mjs'
+import { requestSudo } from './sudo.mjs'
 
 /** Programs that npm cannot install. `packages`: their names for each package manager, the usual one first. */
 const programs = {
@@ -74,26 +78,36 @@ function isExecutable(path) {
   }
 }
 
-/** The words before a command that needs root, without a password prompt; undefined if that is not possible. */
-function asRoot(manager) {
-  if (process.getuid() === 0) return managers[manager].asRoot === false ? undefined : []
-  if (managers[manager].asRoot === false) return []
+/**
+ * The words that go before a call of the package manager. There are none to use if it cannot get the rights that it needs.
+ * @param {keyof typeof managers} manager
+ * @param {string} question asked on a terminal before `sudo` is used
+ * @returns {Promise<string[] | undefined>}
+ */
+async function findCommandPrefix(manager, question) {
+  const isRoot = process.getuid() === 0
+  // Homebrew refuses to run as root.
+  if (managers[manager].asRoot === false) return isRoot ? undefined : []
+  if (isRoot) return []
+
   const sudo = findProgram(['sudo'])
-  return sudo && spawnSync(sudo, ['-n', 'true'], { stdio: 'ignore' }).status === 0 ? [sudo, '-n'] : undefined
+  return sudo && (await requestSudo(sudo, question)) ? [sudo, '-n'] : undefined
 }
 
-/** Installs ntfy, or one of `programs` with the package manager of the system, if it is missing and no password is needed. */
+/** Installs ntfy, or one of `programs` with the package manager of the system, if it is missing. */
 export async function ensureProgram(name) {
   if (name === 'ntfy') return findNtfy() ?? installNtfy(findProgram(['micromamba']))
 
   const { names, otherwise, packages } = programs[name]
   if (findProgram(names)) return
   const manager = Object.keys(managers).find((candidate) => packages[candidate] && findProgram([candidate]))
-  const prefix = manager && asRoot(manager)
   const verb = manager && `${manager === 'brew' ? '' : 'sudo '}${manager} ${managers[manager].install.split(' ')[0]}`
   const hint = manager ? `, for example with "${verb} ${packages[manager][0]}"` : ''
   const missing = `This machine lacks ${otherwise}: install it${hint}, and run this again.`
+  const question = manager && `This machine lacks ${otherwise}. Run "${verb} ${packages[manager][0]}"?`
+  const prefix = manager && (await findCommandPrefix(manager, question))
   if (!prefix) throw new Fault(missing)
+
   console.log(`Installing ${packages[manager][0]} (${manager}) …`)
   const start = [...prefix, 'env', 'DEBIAN_FRONTEND=noninteractive', findProgram([manager])]
   const call = (words) => step(start[0], [...start.slice(1), ...words.split(' ')])
