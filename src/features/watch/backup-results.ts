@@ -1,3 +1,9 @@
+/**
+ * Finds out which guests a backup has saved and which it has not.
+ *
+ * Proxmox runs a backup job as one `vzdump` task for many guests. That task names no guest and fails with just `job
+ * errors`, so the results are parsed from its log, from lines like `ERROR: Backup of VM 100 failed - …`.
+ */
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { CallOptions } from '../../proxmox/http/call-options.ts'
@@ -11,10 +17,7 @@ export type BackupResult = { vmid: string; outcome: 'done' } | { vmid: string; o
 const failedLine = /ERROR: Backup of VM (\d+) failed - (.*)/
 const finishedLine = /INFO: Finished Backup of VM (\d+)/
 
-/**
- * Reads the logs of the backups that have ended since the last poll; the results are by UPID. The task of a backup job names no
- * guest and fails with `job errors`: only its log says which guests failed and why. A log that cannot be read has no results.
- */
+/** Returns the results of newly ended backups by UPID (Proxmox's task id). A log that cannot be read has no results. */
 export async function readBackupResults(
   proxmox: Pick<Proxmox, 'taskLog'>,
   tasks: readonly Task[],
@@ -22,8 +25,8 @@ export async function readBackupResults(
   options: CallOptions,
 ): Promise<Record<string, BackupResult[]>> {
   const readLog = async ({ upid }: Task): Promise<[string, BackupResult[]]> => {
-    const reading = proxmox.taskLog(upid, { start: 0, limit: 0 }, options)
-    const log = await bestEffort(reading, 'without its log, a backup is judged by the result of its task')
+    const logRequest = proxmox.taskLog(upid, { start: 0, limit: 0 }, options)
+    const log = await bestEffort(logRequest, 'without its log, a backup is judged by the result of its task')
     return [upid, log?.lines.flatMap(parseBackupLine) ?? []]
   }
 

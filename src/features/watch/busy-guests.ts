@@ -1,6 +1,13 @@
+/**
+ * Recognises failed starts by Proxmox's high-availability (HA) manager that are harmless.
+ *
+ * A rollback, restore, reboot or backup can stop a guest without telling HA. HA then tries to start the guest, finds it
+ * locked, and may begin to move it to another node. The watcher reports neither that failed start nor the abandoned
+ * move.
+ */
 import type { Task } from '../../proxmox/port.ts'
 
-/** Tasks that stop a guest for a while without notifying HA, which then tries to start it and finds it locked. */
+/** The types of tasks that can stop a guest for a while. `qm` is for VMs, `vz` for containers. */
 const interruptingTasks = /^(qm|vz)(rollback|restore|reboot)$|^vzdump$/
 const lockError = /is locked|can't lock file/
 /** Task times are whole seconds, and the lock is released a moment after the task. */
@@ -9,14 +16,14 @@ const lockToleranceSeconds = 2
 const relocationSeconds = 60
 
 /** Whether a task of the HA manager failed only because another task was restarting the guest at that moment. */
-export function hasCollided(failed: Task, tasks: readonly Task[]): boolean {
-  const { exit = '', starttime, endtime = starttime } = failed
+export function hasCollided(failedTask: Task, tasks: readonly Task[]): boolean {
+  const { exit = '', starttime, endtime = starttime } = failedTask
   if (exit.includes('already running')) return true
   if (!lockError.test(exit)) return false
 
   return tasks.some((other) => {
     // A backup job for several guests names none of them.
-    const isSameGuest = other.id === failed.id || (other.id === '' && other.node === failed.node)
+    const isSameGuest = other.id === failedTask.id || (other.id === '' && other.node === failedTask.node)
     const overlaps = other.starttime <= endtime && !hasEndedBefore(other, starttime - lockToleranceSeconds)
     return interruptingTasks.test(other.type) && isSameGuest && overlaps
   })

@@ -1,3 +1,13 @@
+/**
+ * Reads a Proxmox cluster for the watcher, with a number of requests that does not grow with the number of guests.
+ *
+ * Each poll asks for the HA manager's status, the HA status list and the membership. Data that changes slowly, such as
+ * guests, tasks and votes, is requested in turns in the background, and appears in a later snapshot.
+ *
+ * Any node can answer, but it reports only its own view. If pve1 is cut off from pve2 and pve3, it says that both are
+ * offline and that quorum (the majority of votes) is lost. So such news is checked with another node, and the answer of
+ * a node with quorum wins. The nodes that were asked are the snapshot's `witnesses`.
+ */
 import { isUp, listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { BadReply, CertificateMismatch, CertificateUntrusted, PveError } from '../../proxmox/errors/errors.ts'
 import type { CallOptions } from '../../proxmox/http/call-options.ts'
@@ -20,7 +30,7 @@ type Requests = Pick<
   | 'qdevice'
   | 'replication'
 >
-type Part = 'manager' | 'ha' | 'status'
+type FastPart = 'manager' | 'ha' | 'status'
 
 /** Also limits how long a node that does not answer delays a snapshot. */
 const timeoutMs = 6_000
@@ -28,7 +38,7 @@ const timeoutMs = 6_000
 const cephTimeoutMs = 15_000
 /** One slow request is sent per slot; a watcher that polls less often sends up to two at once. */
 const slotMs = 2_000
-const maxConcurrent = 2
+const maxSlowRequestsPerPoll = 2
 
 /** A request for data that changes slowly. */
 interface SlowRequest {
@@ -48,10 +58,7 @@ interface Options {
   onError(error: unknown): void
 }
 
-/**
- * Takes snapshots of a cluster with a fixed number of requests, however many guests and nodes it has: three for HA and
- * membership in each poll, and in turn one for data that changes slowly.
- */
+/** Keeps the schedule of the slow requests in memory. A new process starts with all of them due. */
 export class ClusterPoller {
   readonly #options: Options
   readonly #slowRequests: SlowRequest[]
@@ -68,21 +75,23 @@ export class ClusterPoller {
     this.#slowRequests = [
       {
         intervalMs: 6_000,
-        send: async (call, { watchedMs }) => ({ resources: { ...(await proxmox.resources(call)), watchedMs } }),
+        send: async (requestOptions, { watchedMs }) => ({
+          resources: { ...(await proxmox.resources(requestOptions)), watchedMs },
+        }),
       },
-      { intervalMs: 6_000, send: (call, _, state) => this.#requestTasks(call, state) },
-      { intervalMs: 15_000, send: async (call) => ({ qdevice: await proxmox.qdevice(call) }) },
-      { intervalMs: 15_000, send: (call, snapshot) => this.#requestReplication(call, snapshot) },
-      { intervalMs: 60_000, send: async (call) => ({ votes: await proxmox.votes(call) }) },
+      { intervalMs: 6_000, send: (requestOptions, _, state) => this.#requestTasks(requestOptions, state) },
+      { intervalMs: 15_000, send: async (requestOptions) => ({ qdevice: await proxmox.qdevice(requestOptions) }) },
+      { intervalMs: 15_000, send: (requestOptions, snapshot) => this.#requestReplication(requestOptions, snapshot) },
+      { intervalMs: 60_000, send: async (requestOptions) => ({ votes: await proxmox.votes(requestOptions) }) },
     ]
   }
 
   /** @param state what was known before, to recognise bad news that another node must confirm */
   async poll(state: WatchState | undefined, time: PollTime): Promise<ClusterSnapshot> {
     const first = await this.#requestFastParts(time, {})
-    const snapshot = isBadNews(state, first) ? await this.#confirm(first, state, time) : first
+    const snapshot = isBadNews(state, first) ? await this.#confirmWithOtherNode(first, state, time) : first
 
-    // Answers that have waited here through an unwatched time show the cluster as it was before.
+    // Answers that arrived before a long gap in polling are outdated.
     const slowAnswers = time.followsUnwatchedTime ? {} : this.#slowAnswers
     this.#slowAnswers = {}
     if (isQuorate(snapshot) !== true || isOutside(state, snapshot)) return snapshot
@@ -102,17 +111,21 @@ export class ClusterPoller {
   /** Requests the three fast parts, if possible all from one node. An unreadable answer is requested again elsewhere. */
   async #requestFastParts(time: PollTime, options: CallOptions): Promise<ClusterSnapshot> {
     const snapshot: ClusterSnapshot = { ...time }
-    const unreadable = await this.#request(snapshot, options, ['manager', 'ha', 'status'])
+    const unreadable = await this.#requestParts(snapshot, options, ['manager', 'ha', 'status'])
     if (unreadable.length === 0) return snapshot
 
     const node = answeredBy(snapshot)
-    const elsewhere = node === undefined ? options : { ...options, avoid: [node] }
-    await this.#request(snapshot, elsewhere, unreadable)
+    const retryOptions = node === undefined ? options : { ...options, avoid: [node] }
+    await this.#requestParts(snapshot, retryOptions, unreadable)
     return snapshot
   }
 
   /** Adds these parts to the snapshot, and returns those whose answer was unreadable. */
-  async #request(snapshot: ClusterSnapshot, options: CallOptions, parts: readonly Part[]): Promise<Part[]> {
+  async #requestParts(
+    snapshot: ClusterSnapshot,
+    options: CallOptions,
+    parts: readonly FastPart[],
+  ): Promise<FastPart[]> {
     const { proxmox, onError } = this.#options
     const callOptions = { timeoutMs, ...options }
     const calls = {
@@ -121,8 +134,8 @@ export class ClusterPoller {
       status: () => proxmox.clusterStatus(callOptions),
     }
 
-    const unreadable = new Set<Part>()
-    const requestPart = async (part: Part): Promise<void> => {
+    const unreadable = new Set<FastPart>()
+    const requestPart = async (part: FastPart): Promise<void> => {
       try {
         Object.assign(snapshot, { [part]: await calls[part]() })
       } catch (error) {
@@ -138,7 +151,11 @@ export class ClusterPoller {
   }
 
   /** Asks another node, because a node that is cut off believes that all others are offline. */
-  async #confirm(first: ClusterSnapshot, state: WatchState | undefined, time: PollTime): Promise<ClusterSnapshot> {
+  async #confirmWithOtherNode(
+    first: ClusterSnapshot,
+    state: WatchState | undefined,
+    time: PollTime,
+  ): Promise<ClusterSnapshot> {
     const firstNode = answeredBy(first)
     if (firstNode === undefined) return first
 
@@ -182,12 +199,12 @@ export class ClusterPoller {
     if (slots < 1) return []
     this.#lastSlotAt = watchedMs
 
-    const lateness = ({ sentAt, intervalMs }: SlowRequest) =>
+    const overdueRatio = ({ sentAt, intervalMs }: SlowRequest) =>
       sentAt === undefined ? Number.MAX_VALUE : (watchedMs - sentAt + toleranceMs) / intervalMs
     const due = this.#slowRequests
-      .filter((request) => !request.isPending && lateness(request) >= 1)
-      .sort((a, b) => lateness(b) - lateness(a) || a.intervalMs - b.intervalMs)
-      .slice(0, Math.min(slots, maxConcurrent))
+      .filter((request) => !request.isPending && overdueRatio(request) >= 1)
+      .sort((a, b) => overdueRatio(b) - overdueRatio(a) || a.intervalMs - b.intervalMs)
+      .slice(0, Math.min(slots, maxSlowRequestsPerPoll))
 
     for (const request of due) request.sentAt = watchedMs
     return due
@@ -212,18 +229,18 @@ export class ClusterPoller {
     }
   }
 
-  async #requestTasks(call: CallOptions, state: WatchState | undefined): Promise<Partial<ClusterSnapshot>> {
+  async #requestTasks(requestOptions: CallOptions, state: WatchState | undefined): Promise<Partial<ClusterSnapshot>> {
     const { proxmox } = this.#options
-    const tasks = await proxmox.clusterTasks(call)
-    return state ? { tasks, backups: await readBackupResults(proxmox, tasks, state, call) } : { tasks }
+    const tasks = await proxmox.clusterTasks(requestOptions)
+    return state ? { tasks, backups: await readBackupResults(proxmox, tasks, state, requestOptions) } : { tasks }
   }
 
   /** A node knows the jobs of its own guests only, so the online nodes are asked in turn. */
-  async #requestReplication(call: CallOptions, snapshot: ClusterSnapshot): Promise<Partial<ClusterSnapshot>> {
+  async #requestReplication(requestOptions: CallOptions, snapshot: ClusterSnapshot): Promise<Partial<ClusterSnapshot>> {
     const online = (snapshot.status?.members ?? []).filter(isUp)
     const node = online[this.#replicationTurn++ % Math.max(1, online.length)]?.name
     if (node === undefined) return {}
-    return { replication: { node, jobs: await this.#options.proxmox.replication(node, call) } }
+    return { replication: { node, jobs: await this.#options.proxmox.replication(node, requestOptions) } }
   }
 }
 

@@ -1,3 +1,12 @@
+/**
+ * Turns two successive views of a Proxmox cluster into events such as `node.lost` or `guest.recovered`. The API shows
+ * only the current state, so every change is inferred by comparing a new snapshot with what was stored.
+ *
+ * The order of the comparisons follows Proxmox's design. Only nodes with quorum (a majority of votes) have current
+ * data. High availability (HA) is run by one manager, the master, and carried out by a local resource manager (LRM) on
+ * each node. When a node fails, the manager fences it (waits until it must have reset itself) and then recovers its
+ * guests on other nodes. So a guest on a new node is a recovery or a migration, depending on the old node's state.
+ */
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { compareCeph } from './ceph/compare.ts'
 import { EventCollector } from './event-collector.ts'
@@ -48,17 +57,17 @@ export interface Comparison {
 export function compareSnapshot(
   cluster: string,
   state: WatchState | undefined,
-  answers: ClusterSnapshot,
+  rawSnapshot: ClusterSnapshot,
   earlierEvents = 0,
 ): Comparison {
-  const { at, watchedMs, gapMs } = answers
-  const snapshot = isOutside(state, answers) ? { at, watchedMs, gapMs } : answers
+  const { at, watchedMs, gapMs } = rawSnapshot
+  const snapshot = isOutside(state, rawSnapshot) ? { at, watchedMs, gapMs } : rawSnapshot
 
   const before = chooseBaseState(state, snapshot, earlierEvents)
   const next: WatchState = { ...before, clockSkewMs: measureClockSkew(before, snapshot) }
   const collector = new EventCollector(cluster, next, snapshot)
 
-  next.unwatched = noteUnwatched(before.unwatched, answers, collector.now)
+  next.unwatched = noteUnwatched(before.unwatched, rawSnapshot, collector.now)
   next.freshness = compareFreshness(before, snapshot, collector)
   if (next.freshness.state === 'fresh') {
     next.nodes = noteOutage(before, snapshot)
@@ -77,19 +86,19 @@ export function compareSnapshot(
   const isUnchanged = state !== undefined && keys.every((key) => next[key] === state[key])
   return {
     state: isUnchanged ? state : { ...next, watchedMs },
-    // Steps report in their own order, but a guest is recovered before its node returns.
+    // The steps report by topic, so sort by time: a guest's recovery must come before the return of its node.
     events: events.toSorted((a, b) => Date.parse(a.at) - Date.parse(b.at)),
     view: describeView(next.freshness, snapshot, collector.now),
   }
 }
 
 /** Steps 2 to 6. Writes the new values into `next`; until then it holds the old ones, which the steps compare with. */
-function compareCluster(next: WatchState, answers: ClusterSnapshot, collector: EventCollector): void {
+function compareCluster(next: WatchState, rawSnapshot: ClusterSnapshot, collector: EventCollector): void {
   if (next.startedAt === 0) next.startedAt = Math.floor(collector.now / 1000)
-  if (answers.status) next.clusterName = answers.status.cluster?.name
+  if (rawSnapshot.status) next.clusterName = rawSnapshot.status.cluster?.name
 
-  const { ha, isCurrent } = compareManager(next, answers, collector)
-  const snapshot = isCurrent ? answers : withoutManager(answers)
+  const { ha, isCurrent } = compareManager(next, rawSnapshot, collector)
+  const snapshot = isCurrent ? rawSnapshot : withoutManager(rawSnapshot)
   const isManagerAlive = isCurrent && ha.deadSince === undefined
 
   let haNodes: Readonly<Record<string, string>> | undefined
@@ -97,15 +106,15 @@ function compareCluster(next: WatchState, answers: ClusterSnapshot, collector: E
   else if (isCurrent) haNodes = {}
   const nodes = compareNodes(next, snapshot, haNodes, collector)
 
-  const compared = isCurrent ? compareServices(next, snapshot, nodes, collector) : keepServices(next)
+  const serviceChanges = isCurrent ? compareServices(next, snapshot, nodes, collector) : keepServices(next)
   // From here on `ha` is the new state: HA that was just disarmed reports no stuck guests.
   next.ha = ha
 
   next.openStarts = rememberOpenStarts(next, snapshot)
-  const guests = compareStartTimes(next, snapshot, compared, nodes.value, collector)
-  reportRecoveredGuests(next, compared, snapshot, guests, collector)
-  reportStuckServices(next, snapshot, compared, collector)
-  next.services = compared.services.value
+  const guests = compareStartTimes(next, snapshot, serviceChanges, nodes.value, collector)
+  reportRecoveredGuests(next, serviceChanges, snapshot, guests, collector)
+  reportStuckServices(next, snapshot, serviceChanges, collector)
+  next.services = serviceChanges.services.value
   next.guests = guests.value
 
   if (isManagerAlive) compareLrms(snapshot, nodes, collector)
@@ -113,7 +122,7 @@ function compareCluster(next: WatchState, answers: ClusterSnapshot, collector: E
 
   next.faults = compareGuestFaults(next, snapshot, collector)
   next.inventory = updateInventory(next, snapshot)
-  next.tasks = compareTasks(next, snapshot, compared.services, collector)
+  next.tasks = compareTasks(next, snapshot, serviceChanges.services, collector)
   next.storages = compareStorages(next, snapshot, collector)
   next.votes = compareVotes(next, snapshot, collector)
   next.replication = compareReplication(next, snapshot, collector)
@@ -129,8 +138,8 @@ function chooseBaseState(state: WatchState | undefined, snapshot: ClusterSnapsho
   if (state?.version !== stateVersion) return newState(earlierEvents, snapshot.watchedMs, snapshot.at)
   if (!isOtherCluster(state, snapshot)) return state
 
-  const fresh = newState(state.earlierEvents, snapshot.watchedMs, snapshot.at)
-  return { ...fresh, eventCounts: state.eventCounts }
+  const initialState = newState(state.earlierEvents, snapshot.watchedMs, snapshot.at)
+  return { ...initialState, eventCounts: state.eventCounts }
 }
 
 /** A cluster that was renamed still has some of its nodes. */

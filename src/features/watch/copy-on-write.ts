@@ -1,21 +1,23 @@
 /**
- * Changes to stored records that leave the old record as it was. Where nothing changes, `value` is the same object, which
- * is how the watcher sees that there is nothing to store.
+ * Copy-on-write drafts for the records in the watcher's state.
+ *
+ * A draft never changes the record that it was made from. If nothing is changed, or a row is set to an equal value,
+ * `value` is still the original object. So the watcher can tell with `===` that a poll has nothing to store.
  */
 
 export type Row = object | string | number | boolean
 
 /** For a record of up to some hundred rows, which is copied as a whole. */
 export class Draft<T extends Row> {
-  readonly #old: Readonly<Record<string, T>>
+  readonly #original: Readonly<Record<string, T>>
   #copy: Record<string, T> | undefined
 
-  constructor(old: Readonly<Record<string, T>>) {
-    this.#old = old
+  constructor(original: Readonly<Record<string, T>>) {
+    this.#original = original
   }
 
   get value(): Readonly<Record<string, T>> {
-    return this.#copy ?? this.#old
+    return this.#copy ?? this.#original
   }
 
   get(name: string): T | undefined {
@@ -23,24 +25,24 @@ export class Draft<T extends Row> {
   }
 
   set(name: string, row: T): void {
-    const old = this.get(name)
-    if (old !== undefined && isEqual(old, row)) return
-    this.#writable()[name] = row
+    const previous = this.get(name)
+    if (previous !== undefined && isEqual(previous, row)) return
+    this.#ensureCopy()[name] = row
   }
 
   delete(name: string): void {
-    if (this.get(name) !== undefined) delete this.#writable()[name]
+    if (this.get(name) !== undefined) delete this.#ensureCopy()[name]
   }
 
   /** Deletes all other rows and returns their names. */
   keepOnly(isWanted: (name: string) => boolean): string[] {
     const unwanted = Object.keys(this.value).filter((name) => !isWanted(name))
-    for (const name of unwanted) delete this.#writable()[name]
+    for (const name of unwanted) delete this.#ensureCopy()[name]
     return unwanted
   }
 
-  #writable(): Record<string, T> {
-    this.#copy ??= { ...this.#old }
+  #ensureCopy(): Record<string, T> {
+    this.#copy ??= { ...this.#original }
     return this.#copy
   }
 }
@@ -61,18 +63,18 @@ const rowsPerPage = 16
  * (`npm run bench -- --only watch-diff`).
  */
 export class TableDraft<T extends Row> {
-  readonly #old: Table<T>
+  readonly #original: Table<T>
   #size: number
   #pages: readonly Readonly<Record<string, T>>[]
 
-  constructor(old: Table<T>) {
-    this.#old = old
-    this.#size = old.size
-    this.#pages = old.pages
+  constructor(original: Table<T>) {
+    this.#original = original
+    this.#size = original.size
+    this.#pages = original.pages
   }
 
   get value(): Table<T> {
-    return this.#pages === this.#old.pages ? this.#old : { size: this.#size, pages: this.#pages }
+    return this.#pages === this.#original.pages ? this.#original : { size: this.#size, pages: this.#pages }
   }
 
   get size(): number {
@@ -80,21 +82,21 @@ export class TableDraft<T extends Row> {
   }
 
   get(name: string): T | undefined {
-    const row = this.#pages[pageOf(name, this.#pages.length)]![name]
+    const row = this.#pages[getPageIndex(name, this.#pages.length)]![name]
     // A page inherits functions such as `constructor`. `Object.hasOwn` would be a second lookup, four times for each guest.
     return typeof row === 'function' ? undefined : row
   }
 
   set(name: string, row: T): void {
-    const old = this.get(name)
-    if (old !== undefined && isEqual(old, row)) return
-    if (old === undefined) this.#grow()
-    this.#writablePage(name)[name] = row
+    const previous = this.get(name)
+    if (previous !== undefined && isEqual(previous, row)) return
+    if (previous === undefined) this.#grow()
+    this.#ensurePageCopy(name)[name] = row
   }
 
   delete(name: string): void {
     if (this.get(name) === undefined) return
-    delete this.#writablePage(name)[name]
+    delete this.#ensurePageCopy(name)[name]
     this.#size -= 1
   }
 
@@ -105,29 +107,29 @@ export class TableDraft<T extends Row> {
     return unwanted
   }
 
-  #writablePage(name: string): Record<string, T> {
-    if (this.#pages === this.#old.pages) this.#pages = [...this.#pages]
+  #ensurePageCopy(name: string): Record<string, T> {
+    if (this.#pages === this.#original.pages) this.#pages = [...this.#pages]
     const pages = this.#pages as Record<string, T>[]
-    const index = pageOf(name, pages.length)
-    if (pages[index] === this.#old.pages[index]) pages[index] = { ...pages[index] }
+    const index = getPageIndex(name, pages.length)
+    if (pages[index] === this.#original.pages[index]) pages[index] = { ...pages[index] }
     return pages[index]!
   }
 
   #grow(): void {
     this.#size += 1
-    const before = this.#pages
-    if (this.#size <= before.length * rowsPerPage) return
-    const pages: Record<string, T>[] = Array.from({ length: before.length * 2 }, () => ({}))
-    for (const page of before) for (const name in page) pages[pageOf(name, pages.length)]![name] = page[name]!
+    const oldPages = this.#pages
+    if (this.#size <= oldPages.length * rowsPerPage) return
+    const pages: Record<string, T>[] = Array.from({ length: oldPages.length * 2 }, () => ({}))
+    for (const page of oldPages) for (const name in page) pages[getPageIndex(name, pages.length)]![name] = page[name]!
     this.#pages = pages
   }
 }
 
-/** @param pages a power of two */
-function pageOf(name: string, pages: number): number {
+/** @param pageCount a power of two */
+function getPageIndex(name: string, pageCount: number): number {
   let hash = 0
   for (let i = 0; i < name.length; i++) hash = (hash * 31 + name.charCodeAt(i)) | 0
-  return hash & (pages - 1)
+  return hash & (pageCount - 1)
 }
 
 /** Compares one level deep; the few small objects inside of rows are compared as JSON. */

@@ -1,16 +1,22 @@
+/**
+ * Collects the events of one comparison of snapshots, and gives each its key, time and severity.
+ *
+ * A key consists of the kind, the subject and a running count: the second loss of pve1 is `node.lost:pve1:2`. The
+ * counts are part of the watcher's stored state, so a comparison that is repeated after a crash gives the same keys.
+ * When the state begins afresh on an existing log, the log's length is added, as in `node.lost:pve1:57.1`.
+ */
 import type { ClusterEvent, EventKind } from '../../core/cluster-events.ts'
 import { Draft } from './copy-on-write.ts'
 import { severityOf } from './severity.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
 import type { WatchState } from './state.ts'
 
+const maxManagerClockOffsetMs = 60_000
+
 /** What is undefined is left out of the event. */
 type Details = { [K in Exclude<keyof ClusterEvent, 'kind' | 'cluster' | 'key' | 'at'>]?: ClusterEvent[K] | undefined }
 
-/**
- * Collects the events of one snapshot. An event's key is made of its kind, its subject and how often that has happened,
- * so repeating the comparison after a crash gives the same keys.
- */
+/** Create one for each snapshot, and store its `counts` with the new state. */
 export class EventCollector {
   readonly events: ClusterEvent[] = []
   /** Milliseconds on Proxmox's clock: the time of this snapshot. */
@@ -26,10 +32,11 @@ export class EventCollector {
     this.#counts = new Draft(state.eventCounts)
     this.#earlierEvents = state.earlierEvents
     this.now = snapshot.at + state.clockSkewMs
-    const seconds = snapshot.manager?.timestamp
+    const managerSeconds = snapshot.manager?.timestamp
     // The timestamp of a dead master, or of one with a wrong clock, is of no use.
-    const isPlausible = seconds !== undefined && Math.abs(seconds * 1000 - this.now) < 60_000
-    this.managerTime = isPlausible ? seconds * 1000 : this.now
+    const isPlausible =
+      managerSeconds !== undefined && Math.abs(managerSeconds * 1000 - this.now) < maxManagerClockOffsetMs
+    this.managerTime = isPlausible ? managerSeconds * 1000 : this.now
   }
 
   get counts(): Readonly<Record<string, number>> {
@@ -46,20 +53,20 @@ export class EventCollector {
    * @param at milliseconds on Proxmox's clock
    */
   report(kind: EventKind, subject: string, details: Details, at = this.now): void {
-    const name = subject === '' ? kind : `${kind}:${subject}`
-    const count = (this.#counts.get(name) ?? 0) + 1
-    this.#counts.set(name, count)
+    const counterName = subject === '' ? kind : `${kind}:${subject}`
+    const count = (this.#counts.get(counterName) ?? 0) + 1
+    this.#counts.set(counterName, count)
 
     const usualSeverity = severityOf(details.planned ? { kind, planned: true } : { kind })
     const { severity = usualSeverity, ...rest } = details
-    const known = Object.entries(rest).filter(([, value]) => value !== undefined)
+    const definedDetails = Object.entries(rest).filter(([, value]) => value !== undefined)
     this.events.push({
       kind,
       cluster: this.#cluster,
-      key: this.#earlierEvents === 0 ? `${name}:${count}` : `${name}:${this.#earlierEvents}.${count}`,
+      key: this.#earlierEvents === 0 ? `${counterName}:${count}` : `${counterName}:${this.#earlierEvents}.${count}`,
       severity,
       at: new Date(at).toISOString(),
-      ...Object.fromEntries(known),
+      ...Object.fromEntries(definedDetails),
     })
   }
 }

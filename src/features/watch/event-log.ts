@@ -1,3 +1,14 @@
+/**
+ * Stores one cluster's events in a Redis stream, together with the watcher's state from which they were derived, and
+ * the lease that decides which process may watch.
+ *
+ * One Lua script writes state and events, after checking the lease and the state's revision. So a crash stores both or
+ * neither. If a process freezes, loses its lease and wakes up, its `append` is rejected and cannot duplicate the events
+ * of its successor. Each reader keeps its own cursor, the number of the last event that it has handled.
+ *
+ * Every entry is sealed (signed with Quorum's key) together with its position, so write access to Redis is not enough
+ * to add or reorder events.
+ */
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { capLeaseLua } from '../../engine/store/clock-steps.ts'
 import type { RecordCrypto } from '../../engine/store/record-crypto.ts'
@@ -39,7 +50,7 @@ export interface LoggedEvent {
 /** Older events are deleted. */
 const maxEvents = 20_000
 /** A shared snapshot, and the request for it, expire after this time. */
-const sharedForMs = 20_000
+const sharedSnapshotTtlMs = 20_000
 /** A notification can be lost with the connection, so waiting readers also check this often. */
 const checkIntervalMs = 2000
 
@@ -92,28 +103,24 @@ interface Options {
   recordCrypto: RecordCrypto
 }
 
-/**
- * The events of one cluster in Redis, and the watcher's state from which they were derived. Both are stored in one step
- * that also checks lease and revision. So a watcher that is killed, or lost its lease, leaves no event out and none twice.
- * Every entry is sealed together with its position: anyone who can write to Redis cannot add or reorder events.
- */
+/** `S` is the type of the watcher's state. Processes that only read events can leave it out. */
 export class EventLog<S extends object = object> {
   readonly #redis: Redis
   readonly #recordCrypto: RecordCrypto
-  readonly #track: TrackRecord
-  readonly #base: string
-  readonly #onEvent = new Set<() => void>()
-  readonly #onWake = new Set<() => void>()
+  readonly #trackRecord: TrackRecord
+  readonly #keyPrefix: string
+  readonly #eventListeners = new Set<() => void>()
+  readonly #wakeListeners = new Set<() => void>()
 
   constructor({ redis, subscriber, prefix, cluster, recordCrypto }: Options) {
     this.#redis = redis
     this.#recordCrypto = recordCrypto
-    this.#track = recordCrypto.monitor.register('cluster-events', () => this.#readRevision())
-    this.#base = `${prefix}:watch:${cluster}`
+    this.#trackRecord = recordCrypto.monitor.register('cluster-events', () => this.#readRevision())
+    this.#keyPrefix = `${prefix}:watch:${cluster}`
 
     const listeners = new Map([
-      [this.#key('events'), this.#onEvent],
-      [this.#key('wake'), this.#onWake],
+      [this.#key('events'), this.#eventListeners],
+      [this.#key('wake'), this.#wakeListeners],
     ])
     subscriber.subscribe(...listeners.keys()).catch(() => {})
     subscriber.on('message', (channel: string) => {
@@ -122,11 +129,11 @@ export class EventLog<S extends object = object> {
 
     // Notifications were missed while the connection was down.
     subscriber.on('ready', () => {
-      for (const callback of this.#onEvent) callback()
+      for (const callback of this.#eventListeners) callback()
     })
   }
 
-  #key = (name: string) => `${this.#base}:${name}`
+  #key = (name: string) => `${this.#keyPrefix}:${name}`
 
   /** Acquires or renews the lease; undefined while another process holds it. */
   async acquireLease(holder: string, ttlMs: number): Promise<Lease | undefined> {
@@ -143,11 +150,11 @@ export class EventLog<S extends object = object> {
     const position = { revision: Number(revision ?? 0), lastCursor: Number(last ?? 0) }
     if (!sealed) return position
 
-    const sealedFor = this.#sealContext(position.revision, position.lastCursor)
-    const state = this.#recordCrypto.unwrap<S>('watch-memory', sealedFor, sealed)
+    const sealContext = this.#sealContext(position.revision, position.lastCursor)
+    const state = this.#recordCrypto.unwrap<S>('watch-memory', sealContext, sealed)
     if (!state) return { ...position, isForged: true }
 
-    this.#track(this.#base, { revision: position.revision })
+    this.#trackRecord(this.#keyPrefix, { revision: position.revision })
     return { ...position, state }
   }
 
@@ -177,7 +184,7 @@ export class EventLog<S extends object = object> {
     const reply = await this.#redis.eval(appendScript, keys.length, ...keys, ...values)
     if (reply !== 1) return undefined
 
-    this.#track(this.#base, { revision: next.revision })
+    this.#trackRecord(this.#keyPrefix, { revision: next.revision })
     return next
   }
 
@@ -198,9 +205,9 @@ export class EventLog<S extends object = object> {
   async shareSnapshot(snapshot: object): Promise<void> {
     await this.#redis.set(
       this.#key('look'),
-      this.#recordCrypto.wrap('watch-look', this.#base, snapshot),
+      this.#recordCrypto.wrap('watch-look', this.#keyPrefix, snapshot),
       'PX',
-      sharedForMs,
+      sharedSnapshotTtlMs,
     )
   }
 
@@ -211,9 +218,9 @@ export class EventLog<S extends object = object> {
   async sharedSnapshot<T>(): Promise<T | undefined> {
     const [sealed] = await Promise.all([
       this.#redis.get(this.#key('look')),
-      this.#redis.set(this.#key('wanted'), '1', 'PX', sharedForMs),
+      this.#redis.set(this.#key('wanted'), '1', 'PX', sharedSnapshotTtlMs),
     ])
-    return this.#recordCrypto.unwrap<T>('watch-look', this.#base, sealed)
+    return this.#recordCrypto.unwrap<T>('watch-look', this.#keyPrefix, sealed)
   }
 
   /** The events after a cursor (0: all that are stored), oldest first. Forged ones are skipped. */
@@ -241,7 +248,7 @@ export class EventLog<S extends object = object> {
         wakeUp = resolve
       })
       const timer = setTimeout(wakeUp, checkIntervalMs)
-      this.#onEvent.add(wakeUp)
+      this.#eventListeners.add(wakeUp)
       signal.addEventListener('abort', wakeUp)
 
       try {
@@ -250,7 +257,7 @@ export class EventLog<S extends object = object> {
         await notified
       } finally {
         clearTimeout(timer)
-        this.#onEvent.delete(wakeUp)
+        this.#eventListeners.delete(wakeUp)
         signal.removeEventListener('abort', wakeUp)
       }
     }
@@ -258,13 +265,13 @@ export class EventLog<S extends object = object> {
 
   /** Stores the poll unless another process holds the lease, and returns whether it did. */
   async recordPoll(lease: Lease, poll: Poll): Promise<boolean> {
-    const sealed = this.#recordCrypto.wrap('watch-beat', this.#base, poll)
+    const sealed = this.#recordCrypto.wrap('watch-beat', this.#keyPrefix, poll)
     const reply = await this.#redis.eval(pollScript, 2, this.#key('lease'), this.#key('beat'), lease.token, sealed)
     return reply === 1
   }
 
   async lastPoll(): Promise<Poll | undefined> {
-    return this.#recordCrypto.unwrap('watch-beat', this.#base, await this.#redis.get(this.#key('beat')))
+    return this.#recordCrypto.unwrap('watch-beat', this.#keyPrefix, await this.#redis.get(this.#key('beat')))
   }
 
   /** Milliseconds, wall clock. */
@@ -283,10 +290,10 @@ export class EventLog<S extends object = object> {
 
   /** Returns the function that unsubscribes. */
   onWake(callback: () => void): () => void {
-    this.#onWake.add(callback)
-    return () => this.#onWake.delete(callback)
+    this.#wakeListeners.add(callback)
+    return () => this.#wakeListeners.delete(callback)
   }
 
   /** The position that an entry is sealed with, so that its seal is invalid anywhere else. */
-  #sealContext = (...numbers: number[]) => `${this.#base}#${numbers.join('.')}`
+  #sealContext = (...numbers: number[]) => `${this.#keyPrefix}#${numbers.join('.')}`
 }

@@ -1,3 +1,13 @@
+/**
+ * Decides whether a snapshot shows the cluster's current state, and reports when it no longer does.
+ *
+ * A Proxmox node without quorum (a majority of the cluster's votes) still answers, but with the data that it had last.
+ * So the view is `fresh` if a node with quorum answers, `stale` if only nodes without it do, and `unseen` if none does.
+ * A stale view leads to `quorum.lost`, an unseen one to `cluster.unseen`.
+ *
+ * Losing quorum has a consequence that the event announces: a node whose HA agent (LRM) is active has armed a watchdog,
+ * which will reset the node.
+ */
 import { hasLeftCluster } from '../../core/evidence/node-liveness.ts'
 import type { EventCollector } from './event-collector.ts'
 import { foundCause, foundFaultAfterMs } from './found-faults.ts'
@@ -20,10 +30,10 @@ export interface ClusterView {
 
 /** `cluster.unseen` is reported after this time without an answer. Each report in the last minutes doubles it. */
 const unseenAfterMs = 4_000
-const longestUnseenAfterMs = 64_000
-/** At first the nodes may still be starting. */
+const maxUnseenAfterMs = 64_000
+/** The wait is longer until the cluster has been seen with quorum once, because its nodes may still be starting. */
 const firstUnseenAfterMs = 60_000
-const flapsForgottenMs = 10 * 60_000
+const flapResetAfterMs = 10 * 60_000
 
 /**
  * Reports the loss of quorum and of all connections, and their end. Two nodes must say that quorum is lost, or the only
@@ -38,10 +48,10 @@ export function compareFreshness(before: WatchState, snapshot: ClusterSnapshot, 
   else reportSeen(next, collector)
 
   if (state === 'stale') reportLostQuorum(next, before.freshness, snapshot, collector)
-  if (state === 'fresh') reportQuorum(next, collector)
+  if (state === 'fresh') reportQuorumBack(next, collector)
 
   const wasSeen = before.freshness.state !== 'unseen'
-  const areFlapsOld = snapshot.watchedMs - next.flapSince > flapsForgottenMs
+  const areFlapsOld = snapshot.watchedMs - next.flapSince > flapResetAfterMs
   if (wasSeen && areFlapsOld) next.flaps = 0
 
   return JSON.stringify(next) === JSON.stringify(before.freshness) ? before.freshness : next
@@ -69,7 +79,7 @@ function reportSeen(next: Freshness, collector: EventCollector): void {
   next.isUnseenReported = false
 }
 
-function reportQuorum(next: Freshness, collector: EventCollector): void {
+function reportQuorumBack(next: Freshness, collector: EventCollector): void {
   if (next.isLossReported) collector.report('quorum.back', '', {})
   next.isLossReported = false
 
@@ -80,7 +90,7 @@ function reportQuorum(next: Freshness, collector: EventCollector): void {
 
 function reportLostQuorum(next: Freshness, before: Freshness, snapshot: ClusterSnapshot, collector: EventCollector) {
   if (next.isLossReported) return
-  if (!next.hasBeenFresh) return reportFoundWithoutQuorum(next, snapshot, collector)
+  if (!next.hasBeenFresh) return reportInitialQuorumLoss(next, snapshot, collector)
 
   const hasSecondWitness = (snapshot.witnesses ?? []).length > 1
   if (!hasSecondWitness && before.state !== 'stale') return
@@ -95,8 +105,8 @@ function reportLostQuorum(next: Freshness, before: Freshness, snapshot: ClusterS
   })
 }
 
-/** Nobody knows since when, so no reset of a node is predicted. */
-function reportFoundWithoutQuorum(next: Freshness, { watchedMs }: ClusterSnapshot, collector: EventCollector): void {
+/** Quorum was already lost when watching began. The time of the loss is unknown, so no reset of a node is predicted. */
+function reportInitialQuorumLoss(next: Freshness, { watchedMs }: ClusterSnapshot, collector: EventCollector): void {
   if (watchedMs - next.since < foundFaultAfterMs) return
 
   next.isLossReported = true
@@ -116,10 +126,10 @@ function findArmedNodes({ manager }: ClusterSnapshot): string[] {
 function reportUnseen(next: Freshness, snapshot: ClusterSnapshot, collector: EventCollector): void {
   if (next.isUnseenReported) return
 
-  const neededMs = next.hasBeenFresh
-    ? Math.min(unseenAfterMs * 2 ** next.flaps, longestUnseenAfterMs)
+  const requiredSilenceMs = next.hasBeenFresh
+    ? Math.min(unseenAfterMs * 2 ** next.flaps, maxUnseenAfterMs)
     : firstUnseenAfterMs
-  if (snapshot.watchedMs - next.since < neededMs) return
+  if (snapshot.watchedMs - next.since < requiredSilenceMs) return
 
   next.isUnseenReported = true
   next.flaps += 1
@@ -161,6 +171,6 @@ export function isBadNews(state: WatchState | undefined, snapshot: ClusterSnapsh
   if (!quorate || isOutside(state, snapshot)) return true
 
   const members = snapshot.status?.members ?? []
-  const lost = members.filter((member) => hasLeftCluster(member) && state?.nodes[member.name]?.isOnline)
-  return lost.length > 0 && lost.length * 2 >= members.length
+  const lostMembers = members.filter((member) => hasLeftCluster(member) && state?.nodes[member.name]?.isOnline)
+  return lostMembers.length > 0 && lostMembers.length * 2 >= members.length
 }

@@ -1,6 +1,14 @@
 /**
- * Reports guests without HA that stop although nobody asked for it, VMs that QEMU has frozen or halted, and the end of
- * each. All show in the lists of guests and tasks that every poll has anyway.
+ * Reports guests outside of high availability (HA) that stop although nobody asked for it, VMs that QEMU has frozen or
+ * halted, and the end of each fault.
+ *
+ * In Proxmox's list of guests, a crash and a requested shutdown both show as `stopped`. Only the list of tasks tells
+ * them apart, and the two lists arrive in different polls. The guest list also lags, because each node's status daemon,
+ * pvestatd, refreshes it in rounds.
+ *
+ * So a stop is first stored as pending. For example, VM 100 is listed as stopped: if a `qmshutdown` task explains that,
+ * the stop is dismissed. If no task does and the VM is still stopped 30 seconds and two rounds later, `guest.died` is
+ * reported. Pending stops are part of the stored state, so they survive a change of the watching process.
  */
 import { isWorking, judgeTraffic } from '../../core/evidence/guest-condition.ts'
 import { judgeLiveness } from '../../core/evidence/node-liveness.ts'
@@ -21,7 +29,7 @@ const diedAfterMs = 30_000
 const confirmingRounds = 2
 /** pvestatd lists a frozen VM as running in a round in which QEMU does not answer it. */
 const thawedAfterMs = 15_000
-/** A word that Quorum does not know may name a passing state. */
+/** A status that Quorum does not know may be temporary, so it is reported only after this time. */
 const unfamiliarAfterMs = 30_000
 /** The states of a migration or a snapshot do not last this long without their lock. */
 const stuckAfterMs = 10 * 60_000
@@ -37,7 +45,7 @@ const unwatchedAfterMs = 20_000
 /** Locks of operations that leave a guest stopped. */
 const stoppingLocks = new Set(['migrate', 'rollback', 'suspending', 'suspended', 'destroyed', 'create'])
 
-const nothingWatched: WatchedGuest = {}
+const noFault: WatchedGuest = {}
 
 type Resources = NonNullable<ClusterSnapshot['resources']>
 
@@ -63,7 +71,7 @@ export function compareGuestFaults(
   // Guests that are off in the first list are only the starting point. VMs that are frozen in it are reported with the second.
   if (!before.faults) return resources && { beganAtMs: collector.now, guests: emptyTable, unseenSince: {} }
 
-  const faults = noteGap(before, before.faults, snapshot, collector.now)
+  const faults = recordPollingGap(before, before.faults, snapshot, collector.now)
   const context: Context = {
     before,
     faults,
@@ -74,7 +82,7 @@ export function compareGuestFaults(
     uptimes: new Map(resources?.nodes?.map(({ name, uptime }) => [name, uptime])),
     collector,
   }
-  if (resources) compareList(resources.guests, context)
+  if (resources) compareGuestList(resources.guests, context)
 
   let { longTasks } = faults
   if (tasks) {
@@ -85,12 +93,12 @@ export function compareGuestFaults(
   }
 
   const guests = context.guests.value
-  const unseenSince = resources ? noteUnreportedNodes(faults, resources, collector.now) : faults.unseenSince
+  const unseenSince = resources ? trackUnreportedNodes(faults, resources, collector.now) : faults.unseenSince
   const isUnchanged = guests === faults.guests && unseenSince === faults.unseenSince && longTasks === faults.longTasks
   return isUnchanged ? faults : { ...faults, guests, unseenSince, longTasks }
 }
 
-function noteGap(
+function recordPollingGap(
   { nodes, unwatched }: WatchState,
   faults: FaultsState,
   { gapMs }: ClusterSnapshot,
@@ -104,7 +112,7 @@ function noteGap(
   return { ...faults, unseenSince: { ...gapBeginnings, ...faults.unseenSince } }
 }
 
-function noteUnreportedNodes(faults: FaultsState, { nodes = [] }: Resources, now: number): FaultsState['unseenSince'] {
+function trackUnreportedNodes(faults: FaultsState, { nodes = [] }: Resources, now: number): FaultsState['unseenSince'] {
   const unreported = new Set(nodes.filter((node) => judgeLiveness(node) === 'unknown').map(({ name }) => name))
   const unseenSince = new Draft(faults.unseenSince)
   unseenSince.keepOnly((name) => unreported.has(name))
@@ -112,16 +120,16 @@ function noteUnreportedNodes(faults: FaultsState, { nodes = [] }: Resources, now
   return unseenSince.value
 }
 
-function compareList(rows: readonly ListedGuest[], context: Context): void {
+function compareGuestList(rows: readonly ListedGuest[], context: Context): void {
   const { before, guests } = context
   const unlisted = new Set(guests.value.pages.flatMap((page) => Object.keys(page)))
 
   for (const row of rows) {
-    // This is true for nearly all guests, so it is checked first.
+    // Fast path: usually no guest is tracked and this one works.
     if (unlisted.size === 0 && isWorking(row)) continue
 
     const sid = cachedSidOf(row)
-    const watched = unlisted.delete(sid) ? guests.get(sid)! : nothingWatched
+    const watched = unlisted.delete(sid) ? guests.get(sid)! : noFault
     if (!before.nodes[row.node]?.isOnline) continue
 
     storeGuest(sid, compareGuest(sid, row, watched, context), context)
@@ -129,8 +137,8 @@ function compareList(rows: readonly ListedGuest[], context: Context): void {
 
   for (const sid of unlisted) {
     const watched = guests.get(sid)!
-    const known = context.inventory.get(sid)
-    const lastListed = known ? { node: known.node, name: known.name } : watched.unlisted
+    const inventoryEntry = context.inventory.get(sid)
+    const lastListed = inventoryEntry ? { node: inventoryEntry.node, name: inventoryEntry.name } : watched.unlisted
     storeGuest(sid, { reported: watched.reported, unlisted: lastListed }, context)
   }
 }
@@ -182,9 +190,9 @@ function compareGuest(sid: string, row: ListedGuest, watched: WatchedGuest, cont
 }
 
 function reportHalt(sid: string, row: ListedGuest, { reported }: WatchedGuest, { collector }: Context): WatchedGuest {
-  const about = describeGuest(sid, row)
-  const values = { ...about.values, status: quote(row.status) }
-  if (reported !== 'halted') collector.report('guest.halted', sid, { ...about, values })
+  const details = describeGuest(sid, row)
+  const values = { ...details.values, status: quote(row.status) }
+  if (reported !== 'halted') collector.report('guest.halted', sid, { ...details, values })
   return { reported: 'halted' }
 }
 
@@ -197,7 +205,7 @@ const describeGuest = (sid: string, { node, name = sid }: { node: string; name?:
 function compareRunning(sid: string, row: ListedGuest, watched: WatchedGuest, context: Context): WatchedGuest {
   const { watchedMs, collector } = context
   const { reported, runningSince = watchedMs } = watched
-  if (!reported) return nothingWatched
+  if (!reported) return noFault
 
   // A backup starts a process for a VM that is off. A row without statistics is from the node's own list, which has no `io-error`.
   const isOnlyBackedUp = reported === 'died' && row.lock === 'backup'
@@ -210,14 +218,14 @@ function compareRunning(sid: string, row: ListedGuest, watched: WatchedGuest, co
   if (needsConfirmation && runningMs < thawedAfterMs) return { reported, runningSince }
 
   collector.report('guest.back', sid, describeGuest(sid, row), collector.now - runningMs)
-  return nothingWatched
+  return noFault
 }
 
 function compareStopped(sid: string, row: ListedGuest, watched: WatchedGuest, context: Context): WatchedGuest {
   const { watchedMs, uptimes, collector } = context
   if (watched.reported === 'died') return watched
 
-  const stop = watched.stop ?? beginStop(sid, row, context)
+  const stop = watched.stop ?? createPendingStop(sid, row, context)
   if (!stop || isManagedByHa(sid, row, context) || isStopExpected(row, stop)) {
     return dismissStop(sid, row, watched, context)
   }
@@ -233,35 +241,36 @@ function compareStopped(sid: string, row: ListedGuest, watched: WatchedGuest, co
   if (!isConfirmed)
     return { reported: watched.reported, stop: { ...stop, nodeUptimes, isLockedByBackup, nodeDownAtMs } }
 
-  const about = describeGuest(sid, row)
+  const details = describeGuest(sid, row)
   // The log counts only from the start of this process, so that an earlier crash is not taken for the cause.
   const notBeforeMs = Math.max(stop.notBeforeMs - staleListMs, stop.startedAtMs - uptimeLagMs)
-  const values = { ...about.values, notBeforeMs }
-  collector.report('guest.died', sid, { ...about, values }, stop.listedAtMs)
+  const values = { ...details.values, notBeforeMs }
+  collector.report('guest.died', sid, { ...details, values }, stop.listedAtMs)
   return { reported: 'died' }
 }
 
-function addUptime(known: readonly number[], uptime: number | undefined): readonly number[] {
-  const isNew = uptime !== undefined && !known.includes(uptime)
-  return isNew && known.length <= confirmingRounds ? [...known, uptime] : known
+function addUptime(seenUptimes: readonly number[], uptime: number | undefined): readonly number[] {
+  const isNew = uptime !== undefined && !seenUptimes.includes(uptime)
+  return isNew && seenUptimes.length <= confirmingRounds ? [...seenUptimes, uptime] : seenUptimes
 }
 
 /** There is no stop to explain if the guest was off in the list before. */
-function beginStop(sid: string, row: ListedGuest, context: Context): PendingStop | undefined {
+function createPendingStop(sid: string, row: ListedGuest, context: Context): PendingStop | undefined {
   const { before, faults, watchedMs, inventory, collector } = context
-  const known = inventory.get(sid)
-  if (!known || !isListedAsRunning(known) || isManagedByHa(sid, known, context)) return undefined
+  const inventoryEntry = inventory.get(sid)
+  if (!inventoryEntry || !isListedAsRunning(inventoryEntry) || isManagedByHa(sid, inventoryEntry, context))
+    return undefined
 
   // A guest that was taken from a failed node went down with that node.
-  if (!before.nodes[known.node]?.isOnline) return undefined
+  if (!before.nodes[inventoryEntry.node]?.isOnline) return undefined
 
   return {
     node: row.node,
-    formerNode: known.node === row.node ? undefined : known.node,
+    formerNode: inventoryEntry.node === row.node ? undefined : inventoryEntry.node,
     since: watchedMs,
     listedAtMs: collector.now,
-    notBeforeMs: (faults.unseenSince[known.node] ?? collector.now) - listLagMs,
-    startedAtMs: known.startedAtMs ?? faults.beganAtMs,
+    notBeforeMs: (faults.unseenSince[inventoryEntry.node] ?? collector.now) - listLagMs,
+    startedAtMs: inventoryEntry.startedAtMs ?? faults.beganAtMs,
     nodeUptimes: [],
   }
 }
@@ -282,8 +291,8 @@ function expectStartedGuests(tasks: readonly Task[], context: Context): void {
   }
 }
 
-const isListedAsRunning = (known: KnownGuest | undefined): boolean =>
-  known?.isRunning === true && known.stoppedSince === undefined
+const isListedAsRunning = (inventoryEntry: KnownGuest | undefined): boolean =>
+  inventoryEntry?.isRunning === true && inventoryEntry.stoppedSince === undefined
 
 /** The list of guests lags behind the HA manager's own status, so either of them counts. */
 function isManagedByHa(sid: string, { haState }: { haState?: string | undefined }, { services }: Context): boolean {
@@ -315,7 +324,7 @@ function dismissStop(
   { collector }: Context,
 ): WatchedGuest {
   if (reported === 'frozen' || reported === 'halted') collector.report('guest.off', sid, describeGuest(sid, guest))
-  return nothingWatched
+  return noFault
 }
 
 function judgeStops(reasons: StopReasons, context: Context): void {

@@ -1,4 +1,10 @@
-/** Follows Proxmox's HA manager from one poll to the next. The master is the node on which it is active. */
+/**
+ * Follows Proxmox's high-availability (HA) manager from one poll to the next.
+ *
+ * The manager is active on one node, the master, and writes its status with a timestamp every 10 seconds. If the master
+ * fails, another node takes over after about two minutes, so a dead master is reported only when that has not happened
+ * in time. An admin can also disarm HA, which suspends fencing and recovery until it is armed again.
+ */
 import { isManagerReporting, judgeManager } from '../../core/evidence/ha-protection.ts'
 import type { EventCollector } from './event-collector.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
@@ -88,7 +94,7 @@ function checkMasterAlive(ha: ManagerState, snapshot: ClusterSnapshot, collector
 
   const master = snapshot.ha.find(({ type }) => type === 'master')
   const manager = judgeManager(snapshot.ha)
-  // A complaint about its clock neither begins nor ends the problem.
+  // If Proxmox says that the master's clock is wrong, that neither begins nor ends the problem.
   const hasWrongClock = manager.verdict === 'unknown' && manager.reason.kind === 'error'
   if (hasWrongClock && ha.isDeadReported) return
   if (hasWrongClock || manager.verdict === 'active' || manager.verdict === 'idle') {

@@ -1,3 +1,9 @@
+/**
+ * Remembers each guest's name, node and power state as they were while its node was online.
+ *
+ * An incident must say which guests a failure has hit, and by then Proxmox cannot tell: it shows the guests of a node
+ * that was reset as stopped, and after five minutes those of an offline node without their names.
+ */
 import { cachedSidOf } from './cached-sid.ts'
 import { emptyTable, type Table, TableDraft } from './copy-on-write.ts'
 import type { ClusterSnapshot, ListedGuest } from './snapshot.ts'
@@ -6,10 +12,7 @@ import type { KnownGuest, WatchState } from './state.ts'
 /** A guest can be listed as stopped before the loss of its node is noticed, so a stop counts only after this time. */
 const stoppedAfterMs = 30_000
 
-/**
- * Remembers the name of each guest and whether it runs. Incidents need both from before a failure: afterwards Proxmox shows
- * the guests of a node that was reset as stopped, and after five minutes those of an offline node without their names.
- */
+/** Returns the same table if the snapshot has no list of guests or nothing has changed. */
 export function updateInventory(
   { inventory = emptyTable, nodes, clockSkewMs }: WatchState,
   { resources, watchedMs, at }: ClusterSnapshot,
@@ -20,43 +23,43 @@ export function updateInventory(
   let listedCount = 0
   for (const row of resources.guests) {
     const sid = cachedSidOf(row)
-    const known = guests.get(sid)
-    if (!known && row.status === 'unknown') continue
+    const previous = guests.get(sid)
+    if (!previous && row.status === 'unknown') continue
 
     listedCount += 1
-    if (known && isUnchanged(known, row, sid)) continue
+    if (previous && isUnchanged(previous, row, sid)) continue
 
     const isOutdated = row.status === 'unknown' || nodes[row.node]?.isOnline === false
-    if (known && isOutdated) continue
+    if (previous && isOutdated) continue
 
     const { name = sid, node, haState } = row
     const guest: KnownGuest = { name, node, haState, isRunning: row.status !== 'stopped' }
-    const wasListedStopped = known?.isRunning === false || known?.stoppedSince !== undefined
+    const wasListedStopped = previous?.isRunning === false || previous?.stoppedSince !== undefined
     const hasStarted = guest.isRunning && wasListedStopped
-    guest.startedAtMs = hasStarted ? at + clockSkewMs - row.uptime * 1000 : known?.startedAtMs
-    guests.set(sid, delayStop(guest, known, watchedMs))
+    guest.startedAtMs = hasStarted ? at + clockSkewMs - row.uptime * 1000 : previous?.startedAtMs
+    guests.set(sid, delayStop(guest, previous, watchedMs))
   }
 
-  // With equal numbers none was deleted, which saves a pass over all of them.
+  // If the counts are equal, no guest was deleted, and the pass over all guests can be skipped.
   if (guests.size > listedCount) {
-    const listed = new Set(resources.guests.map(cachedSidOf))
-    guests.keepOnly((sid) => listed.has(sid))
+    const listedSids = new Set(resources.guests.map(cachedSidOf))
+    guests.keepOnly((sid) => listedSids.has(sid))
   }
   return guests.value
 }
 
 /** True for nearly all guests, so it allocates nothing. It is much faster than the general comparison of the table. */
-function isUnchanged(known: KnownGuest, row: ListedGuest, sid: string): boolean {
-  const isSameGuest = known.name === (row.name ?? sid) && known.node === row.node
-  const isSameState = known.haState === row.haState && known.isRunning === (row.status !== 'stopped')
-  return isSameGuest && isSameState && known.stoppedSince === undefined
+function isUnchanged(previous: KnownGuest, row: ListedGuest, sid: string): boolean {
+  const isSameGuest = previous.name === (row.name ?? sid) && previous.node === row.node
+  const isSameState = previous.haState === row.haState && previous.isRunning === (row.status !== 'stopped')
+  return isSameGuest && isSameState && previous.stoppedSince === undefined
 }
 
 /** A guest that was running still counts as running until it has been listed as stopped for `stoppedAfterMs`. */
-function delayStop(guest: KnownGuest, known: KnownGuest | undefined, watchedMs: number): KnownGuest {
-  if (guest.isRunning || !known?.isRunning) return guest
+function delayStop(guest: KnownGuest, previous: KnownGuest | undefined, watchedMs: number): KnownGuest {
+  if (guest.isRunning || !previous?.isRunning) return guest
 
-  const stoppedSince = known.stoppedSince ?? watchedMs
+  const stoppedSince = previous.stoppedSince ?? watchedMs
   if (watchedMs - stoppedSince >= stoppedAfterMs) return guest
   return { ...guest, isRunning: true, stoppedSince }
 }

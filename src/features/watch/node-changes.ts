@@ -1,4 +1,12 @@
-/** Proxmox shows where an HA guest is, but not how it got there. This file infers that from two successive snapshots. */
+/**
+ * Infers why a guest under high availability (HA) is on another node. Proxmox shows where the guest is, but not how it
+ * got there.
+ *
+ * After a node failure, the HA manager takes a guest through the states `fence` and `recovery`; in a migration, through
+ * `migrate` or `relocate`. These states can pass between two polls, so the old node's state is used as well. For
+ * example, a guest that was `started` on pve1 and is `started` on pve2 was recovered if pve1 is offline, and migrated
+ * if it is online.
+ */
 import type { ManagedService } from '../../proxmox/port.ts'
 import type { Draft } from './copy-on-write.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
@@ -17,7 +25,7 @@ export interface ServiceChange {
 /** HA waits at least a minute before it takes guests from a lost node; this leaves room for late rounds of the manager. */
 const fencedAfterMs = 35_000
 /** After so long without a snapshot, the guest may have been recovered or migrated: nobody can tell which. */
-const unwatchedMs = 55_000
+const maxExplainableGapMs = 55_000
 /** A guest can leave and return within two rounds of the HA manager. */
 const roundTripMs = 20_000
 
@@ -41,22 +49,22 @@ type NodeChangeReason = 'recovered' | 'moved' | 'failed' | 'unwatched'
 
 /** Returns undefined if there is nothing to report. The first condition that applies decides. */
 export function explainNodeChange(change: ServiceChange): NodeChangeReason | undefined {
-  const { old, now, snapshot, before } = change
-  if (now.state === 'error' || old.state === 'error') return undefined
+  const { old, now: current, snapshot, before } = change
+  if (current.state === 'error' || old.state === 'error') return undefined
 
-  const hasFencingEnded = isFenced(old.state) && !isFenced(now.state)
+  const hasFencingEnded = isFenced(old.state) && !isFenced(current.state)
   if (hasFencingEnded) {
-    const staysDown = now.state === 'stopped' || now.state === 'freeze'
+    const staysDown = current.state === 'stopped' || current.state === 'freeze'
     return staysDown ? undefined : 'recovered'
   }
 
-  if (old.node === now.node) return hasMigrationFailed(change) ? 'failed' : undefined
+  if (old.node === current.node) return hasMigrationFailed(change) ? 'failed' : undefined
 
   // While HA is disarmed, people may migrate guests; HA learns of it when it is armed again.
   if (before.ha.isDisarmed || snapshot.manager?.disarm) return undefined
 
   if (wasSourceOffline(change)) return 'recovered'
-  if (snapshot.gapMs > unwatchedMs) return 'unwatched'
+  if (snapshot.gapMs > maxExplainableGapMs) return 'unwatched'
   if (isMigrating(old.state)) return isSourceFenced(change) ? 'recovered' : 'moved'
   if (isSourceLost(change)) return 'recovered'
 
@@ -64,13 +72,13 @@ export function explainNodeChange(change: ServiceChange): NodeChangeReason | und
   return old.state === 'stopped' ? undefined : 'moved'
 }
 
-function hasMigrationFailed({ sid, old, now, before, snapshot }: ServiceChange): boolean {
+function hasMigrationFailed({ sid, old, now: current, before, snapshot }: ServiceChange): boolean {
   const vmid = sid.split(':')[1]!
   if (before.tasks.busy?.includes(vmid)) return false
 
   const wasMigrating = isMigrating(old.state) && old.state !== 'request_start_balance'
   const isTooSoonForRoundTrip = snapshot.gapMs <= roundTripMs
-  return wasMigrating && settledStates.has(now.state) && isTooSoonForRoundTrip
+  return wasMigrating && settledStates.has(current.state) && isTooSoonForRoundTrip
 }
 
 function isSourceLost(change: ServiceChange): boolean {

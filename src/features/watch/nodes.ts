@@ -1,3 +1,13 @@
+/**
+ * Reports what happens to a cluster's nodes: loss and return, fencing, maintenance, and a dead HA agent.
+ *
+ * Two sources describe a node. Corosync, the membership layer, notices a loss within seconds. The high-availability
+ * (HA) manager follows with its own states: `online`, `unknown`, then `fence` while it waits until the node must have
+ * reset itself, after which the node's guests may start elsewhere.
+ *
+ * Each node's HA agent, the local resource manager (LRM), also publishes a mode. A node that disappears in the mode
+ * `shutdown` was shut down on request, so its events are marked `planned` and are less severe.
+ */
 import type { EventKind } from '../../core/cluster-events.ts'
 import { isManagerReporting, judgeLrm } from '../../core/evidence/ha-protection.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
@@ -7,7 +17,7 @@ import { foundCause, foundFaultAfterMs } from './found-faults.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
 import type { NodeState, WatchState } from './state.ts'
 
-/** The LRM is the HA service on each node. These are its modes on a node that was shut down, rebooted or put into maintenance on request. */
+/** The modes of the LRM on a node that was shut down, rebooted or put into maintenance on request. */
 const leavingModes = new Set(['shutdown', 'restart', 'maintenance'])
 /** Corosync notices the loss of a node this late. */
 const corosyncTokenMs = 4_000
@@ -40,21 +50,21 @@ export function compareNodes(
   const removedNames = nodes.keepOnly((name) => memberNames.has(name))
   for (const name of removedNames) collector.report('node.removed', name, { node: name })
 
-  const isFirstSight = Object.keys(before.nodes).length === 0
+  const isFirstSnapshot = Object.keys(before.nodes).length === 0
   for (const member of members) {
     const { name } = member
-    const online = isUp(member)
+    const isInCorosync = isUp(member)
     const old = nodes.get(name)
     const haState = haStates ? haStates[name] : old?.ha
-    const isOnline = online && !isMissed(haState)
+    const isOnline = isInCorosync && !isMissed(haState)
     const mode = snapshot.manager?.lrms[name]?.mode
 
-    const node = old ? { ...old } : firstState({ isOnline, haState }, snapshot)
+    const node = old ? { ...old } : createNodeState({ isOnline, haState }, snapshot)
     if (haState !== undefined) node.ha = haState
     if (mode !== undefined) node.mode = mode
 
-    if (isFirstSight && !online) node.isFoundOffline = true
-    if (node.isFoundOffline) followFoundOffline(name, node, online, snapshot, collector)
+    if (isFirstSnapshot && !isInCorosync) node.isFoundOffline = true
+    if (node.isFoundOffline) checkInitiallyOffline(name, node, isInCorosync, snapshot, collector)
 
     if (old) {
       if (old.isOnline && !isOnline) markOffline(name, node, snapshot, collector)
@@ -67,17 +77,20 @@ export function compareNodes(
   return nodes
 }
 
-function firstState(
+function createNodeState(
   { isOnline, haState }: { isOnline: boolean; haState: string | undefined },
   snapshot: ClusterSnapshot,
 ): NodeState {
-  // HA misses only nodes that were online before, unless the whole cluster is just starting.
+  // The HA manager lists a node as not online only if it was online before, unless the whole cluster is just starting.
   const isMissing = isManagerReporting(snapshot.ha) && haState !== undefined && haState !== 'online'
   return { isOnline, wasOnline: isOnline || isMissing, since: snapshot.watchedMs }
 }
 
-/** Corosync alone decides here: HA takes a while to accept a node that has just started. */
-function followFoundOffline(
+/**
+ * Reports a node that was offline when watching began. Only corosync counts, because HA takes a while to accept a node
+ * that has just started.
+ */
+function checkInitiallyOffline(
   name: string,
   node: NodeState,
   isInCorosync: boolean,
@@ -189,19 +202,19 @@ export function compareLrms(snapshot: ClusterSnapshot, nodes: Draft<NodeState>, 
     const node = type === 'lrm' ? nodes.get(name) : undefined
     if (!node) continue
 
-    const judged = judgeLrm(entry)
-    const isUnreadable = judged.verdict === 'unknown' && judged.reason.kind === 'error'
+    const lrmHealth = judgeLrm(entry)
+    const isUnreadable = lrmHealth.verdict === 'unknown' && lrmHealth.reason.kind === 'error'
     if (isUnreadable) continue
 
     const lrm = snapshot.manager?.lrms[name]
     const hasLostLock = lrm?.state === 'lost_agent_lock'
-    const isDead = node.isOnline && (hasLostLock || judged.verdict !== 'alive')
+    const isDead = node.isOnline && (hasLostLock || lrmHealth.verdict !== 'alive')
     // Without the state of the LRM, nothing says that it has its lock again.
     const isUnknown = node.isOnline && !lrm
 
     if (isDead) {
-      const wordCause = judged.verdict === 'unknown' ? 'unfamiliar' : undefined
-      const details = { cause: hasLostLock ? 'lost-lock' : wordCause, raw: status }
+      const unfamiliarCause = lrmHealth.verdict === 'unknown' ? 'unfamiliar' : undefined
+      const details = { cause: hasLostLock ? 'lost-lock' : unfamiliarCause, raw: status }
       nodes.set(name, markLrmDead(name, node, details, snapshot, collector))
     } else if (!isUnknown) {
       nodes.set(name, clearDeadLrm(name, node, collector))

@@ -1,8 +1,8 @@
 /**
- * Lets the watcher ask the guest judge.
+ * Tells whether a guest that Proxmox lists as running has really started.
  *
- * A VM whose start hangs is listed as `running`, and only its start task says otherwise. The lists of guests and of tasks arrive
- * in different polls, so the few starts that have not succeeded are remembered in between.
+ * A VM whose start hangs is listed as `running`, and only its start task says otherwise. The lists of guests and of
+ * tasks arrive in different polls, so the "open" starts, which still run or have failed, are remembered in between.
  */
 import { findOpenStarts, type GuestCondition, judgeGuest, markOpenStarts } from '../../core/evidence/guest-condition.ts'
 import { withoutQemuArguments } from '../../core/evidence/task-exit.ts'

@@ -1,3 +1,11 @@
+/**
+ * Measures the downtime of a guest that Proxmox's high availability (HA) has recovered from a failed node.
+ *
+ * "Recovered" only means that HA has assigned the guest to another node. The guest keeps a `recovery` record in the
+ * watcher's state until a successful start task, or HA together with the list of guests, shows that it runs. For
+ * example, if pve1 is lost at 12:00:00 and the start on pve2 ends at 12:02:56, `guest.running` reports 176 seconds.
+ * Both ends are estimates, so the event also has their combined uncertainty.
+ */
 import { judgeTraffic } from '../../core/evidence/guest-condition.ts'
 import type { Task } from '../../proxmox/port.ts'
 import { cachedSidOf } from './cached-sid.ts'
@@ -15,7 +23,7 @@ const managerRoundMs = 10_000
 const taskWaitMs = 15_000
 /** Tasks have their times in whole seconds. */
 const taskPrecisionMs = 1000
-const longestShutdownMs = 10 * 60_000
+const maxShutdownMs = 10 * 60_000
 
 /** A moment in milliseconds on Proxmox's clock, and how far off it may be. */
 interface Estimate {
@@ -37,7 +45,7 @@ export function reportRecoveredGuests(
   guests: TableDraft<GuestState>,
   collector: EventCollector,
 ): void {
-  let rows: Map<string, ListedGuest> | undefined
+  let rowsBySid: Map<string, ListedGuest> | undefined
   for (const sid of unsettled) {
     const service = services.get(sid)
     if (!service?.recovery) continue
@@ -54,9 +62,9 @@ export function reportRecoveredGuests(
     if (!startTask && !isRunning) continue
 
     // HA calls every guest with a process running, so without a successful start the list of guests must agree.
-    rows ??= new Map(snapshot.resources?.guests.map((row) => [cachedSidOf(row), row]))
-    const row = rows.get(sid)
-    const isSeenWorking = row !== undefined && row.node === managed.node && showsWork(row, state, collector.now)
+    rowsBySid ??= new Map(snapshot.resources?.guests.map((row) => [cachedSidOf(row), row]))
+    const row = rowsBySid.get(sid)
+    const isSeenWorking = row !== undefined && row.node === managed.node && isWorking(row, state, collector.now)
     if (!startTask && row && !isSeenWorking) {
       const { runningSince: _, runningAt: __, ...stillDown } = recovery
       services.set(sid, { ...withoutRecovery, recovery: stillDown })
@@ -72,20 +80,20 @@ export function reportRecoveredGuests(
     }
 
     services.set(sid, withoutRecovery)
-    const down = findDowntimeStart(recovery, guests.get(sid))
-    const up = findDowntimeEnd(startTask, runningAt)
+    const downtimeStart = findDowntimeStart(recovery, guests.get(sid))
+    const downtimeEnd = findDowntimeEnd(startTask, runningAt)
     const details = {
       guest: sid,
       node: startTask?.node ?? managed.node,
       planned: recovery.planned,
-      downSeconds: Math.max(0, Math.round((up.at - down.at) / 1000)),
-      uncertaintySeconds: Math.ceil((down.uncertaintyMs + up.uncertaintyMs) / 1000),
+      downSeconds: Math.max(0, Math.round((downtimeEnd.at - downtimeStart.at) / 1000)),
+      uncertaintySeconds: Math.ceil((downtimeStart.uncertaintyMs + downtimeEnd.uncertaintyMs) / 1000),
     }
-    collector.report('guest.running', sid, details, up.at)
+    collector.report('guest.running', sid, details, downtimeEnd.at)
   }
 }
 
-const showsWork = (row: ListedGuest, state: WatchState, nowMs: number): boolean =>
+const isWorking = (row: ListedGuest, state: WatchState, nowMs: number): boolean =>
   judgeListedGuest(row, state, nowMs) === 'works' && judgeTraffic(row) !== 'none'
 
 /** The first successful start since the guest went down. A later one may belong to its failback. */
@@ -102,7 +110,7 @@ function findDowntimeStart({ downAt, uncertaintyMs, planned }: Recovery, guest: 
   if (!planned || guest?.stoppedAt === undefined) return nodeLoss
 
   const stoppedAt = guest.stoppedAt * 1000
-  const isSameShutdown = stoppedAt > downAt - longestShutdownMs && stoppedAt <= downAt + uncertaintyMs
+  const isSameShutdown = stoppedAt > downAt - maxShutdownMs && stoppedAt <= downAt + uncertaintyMs
   return isSameShutdown ? { at: stoppedAt, uncertaintyMs: taskPrecisionMs } : nodeLoss
 }
 

@@ -1,3 +1,13 @@
+/**
+ * Detects that a guest under high availability (HA) has stopped and that HA has started it again on the same node.
+ *
+ * The HA manager's status stays `started` throughout, so the only sign is the uptime. If a VM that was up for days is
+ * listed with 40 seconds, it has a new process. That is reported as `guest.restarted` when later snapshots agree on the
+ * new start time and no task, such as a reboot or a migration, explains it.
+ *
+ * Task types begin with `qm` for VMs and `vz` for containers. An "unasked" start is one by HA although no task had
+ * ended the previous process, which indicates a crash even shortly after a reboot.
+ */
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import type { Task } from '../../proxmox/port.ts'
 import { cachedSidOf } from './cached-sid.ts'
@@ -25,9 +35,8 @@ const restartTasks =
   /^(qmigrate|vzmigrate)$|^(qm|vz)(reboot|reset|stop|shutdown|suspend|resume|rollback|restore|create|clone|template)|^hast|^vzdump$|^hamigrate$/
 
 /**
- * Reports guests that stopped and that HA started again on the same node. The HA manager's status does not show this; it
- * follows from the uptime: the start time is later than before, two snapshots agree on it, and no task explains it. A crash,
- * a shutdown from inside, and a container that HA finds in the middle of its reboot all look the same.
+ * Updates the start time of each HA guest and reports unexplained restarts. A crash, a shutdown from inside, and a
+ * container that HA finds in the middle of its reboot all look the same.
  */
 export function compareStartTimes(
   before: WatchState,
@@ -49,7 +58,7 @@ export function compareStartTimes(
 
     const guest = guests.get(sid)
     const startedAt = requestedAt - row.uptime * 1000
-    // This is true for nearly all guests, so it is checked first.
+    // Fast path: nearly all guests still have the same start time.
     if (guest && hasSameStart(guest, service, startedAt)) continue
 
     const isRunningForHa = service.state === 'started' && !service.recovery && snapshot.manager?.services[sid]?.running
@@ -67,12 +76,12 @@ export function compareStartTimes(
 
 function hasSameStart(guest: GuestState, service: ServiceState, startedAt: number): boolean {
   if (!guest.isConfirmed || guest.laterStart) return false
-  return guest.serviceSince === service.since && isNear(startedAt, guest.startedAt)
+  return guest.serviceSince === service.since && isSameStartTime(startedAt, guest.startedAt)
 }
 
 /** A guest that went down with its node has not crashed. After an outage HA first needs a master, then the node's lock. */
 function isStartAfterNodeLoss(guest: GuestState, startedAt: number, { lostAt, since }: NodeState): boolean {
-  const isFirstStart = guest.startedAt < since && !isNear(startedAt, guest.startedAt)
+  const isFirstStart = guest.startedAt < since && !isSameStartTime(startedAt, guest.startedAt)
   return lostAt !== undefined && isFirstStart && startedAt - since < 2 * haStartTimeoutMs
 }
 
@@ -86,18 +95,18 @@ function compareStart(
 ): GuestState {
   if (!guest) return { serviceSince: service.since, startedAt, isConfirmed: false }
 
-  const { laterStart, ...known } = guest
+  const { laterStart, ...recorded } = guest
   if (guest.serviceSince !== service.since) {
-    return { ...known, serviceSince: service.since, startedAt, isConfirmed: false }
+    return { ...recorded, serviceSince: service.since, startedAt, isConfirmed: false }
   }
-  if (isNear(startedAt, guest.startedAt)) return { ...known, isConfirmed: true }
-  if (startedAt < guest.startedAt || !guest.isConfirmed) return { ...known, startedAt, isConfirmed: false }
+  if (isSameStartTime(startedAt, guest.startedAt)) return { ...recorded, isConfirmed: true }
+  if (startedAt < guest.startedAt || !guest.isConfirmed) return { ...recorded, startedAt, isConfirmed: false }
 
   // An uptime that Proxmox no longer updates stands still. The start time is then later each time, and is never confirmed.
-  if (laterStart === undefined || !isNear(startedAt, laterStart.startedAt)) {
-    return { ...known, laterStart: { startedAt, since: snapshot.watchedMs } }
+  if (laterStart === undefined || !isSameStartTime(startedAt, laterStart.startedAt)) {
+    return { ...recorded, laterStart: { startedAt, since: snapshot.watchedMs } }
   }
-  if (snapshot.watchedMs - laterStart.since < confirmAfterMs) return { ...known, laterStart }
+  if (snapshot.watchedMs - laterStart.since < confirmAfterMs) return { ...recorded, laterStart }
 
   const restartedAt = collector.now - (snapshot.watchedMs - startedAt)
   const isStartByHa = startedAt - service.since < haStartTimeoutMs
@@ -106,7 +115,7 @@ function compareStart(
   if (!mayBeExplained || isUnaskedStart(guest, restartedAt)) {
     collector.report('guest.restarted', sid, { guest: sid, node, cause: 'died' }, restartedAt)
   }
-  return { ...known, startedAt, isConfirmed: true }
+  return { ...recorded, startedAt, isConfirmed: true }
 }
 
 function isExplainedByTask({ restartTask }: GuestState, restartedAt: number): boolean {
@@ -124,7 +133,7 @@ function isUnaskedStart({ unaskedStartAt, restartTask }: GuestState, restartedAt
 const isStartedByHaTask = ({ haStartAt }: GuestState, restartedAt: number): boolean =>
   haStartAt !== undefined && Math.abs(restartedAt - haStartAt * 1000) < haStartTimeoutMs
 
-const isNear = (a: number, b: number): boolean => Math.abs(a - b) <= uptimeJitterMs
+const isSameStartTime = (a: number, b: number): boolean => Math.abs(a - b) <= uptimeJitterMs
 
 /** Tasks are recorded when they are seen, because the task list of a node that fails is lost with it. */
 function recordTasks(guests: TableDraft<GuestState>, tasks: readonly Task[] | undefined): void {
@@ -148,14 +157,19 @@ function recordTasks(guests: TableDraft<GuestState>, tasks: readonly Task[] | un
   }
 }
 
-/** A task explains one new process at most. If that has been started, HA's next start follows a crash, however soon it comes. */
+/**
+ * Records HA's starts that follow a crash. A task explains at most one new process, so once that has started, the next
+ * start by HA is unexplained, however soon it comes.
+ */
 function recordUnaskedStarts(guests: TableDraft<GuestState>, tasks: readonly Task[], nodes: WatchState['nodes']): void {
-  const relevant = tasks.filter((task) => isSuccessfulStart(task) || mayEndProcess(task))
+  const lifecycleTasks = tasks.filter((task) => isSuccessfulStart(task) || mayEndProcess(task))
   // A migration begins before the start on its target, at times within the same second.
-  relevant.sort((a, b) => a.starttime - b.starttime || Number(isSuccessfulStart(a)) - Number(isSuccessfulStart(b)))
+  lifecycleTasks.sort(
+    (a, b) => a.starttime - b.starttime || Number(isSuccessfulStart(a)) - Number(isSuccessfulStart(b)),
+  )
 
   const previousByVmid = new Map<string, Task>()
-  for (const task of relevant) {
+  for (const task of lifecycleTasks) {
     const previous = previousByVmid.get(task.id)
     const movesStoppedGuest = task.type === 'qmigrate' && previous !== undefined && !leavesRunning(previous)
     if (!movesStoppedGuest) previousByVmid.set(task.id, task)

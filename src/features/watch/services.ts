@@ -1,3 +1,11 @@
+/**
+ * Reports what happens to the guests that Proxmox's high availability (HA) manages. HA calls them services, with ids
+ * (`sid`) like `vm:100` or `ct:101`.
+ *
+ * The HA manager gives each service a node and a state. When a node fails, its services go from `started` through
+ * `fence` and `recovery` to `started` on another node. A service that stays in `recovery` has no node that can take it.
+ * `error` means that HA has given up, and `freeze` that HA leaves it alone while the node's HA agent (LRM) restarts.
+ */
 import type { EventKind } from '../../core/cluster-events.ts'
 import { isFamiliarHaState } from '../../core/evidence/ha-protection.ts'
 import type { ManagedService } from '../../proxmox/port.ts'
@@ -39,60 +47,61 @@ export function compareServices(
   collector: EventCollector,
 ): ComparedServices {
   const services = new TableDraft(before.services)
-  const current = snapshot.manager?.services ?? {}
+  const managedServices = snapshot.manager?.services ?? {}
   const unsettled: string[] = []
 
-  const sids = Object.keys(current)
+  const sids = Object.keys(managedServices)
   for (const sid of sids) {
-    const now = current[sid]!
+    const current = managedServices[sid]!
     let service = services.get(sid)
     if (!service) {
-      service = newService(now, snapshot)
+      service = createServiceState(current, snapshot)
       services.set(sid, service)
-      if (now.state === 'error') collector.report('guest.error', sid, { guest: sid, node: now.node, cause: foundCause })
-    } else if (!isUnchanged(service, now)) {
-      service = compareService({ sid, old: service, now, before, snapshot, nodes }, collector)
+      if (current.state === 'error')
+        collector.report('guest.error', sid, { guest: sid, node: current.node, cause: foundCause })
+    } else if (!isUnchanged(service, current)) {
+      service = compareService({ sid, old: service, now: current, before, snapshot, nodes }, collector)
       services.set(sid, service)
     }
 
     if (service.recovery || canGetStuck(service.state)) unsettled.push(sid)
   }
 
-  // With equal numbers none was removed, which saves a pass over all of them.
-  const removed = services.size === sids.length ? [] : services.keepOnly((sid) => Object.hasOwn(current, sid))
+  // If the counts are equal, no service was removed, and the pass over all services can be skipped.
+  const removed = services.size === sids.length ? [] : services.keepOnly((sid) => Object.hasOwn(managedServices, sid))
   const oldServices = new TableDraft(before.services)
   for (const sid of removed) reportRemoved(sid, oldServices.get(sid)!, collector)
 
   return { services, removed, unsettled }
 }
 
-function isUnchanged(old: ServiceState, now: ManagedService): boolean {
-  const isSameStatus = old.state === now.state && old.node === now.node && old.target === now.target
+function isUnchanged(old: ServiceState, current: ManagedService): boolean {
+  const isSameStatus = old.state === current.state && old.node === current.node && old.target === current.target
   const isCountingSnapshots = old.state === 'recovery' && old.noTargetCount !== noTargetSnapshots
   return isSameStatus && old.recovery === undefined && !isCountingSnapshots
 }
 
-/** In one snapshot, HA may still be choosing a node. */
+/** A missing target is reported after this many snapshots, because in the first HA may still be choosing a node. */
 const noTargetSnapshots = 2
 
-function newService({ node, state, target }: ManagedService, { watchedMs }: ClusterSnapshot): ServiceState {
+function createServiceState({ node, state, target }: ManagedService, { watchedMs }: ClusterSnapshot): ServiceState {
   return { node, state, target, since: watchedMs }
 }
 
 function compareService(change: ServiceChange, collector: EventCollector): ServiceState {
-  const { sid, old, now, snapshot } = change
+  const { sid, old, now: current, snapshot } = change
   const report: ReportGuestEvent = (kind, details) =>
-    collector.report(kind, sid, { guest: sid, node: now.node, ...details }, collector.managerTime)
+    collector.report(kind, sid, { guest: sid, node: current.node, ...details }, collector.managerTime)
 
-  const next = newService(now, snapshot)
-  if (old.state === now.state && old.node === now.node) next.since = old.since
+  const next = createServiceState(current, snapshot)
+  if (old.state === current.state && old.node === current.node) next.since = old.since
   if (old.isStuckReported && next.since === old.since) next.isStuckReported = true
   if (old.recovery) next.recovery = old.recovery
 
   reportNodeChange(change, next, collector, report)
-  if (old.state !== now.state) reportStateChange(change, report)
+  if (old.state !== current.state) reportStateChange(change, report)
 
-  if (now.state === 'recovery') {
+  if (current.state === 'recovery') {
     next.noTargetCount = Math.min((old.noTargetCount ?? 0) + 1, noTargetSnapshots)
     const isNew = next.noTargetCount === noTargetSnapshots && old.noTargetCount !== noTargetSnapshots
     if (isNew) report('guest.no-target', plannedFlag(sourceOf(change)))
@@ -101,12 +110,12 @@ function compareService(change: ServiceChange, collector: EventCollector): Servi
 }
 
 function reportStateChange(change: ServiceChange, report: ReportGuestEvent): void {
-  const { old, now, snapshot, before } = change
-  if (old.state === 'error' && isFamiliarHaState(now.state)) report('guest.error-cleared', {})
-  if (now.state === 'error') report('guest.error', describeStartFailure(now))
+  const { old, now: current, snapshot, before } = change
+  if (old.state === 'error' && isFamiliarHaState(current.state)) report('guest.error-cleared', {})
+  if (current.state === 'error') report('guest.error', describeStartFailure(current))
 
   const isDisarmed = before.ha.isDisarmed || snapshot.manager?.disarm
-  if (now.state === 'freeze' && !isDisarmed) report('guest.frozen', describeFreeze(change))
+  if (current.state === 'freeze' && !isDisarmed) report('guest.frozen', describeFreeze(change))
 }
 
 /** States of a guest that should be running. */
@@ -118,23 +127,23 @@ function reportNodeChange(
   collector: EventCollector,
   report: ReportGuestEvent,
 ): void {
-  const { old, now, nodes, snapshot } = change
-  const route = { from: old.node, to: now.node }
+  const { old, now: current, nodes, snapshot } = change
+  const route = { from: old.node, to: current.node }
 
   const reason = explainNodeChange(change)
   if (reason === 'failed') report('guest.move-failed', { from: old.node, to: old.target })
   if (reason === 'unwatched') report('guest.moved', { ...route, cause: 'unwatched' })
   if (reason === 'moved') {
-    const hasFailedThere = old.node !== undefined && now.failedNodes?.includes(old.node)
+    const hasFailedThere = old.node !== undefined && current.failedNodes?.includes(old.node)
     report('guest.moved', { ...route, cause: hasFailedThere ? 'start-failed' : undefined })
   }
   if (reason !== 'recovered') return
 
-  if (old.node !== undefined && old.node !== now.node) inferFencing(old.node, nodes, collector)
+  if (old.node !== undefined && old.node !== current.node) inferFencing(old.node, nodes, collector)
   const source = sourceOf(change)
   report('guest.recovered', { ...route, ...plannedFlag(source) })
 
-  if (!runningStates.has(now.state)) return
+  if (!runningStates.has(current.state)) return
   next.recovery ??= {
     downAt: source?.lostAt ?? collector.now,
     uncertaintyMs: source?.lostUncertaintyMs ?? snapshot.gapMs,
@@ -148,20 +157,20 @@ function describeStartFailure({ failedNodes = [] }: ManagedService) {
 }
 
 /** An LRM freezes its guests when it restarts for an update, and when its node reboots. Only the first has this mode. */
-function describeFreeze({ now, snapshot }: ServiceChange) {
-  const mode = now.node === undefined ? undefined : snapshot.manager?.lrms[now.node]?.mode
+function describeFreeze({ now: current, snapshot }: ServiceChange) {
+  const mode = current.node === undefined ? undefined : snapshot.manager?.lrms[current.node]?.mode
   return mode === 'restart' ? { planned: true, cause: 'lrm-restart' } : {}
 }
 
 /** Reported problems that end when HA no longer manages the guest, because HA will not solve them any more. */
-const problemOfState: Readonly<Record<string, EventKind>> = {
+const problemByState: Readonly<Record<string, EventKind>> = {
   error: 'guest.error',
   recovery: 'guest.no-target',
   freeze: 'guest.frozen',
 }
 
 function reportRemoved(sid: string, old: ServiceState, collector: EventCollector): void {
-  const problem = problemOfState[old.state]
+  const problem = problemByState[old.state]
   const hasProblem = problem !== undefined && collector.hasReported(problem, sid)
   if (!hasProblem && !old.recovery && !old.isStuckReported) return
   collector.report('guest.unmanaged', sid, { guest: sid, node: old.node }, collector.managerTime)

@@ -1,7 +1,11 @@
+/**
+ * How severe each kind of cluster event is. The configuration can override a kind, and a planned event is one step less
+ * severe: the loss of a node is `critical`, but only a `warning` if somebody shut the node down.
+ */
 import { type ClusterEvent, type EventKind, type Severity, severities } from '../../core/cluster-events.ts'
 
-/** Unless the configuration says otherwise. `info` begins no incident. */
-const usualSeverities: Readonly<Record<EventKind, Severity>> = {
+/** An event with the severity `info` opens no incident. */
+const defaultSeverities: Readonly<Record<EventKind, Severity>> = {
   'quorum.lost': 'critical',
   'quorum.back': 'info',
   'quorum.margin': 'warning',
@@ -79,13 +83,13 @@ export const isWorse = (a: Severity, b: Severity): boolean => severities.indexOf
 
 /** Events that somebody caused on purpose are one step less severe, so a planned shutdown pages nobody at night. */
 export function severityOf(event: Pick<ClusterEvent, 'kind' | 'planned'>, configured: Severities = {}): Severity {
-  const severity = configured[event.kind] ?? usualSeverities[event.kind]
+  const severity = configured[event.kind] ?? defaultSeverities[event.kind]
   return event.planned ? severities[Math.max(0, severities.indexOf(severity) - 1)]! : severity
 }
 
 /** Applies the configured severity, except to good news of a kind that is mostly bad (`quorum.margin`). */
 export function withSeverity(event: ClusterEvent, configured: Severities): ClusterEvent {
-  const isKnown = event.kind in usualSeverities
+  const isKnown = event.kind in defaultSeverities
   const isGoodNews = isKnown && event.severity === 'info' && severityOf(event) !== 'info'
   return !isKnown || isGoodNews ? event : { ...event, severity: severityOf(event, configured) }
 }

@@ -1,3 +1,14 @@
+/**
+ * Everything that the watcher remembers between two polls of a cluster. It is stored in Redis as JSON together with the
+ * events, so another process can continue from it. Flags like `isLossReported` keep that process from reporting a
+ * problem twice, and tell it to report the problem's end.
+ *
+ * Two clocks appear here. Fields named `since` hold `watchedMs`, the total time for which the cluster has been watched,
+ * so that neither a changed clock nor a time without a watcher makes a timeout expire. Times that are compared with
+ * Proxmox's tasks or shown in events are on Proxmox's clock.
+ *
+ * HA is Proxmox's high availability, an LRM its agent on a node, and pvestatd the daemon that reports a node's guests.
+ */
 import type { Task } from '../../proxmox/port.ts'
 import type { CephProblemState } from './ceph/compare.ts'
 import { emptyTable, type Table } from './copy-on-write.ts'
@@ -6,10 +17,7 @@ import type { UnwatchedPeriod } from './unwatched.ts'
 /** Raise it when a field changes its meaning: the watcher discards stored state of another version and starts again. */
 export const stateVersion = 4
 
-/**
- * What the watcher remembers from one snapshot to the next, stored in Redis as JSON. Fields named `since` hold
- * `ClusterSnapshot.watchedMs`, so a changed clock or a time without a watcher never makes a timeout expire.
- */
+/** Never changed in place: a comparison returns a new object if anything differs. */
 export interface WatchState {
   version: typeof stateVersion
   /** Events in the log when this state was created. Part of every event key unless it is 0, so that keys stay unique. */

@@ -1,4 +1,12 @@
-/** Decides from the task list of a cluster whether somebody asked for the stop of a guest. */
+/**
+ * Decides from a cluster's task list whether somebody asked for the stop of a guest, or whether it died.
+ *
+ * Proxmox records each requested operation as a task: `qmshutdown` for a VM, `vzstop` for a container, `stopall` for a
+ * whole node, `vzdump` for a backup. A stop that no task explains is a death.
+ *
+ * But each node lists only about its 25 newest tasks. If that list is full and does not reach back to the stop, the
+ * explaining task may have dropped out. The stop then counts as explained, to avoid a false alarm.
+ */
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import type { Task } from '../../proxmox/port.ts'
 import { Draft } from './copy-on-write.ts'
@@ -38,7 +46,7 @@ export function findDeletedGuests(tasks: readonly Task[]): string[] {
   const changes = tasks.filter(
     (task) => /^(qm|vz)(destroy|create|restore|start)$/.test(task.type) && hasSucceeded(task),
   )
-  const newestByVmid = new Map(changes.sort((a, b) => endOf(a) - endOf(b)).map((task) => [task.id, task]))
+  const newestByVmid = new Map(changes.sort((a, b) => getEndMs(a) - getEndMs(b)).map((task) => [task.id, task]))
   const deletions = [...newestByVmid.values()].filter(({ type }) => type.endsWith('destroy'))
   return deletions.map(({ type, id }) => `${type === 'vzdestroy' ? 'ct' : 'vm'}:${id}`)
 }
@@ -56,15 +64,15 @@ const canStopGuests = ({ type }: Task): boolean =>
  * A long task leaves the list at its end if enough others have begun after it. So those that run are remembered, and one that
  * is no longer listed counts as having ended just now. Returns the same object if nothing changed.
  */
-export function rememberLongTasks(known: TasksByUpid, listed: readonly Task[], nowMs: number): TasksByUpid {
-  const remembered = new Draft(known)
-  const listedUpids = new Set(listed.map(({ upid }) => upid))
-  for (const task of Object.values(known)) {
-    if (endOf(task) < nowMs - slowShutdownMs) remembered.delete(task.upid)
+export function rememberLongTasks(previous: TasksByUpid, listedTasks: readonly Task[], nowMs: number): TasksByUpid {
+  const remembered = new Draft(previous)
+  const listedUpids = new Set(listedTasks.map(({ upid }) => upid))
+  for (const task of Object.values(previous)) {
+    if (getEndMs(task) < nowMs - slowShutdownMs) remembered.delete(task.upid)
     else if (!listedUpids.has(task.upid)) remembered.set(task.upid, { endtime: Math.floor(nowMs / 1000), ...task })
   }
 
-  for (const task of listed.filter(canStopGuests)) {
+  for (const task of listedTasks.filter(canStopGuests)) {
     if (task.endtime === undefined) remembered.set(task.upid, task)
     else remembered.delete(task.upid)
   }
@@ -78,10 +86,10 @@ export class StopReasons {
   readonly #listedByNode: ReadonlyMap<string, readonly Task[]>
   readonly #clusterWide: readonly Task[]
 
-  constructor(listed: readonly Task[], longTasks: TasksByUpid) {
+  constructor(listedTasks: readonly Task[], longTasks: TasksByUpid) {
     const unlisted = Object.values(longTasks).filter(({ endtime }) => endtime !== undefined)
-    const tasks = [...listed, ...unlisted]
-    this.#listedByNode = groupTasks(listed, ({ node }) => node)
+    const tasks = [...listedTasks, ...unlisted]
+    this.#listedByNode = groupTasks(listedTasks, ({ node }) => node)
     this.#byVmid = groupTasks(tasks, ({ id }) => id)
     this.#byNode = groupTasks(tasks, ({ node }) => node)
     this.#clusterWide = tasks.filter(({ type }) => clusterWideTasks.test(type))
@@ -110,7 +118,7 @@ export class StopReasons {
     if (guestTasks.some((task) => hasStoppedGuest(task, guestTasks, stop))) return 'explained'
 
     const bulkTasks = [...this.#clusterWide, ...nodeTasks.filter(({ type }) => nodeWideTasks.test(type))]
-    if (bulkTasks.some((task) => endOf(task) >= stop.notBeforeMs)) return 'explained'
+    if (bulkTasks.some((task) => getEndMs(task) >= stop.notBeforeMs)) return 'explained'
 
     const backups = nodeTasks.filter(({ type, id }) => type === 'vzdump' && (id === '' || id === vmid))
     const isStartedByTask = guestTasks.some((task) => hasStartedGuest(task, guestTasks, stop))
@@ -129,22 +137,22 @@ export class StopReasons {
     if (hasMovedUnseen) return 'explained'
 
     const lists = [stop.node, stop.formerNode ?? stop.node].map((node) => this.#listedByNode.get(node) ?? [])
-    return lists.some((listed) => mayHaveDroppedTasks(listed, stop)) ? 'explained' : 'unexplained'
+    return lists.some((listedTasks) => mayHaveDroppedTasks(listedTasks, stop)) ? 'explained' : 'unexplained'
   }
 }
 
-function groupTasks(tasks: readonly Task[], keyOf: (task: Task) => string): Map<string, Task[]> {
+function groupTasks(tasks: readonly Task[], getKey: (task: Task) => string): Map<string, Task[]> {
   const groups = new Map<string, Task[]>()
   for (const task of tasks) {
-    const group = groups.get(keyOf(task))
+    const group = groups.get(getKey(task))
     if (group) group.push(task)
-    else groups.set(keyOf(task), [task])
+    else groups.set(getKey(task), [task])
   }
   return groups
 }
 
 /** Milliseconds. A task that still runs ends later than anything that has happened. */
-const endOf = ({ endtime }: Task): number => (endtime === undefined ? Number.POSITIVE_INFINITY : endtime * 1000)
+const getEndMs = ({ endtime }: Task): number => (endtime === undefined ? Number.POSITIVE_INFINITY : endtime * 1000)
 
 /** A guest that was started again after the task has had a new process since, whose end the task does not explain. */
 function hasStoppedGuest(task: Task, guestTasks: readonly Task[], { notBeforeMs }: PendingStop): boolean {
@@ -154,25 +162,25 @@ function hasStoppedGuest(task: Task, guestTasks: readonly Task[], { notBeforeMs 
   if (guestTasks.some((other) => isSuccessfulStart(other) && isStartAfter(other, task))) return false
 
   const isTimedOutShutdown = task.type.endsWith('shutdown') && !hasSucceeded(task)
-  return endOf(task) >= notBeforeMs - (isTimedOutShutdown ? slowShutdownMs : staleListMs)
+  return getEndMs(task) >= notBeforeMs - (isTimedOutShutdown ? slowShutdownMs : staleListMs)
 }
 
 /** Times are whole seconds. Within one, the start came last if it ended last. */
 function isStartAfter(start: Task, stop: Task): boolean {
   if (start.starttime !== stop.starttime) return start.starttime > stop.starttime
-  return endOf(start) > endOf(stop)
+  return getEndMs(start) > getEndMs(stop)
 }
 
 /** Whether this task began the process that has ended. */
 function hasStartedGuest(task: Task, guestTasks: readonly Task[], { node, startedAtMs }: PendingStop): boolean {
-  if (!isSuccessfulStart(task) || task.node !== node || endOf(task) < startedAtMs - startToleranceMs) return false
+  if (!isSuccessfulStart(task) || task.node !== node || getEndMs(task) < startedAtMs - startToleranceMs) return false
   return guestTasks.every((other) => !mayLeaveGuestStopped(other) || isStartAfter(task, other))
 }
 
 /** To back up a VM that is off, vzdump starts a paused process and ends it afterwards. Neither has a task of its own. */
 function hasStartedProcess(backup: Task, { startedAtMs, notBeforeMs }: PendingStop): boolean {
   const isStartDuringBackup = startedAtMs >= backup.starttime * 1000 - startToleranceMs
-  return isStartDuringBackup && endOf(backup) >= notBeforeMs
+  return isStartDuringBackup && getEndMs(backup) >= notBeforeMs
 }
 
 /** A job for many guests runs for hours, so it counts only for the guest that it has locked. */

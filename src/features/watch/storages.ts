@@ -1,3 +1,10 @@
+/**
+ * Reports storages that a node can no longer use, and their return.
+ *
+ * Proxmox lists each storage once for each node, so an NFS share can be lost on pve1 and available on pve2. A loss is
+ * reported only after several lists in a row. It is not reported while something else explains it: the node is offline
+ * or has just started, its status daemon (pvestatd) hangs, or the storage is on a Ceph that is unavailable.
+ */
 import { isCephType } from '../../cluster/ceph/read.ts'
 import { isCephUnavailable } from './ceph/compare.ts'
 import { Draft } from './copy-on-write.ts'
@@ -23,14 +30,14 @@ export function compareStorages(
   if (!rows) return storages.value
 
   // A storage that was lost is kept, because a list without it may be incomplete.
-  const listedNames = new Set(rows.map(nameStorage))
+  const listedNames = new Set(rows.map(getStorageKey))
   storages.keepOnly((name) => listedNames.has(name) || before.storages[name]?.isLossReported === true)
 
   const unreportedNodes = findUnreportedNodes(rows)
   for (const row of rows) {
     if (unreportedNodes.has(row.node)) continue
 
-    const name = nameStorage(row)
+    const name = getStorageKey(row)
     const isAvailable = row.status === 'available'
     const old = storages.get(name)
     const node = before.nodes[row.node]
@@ -47,7 +54,7 @@ export function compareStorages(
 
 const isOnCeph = ({ type = '' }: ListedStorage): boolean => isCephType({ type })
 
-const nameStorage = ({ storage, node }: ListedStorage): string => `${storage}/${node}`
+const getStorageKey = ({ storage, node }: ListedStorage): string => `${storage}/${node}`
 
 /** `local` is a folder on the node's own disk. If even that is unknown, pvestatd hangs, which says nothing about any storage. */
 function findUnreportedNodes(rows: readonly ListedStorage[]): Set<string> {
@@ -59,7 +66,7 @@ function findUnreportedNodes(rows: readonly ListedStorage[]): Set<string> {
 }
 
 function markAvailable(old: StorageState, row: ListedStorage, collector: EventCollector): StorageState {
-  if (old.isLossReported) collector.report('storage.back', nameStorage(row), { storage: row.storage, node: row.node })
+  if (old.isLossReported) collector.report('storage.back', getStorageKey(row), { storage: row.storage, node: row.node })
   return { isAvailable: true }
 }
 
@@ -67,10 +74,10 @@ function markUnavailable(old: StorageState, row: ListedStorage, collector: Event
   if (!old.isAvailable) return old
 
   const contradictions = (old.contradictions ?? 0) + 1
-  const neededCount = isOnCeph(row) ? cephLostAfterSnapshots : lostAfterSnapshots
-  if (contradictions < neededCount) return { ...old, contradictions }
+  const requiredSnapshots = isOnCeph(row) ? cephLostAfterSnapshots : lostAfterSnapshots
+  if (contradictions < requiredSnapshots) return { ...old, contradictions }
 
   const cause = isOnCeph(row) ? 'on-ceph' : undefined
-  collector.report('storage.lost', nameStorage(row), { storage: row.storage, node: row.node, cause })
+  collector.report('storage.lost', getStorageKey(row), { storage: row.storage, node: row.node, cause })
   return { isAvailable: false, isLossReported: true }
 }

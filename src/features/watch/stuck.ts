@@ -1,3 +1,9 @@
+/**
+ * Reports guests that Proxmox's high availability (HA) leaves in a temporary state for too long.
+ *
+ * States like `migrate` or `fence` should end by themselves. The limit is 10 minutes, 2 hours while a migration task is
+ * still running, and 1 minute for a state that Quorum does not know.
+ */
 import { isFamiliarHaState } from '../../core/evidence/ha-protection.ts'
 import { quote } from '../../core/observed.ts'
 import type { EventCollector } from './event-collector.ts'
@@ -8,7 +14,7 @@ import type { WatchState } from './state.ts'
 const minuteMs = 60_000
 const stuckAfterMs = 10 * minuteMs
 /** A migration that a task is still working on may take this long: it copies memory and disks. */
-const longestMigrationMs = 120 * minuteMs
+const maxMigrationMs = 120 * minuteMs
 
 /** The temporary HA states, each with the cause that `guest.stuck` names when it lasts too long. */
 const causeByState: Readonly<Record<string, string>> = {
@@ -37,7 +43,7 @@ export function reportStuckServices(
 
     const isMigrating = cause === 'moving' && tasks.migrating.includes(sid)
     const durationMs = watchedMs - service.since
-    let limitMs = isMigrating ? longestMigrationMs : stuckAfterMs
+    let limitMs = isMigrating ? maxMigrationMs : stuckAfterMs
     if (cause === 'unfamiliar') limitMs = minuteMs
     if (durationMs < limitMs) continue
 

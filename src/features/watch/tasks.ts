@@ -1,3 +1,11 @@
+/**
+ * Reports failures that nobody is waiting for: tasks of the high-availability (HA) manager, backups and replication
+ * jobs. The first success after a failure is reported too, so that its incident can end.
+ *
+ * Proxmox lists an ended task in many polls, so the ids (UPIDs) of handled failures are stored with the watcher's
+ * state. HA also retries: three starts of VM 100 that fail with the same error are three tasks, but one `task.failed`.
+ * Tasks that ended before watching began are ignored.
+ */
 import { hasSucceeded, withoutQemuArguments } from '../../core/evidence/task-exit.ts'
 import type { Task } from '../../proxmox/port.ts'
 import type { BackupResult } from './backup-results.ts'
@@ -9,14 +17,14 @@ import { findLateBoots } from './open-starts.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
 import type { KnownGuest, ReplicationState, ServiceState, TaskState, WatchState } from './state.ts'
 
-type ServiceNames = Pick<TableDraft<ServiceState>, 'get'>
+type ServiceLookup = Pick<TableDraft<ServiceState>, 'get'>
 
 /** What the HA manager does with guests, as root and without a token. */
 const haTasks = /^((qm|vz)(start|shutdown|stop)|qmigrate|vzmigrate)$/
 const migrations = /^(qmigrate|vzmigrate)$/
 
 /** What an error of Proxmox most likely means: a name that has a text in both languages. The first match wins. */
-const causes: readonly [cause: string, error: RegExp][] = [
+const causePatterns: readonly [cause: string, error: RegExp][] = [
   [
     'storage-missing',
     /storage '[^']*' (does not exist|is not available|is disabled)|no such storage|storage .* is not online/i,
@@ -38,7 +46,7 @@ const causes: readonly [cause: string, error: RegExp][] = [
   ['stopped', /received interrupt|interrupted by signal|unexpected status/i],
 ]
 
-const findCause = (error = ''): string | undefined => causes.find(([, pattern]) => pattern.test(error))?.[0]
+const findCause = (error = ''): string | undefined => causePatterns.find(([, pattern]) => pattern.test(error))?.[0]
 
 /**
  * Reports failed tasks of the HA manager, failed backups, and the first success after either. HA retries a task until it
@@ -47,7 +55,7 @@ const findCause = (error = ''): string | undefined => causes.find(([, pattern]) 
 export function compareTasks(
   before: WatchState,
   { tasks, backups = {}, resources }: ClusterSnapshot,
-  services: ServiceNames,
+  services: ServiceLookup,
   collector: EventCollector,
 ): TaskState {
   const old = before.tasks
@@ -88,7 +96,7 @@ interface Context {
   isCephUnavailable: boolean
   failing: Draft<TaskState['failing'][string]>
   inventory: TableDraft<KnownGuest>
-  services: ServiceNames
+  services: ServiceLookup
   collector: EventCollector
 }
 
@@ -109,13 +117,13 @@ function reportHaFailure(task: Task, guest: string, context: Context): void {
   collector.report('task.failed', guest, details, endtime * 1000)
 }
 
-/** @param logged what the task's log says; empty if it was not read, or if the task ended before its first guest */
-function compareBackup(task: Task, logged: readonly BackupResult[], context: Context): void {
+/** @param loggedResults what the task's log says; empty if it was not read, or if the task ended before its first guest */
+function compareBackup(task: Task, loggedResults: readonly BackupResult[], context: Context): void {
   const { type, node, upid, exit: raw = '', endtime = 0 } = task
-  const results = logged.length > 0 ? logged : resultsWithoutLog(task)
+  const results = loggedResults.length > 0 ? loggedResults : inferResultsFromTask(task)
   for (const result of results) {
     if (result.outcome === 'failed') reportBackupFailure(task, result, context)
-    else for (const guest of possibleSids(result.vmid)) reportSuccess(task, guest, context)
+    else for (const guest of listPossibleSids(result.vmid)) reportSuccess(task, guest, context)
   }
 
   const hasReportedGuest = results.some(({ outcome }) => outcome === 'failed')
@@ -125,7 +133,7 @@ function compareBackup(task: Task, logged: readonly BackupResult[], context: Con
   context.collector.report('backup.failed', node, details, endtime * 1000)
 }
 
-function resultsWithoutLog(task: Task): BackupResult[] {
+function inferResultsFromTask(task: Task): BackupResult[] {
   const { id: vmid, exit: error = '' } = task
   if (!/^\d+$/.test(vmid)) return []
   return [hasSucceeded(task) ? { vmid, outcome: 'done' } : { vmid, outcome: 'failed', error }]
@@ -134,7 +142,7 @@ function resultsWithoutLog(task: Task): BackupResult[] {
 function reportBackupFailure(task: Task, { vmid, error }: { vmid: string; error: string }, context: Context): void {
   const { type, node, upid, endtime = 0 } = task
   const { inventory, services, failing, collector } = context
-  const guest = possibleSids(vmid).find((sid) => inventory.get(sid) ?? services.get(sid)) ?? `vm:${vmid}`
+  const guest = listPossibleSids(vmid).find((sid) => inventory.get(sid) ?? services.get(sid)) ?? `vm:${vmid}`
   failing.set(`${guest} ${type}`, { error, at: endtime })
 
   const details = { node, guest, raw: error, upid, cause: findCause(error), values: describeTask(task, guest, context) }
@@ -158,15 +166,15 @@ function reportSuccess(task: Task, guest: string, context: Context): void {
 }
 
 function describeTask({ type }: Task, guest: string, { inventory }: Context): Record<string, string> {
-  const known = inventory.get(guest)
-  return known ? { type, name: known.name } : { type }
+  const inventoryEntry = inventory.get(guest)
+  return inventoryEntry ? { type, name: inventoryEntry.name } : { type }
 }
 
 /** A task names only the number, which may be that of a VM or of a container. */
-const possibleSids = (vmid: string): string[] => [`vm:${vmid}`, `ct:${vmid}`]
+const listPossibleSids = (vmid: string): string[] => [`vm:${vmid}`, `ct:${vmid}`]
 
-const findHaGuest = ({ id }: Task, services: ServiceNames): string | undefined =>
-  possibleSids(id).find((sid) => services.get(sid) !== undefined)
+const findHaGuest = ({ id }: Task, services: ServiceLookup): string | undefined =>
+  listPossibleSids(id).find((sid) => services.get(sid) !== undefined)
 
 /**
  * A node lists only its newest 25 or so tasks. A failure is forgotten when its node lists others but not this one; while
@@ -179,7 +187,7 @@ function forgetUnlisted(handled: Draft<string>, tasks: readonly Task[]): void {
   handled.keepOnly((upid) => listed.has(upid) || !nodes.has(nodeByUpid[upid] ?? ''))
 }
 
-const listMigratingGuests = (tasks: readonly Task[], services: ServiceNames): string[] =>
+const listMigratingGuests = (tasks: readonly Task[], services: ServiceLookup): string[] =>
   tasks
     .filter(({ type, endtime }) => migrations.test(type) && endtime === undefined)
     .flatMap((task) => findHaGuest(task, services) ?? [])
@@ -196,11 +204,11 @@ export function compareReplication(
 
   for (const { id, guest, failCount, error } of replication.jobs) {
     const old = jobs.get(id)
-    const about = { node: replication.node, guest: `vm:${guest}`, values: { job: id } }
+    const details = { node: replication.node, guest: `vm:${guest}`, values: { job: id } }
     const hasRecovered = failCount === 0 && old?.isReported
     const hasBegunToFail = failCount !== 0 && old?.failCount === 0
-    if (hasRecovered) collector.report('replication.done', id, about)
-    if (hasBegunToFail) collector.report('replication.failed', id, { ...about, raw: error, cause: findCause(error) })
+    if (hasRecovered) collector.report('replication.done', id, details)
+    if (hasBegunToFail) collector.report('replication.failed', id, { ...details, raw: error, cause: findCause(error) })
 
     const isReported = failCount !== 0 && (hasBegunToFail || old?.isReported)
     jobs.set(id, isReported ? { failCount, isReported: true } : { failCount })

@@ -1,4 +1,9 @@
-/** Puts a time in which Quorum was not watching into words, for its message and for `recap`. */
+/**
+ * Words a period in which Quorum was not watching a cluster, for its own chat message and for the `recap` command.
+ *
+ * Events of that period were missed, so the text says what the uptimes reveal: which nodes and guests have restarted
+ * since. It says that nothing has restarted only about what could be read.
+ */
 import { type Bilingual, interpolate, type Locale } from '../../core/language.ts'
 import { commandButton, type Message } from '../../core/message.ts'
 import { formatDuration, timestampMarkup } from '../../core/time.ts'
@@ -47,22 +52,25 @@ export function describeUnwatched({ fromMs, untilMs, restarts }: UnwatchedPeriod
   ]
   if (typeof restarts === 'string') return [...sentences, strings.unknown]
 
-  const add = (template: string, { names, count = names.length }: Pick<NameSample, 'names'> & Partial<NameSample>) => {
-    let listed = names.join(', ')
-    if (count > names.length) listed = interpolate(strings.more, { names: listed, count: count - names.length })
-    if (count > 0) sentences.push(interpolate(template, { names: listed }))
+  const addSentence = (
+    template: string,
+    { names, count = names.length }: Pick<NameSample, 'names'> & Partial<NameSample>,
+  ) => {
+    let nameList = names.join(', ')
+    if (count > names.length) nameList = interpolate(strings.more, { names: nameList, count: count - names.length })
+    if (count > 0) sentences.push(interpolate(template, { names: nameList }))
   }
 
   const { bootedNodes, readNodes, unreadNodes, runningCount, startedGuests, stoppedGuests } = restarts
   const boots = bootedNodes.map(({ name, atMs }) => `${name} (${timestampMarkup(atMs, locale)})`)
-  if (boots.length > 0) add(strings.booted, { names: boots })
-  else if (unreadNodes.length > 0) add(strings.notBooted, { names: readNodes })
+  if (boots.length > 0) addSentence(strings.booted, { names: boots })
+  else if (unreadNodes.length > 0) addSentence(strings.notBooted, { names: readNodes })
   else sentences.push(strings.noneBooted)
-  add(strings.unread, { names: unreadNodes })
+  addSentence(strings.unread, { names: unreadNodes })
 
-  add(strings.started, startedGuests)
+  addSentence(strings.started, startedGuests)
   if (startedGuests.count === 0 && runningCount > 0) sentences.push(strings.noneStarted)
-  add(strings.stopped, stoppedGuests)
+  addSentence(strings.stopped, stoppedGuests)
   return sentences
 }
 

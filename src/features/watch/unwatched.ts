@@ -55,7 +55,7 @@ export function noteUnwatched(
 ): UnwatchedPeriod | undefined {
   if (!followsUnwatchedTime) return previous
 
-  // A watcher that stopped again at once has told nobody, so one message covers both times.
+  // If the previous period has not been announced yet, one message covers both.
   const fromMs = previous?.restarts === 'pending' ? previous.fromMs : nowMs - gapMs
   return { fromMs, untilMs: nowMs, since: watchedMs, restarts: 'pending' }
 }
@@ -69,44 +69,44 @@ export function findRestarts(
   { resources, watchedMs }: ClusterSnapshot,
   nowMs: number,
 ): UnwatchedPeriod {
-  const known = typeof period.restarts === 'string' ? noRestarts(nowMs) : period.restarts
-  const awaitsNodes = known.unreadNodes.length > 0 && nowMs - known.listedAtMs < lateNodesTimeoutMs
+  const restartsSoFar = typeof period.restarts === 'string' ? createEmptyRestarts(nowMs) : period.restarts
+  const awaitsNodes = restartsSoFar.unreadNodes.length > 0 && nowMs - restartsSoFar.listedAtMs < lateNodesTimeoutMs
   if (!awaitsFirstList(period) && !awaitsNodes) return period
 
   const { nodes = [], guests = [] } = resources ?? {}
-  const unread = nodes.filter(({ name }) => !known.readNodes.includes(name))
+  const unread = nodes.filter(({ name }) => !restartsSoFar.readNodes.includes(name))
   const readable = unread.filter((node) => isUp(node) && node.uptime > 0)
   if (readable.length === 0) {
     const isOverdue = period.restarts === 'pending' && watchedMs - period.since >= listOverdueAfterMs
     return isOverdue ? { ...period, restarts: 'unknown' } : period
   }
 
-  const startOf = ({ uptime }: { uptime: number }): number => nowMs - uptime * 1000
+  const getStartMs = ({ uptime }: { uptime: number }): number => nowMs - uptime * 1000
   const names = readable.map(({ name }) => name)
-  const boots = readable.map((node) => ({ name: node.name, atMs: startOf(node) }))
+  const boots = readable.map((node) => ({ name: node.name, atMs: getStartMs(node) }))
 
   const inventory = knownGuestsOf(before)
   const rows = guests.filter(({ node, status }) => names.includes(node) && status !== 'unknown')
   const running = rows.filter(({ uptime }) => uptime > 0)
-  const started = running.filter((row) => startOf(row) > period.fromMs)
+  const started = running.filter((row) => getStartMs(row) > period.fromMs)
   const stopped = rows.filter((row) => {
-    const last = inventory.get(cachedSidOf(row))
-    return row.status === 'stopped' && last?.isRunning && last.stoppedSince === undefined
+    const inventoryEntry = inventory.get(cachedSidOf(row))
+    return row.status === 'stopped' && inventoryEntry?.isRunning && inventoryEntry.stoppedSince === undefined
   })
 
   const restarts: Restarts = {
-    listedAtMs: known.listedAtMs,
-    readNodes: [...known.readNodes, ...names],
+    listedAtMs: restartsSoFar.listedAtMs,
+    readNodes: [...restartsSoFar.readNodes, ...names],
     unreadNodes: unread.map(({ name }) => name).filter((name) => !names.includes(name)),
-    bootedNodes: [...known.bootedNodes, ...boots.filter(({ atMs }) => atMs > period.fromMs)],
-    runningCount: known.runningCount + running.length,
-    startedGuests: addNames(known.startedGuests, started),
-    stoppedGuests: addNames(known.stoppedGuests, stopped),
+    bootedNodes: [...restartsSoFar.bootedNodes, ...boots.filter(({ atMs }) => atMs > period.fromMs)],
+    runningCount: restartsSoFar.runningCount + running.length,
+    startedGuests: addNames(restartsSoFar.startedGuests, started),
+    stoppedGuests: addNames(restartsSoFar.stoppedGuests, stopped),
   }
   return { ...period, restarts }
 }
 
-const noRestarts = (listedAtMs: number): Restarts => ({
+const createEmptyRestarts = (listedAtMs: number): Restarts => ({
   listedAtMs,
   readNodes: [],
   unreadNodes: [],
@@ -121,13 +121,16 @@ function addNames({ names, count }: NameSample, guests: readonly { name?: string
   return { names: [...names, ...added].slice(0, maxNames), count: count + added.length }
 }
 
-/** What the first look after the period found may have happened at any time in it. Only a task has a time of its own. */
+/**
+ * Marks an event from the first polls after the period, because it may have happened at any time in it. An event of a
+ * task is left alone, since it has the task's time.
+ */
 export function markIfUnwatched(event: ClusterEvent, period: UnwatchedPeriod | undefined): ClusterEvent {
   if (!period || event.upid !== undefined) return event
 
   const { fromMs, untilMs, restarts } = period
-  const lookedAtMs = typeof restarts === 'string' ? untilMs + listOverdueAfterMs : restarts.listedAtMs
+  const firstReadAtMs = typeof restarts === 'string' ? untilMs + listOverdueAfterMs : restarts.listedAtMs
   const noticedAtMs = Date.parse(event.since ?? event.at)
-  if (noticedAtMs < untilMs - managerLagMs || noticedAtMs > lookedAtMs) return event
+  if (noticedAtMs < untilMs - managerLagMs || noticedAtMs > firstReadAtMs) return event
   return { ...event, values: { ...event.values, unwatchedSinceMs: fromMs } }
 }

@@ -1,9 +1,17 @@
+/**
+ * Warns when a cluster is one failure away from losing quorum, the majority of votes without which Proxmox allows no
+ * changes.
+ *
+ * Three nodes with one vote each need two votes, so their margin is one node. When one has been offline for a minute,
+ * `quorum.margin` reports that the margin is zero. A QDevice is an external voter that breaks ties; for a cluster with
+ * one, only its connection is watched.
+ */
 import { computeQuorum } from '../../cluster/hosts/quorum.ts'
 import type { EventCollector } from './event-collector.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
 import type { VotesState, WatchState } from './state.ts'
 
-/** A node that reboots, or a QDevice that reconnects, is back before this. */
+/** A node that reboots, or a QDevice that reconnects, is usually back within these times. */
 const marginLostAfterMs = 60_000
 const qdeviceLostAfterMs = 30_000
 

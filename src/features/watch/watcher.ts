@@ -1,3 +1,15 @@
+/**
+ * The loop that watches one Proxmox cluster: it takes a snapshot, compares it with the stored state, and appends the
+ * differences to the event log, from which incidents are made.
+ *
+ * Every worker process runs a watcher, but only the holder of a lease in Redis polls. When the holder dies, its lease
+ * expires and another process continues from the stored state.
+ *
+ * State and events are stored atomically, and only under the current lease. For example, if a process notices that pve2
+ * is offline and dies before `append`, its successor still has pve2 as online and reports the loss itself. After
+ * `append`, it has pve2 as offline and reports nothing. Sharing the snapshot and `onUnwatched` come before `append`, so
+ * they can happen twice.
+ */
 import { pause } from '../../core/pause.ts'
 import type { Comparison } from './compare.ts'
 import type { EventLog, Lease, StoredState } from './event-log.ts'
@@ -14,7 +26,10 @@ interface WatcherOptions {
   clock: { now(): number; steady(): number }
   poll(state: WatchState | undefined, time: PollTime): Promise<ClusterSnapshot>
   compare(state: WatchState | undefined, snapshot: ClusterSnapshot, earlierEvents: number): Comparison
-  /** Gets each new state of an unwatched time before it is stored, so again after a crash. Without it, none is followed up. */
+  /**
+   * Called when a period without a watcher is found or updated. It runs before the state is stored, so a crash can
+   * repeat it. Without this callback, such periods are not reported.
+   */
   onUnwatched?: ((period: UnwatchedPeriod) => Promise<void>) | undefined
   onError(error: unknown): void
   /** Somebody else has written the state in Redis: the watcher starts with a new one. */
@@ -23,8 +38,10 @@ interface WatcherOptions {
 
 /** After a crash of the watcher, another process takes over within this time. */
 const leaseMs = 10_000
+/** How often the holder renews the lease during a poll, and how often the other processes try to get it. */
+const leaseRetryMs = leaseMs / 3
 /** The shortest time between two polls, however often the watcher is woken. */
-const shortestPollMs = 1_000
+const minPollIntervalMs = 1_000
 /** A restart or a takeover delays a poll by less than this. */
 const unwatchedAfterMs = 3 * 60_000
 
@@ -44,16 +61,15 @@ interface LastPoll {
 }
 
 /**
- * Polls one cluster, compares each snapshot with the last state and appends the events to the log. Every worker runs one,
- * and the one that holds the lease polls. A lease instead of a repeating BullMQ job, because a poll needs the connections
- * and the state of the previous one, and a crashed watcher must be replaced within seconds.
+ * Uses a lease instead of a repeating BullMQ job, because a poll needs the connections and the state of the previous
+ * one, and a crashed watcher must be replaced within seconds.
  */
 export class Watcher {
   readonly #options: WatcherOptions
   #session: Session | undefined
   #lastPoll: LastPoll | undefined
   /** `clock.steady()` when `#lastPoll` was last known to be the newest. */
-  #lookedAt = Number.NEGATIVE_INFINITY
+  #lastPollCheckedAt = Number.NEGATIVE_INFINITY
   #running: { stop: AbortController; ended: Promise<void> } | undefined
 
   constructor(options: WatcherOptions) {
@@ -63,7 +79,7 @@ export class Watcher {
   start(): void {
     if (this.#running) return
     const stop = new AbortController()
-    this.#running = { stop, ended: this.#pollUntil(stop.signal) }
+    this.#running = { stop, ended: this.#runLoop(stop.signal) }
   }
 
   /** Finishes the current poll and releases the lease. */
@@ -83,7 +99,7 @@ export class Watcher {
     const session = await this.#openSession()
     if (!session) return false
 
-    const renewal = setInterval(() => void this.#acquireLease().catch(() => {}), leaseMs / 3)
+    const renewal = setInterval(() => void this.#acquireLease().catch(() => {}), leaseRetryMs)
     try {
       await this.#pollAndStore(session)
     } finally {
@@ -95,7 +111,7 @@ export class Watcher {
   async #pollAndStore(session: Session): Promise<void> {
     const { log, poll, compare, clock, onUnwatched } = this.#options
     const steadyAt = clock.steady()
-    const time = this.#pollTime(session, steadyAt)
+    const time = this.#measurePollTime(session, steadyAt)
     const { stored, lease } = session
 
     const snapshot = await poll(stored.state, time)
@@ -115,23 +131,23 @@ export class Watcher {
 
     session.hasPolled = true
     this.#lastPoll = { at: time.at, steadyAt }
-    this.#lookedAt = steadyAt
+    this.#lastPollCheckedAt = steadyAt
   }
 
   /**
-   * A wall clock that jumps ahead ends the lease and makes the last poll look old. So each poll is dated once, when it is first
-   * seen, and never before the previous look.
+   * Converts the time of the newest stored poll to the monotonic clock. A wall clock that jumps ahead would make that
+   * poll seem old, so it is converted only once, and never to a time before the previous check.
    */
-  #noteLastPoll(at: number | undefined): void {
+  #trackLastPoll(at: number | undefined): void {
     const { clock } = this.#options
     const now = clock.steady()
     if (at === undefined) {
       this.#lastPoll = undefined
     } else if (at !== this.#lastPoll?.at) {
       const ageMs = Math.max(0, clock.now() - at)
-      this.#lastPoll = { at, steadyAt: Math.max(now - ageMs, this.#lookedAt) }
+      this.#lastPoll = { at, steadyAt: Math.max(now - ageMs, this.#lastPollCheckedAt) }
     }
-    this.#lookedAt = now
+    this.#lastPollCheckedAt = now
   }
 
   /** Another process has taken over. The next session begins with the state that it stored. */
@@ -147,23 +163,23 @@ export class Watcher {
     const lease = await this.#acquireLease()
     if (!lease) {
       this.#closeSession()
-      this.#noteLastPoll(await this.#options.log.lastPolledAt())
+      this.#trackLastPoll(await this.#options.log.lastPolledAt())
       return undefined
     }
     if (this.#session?.lease.token === lease.token) return this.#session
 
     const { log, clock, onForged } = this.#options
-    const [stored, last] = await Promise.all([log.loadState(), log.lastPoll()])
+    const [stored, lastPoll] = await Promise.all([log.loadState(), log.lastPoll()])
     if (stored.isForged) onForged()
 
-    this.#noteLastPoll(last?.at)
+    this.#trackLastPoll(lastPoll?.at)
     // Polls without changes store no state but count as watched.
-    const watchedMs = stored.state ? Math.max(stored.state.watchedMs, last?.watchedMs ?? 0) : 0
+    const watchedMs = stored.state ? Math.max(stored.state.watchedMs, lastPoll?.watchedMs ?? 0) : 0
     this.#session = { lease, stored, start: { clock: clock.steady(), watchedMs }, hasPolled: false }
     return this.#session
   }
 
-  #pollTime({ start, hasPolled }: Session, now: number): PollTime {
+  #measurePollTime({ start, hasPolled }: Session, now: number): PollTime {
     const { clock, pollMs, onUnwatched } = this.#options
     const elapsedMs = now - (this.#lastPoll?.steadyAt ?? now)
     const gapMs = Math.round(hasPolled ? elapsedMs : Math.max(elapsedMs, pollMs))
@@ -173,7 +189,7 @@ export class Watcher {
     return time
   }
 
-  async #pollUntil(stop: AbortSignal): Promise<void> {
+  async #runLoop(stop: AbortSignal): Promise<void> {
     const { clock, log, onError, pollMs } = this.#options
 
     // A webhook from Proxmox wakes the watcher, which then polls before its regular time.
@@ -197,8 +213,8 @@ export class Watcher {
       const remainingMs = (ms: number) => Math.max(0, ms - (clock.steady() - startedAt))
       sleep = new AbortController()
       if (isWoken) sleep.abort()
-      await pause(remainingMs(isWatching ? pollMs : leaseMs / 3), sleep.signal)
-      if (!stop.aborted) await pause(remainingMs(Math.min(shortestPollMs, pollMs)), stop)
+      await pause(remainingMs(isWatching ? pollMs : leaseRetryMs), sleep.signal)
+      if (!stop.aborted) await pause(remainingMs(Math.min(minPollIntervalMs, pollMs)), stop)
     }
     unsubscribe()
   }

@@ -1,3 +1,10 @@
+/**
+ * Turns the problems that Ceph, the cluster's distributed storage, shows in each snapshot into events.
+ *
+ * Ceph heals many problems by itself, so each has a grace time. A disk daemon (OSD) that restarts within it causes no
+ * event; one that stays down causes `ceph.osd-down`, and later `ceph.osd-up`. The time at which a problem was first
+ * seen is stored, so the grace time continues when another process takes over.
+ */
 import { Draft } from '../copy-on-write.ts'
 import type { EventCollector } from '../event-collector.ts'
 import type { WatchState } from '../state.ts'

@@ -1,3 +1,10 @@
+/**
+ * Decides which problems one reading of Ceph shows, and how long each must last before it is reported.
+ *
+ * Ceph keeps several copies of the data on OSDs (one daemon for each disk), coordinated by monitors, of which a
+ * majority must agree. It names its problems with health checks such as `OSD_FULL`. A reading that says nothing about a
+ * kind of problem gives `unknown` instead of an empty list: silent monitors do not prove that a failed OSD is back.
+ */
 import { isPaused, listCountedChecks } from '../../../cluster/ceph/problems.ts'
 import { judgeRedundancy } from '../../../cluster/ceph/redundancy.ts'
 import type { CephCheck, CephStatus } from '../../../proxmox/replies/ceph-status.ts'
@@ -24,7 +31,7 @@ export interface Finding {
   graceMs: number
   node?: string
   values?: Record<string, string | number>
-  /** It is not worth a report, but one that was made is not over. */
+  /** A minor finding is not reported, but keeps an already reported problem open. */
   isMinor?: boolean
 }
 
@@ -37,7 +44,10 @@ const urgentGraceMs = 60_000
 const graceMs = 5 * 60_000
 /** People set flags for maintenance. After a day they have probably forgotten them. */
 const flagGraceMs = 24 * 3600_000
-/** The time to buy disks. The warning ends at the larger figure, so that a forecast near the limit does not flap. */
+/**
+ * Two weeks leave time to buy disks. The warning ends at the larger figure, so that a forecast near the limit does not
+ * flap.
+ */
 const fullSoonDays = { begins: 14, ends: 21 }
 
 const fullCodes = ['OSD_FULL', 'POOL_FULL']
@@ -90,7 +100,7 @@ export function findProblems(
       return findLackOfSpace(status, storages)
     case 'ceph.unhealthy':
       return listCountedChecks(status)
-        .filter(needsPerson)
+        .filter(needsAttention)
         .map(({ code, message }) => ({
           item: code,
           graceMs: code === 'OSDMAP_FLAGS' ? flagGraceMs : graceMs,
@@ -99,7 +109,7 @@ export function findProblems(
   }
 }
 
-function needsPerson(check: CephCheck): boolean {
+function needsAttention(check: CephCheck): boolean {
   const hasOwnKind = fullCodes.includes(check.code) || stopsAccess(check)
   return !hasOwnKind && (check.severity === 'HEALTH_ERR' || seriousCodes.includes(check.code))
 }

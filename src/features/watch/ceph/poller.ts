@@ -1,3 +1,9 @@
+/**
+ * Reads Ceph, the cluster's distributed storage, for the watcher, with as few requests as possible.
+ *
+ * The status is read every 10 seconds, the list of OSDs (disk daemons) only while one is down, and the usage history
+ * for the forecast of free space every 30 minutes. A cluster without Ceph is asked again every 10 minutes.
+ */
 import { type CephReader, type CephReading, chooseCephNode, isCephType, readCeph } from '../../../cluster/ceph/read.ts'
 import { judgeRedundancy } from '../../../cluster/ceph/redundancy.ts'
 import { type CephStorageUsage, readStorageUsage } from '../../../cluster/ceph/status/status-details.ts'
@@ -22,7 +28,7 @@ const forecastIntervalMs = 30 * 60_000
 /** How often a cluster without Ceph is asked whether it has one by now. A new Ceph storage ends the wait. */
 const probeIntervalMs = 10 * 60_000
 
-/** Reads Ceph for the watcher: its status, the list of OSDs only while one is down, and seldom the forecasts. */
+/** Keeps its due times in memory, so each process has its own schedule. */
 export class CephPoller {
   readonly #proxmox: CephRequests
   #storageRows: StorageRows = []
