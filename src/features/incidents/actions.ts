@@ -1,9 +1,17 @@
+/**
+ * What people do to an incident (acknowledge, take over, add a note, resolve), as pure functions that return its next
+ * version.
+ *
+ * An acknowledgement means "I am working on it": it stops further alerts until it expires, after an hour by default. A
+ * click can be delivered again after a crash, so each action carries an id, `once`, which is stored in the timeline. An
+ * action whose id is already there changes nothing.
+ */
 import type { Identity } from '../../core/roles.ts'
 import type { Act, ActionResult, Incident, Notification, PersonAction } from './incidents.ts'
 import { append, raiseVersion } from './timeline.ts'
 
 /** How long an acknowledgement is valid unless the person says otherwise. */
-const ackForMs = 60 * 60_000
+const defaultAckDurationMs = 60 * 60_000
 
 /**
  * Applies what a person does. Notes are always accepted. The first acknowledgement and the first resolution win; others
@@ -33,7 +41,7 @@ export function applyAction(
   const colleague = hasValidAck && !samePerson(ack.by, by) ? ack.by : undefined
   if (colleague !== undefined && action.kind === 'ack') return { done: false, why: 'acknowledged', incident }
 
-  const until = new Date(now + (action.forMs ?? ackForMs)).toISOString()
+  const until = new Date(now + (action.forMs ?? defaultAckDurationMs)).toISOString()
   const recorded = record({ kind: 'ack', until, from: colleague })
   return { done: true, incident: { ...recorded, state: 'acknowledged', ack: { by, at, until }, firstAckAt } }
 }

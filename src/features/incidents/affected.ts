@@ -1,4 +1,12 @@
-/** Tracks the guests that an incident affects: which of them are down, since when, and for how long in all. */
+/**
+ * Tracks the guests (VMs and containers) that an incident affects: which are down, since when, and for how long in
+ * total.
+ *
+ * Two inputs meet here. An `ObservedGuest` is what the cluster shows at this moment; an `Affected` is the incident's
+ * own record, with the state `down`, `running`, or `off` (stopped on purpose). For example, when pve1 fails, its
+ * running VM 100 is added as `down`. It stays so when Proxmox's high availability (HA) assigns it to pve2, and becomes
+ * `running`, with its downtime, when it has started there.
+ */
 import type { ClusterEvent, EventKind } from '../../core/cluster-events.ts'
 import type { GuestCondition } from '../../core/evidence/guest-condition.ts'
 import { quote } from '../../core/observed.ts'
@@ -13,7 +21,7 @@ export interface ObservedGuest {
   node: string
   /** Whether it works. This is unknown while its node does not answer, and while it starts or is held for a moment. */
   running: boolean | undefined
-  /** The judge's verdict, from which `running` follows. Absent if the cluster could not be read. */
+  /** The result of `judgeGuest`, from which `running` follows. Absent if the cluster could not be read. */
   condition?: GuestCondition
   /** A task is migrating this VM. */
   isMigrating?: boolean
@@ -41,9 +49,9 @@ export interface ObservedGuest {
 
 export const maxAffected = 200
 /** HA states of a guest that was stopped on request. */
-const stoppedOnRequest = new Set(['stopped', 'request_stop', 'stopping', 'disabled'])
+const stoppedHaStates = new Set(['stopped', 'request_stop', 'stopping', 'disabled'])
 
-export const isStoppedByHa = ({ haState = '' }: ObservedGuest): boolean => stoppedOnRequest.has(haState)
+export const isStoppedByHa = ({ haState = '' }: ObservedGuest): boolean => stoppedHaStates.has(haState)
 
 /** Why a guest does not work although it has a process. */
 export function findTrouble({ running, condition = 'stopped', listedStatus = '' }: ObservedGuest): Trouble | undefined {
@@ -58,18 +66,18 @@ export function findTrouble({ running, condition = 'stopped', listedStatus = '' 
 export function addGuests(
   incident: Incident,
   guests: readonly ObservedGuest[],
-  update: (guest: Affected, seen: ObservedGuest) => Affected,
+  update: (guest: Affected, observed: ObservedGuest) => Affected,
 ): Incident {
-  const affected = new Map(incident.affected.map((known) => [known.guest, known]))
-  for (const seen of guests) {
-    const { guest, name, node, haState, isTied, waitsForMaintenance, isStartUnverified } = seen
-    const known = affected.get(guest)
-    const hasRun = seen.running || seen.ranBefore || known?.state === 'running'
-    if (!hasRun || isStoppedByHa(seen)) continue
+  const affected = new Map(incident.affected.map((recorded) => [recorded.guest, recorded]))
+  for (const observed of guests) {
+    const { guest, name, node, haState, isTied, waitsForMaintenance, isStartUnverified } = observed
+    const recorded = affected.get(guest)
+    const hasRun = observed.running || observed.ranBefore || recorded?.state === 'running'
+    if (!hasRun || isStoppedByHa(observed)) continue
 
-    const added: Affected = { guest, name, state: 'running', from: node, createdAtMs: seen.replacedAt }
-    const before = known && !known.isDeleted ? known : added
-    affected.set(guest, update({ ...before, node, haState, isTied, waitsForMaintenance, isStartUnverified }, seen))
+    const added: Affected = { guest, name, state: 'running', from: node, createdAtMs: observed.replacedAt }
+    const before = recorded && !recorded.isDeleted ? recorded : added
+    affected.set(guest, update({ ...before, node, haState, isTied, waitsForMaintenance, isStartUnverified }, observed))
   }
   return { ...incident, affected: [...affected.values()] }
 }
@@ -95,7 +103,7 @@ export function markRunning(guest: Affected, startedAtMs: number, { openedAt }: 
 }
 
 /** The state of the guest after an event. Events that are not listed do not change it. */
-const statesAfter: Partial<Record<EventKind, { state: Affected['state']; haState?: string }>> = {
+const stateAfterEvent: Partial<Record<EventKind, { state: Affected['state']; haState?: string }>> = {
   'guest.recovered': { state: 'down', haState: 'started' },
   'guest.error': { state: 'down', haState: 'error' },
   'guest.no-target': { state: 'down', haState: 'recovery' },
@@ -120,11 +128,16 @@ export function updateGuest(incident: Incident, event: ClusterEvent, guests: rea
   if (!before && !takesNewGuests) return incident
   if (before?.isDeleted) return incident
 
-  const seen = guests.find(({ guest }) => guest === sid)
-  const known = before ?? { guest: sid, state: toState(seen), downSince: event.at, createdAtMs: seen?.replacedAt }
-  const after = applyEvent(known, event, seen, incident)
+  const observed = guests.find(({ guest }) => guest === sid)
+  const recorded = before ?? {
+    guest: sid,
+    state: toState(observed),
+    downSince: event.at,
+    createdAtMs: observed?.replacedAt,
+  }
+  const after = applyEvent(recorded, event, observed, incident)
 
-  // The guests of a resolved incident are not read again, so one that it took for down would stay so for good.
+  // A resolved incident no longer reads its guests, so a guest marked as down now would stay down forever.
   const isNewlyNotRunning = after.state !== 'running' && before?.state !== 'down'
   if (incident.state === 'resolved' && isNewlyNotRunning) return incident
 
@@ -134,28 +147,28 @@ export function updateGuest(incident: Incident, event: ClusterEvent, guests: rea
 
 /** A failed backup, replication or shutdown does not tell whether the guest runs. Guests that died or froze are problems of their own. */
 function tellsWhetherGuestRuns({ kind, values }: ClusterEvent): boolean {
-  const isAboutCopy = /^(backup|replication)\./.test(kind)
+  const isBackupOrReplication = /^(backup|replication)\./.test(kind)
   const isAboutStopTask = /(shutdown|stop)$/.test(String(values?.type))
-  return !isAboutCopy && !isAboutStopTask && !isFaultEvent({ kind })
+  return !isBackupOrReplication && !isAboutStopTask && !isFaultEvent({ kind })
 }
 
 function applyEvent(
-  known: Affected,
+  recorded: Affected,
   event: ClusterEvent,
-  seen: ObservedGuest | undefined,
+  observed: ObservedGuest | undefined,
   incident: Incident,
 ): Affected {
   const { kind, values } = event
-  const haState = statesAfter[kind]?.haState ?? known.haState ?? seen?.haState
-  const reportedName = typeof values?.name === 'string' ? values.name : seen?.name
+  const haState = stateAfterEvent[kind]?.haState ?? recorded.haState ?? observed?.haState
+  const reportedName = typeof values?.name === 'string' ? values.name : observed?.name
   const nodeAfterMove = kind === 'guest.move-failed' ? event.from : event.to
 
   return {
-    ...applyState(known, event, seen, incident),
+    ...applyState(recorded, event, observed, incident),
     haState: kind === 'guest.unmanaged' ? undefined : haState,
-    name: known.name ?? reportedName,
-    from: known.from ?? event.from ?? event.node,
-    node: nodeAfterMove ?? event.node ?? known.node,
+    name: recorded.name ?? reportedName,
+    from: recorded.from ?? event.from ?? event.node,
+    node: nodeAfterMove ?? event.node ?? recorded.node,
   }
 }
 
@@ -165,20 +178,20 @@ const sameDowntimeSeconds = 5
 function applyState(
   guest: Affected,
   event: ClusterEvent,
-  seen: ObservedGuest | undefined,
+  observed: ObservedGuest | undefined,
   incident: Incident,
 ): Affected {
-  switch (statesAfter[event.kind]?.state) {
+  switch (stateAfterEvent[event.kind]?.state) {
     case 'off':
       return { ...markDown(guest, event.at), state: 'off' }
     case 'down': {
       // HA also freezes guests that keep running, while its service on their node restarts.
-      const runsWhileFrozen = event.kind === 'guest.frozen' && seen?.running === true
+      const runsWhileFrozen = event.kind === 'guest.frozen' && observed?.running === true
       return runsWhileFrozen ? guest : markDown(guest, event.at)
     }
     case 'running': {
       // HA also moves guests that are stopped, and a guest can fail again before its start is reported.
-      const isNotSeenRunning = seen !== undefined && seen.running !== true
+      const isNotSeenRunning = observed !== undefined && observed.running !== true
       const isOutdated = guest.state === 'down' && event.at < (guest.downSince ?? '')
       return isNotSeenRunning || isOutdated ? guest : applyStart(guest, event, incident)
     }
@@ -196,9 +209,9 @@ function applyStart(guest: Affected, { at, downSeconds, planned }: ClusterEvent,
   return planned || isSameDowntime ? { ...running, downSeconds } : running
 }
 
-function toState(seen: ObservedGuest | undefined): Affected['state'] {
-  if (seen?.running === undefined || seen.condition === 'start-failed') return 'down'
-  return seen.running ? 'running' : 'off'
+function toState(observed: ObservedGuest | undefined): Affected['state'] {
+  if (observed?.running === undefined || observed.condition === 'start-failed') return 'down'
+  return observed.running ? 'running' : 'off'
 }
 
 /** The guests that ran before the incident and do not run again yet. */

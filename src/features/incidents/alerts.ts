@@ -1,3 +1,10 @@
+/**
+ * Decides when an existing incident alerts people again, without waking them for every repetition.
+ *
+ * Nothing is sent from here. An incident counts its `alerts`, and the on-call notifier starts its escalation afresh
+ * whenever that number rises. For example, a warning that turns critical alerts again even if it was acknowledged. A
+ * node that drops out again a minute after its return does not alert the person who has acknowledged its loss.
+ */
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { clockSlackMs } from '../../core/time.ts'
 import { isWorse } from '../watch/severity.ts'
@@ -12,7 +19,7 @@ const returnsSoonMs = 2 * 60_000
 /** Of a problem that comes and goes within this time, only the first return alerts people. */
 const flappingMs = 5 * 60_000
 /** If a problem stays for this long after it returned, an acknowledgement from before no longer counts. */
-const returnedForGoodMs = flappingMs
+const lastingReturnMs = flappingMs
 
 const hasValidAcknowledgement = ({ ack }: Incident, now: number): boolean =>
   ack !== undefined && Date.parse(ack.until) > now
@@ -82,9 +89,9 @@ export function expireAcknowledgement(incident: Incident, now: number): Incident
   const { state, ack, reopenedAt } = incident
   if (state !== 'acknowledged' || !ack) return incident
 
-  const hasReturnedForGood =
-    reopenedAt !== undefined && reopenedAt > ack.at && now - Date.parse(reopenedAt) >= returnedForGoodMs
-  if (hasValidAcknowledgement(incident, now) && !hasReturnedForGood) return incident
+  const isLastingReturn =
+    reopenedAt !== undefined && reopenedAt > ack.at && now - Date.parse(reopenedAt) >= lastingReturnMs
+  if (hasValidAcknowledgement(incident, now) && !isLastingReturn) return incident
 
   const act = { kind: 'expired', by: ack.by } as const
   return alertAgain(append(incident, { at: new Date(now).toISOString(), act }), now)

@@ -1,3 +1,14 @@
+/**
+ * Folds the watcher's events into incidents. An incident groups related problems, such as a failed node and the guests
+ * that went down with it, and is resolved when all of them are over.
+ *
+ * For example, `node.lost` opens an incident and marks the node's guests as down, `guest.running` marks one as up
+ * again, and `node.back` ends the problem. The incident resolves when all its guests are seen running at once. An event
+ * that needs no action and joins no incident becomes a "notice", which is shown but alerts nobody.
+ *
+ * Nothing is stored here. An incident's id is derived from its first event, and an event whose key is already in a
+ * timeline is skipped, so the same events can be applied again after a crash.
+ */
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { isWorse, type Severities, withSeverity } from '../watch/severity.ts'
 import { addGuests, guestsStillDown, markDown, type ObservedGuest, updateGuest } from './affected.ts'
@@ -25,12 +36,7 @@ export interface Context extends Partial<ClusterReading> {
   makeId(value: unknown): string
 }
 
-/**
- * Applies events to the incidents of their cluster; returns the new and the changed ones. Pure: the same events give the
- * same incidents with the same ids, so it can be repeated after a crash.
- *
- * @param before open incidents, and those that ended lately
- */
+/** Returns the new and the changed incidents. `before` has the open incidents and those that ended lately. */
 export function applyEvents(
   before: readonly Incident[],
   events: readonly ClusterEvent[],
@@ -66,21 +72,21 @@ function applyEvent(
   const isApplied = all.some(({ timeline }) => timeline.some((entry) => entry.event?.key === event.key))
   if (isApplied) return
 
-  const found = findIncidentFor(all, event)
+  const match = findIncidentFor(all, event)
   // Somebody has resolved the incident long ago, or there never was one.
-  if (!found && endsFault(event)) return
+  if (!match && endsFault(event)) return
 
-  const before = found?.incident ?? newIncident(event, all, context)
+  const before = match?.incident ?? createIncident(event, all, context)
   let incident = append({ ...before, lastAt: later(before.lastAt, event.at) }, { at: event.at, event }, appendOptions)
-  if (found?.rule.reopens) incident = reopen(incident, now)
+  if (match?.rule.reopens) incident = reopen(incident, now)
   incident = updateGuest(incident, event, guests)
 
   if (incident.state !== 'resolved' && event.severity !== 'info') {
-    const problem = newProblem(incident, event)
+    const problem = findNewProblem(incident, event)
     if (problem) incident = addProblem(incident, problem, event, guests ?? [])
     const isMoreSevere = !isHarmless(event) && isWorse(event.severity, incident.severity)
     if (isMoreSevere) incident = { ...incident, severity: event.severity }
-    if (found && mustAlert(before, event, problem, now)) incident = alertAgain(incident, now)
+    if (match && mustAlert(before, event, problem, now)) incident = alertAgain(incident, now)
   }
 
   if (event.kind === 'node.lost' || beginsOutage(event)) incident = continueDowntimes(incident, all)
@@ -102,7 +108,7 @@ export const nameIncident = (
   makeId: Context['makeId'],
 ): string => `i-${makeId(['incident', cluster, key]).toLowerCase().slice(0, 8)}`
 
-function newIncident(event: ClusterEvent, others: readonly Incident[], context: Context): Incident {
+function createIncident(event: ClusterEvent, others: readonly Incident[], context: Context): Incident {
   const { kind, cluster, at, severity } = event
   const subject = subjectOf(event)
   const isNotice = severity === 'info'
@@ -131,7 +137,7 @@ function newIncident(event: ClusterEvent, others: readonly Incident[], context: 
 }
 
 /** The problem that the event begins, unless the incident has it already. */
-function newProblem(incident: Incident, event: ClusterEvent): Problem | undefined {
+function findNewProblem(incident: Incident, event: ClusterEvent): Problem | undefined {
   const problem = problemOf(event)
   const isKnown = incident.problems.some((known) => known.key === problem?.key && isActive(known))
   // A failed node also takes its votes along. That is not a problem of its own.
@@ -149,8 +155,8 @@ function addProblem(
   const incident = { ...before, problems: [...before.problems, problem] }
   const since = event.since ?? event.at
   if (problem.key === `node ${incident.node}`) {
-    const lost = guests.filter(({ node }) => node === incident.node)
-    return addGuests(incident, lost, (guest) => markDown(guest, since))
+    const guestsOnNode = guests.filter(({ node }) => node === incident.node)
+    return addGuests(incident, guestsOnNode, (guest) => markDown(guest, since))
   }
 
   if (!beginsOutage(event)) return incident
@@ -200,16 +206,16 @@ export function resolveIfOver(
 function showsRecovery({ isQuorate, nodes = [], guests = [] }: Partial<ClusterReading>, incident: Incident): boolean {
   if (incident.cephOutage) return false
   if (isQuorate === false || nodes.some(({ name, answers }) => name === incident.node && !answers)) return false
-  const running = new Set(guests.filter((seen) => seen.running).map(({ guest }) => guest))
+  const running = new Set(guests.filter((observed) => observed.running).map(({ guest }) => guest))
   return incident.affected.every(({ guest, state }) => state === 'off' || running.has(guest))
 }
 
 /** HA moves guests back to their preferred node within this time after it returned, or not at all. */
-const failbackMs = 120_000
+const failbackWindowMs = 120_000
 
 function mayFailBack({ node, problems, affected, lastAt }: Incident, at: string): boolean {
   const hasReturned = problems.some(({ key }) => key === `node ${node}`)
   const haGuestsOfNode = affected.filter(({ haState, from }) => haState && from === node)
   const isElsewhere = haGuestsOfNode.some((guest) => guest.node && guest.node !== node)
-  return hasReturned && isElsewhere && msBetween(lastAt, at) < failbackMs
+  return hasReturned && isElsewhere && msBetween(lastAt, at) < failbackWindowMs
 }

@@ -1,4 +1,11 @@
-/** One incident collects several problems of Ceph. Its card is about the worst one that is not over. */
+/**
+ * Writes what an incident's chat card says about Ceph, the cluster's distributed storage.
+ *
+ * One incident can collect several Ceph problems, and its card leads with the worst one that is not over. Ceph also
+ * appears on the card of a failed node, whose disks held copies of the data. Normally the node's advice comes first
+ * there; while Ceph serves no data at all, Ceph's does. An "outlook" is the card's summary: what is broken, what
+ * happens next, and what to do.
+ */
 import { interpolate } from '../../core/language.ts'
 import { formatDay, formatDuration } from '../../core/time.ts'
 import { endKinds, type ProblemKind } from '../watch/ceph/findings.ts'
@@ -16,18 +23,18 @@ const maxSentences = 5
 export const isCephIncident = ({ kind }: Incident): boolean => kind in endKinds
 
 /** The events whose problems are not over, the worst first. */
-function openEvents({ timeline }: Incident): IncidentEvent[] {
+function listOpenEvents({ timeline }: Incident): IncidentEvent[] {
   const events = timeline.flatMap(({ event }) => event ?? [])
-  return Object.entries(endKinds).flatMap(([begins, ends]) => {
-    const related = events.filter(({ kind }) => kind === begins || kind === ends)
+  return Object.entries(endKinds).flatMap(([beginKind, endKind]) => {
+    const related = events.filter(({ kind }) => kind === beginKind || kind === endKind)
     const newestByItem = new Map(related.map((event) => [event.values?.item, event]))
-    return [...newestByItem.values()].filter(({ kind }) => kind === begins)
+    return [...newestByItem.values()].filter(({ kind }) => kind === beginKind)
   })
 }
 
 export function cephTitle(incident: Incident, context: RenderContext): string {
   const ends = Object.values(endKinds).flatMap((kind) => newestEvent(incident, kind) ?? [])
-  const event = openEvents(incident)[0] ?? newestEvent(incident, 'ceph.recovered') ?? ends[0]
+  const event = listOpenEvents(incident)[0] ?? newestEvent(incident, 'ceph.recovered') ?? ends[0]
   const line = event ? eventText(event, incident, context) : 'Ceph'
   return incident.state === 'resolved' ? interpolate(context.strings.incidents.resolvedTitle, { line }) : line
 }
@@ -45,7 +52,7 @@ export function withCeph(outlook: IncidentOutlook, incident: Incident, context: 
   const outage = cephOutageOf(incident)
   if (outage) return leadWithOutage(outlook, outage, incident, context)
 
-  const [worst] = openEvents(incident)
+  const [worst] = listOpenEvents(incident)
   if (!worst) return outlook
 
   const ceph = cephOutlook(incident, context)
@@ -75,14 +82,14 @@ function leadWithOutage(
 
 function chooseAdvice({ kind, values }: IncidentEvent, { language }: RenderContext): { next: string; action: string } {
   const { advice, startMonitors } = cephEventTexts[language]
-  const usual = advice[kind as ProblemKind]
-  return values?.monitors === 'no-quorum' ? { ...usual, action: startMonitors } : usual
+  const defaultAdvice = advice[kind as ProblemKind]
+  return values?.monitors === 'no-quorum' ? { ...defaultAdvice, action: startMonitors } : defaultAdvice
 }
 
 export function cephOutlook(incident: Incident, context: RenderContext): IncidentOutlook {
   const texts = cephEventTexts[context.language]
   const commands = [{ line: 'ceph status', label: texts.statusButton }]
-  const [worst, ...others] = openEvents(incident)
+  const [worst, ...others] = listOpenEvents(incident)
   if (!worst) return { broken: '', next: '', action: '', commands }
 
   const sentences = others.slice(0, maxSentences).map((event) => `${eventText(event, incident, context)}.`)

@@ -1,3 +1,11 @@
+/**
+ * Shows colleagues what somebody changes from a direct message during an incident.
+ *
+ * A person who is paged may type `vm start web1` in their private chat with the bot, where nobody else sees it. Each
+ * such command (an "order") gets a trace: a message in the incident's thread, in every channel of the cluster, that
+ * says who asked for what and is edited as the job goes on. A trace's key is made from the order's card and the
+ * channel, so repeating `begin` after a crash posts no second one.
+ */
 import { isDirectMessage } from '../../core/direct-messages.ts'
 import { type Bilingual, interpolate } from '../../core/language.ts'
 import type { Message, State, Target } from '../../core/message.ts'
@@ -46,10 +54,7 @@ const strings: Bilingual<TraceStrings> = {
 
 const traceKey = (card: string, target: Target): string => `trace-${card}.${target.replace(':', '.')}`
 
-/**
- * Colleagues do not see a direct message. So each change that is asked for there has a line in the thread of the incident, in
- * every channel of the cluster, which says who, what, and how it went.
- */
+/** `begin` posts the traces of an order, and `follow` keeps them up to date. */
 export class ChangeTraces {
   readonly #options: Options
 
@@ -90,13 +95,16 @@ export class ChangeTraces {
       const { language = 'en' } = trace
       const outcome = interpolate(strings[language].outcomes[message.state] ?? '{title}', { title: message.title })
       const text = [outcome, message.error?.says].filter(Boolean).join('\n')
-      const shown: Message = { ...trace.message, state: message.state, text }
+      const updatedMessage: Message = { ...trace.message, state: message.state, text }
       const thread = trace.thread!
-      await outbox.put({ key: trace.key, target: channel, thread, message: shown, language, order: version })
+      await outbox.put({ key: trace.key, target: channel, thread, message: updatedMessage, language, order: version })
     }
   }
 
-  /** The thread tells by itself what was done to the incident, and what needs no role is a person's own setting. */
+  /**
+   * Changes to the incident itself are in its thread anyway, and commands that need no role change only personal
+   * settings.
+   */
   #needsTrace({ path, cluster }: Order): boolean {
     const { role } = this.#options.catalogue.commandAt(path)
     return cluster !== '' && role !== 'anyone' && !path.startsWith('incident ')

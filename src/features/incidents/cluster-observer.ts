@@ -1,3 +1,10 @@
+/**
+ * Supplies incidents with the state of their guests, both now and before the failure.
+ *
+ * Proxmox alone cannot tell what a failure has hit: it lists the guests of an offline node with an outdated or
+ * `unknown` status. So each reading is combined with the watcher's inventory, which remembers the names and which
+ * guests ran. If the cluster does not answer in time, the inventory alone is used, so that the alert still goes out.
+ */
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { observe } from '../../core/observed.ts'
 import { knownGuestsOf } from '../watch/inventory.ts'
@@ -20,7 +27,7 @@ interface Options {
   signal: AbortSignal
 }
 
-/** An alert waits for the reading, so it is rather sent with what is known from before. */
+/** An alert waits for this reading, so the timeout is short. */
 const alertTimeoutMs = 1500
 const refreshTimeoutMs = 6000
 const refreshIntervalMs = 6000
@@ -45,13 +52,13 @@ export class ClusterObserver {
     if (incidents.length === 0 || !isDue) return {}
     this.#lastRefresh = { now, incidentNow }
 
-    const wanted = new Set(incidents.flatMap(listAffectedGuests))
-    const isWanted = (guest: string): boolean => wanted.has(guest)
+    const wantedGuests = new Set(incidents.flatMap(listAffectedGuests))
+    const isWanted = (guest: string): boolean => wantedGuests.has(guest)
     const reading = await observe(readCluster({ isWanted, timeoutMs: refreshTimeoutMs, signal }))
     return reading.isKnown ? distrustLostNodes(reading.value, incidents) : {}
   }
 
-  /** HA and tasks know a guest by its number alone, which tells people little. */
+  /** Adds guests' names to events, because Proxmox's HA and tasks identify a guest only by its number. */
   async addGuestNames(events: readonly ClusterEvent[]): Promise<readonly ClusterEvent[]> {
     const lacksName = ({ guest, values }: ClusterEvent): boolean => guest !== undefined && values?.name === undefined
     if (!events.some(lacksName)) return events
@@ -68,10 +75,13 @@ export class ClusterObserver {
     const { readCluster, readWatchState, signal } = this.#options
     if (!events.some(needsReading)) return {}
 
-    const open = incidents.filter(({ state }) => state !== 'resolved')
-    const wanted = new Set([...events.flatMap(({ guest }) => guest ?? []), ...open.flatMap(listAffectedGuests)])
+    const openIncidents = incidents.filter(({ state }) => state !== 'resolved')
+    const wantedGuests = new Set([
+      ...events.flatMap(({ guest }) => guest ?? []),
+      ...openIncidents.flatMap(listAffectedGuests),
+    ])
     const isOutage = events.some(beginsOutage)
-    const isWanted = (guest: string): boolean => isOutage || wanted.has(guest)
+    const isWanted = (guest: string): boolean => isOutage || wantedGuests.has(guest)
 
     const state = await readWatchState()
     const known = knownGuestsOf(state)
@@ -80,13 +90,13 @@ export class ClusterObserver {
       const reading = await readCluster({ isWanted, checksVisibility, timeoutMs: alertTimeoutMs, signal })
       return { ...reading, guests: reading.guests.map((observed) => addHistory(observed, known.get(observed.guest))) }
     } catch {
-      return recallCluster(state, known, events)
+      return buildReadingFromInventory(state, known, events)
     }
   }
 }
 
 /** Stands in for a cluster that cannot be read, with what the watcher last knew of it. */
-function recallCluster(
+function buildReadingFromInventory(
   state: Partial<WatchState>,
   known: ReadonlyMap<string, KnownGuest>,
   events: readonly ClusterEvent[],

@@ -1,3 +1,10 @@
+/**
+ * The table of what each kind of cluster event means for incidents: which problem it begins, and which it ends.
+ *
+ * A problem is identified by a key with placeholders. For example, `storage.lost` for the storage nas on pve1 begins
+ * the problem `storage nas pve1`, and `storage.back` ends the same key. Its subject, `storage nas`, names the incident,
+ * so the loss of that storage on a second node is another problem in the same incident.
+ */
 import type { ClusterEvent, EventKind } from '../../core/cluster-events.ts'
 import { interpolate } from '../../core/language.ts'
 import { readFault } from './faults/guest-fault.ts'
@@ -104,11 +111,11 @@ const effects: Readonly<Record<EventKind, Effect>> = {
 }
 
 /** `quorum.margin` with a margin above 0: the cluster can lose a node again. */
-const marginBack: Effect = { subject: 'margin', ends: ['margin'] }
+const marginRestoredEffect: Effect = { subject: 'margin', ends: ['margin'] }
 
 /** Kinds of a newer version are shown, but begin and end nothing. */
 const findEffect = ({ kind, values }: ClusterEvent): Effect =>
-  kind === 'quorum.margin' && Number(values?.margin) > 0 ? marginBack : (effects[kind] ?? { subject: kind })
+  kind === 'quorum.margin' && Number(values?.margin) > 0 ? marginRestoredEffect : (effects[kind] ?? { subject: kind })
 
 const placeholderValues = ({ node, from, guest, storage, cluster, upid, key, values }: ClusterEvent) => ({
   node: node ?? from ?? cluster,

@@ -1,4 +1,13 @@
-/** Keeps the guests of an incident in agreement with what their nodes show. */
+/**
+ * Updates the guests of an open incident from a fresh reading of the cluster, between events.
+ *
+ * Events do not tell everything. A guest outside of Proxmox's high availability (HA) simply starts again when its node
+ * boots, or stays stopped. An admin may stop or delete it meanwhile. And a node that runs HA guests resets itself about
+ * a minute after it has lost quorum (self-fencing), possibly between two readings.
+ *
+ * So each guest becomes `running`, `down` or `off` (stopped on purpose) by what its node shows. Its downtime is dated
+ * from its uptime and the predicted reset where these are known, instead of the time of the reading.
+ */
 import { findTrouble, isSettled, isStoppedByHa, markDown, markRunning, type ObservedGuest } from './affected.ts'
 import type { Affected, Incident } from './incidents.ts'
 import { followsGuests, hasProblem, selfFencingTime } from './outage.ts'
@@ -16,32 +25,33 @@ export function followGuests(incident: Incident, reading: Partial<ClusterReading
   const { guests, isQuorate, deletedGuests = [] } = reading
   if (!guests) return incident
 
-  const current = new Map(guests.map((seen) => [seen.guest, seen]))
+  const observedBySid = new Map(guests.map((observed) => [observed.guest, observed]))
   return mapGuests(incident, (guest) => {
-    const seen = current.get(guest.guest)
-    if (!seen) {
+    const observed = observedBySid.get(guest.guest)
+    if (!observed) {
       if (!isQuorate) return guest
       if (deletedGuests.includes(guest.guest)) return markDeleted(guest)
 
       const isFollowed = guest.state === 'down' || (guest.state === 'running' && followsGuests(incident))
       return isFollowed ? { ...markDown(guest, at), trouble: { kind: 'unlisted' } } : guest
     }
-    if (isBetweenNodes(guest, seen, reading)) return guest
+    if (isBetweenNodes(guest, observed, reading)) return guest
 
     // Nothing moves without quorum: a node that has the guest elsewhere has missed its last move.
-    const isOutdated = isQuorate === false && seen.node !== guest.node && !seen.running
+    const isOutdated = isQuorate === false && observed.node !== guest.node && !observed.running
     if (isOutdated) return guest.state === 'off' ? guest : markDown(guest, at)
-    return followGuest(guest, seen, incident, at)
+    return followGuest(guest, observed, incident, at)
   })
 }
 
 /** In a live migration, there is a moment in which neither node shows the VM as working. */
-function isBetweenNodes(guest: Affected, seen: ObservedGuest, { nodes = [] }: Partial<ClusterReading>): boolean {
-  if (guest.state !== 'running' || seen.running || seen.isUnreachable) return false
+function isBetweenNodes(guest: Affected, observed: ObservedGuest, { nodes = [] }: Partial<ClusterReading>): boolean {
+  if (guest.state !== 'running' || observed.running || observed.isUnreachable) return false
   if (!nodes.some(({ name, answers }) => name === guest.node && answers)) return false
 
-  const isLive = seen.isMigrating === true && seen.haState !== 'relocate'
-  const hasJustMoved = seen.node !== guest.node && (seen.running === undefined || seen.condition === 'paused')
+  const isLive = observed.isMigrating === true && observed.haState !== 'relocate'
+  const hasJustMoved =
+    observed.node !== guest.node && (observed.running === undefined || observed.condition === 'paused')
   return isLive || hasJustMoved
 }
 
@@ -49,43 +59,43 @@ function isBetweenNodes(guest: Affected, seen: ObservedGuest, { nodes = [] }: Pa
 export function forgetGuestStates(incident: Incident, at: string): Incident {
   if (!followsGuests(incident)) return incident
   const next = mapGuests(incident, (guest) =>
-    guest.state === 'off' ? guest : markDown(guest, stopTime(guest, incident, at)),
+    guest.state === 'off' ? guest : markDown(guest, estimateStopTime(guest, incident, at)),
   )
   if (!next.outage || next.outage.resetting.length === 0) return next
   return { ...next, outage: { ...next.outage, resetting: [] } }
 }
 
-function mapGuests(incident: Incident, change: (guest: Affected) => Affected): Incident {
-  const affected = incident.affected.map(change)
+function mapGuests(incident: Incident, update: (guest: Affected) => Affected): Incident {
+  const affected = incident.affected.map(update)
   return JSON.stringify(affected) === JSON.stringify(incident.affected) ? incident : { ...incident, affected }
 }
 
-function followGuest(known: Affected, seen: ObservedGuest, incident: Incident, at: string): Affected {
-  if (known.isDeleted || (known.state !== 'down' && !followsGuests(incident))) return known
+function followGuest(recorded: Affected, observed: ObservedGuest, incident: Incident, at: string): Affected {
+  if (recorded.isDeleted || (recorded.state !== 'down' && !followsGuests(incident))) return recorded
 
-  const sinceMs = Date.parse(known.downSince ?? incident.openedAt)
+  const sinceMs = Date.parse(recorded.downSince ?? incident.openedAt)
   // If Quorum's clock is behind that of the cluster, the guest's own creation can seem later than the failure.
-  if ((seen.replacedAt ?? 0) > Math.max(sinceMs, known.createdAtMs ?? 0)) return markDeleted(known)
+  if ((observed.replacedAt ?? 0) > Math.max(sinceMs, recorded.createdAtMs ?? 0)) return markDeleted(recorded)
 
-  const guest = { ...known, node: seen.node, haState: seen.haState }
-  const runsWhileFrozen = seen.running === true && seen.haState === 'freeze'
-  if (isSettled(seen) || runsWhileFrozen) return followRunning(guest, seen, incident, at)
+  const guest = { ...recorded, node: observed.node, haState: observed.haState }
+  const runsWhileFrozen = observed.running === true && observed.haState === 'freeze'
+  if (isSettled(observed) || runsWhileFrozen) return followRunning(guest, observed, incident, at)
 
-  const isStoppedByPerson = seen.haState === undefined && (seen.stopRequestedAt ?? 0) > sinceMs
-  if (guest.state === 'off' || isStoppedByHa(seen) || isStoppedByPerson) return markOff(guest)
+  const isStoppedByPerson = observed.haState === undefined && (observed.stopRequestedAt ?? 0) > sinceMs
+  if (guest.state === 'off' || isStoppedByHa(observed) || isStoppedByPerson) return markOff(guest)
 
-  const down = markDown(guest, stopTime(guest, incident, at))
-  if (seen.isUnreachable) return down
-  if (seen.running === true) return { ...guest, isSeenStopped: undefined, stopped: undefined, trouble: undefined }
+  const down = markDown(guest, estimateStopTime(guest, incident, at))
+  if (observed.isUnreachable) return down
+  if (observed.running === true) return { ...guest, isSeenStopped: undefined, stopped: undefined, trouble: undefined }
   // A single request without an answer changes nothing, unless the guest was seen running on another node.
-  if (seen.running === undefined) return known.node === seen.node ? guest : down
+  if (observed.running === undefined) return recorded.node === observed.node ? guest : down
 
-  const trouble = findTrouble(seen)
+  const trouble = findTrouble(observed)
   if (trouble) return { ...down, trouble }
 
   // Proxmox starts no guest at boot until the node has quorum.
   const mayStart = hasProblem(incident, 'quorum') || msBetween(incident.lastAt, at) < startTimeoutMs
-  if (mayStart && !known.stopped) return { ...down, isSeenStopped: true }
+  if (mayStart && !recorded.stopped) return { ...down, isSeenStopped: true }
   return { ...down, isSeenStopped: true, stopped: true }
 }
 
@@ -96,13 +106,13 @@ function followRunning(guest: Affected, { uptime }: ObservedGuest, incident: Inc
   const startedAtMs = uptime === undefined ? 0 : Date.parse(at) - uptime * 1000
 
   // Its node may have reset itself and started it again between two readings.
-  const stoppedAt = stopTime(guest, incident, at)
+  const stoppedAt = estimateStopTime(guest, incident, at)
   const hasRestarted = guest.state === 'running' && guest.node === guest.from && startedAtMs > Date.parse(stoppedAt)
   return markRunning(hasRestarted ? markDown(guest, stoppedAt) : guest, startedAtMs, incident)
 }
 
 /** When a guest that was running has stopped: when its node reset itself, or else when that was noticed. */
-function stopTime({ node = '', downSeconds }: Affected, incident: Incident, noticedAt: string): string {
+function estimateStopTime({ node = '', downSeconds }: Affected, incident: Incident, noticedAt: string): string {
   // A node that was still seen after its predicted reset is no longer listed as resetting.
   if (!incident.outage?.resetting.includes(node)) return noticedAt
 

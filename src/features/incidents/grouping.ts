@@ -1,3 +1,10 @@
+/**
+ * Decides which incident an event belongs to, so that one failure makes one chat card and one alert.
+ *
+ * A failed node causes many events: its loss, its fencing, the recovery of each guest elsewhere, a lost storage,
+ * missing copies in Ceph. The rules below attach them to the incident that the first one opened. Each rule has an
+ * example that is run as a test, so a new rule needs one too.
+ */
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { endedBy, isGuestProblem, isHarmless, problemOf, subjectOf } from './effects.ts'
 import { beginsFault, endsFault, isAmongFaults, isFaultEvent } from './faults/guest-fault.ts'
@@ -7,26 +14,26 @@ import { coversOutage, isPowerCut, isUrgentPowerEvent } from './power-cut.ts'
 import { msBetween } from './timeline.ts'
 
 /** Guests that fail within this time are assumed to have one cause. */
-const togetherMs = 60_000
+const commonCauseWindowMs = 60_000
 /** A problem that returns this soon after it ended reopens its incident, so that a flapping node has only one card. */
-const reopenMs = 60_000
+const reopenWindowMs = 60_000
 /** Consequences, such as guests that fail back, are added to the thread of a resolved incident for this long. */
-const consequencesMs = 15 * 60_000
+const consequenceWindowMs = 15 * 60_000
 /** Ceph shows what it has lost with a node within this time, also if that ran its manager. */
-const cephNoticesMs = 5 * 60_000
+const cephReactionMs = 5 * 60_000
 /** Events that need no action share a card, until there is a pause of this length or the card is this old. */
-const noticesPauseMs = 120_000
-const noticesMs = 30 * 60_000
+const maxNoticePauseMs = 120_000
+const maxNoticeAgeMs = 30 * 60_000
 
 /** An event of an example. `after`: seconds since the previous one. */
-type Sample = Pick<ClusterEvent, 'kind'> & Partial<ClusterEvent> & { after?: number }
+type ExampleEvent = Pick<ClusterEvent, 'kind'> & Partial<ClusterEvent> & { after?: number }
 
 const resolvedByPerson = 'a person resolves the incident'
 
 export interface GroupingRule {
   name: string
   /** Run as a test: by this rule, the last event must join the incident of the first. */
-  example: readonly [Sample, ...(Sample | typeof resolvedByPerson)[]]
+  example: readonly [ExampleEvent, ...(ExampleEvent | typeof resolvedByPerson)[]]
   /** Which incidents the rule applies to. `notices`: cards that collect events which need no action. */
   among: 'open' | 'resolved' | 'notices'
   /** Guests that die or freeze on a working node stay out of other incidents, so only rules with this flag apply to them. */
@@ -37,8 +44,8 @@ export interface GroupingRule {
 }
 
 /**
- * Decides which incident an event belongs to. Rules are tried from top to bottom, each on the newest incident first; the
- * first match wins. An event that matches none begins an incident of its own.
+ * Rules are tried from top to bottom, each on the newest incident first; the first match wins. An event that matches
+ * none begins an incident of its own.
  */
 export const groupingRules: readonly GroupingRule[] = [
   {
@@ -69,7 +76,7 @@ export const groupingRules: readonly GroupingRule[] = [
     ],
     among: 'open',
     includesFaults: true,
-    matches: endsFaultOf,
+    matches: endsIncidentFault,
   },
   {
     name: 'the same problem, or its end',
@@ -78,7 +85,7 @@ export const groupingRules: readonly GroupingRule[] = [
       { kind: 'guest.error-cleared', guest: 'vm:100' },
     ],
     among: 'open',
-    matches: changesProblemOf,
+    matches: repeatsOrEndsProblem,
   },
   {
     name: 'the same outage: nodes without quorum reset themselves, and then none answers',
@@ -169,7 +176,7 @@ export const groupingRules: readonly GroupingRule[] = [
     matches({ problems, lastAt }, event) {
       const beginsGuestProblem = event.guest !== undefined && problemOf(event) !== undefined
       const hasGuestProblem = problems.some((problem) => isActive(problem) && isGuestProblem(problem))
-      return beginsGuestProblem && hasGuestProblem && Math.abs(msBetween(lastAt, event.at)) <= togetherMs
+      return beginsGuestProblem && hasGuestProblem && Math.abs(msBetween(lastAt, event.at)) <= commonCauseWindowMs
     },
   },
   {
@@ -206,7 +213,7 @@ export const groupingRules: readonly GroupingRule[] = [
 
       const key = problemOf(event)?.key
       const endedAt = problems.findLast((problem) => problem.key === key)?.over
-      return endedAt !== undefined && msBetween(endedAt, event.at) <= reopenMs
+      return endedAt !== undefined && msBetween(endedAt, event.at) <= reopenWindowMs
     },
   },
   {
@@ -218,13 +225,13 @@ export const groupingRules: readonly GroupingRule[] = [
     ],
     among: 'resolved',
     includesFaults: true,
-    matches: endsFaultOf,
+    matches: endsIncidentFault,
   },
   {
     name: 'what was already wrong when a person resolved the incident',
     example: [{ kind: 'node.lost', node: 'pve1' }, resolvedByPerson, { kind: 'node.fencing', node: 'pve1', after: 60 }],
     among: 'resolved',
-    matches: changesProblemOf,
+    matches: repeatsOrEndsProblem,
   },
   {
     name: 'a consequence soon after the end, such as a guest that fails back, or cannot',
@@ -237,7 +244,7 @@ export const groupingRules: readonly GroupingRule[] = [
     matches({ node, affected, lastAt }, event) {
       const isOfNode = node !== undefined && [event.node, event.from, event.to].includes(node)
       const isOfGuest = affected.some(({ guest }) => guest === event.guest)
-      return isHarmless(event) && (isOfNode || isOfGuest) && msBetween(lastAt, event.at) <= consequencesMs
+      return isHarmless(event) && (isOfNode || isOfGuest) && msBetween(lastAt, event.at) <= consequenceWindowMs
     },
   },
   {
@@ -261,8 +268,8 @@ export const groupingRules: readonly GroupingRule[] = [
     matches: ({ openedAt, lastAt }, event) =>
       event.severity === 'info' &&
       !endsFault(event) &&
-      msBetween(lastAt, event.at) <= noticesPauseMs &&
-      msBetween(openedAt, event.at) <= noticesMs,
+      msBetween(lastAt, event.at) <= maxNoticePauseMs &&
+      msBetween(openedAt, event.at) <= maxNoticeAgeMs,
   },
 ]
 
@@ -290,21 +297,21 @@ function categorize({ isNotice, state }: Incident): GroupingRule['among'] {
 }
 
 /** Whether the event repeats a problem that the incident has, or shows that it is over. */
-function changesProblemOf({ problems }: Incident, event: ClusterEvent): boolean {
+function repeatsOrEndsProblem({ problems }: Incident, event: ClusterEvent): boolean {
   const key = problemOf(event)?.key
   const isEnded = endedBy(event)
   return problems.some((problem) => isActive(problem) && (problem.key === key || isEnded(problem)))
 }
 
-function endsFaultOf(incident: Incident, event: ClusterEvent): boolean {
-  return endsFault(event) && changesProblemOf(incident, event)
+function endsIncidentFault(incident: Incident, event: ClusterEvent): boolean {
+  return endsFault(event) && repeatsOrEndsProblem(incident, event)
 }
 
 /** Whether the cluster can lose a node again, soon after a node or the quorum of this incident has returned. */
 function isReturnOfVotes({ problems }: Incident, { kind, values, at }: ClusterEvent): boolean {
   if (kind !== 'quorum.margin' || !(Number(values?.margin) > 0)) return false
   return problems.some(
-    ({ key, over }) => /^(node |quorum$|qdevice$)/.test(key) && over && msBetween(over, at) <= consequencesMs,
+    ({ key, over }) => /^(node |quorum$|qdevice$)/.test(key) && over && msBetween(over, at) <= consequenceWindowMs,
   )
 }
 
@@ -315,7 +322,7 @@ const nodeLossChecks = ['MGR_DOWN', 'SLOW_OPS', 'FS_WITH_FAILED_MDS']
 function isCephLossOfNode({ node, problems }: Incident, { kind, values, at, since = at }: ClusterEvent): boolean {
   const isNodeLossCheck = kind === 'ceph.unhealthy' && nodeLossChecks.includes(String(values?.item))
   if (kind !== 'ceph.degraded' && kind !== 'ceph.unavailable' && !isNodeLossCheck) return false
-  return problems.some(({ key, at }) => key === `node ${node}` && Math.abs(msBetween(at, since)) <= cephNoticesMs)
+  return problems.some(({ key, at }) => key === `node ${node}` && Math.abs(msBetween(at, since)) <= cephReactionMs)
 }
 
 /** Nodes list their tasks with a delay, so a failure can be reported after the success that followed it. */

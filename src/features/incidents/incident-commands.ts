@@ -1,4 +1,10 @@
-/** What the `incident` commands and the buttons of an incident share: finding an incident, and changing it. */
+/**
+ * What the `incident` commands and the buttons on an incident's card share: finding an incident, and changing it.
+ *
+ * People can shorten an id (`4f2` for `i-4f2a9c01`) or leave it out. The search covers only clusters in which the
+ * caller is at least a viewer, so other incidents look as if they did not exist. If two people act at once, the slower
+ * one gets an error that names the faster one.
+ */
 import type { CommandStrings, Explanation, PlanContext } from '../../core/command.ts'
 import { UserError } from '../../core/errors.ts'
 import { interpolate, type Locale } from '../../core/language.ts'
@@ -20,12 +26,12 @@ const isOpen = ({ state }: Incident) => state !== 'resolved'
 /** The newest incidents of the command's cluster, or of all, as far as the person may see them. */
 export async function visibleIncidents(context: Context, { live = false } = {}): Promise<Incident[]> {
   const { services, cluster } = context
-  const inAnyCluster = { live, limit: maxSearched }
-  const filter = cluster === '' ? inAnyCluster : { ...inAnyCluster, cluster }
-  return onlyVisible(context, await services.incidents.list(filter))
+  const baseFilter = { live, limit: maxSearched }
+  const filter = cluster === '' ? baseFilter : { ...baseFilter, cluster }
+  return filterVisible(context, await services.incidents.list(filter))
 }
 
-async function onlyVisible({ services, caller, channel }: Context, incidents: Incident[]): Promise<Incident[]> {
+async function filterVisible({ services, caller, channel }: Context, incidents: Incident[]): Promise<Incident[]> {
   const roles = await Promise.all(
     incidents.map(({ cluster }) => services.access.roleOf(caller.identity, { cluster, channel })),
   )
@@ -36,9 +42,9 @@ async function onlyVisible({ services, caller, channel }: Context, incidents: In
  * Finds an incident by its id or the beginning of it. Without an id it takes the newest open one, or else the newest.
  * @throws UserError `unknown-incident`
  */
-export async function findIncident(context: Context, given: string | undefined): Promise<Incident> {
-  const incident = given === undefined ? await findNewest(context) : await findById(context, given)
-  if (!incident) throw new UserError('unknown-incident', { given: given ?? '' })
+export async function findIncident(context: Context, typedId: string | undefined): Promise<Incident> {
+  const incident = typedId === undefined ? await findNewest(context) : await findById(context, typedId)
+  if (!incident) throw new UserError('unknown-incident', { given: typedId ?? '' })
   return incident
 }
 
@@ -48,16 +54,16 @@ async function findNewest(context: Context): Promise<Incident | undefined> {
 }
 
 /** People may leave out the `i-` and the end of an id, as long as only one incident fits. */
-async function findById(context: Context, given: string): Promise<Incident | undefined> {
+async function findById(context: Context, typedId: string): Promise<Incident | undefined> {
   const { incidents } = context.services
-  const typed = given.trim().toLowerCase()
-  const idPrefix = typed.startsWith('i-') ? typed : `i-${typed}`
+  const normalizedId = typedId.trim().toLowerCase()
+  const idPrefix = normalizedId.startsWith('i-') ? normalizedId : `i-${normalizedId}`
 
   const exact = await incidents.get(idPrefix)
   const candidates = exact ? [exact] : await incidents.list({ limit: maxSearched })
   const matches = candidates.filter(({ id }) => id.startsWith(idPrefix))
 
-  const visible = await onlyVisible(context, matches)
+  const visible = await filterVisible(context, matches)
   return visible.length === 1 ? visible[0] : undefined
 }
 
@@ -65,19 +71,19 @@ async function findById(context: Context, given: string): Promise<Incident | und
  * Like `findIncident`, for an operator who wants to change it: without an id there must not be several open ones.
  * @throws UserError `unknown-incident`, `which-incident`, `not-allowed`
  */
-export async function findIncidentToChange(context: Context, given: string | undefined): Promise<Incident> {
+export async function findIncidentToChange(context: Context, typedId: string | undefined): Promise<Incident> {
   const { services, caller, channel, path } = context
-  const open = given === undefined ? await visibleIncidents(context, { live: true }) : []
+  const open = typedId === undefined ? await visibleIncidents(context, { live: true }) : []
   if (open.length > 1) {
     const ids = open.map(({ id }) => id)
     throw new UserError('which-incident', { ids: ids.join(', '), command: path, newest: ids[0]! })
   }
-  const incident = open[0] ?? (await findIncident(context, given))
+  const incident = open[0] ?? (await findIncident(context, typedId))
 
   const { identity, language } = caller
-  const place = { cluster: incident.cluster, channel }
-  const role = await services.access.roleOf(identity, place)
-  requireRole(role, { command: path, needs: 'operator', identity, place, language }, services)
+  const scope = { cluster: incident.cluster, channel }
+  const role = await services.access.roleOf(identity, scope)
+  requireRole(role, { command: path, needs: 'operator', identity, place: scope, language }, services)
   return incident
 }
 

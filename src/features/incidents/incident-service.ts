@@ -1,3 +1,11 @@
+/**
+ * Reads and changes incidents for commands, buttons and on-call.
+ *
+ * Bots and workers change the same incident without locks. A change is stored only if the incident's version is still
+ * the one that was read; otherwise it is applied again to the newer version. The order is audit entry, store, chat
+ * card. So a crash can leave an audit entry for an action that was not stored, and a stored change whose card a worker
+ * posts a few seconds later.
+ */
 import type { AuditKind, WriteAudit } from '../../core/audit.ts'
 import type { Outbox } from '../../core/cards/outbox.ts'
 import type { Target } from '../../core/message.ts'
@@ -23,7 +31,7 @@ const auditKinds: Record<PersonAction['kind'], AuditKind> = {
   resolve: 'resolved',
 }
 
-/** Reads and changes incidents for commands, buttons and on-call. A change is retried if another process got there first. */
+/** Notices, the cards for events that need no action, are not returned as incidents. */
 export class IncidentService implements Incidents {
   readonly #options: Options
 
@@ -55,15 +63,15 @@ export class IncidentService implements Incidents {
     where: { target?: Target | undefined; card?: string | undefined },
   ): Promise<ActionResult> {
     const { samePerson, now, audit } = this.#options
-    const first = await this.get(id)
-    if (!first) return { done: false, why: 'unknown' }
+    const initial = await this.get(id)
+    if (!initial) return { done: false, why: 'unknown' }
 
     const { kind, by } = action
     const textSuffix = 'text' in action && action.text ? ` ${action.text}` : ''
     const line = `incident ${kind} ${id}${textSuffix}`
-    await audit({ kind: auditKinds[kind], who: by, cluster: first.cluster, line, action: kind, ...where })
+    await audit({ kind: auditKinds[kind], who: by, cluster: initial.cluster, line, action: kind, ...where })
 
-    for (let incident: Incident | undefined = first; incident; incident = await this.get(id)) {
+    for (let incident: Incident | undefined = initial; incident; incident = await this.get(id)) {
       const result = applyAction(incident, action, { now: now(), samePerson })
       if (!result.done) return result
       if (await this.#tryToStore(incident, result.incident)) return result

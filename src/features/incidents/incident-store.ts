@@ -1,3 +1,14 @@
+/**
+ * Stores incidents in Redis, for any number of processes and without locks.
+ *
+ * A commit is one Lua script. It checks that neither the incidents' versions nor the position in the cluster's event
+ * log have changed, and then writes both. So if two workers apply the same events, one commit fails, and a crash never
+ * leaves events applied but unread. Records are sealed (signed with Quorum's key) against other writers.
+ *
+ * The script also maintains the indexes: `all` (by creation), `order` (by last change), `live:CLUSTER` (may still get
+ * events), and the pair `due` and `from`. These two record that a change is not in the chat yet and where its thread
+ * must continue, so another process can post it after a crash.
+ */
 import { clockSlackMs } from '../../core/time.ts'
 import type { RecordCrypto } from '../../engine/store/record-crypto.ts'
 import type { RecordState, TrackRecord } from '../../engine/store/record-monitor.ts'
@@ -5,7 +16,7 @@ import type { Redis } from '../../engine/store/redis.ts'
 import { type Incident, isActive } from './incidents.ts'
 import type { PendingProblem } from './separate-expected.ts'
 
-const keepSeconds = 180 * 24 * 3600
+const retentionSeconds = 180 * 24 * 3600
 /** Resolved incidents accept further events for this long. */
 const recentMs = 30 * 60_000
 /** How many of the newest a list considers. */
@@ -42,7 +53,7 @@ if ARGV[1] ~= '-' then redis.call('SET', KEYS[7], ARGV[2]) end
 return 1`
 
 /** Marks an incident as shown, unless it has changed in the meantime. KEYS incident due from; ARGV id version. */
-const shownScript = `
+const markShownScript = `
 if redis.call('HGET', KEYS[1], 'version') == ARGV[2] then
   redis.call('ZREM', KEYS[2], ARGV[1])
   redis.call('HDEL', KEYS[3], ARGV[1])
@@ -67,24 +78,24 @@ export interface CommittedEvents {
   pending: readonly PendingProblem[]
 }
 
-/** Sealed incidents in Redis. The version is stored in the clear too, so that Redis can compare it. */
+/** Each incident's version is also stored outside of the sealed record, so that the Lua script can compare it. */
 export class IncidentStore {
   readonly #redis: Redis
-  readonly #base: string
+  readonly #keyPrefix: string
   readonly #recordCrypto: RecordCrypto
-  readonly #track: TrackRecord
+  readonly #trackRecord: TrackRecord
   readonly #now: () => number
 
   /** @param now this host's clock, also in the lab, whose simulated clock can stop */
   constructor(redis: Redis, prefix: string, recordCrypto: RecordCrypto, now = Date.now) {
     this.#redis = redis
-    this.#base = `${prefix}:incidents`
+    this.#keyPrefix = `${prefix}:incidents`
     this.#recordCrypto = recordCrypto
-    this.#track = recordCrypto.monitor.register('incident', (id) => this.#readRevision(id))
+    this.#trackRecord = recordCrypto.monitor.register('incident', (id) => this.#readRevision(id))
     this.#now = now
   }
 
-  #key = (name: string) => `${this.#base}:${name}`
+  #key = (name: string) => `${this.#keyPrefix}:${name}`
   #incidentKey = (id: string) => this.#key(`one:${id}`)
 
   async get(id: string): Promise<Incident | undefined> {
@@ -113,7 +124,7 @@ export class IncidentStore {
   async recent(cluster: string, now: number): Promise<Incident[]> {
     const key = this.#key(`live:${cluster}`)
     const all = await this.getAll(await this.#redis.smembers(key))
-    for (const { id, version, state } of all) if (state !== 'resolved') this.#track(id, { revision: version })
+    for (const { id, version, state } of all) if (state !== 'resolved') this.#trackRecord(id, { revision: version })
 
     const finished = all.filter((incident) => isFinished(incident, now))
     if (finished.length > 0) await this.#redis.srem(key, ...finished.map(({ id }) => id))
@@ -152,12 +163,12 @@ export class IncidentStore {
     const sealedCursor = read
       ? this.#recordCrypto.wrap('incident-cursor', cluster, { cursor: read.to, pending: read.pending })
       : ''
-    const sharedArgs = [read ? read.from.raw : '-', sealedCursor, this.#now(), keepSeconds]
+    const sharedArgs = [read ? read.from.raw : '-', sealedCursor, this.#now(), retentionSeconds]
 
     const reply = await this.#redis.eval(commitScript, keys.length, ...keys, ...sharedArgs, ...incidentArgs)
     if (reply !== 1) return false
 
-    for (const { after } of changes) this.#track(after.id, { revision: after.version })
+    for (const { after } of changes) this.#trackRecord(after.id, { revision: after.version })
     return true
   }
 
@@ -211,7 +222,7 @@ export class IncidentStore {
   }
 
   async markShown({ id, version }: Incident): Promise<void> {
-    await this.#redis.eval(shownScript, 3, this.#incidentKey(id), this.#key('due'), this.#key('from'), id, version)
+    await this.#redis.eval(markShownScript, 3, this.#incidentKey(id), this.#key('due'), this.#key('from'), id, version)
   }
 }
 

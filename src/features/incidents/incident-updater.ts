@@ -1,3 +1,14 @@
+/**
+ * Turns one cluster's events into incidents, keeps these up to date, and posts their cards in the chat.
+ *
+ * Every worker runs an updater, and there is no leader. Each reads the next events, computes the changed incidents, and
+ * commits them together with the new position in the event log. If another worker was faster, the commit fails and the
+ * loop reads again.
+ *
+ * After a crash before the commit, the same events are applied again, and `showExpected` is called again for those that
+ * a running job had announced. After a crash between commit and posting, `refresh` finds the incident among those not
+ * shown yet and posts it.
+ */
 import type { StartBlockerCache } from '../../cluster/ha/prediction/start-blocker-cache.ts'
 import type { WriteAudit } from '../../core/audit.ts'
 import type { Outbox } from '../../core/cards/outbox.ts'
@@ -20,6 +31,9 @@ import { findCephOutage, findHaObstacles } from './outage.ts'
 import { isPowerCut } from './power-cut.ts'
 import { needsGuests, type Observation, refreshIncident } from './refresh-incident.ts'
 import { separateExpected } from './separate-expected.ts'
+
+/** With a long polling interval, the watcher counts as stopped only after this many intervals. */
+const missedPollsUntilStopped = 5
 
 interface Options {
   cluster: string
@@ -56,7 +70,7 @@ interface Options {
   log: { error(about: object, text: string): void }
 }
 
-const maxEvents = 500
+const maxEventsPerBatch = 500
 /** Keeps a forged event, which nobody can read, from causing a busy loop. */
 const pauseBetweenEventsMs = 100
 const retryAfterConflictMs = 20
@@ -65,23 +79,19 @@ const wakeAddressesIntervalMs = 60_000
 const refreshIntervalMs = 1000
 /** Incident cards show a lack of quorum or of answers only after this time. */
 const staleAfterMs = 6000
-/** Without a poll for this long (or five times the interval), the watcher counts as stopped. */
+/** Without a poll for this long, the watcher counts as stopped. */
 const watcherStoppedAfterMs = 30_000
 
-/**
- * Turns the events of a cluster into incidents. Runs in every worker: each change is stored together with the position up
- * to which events were read, and only if nobody else changed either. So one of several workers wins, and a crashed one
- * leaves nothing half done.
- */
+/** `start` runs independent loops for events, refreshes, diagnoses and two caches. */
 export class IncidentUpdater {
   readonly #options: Options
   readonly #stop = new AbortController()
   readonly #observer: ClusterObserver
   readonly #damagedIds = new Set<string>()
-  /** `refresh` reads the incidents every second anyway, which saves the loop of diagnoses doing so too. */
+  /** Set by `refresh`, so that the diagnosis loop need not read the incidents itself. */
   #hasUndiagnosedFaults = false
-  #restsUntilMs = 0
-  #done: Promise<unknown> | undefined
+  #idleUntilMs = 0
+  #loopsDone: Promise<unknown> | undefined
 
   constructor(options: Options) {
     this.#options = options
@@ -98,26 +108,26 @@ export class IncidentUpdater {
       await events.wait(cursor, signal)
       if (!signal.aborted) await this.processEvents()
     }
-    const refreshUnlessResting = async (): Promise<void> => {
-      if (performance.now() >= this.#restsUntilMs) await this.refresh()
+    const refreshUnlessIdle = async (): Promise<void> => {
+      if (performance.now() >= this.#idleUntilMs) await this.refresh()
     }
     const readStartBlockers = async (): Promise<void> => this.#options.startBlockers?.refresh(steadyNow(), signal)
     const readWakeAddresses = async (): Promise<void> => this.#options.power?.refresh(signal)
 
-    this.#done ??= Promise.all([
+    this.#loopsDone ??= Promise.all([
       // A cluster that cannot be read is an incident of its own.
       repeat(readStartBlockers, { intervalMs: startBlockersIntervalMs, signal, onError: () => {} }),
       repeat(readWakeAddresses, { intervalMs: wakeAddressesIntervalMs, signal, onError: () => {} }),
       repeat(processNext, { intervalMs: pauseBetweenEventsMs, signal, onError: this.#logError }),
       repeat(() => this.diagnoseFaults(), { intervalMs: refreshIntervalMs, signal, onError: this.#logError }),
-      repeat(refreshUnlessResting, { intervalMs: refreshIntervalMs, signal, onError: this.#logError }),
+      repeat(refreshUnlessIdle, { intervalMs: refreshIntervalMs, signal, onError: this.#logError }),
     ])
     return this
   }
 
   async stop(): Promise<void> {
     this.#stop.abort()
-    await this.#done
+    await this.#loopsDone
   }
 
   #logError = (error: Error): void => {
@@ -137,10 +147,10 @@ export class IncidentUpdater {
 
       const next = await this.#readNextEvents(position)
       if (!next) return
-      const { unexpected, ...read } = next
+      const { unexpected, ...consumed } = next
       const { before, after } = await this.#apply(unexpected)
 
-      const result = await this.#commit(before, after, read)
+      const result = await this.#commit(before, after, consumed)
       if (result === 'other-worker-was-faster') await pause(retryAfterConflictMs, this.#stop.signal)
     }
   }
@@ -161,10 +171,10 @@ export class IncidentUpdater {
 
     // Reading takes a moment, in which people may have changed an incident.
     const before = await this.#readRecent()
-    for (const seen of reading.guests ?? []) {
-      seen.isTied = startBlockers?.isTied(seen.guest, seen.node)
-      seen.waitsForMaintenance = startBlockers?.waitsForMaintenance(seen.node)
-      seen.isStartUnverified = startBlockers?.isStartUnverified(seen.guest, seen.node)
+    for (const observed of reading.guests ?? []) {
+      observed.isTied = startBlockers?.isTied(observed.guest, observed.node)
+      observed.waitsForMaintenance = startBlockers?.waitsForMaintenance(observed.node)
+      observed.isStartUnverified = startBlockers?.isStartUnverified(observed.guest, observed.node)
     }
 
     const context = {
@@ -223,7 +233,7 @@ export class IncidentUpdater {
   /** Reads the next events, if there is anything to apply or store. Those that jobs expected go to the jobs' threads. */
   async #readNextEvents(position: ReadPosition) {
     const { events, now, expectations, showExpected } = this.#options
-    const logged = await events.read(position.cursor, maxEvents)
+    const logged = await events.read(position.cursor, maxEventsPerBatch)
     if (logged.length === 0 && position.pending.length === 0) return undefined
 
     // A power cut says nothing about whether the cluster behaves as its jobs expect.
@@ -237,7 +247,7 @@ export class IncidentUpdater {
     })
     if (logged.length === 0 && unexpected.length === 0) return undefined
 
-    // The card of a job on the whole cluster tells all of it, and dozens of events would only bury that.
+    // A job on the whole cluster reports its progress on its own card, which dozens of events would bury.
     for (const { of, event } of expected) {
       if (!findCourse(of)) await showExpected(of, event)
     }
@@ -256,8 +266,8 @@ export class IncidentUpdater {
   async refresh(): Promise<void> {
     const { store, cluster, windows, incidentNow, restMs = 0 } = this.#options
 
-    // The rest begins before anything is read, so that a change that is stored meanwhile ends it.
-    this.#restsUntilMs = performance.now() + restMs
+    // The idle time is set before reading, so that a commit in the meantime cancels it.
+    this.#idleUntilMs = performance.now() + restMs
 
     // An expected problem that lasts too long becomes an incident without another event.
     const { pending } = await store.readPosition(cluster)
@@ -265,19 +275,19 @@ export class IncidentUpdater {
 
     const recent = await this.#readRecent()
     const open = recent.filter(({ state }) => state !== 'resolved')
-    if (open.length > 0 || pending.length > 0) this.#restsUntilMs = 0
+    if (open.length > 0 || pending.length > 0) this.#idleUntilMs = 0
     this.#hasUndiagnosedFaults = open.some((incident) => listUndiagnosed(incident, incidentNow()).length > 0)
 
     // One incident that fails must not stop the others, so the first error is thrown at the end.
     const errors: unknown[] = []
-    const keepError = (error: unknown): void => void errors.push(error)
+    const collectError = (error: unknown): void => void errors.push(error)
     if (open.length > 0) {
       const obstacles = { cephOutage: findCephOutage(open), ...findHaObstacles(open) }
       const observation = { ...(await this.#observe(open)), ...obstacles, windows: await windows() }
-      for (const incident of open) await this.#refreshOne(incident, observation).catch(keepError)
+      for (const incident of open) await this.#refreshOne(incident, observation).catch(collectError)
     }
     for (const incident of await store.notShown()) {
-      if (incident.cluster === cluster) await this.#post(incident).catch(keepError)
+      if (incident.cluster === cluster) await this.#post(incident).catch(collectError)
     }
 
     if (errors.length > 0) throw errors[0]
@@ -305,12 +315,12 @@ export class IncidentUpdater {
   async #commit(
     before: readonly Incident[],
     after: readonly Incident[],
-    read?: CommittedEvents,
+    consumed?: CommittedEvents,
   ): Promise<'stored' | 'other-worker-was-faster'> {
     const { store, cluster } = this.#options
     const changes = after.map((changed) => ({ before: before.find(({ id }) => id === changed.id), after: changed }))
-    const isStored = await store.commit(cluster, changes, read)
-    this.#restsUntilMs = 0
+    const isStored = await store.commit(cluster, changes, consumed)
+    this.#idleUntilMs = 0
     if (!isStored) return 'other-worker-was-faster'
 
     // `refresh` posts a card again that fails here.
@@ -329,7 +339,8 @@ export class IncidentUpdater {
     const [view, polledAt] = await Promise.all([events.view(), events.lastPolledAt()])
     const observation: Observation = { now: incidentNow() }
 
-    const isWatcherStopped = polledAt !== undefined && now() - polledAt > Math.max(watcherStoppedAfterMs, pollMs * 5)
+    const isWatcherStopped =
+      polledAt !== undefined && now() - polledAt > Math.max(watcherStoppedAfterMs, pollMs * missedPollsUntilStopped)
     if (isWatcherStopped) return { ...observation, staleSince: new Date(polledAt).toISOString() }
     if (view === undefined) return observation
 
@@ -337,11 +348,11 @@ export class IncidentUpdater {
     // Uptimes are subtracted from this time, so it must be that of the reading and not that of the last poll.
     const clockSkewMs = view.clock === undefined || polledAt === undefined ? 0 : Date.parse(view.clock) - polledAt
     const seenAt = new Date(this.#options.clusterTime?.() ?? now() + clockSkewMs).toISOString()
-    const seen = { ...observation, ...reading, seenAt }
+    const observed = { ...observation, ...reading, seenAt }
 
-    if (view.state === 'fresh') return seen
+    if (view.state === 'fresh') return observed
     const isBriefGap = now() - Date.parse(view.lastSeen ?? view.since) <= staleAfterMs + pollMs
-    if (isBriefGap) return { ...seen, isQuorate: false }
-    return { ...seen, isQuorate: false, isUnseen: view.state === 'unseen', staleSince: view.since }
+    if (isBriefGap) return { ...observed, isQuorate: false }
+    return { ...observed, isQuorate: false, isUnseen: view.state === 'unseen', staleSince: view.since }
   }
 }

@@ -1,3 +1,9 @@
+/**
+ * Decides whether a maintenance window explains an incident, so that nobody is paged for announced work.
+ *
+ * A window for pve1 covers the loss of pve1, but not a storage that fails on pve2 at the same time. One unexplained
+ * problem is enough for the incident to notify people as usual.
+ */
 import { type Incident, isActive } from './incidents.ts'
 import type { Window } from './oncall/oncall.ts'
 import { isPowerCut } from './power-cut.ts'

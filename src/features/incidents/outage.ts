@@ -1,4 +1,10 @@
-/** An outage is an incident about the whole cluster: it has lost quorum, or none of its nodes answers. */
+/**
+ * Helpers for incidents about a whole cluster ("outages"): it has lost quorum, or none of its nodes answers.
+ *
+ * Quorum is the majority of the nodes' votes. A node that loses it while its high-availability (HA) service is active
+ * stops feeding its watchdog, which resets the node about a minute later. This self-fencing stops all its guests. No
+ * event reports it, so this file predicts the time and infers afterwards which nodes have reset themselves.
+ */
 import { type Affected, type Incident, type IncidentEvent, isActive } from './incidents.ts'
 import type { ClusterReading } from './read-cluster.ts'
 import { msBetween } from './timeline.ts'
@@ -33,7 +39,7 @@ export function findCephOutage(incidents: readonly Incident[]): IncidentEvent | 
 export const cephOutageOf = (incident: Incident): IncidentEvent | undefined =>
   findCephOutage([incident]) ?? incident.cephOutage
 
-/** What the open incidents know against a recovery by HA. */
+/** What prevents HA from recovering guests, according to the open incidents. */
 export function findHaObstacles(incidents: readonly Incident[]): Pick<Incident, 'haGap' | 'deadLrmNodes'> {
   const problems = incidents.flatMap((incident) => incident.problems).filter(isActive)
   const nodes = problems.filter(({ kind }) => kind === 'lrm.dead').map(({ key }) => key.slice('lrm '.length))
@@ -52,9 +58,9 @@ const watchdogToleranceMs = 20_000
 
 /** ISO 8601: when the node resets itself after the last loss of quorum. It does so only if its watchdog was active. */
 export function selfFencingTime(incident: Incident, node: string): string | undefined {
-  const lost = newestEvent(incident, 'quorum.lost')
-  if (!lost?.fencing?.includes(node)) return undefined
-  return new Date(Date.parse(lost.since ?? lost.at) + watchdogMs).toISOString()
+  const quorumLoss = newestEvent(incident, 'quorum.lost')
+  if (!quorumLoss?.fencing?.includes(node)) return undefined
+  return new Date(Date.parse(quorumLoss.since ?? quorumLoss.at) + watchdogMs).toISOString()
 }
 
 /** The nodes whose guests went down at the time of their predicted reset, or have since been seen stopped. */

@@ -1,3 +1,11 @@
+/**
+ * Extracts from a snapshot of Proxmox's high availability (HA) the facts for an "outlook": the short text that says
+ * what is broken, what happens next and what to do.
+ *
+ * Proxmox has no field for some of them. How long a node has been offline follows from the timestamps that each node's
+ * HA service (LRM) writes. Which guests ran on a failed node, and whether they can start elsewhere, comes from the open
+ * incidents, which recorded it at the time of the failure.
+ */
 import { type HaSnapshot, judgeHaSnapshot, sidOf } from '../../cluster/guests/ha-state.ts'
 import { type Intake, judgeIntake } from '../../cluster/guests/receiving-nodes.ts'
 import { isBroken } from '../../cluster/guests/troubles.ts'
@@ -36,10 +44,10 @@ function secondsSinceSeen(entries: HaSnapshot['entries'], name: string): number 
   const times = entries.flatMap(({ type, node, timestamp }) =>
     (type === 'lrm' || type === 'master') && timestamp !== undefined ? [{ node, timestamp }] : [],
   )
-  const ofNode = times.filter(({ node }) => node === name).map(({ timestamp }) => timestamp)
-  const ofOthers = times.filter(({ node }) => node !== name).map(({ timestamp }) => timestamp)
-  if (ofNode.length === 0 || ofOthers.length === 0) return undefined
-  return Math.max(0, Math.max(...ofOthers) - Math.max(...ofNode))
+  const ownTimestamps = times.filter(({ node }) => node === name).map(({ timestamp }) => timestamp)
+  const otherTimestamps = times.filter(({ node }) => node !== name).map(({ timestamp }) => timestamp)
+  if (ownTimestamps.length === 0 || otherTimestamps.length === 0) return undefined
+  return Math.max(0, Math.max(...otherTimestamps) - Math.max(...ownTimestamps))
 }
 
 export function outlookGuest(snapshot: HaSnapshot, guest: Guest, ha: HaVerdict): OutlookGuest {
@@ -75,13 +83,13 @@ function isRunning(condition: GuestCondition): boolean | undefined {
 
 /** A guest that HA is to keep stopped counts as `stopped`, whatever HA does with it at the moment. */
 function findHaState({ managed, entries }: HaSnapshot, sid: string): string | undefined {
-  const wanted = managed.find((resource) => resource.sid === sid)?.state
-  if (wanted === undefined || wanted === 'ignored') return undefined
+  const requestedState = managed.find((resource) => resource.sid === sid)?.state
+  if (requestedState === undefined || requestedState === 'ignored') return undefined
 
   const entry = entries.find((status) => status.type === 'service' && status.sid === sid)
   const state = entry?.crmState ?? entry?.state ?? 'started'
   if (state === 'error') return state
-  if (wanted === 'stopped' || wanted === 'disabled') return 'stopped'
+  if (requestedState === 'stopped' || requestedState === 'disabled') return 'stopped'
   return state === 'stopped' ? 'request_start' : state
 }
 
@@ -110,14 +118,14 @@ export function outlookGuestsOfNode(
     .filter((incident) => incident.node === node.name || isOutage(incident))
     .flatMap((incident) => incident.affected)
   const names = new Map(affected.filter(({ isDeleted }) => !isDeleted).map(({ guest, name }) => [guest, name]))
-  const missed = new Set(affected.filter(({ state }) => state === 'down').map(({ guest }) => guest))
+  const downGuests = new Set(affected.filter(({ state }) => state === 'down').map(({ guest }) => guest))
   const isListReliable = node.state === 'online' || affected.length === 0
 
   const ha = judgeHaSnapshot(snapshot)
   return snapshot.guests
     .filter((guest) => guest.node === node.name && !guest.template)
     .map((guest) => ({ ...outlookGuest(snapshot, guest, ha), isListed: isListReliable && guest.status !== 'stopped' }))
-    .filter(({ guest, haState, isListed }) => haState !== undefined || missed.has(guest) || isListed)
+    .filter(({ guest, haState, isListed }) => haState !== undefined || downGuests.has(guest) || isListed)
     .map(({ isListed, ...guest }) => ({
       ...guest,
       name: names.get(guest.guest) ?? guest.name,

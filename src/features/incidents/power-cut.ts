@@ -1,6 +1,10 @@
 /**
- * What sets the incident of a power cut apart. Its events come from the UPS and not from Proxmox, so it goes on while the nodes
- * are off. It opens with the first reading on battery, but most cuts are over in seconds: only a later event notifies people.
+ * What is special about the incident of a power cut.
+ *
+ * Its events come from the UPS, through NUT (Network UPS Tools), and not from Proxmox, so it goes on while the nodes
+ * are off. It opens with the first reading on battery, but most cuts are over in seconds, so only a later event
+ * notifies people. The "UPS rule" is the configured automation that shuts the cluster down in time; it supplies the
+ * text and buttons of the incident's chat card.
  */
 import type { Bilingual, Language } from '../../core/language.ts'
 import type { Field, Message } from '../../core/message.ts'
@@ -41,29 +45,34 @@ export function judgePowerCut(incident: Incident): 'no-power-cut' | 'brief' | 'l
   return events.some(({ kind }) => kind === 'ups.still-on-battery') ? 'lasting' : 'brief'
 }
 
-/** The words of the UPS rule, with their times in the reader's zone. Other incidents have none. */
+/** The UPS rule's part of the card, with its times in the reader's time zone. Undefined for other incidents. */
 export function readPowerCutCard({ powerCut }: Incident, context: RenderContext): PowerCutCard | undefined {
   if (!powerCut) return undefined
 
-  const inReadersZone = (text: string): string =>
+  const localizeTimestamps = (text: string): string =>
     splitTimestamps(text)
       .map((part) => (typeof part === 'string' ? part : timestampMarkup(part.seconds * 1000, context, part.style)))
       .join('')
   const card = powerCut.cards[context.language]
-  const fields = card.fields.map((field) => ({ ...field, value: inReadersZone(field.value) }))
-  return { ...card, text: inReadersZone(card.text), fields }
+  const fields = card.fields.map((field) => ({ ...field, value: localizeTimestamps(field.value) }))
+  return { ...card, text: localizeTimestamps(card.text), fields }
 }
 
 /** The UPS rule goes on after a person has resolved the incident, so its words and buttons stay. */
 export function addPowerCut(card: Message, incident: Incident, context: RenderContext): Message {
-  const own = readPowerCutCard(incident, context)
-  if (!own) return card
+  const powerCutCard = readPowerCutCard(incident, context)
+  if (!powerCutCard) return card
 
   // Abort comes first, so that it does not move under the second click of a double click on Acknowledge.
   const { fields = [], actions = [] } = card
-  const whole = { ...card, ...own, fields: [...own.fields, ...fields], actions: [...own.actions, ...actions] }
+  const mergedCard = {
+    ...card,
+    ...powerCutCard,
+    fields: [...powerCutCard.fields, ...fields],
+    actions: [...powerCutCard.actions, ...actions],
+  }
   const countdownEndsAt = incident.powerCut?.countdownEndsAt
-  return countdownEndsAt === undefined ? whole : { ...whole, countdownEndsAt }
+  return countdownEndsAt === undefined ? mergedCard : { ...mergedCard, countdownEndsAt }
 }
 
 const oncallTexts: Bilingual<{ name: string; nobody: string }> = {

@@ -1,3 +1,13 @@
+/**
+ * Finds out which nodes answer and which guests really run, also in a cluster that is failing.
+ *
+ * Proxmox's cluster-wide list, `/cluster/resources`, goes on showing the guests of a failed node as running, even after
+ * high availability (HA) has moved them. So each node is asked for its own guests, and the task list adds which starts
+ * hang and which stops were requested.
+ *
+ * Without quorum (a majority of votes), the nodes may be split into partitions that do not see each other, such as pve1
+ * and pve2 on one side and pve3 and pve4 on the other. Each partition is then found and asked separately.
+ */
 import { sidOf } from '../../cluster/guests/ha-state.ts'
 import {
   type GuestCondition,
@@ -40,43 +50,44 @@ export interface ReadingOptions {
   signal: AbortSignal
 }
 
-/**
- * Reads which nodes answer and which guests run. `/cluster/resources` goes on showing guests of a failed node as running, even
- * after HA has moved them, so each node is asked for its own guests: two requests per node at most.
- * @throws if no node answers
- */
+/** Sends at most two requests for guests to each node. Throws if no node answers. */
 export async function readCluster(
   proxmox: Proxmox,
   { isWanted, checksVisibility, ...options }: ReadingOptions,
 ): Promise<ClusterReading> {
   const partitions = await findPartitions(proxmox, options)
-  const main = partitions[0]!
-  const lister = checksVisibility ? withHiddenLists(proxmox, () => {}) : proxmox
-  const resources = await lister.resources(sendTo(main, options))
+  const mainPartition = partitions[0]!
+  const resourceClient = checksVisibility ? withHiddenLists(proxmox, () => {}) : proxmox
+  const resources = await resourceClient.resources(routeToPartition(mainPartition, options))
 
   const listed = resources.guests.filter(({ template }) => !template)
   const wanted = listed.filter((guest) => isWanted(sidOf(guest)))
   // A node without quorum may not know that a guest has moved, so every node is asked for all guests then.
-  const wantedOn = (node: string): Guest[] => wanted.filter((guest) => guest.node === node || !hasQuorum(main))
-  const answers = partitions.flatMap((partition) =>
-    listOnlineNodes(partition).map((node) => readNodeGuests(proxmox, node, wantedOn(node), sendTo(partition, options))),
+  const wantedOn = (node: string): Guest[] => wanted.filter((guest) => guest.node === node || !hasQuorum(mainPartition))
+  const nodeRequests = partitions.flatMap((partition) =>
+    listOnlineNodes(partition).map((node) =>
+      readNodeGuests(proxmox, node, wantedOn(node), routeToPartition(partition, options)),
+    ),
   )
   // The tasks are read no earlier than the processes, so that they include the start of each.
-  const [taskList, ...lists] = await Promise.all([observe(proxmox.clusterTasks(sendTo(main, options))), ...answers])
+  const [taskList, ...lists] = await Promise.all([
+    observe(proxmox.clusterTasks(routeToPartition(mainPartition, options))),
+    ...nodeRequests,
+  ])
   const rows = lists.flat()
   const tasks = taskList.isKnown ? taskList.value : []
   const conditions = judgeRows(rows, listed, taskList)
   const migrations = tasks.filter(({ type, endtime }) => type === 'qmigrate' && endtime === undefined)
   const migrating = new Set(migrations.map(({ id }) => Number(id)))
 
-  const running = new Map(rows.filter(({ status }) => status !== 'stopped').map((row) => [row.vmid, row]))
-  const current = new Map(rows.map((row) => [`${row.node} ${row.vmid}`, row]))
+  const runningByVmid = new Map(rows.filter(({ status }) => status !== 'stopped').map((row) => [row.vmid, row]))
+  const rowsByNodeAndVmid = new Map(rows.map((row) => [`${row.node} ${row.vmid}`, row]))
   const reachable = new Set(partitions.flatMap(listOnlineNodes))
   const stops = findRequestedStops(tasks)
   const replacements = findLastSuccesses(tasks.filter(({ type }) => /^(qm|vz)(destroy|create)$/.test(type)))
 
-  const describe = (guest: Guest): ObservedGuest => {
-    const row = running.get(guest.vmid) ?? current.get(`${guest.node} ${guest.vmid}`)
+  const toObservedGuest = (guest: Guest): ObservedGuest => {
+    const row = runningByVmid.get(guest.vmid) ?? rowsByNodeAndVmid.get(`${guest.node} ${guest.vmid}`)
     const { node } = row ?? guest
     const condition = (row && conditions.get(row)) ?? 'unknown'
     return {
@@ -95,12 +106,12 @@ export async function readCluster(
     }
   }
 
-  const names = main.members.map(({ name }) => name).sort()
+  const names = mainPartition.members.map(({ name }) => name).sort()
   return {
-    isQuorate: hasQuorum(main),
+    isQuorate: hasQuorum(mainPartition),
     isSplit: partitions.length > 1,
     nodes: names.map((name) => ({ name, answers: reachable.has(name) })),
-    guests: listed.map(describe),
+    guests: listed.map(toObservedGuest),
     deletedGuests: findDeletedGuests(tasks),
     hiddenGuests: resources.hidden?.find(({ list }) => list === 'guests')?.reason,
   }
@@ -111,7 +122,10 @@ const undecidedConditions: ReadonlySet<GuestCondition> = new Set(['unknown', 'st
 /** The cluster's list and that of a node round an uptime at different moments. */
 const uptimeToleranceSeconds = 2
 
-/** A node lists every process as `running`. QEMU's own word and the counters are only in the cluster's list. */
+/**
+ * A node lists every VM with a process as `running`. QEMU's own status and the traffic counters are only in the
+ * cluster's list.
+ */
 function judgeRows(
   rows: readonly NodeGuest[],
   listed: readonly Guest[],
@@ -140,7 +154,7 @@ const hasQuorum = ({ cluster }: ClusterStatus): boolean => cluster?.quorate ?? t
 
 const listOnlineNodes = ({ members }: ClusterStatus): string[] => listUpNodes(members)
 
-function sendTo({ members }: ClusterStatus, options: CallOptions): CallOptions {
+function routeToPartition({ members }: ClusterStatus, options: CallOptions): CallOptions {
   const local = members.find((member) => member.local)
   return local ? { ...options, prefer: local.name } : options
 }

@@ -1,3 +1,11 @@
+/**
+ * Applies to an open incident what changes with time instead of with an event. It is pure, and is called about every
+ * second.
+ *
+ * For example, five minutes after a node has failed, Proxmox's high availability (HA) should have restarted its guests;
+ * if it has not, the incident becomes `overdue`. While the cluster cannot be read, the incident is marked as stale and
+ * is never resolved, because missing data proves no recovery.
+ */
 import { guestsStillDown, isSettled } from './affected.ts'
 import { expireAcknowledgement, redateFutureAlert } from './alerts.ts'
 import { resolveIfOver } from './apply-events.ts'

@@ -1,4 +1,13 @@
-/** A job that shuts a node down or moves a guest says beforehand which events it will cause, so that they open no incident. */
+/**
+ * Keeps events that Quorum's own jobs cause from opening incidents.
+ *
+ * A job that reboots a node or moves a guest first stores an expectation: which events it will cause, and until when.
+ * For example, during `node reboot pve2` the event `node.lost` for pve2 is expected and alerts nobody. Its problem
+ * stays "pending" until `node.back`. If the node is not back by the predicted time, the same event is returned as
+ * unexpected and opens an incident after all.
+ *
+ * The caller stores the pending problems together with its position in the event log, so a crash forgets none.
+ */
 import type { Impact } from '../../cluster/ha/prediction/impact.ts'
 import type { ClusterEvent, EventKind } from '../../core/cluster-events.ts'
 import { clusterKinds, type Expectation, type ExpectedChange, findCourse, nodeKinds } from '../../core/expected.ts'
@@ -13,7 +22,7 @@ export interface PendingProblem {
   isOfWholeCluster?: true
 }
 
-interface Known {
+interface SeparationState {
   /** As the previous call returned them. */
   pending: readonly PendingProblem[]
   /** Open problems of incidents. Events that end them always go into the incident too. */
@@ -35,7 +44,7 @@ interface SeparatedEvents {
 export function separateExpected(
   events: readonly ClusterEvent[],
   expectations: readonly Expectation[],
-  { pending: pendingBefore, problems, now }: Known,
+  { pending: pendingBefore, problems, now }: SeparationState,
 ): SeparatedEvents {
   const byJob = new Map(expectations.map((expectation) => [expectation.job, expectation]))
   // A job that ended lately still expects the end of its problems, but an event belongs to the job that runs now.
@@ -43,7 +52,7 @@ export function separateExpected(
 
   const expected: SeparatedEvents['expected'] = []
   const unexpected: ClusterEvent[] = []
-  let pending = handOver(pendingBefore, expectations.find(findCourse))
+  let pending = reassignToClusterJob(pendingBefore, expectations.find(findCourse))
 
   for (const event of events) {
     const isEnded = endedBy(event)
@@ -71,7 +80,10 @@ export function separateExpected(
   }
 }
 
-function handOver(pending: readonly PendingProblem[], wholeCluster: Expectation | undefined): PendingProblem[] {
+function reassignToClusterJob(
+  pending: readonly PendingProblem[],
+  wholeCluster: Expectation | undefined,
+): PendingProblem[] {
   if (!wholeCluster) return [...pending]
   return pending.map((problem) => (problem.isOfWholeCluster ? { ...problem, job: wholeCluster.job } : problem))
 }
@@ -123,8 +135,8 @@ function isExpected(event: ClusterEvent, expectation: Expectation, { pending, ha
     const isOrderedMove = changes.some(({ kinds }) => kinds.every((kind) => kind === 'guest.moved'))
     const isRecovery = hasNoProblem && !isProblem(event)
     // A replication that failed while the nodes booted is read late.
-    const isOfBoot = event.kind === 'replication.failed'
-    if (isLasting || isOrderedMove || isRecovery || isOfBoot) return true
+    const isReplicationFailure = event.kind === 'replication.failed'
+    if (isLasting || isOrderedMove || isRecovery || isReplicationFailure) return true
   }
 
   // The job shut a node down for good, and HA fences it later: that belongs to the job as well.
@@ -134,10 +146,14 @@ function isExpected(event: ClusterEvent, expectation: Expectation, { pending, ha
 
 function matchesChange(event: ClusterEvent, { kinds, nodes, guests, storages }: ExpectedChange): boolean {
   if (!kinds.includes(event.kind)) return false
-  return isAmong(nodes, event.from ?? event.node) && isAmong(guests, event.guest) && isAmong(storages, event.storage)
+  return (
+    matchesFilter(nodes, event.from ?? event.node) &&
+    matchesFilter(guests, event.guest) &&
+    matchesFilter(storages, event.storage)
+  )
 }
 
-const isAmong = (names: readonly string[] | undefined, name: string | undefined) =>
+const matchesFilter = (names: readonly string[] | undefined, name: string | undefined) =>
   names === undefined || name === undefined || names.includes(name)
 
 const isMeantToRemain = (event: ClusterEvent, { changes }: Expectation) =>

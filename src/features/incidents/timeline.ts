@@ -1,15 +1,21 @@
-/** The timeline of an incident: its events, what people did, and who was notified. Each entry has a line in the chat thread. */
+/**
+ * The timeline of an incident: its events, what people did, and who was notified. Each entry has a line in the chat
+ * thread.
+ *
+ * A node with a hundred guests must not flood that thread, so similar events beyond the eighth within five minutes
+ * share one line, which is edited as its count grows. The timeline itself keeps its first and last 150 entries.
+ */
 import type { Entry, Incident } from './incidents.ts'
 
 export const msBetween = (from: string, to: string): number => Date.parse(to) - Date.parse(from)
 export const later = (a: string, b: string): string => (msBetween(a, b) > 0 ? b : a)
 
 /** A longer timeline loses its middle. */
-const keepFirst = 150
-const keepLast = 150
+const keptHeadEntries = 150
+const keptTailEntries = 150
 /** After this many events of one kind within this time, the others share a line in the thread. */
 export const maxOwnLines = 8
-const timeoutMs = 5 * 60_000
+const sharedLineWindowMs = 5 * 60_000
 
 type NewEntry = Pick<Entry, 'at' | 'event' | 'act' | 'told' | 'verdictIndex'>
 
@@ -22,9 +28,9 @@ export function append(incident: Incident, entry: NewEntry, options: AppendOptio
   const { timeline } = incident
   const seq = (timeline.at(-1)?.seq ?? 0) + 1
   const all = [...timeline, { seq, line: seq, ...entry, ...findSharedLine(timeline, entry, seq, options) }]
-  if (all.length <= keepFirst + keepLast) return { ...incident, timeline: all }
+  if (all.length <= keptHeadEntries + keptTailEntries) return { ...incident, timeline: all }
 
-  const shortened = [...all.slice(0, keepFirst), ...all.slice(-keepLast)]
+  const shortened = [...all.slice(0, keptHeadEntries), ...all.slice(-keptTailEntries)]
   const omittedCount = all.length - shortened.length
   return { ...incident, timeline: shortened, left: (incident.left ?? 0) + omittedCount }
 }
@@ -38,7 +44,7 @@ function findSharedLine(
 ): Pick<Entry, 'line' | 'crowd'> | undefined {
   if (!event) return undefined
   const similar = timeline.filter(
-    (entry) => entry.event?.kind === event.kind && Math.abs(msBetween(entry.at, at)) <= timeoutMs,
+    (entry) => entry.event?.kind === event.kind && Math.abs(msBetween(entry.at, at)) <= sharedLineWindowMs,
   )
 
   const shared = similar.findLast(({ crowd }) => crowd !== undefined)

@@ -1,3 +1,9 @@
+/**
+ * Finds the incident that a conversation is about, so that people need not type its id.
+ *
+ * An incident is shown as a chat message (its "card") in each channel of its cluster, and in direct messages to the
+ * people who were paged. A reply below any of these belongs to that incident.
+ */
 import { isDirectMessage, type Speaker } from '../../../core/direct-messages.ts'
 import type { Conversation } from '../../../orders/alerts.ts'
 import type { Incident, Incidents } from '../incidents.ts'
@@ -18,7 +24,6 @@ const maxSearched = 200
 /** What people do this soon after the end of an incident, such as moving guests back, still belongs to it. */
 const aftermathMs = 3600_000
 
-/** Finds the incident that a conversation is about. */
 export class AlertThreads {
   readonly #options: Options
 

@@ -1,3 +1,7 @@
+/**
+ * Lists the guests whose backups have failed on an incident's card. A guest leaves the list when a later backup of it
+ * succeeds.
+ */
 import { interpolate } from '../../../core/language.ts'
 import type { Incident } from '../incidents.ts'
 import { hasProblem } from '../outage.ts'

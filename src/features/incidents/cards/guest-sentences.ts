@@ -1,3 +1,9 @@
+/**
+ * Sentences about the guests of an incident, for its chat card.
+ *
+ * They claim only what was seen. A guest is called stopped only if its node has said so; a guest on a node that does
+ * not answer is called unreachable, since it may still be running. Guests in the same situation share a sentence.
+ */
 import { interpolate, type Values } from '../../../core/language.ts'
 import { guestsStillDown } from '../affected.ts'
 import { describeMoment, formatDowntime } from '../faults/time-ranges.ts'
@@ -52,8 +58,8 @@ function describeTroubles(guests: readonly Affected[], context: RenderContext): 
   const distinct = new Map(guests.map(({ trouble }) => [JSON.stringify(trouble), trouble]))
   return [...distinct].flatMap(([key, trouble]) => {
     if (!trouble) return []
-    const alike = guests.filter((guest) => JSON.stringify(guest.trouble) === key)
-    return aboutGuests(troubles[trouble.kind], alike, context, trouble)
+    const guestsWithTrouble = guests.filter((guest) => JSON.stringify(guest.trouble) === key)
+    return aboutGuests(troubles[trouble.kind], guestsWithTrouble, context, trouble)
   })
 }
 
@@ -65,9 +71,9 @@ function describeUnreachable(guests: readonly Affected[], incident: Incident, co
   const toDownMinute = ({ downSince = openedAt }: Affected): string => downSince.slice(0, isoMinuteLength)
   const minutes = [...new Set(guests.map(toDownMinute))].sort()
   return minutes.map((minute) => {
-    const together = guests.filter((guest) => toDownMinute(guest) === minute)
-    const [since] = together.map(({ downSince = openedAt }) => downSince).sort()
-    return aboutGuests(context.strings.incidents.unreachable, together, context, {
+    const guestsInMinute = guests.filter((guest) => toDownMinute(guest) === minute)
+    const [since] = guestsInMinute.map(({ downSince = openedAt }) => downSince).sort()
+    return aboutGuests(context.strings.incidents.unreachable, guestsInMinute, context, {
       since: describeMoment(since!, incident, context),
     })
   })

@@ -1,3 +1,11 @@
+/**
+ * Renders an incident as a "card": one chat message with a title, text, fields and buttons, which is edited whenever
+ * the incident changes.
+ *
+ * An open card says what is broken, what happens next by itself and what to do (together, its "outlook"), under a title
+ * like `Node pve1 offline: 1 VM affected, 1 recovered`. A resolved card gives the outcome and the downtimes instead.
+ * Rendering depends only on the stored incident and the reader's language and time zone, so any process can do it.
+ */
 import { asDetail } from '../../../core/cards/marks.ts'
 import { interpolate } from '../../../core/language.ts'
 import { type Action, type Field, type Message, runAction, type State } from '../../../core/message.ts'
@@ -25,7 +33,7 @@ import {
 } from './incident-lines.ts'
 import { describeFailedNode, describeIncidentOutlook, type IncidentOutlook } from './incident-outlook.ts'
 
-/** The card of an incident as it is now: what is broken, what happens next, what to do, and buttons for what can be done. */
+/** A notice, which collects events that need no action, gets no text, fields or buttons. */
 export function incidentCard(incident: Incident, context: RenderContext): Message {
   const card: Message = { title: incidentTitle(incident, context), state: incidentCardState(incident) }
   const event = mainEvent(incident)
@@ -35,7 +43,7 @@ export function incidentCard(incident: Incident, context: RenderContext): Messag
   card.incident = incident.id
   card.incidentState = incident.state
   const outlook = incident.state === 'resolved' ? undefined : describeIncidentOutlook(incident, context)
-  const mainText = outlook ? openText(incident, outlook, context) : resolvedText(incident, context)
+  const mainText = outlook ? buildOpenText(incident, outlook, context) : buildResolvedText(incident, context)
   const text = joinSentences([mainText, describeHiddenGuests(incident, context)])
   if (text !== '') card.text = text
 
@@ -85,9 +93,9 @@ export function incidentTitle(incident: Incident, context: RenderContext): strin
   if (incident.powerCut) return incident.powerCut.cards[context.language].title
   if (isCephIncident(incident)) return cephTitle(incident, context)
   if (isFaultIncident(incident)) return faultIncidentTitle(incident, context)
-  if (incident.state === 'resolved') return resolvedTitle(incident, line, context)
-  if (event?.kind === 'node.lost') return nodeTitle(incident, line, context)
-  if (isOutage(incident)) return outageTitle(incident, context)
+  if (incident.state === 'resolved') return buildResolvedTitle(incident, line, context)
+  if (event?.kind === 'node.lost') return buildNodeTitle(incident, line, context)
+  if (isOutage(incident)) return buildOutageTitle(incident, context)
 
   const backups = incident.kind === 'backup.failed' ? failedBackupsOf(incident) : []
   if (backups.length > 0) {
@@ -96,7 +104,7 @@ export function incidentTitle(incident: Incident, context: RenderContext): strin
   return incident.affected.length > 1 ? `${line}: ${countGuests(incident.affected, context)}` : line
 }
 
-function resolvedTitle(incident: Incident, line: string, context: RenderContext): string {
+function buildResolvedTitle(incident: Incident, line: string, context: RenderContext): string {
   const texts = context.strings.incidents
   const { node, cluster } = incident
 
@@ -111,21 +119,21 @@ function resolvedTitle(incident: Incident, line: string, context: RenderContext)
 }
 
 /** The event that says what state the cluster of an outage is in now. */
-function currentOutageEvent(incident: Incident): IncidentEvent | undefined {
+function findCurrentOutageEvent(incident: Incident): IncidentEvent | undefined {
   if (hasProblem(incident, 'unseen')) return newestEvent(incident, 'cluster.unseen')
   if (hasProblem(incident, 'quorum')) return newestEvent(incident, 'quorum.lost')
   return newestEvent(incident, 'quorum.back') ?? newestEvent(incident, 'cluster.seen')
 }
 
-function outageTitle(incident: Incident, context: RenderContext): string {
-  const event = currentOutageEvent(incident)
+function buildOutageTitle(incident: Incident, context: RenderContext): string {
+  const event = findCurrentOutageEvent(incident)
   const line = event ? eventText(event, incident, context) : incident.subject
   const down = guestsStillDown(incident)
   if (down.length === 0) return line
   return `${line}; ${interpolate(context.strings.incidents.node.affected, { guests: countGuests(down, context) })}`
 }
 
-function nodeTitle(incident: Incident, offlineTitle: string, context: RenderContext): string {
+function buildNodeTitle(incident: Incident, offlineTitle: string, context: RenderContext): string {
   const { node: titles } = context.strings.incidents
   const down = guestsStillDown(incident)
   const guests = countGuests(down, context)
@@ -177,13 +185,13 @@ export function incidentCardState({ state, severity, isNotice, staleSince, probl
   return severity === 'critical' && hasFailure ? 'failed' : 'warning'
 }
 
-function openText(incident: Incident, { broken }: IncidentOutlook, context: RenderContext): string {
+function buildOpenText(incident: Incident, { broken }: IncidentOutlook, context: RenderContext): string {
   const texts = context.strings.incidents
   const { staleSince, problems, timeline } = incident
 
   const sentences: (string | undefined)[] = []
   if (staleSince) sentences.push(interpolate(texts.stale, { since: when(staleSince, context) }))
-  sentences.push(broken, causeText(explainedEvent(incident), context))
+  sentences.push(broken, causeText(findEventToExplain(incident), context))
 
   const namesBeginning = broken.includes(when(incident.openedAt, context))
   if (!namesBeginning) sentences.push(describeUnseenBeginning(incident, context))
@@ -198,15 +206,15 @@ function openText(incident: Incident, { broken }: IncidentOutlook, context: Rend
 }
 
 /** The event whose likely cause the card names. Failed backups of guests have Proxmox's own reason for each. */
-function explainedEvent(incident: Incident): IncidentEvent | undefined {
-  if (isOutage(incident)) return currentOutageEvent(incident)
+function findEventToExplain(incident: Incident): IncidentEvent | undefined {
+  if (isOutage(incident)) return findCurrentOutageEvent(incident)
   const event = mainEvent(incident)
   return event?.kind === 'backup.failed' && event.guest !== undefined ? undefined : event
 }
 
 const maxDowntimes = 12
 
-function resolvedText(incident: Incident, context: RenderContext): string {
+function buildResolvedText(incident: Incident, context: RenderContext): string {
   const sentences = [
     describeOutcome(incident, context),
     describeFaultOutcome(incident, context),
@@ -293,7 +301,7 @@ function listFields(incident: Incident, outlook: IncidentOutlook | undefined, co
   const state = { name: labels.state, value: describeState(incident, context) }
   fields.push(incident.state === 'open' ? asDetail(state) : state)
   fields.push({ name: labels.announced, value: describeMaintenance(incident, context) })
-  const notified = notificationsText(incident, context)
+  const notified = describeNotifications(incident, context)
   fields.push(
     isPowerCut(incident)
       ? buildOncallField(incident, notified, context)
@@ -318,14 +326,14 @@ function describeMaintenance({ announced: window }: Incident, context: RenderCon
 const maxNotified = 6
 
 /** Who was notified, each with the newest result. */
-function notificationsText({ timeline }: Incident, context: RenderContext): string {
+function describeNotifications({ timeline }: Incident, context: RenderContext): string {
   const newest = new Map<string, string>()
-  for (const { told } of timeline) {
-    if (!told) continue
+  for (const { told: notification } of timeline) {
+    if (!notification) continue
     // Of a person who is reached on the second platform, the failure on the first one does not matter.
-    const who = `${told.how} ${told.to.replace(/ \(.*\)$/, '')}`
+    const who = `${notification.how} ${notification.to.replace(/ \(.*\)$/, '')}`
     newest.delete(who)
-    newest.set(who, notificationText(told, context))
+    newest.set(who, notificationText(notification, context))
   }
   return [...newest.values()].slice(-maxNotified).join('\n')
 }

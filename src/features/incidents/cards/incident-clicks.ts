@@ -1,3 +1,11 @@
+/**
+ * Handles the buttons on an incident's chat message (its "card"): Acknowledge, Note, Resolve, Take over, and suggested
+ * commands such as starting a guest.
+ *
+ * The card changes while people look at it, so a click may be outdated. A suggested command runs only if the incident
+ * still suggests it, and the second half of a double click is refused. Each change carries the id of the chat event, so
+ * a click that is delivered again after a crash is applied once.
+ */
 import { UserError } from '../../../core/errors.ts'
 import { interpolate, type Locale } from '../../../core/language.ts'
 import { lineOfAction, type Target } from '../../../core/message.ts'
@@ -33,8 +41,8 @@ export function channelsOf(
 }
 
 /** Handles the buttons of an incident's card. The result is not answered: the card itself changes in every channel. */
-export const incidentClicks: CardClicks = async (clicked, locale, services) => {
-  const { card, action, identity, event, target, values } = clicked
+export const incidentClicks: CardClicks = async (click, locale, services) => {
+  const { card, action, identity, event, target, values } = click
   const incident = await services.incidents.ofCard(card)
   if (!incident) return undefined
 
@@ -42,39 +50,45 @@ export const incidentClicks: CardClicks = async (clicked, locale, services) => {
   const isTakeOver = action === takeOverAction
   const command = isTakeOver ? undefined : lineOfAction(action)
 
-  // The buttons of the UPS rule are not the incident's to take.
-  const isAbort = action === 'cancel' && !isResolveQuestion(clicked)
+  // On a power cut's card, Abort and the commands belong to the automatic shutdown and are handled elsewhere.
+  const isAbort = action === 'cancel' && !isResolveQuestion(click)
   if (isPowerCut(incident) && (isAbort || command !== undefined)) return undefined
 
-  const change = async (what: Pick<PersonAction, 'kind'> & { text?: string }) => {
-    await changeIncident(id, { ...what, by: identity, once: event } as PersonAction, { target, card }, locale, services)
+  const change = async (personAction: Pick<PersonAction, 'kind'> & { text?: string }) => {
+    await changeIncident(
+      id,
+      { ...personAction, by: identity, once: event } as PersonAction,
+      { target, card },
+      locale,
+      services,
+    )
   }
 
   return {
     line: command ?? `${toCommandPath(action)} ${id}`,
     isRepeatable: command !== undefined,
     async take() {
-      await checkRole(clicked, incident, locale, services)
-      if (isResolveQuestion(clicked)) {
-        return answerQuestion(clicked, () => change({ kind: 'resolve' }), locale, services)
+      await checkRole(click, incident, locale, services)
+      if (isResolveQuestion(click)) {
+        return answerQuestion(click, () => change({ kind: 'resolve' }), locale, services)
       }
 
       const isOffered = command === undefined || isCommandOffered(command, incident, locale, services)
-      if (!isOffered || isDoubleClickOnNextButton(incident, clicked, services.oncall.now())) {
+      if (!isOffered || isDoubleClickOnNextButton(incident, click, services.oncall.now())) {
         throw new UserError('card-changed', { incident: id })
       }
 
-      if (command !== undefined) return runCommand(command, clicked, incident, locale, services)
+      if (command !== undefined) return runCommand(command, click, incident, locale, services)
       if (isTakeOver) return change({ kind: 'take' })
       const text = values?.[noteField]?.trim()
       switch (action) {
         case 'ack':
           return change({ kind: 'ack' })
         case 'note':
-          // Without a text, the command asks for it.
-          return text ? change({ kind: 'note', text }) : executeLine(`incident note ${id}`, clicked, locale, services)
+          // Without a text, the `incident note` command asks for one.
+          return text ? change({ kind: 'note', text }) : executeLine(`incident note ${id}`, click, locale, services)
         case 'resolve':
-          return isBroken(incident) ? askToResolve(clicked, incident, locale, services) : change({ kind: 'resolve' })
+          return isBroken(incident) ? askToResolve(click, incident, locale, services) : change({ kind: 'resolve' })
         default:
           throw new UserError('not-a-decision')
       }
@@ -87,7 +101,7 @@ const toCommandPath = (action: Click['action']): string => lineOfAction(action) 
 /** A VMID on the card means the guest that had it when the incident learnt of it, in the cluster of the incident. */
 function runCommand(
   command: string,
-  clicked: Click,
+  click: Click,
   { cluster, affected, problems, openedAt }: Incident,
   locale: Locale,
   services: DispatchServices,
@@ -97,41 +111,45 @@ function runCommand(
   const isSubject = (name: string): boolean => name.endsWith(`:${command.split(' ').at(-1)}`)
   const downSince = affected.find(({ guest }) => isSubject(guest))?.downSince
   const seenAt = downSince ?? problems.findLast(({ key }) => isSubject(key))?.at ?? openedAt
-  return executeLine(line, clicked, locale, services, Math.floor(Date.parse(seenAt) / 1000))
+  return executeLine(line, click, locale, services, Math.floor(Date.parse(seenAt) / 1000))
 }
 
 /** The answer to "Resolve although the problem is not over?". */
 async function answerQuestion(
-  clicked: Click,
+  click: Click,
   resolve: () => Promise<void>,
   locale: Locale,
   services: DispatchServices,
 ): Promise<void> {
-  const { action, identity } = clicked
+  const { action, identity } = click
   const { acts, resolveCancelled } = services.strings[locale.language].incidents
-  if (action === 'cancel') return closeQuestion(clicked, resolveCancelled, locale, services)
+  if (action === 'cancel') return closeQuestion(click, resolveCancelled, locale, services)
   if (action !== 'confirm') throw new UserError('not-a-decision')
 
   await resolve()
   const who = createRenderContext(services.strings, services.access, locale).nameOf(identity)
-  await closeQuestion(clicked, interpolate(acts.resolve, { who }), locale, services)
+  await closeQuestion(click, interpolate(acts.resolve, { who }), locale, services)
 }
 
 const isOperator = (role: Role | undefined) => isRoleAtLeast(role, 'operator')
 
 /** The person's role in the channel of the click, then in the others that count for it. */
-function rolesFor(click: NoteClick, { id, cluster }: Incident, { access, channels }: DispatchServices) {
-  const places = channelsOf(click, id, channels.posts(cluster))
-  return Promise.all(places.map((channel) => access.roleOf(click.identity, { cluster, channel })))
+function readRoles(click: NoteClick, { id, cluster }: Incident, { access, channels }: DispatchServices) {
+  const roleChannels = channelsOf(click, id, channels.posts(cluster))
+  return Promise.all(roleChannels.map((channel) => access.roleOf(click.identity, { cluster, channel })))
 }
 
 /** @throws UserError `not-allowed` unless the person is an operator of the incident's cluster */
-async function checkRole(clicked: Click, incident: Incident, { language }: Locale, services: DispatchServices) {
-  const { action, identity, target } = clicked
-  const roles = await rolesFor(clicked, incident, services)
+async function checkRole(click: Click, incident: Incident, { language }: Locale, services: DispatchServices) {
+  const { action, identity, target } = click
+  const roles = await readRoles(click, incident, services)
   if (roles.some(isOperator)) return
-  const place = { cluster: incident.cluster, channel: target }
-  requireRole(roles[0], { command: toCommandPath(action), needs: 'operator', identity, place, language }, services)
+  const scope = { cluster: incident.cluster, channel: target }
+  requireRole(
+    roles[0],
+    { command: toCommandPath(action), needs: 'operator', identity, place: scope, language },
+    services,
+  )
 }
 
 /** Whether the card still suggests this command. */
@@ -150,12 +168,12 @@ const doubleClickMs = 2000
  * click by the same person on another button is ignored for a moment.
  */
 function isDoubleClickOnNextButton({ timeline }: Incident, { identity, action, event }: Click, now: number): boolean {
-  const last = timeline.findLast(({ act }) => act?.by === identity)
-  if (last?.act?.kind !== 'ack' || action === 'ack' || last.act.once === event) return false
+  const lastOwnEntry = timeline.findLast(({ act }) => act?.by === identity)
+  if (lastOwnEntry?.act?.kind !== 'ack' || action === 'ack' || lastOwnEntry.act.once === event) return false
 
   // A typed acknowledgement has the key of the card that answered it.
-  const wasTyped = last.act.once?.startsWith('c-') === true
-  return !wasTyped && Math.abs(now - Date.parse(last.at)) < doubleClickMs
+  const wasTyped = lastOwnEntry.act.once?.startsWith('c-') === true
+  return !wasTyped && Math.abs(now - Date.parse(lastOwnEntry.at)) < doubleClickMs
 }
 
 type NoteClick = Pick<Click, 'card' | 'identity' | 'target' | 'locales'>
@@ -170,7 +188,7 @@ export async function noteForm(click: NoteClick, services: DispatchServices): Pr
   const { access, incidents, strings } = services
   const { card } = click
   const incident = await incidents.ofCard(card)
-  if (!incident || !(await rolesFor(click, incident, services)).some(isOperator)) return undefined
+  if (!incident || !(await readRoles(click, incident, services)).some(isOperator)) return undefined
 
   const locale = await readLocale(click, services)
   const { incidents: texts, actions } = strings[locale.language]

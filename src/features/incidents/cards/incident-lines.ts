@@ -1,4 +1,10 @@
-/** Puts the entries of an incident's timeline into words, as lines in its thread and as parts of its card. */
+/**
+ * Turns the entries of an incident's timeline into text: the replies in the thread below its chat card, and parts of
+ * the card itself.
+ *
+ * An entry is an event of the cluster, a person's action, a notification, or a verdict on why a node went down. Many
+ * similar events share one reply, which then shows their count and lists them as a log.
+ */
 import { summarizeVerdict, verdictMessage } from '../../../cluster/nodes/logs/describe-verdict.ts'
 import { interpolate, type Language, type Locale, type Values } from '../../../core/language.ts'
 import type { Message, State } from '../../../core/message.ts'
@@ -42,7 +48,7 @@ export const plural = ([one, many]: readonly string[], count: number): string =>
 /** An ISO 8601 time, shown in each reader's time zone. */
 export const when = (at: string, context: RenderContext): string => timestampMarkup(Date.parse(at), context)
 
-const maxLogged = 50
+const maxLogLines = 50
 
 /**
  * The lines of the thread in which `entries` appear. An entry may share its line with earlier ones, so `line` identifies it
@@ -55,15 +61,15 @@ export function threadLines(
 ): { line: number; message: Message; order: number }[] {
   const numbers = [...new Set(entries.map(({ line }) => line))]
   return numbers.flatMap((line) => {
-    const onLine = incident.timeline.filter((entry) => entry.line === line)
-    const newest = onLine.at(-1)
+    const lineEntries = incident.timeline.filter((entry) => entry.line === line)
+    const newest = lineEntries.at(-1)
     // The card of a notice already shows its first event.
     if (!newest || (incident.isNotice && newest.seq === 1)) return []
-    return [{ line, message: lineMessage(incident, onLine, context), order: newest.seq }]
+    return [{ line, message: buildLineMessage(incident, lineEntries, context), order: newest.seq }]
   })
 }
 
-function lineMessage(incident: Incident, entries: readonly Entry[], context: RenderContext): Message {
+function buildLineMessage(incident: Incident, entries: readonly Entry[], context: RenderContext): Message {
   const { beyond, moreGuests } = context.strings.incidents
   const first = entries[0]!
   const { event } = first
@@ -71,17 +77,20 @@ function lineMessage(incident: Incident, entries: readonly Entry[], context: Ren
   const verdict = findVerdict(first, incident)
   if (verdict) return { ...verdictMessage(verdict, context), incident: incident.id }
 
-  const message: Message = { title: entryText(first, incident, context), state: event ? lineState(event) : 'info' }
+  const message: Message = {
+    title: entryText(first, incident, context),
+    state: event ? chooseLineState(event) : 'info',
+  }
   if (!incident.isNotice) message.incident = incident.id
   if (!event) return message
   Object.assign(message, eventOf(event))
 
   const count = entries.at(-1)?.crowd ?? 1
   if (count > 1) {
-    message.title = manyText(event, count, incident, context)
+    message.title = describeSharedLine(event, count, incident, context)
     if (message.event) message.event.guests = entries.flatMap((entry) => entry.event?.guest ?? [])
-    message.log = entries.slice(0, maxLogged).map((entry) => entryText(entry, incident, context))
-    if (count > maxLogged) message.log.push(interpolate(moreGuests, { count: count - maxLogged }))
+    message.log = entries.slice(0, maxLogLines).map((entry) => entryText(entry, incident, context))
+    if (count > maxLogLines) message.log.push(interpolate(moreGuests, { count: count - maxLogLines }))
     return message
   }
 
@@ -99,7 +108,7 @@ export const causeText = (event: IncidentEvent | undefined, { strings }: RenderC
 const endsProblem = ({ kind }: IncidentEvent) =>
   kind.startsWith('ceph.') || /\.(back|running|seen|armed|error-cleared|off)$/.test(kind)
 
-function lineState(event: IncidentEvent): State {
+function chooseLineState(event: IncidentEvent): State {
   if (event.severity === 'info') return endsProblem(event) ? 'ok' : 'info'
   return event.severity === 'critical' ? 'failed' : 'warning'
 }
@@ -128,12 +137,12 @@ const findVerdict = ({ verdictIndex }: Entry, { verdicts }: Incident): IncidentV
 
 /** What one entry of the timeline says, without its time. */
 export function entryText(entry: Entry, incident: Incident, context: RenderContext): string {
-  const { event, act, told } = entry
+  const { event, act, told: notification } = entry
   const verdict = findVerdict(entry, incident)
   if (verdict) return summarizeVerdict(verdict, context)
   if (event) return eventText(event, incident, context)
-  if (act) return actText(act, context)
-  return told ? notificationText(told, context) : ''
+  if (act) return describeAct(act, context)
+  return notification ? notificationText(notification, context) : ''
 }
 
 /** What an event says in words. The incident names the guests, and the node to which one fails back. */
@@ -165,11 +174,11 @@ function chooseTemplate(event: IncidentEvent, { node }: Pick<Incident, 'node'>, 
   if (kind === 'cluster.unseen' && cause !== undefined) return more.unread
   if (kind === 'quorum.margin' && Number(values?.margin) > 0) return more.marginBack
   if (kind === 'guest.moved' && node !== undefined && to === node) return more.failedBack
-  return textsFor(kind, incidents)[0]!
+  return findTemplates(kind, incidents)[0]!
 }
 
 /** The text for one event of this kind, and the one for many if there is one. */
-const textsFor = (kind: string, { lines }: Strings['incidents']): readonly string[] =>
+const findTemplates = (kind: string, { lines }: Strings['incidents']): readonly string[] =>
   [(lines as Record<string, string | readonly string[]>)[kind] ?? kind].flat()
 
 /** What the templates of lines and advice may name. */
@@ -194,13 +203,13 @@ export function valuesOf(
   }
 }
 
-function manyText(event: IncidentEvent, count: number, incident: Incident, context: RenderContext): string {
-  const [, many] = textsFor(event.kind, context.strings.incidents)
+function describeSharedLine(event: IncidentEvent, count: number, incident: Incident, context: RenderContext): string {
+  const [, many] = findTemplates(event.kind, context.strings.incidents)
   const { times } = context.strings.incidents.more
   return many ? interpolate(many, { count }) : interpolate(times, { count, line: eventText(event, incident, context) })
 }
 
-function actText({ kind, by, from, text, until }: Act, context: RenderContext): string {
+function describeAct({ kind, by, from, text, until }: Act, context: RenderContext): string {
   const { acts } = context.strings.incidents
   const who = by === undefined ? '' : context.nameOf(by)
   if (from !== undefined)

@@ -1,4 +1,11 @@
-/** Writes the outlook on the card of an open incident: what is broken, what happens next, and what people should do. */
+/**
+ * Writes the "outlook" on the chat card of an open incident: what is broken, what happens next, and what people should
+ * do.
+ *
+ * The answer depends on what Proxmox does by itself. After a node failure, high availability (HA) fences the node,
+ * which means waiting until it must be off, and restarts its HA guests elsewhere. Other guests stay down until the node
+ * is back. Without quorum (a majority of votes) HA recovers nothing, and nodes that run HA guests reset themselves.
+ */
 import { describeTokenRepair } from '../../../cluster/access/token-faults.ts'
 import { isManagedState, type OutlookNode } from '../../../cluster/ha/prediction/forecast.ts'
 import { describeOutlook } from '../../../cluster/ha/prediction/outlook.ts'
@@ -12,6 +19,8 @@ import { readPowerCutCard } from '../power-cut.ts'
 import { failedBackupsOf } from './failed-backups.ts'
 import { aboutGuests, describeGuests, isKnownStopped, joinSentences, listNames, nameOf } from './guest-sentences.ts'
 import { plural, type RenderContext, valuesOf } from './incident-lines.ts'
+
+const fencingWaitSeconds = 60
 
 /** What an incident means for people, in this order. Empty parts are left out. */
 export interface IncidentOutlook {
@@ -30,12 +39,14 @@ export function describeIncidentOutlook(incident: Incident, context: RenderConte
   if (powerCut) return { broken: powerCut.text, next: '', action: '', commands: [] }
   if (isCephIncident(incident)) return cephOutlook(incident, context)
   if (isFaultIncident(incident)) return faultIncidentOutlook(incident, context)
-  if (isOutage(incident)) return outageOutlook(incident, context)
+  if (isOutage(incident)) return describeOutage(incident, context)
 
   // A node that was removed from the cluster cannot be powered on.
   const isRemoved = incident.timeline.some(({ event }) => event?.kind === 'node.removed')
   const isNodeLost = mainEvent(incident)?.kind === 'node.lost' && !isRemoved
-  return isNodeLost ? withCeph(nodeOutlook(incident, context), incident, context) : adviceFor(incident, context)
+  return isNodeLost
+    ? withCeph(describeNodeFailure(incident, context), incident, context)
+    : describeStandardAdvice(incident, context)
 }
 
 const nodeStates = {
@@ -55,17 +66,17 @@ export function describeFailedNode(incident: Incident): OutlookNode {
   const seconds = lost && newest ? Math.round((Date.parse(newest.at) - Date.parse(lost.at)) / 1000) : 0
   // A node that was shut down gives its HA lock back, which saves the minute that fencing waits for it.
   const wasShutDown = lost?.planned === true
-  const savedSeconds = wasShutDown ? 60 : 0
+  const savedSeconds = wasShutDown ? fencingWaitSeconds : 0
   const offlineSeconds = overdue ? Number.POSITIVE_INFINITY : seconds + savedSeconds
 
   return { name: node!, state, offlineSeconds, isOff: wasShutDown }
 }
 
-function nodeOutlook(incident: Incident, context: RenderContext): IncidentOutlook {
+function describeNodeFailure(incident: Incident, context: RenderContext): IncidentOutlook {
   const { incidents, ha } = context.strings
   const node = describeFailedNode(incident)
   const isOnline = node.state === 'online'
-  const outlook = guestsOutlook(incident, isOnline ? [] : [node], context)
+  const outlook = describeGuestsWithQuorum(incident, isOnline ? [] : [node], context)
 
   // What HA does next depends on quorum, which another incident is about.
   if (incident.staleSince !== undefined) return { ...outlook, next: '', action: ha.outlook.restoreQuorum }
@@ -74,7 +85,11 @@ function nodeOutlook(incident: Incident, context: RenderContext): IncidentOutloo
 }
 
 /** For a cluster with quorum: the outlook of each offline node, and of each node with guests that are down. */
-function guestsOutlook(incident: Incident, offline: readonly OutlookNode[], context: RenderContext): IncidentOutlook {
+function describeGuestsWithQuorum(
+  incident: Incident,
+  offline: readonly OutlookNode[],
+  context: RenderContext,
+): IncidentOutlook {
   const { incidents, ha } = context.strings
   const isOnOfflineNode = (guest: Affected) => offline.some(({ name }) => name === lastKnownNode(guest))
   const mayStartAtBoot = (guest: Affected) => !isOnOfflineNode(guest) && !guest.haState && !guest.stopped
@@ -97,7 +112,7 @@ function guestsOutlook(incident: Incident, offline: readonly OutlookNode[], cont
     broken: describeGuests(incident, context),
     next: joinSentences([...outlooks.map(({ next }) => next), aboutGuests(incidents.startsAtBoot, starting, context)]),
     action: joinSentences(actions) || defaultAction,
-    commands: outlooks.flatMap(({ commands }) => commands).flatMap((line) => buttonFor(line, incident, context)),
+    commands: outlooks.flatMap(({ commands }) => commands).flatMap((line) => createButton(line, incident, context)),
   }
 }
 
@@ -136,18 +151,18 @@ function describeNodes(
 
 const lastKnownNode = ({ node, from }: Affected): string => node ?? from ?? ''
 
-function outageOutlook(incident: Incident, context: RenderContext): IncidentOutlook {
-  if (hasProblem(incident, 'unseen')) return unseenOutlook(incident, context)
+function describeOutage(incident: Incident, context: RenderContext): IncidentOutlook {
+  if (hasProblem(incident, 'unseen')) return describeUnreachableCluster(incident, context)
 
   const missing = (incident.outage?.nodes ?? []).filter(({ answers }) => !answers).map(({ name }) => name)
-  if (hasProblem(incident, 'quorum')) return lostQuorumOutlook(incident, missing, context)
+  if (hasProblem(incident, 'quorum')) return describeLostQuorum(incident, missing, context)
 
   const offline = missing.map((name): OutlookNode => ({ name, state: 'offline' }))
-  return withCeph(guestsOutlook(incident, offline, context), incident, context)
+  return withCeph(describeGuestsWithQuorum(incident, offline, context), incident, context)
 }
 
 /** It has no buttons, because every command needs a node that answers. */
-function unseenOutlook(incident: Incident, context: RenderContext): IncidentOutlook {
+function describeUnreachableCluster(incident: Incident, context: RenderContext): IncidentOutlook {
   const { advice, errors, outage } = context.strings.incidents
   const { next, action } = advice['cluster.unseen']
 
@@ -162,27 +177,27 @@ function unseenOutlook(incident: Incident, context: RenderContext): IncidentOutl
   const nodes = (incident.outage?.nodes ?? []).map(({ name }) => name)
   const reset = hasProblem(incident, 'quorum') ? findResetNodes(incident) : []
   const broken = joinSentences([
-    aboutNodes(outage.missing, nodes, context),
-    aboutNodes(outage.reset, reset, context),
+    formatNodeSentence(outage.missing, nodes, context),
+    formatNodeSentence(outage.reset, reset, context),
     describeGuests(incident, context),
   ])
   return { broken, next, action, commands: [] }
 }
 
-function lostQuorumOutlook(incident: Incident, missing: readonly string[], context: RenderContext): IncidentOutlook {
+function describeLostQuorum(incident: Incident, missing: readonly string[], context: RenderContext): IncidentOutlook {
   const { advice, outage } = context.strings.incidents
   const { resetting = [], isSplit = false } = incident.outage ?? {}
   const broken = joinSentences([
-    aboutNodes(outage.missing, missing, context),
+    formatNodeSentence(outage.missing, missing, context),
     isSplit && outage.split,
-    aboutNodes(outage.reset, findResetNodes(incident), context),
+    formatNodeSentence(outage.reset, findResetNodes(incident), context),
     describeGuests(incident, context),
   ])
 
   // A node that runs HA guests resets itself when it has no quorum, which stops all its guests.
   const endangered = incident.affected.filter(({ state, node = '' }) => state === 'running' && resetting.includes(node))
   const next = joinSentences([
-    aboutNodes(outage.resetting, resetting, context),
+    formatNodeSentence(outage.resetting, resetting, context),
     aboutGuests(outage.willStop, endangered, context),
     advice['quorum.lost'].next,
   ])
@@ -190,24 +205,24 @@ function lostQuorumOutlook(incident: Incident, missing: readonly string[], conte
   const manualPowerNodes = missing.filter((node) => incident.manualPowerNodes?.includes(node))
   const action = joinSentences([
     isSplit && outage.repairNetwork,
-    aboutNodes(outage.check, missing, context),
-    aboutNodes(outage.byHand, manualPowerNodes, context),
+    formatNodeSentence(outage.check, missing, context),
+    formatNodeSentence(outage.byHand, manualPowerNodes, context),
   ])
 
   const wakeableNodes = missing.filter((node) => !manualPowerNodes.includes(node))
   const lines = wakeableNodes.map((node) => `node wake ${node}`)
   if (missing.length > 0) lines.push(`node recover ${missing[0]}`)
-  const commands = lines.flatMap((line) => buttonFor(line, incident, context))
+  const commands = lines.flatMap((line) => createButton(line, incident, context))
 
   return { broken, next, action: action || advice['quorum.lost'].action, commands }
 }
 
 /** A sentence about some nodes; empty if there are none. */
-const aboutNodes = (texts: readonly string[], nodes: readonly string[], context: RenderContext): string =>
+const formatNodeSentence = (texts: readonly string[], nodes: readonly string[], context: RenderContext): string =>
   nodes.length === 0 ? '' : interpolate(plural(texts, nodes.length), { nodes: listNames(nodes, context) })
 
 /** Only commands that do no harm get a button; the text shows the others. */
-function buttonFor(line: string, { affected }: Incident, { strings }: RenderContext): IncidentOutlook['commands'] {
+function createButton(line: string, { affected }: Incident, { strings }: RenderContext): IncidentOutlook['commands'] {
   const { start, powerOn, staysDown } = strings.incidents
   const [type, verb, subject] = line.split(' ')
   if (verb === 'wake') return [{ line, label: interpolate(powerOn, { node: subject }) }]
@@ -220,7 +235,7 @@ function buttonFor(line: string, { affected }: Incident, { strings }: RenderCont
 }
 
 /** An incident that is not about a failed node gets the standard advice for the kind of its first event. */
-function adviceFor(incident: Incident, context: RenderContext): IncidentOutlook {
+function describeStandardAdvice(incident: Incident, context: RenderContext): IncidentOutlook {
   const event = mainEvent(incident)
   const advice = (context.strings.incidents.advice as Record<string, { next: string; action: string }>)[incident.kind]
   if (!event || !advice) return { broken: '', next: '', action: '', commands: [] }

@@ -1,3 +1,10 @@
+/**
+ * Shows an incident in the chat: a card (one message that is edited) in each channel of its cluster, and a reply in the
+ * card's thread for each new timeline entry.
+ *
+ * Messages go through the outbox under keys that depend only on incident, channel and line. The incident is marked as
+ * shown last, so after a crash all of this runs again and updates the same messages instead of posting new ones.
+ */
 import { CardStage, type Outbox } from '../../../core/cards/outbox.ts'
 import type { Target } from '../../../core/message.ts'
 import type { IncidentStore } from '../incident-store.ts'
@@ -20,10 +27,7 @@ export const cardKey = (id: string, target: Target): string => `${id}${separator
 /** The incident id in a card's key. */
 export const parseIncidentId = (card: string): string | undefined => /^(i-[a-z0-9]+)\./.exec(card)?.[1]
 
-/**
- * Posts or updates an incident's card in every channel of its cluster, and adds new entries to its thread. Can be repeated
- * after a crash: the keys depend on the incident alone, so nothing is posted twice.
- */
+/** Posts the card, and the timeline entries that have not been shown yet. */
 export async function postIncident(
   incident: Incident,
   posts: readonly Post[],

@@ -1,3 +1,7 @@
+/**
+ * The confirmation that appears when somebody presses Resolve on an incident whose problems are not over. It is a reply
+ * to the clicked message, and is replaced by the answer.
+ */
 import { CardStage } from '../../../core/cards/outbox.ts'
 import { interpolate, type Locale } from '../../../core/language.ts'
 import type { Click, DispatchServices } from '../../../orders/events.ts'
@@ -9,7 +13,7 @@ import { createRenderContext } from './incident-lines.ts'
  * The key of the card that asks whether to resolve an incident whose problems are not over: `i-4f2a9c.resolve.web.ops`. It
  * ends like the key of the clicked card, `i-4f2a9c.web.ops`, so that the same roles count for it.
  */
-const mark = '.resolve.'
+const questionKeyInfix = '.resolve.'
 
 export const isResolveQuestion = ({ card }: Pick<Click, 'card'>): boolean => /^i-[a-z0-9]+\.resolve\./.test(card)
 
@@ -30,7 +34,14 @@ export async function askToResolve(
   ]
   const message = { title, state: 'waiting', text: incidents.resolveBroken, actions: buttons, thread } as const
   const order = CardStage.waiting
-  await outbox.put({ key: thread.replace('.', mark), target, thread, language: locale.language, order, message })
+  await outbox.put({
+    key: thread.replace('.', questionKeyInfix),
+    target,
+    thread,
+    language: locale.language,
+    order,
+    message,
+  })
 }
 
 /** Replaces the question by its answer, without buttons. */
@@ -40,7 +51,7 @@ export async function closeQuestion(
   { language }: Locale,
   { outbox }: DispatchServices,
 ): Promise<void> {
-  const thread = key.replace(mark, '.')
+  const thread = key.replace(questionKeyInfix, '.')
   const message = { title, state: 'info', thread } as const
   await outbox.put({ key, target, thread, language, order: CardStage.decided, message })
 }

@@ -1,4 +1,9 @@
-/** What an incident knows about guests that it has left on other nodes. */
+/**
+ * Finds the guests that an incident has left on other nodes, and offers to move them back (failback).
+ *
+ * When pve1 fails, Proxmox's high availability restarts its guests elsewhere, and they can stay there after pve1 has
+ * returned. The incident remembers where each one ran before.
+ */
 import { interpolate } from '../../../core/language.ts'
 import { type Action, runAction } from '../../../core/message.ts'
 import type { Strings } from '../../../core/ports.ts'

@@ -1,4 +1,10 @@
-/** Finds the guests that incidents have displaced, and what has become of them since. */
+/**
+ * For `ha failback`: finds the guests that failures have displaced, and the node where each ran before (its `home`).
+ *
+ * An incident records that VM 100 went from pve1 to pve2, but that may be days ago. Since then an admin may have
+ * migrated it on purpose, or deleted it and reused its VMID. So each record is checked against the current guests and
+ * the nodes' migration tasks, and is returned as `unchanged`, `moved`, `deleted` or `replaced`.
+ */
 import { sidOf, vmidOfSid } from '../../../cluster/guests/ha-state.ts'
 import { findUnreplacedGuests } from '../../../cluster/ha/drain-return.ts'
 import type { AwayGuest } from '../../../cluster/ha/failback-plan.ts'
@@ -15,7 +21,7 @@ interface Displacement {
 }
 
 /** What the cluster shows now. Times are seconds on its clock. */
-interface Present {
+interface CurrentCluster {
   guestByVmid: ReadonlyMap<number, Guest>
   lastMigrationByVmid: ReadonlyMap<number, number>
   /** The nodes on which incidents have last seen each guest. HA's recovery is no migration and leaves no such task. */
@@ -32,7 +38,7 @@ export interface Choice {
   node?: string | undefined
 }
 
-const beginningOf = ({ openedAt }: Incident): number => Math.floor(Date.parse(openedAt) / 1000)
+const getOpenedAtSeconds = ({ openedAt }: Incident): number => Math.floor(Date.parse(openedAt) / 1000)
 
 /**
  * The guests of the chosen incidents that are not on the node where they ran before.
@@ -52,15 +58,15 @@ export async function findAwayGuests(
   if (chosen.length === 0) return []
 
   const { guests, nodes } = await proxmox.resources({ signal })
-  const present: Present = {
+  const cluster: CurrentCluster = {
     guestByVmid: new Map(guests.map((guest) => [guest.vmid, guest])),
-    lastMigrationByVmid: await readLastMigrations(proxmox, nodes, beginningOf(chosen.at(-1)!.incident), signal),
+    lastMigrationByVmid: await readLastMigrations(proxmox, nodes, getOpenedAtSeconds(chosen.at(-1)!.incident), signal),
     recoveryNodesBySid: groupRecoveryNodes(all),
   }
 
-  const displacements = selectLatest(chosen, present).filter((displacement) => !isHome(displacement, present))
-  const keptSids = await findSameGuests(proxmox, displacements)
-  return displacements.map((displacement) => toAwayGuest(displacement, present, keptSids))
+  const displacements = selectLatest(chosen, cluster).filter((displacement) => !isOnOriginalNode(displacement, cluster))
+  const unreplacedSids = await findSameGuests(proxmox, displacements)
+  return displacements.map((displacement) => toAwayGuest(displacement, cluster, unreplacedSids))
 }
 
 /** A migration is a task of the node that the guest leaves. That of an offline node is noticed by the guest's place. */
@@ -92,32 +98,34 @@ function groupRecoveryNodes(displacements: readonly Displacement[]): Map<string,
   return nodesBySid
 }
 
-function isHome({ guest }: Displacement, { guestByVmid }: Present): boolean {
+function isOnOriginalNode({ guest }: Displacement, { guestByVmid }: CurrentCluster): boolean {
   return guestByVmid.get(vmidOfSid(guest.guest))?.node === guest.from
 }
 
-function judgeChange({ incident, guest }: Displacement, present: Present): AwayGuest['since'] {
+function judgeChange({ incident, guest }: Displacement, cluster: CurrentCluster): AwayGuest['since'] {
   const vmid = vmidOfSid(guest.guest)
-  const current = present.guestByVmid.get(vmid)
+  const current = cluster.guestByVmid.get(vmid)
   if (!current || guest.isDeleted) return 'deleted'
 
-  const wasMigrated = (present.lastMigrationByVmid.get(vmid) ?? 0) >= beginningOf(incident)
-  const isWhereLeft = present.recoveryNodesBySid.get(guest.guest)?.includes(current.node)
-  return wasMigrated || !isWhereLeft ? 'moved' : 'unchanged'
+  const wasMigrated = (cluster.lastMigrationByVmid.get(vmid) ?? 0) >= getOpenedAtSeconds(incident)
+  const isOnRecoveryNode = cluster.recoveryNodesBySid.get(guest.guest)?.includes(current.node)
+  return wasMigrated || !isOnRecoveryNode ? 'moved' : 'unchanged'
 }
 
 /**
  * One displacement for each guest. One that several failures in a row have moved belongs where it ran before the first.
  * @param displacements the newest first
  */
-function selectLatest(displacements: readonly Displacement[], present: Present): Displacement[] {
-  const isUnchanged = (displacement: Displacement): boolean => judgeChange(displacement, present) === 'unchanged'
-  const latest = displacements.find((one) => isUnchanged(one) && !isHome(one, present)) ?? displacements[0]!
-  const endSeconds = beginningOf(latest.incident)
+function selectLatest(displacements: readonly Displacement[], cluster: CurrentCluster): Displacement[] {
+  const isUnchanged = (displacement: Displacement): boolean => judgeChange(displacement, cluster) === 'unchanged'
+  const latest =
+    displacements.find((candidate) => isUnchanged(candidate) && !isOnOriginalNode(candidate, cluster)) ??
+    displacements[0]!
+  const endSeconds = getOpenedAtSeconds(latest.incident)
 
   const bySid = new Map<string, Displacement>()
   for (const displacement of displacements) {
-    const ageSeconds = endSeconds - beginningOf(displacement.incident)
+    const ageSeconds = endSeconds - getOpenedAtSeconds(displacement.incident)
     if (ageSeconds > sameEventSeconds) break
 
     const sid = displacement.guest.guest
@@ -130,17 +138,21 @@ async function findSameGuests(proxmox: Proxmox, displacements: readonly Displace
   const guests = displacements.map(({ incident, guest }) => ({
     sid: guest.guest,
     // A guest that was created just before the failure can seem newer than the incident.
-    seenAtSeconds: Math.max(beginningOf(incident), Math.ceil((guest.createdAtMs ?? 0) / 1000)),
+    seenAtSeconds: Math.max(getOpenedAtSeconds(incident), Math.ceil((guest.createdAtMs ?? 0) / 1000)),
   }))
   return new Set(await findUnreplacedGuests(proxmox, guests))
 }
 
-function toAwayGuest(displacement: Displacement, present: Present, keptSids: ReadonlySet<string>): AwayGuest {
+function toAwayGuest(
+  displacement: Displacement,
+  cluster: CurrentCluster,
+  unreplacedSids: ReadonlySet<string>,
+): AwayGuest {
   const { guest: sid, name = sid, from: home, isDeleted } = displacement.guest
   const guest = { sid, name, home, awaySinceMs: Date.parse(displacement.incident.openedAt) }
 
-  const current = present.guestByVmid.get(vmidOfSid(sid))
+  const current = cluster.guestByVmid.get(vmidOfSid(sid))
   if (!current) return { ...guest, since: 'deleted' }
-  if (isDeleted || !keptSids.has(sid) || sidOf(current) !== sid) return { ...guest, since: 'replaced' }
-  return { ...guest, name: current.name, since: judgeChange(displacement, present) }
+  if (isDeleted || !unreplacedSids.has(sid) || sidOf(current) !== sid) return { ...guest, since: 'replaced' }
+  return { ...guest, name: current.name, since: judgeChange(displacement, cluster) }
 }

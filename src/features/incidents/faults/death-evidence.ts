@@ -1,6 +1,11 @@
 /**
- * Finds in a node's log why the process of a guest ended. A shutdown from inside leaves nothing that a killed process does not
- * leave too (qmeventd logs the same cleanup for both), so it is never named as the cause.
+ * Searches a node's system log for the reason why a guest's process ended: a kill by the kernel for lack of memory
+ * (OOM), a crash of QEMU, or a crash of a container's init.
+ *
+ * An OOM kill names its victim's control group, such as `/qemu.slice/100.scope`, and so the guest. A crash names only a
+ * process, so it is matched with the guest that systemd or qmeventd (Proxmox's cleanup daemon) notes as ended right
+ * afterwards. A shutdown from inside the guest logs the same cleanup as a killed process, so it is never named as the
+ * cause.
  */
 import type { LogLine } from '../../../cluster/nodes/logs/parse-log.ts'
 import type { DeathCause } from './guest-fault.ts'
@@ -57,7 +62,7 @@ function findOomKills(lines: readonly LogLine[]): Evidence[] {
 
     const code = constraint === 'CONSTRAINT_MEMCG' ? 'memory-limit' : 'node-out-of-memory'
     const kill = killsByPid.get(pid)
-    return [{ guest, atSeconds: line.atSeconds, cause: { code, lines: quote(kill ? [line, kill] : [line]) } }]
+    return [{ guest, atSeconds: line.atSeconds, cause: { code, lines: formatLines(kill ? [line, kill] : [line]) } }]
   })
 }
 
@@ -76,7 +81,7 @@ function findScopeKills(lines: readonly LogLine[]): Evidence[] {
     const vmid = scopeKilled.exec(line.text)?.[1]
     if (vmid === undefined) return []
 
-    const cause: DeathCause = { code: 'node-out-of-memory', lines: quote([line]) }
+    const cause: DeathCause = { code: 'node-out-of-memory', lines: formatLines([line]) }
     return [{ guest: `vm:${vmid}`, atSeconds: line.atSeconds, cause }]
   })
 }
@@ -93,10 +98,12 @@ function findCrashes(lines: readonly LogLine[]): Evidence[] {
     if (code === undefined) return []
 
     const type = code === 'init-crash' ? 'ct' : 'vm'
-    const following = ends.filter(({ guest, line }) => guest.startsWith(type) && followsClosely(line, crash))
-    const [first] = following
-    if (!first || following.some(({ guest }) => guest !== first.guest)) return []
-    return [{ guest: first.guest, atSeconds: crash.atSeconds, cause: { code, lines: quote([crash, first.line]) } }]
+    const endsAfterCrash = ends.filter(({ guest, line }) => guest.startsWith(type) && followsClosely(line, crash))
+    const [first] = endsAfterCrash
+    if (!first || endsAfterCrash.some(({ guest }) => guest !== first.guest)) return []
+    return [
+      { guest: first.guest, atSeconds: crash.atSeconds, cause: { code, lines: formatLines([crash, first.line]) } },
+    ]
   })
 }
 
@@ -125,4 +132,4 @@ function findEndedGuest(line: LogLine): string | undefined {
   return containerId === undefined ? undefined : `ct:${containerId}`
 }
 
-const quote = (lines: readonly LogLine[]): string[] => lines.map(({ program, text }) => `${program}: ${text}`)
+const formatLines = (lines: readonly LogLine[]): string[] => lines.map(({ program, text }) => `${program}: ${text}`)

@@ -1,4 +1,10 @@
-/** Reads what explains faults: the log of each node on which guests died, the storages, and the configurations of the guests. */
+/**
+ * Looks for the cause of guests that have died or frozen.
+ *
+ * For a death it reads the node's system log, and whether the guest is set to start at boot, which decides if somebody
+ * is paged. For a VM that QEMU has frozen after an I/O error, it checks the storages of its disks. It only reads, so it
+ * can be repeated, and what cannot be read in time becomes a cause such as `log-unread` instead of an error.
+ */
 import { type LogSource, readNodeLog } from '../../../cluster/nodes/logs/read-log.ts'
 import { bestEffort } from '../../../core/observed.ts'
 import { requestEach } from '../../../core/parallel.ts'
@@ -32,7 +38,7 @@ export async function diagnoseFaults(
     problems.some(isFreeze) ? readStorages(proxmox, options) : [],
   ])
 
-  // What a stopping worker could not read is not unknown: the next one reads it.
+  // If this worker is stopping, its aborted reads must not be stored as unknown causes. Another worker repeats them.
   stopSignal.throwIfAborted()
 
   const diagnose = (problem: FaultProblem, config: GuestConfig | undefined): Diagnosis => {
@@ -93,10 +99,10 @@ async function readCausesOnNode(
   const evidence = log.outcome === 'read' ? findDeathEvidence(log.lines) : []
   const isIncomplete = log.outcome === 'read' && log.isCut
   return deaths.map((death) => {
-    const found = evidence.findLast(
+    const match = evidence.findLast(
       ({ guest, atSeconds }) => guest === death.fault.guest && atSeconds >= earliestSeconds(death),
     )
-    return [death.key, found?.cause ?? { code: isIncomplete ? 'log-unread' : 'no-evidence' }]
+    return [death.key, match?.cause ?? { code: isIncomplete ? 'log-unread' : 'no-evidence' }]
   })
 }
 

@@ -1,4 +1,9 @@
-/** The answer of `why` for a guest that died or froze. */
+/**
+ * The answer of the `why` command for a guest that has died or frozen.
+ *
+ * A stopped guest counts as dead only if an open incident says so, and the cause comes from that incident. A VM with
+ * the status `io-error` was frozen by QEMU after a failed disk access; its cause is looked up afresh.
+ */
 import { sidOf } from '../../../cluster/guests/ha-state.ts'
 import type { Answer } from '../../../core/command.ts'
 import { commandButton } from '../../../core/message.ts'
@@ -12,7 +17,7 @@ import { findFreezeCause } from './freeze-cause.ts'
 import { activeFaultsOf, type FaultProblem, type FreezeCause, isDeath, isFreeze } from './guest-fault.ts'
 import { faultTexts } from './texts.ts'
 
-interface Known {
+interface GuestFacts {
   /** HA may still manage a guest that no longer exists. */
   guest: Guest | undefined
   /** As its own node reports it. */
@@ -25,7 +30,7 @@ interface Known {
 /** Resolves to nothing if the guest is neither frozen nor stopped with an open incident about that. */
 export async function explainFault(
   proxmox: Pick<Proxmox, 'guestConfig'>,
-  { guest, status, storages, incidents }: Known,
+  { guest, status, storages, incidents }: GuestFacts,
   context: RenderContext,
   options: CallOptions,
 ): Promise<Answer | undefined> {

@@ -1,5 +1,12 @@
-/** Puts guests that died or froze into words, for the card of their incident and for `why`. */
-
+/**
+ * Writes the texts and buttons for guests with a "fault", for the chat card of their incident and for the `why`
+ * command.
+ *
+ * There are three kinds: a guest died (it stopped without a request), a VM froze (QEMU paused it after an I/O error),
+ * or it halted (it is in another state in which it does not run). The cause is added by a later diagnosis, so it may
+ * still be missing. Guests with the same cause share a sentence, so a full storage that freezes twenty VMs is named
+ * once.
+ */
 import { percentOf } from '../../../core/cards/marks.ts'
 import { interpolate, type Values } from '../../../core/language.ts'
 import { commandButton, lineOfAction } from '../../../core/message.ts'
@@ -30,41 +37,41 @@ const maxDowntimes = 6
 export const isFaultIncident = (incident: Incident): boolean => faultsOf(incident).length > 0
 
 /** The newest fault of each guest. */
-const onePerGuest = (faults: readonly FaultProblem[]): FaultProblem[] => [
+const keepNewestPerGuest = (faults: readonly FaultProblem[]): FaultProblem[] => [
   ...new Map(faults.map((problem) => [problem.fault.guest, problem])).values(),
 ]
 
-const guestsOf = (faults: readonly FaultProblem[]) => faults.map(({ fault }) => fault)
+const listGuests = (faults: readonly FaultProblem[]) => faults.map(({ fault }) => fault)
 
-const causeOf = ({ fault }: FaultProblem): FaultCause | undefined => fault.diagnosis?.cause
+const getCause = ({ fault }: FaultProblem): FaultCause | undefined => fault.diagnosis?.cause
 
 export function faultIncidentTitle(incident: Incident, context: RenderContext): string {
   if (incident.state !== 'resolved') return faultTitle(activeFaultsOf(incident), context)
 
   const { titles } = faultTexts[context.language]
-  const faults = onePerGuest(faultsOf(incident))
+  const faults = keepNewestPerGuest(faultsOf(incident))
   let line = faultTitle(faults, context)
-  if (faults.every(isFreeze)) line = nameFaults(titles.wasFrozen, faults)
-  if (faults.every(isHalt)) line = nameFaults(titles.wasHalted, faults)
+  if (faults.every(isFreeze)) line = formatFaultTitle(titles.wasFrozen, faults)
+  if (faults.every(isHalt)) line = formatFaultTitle(titles.wasHalted, faults)
   return interpolate(context.strings.incidents.resolvedTitle, { line })
 }
 
-const nameFaults = (texts: readonly string[], faults: readonly FaultProblem[]): string =>
+const formatFaultTitle = (texts: readonly string[], faults: readonly FaultProblem[]): string =>
   interpolate(plural(texts, faults.length), { count: faults.length, guest: faults[0] && guestTitle(faults[0].fault) })
 
 /** `VM 100 (web1) stopped, cause unknown`. A cause is named only if it holds for all guests. */
 export function faultTitle(faults: readonly FaultProblem[], { language }: RenderContext): string {
   const { titles, shortCauses } = faultTexts[language]
-  let title = nameFaults(titles.died, faults)
-  if (faults.every(isHalt)) title = nameFaults(titles.halted, faults)
-  if (faults.every(isFreeze)) title = nameFaults(titles.frozen, faults)
+  let title = formatFaultTitle(titles.died, faults)
+  if (faults.every(isHalt)) title = formatFaultTitle(titles.halted, faults)
+  if (faults.every(isFreeze)) title = formatFaultTitle(titles.frozen, faults)
 
   const causes = new Set(
     faults.map((problem) => {
-      const code = causeOf(problem)?.code
+      const code = getCause(problem)?.code
       if (code === undefined) return 'checking'
       return code in shortCauses
-        ? interpolate(shortCauses[code as keyof typeof shortCauses], valuesOf(problem))
+        ? interpolate(shortCauses[code as keyof typeof shortCauses], getTemplateValues(problem))
         : 'unknown'
     }),
   )
@@ -73,9 +80,9 @@ export function faultTitle(faults: readonly FaultProblem[], { language }: Render
   return interpolate(cause === 'unknown' ? titles.unknown : titles.known, { title, cause })
 }
 
-function valuesOf(problem: FaultProblem): Values {
+function getTemplateValues(problem: FaultProblem): Values {
   const { node } = problem
-  const cause = causeOf(problem)
+  const cause = getCause(problem)
   if (cause && 'status' in cause) return { node, status: cause.status }
   if (cause?.code === 'storage-unavailable') return { node, storage: cause.storage }
   if (cause?.code !== 'storage-full') return { node }
@@ -97,7 +104,7 @@ function groupFaults(faults: readonly FaultProblem[], describe: (problem: FaultP
 }
 
 const describeCause = (problem: FaultProblem, { language }: RenderContext): string =>
-  interpolate(faultTexts[language].causes[causeOf(problem)?.code ?? 'checking'], valuesOf(problem))
+  interpolate(faultTexts[language].causes[getCause(problem)?.code ?? 'checking'], getTemplateValues(problem))
 
 /** The cause that all guests have in common, or else a line for each cause. */
 export function describeCauses(faults: readonly FaultProblem[], context: RenderContext): string {
@@ -111,7 +118,7 @@ export function describeNamedCauses(faults: readonly FaultProblem[], context: Re
   const sentences = groupFaults(faults, (problem) => describeCause(problem, context))
     .slice(0, maxCauses)
     .map(([cause, group]) =>
-      interpolate(texts.causeOf, { cause, guests: listNames(guestsOf(group).map(nameOf), context) }),
+      interpolate(texts.causeOf, { cause, guests: listNames(listGuests(group).map(nameOf), context) }),
     )
   return sentences.join('\n')
 }
@@ -120,8 +127,8 @@ export function faultIncidentOutlook(incident: Incident, context: RenderContext)
   const active = activeFaultsOf(incident)
   const outlook = faultOutlook(active, context)
 
-  const activeGuests = new Set(guestsOf(active).map(({ guest }) => guest))
-  const over = guestsOf(onePerGuest(faultsOf(incident))).filter(({ guest }) => !activeGuests.has(guest))
+  const activeGuests = new Set(listGuests(active).map(({ guest }) => guest))
+  const over = listGuests(keepNewestPerGuest(faultsOf(incident))).filter(({ guest }) => !activeGuests.has(guest))
   return {
     ...outlook,
     broken: joinSentences([
@@ -147,9 +154,9 @@ export function faultOutlook(faults: readonly FaultProblem[], context: RenderCon
   const texts = faultTexts[context.language]
   return {
     next: joinSentences([
-      aboutGuests(texts.staysFrozen, guestsOf(faults.filter(isFreeze)), context),
+      aboutGuests(texts.staysFrozen, listGuests(faults.filter(isFreeze)), context),
       faults.some(isHalt) && texts.staysHalted,
-      aboutGuests(texts.staysStopped, guestsOf(faults.filter(isDeath)), context),
+      aboutGuests(texts.staysStopped, listGuests(faults.filter(isDeath)), context),
     ]),
     action: describeActions(faults, context),
     commands: listCommands(faults, context),
@@ -165,7 +172,7 @@ function describeSince(
   if (faults.length === 0) return ''
 
   const nodes = listNames([...new Set(faults.map(({ node }) => node!))].sort(), context)
-  return aboutGuests(texts, guestsOf(faults), context, {
+  return aboutGuests(texts, listGuests(faults), context, {
     nodes,
     since: describeMoment(faults[0]!.at, incident, context),
   })
@@ -176,7 +183,7 @@ function describeUrgency(incident: Incident, context: RenderContext): string {
   if (incident.severity !== 'warning' || incident.kind !== 'guest.died') return ''
 
   const { onboot } = faultTexts[context.language]
-  const guests = guestsOf(activeFaultsOf(incident))
+  const guests = listGuests(activeFaultsOf(incident))
   const withOnboot = (value: keyof typeof onboot) => guests.filter(({ diagnosis }) => diagnosis?.onboot === value)
   if (escalationSeverity(incident) === 'critical') {
     return (
@@ -186,9 +193,9 @@ function describeUrgency(incident: Incident, context: RenderContext): string {
   return withOnboot('no').length === guests.length ? aboutGuests(onboot.no, guests, context) : ''
 }
 
-type Action = keyof (typeof faultTexts.en)['actions']
+type AdviceKey = keyof (typeof faultTexts.en)['actions']
 
-const actionsByCause: Partial<Record<FaultCause['code'], Action>> = {
+const actionsByCause: Partial<Record<FaultCause['code'], AdviceKey>> = {
   'node-out-of-memory': 'freeMemory',
   'memory-limit': 'raiseLimit',
   halted: 'stopAndStart',
@@ -203,15 +210,15 @@ const actionsByCause: Partial<Record<FaultCause['code'], Action>> = {
 function describeActions(faults: readonly FaultProblem[], context: RenderContext): string {
   const { actions } = faultTexts[context.language]
   const groups = groupFaults(faults, (problem) => {
-    const code = causeOf(problem)?.code
+    const code = getCause(problem)?.code
     const action = (code && actionsByCause[code]) ?? (isFreeze(problem) ? 'checkStorage' : 'startOrResolve')
-    // The place of the guests stays open until they are grouped.
-    return interpolate(actions[action], { ...valuesOf(problem), guests: '{guests}' })
+    // The placeholder for the guests is kept, and is filled in once they are grouped.
+    return interpolate(actions[action], { ...getTemplateValues(problem), guests: '{guests}' })
   })
 
   const sentences = groups
     .slice(0, maxCauses)
-    .map(([text, group]) => aboutGuests([text, text], guestsOf(group), context))
+    .map(([text, group]) => aboutGuests([text, text], listGuests(group), context))
   return joinSentences(sentences)
 }
 
@@ -228,19 +235,20 @@ function listCommands(
     return { line: `${type} start ${vmid}`, label: interpolate(strings.incidents.start, { guest }) }
   })
 
-  const storage = faults.map(valuesOf).find((values) => values.storage !== undefined)?.storage
+  const storage = faults.map(getTemplateValues).find((values) => values.storage !== undefined)?.storage
   if (storage === undefined) return commands
 
   // An incident's button carries its command in its id, which has no room for a long name or one with a dot.
-  const show = { line: `storage show ${storage}`, label: interpolate(texts.showStorage, { storage }) }
-  const fitsButton = lineOfAction(commandButton(show.line, show.label).id) === show.line
-  return fitsButton ? [show, ...commands] : commands
+  const showStorageCommand = { line: `storage show ${storage}`, label: interpolate(texts.showStorage, { storage }) }
+  const fitsButton =
+    lineOfAction(commandButton(showStorageCommand.line, showStorageCommand.label).id) === showStorageCommand.line
+  return fitsButton ? [showStorageCommand, ...commands] : commands
 }
 
 /** The lines of the nodes' logs that the causes rest on. */
 export function listFaultEvidence(incident: Incident): string[] {
   const faults = incident.state === 'resolved' ? faultsOf(incident) : activeFaultsOf(incident)
-  const lines = faults.map(causeOf).flatMap((cause) => (cause && 'lines' in cause ? cause.lines : []))
+  const lines = faults.map(getCause).flatMap((cause) => (cause && 'lines' in cause ? cause.lines : []))
   return lines.slice(0, maxLogLines)
 }
 
@@ -249,20 +257,20 @@ export function describeFaultOutcome(incident: Incident, context: RenderContext)
   const { leftDown, moreGuests, outcome } = context.strings.incidents
   const { stopped, downtimes } = faultTexts[context.language]
   const lastKinds = new Map(incident.timeline.map(({ event }) => [event?.guest, event?.kind]))
-  const ended = onePerGuest(faultsOf(incident)).filter(({ over }) => over !== undefined)
-  const endedBy = (kind: string) => ended.filter(({ fault }) => lastKinds.get(fault.guest) === kind)
+  const ended = keepNewestPerGuest(faultsOf(incident)).filter(({ over }) => over !== undefined)
+  const listEndedBy = (kind: string) => ended.filter(({ fault }) => lastKinds.get(fault.guest) === kind)
 
-  const running = endedBy('guest.back')
+  const running = listEndedBy('guest.back')
   const times = running
     .slice(0, maxDowntimes)
     .map(({ fault, at, over }) => `${nameOf(fault)} ${formatSpan(msBetween(at, over!) / 1000, { at, over }, incident)}`)
   if (running.length > times.length) times.push(interpolate(moreGuests, { count: running.length - times.length }))
 
   return joinSentences([
-    aboutGuests([leftDown, leftDown], guestsOf(activeFaultsOf(incident)), context),
-    aboutGuests(outcome.running, guestsOf(running), context),
-    aboutGuests(stopped, guestsOf(endedBy('guest.off')), context),
-    aboutGuests(outcome.deleted, guestsOf(endedBy('guest.deleted')), context),
+    aboutGuests([leftDown, leftDown], listGuests(activeFaultsOf(incident)), context),
+    aboutGuests(outcome.running, listGuests(running), context),
+    aboutGuests(stopped, listGuests(listEndedBy('guest.off')), context),
+    aboutGuests(outcome.deleted, listGuests(listEndedBy('guest.deleted')), context),
     times.length > 0 && interpolate(downtimes, { guests: times.join(', ') }),
   ])
 }

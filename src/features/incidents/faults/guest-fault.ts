@@ -1,4 +1,10 @@
-/** A fault is what happened to one guest on a node that works: it stopped although nobody asked for it, froze, or was halted. */
+/**
+ * The model of a "fault": something that happens to one guest while its node works.
+ *
+ * A guest has died if it stopped although nobody asked for it. A VM is frozen if QEMU has paused it after an I/O error,
+ * and halted if it stays in another state in which it does not run. A halt has its cause from the start; the others get
+ * a `diagnosis` later.
+ */
 import type { ClusterEvent } from '../../../core/cluster-events.ts'
 import { judgeGuest } from '../../../core/evidence/guest-condition.ts'
 import type { Incident, Problem } from '../incidents.ts'
@@ -82,6 +88,6 @@ export function isAmongFaults(incident: Incident, event: Pick<ClusterEvent, 'kin
   const newest = incident.problems.findLast(({ kind }) => kind === event.kind)
   if (!newest) return false
 
-  const timeoutMs = isFreeze(event) ? freezeTogetherMs : dieTogetherMs
-  return Math.abs(Date.parse(event.at) - Date.parse(newest.at)) <= timeoutMs
+  const windowMs = isFreeze(event) ? freezeTogetherMs : dieTogetherMs
+  return Math.abs(Date.parse(event.at) - Date.parse(newest.at)) <= windowMs
 }

@@ -1,4 +1,11 @@
-/** An incident opens before the cause of its faults is known. One worker then claims them, looks for it, and adds it. */
+/**
+ * Adds the cause to incidents about guests that died or froze. The incident opens first, because reading a node's log
+ * can take seconds.
+ *
+ * Every worker looks for faults without a diagnosis. One claims them by storing the time in the incident, which
+ * succeeds for only one worker; then it diagnoses them and stores the result. If it crashes in between, the claim
+ * expires and another worker repeats the diagnosis, which only reads.
+ */
 import { alertAgain } from '../alerts.ts'
 import type { Incident, Problem } from '../incidents.ts'
 import { raiseVersion } from '../timeline.ts'
@@ -6,8 +13,8 @@ import { diagnosisTimeoutMs } from './diagnose.ts'
 import { activeFaultsOf, type Diagnosis, type FaultProblem, type GuestFault } from './guest-fault.ts'
 import { escalationSeverity, isMeantToRun } from './urgency.ts'
 
-/** After this time, the worker that claimed a fault has crashed. */
-const claimMs = 2 * diagnosisTimeoutMs
+/** A claim that is older than this is taken to belong to a crashed worker. */
+const claimTimeoutMs = 2 * diagnosisTimeoutMs
 
 /** Resolves to the diagnosis of each fault, by the key of its problem. */
 export type Diagnose = (faults: readonly FaultProblem[], signal: AbortSignal) => Promise<ReadonlyMap<string, Diagnosis>>
@@ -43,9 +50,9 @@ async function diagnoseIncident(incident: Incident, { diagnose, readIncidents, c
 export function listUndiagnosed(incident: Incident, now: number): FaultProblem[] {
   if (incident.state === 'resolved') return []
 
-  const isFree = ({ claimedAtMs }: GuestFault): boolean =>
-    claimedAtMs === undefined || Math.abs(now - claimedAtMs) > claimMs
-  return activeFaultsOf(incident).filter(({ fault }) => !fault.diagnosis && isFree(fault))
+  const isUnclaimed = ({ claimedAtMs }: GuestFault): boolean =>
+    claimedAtMs === undefined || Math.abs(now - claimedAtMs) > claimTimeoutMs
+  return activeFaultsOf(incident).filter(({ fault }) => !fault.diagnosis && isUnclaimed(fault))
 }
 
 function claimFaults(incident: Incident, faults: readonly FaultProblem[], now: number): Incident {

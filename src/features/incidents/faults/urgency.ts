@@ -1,4 +1,10 @@
-/** A guest that stops may only have been shut down from inside. Whether that wakes anybody depends on the guest, not on the severity. */
+/**
+ * Decides whether a guest that stopped without a request pages anybody.
+ *
+ * It may only have been shut down from inside, so the event is a mere warning. But a guest with Proxmox's option
+ * `onboot` (start at boot) is meant to run all the time, and its stop is escalated as critical. For other guests only
+ * the chat channels are told.
+ */
 import type { OncallPlan } from '../../../cluster/access/oncall-plan.ts'
 import type { Severity } from '../../../core/cluster-events.ts'
 import type { Incident } from '../incidents.ts'

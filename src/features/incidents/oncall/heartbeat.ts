@@ -1,8 +1,22 @@
+/**
+ * A dead man's switch, because Quorum cannot report its own failure. It calls an external monitor at a fixed interval,
+ * and the monitor raises the alarm when the calls stop.
+ *
+ * A heartbeat is sent only while the path of an alert works: every cluster is being polled, and a test message passes
+ * through Redis to the bot. Every worker tries, and a Redis key with an expiry lets one of them send in each period. If
+ * that worker crashes before it sends, the period has no heartbeat.
+ */
 import type { Outbox } from '../../../core/cards/outbox.ts'
 import type { Secret } from '../../../core/secret.ts'
 import type { CardStore } from '../../../engine/messaging/outbox.ts'
 import { capExpiry } from '../../../engine/store/clock-steps.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
+
+const maxLateMs = 30_000
+const maxCheckIntervalMs = 5000
+const requestTimeoutMs = 10_000
+/** A cluster may miss this many polls before the heartbeat stops. */
+const toleratedPolls = 5
 
 interface WatchedCluster {
   polledAt: number | undefined
@@ -29,7 +43,7 @@ interface Options {
 export const probePlatform = 'probe'
 const probeKey = 'heartbeat'
 /** A shorter interval also means that problems stop the heartbeat sooner. */
-const lateAfterMs = (intervalMs: number) => Math.min(30_000, 2 * intervalMs)
+const lateAfterMs = (intervalMs: number) => Math.min(maxLateMs, 2 * intervalMs)
 
 /** The bot "delivers" probes by doing nothing: that a probe arrived there is the result. */
 export const probeSender = {
@@ -38,10 +52,6 @@ export const probeSender = {
   edit: async () => {},
 }
 
-/**
- * A dead man's switch: sends a heartbeat to an external monitor while every cluster is polled and messages pass through Redis
- * and the bot. If one of these fails, or this host, the heartbeat stops and the monitor raises the alarm.
- */
 export class Heartbeat {
   readonly #options: Options
 
@@ -51,7 +61,7 @@ export class Heartbeat {
 
   /** `sendIfDue` must be called this often. */
   get checkIntervalMs(): number {
-    return Math.min(this.#options.intervalMs / 4, 5000)
+    return Math.min(this.#options.intervalMs / 4, maxCheckIntervalMs)
   }
 
   /** Sends a heartbeat if all is well and no worker has sent one in this period. Returns whether it did. */
@@ -78,8 +88,8 @@ export class Heartbeat {
   async #sendProbe(): Promise<void> {
     const { outbox, cards, now } = this.#options
     const card = await cards.get(probeKey)
-    const isUnderWay = card && card.sent !== card.version
-    if (isUnderWay) return
+    const isInFlight = card && card.sent !== card.version
+    if (isInFlight) return
 
     const message = { title: String(now()), state: 'ok' } as const
     await outbox.put({ key: probeKey, target: `${probePlatform}:${probeKey}`, message, order: card?.order ?? 0 })
@@ -92,7 +102,7 @@ export class Heartbeat {
     const lateMs = lateAfterMs(intervalMs)
 
     const isPollLate = ({ polledAt, pollMs }: WatchedCluster) =>
-      polledAt === undefined || Math.abs(nowMs - polledAt) > Math.max(lateMs, pollMs * 5)
+      polledAt === undefined || Math.abs(nowMs - polledAt) > Math.max(lateMs, pollMs * toleratedPolls)
     const clusters = await watched()
     if (clusters.some(isPollLate)) return false
 
@@ -112,7 +122,11 @@ export class Heartbeat {
  */
 export async function sendHeartbeat(url: Secret): Promise<void> {
   const request = async (method: 'POST' | 'GET'): Promise<Response> => {
-    const response = await fetch(url.reveal(), { method, redirect: 'error', signal: AbortSignal.timeout(10_000) })
+    const response = await fetch(url.reveal(), {
+      method,
+      redirect: 'error',
+      signal: AbortSignal.timeout(requestTimeoutMs),
+    })
     await response.body?.cancel()
     return response
   }

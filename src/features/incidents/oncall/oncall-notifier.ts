@@ -1,3 +1,14 @@
+/**
+ * Sends the notifications ("pages") of open incidents: direct messages, push notifications and reminders in the
+ * channels.
+ *
+ * Every worker runs this each second. Which pages are due follows from the incident and the time alone (`pagesDue`), so
+ * there are no timers to lose. A page is marked as sent only after it is queued. After a crash in between, or in two
+ * workers at once, it is queued again under the same key, made of incident, alert, step and person, and arrives once.
+ *
+ * A person can have several chat accounts. If Slack has not accepted the message after 30 seconds, for example, their
+ * Discord account is tried. The result is recorded in the incident's timeline.
+ */
 import type { Outbox } from '../../../core/cards/outbox.ts'
 import { interpolate } from '../../../core/language.ts'
 import { buttonId } from '../../../core/message.ts'
@@ -59,13 +70,9 @@ const giveUpAfterMs = 24 * 3600_000
 const updateResolvedForMs = 24 * 3600_000
 const changesPerRead = 200
 /** Discord refuses a whole message for one longer id, and the key of a direct message contains the person's name. */
-const longestButtonId = 100
+const maxButtonIdLength = 100
 
-/**
- * Notifies the people on call, in every worker. Whom and when follows from the incident and the time alone (`pagesDue`), and
- * the key of each message is made of incident, alert, step and person. So after a crash nothing is left out, and two
- * workers send nothing twice.
- */
+/** Keeps the open incidents in memory. A new process rebuilds that list from the log of changed incidents. */
 export class OncallNotifier {
   readonly #options: Options
   /** Incidents that are open, or resolved and the pager does not know it yet. */
@@ -73,7 +80,7 @@ export class OncallNotifier {
   /** Incidents whose direct messages do not show their last change yet. */
   readonly #outdatedIds = new Set<string>()
   /** How far the log of changed incidents has been read. */
-  #seq = 0
+  #changeSeq = 0
 
   constructor(options: Options) {
     this.#options = options
@@ -105,7 +112,7 @@ export class OncallNotifier {
   async #readChanges(): Promise<void> {
     const { incidents, oncall } = this.#options
     for (;;) {
-      const { seq, incidents: changed } = await incidents.changed(this.#seq, changesPerRead)
+      const { seq, incidents: changed } = await incidents.changed(this.#changeSeq, changesPerRead)
       for (const incident of changed) {
         const { id, resolved } = incident
         const isLongResolved = resolved !== undefined && oncall.now() - Date.parse(resolved.at) > updateResolvedForMs
@@ -115,8 +122,8 @@ export class OncallNotifier {
         this.#incidents.set(id, incident)
       }
 
-      if (seq === this.#seq) return
-      this.#seq = seq
+      if (seq === this.#changeSeq) return
+      this.#changeSeq = seq
     }
   }
 
@@ -133,7 +140,7 @@ export class OncallNotifier {
     const card = incidentCard(incident, context)
     const message = { ...card, title: nameClusterInTitle(card.title, incident.cluster, clusterNames) }
     if (card.actions && identity.startsWith('discord:')) {
-      message.actions = card.actions.filter((action) => buttonId(action, key).length <= longestButtonId)
+      message.actions = card.actions.filter((action) => buttonId(action, key).length <= maxButtonIdLength)
     }
 
     const cluster = findButtonCluster(incident)

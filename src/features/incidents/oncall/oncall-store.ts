@@ -1,3 +1,10 @@
+/**
+ * Stores the exceptions to the on-call plan in Redis: swaps, in which somebody takes over for a time, and maintenance
+ * windows, in which expected problems page nobody.
+ *
+ * Each change is written to the audit trail first. A window's id is derived from the command that opened it, so a
+ * command that is repeated after a crash overwrites the same window.
+ */
 import { createHash, randomUUID } from 'node:crypto'
 import type { OncallPlan } from '../../../cluster/access/oncall-plan.ts'
 import type { WriteAudit } from '../../../core/audit.ts'
@@ -58,7 +65,7 @@ export class OncallStore implements Oncall {
 
   async swaps(): Promise<Swap[]> {
     const { team } = this.#options
-    const [swaps] = await Promise.all([this.#all(this.#swaps), team?.refresh()])
+    const [swaps] = await Promise.all([this.#readAll(this.#swaps), team?.refresh()])
     if (!team) return swaps
 
     // Somebody who has left the rotation must get no more alerts.
@@ -74,7 +81,7 @@ export class OncallStore implements Oncall {
   }
 
   windows(): Promise<Window[]> {
-    return this.#all(this.#windows)
+    return this.#readAll(this.#windows)
   }
 
   async openWindow(window: Omit<Window, 'id'>, once: string): Promise<Window> {
@@ -85,23 +92,23 @@ export class OncallStore implements Oncall {
 
   async endWindow(id: string, by: Identity): Promise<'ended' | 'not-open'> {
     const now = this.#options.now()
-    const window = (await this.windows()).find((one) => one.id === id && one.until > now)
+    const window = (await this.windows()).find((record) => record.id === id && record.until > now)
     if (!window) return 'not-open'
 
     await this.#store(this.#windows, { ...window, until: now }, `oncall maintenance end:${id}`, by)
     return 'ended'
   }
 
-  async #store<T extends Swap | Window>(hash: SealedHash<T>, one: T, line: string, who: Identity): Promise<void> {
-    const cluster = 'cluster' in one ? { cluster: one.cluster } : {}
+  async #store<T extends Swap | Window>(hash: SealedHash<T>, record: T, line: string, who: Identity): Promise<void> {
+    const cluster = 'cluster' in record ? { cluster: record.cluster } : {}
     await this.#options.audit({ kind: 'asked', who, line, path: line.split(' ').slice(0, 2).join(' '), ...cluster })
-    await hash.set(one.id, one)
+    await hash.set(record.id, record)
   }
 
-  async #all<T extends Swap | Window>(hash: SealedHash<T>): Promise<T[]> {
+  async #readAll<T extends Swap | Window>(hash: SealedHash<T>): Promise<T[]> {
     const all = await hash.values()
-    const old = all.filter(({ until }) => until < this.now() - keepEndedMs).map(({ id }) => id)
-    await hash.delete(...old)
-    return all.filter(({ id }) => !old.includes(id)).sort((a, b) => a.from - b.from || (a.id < b.id ? -1 : 1))
+    const expiredIds = all.filter(({ until }) => until < this.now() - keepEndedMs).map(({ id }) => id)
+    await hash.delete(...expiredIds)
+    return all.filter(({ id }) => !expiredIds.includes(id)).sort((a, b) => a.from - b.from || (a.id < b.id ? -1 : 1))
   }
 }

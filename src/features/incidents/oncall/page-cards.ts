@@ -1,3 +1,7 @@
+/**
+ * Remembers which direct messages show an incident, so that they can be edited when it changes, and replies to them can
+ * be matched with it. The records are signed, so write access to Redis cannot add a recipient.
+ */
 import type { Identity } from '../../../core/roles.ts'
 import type { RecordCrypto } from '../../../engine/store/record-crypto.ts'
 import type { Redis } from '../../../engine/store/redis.ts'

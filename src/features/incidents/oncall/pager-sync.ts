@@ -1,3 +1,13 @@
+/**
+ * Keeps an external pager (PagerDuty's Events API) in agreement with Quorum's incidents, in both directions.
+ *
+ * Quorum stores what the pager knows of each incident, and derives the next action from the difference: trigger,
+ * acknowledge or resolve. One queued job for each incident sends these in order and retries until the pager answers.
+ *
+ * The state is stored after sending, so a crash repeats the action with the same dedup key, by which the pager
+ * recognises its alert. A trigger is also stored before sending, with a lower alert count: it is then still due after a
+ * crash, and a later resolve is sent even if the pager's answer was never seen.
+ */
 import { backoffMs } from '../../../core/backoff.ts'
 import { timestampsAsText } from '../../../core/time.ts'
 import {
@@ -43,33 +53,33 @@ interface PagerUpdate {
  */
 export function pagerDue(
   incident: Incident,
-  sent: PagerState | undefined,
+  pagerState: PagerState | undefined,
   context: OncallContext,
 ): PagerUpdate | undefined {
   const { alerts, state } = incident
-  const newest = sent?.keys ?? 1
+  const newestKey = pagerState?.keys ?? 1
 
   if (state === 'resolved') {
-    if (!sent || sent.state === 'resolved') return undefined
-    const all = Array.from({ length: newest }, (_, i) => i + 1)
-    return { action: 'resolve', keys: all, leaves: { ...sent, state: 'resolved' } }
+    if (!pagerState || pagerState.state === 'resolved') return undefined
+    const all = Array.from({ length: newestKey }, (_, i) => i + 1)
+    return { action: 'resolve', keys: all, leaves: { ...pagerState, state: 'resolved' } }
   }
   if (state === 'acknowledged') {
-    if (sent?.state !== 'triggered') return undefined
-    return { action: 'acknowledge', keys: [newest], leaves: { ...sent, state: 'acknowledged' } }
+    if (pagerState?.state !== 'triggered') return undefined
+    return { action: 'acknowledge', keys: [newestKey], leaves: { ...pagerState, state: 'acknowledged' } }
   }
 
-  const isTriggered = sent !== undefined && sent.alerts >= alerts && sent.state !== 'resolved'
+  const isTriggered = pagerState !== undefined && pagerState.alerts >= alerts && pagerState.state !== 'resolved'
   if (isTriggered) return undefined
 
   const start = escalationStart(incident, context)
   const step = listSteps(incident, context.plan).find(({ notify }) => notify.includes('pager'))
   if (start === undefined || !step || start + step.afterMs > context.now) return undefined
 
-  const key = sent?.state === 'acknowledged' ? newest + 1 : newest
-  const leaves: PagerState = { alerts, state: 'triggered' }
-  if (key > 1) leaves.keys = key
-  return { action: 'trigger', keys: [key], leaves }
+  const key = pagerState?.state === 'acknowledged' ? newestKey + 1 : newestKey
+  const nextState: PagerState = { alerts, state: 'triggered' }
+  if (key > 1) nextState.keys = key
+  return { action: 'trigger', keys: [key], leaves: nextState }
 }
 
 interface Storage {
@@ -96,15 +106,12 @@ const dedupKeyPattern = /^quorum-(i-[a-z0-9]+)(?:#(\d+))?$/
 const redisKey = (prefix: string, id: string) => `${prefix}:oncall:pager:${id}`
 
 /** What the pager knows of an incident, if anything was sent. */
-const loadSent = async ({ redis, prefix, recordCrypto }: Storage, id: string): Promise<PagerState | undefined> =>
+const loadPagerState = async ({ redis, prefix, recordCrypto }: Storage, id: string): Promise<PagerState | undefined> =>
   recordCrypto.unwrap<PagerState>('pager', id, await redis.get(redisKey(prefix, id)))
 
-const keepSeconds = 180 * 24 * 3600
+const retentionSeconds = 180 * 24 * 3600
 
-/**
- * Keeps the pager in agreement with the incidents. One queued job per incident sends the actions in order and retries each
- * until the pager accepts it. After a crash an action may be sent again, with the same dedup key, which the pager ignores.
- */
+/** Owns the queue of pager jobs and this process's worker for it. */
 export class PagerSync {
   readonly #options: Options
   readonly #queue: Queue
@@ -136,7 +143,7 @@ export class PagerSync {
   /** Queues a job if the pager does not agree with the incident. Returns whether it agrees. */
   async update(incident: Incident, context: OncallContext): Promise<boolean> {
     const { id } = incident
-    const isInAgreement = pagerDue(incident, await loadSent(this.#options, id), context) === undefined
+    const isInAgreement = pagerDue(incident, await loadPagerState(this.#options, id), context) === undefined
     if (!isInAgreement) await this.#queue.add('pager', { incident: id }, { deduplication: { id } })
     return isInAgreement
   }
@@ -145,35 +152,35 @@ export class PagerSync {
     const { incidents, context, send, redis, prefix, recordCrypto } = this.#options
     for (;;) {
       const incident = await incidents.get(id)
-      const update = incident && pagerDue(incident, await loadSent(this.#options, id), await context())
+      const update = incident && pagerDue(incident, await loadPagerState(this.#options, id), await context())
       if (!update) return
 
-      const { action, keys, leaves } = update
+      const { action, keys, leaves: nextState } = update
       const record = (result: 'delivered' | 'failed', detail: string) => {
-        const once = `pager.${leaves.alerts}.${action}.${result}`
+        const once = `pager.${nextState.alerts}.${action}.${result}`
         return incidents.recordNotification(id, { how: 'pager', to: 'pager', result, detail, once })
       }
       const store = (state: PagerState) =>
-        redis.set(redisKey(prefix, id), recordCrypto.wrap('pager', id, state), 'EX', keepSeconds)
+        redis.set(redisKey(prefix, id), recordCrypto.wrap('pager', id, state), 'EX', retentionSeconds)
 
       // If this process is killed after the pager has accepted it, the alert must still be resolved some day.
-      if (action === 'trigger') await store({ ...leaves, alerts: leaves.alerts - 1 })
+      if (action === 'trigger') await store({ ...nextState, alerts: nextState.alerts - 1 })
       try {
-        for (const key of keys) await send(this.#eventFor(action, incident, key))
+        for (const key of keys) await send(this.#buildEvent(action, incident, key))
       } catch (error) {
         await record('failed', `${action}: ${(error as Error).message}`)
         if (!(error instanceof PagerRefused)) throw error
         // Sending it again would change nothing, so it counts as sent.
-        await store(leaves)
+        await store(nextState)
         continue
       }
 
-      await store(leaves)
+      await store(nextState)
       await record('delivered', action)
     }
   }
 
-  #eventFor(action: PagerAction, incident: Incident, key: number): PagerEvent {
+  #buildEvent(action: PagerAction, incident: Incident, key: number): PagerEvent {
     const { id, cluster, openedAt, kind, node, problems } = incident
     return {
       action,
@@ -207,7 +214,7 @@ export const applyPagerAction =
     const incident = await incidents.get(id)
     if (!incident || incident.state === 'resolved' || at < Date.parse(incident.alertedAt) - clockToleranceMs) return
 
-    const newest = (await loadSent(storage, id))?.keys ?? 1
-    if (Number(number) !== newest || (kind === 'ack' && incident.state === 'acknowledged')) return
+    const newestKey = (await loadPagerState(storage, id))?.keys ?? 1
+    if (Number(number) !== newestKey || (kind === 'ack' && incident.state === 'acknowledged')) return
     await incidents.act(id, { kind, by }, {})
   }

@@ -1,8 +1,18 @@
+/**
+ * The two HTTP ends of the PagerDuty integration: a client for its Events API v2, and the receiver of its signed
+ * webhooks.
+ *
+ * An alert is identified by a dedup key that Quorum chooses, such as `quorum-i-4f2a9c01`. A webhook may lack that key,
+ * so it is also appended to the alert's summary and read back from the title. That is how an acknowledgement in
+ * PagerDuty finds its incident in Quorum.
+ */
 import { createHmac, timingSafeEqual } from 'node:crypto'
 import type { Hono } from 'hono'
 import { bodyLimit } from 'hono/body-limit'
 import { z } from 'zod'
 import type { Secret } from '../../../core/secret.ts'
+
+const maxAgentIdLength = 64
 
 /** An alert for PagerDuty's Events API v2. */
 export interface PagerEvent {
@@ -33,7 +43,7 @@ export class PagerUnavailable extends Error {
 }
 
 const timeoutMs = 10_000
-const longestSummary = 1024
+const maxSummaryLength = 1024
 
 /**
  * Returns the function that sends an event; it resolves when the pager has accepted it.
@@ -68,7 +78,7 @@ function buildRequestBody({ action, dedupKey, summary, ...details }: PagerEvent,
 
   // The summary becomes the title of PagerDuty's incident, by which `readAction` recognises it.
   const suffix = ` [${dedupKey}]`
-  const payload = { summary: summary.slice(0, longestSummary - suffix.length) + suffix, ...details }
+  const payload = { summary: summary.slice(0, maxSummaryLength - suffix.length) + suffix, ...details }
   return { ...body, payload, client: 'Quorum' }
 }
 
@@ -82,9 +92,9 @@ export interface PagerUserAction {
   at: number
 }
 
-const kinds = { 'incident.acknowledged': 'ack', 'incident.resolved': 'resolve' } as const
+const actionByEventType = { 'incident.acknowledged': 'ack', 'incident.resolved': 'resolve' } as const
 /** Only what a person did: PagerDuty also reports our own actions, as those of a `service_reference`. */
-const webhook = z.object({
+const webhookSchema = z.object({
   event: z.object({
     event_type: z.enum(['incident.acknowledged', 'incident.resolved']),
     occurred_at: z.string().transform(Date.parse).pipe(z.number()),
@@ -92,7 +102,7 @@ const webhook = z.object({
     data: z.object({ incident_key: z.string().nullish(), title: z.string().nullish() }),
   }),
 })
-const maxBytes = 64 * 1024
+const maxWebhookBytes = 64 * 1024
 
 /** Receives PagerDuty's V3 webhooks. Without a valid signature they are answered with 401 and ignored. */
 export function pagerHook(
@@ -101,7 +111,7 @@ export function pagerHook(
   onAction: (action: PagerUserAction) => Promise<void>,
   log: { info(text: string): void },
 ): void {
-  app.post('/hooks/pager', bodyLimit({ maxSize: maxBytes }), async (c) => {
+  app.post('/hooks/pager', bodyLimit({ maxSize: maxWebhookBytes }), async (c) => {
     const body = await c.req.text()
     if (!isSigned(body, c.req.header('x-pagerduty-signature'), secret)) return c.body(null, 401)
 
@@ -114,7 +124,7 @@ export function pagerHook(
 
 /** An incident that PagerDuty made from an alert has no `incident_key` (REST reference, "List incidents"), only its title. */
 function readAction(body: string): PagerUserAction | undefined {
-  const parsed = webhook.safeParse(parseJson(body))
+  const parsed = webhookSchema.safeParse(parseJson(body))
   if (!parsed.success) return undefined
 
   const { event_type, occurred_at, agent, data } = parsed.data.event
@@ -122,16 +132,16 @@ function readAction(body: string): PagerUserAction | undefined {
   const key = [data.incident_key, keyInTitle].find((candidate) => candidate?.startsWith('quorum-'))
   if (!key) return undefined
 
-  const by = `pager:${agent.id.replaceAll(/[^\w.-]/g, '').slice(0, 64)}`
-  return { kind: kinds[event_type], key, at: occurred_at, by }
+  const by = `pager:${agent.id.replaceAll(/[^\w.-]/g, '').slice(0, maxAgentIdLength)}`
+  return { kind: actionByEventType[event_type], key, at: occurred_at, by }
 }
 
 /** While the secret is being replaced, the header has one signature for each valid secret. */
 function isSigned(body: string, header: string | undefined, secret: Secret): boolean {
   const expected = Buffer.from(`v1=${createHmac('sha256', secret.reveal()).update(body).digest('hex')}`)
   return (header ?? '').split(',').some((signature) => {
-    const given = Buffer.from(signature.trim())
-    return given.length === expected.length && timingSafeEqual(given, expected)
+    const received = Buffer.from(signature.trim())
+    return received.length === expected.length && timingSafeEqual(received, expected)
   })
 }
 

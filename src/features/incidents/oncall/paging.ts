@@ -1,3 +1,11 @@
+/**
+ * Computes who must have been notified about an incident by now. It sends nothing and has no timers, so every worker
+ * gets the same answer, also after a crash.
+ *
+ * The escalation policy has steps for each severity. For example, with "person at once, next after 10 minutes", the
+ * person on call is paged first, the next in the rotation 10 minutes later, and then one after the other every 10
+ * minutes until somebody acknowledges. Each new alert of the incident starts the steps again.
+ */
 import type { OncallPlan } from '../../../cluster/access/oncall-plan.ts'
 import { escalationSeverity, escalationSteps } from '../faults/urgency.ts'
 import type { Incident } from '../incidents.ts'
@@ -29,9 +37,9 @@ export async function readOncallContext(oncall: Oncall): Promise<OncallContext> 
 }
 
 /**
- * When the escalation steps of the last alert begin. They do not during a maintenance window, nor during quiet hours
- * unless the incident is critical. What held the alert back delays all steps. What began later
- * only interrupts them: at its end, the steps that have become due are taken at once.
+ * When the escalation of the last alert begins. Undefined during a maintenance window, a brief power cut, or quiet
+ * hours unless the incident is critical. A window or quiet hours that covered the alert delay all steps. If they began
+ * later, they only pause the steps, and those that have become due are taken at their end.
  */
 export function escalationStart(incident: Incident, { now, plan, windows }: OncallContext): number | undefined {
   if (findMaintenance(incident, windows, now) || judgePowerCut(incident) === 'brief') return undefined
@@ -57,22 +65,25 @@ export function listSteps(incident: Incident, plan: OncallPlan): OncallPlan['pol
   if (!isPowerCut(incident) || incident.severity !== 'critical') return steps
 
   const immediate = steps.filter(({ afterMs }) => afterMs === 0).flatMap(({ notify }) => notify)
-  const later = steps.filter(({ afterMs }) => afterMs > 0)
+  const laterSteps = steps.filter(({ afterMs }) => afterMs > 0)
   if (!immediate.includes('person')) immediate.unshift('person')
 
-  const isPagerLate = later.some(({ notify }) => notify.includes('pager'))
+  const isPagerLate = laterSteps.some(({ notify }) => notify.includes('pager'))
   if (isPagerLate && judgePowerCut(incident) === 'urgent') immediate.push('pager')
-  return [{ afterMs: 0, notify: immediate }, ...later]
+  return [{ afterMs: 0, notify: immediate }, ...laterSteps]
 }
 
-/** The first alert comes with the card. Those of a power cut have the UPS rule's messages, unless an acknowledgement has expired. */
+/**
+ * Whether the channels have already seen this alert. The first one comes with the incident's card. In a power cut, the
+ * automatic shutdown posts its own messages, except when an acknowledgement has expired.
+ */
 function isKnownInChannels(incident: Incident): boolean {
   if (!isPowerCut(incident)) return incident.alerts === 1
   return !incident.timeline.some(({ act, at }) => act?.kind === 'expired' && at === incident.alertedAt)
 }
 
 /** Reminders are at least this far apart. */
-const shortestReminderMs = 5 * 60_000
+const minReminderIntervalMs = 5 * 60_000
 
 /**
  * The notifications that are due for an open incident: those of the configured escalation steps, then reminders to the
@@ -85,25 +96,25 @@ export function pagesDue(incident: Incident, context: OncallContext): Page[] {
 
   const steps = listSteps(incident, plan)
   const people = chainAt(start, plan, swaps)
-  const alert = `${incident.id}.${incident.alerts}`
+  const alertId = `${incident.id}.${incident.alerts}`
   const pages: Page[] = []
   const pagePerson = (step: number | string, index: number) => {
     const person = people[index % people.length]
-    if (person !== undefined) pages.push({ id: `${alert}.${step}.${slug(person)}`, person })
+    if (person !== undefined) pages.push({ id: `${alertId}.${step}.${slug(person)}`, person })
   }
 
   /** Index in `people` of the last person that a step reached. */
-  let reached = 0
+  let lastPagedIndex = 0
   for (const [i, { afterMs, notify }] of steps.entries()) {
     if (start + afterMs > now) continue
     const hasCard = afterMs === 0 && isKnownInChannels(incident)
     for (const method of notify) {
       if (method === 'person') pagePerson(i, 0)
       if (method === 'next') {
-        reached += 1
-        pagePerson(i, reached)
+        lastPagedIndex += 1
+        pagePerson(i, lastPagedIndex)
       }
-      if (method === 'channel' && !hasCard) pages.push({ id: `${alert}.${i}.channel` })
+      if (method === 'channel' && !hasCard) pages.push({ id: `${alertId}.${i}.channel` })
     }
   }
 
@@ -111,9 +122,9 @@ export function pagesDue(incident: Incident, context: OncallContext): Page[] {
   if (!notifiesPeople) return pages
 
   const lastStepMs = steps.at(-1)!.afterMs
-  const intervalMs = Math.max(shortestReminderMs, lastStepMs - (steps.at(-2)?.afterMs ?? 0))
-  const reminder = Math.floor((now - start - lastStepMs) / intervalMs)
-  if (reminder >= 1) pagePerson(`again${reminder}`, reached + reminder)
+  const intervalMs = Math.max(minReminderIntervalMs, lastStepMs - (steps.at(-2)?.afterMs ?? 0))
+  const reminderNumber = Math.floor((now - start - lastStepMs) / intervalMs)
+  if (reminderNumber >= 1) pagePerson(`again${reminderNumber}`, lastPagedIndex + reminderNumber)
   return pages
 }
 

@@ -1,3 +1,10 @@
+/**
+ * The weekly on-call rotation and the quiet hours, computed from the time alone.
+ *
+ * Nothing is stored at a handoff. Weeks are numbered from a fixed Monday, and the week's number modulo the number of
+ * people selects who is on call. Handoffs are in local time: "Monday 09:00" stays at 09:00 when daylight saving time
+ * begins.
+ */
 import type { OncallPlan, Turns } from '../../../cluster/access/oncall-plan.ts'
 import { fromWallClock, minuteOfDay, toWallClock } from '../../../core/values/wall-clock.ts'
 import type { Swap } from './oncall.ts'
@@ -6,22 +13,22 @@ const minuteMs = 60_000
 const dayMs = 24 * 60 * minuteMs
 const weekMs = 7 * dayMs
 /** Weeks are counted from this Monday: 1969-12-29. */
-const firstMonday = -3 * dayMs
+const firstMondayMs = -3 * dayMs
 
 /** Handoff at the beginning of a week, in local time as milliseconds. */
-const localHandoff = (week: number, { handoff }: Turns) =>
-  firstMonday + week * weekMs + (handoff.weekday - 1) * dayMs + handoff.minute * minuteMs
+const getLocalHandoffMs = (week: number, { handoff }: Turns) =>
+  firstMondayMs + week * weekMs + (handoff.weekday - 1) * dayMs + handoff.minute * minuteMs
 
 /** Who is on call by the rotation alone, and from when until when. Handoffs keep their local time across daylight saving time. */
 export function turnAt(at: number, turns: Turns, tz: string): { person: string; from: number; until: number } {
-  let week = Math.floor((toWallClock(at, tz) - localHandoff(0, turns)) / weekMs)
-  const start = (weekNumber: number) => fromWallClock(localHandoff(weekNumber, turns), tz)
-  while (start(week) > at) week -= 1
-  while (start(week + 1) <= at) week += 1
+  let week = Math.floor((toWallClock(at, tz) - getLocalHandoffMs(0, turns)) / weekMs)
+  const getTurnStart = (weekNumber: number) => fromWallClock(getLocalHandoffMs(weekNumber, turns), tz)
+  while (getTurnStart(week) > at) week -= 1
+  while (getTurnStart(week + 1) <= at) week += 1
 
   const { everyone } = turns
   const index = ((week % everyone.length) + everyone.length) % everyone.length
-  return { person: everyone[index]!, from: start(week), until: start(week + 1) }
+  return { person: everyone[index]!, from: getTurnStart(week), until: getTurnStart(week + 1) }
 }
 
 /** The same order of turns, shifted so that its first person is on call at `at`. */

@@ -1,3 +1,11 @@
+/**
+ * Parses an on-call rotation that somebody typed in the chat, such as the people `ana, luis then marta` and the handoff
+ * `fri 17:00`.
+ *
+ * People can be names of several words or the platform's mentions. The first one is on call from now, and the others
+ * follow week by week. Each must have a role in Quorum, unless they have no chat account and are reached only by push
+ * notification.
+ */
 import {
   findColleague,
   grantsOfAccounts,
@@ -26,10 +34,10 @@ interface Participant {
   account: Identity
 }
 
-const mondayMorning: Handoff = { weekday: 1, minute: 9 * 60 }
+const defaultHandoff: Handoff = { weekday: 1, minute: 9 * 60 }
 const maxWordsInName = 4
 const fillerWords = ['and', 'then', 'set', 'to', 'y', 'luego']
-const timeOfDay = /(?<=^|\s)\d{1,2}(?:[:.h]\d\d(?: ?[ap]m)?| ?[ap]m)(?=\s|$)/i
+const timeOfDayPattern = /(?<=^|\s)\d{1,2}(?:[:.h]\d\d(?: ?[ap]m)?| ?[ap]m)(?=\s|$)/i
 
 /**
  * The rotation that somebody typed; what they left out stays as it is. `viewers` are those in it who cannot acknowledge.
@@ -43,7 +51,7 @@ export async function readRotation(
   const plan = services.team.oncall
   const now = services.oncall.now()
   const { people = '', handoff: typedHandoff } = moveTimeToHandoff(typed)
-  const handoff = readHandoff(typedHandoff, plan.rotation?.handoff ?? mondayMorning)
+  const handoff = readHandoff(typedHandoff, plan.rotation?.handoff ?? defaultHandoff)
 
   const names: string[] = []
   const viewers: Participant[] = []
@@ -74,9 +82,9 @@ export async function readRotation(
 
 /** Without quotes, `handoff:fri 17:00` leaves its time among the people. */
 function moveTimeToHandoff(typed: TypedRotation): TypedRotation {
-  const time = timeOfDay.exec(typed.people ?? '')?.[0]
+  const time = timeOfDayPattern.exec(typed.people ?? '')?.[0]
   if (typed.handoff === undefined || time === undefined) return typed
-  return { people: typed.people?.replace(timeOfDay, ''), handoff: `${typed.handoff} ${time}` }
+  return { people: typed.people?.replace(timeOfDayPattern, ''), handoff: `${typed.handoff} ${time}` }
 }
 
 /** A weekday alone keeps the time of day. */
@@ -94,22 +102,22 @@ function splitPeople(text: string, people: readonly Person[]): string[] {
   const words: string[] = text.match(/<[^<>]*>|[^\s,;<→]+/g) ?? []
   const isKnown = (name: string): boolean => people.some((person) => isSameName(person.name, name))
 
-  const found: string[] = []
+  const typedNames: string[] = []
   while (words.length > 0) {
     let count = Math.min(maxWordsInName, words.length)
     while (count > 1 && !isKnown(words.slice(0, count).join(' '))) count -= 1
 
     const name = words.splice(0, count).join(' ')
-    if (isKnown(name) || !fillerWords.includes(name.toLowerCase())) found.push(name)
+    if (isKnown(name) || !fillerWords.includes(name.toLowerCase())) typedNames.push(name)
   }
-  return found
+  return typedNames
 }
 
 /** The name in the rotation that a mention or a name means; undefined: that person has no turn. */
 export async function findInRotation(typed: string, channel: Target, services: Services): Promise<string | undefined> {
   const { plan } = services.oncall
-  const named = findPerson(typed, plan)
-  if (named !== undefined) return named
+  const rotationName = findPerson(typed, plan)
+  if (rotationName !== undefined) return rotationName
 
   try {
     const colleague = await findColleague(typed, channel, services)

@@ -1,5 +1,10 @@
-/** The answer to `why GUEST`: what is the matter with it, what happens next, and what to do. */
-
+/**
+ * The answer to the command `why GUEST`: what is the matter with the guest, what happens next, and what to do.
+ *
+ * Proxmox spreads that over its high-availability (HA) status, the guest's tasks, its node and its storages.
+ * `findReasons` turns these facts into reasons, of which the first is the main text. Three cases take precedence: a
+ * guest that has died or frozen, a node that does not answer, and an outage of Ceph, the distributed storage.
+ */
 import { describeOutage, findCephOutage } from '../../../cluster/ceph/storage-outages.ts'
 import { describeCondition } from '../../../cluster/guests/describe-guest.ts'
 import { guestTitle } from '../../../cluster/guests/guest.ts'
@@ -31,6 +36,8 @@ import { createRenderContext, type RenderContext } from '../cards/incident-lines
 import { explainFault } from '../faults/explain-fault.ts'
 import type { Incident } from '../incidents.ts'
 import { outlookCluster, outlookGuest, outlookNode, startChancesIn } from '../outlook-facts.ts'
+
+const maxIncidents = 50
 
 /** Nobody has to care about these reasons. */
 const normalReasons: readonly ReasonCode[] = [
@@ -93,7 +100,7 @@ const texts: Bilingual<typeof en> = {
 
 type Context = Pick<WithStrings<never>, 'proxmox' | 'cluster' | 'services' | 'caller' | 'signal'>
 
-interface Site extends HaSnapshot {
+interface ClusterFacts extends HaSnapshot {
   manualPowerNodes: readonly string[]
   /** The unresolved ones. */
   incidents: readonly Incident[]
@@ -101,30 +108,35 @@ interface Site extends HaSnapshot {
   unread?: Reason
 }
 
-export async function readGuestContext({ proxmox, cluster, services, signal }: Context): Promise<Site> {
+export async function readGuestContext({ proxmox, cluster, services, signal }: Context): Promise<ClusterFacts> {
   const [ha, manualPowerNodes, incidents] = await Promise.all([
     readHa(proxmox, signal),
     services.drills.listManualPowerNodes(cluster),
-    observe(services.incidents.list({ cluster, live: true, limit: 50 })),
+    observe(services.incidents.list({ cluster, live: true, limit: maxIncidents })),
   ])
-  const site = { ...ha, guests: [...(await withKnownNames(ha.guests, services, cluster))], manualPowerNodes }
+  const clusterFacts = { ...ha, guests: [...(await withKnownNames(ha.guests, services, cluster))], manualPowerNodes }
   return incidents.isKnown
-    ? { ...site, incidents: incidents.value }
-    : { ...site, incidents: [], unread: incidents.reason }
+    ? { ...clusterFacts, incidents: incidents.value }
+    : { ...clusterFacts, incidents: [], unread: incidents.reason }
 }
 
 /** @throws UserError as `findGuest` */
-export async function explainGuest(context: Context, site: Site, given: string): Promise<Answer> {
+export async function explainGuest(context: Context, clusterFacts: ClusterFacts, typedGuest: string): Promise<Answer> {
   const { proxmox, cluster, services, caller, signal } = context
   const renderContext = createRenderContext(services.strings, services.access, caller)
 
-  const subject = findSubject(site, given.trim().toLowerCase(), cluster)
+  const subject = findSubject(clusterFacts, typedGuest.trim().toLowerCase(), cluster)
   const explainError = (error: string) => findErrorText(renderContext.strings.errors, services.explainLine(error)?.code)
-  const facts = await readWhyFacts(proxmox, site, subject, { signal, explainError })
+  const facts = await readWhyFacts(proxmox, clusterFacts, subject, { signal, explainError })
 
   const status = facts.guest?.status
-  const known = { guest: subject.guest, status, storages: site.storages, incidents: site.incidents }
-  const fault = await explainFault(proxmox, known, renderContext, { signal })
+  const guestFacts = {
+    guest: subject.guest,
+    status,
+    storages: clusterFacts.storages,
+    incidents: clusterFacts.incidents,
+  }
+  const fault = await explainFault(proxmox, guestFacts, renderContext, { signal })
   if (fault) return fault
 
   const { lastTask } = facts
@@ -132,7 +144,7 @@ export async function explainGuest(context: Context, site: Site, given: string):
     const who = await findRequester(lastTask.upid ?? '', context)
     if (who) facts.lastTask = { ...lastTask, user: who.person ?? renderContext.nameOf(who.identity) }
   }
-  return describeGuest(site, subject, facts, renderContext)
+  return describeGuest(clusterFacts, subject, facts, renderContext)
 }
 
 const maxAuditEntries = 2000
@@ -152,59 +164,68 @@ function findErrorText(errors: object, code = ''): string | undefined {
 type Subject = Omit<ReturnType<typeof findManaged>, 'resource'>
 
 /** HA may still manage a guest that no longer exists; `guest` is then absent. */
-function findSubject(snapshot: HaSnapshot, given: string, cluster: string): Subject {
-  const isManaged = snapshot.managed.some(({ sid }) => sid === given || String(vmidOfSid(sid)) === given)
-  if (isManaged) return findManaged(snapshot, given, cluster)
+function findSubject(snapshot: HaSnapshot, typedGuest: string, cluster: string): Subject {
+  const isManaged = snapshot.managed.some(({ sid }) => sid === typedGuest || String(vmidOfSid(sid)) === typedGuest)
+  if (isManaged) return findManaged(snapshot, typedGuest, cluster)
 
-  const guest = findGuest(snapshot.guests, given, cluster)
+  const guest = findGuest(snapshot.guests, typedGuest, cluster)
   return { sid: sidOf(guest), vmid: guest.vmid, name: guest.name, title: guestTitle(guest), guest }
 }
 
 function describeGuest(
-  site: Site,
+  clusterFacts: ClusterFacts,
   { vmid, title, guest: listed }: Subject,
   facts: WhyFacts,
   context: RenderContext,
 ): Answer {
   const { strings, language } = context
-  const labels = texts[language]
+  const guestTexts = texts[language]
   const reasons = findReasons(facts).map(({ code, values, raw }) => {
     const sentence = interpolate(strings.ha.reasons[code], { ...values, vmid }).trim()
     return { code, text: raw ? `${sentence}\n${raw}` : sentence }
   })
   const [mainReason, ...otherReasons] = reasons
-  const text = mainReason?.text ?? interpolate(labels.unknown, { vmid })
-  const toField = (reason: { text: string }): Field => ({ name: labels.also, value: reason.text })
+  const text = mainReason?.text ?? interpolate(guestTexts.unknown, { vmid })
+  const toField = (reason: { text: string }): Field => ({ name: guestTexts.also, value: reason.text })
   const otherFields = otherReasons.map(toField)
   if (!listed || !facts.guest) return { title, state: 'failed', text, fields: otherFields }
 
   const { status, isSilent } = facts.guest
   const isUnclear = status === 'no-answer' || (isSilent && isWorking(listed))
   const guest: Guest = { ...listed, status: isUnclear ? 'unknown' : (status as Guest['status']) }
-  const node = outlookNode(site, guest.node)
+  const node = outlookNode(clusterFacts, guest.node)
   const values = { guest: title, node: node.name, state: describeCondition(guest, strings) }
-  const unread = facts.unread ?? site.unread
-  const predict = (assumedNode: OutlookNode) => {
+  const unread = facts.unread ?? clusterFacts.unread
+  const predictOutlook = (assumedNode: OutlookNode) => {
     const guests = [
-      { ...outlookGuest(site, guest, judgeHaSnapshot(site)), ...startChancesIn(site.incidents, facts.sid) },
+      {
+        ...outlookGuest(clusterFacts, guest, judgeHaSnapshot(clusterFacts)),
+        ...startChancesIn(clusterFacts.incidents, facts.sid),
+      },
     ]
-    const { manualPowerNodes } = site
-    return describeOutlook({ node: assumedNode, guests, ...outlookCluster(site), manualPowerNodes, unread }, context)
+    const { manualPowerNodes } = clusterFacts
+    return describeOutlook(
+      { node: assumedNode, guests, ...outlookCluster(clusterFacts), manualPowerNodes, unread },
+      context,
+    )
   }
 
   // The node is still listed as online, so it may have failed a moment ago.
   if (status === 'no-answer') {
-    const next = interpolate(labels.ifFailed, { node: node.name, next: predict({ ...node, state: 'offline' }).next })
-    const fields = outlookFields({ broken: '', next, action: labels.askAgain, commands: [`why ${vmid}`] }, strings)
+    const next = interpolate(guestTexts.ifFailed, {
+      node: node.name,
+      next: predictOutlook({ ...node, state: 'offline' }).next,
+    })
+    const fields = outlookFields({ broken: '', next, action: guestTexts.askAgain, commands: [`why ${vmid}`] }, strings)
     return {
-      title: interpolate(labels.unclear, values),
+      title: interpolate(guestTexts.unclear, values),
       state: 'warning',
-      text: interpolate(labels.noAnswer, values),
+      text: interpolate(guestTexts.noAnswer, values),
       fields,
     }
   }
 
-  const outlook = predict(node)
+  const outlook = predictOutlook(node)
   const isDown = outlook.broken !== ''
   const titleKey = chooseTitle(guest, node, { isDown, hasLostDisk: mainReason?.code === 'disk-lost' })
 
@@ -213,7 +234,7 @@ function describeGuest(
   if (outage?.state === 'failed') {
     const ownFields = reasons.filter(({ code }) => code !== 'disk-lost' && !normalReasons.includes(code)).map(toField)
     return {
-      title: interpolate(labels.notWorking, { ...values, state: outage.summary }),
+      title: interpolate(guestTexts.notWorking, { ...values, state: outage.summary }),
       state: 'failed',
       text: outage.cause,
       fields: [{ name: strings.ha.outlook.labels.action, value: outage.action }, ...ownFields],
@@ -223,18 +244,18 @@ function describeGuest(
   const hasAdvice = outlook.action !== strings.ha.outlook.nothingToDo
   if (outage) otherFields.push({ name: 'Ceph', value: describeOutage(outage), tone: 'unknown' })
   if (unread && outlook.next !== '')
-    otherFields.push(toField({ text: `${labels.unread} ${describeUnread(unread, strings)}` }))
+    otherFields.push(toField({ text: `${guestTexts.unread} ${describeUnread(unread, strings)}` }))
 
   const hasNextStep =
     (mainReason !== undefined && reasonsWithNextStep.includes(mainReason.code)) || (outage && !hasAdvice)
   const card: Answer = {
-    title: interpolate(labels[titleKey], values),
+    title: interpolate(guestTexts[titleKey], values),
     state: rateReason(mainReason?.code, { isDown }),
     text,
     fields: hasNextStep ? otherFields : [...outlookFields(outlook, strings), ...otherFields],
   }
   if (card.state === 'info' && !isDown && (hasAdvice || outage)) card.state = 'warning'
-  if (card.state === 'info' && titleKey === 'running') card.actions = [commandButton(`top ${vmid}`, labels.isSlow)]
+  if (card.state === 'info' && titleKey === 'running') card.actions = [commandButton(`top ${vmid}`, guestTexts.isSlow)]
   return card
 }
 

@@ -1,5 +1,10 @@
-/** The answer to `why NODE`: what is the matter with its guests, and why it went down. */
-
+/**
+ * The answer to the command `why NODE`: what is the matter with the node's guests, and why it went down.
+ *
+ * What can be said depends on the node. If it is back, its own log has been judged, and that "verdict" names the cause.
+ * If it is offline, only the other nodes' logs show how it left: in an orderly way or without notice. If it is listed
+ * as online but does not answer, the person is told to ask again.
+ */
 import type { StorageOutage } from '../../../cluster/ceph/storage-outages.ts'
 import type { HaSnapshot } from '../../../cluster/guests/ha-state.ts'
 import { describeOutlook, type Outlook, outlookFields } from '../../../cluster/ha/prediction/outlook.ts'
@@ -88,7 +93,7 @@ interface NodeFacts {
 }
 
 /** What the card says whatever the node's history is. */
-interface Present {
+interface CurrentState {
   node: string
   outlook: Outlook
   guestsText: string
@@ -124,34 +129,34 @@ export function explainNode(
       name: strings.incident,
       value: `${describeUnseenBeginning(incident, context)} \`/pve incident show ${incident.id}\``.trim(),
     }))
-  const present = { node: name, outlook, guestsText: sentences.join(' '), incidentFields }
+  const current = { node: name, outlook, guestsText: sentences.join(' '), incidentFields }
 
   if (history.state === 'back') {
     const { verdict, isRecent } = history
-    const card = describeOnline(present, history, context)
+    const card = describeOnline(current, history, context)
     const hasLog = verdict.evidence.length > 0 || verdict.endedAtSeconds !== undefined
     const offersLog = isRecent && hasLog && isRoleAtLeast(role, 'operator')
     if (offersLog) card.actions = [commandButton(suggestLogCommand(verdict), strings.showLog)]
     return card
   }
-  if (history.state === 'silent') return describeSilent(present, context)
+  if (history.state === 'silent') return describeSilent(current, context)
 
   const title =
     node.offlineSeconds === undefined
       ? interpolate(strings.offline, { node: name })
       : interpolate(strings.offlineFor, { node: name, time: formatDuration(node.offlineSeconds) })
-  return { title, ...describeOffline(present, history, context) }
+  return { title, ...describeOffline(current, history, context) }
 }
 
 const isClear = ({ broken, action }: Outlook, { strings }: RenderContext): boolean =>
   broken === '' && action === strings.ha.outlook.nothingToDo
 
 function describeOnline(
-  present: Present,
+  current: CurrentState,
   { verdict, uptimeSeconds, isRecent }: RejoinedNode,
   context: RenderContext,
 ): Answer {
-  const { node, outlook, guestsText, incidentFields } = present
+  const { node, outlook, guestsText, incidentFields } = current
   const strings = texts[context.language]
   const verdictText = [`${summarizeVerdict(verdict, context)}.`, ...listVerdictDetails(verdict, context)].join(' ')
   const basis = describeBasis(verdict, context)
@@ -185,7 +190,7 @@ function listOutlookFields(outlook: Outlook, advice: string | undefined, { strin
   return fields
 }
 
-function describeSilent({ node, outlook, incidentFields }: Present, context: RenderContext): Answer {
+function describeSilent({ node, outlook, incidentFields }: CurrentState, context: RenderContext): Answer {
   const strings = texts[context.language]
   const advice = `${strings.askAgain}\n\`/pve why ${node}\``
   return {
@@ -197,19 +202,19 @@ function describeSilent({ node, outlook, incidentFields }: Present, context: Ren
 }
 
 function describeOffline(
-  { outlook, guestsText, incidentFields }: Present,
+  { outlook, guestsText, incidentFields }: CurrentState,
   { departure, deniedToken }: Extract<NodeHistory, { state: 'down' }>,
   context: RenderContext,
 ): Omit<Answer, 'title'> {
   const strings = texts[context.language]
-  const sighting = departure
+  const departureText = departure
     ? interpolate(strings[departure.manner], {
         survivor: departure.evidence[0]?.node,
         at: timestampMarkup(departure.atSeconds * 1000, context),
       })
     : strings.unknownYet
 
-  const cause = { name: strings.cause, value: `${sighting} ${strings.logLater}` }
+  const cause = { name: strings.cause, value: `${departureText} ${strings.logLater}` }
   const fields = [...outlookFields(outlook, context.strings), cause, ...incidentFields]
   if (deniedToken !== undefined) fields.push(...describeMissingPrivilege(deniedToken, context.language))
   if (!departure) return { state: 'failed', text: guestsText, fields }

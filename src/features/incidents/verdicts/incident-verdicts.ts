@@ -1,4 +1,10 @@
-/** Which nodes of an incident still need a verdict on why they went down, and how one is added. */
+/**
+ * Decides which nodes of an incident still need a "verdict", the explanation from their logs of why they were away, and
+ * adds one to the incident.
+ *
+ * A node's log can be read only when it is back, so each return is an open question until a verdict with that time is
+ * stored. Nothing else records the work, so any process can find what is left after a crash.
+ */
 import type { Absence } from '../../../cluster/nodes/logs/read-verdict.ts'
 import type { Verdict } from '../../../cluster/nodes/logs/verdict.ts'
 import { type Incident, type IncidentVerdict, isActive, type Problem } from '../incidents.ts'
@@ -30,7 +36,7 @@ export function listOpenQuestions(incident: Incident, sinceSeconds: number): Ope
 }
 
 function findAbsence(incident: Incident, node: string, sinceSeconds: number): Absence | undefined {
-  const verdicts = listVerdictsOf(incident, node)
+  const verdicts = listNodeVerdicts(incident, node)
   const isRemoved = incident.timeline.some(({ event }) => event?.kind === 'node.removed' && event.node === node)
   if (isRemoved || verdicts.length >= maxVerdictsPerNode) return undefined
 
@@ -54,12 +60,12 @@ function findBeginSeconds({ timeline }: Incident, { kind, at }: Problem): number
   return toSeconds(event?.since ?? at)
 }
 
-const listVerdictsOf = ({ verdicts = [] }: Incident, node: string): IncidentVerdict[] =>
+const listNodeVerdicts = ({ verdicts = [] }: Incident, node: string): IncidentVerdict[] =>
   verdicts.filter((verdict) => verdict.node === node)
 
 /** Stores a verdict, and gives it a line in the thread if it is news. Returns the same object if that return has one already. */
 export function addVerdict(incident: Incident, verdict: Verdict, { backAtSeconds }: Absence, nowMs: number): Incident {
-  const previous = listVerdictsOf(incident, verdict.node).at(-1)
+  const previous = listNodeVerdicts(incident, verdict.node).at(-1)
   if (previous && previous.backAtSeconds >= backAtSeconds) return incident
 
   const verdicts = [...(incident.verdicts ?? []), { ...verdict, backAtSeconds }]

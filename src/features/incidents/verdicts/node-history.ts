@@ -1,4 +1,9 @@
-/** Reads what `why NODE` says about the past of a node. */
+/**
+ * Reads what the command `why NODE` says about a node's past.
+ *
+ * For a node that is back, that is a "verdict": the cause of its last absence, judged from the logs. For an offline
+ * node, whose own log cannot be read, it is how the remaining nodes saw it leave.
+ */
 import { readVerdict, type VerdictSources } from '../../../cluster/nodes/logs/read-verdict.ts'
 import { formatTokenId } from '../../../cluster/nodes/logs/show-log.ts'
 import { type Departure, findDeparture, readSurvivorLogs } from '../../../cluster/nodes/logs/survivors.ts'
@@ -8,6 +13,8 @@ import { hasLeftCluster } from '../../../core/evidence/node-liveness.ts'
 import { bestEffort } from '../../../core/observed.ts'
 import type { Node, Proxmox } from '../../../proxmox/port.ts'
 import type { Incident, IncidentVerdict } from '../incidents.ts'
+
+const maxIncidents = 50
 
 export interface RejoinedNode {
   state: 'back'
@@ -43,7 +50,7 @@ export async function readNodeHistory(
   const [reading, incidents = []] = await Promise.all([
     readVerdict(sources, node),
     bestEffort(
-      services.incidents.list({ cluster: proxmox.cluster, limit: 50 }),
+      services.incidents.list({ cluster: proxmox.cluster, limit: maxIncidents }),
       'The verdict on the last boot stays true.',
     ),
   ])
@@ -54,12 +61,12 @@ export async function readNodeHistory(
   const recentSince = nowSeconds - recentSeconds
 
   // Only an incident knows that the node was away without a reboot.
-  const stored = findNewestVerdict(incidents, node)
+  const storedVerdict = findNewestVerdict(incidents, node)
   const wasCutOffLast =
-    stored?.cause === 'cut-off' &&
-    Math.abs(stored.bootedAtSeconds - bootedAtSeconds) <= sameBootSeconds &&
-    stored.backAtSeconds > Math.max(bootedAtSeconds, recentSince)
-  if (wasCutOffLast) return { state: 'back', verdict: stored, uptimeSeconds, isRecent: true }
+    storedVerdict?.cause === 'cut-off' &&
+    Math.abs(storedVerdict.bootedAtSeconds - bootedAtSeconds) <= sameBootSeconds &&
+    storedVerdict.backAtSeconds > Math.max(bootedAtSeconds, recentSince)
+  if (wasCutOffLast) return { state: 'back', verdict: storedVerdict, uptimeSeconds, isRecent: true }
 
   // The first boot of a new node has no log before it either, and is no failure.
   const { verdict } = reading

@@ -1,3 +1,11 @@
+/**
+ * Explains in an incident's thread why each of its nodes went down. This "verdict" is judged from the node's logs, so
+ * it has to wait until the node is back and its API answers.
+ *
+ * Every worker runs a poster. Its list of waiting incidents is only in memory, and is rebuilt from the stored incidents
+ * after a restart. A crash or a second worker can make the logs be read twice, but a verdict is added only if that
+ * return of the node has none yet.
+ */
 import { readVerdict } from '../../../cluster/nodes/logs/read-verdict.ts'
 import type { Verdict } from '../../../cluster/nodes/logs/verdict.ts'
 import type { AuditTrail } from '../../../core/audit.ts'
@@ -28,26 +36,22 @@ interface Options {
 }
 
 /** An incident with a node that has no verdict yet. */
-interface Waiting {
+interface RetryState {
   attempts: number
   nextAttemptMs: number
 }
 
 const intervalMs = 1000
 const changesPerPage = 100
-const longestRetryMs = 60_000
+const maxRetryDelayMs = 60_000
 /** A node whose API has not answered for this long after its return gets no verdict in the thread. */
 const giveUpAfterMs = 24 * 3600_000
 
-/**
- * Tells in the thread of an incident why each of its nodes went down, once the node is back and answers. Runs in every worker.
- * What is left to do follows from the stored incidents, and a verdict is stored only if nobody changed its incident meanwhile,
- * so neither a crash nor a second worker loses or repeats one.
- */
+/** Retries a node that does not answer with a growing delay, up to a minute. */
 export class VerdictPoster {
   readonly #options: Options
   readonly #stop = new AbortController()
-  readonly #waiting = new Map<string, Waiting>()
+  readonly #waiting = new Map<string, RetryState>()
   #changeSeq = 0
   #sinceSeconds: number | undefined
   #done: Promise<void> | undefined
@@ -76,12 +80,12 @@ export class VerdictPoster {
   async postDue(): Promise<void> {
     const { now } = this.#options
     this.#sinceSeconds ??= await this.#readStart()
-    await this.#noteChanges()
+    await this.#readChangedIncidents()
 
     for (const [id, waiting] of this.#waiting) {
       if (waiting.nextAttemptMs > now()) continue
 
-      waiting.nextAttemptMs = now() + Math.min(intervalMs * 2 ** waiting.attempts, longestRetryMs)
+      waiting.nextAttemptMs = now() + Math.min(intervalMs * 2 ** waiting.attempts, maxRetryDelayMs)
       waiting.attempts += 1
       await this.#judgeNodes(id).catch(this.#logError)
     }
@@ -112,7 +116,7 @@ export class VerdictPoster {
   }
 
   /** It follows all changes, since a node can return days after a person has resolved its incident. */
-  async #noteChanges(): Promise<void> {
+  async #readChangedIncidents(): Promise<void> {
     const { store, proxmox } = this.#options
 
     while (!this.#stop.signal.aborted) {

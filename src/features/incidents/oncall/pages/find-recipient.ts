@@ -1,4 +1,10 @@
-/** Reads whom a typed `page` means, and the reason that goes with it. */
+/**
+ * Splits the text of the `page` command into the person to wake and the reason.
+ *
+ * No delimiter separates them: in `page Ana María the NAS is down`, the longest known name wins. The person can also be
+ * a mention, or "on-call" for whoever is on duty, in English or Spanish. An account outside of the team and the
+ * rotation can be paged only if it has a role.
+ */
 import { findColleague, nameOfColleague } from '../../../../cluster/access/find-colleague.ts'
 import { isGroup } from '../../../../config/people-kinds.ts'
 import { closestMatches } from '../../../../core/closest-matches.ts'
@@ -10,6 +16,8 @@ import type { Identity } from '../../../../core/roles.ts'
 import type { Services } from '../../../../core/services.ts'
 import { chainAt } from '../rotation.ts'
 import { isReachable } from './pages.ts'
+
+const maxQuotedNameLength = 80
 
 export interface Recipient {
   /** A name of `people`, or an account that has none. */
@@ -31,8 +39,8 @@ const labStudents = 'web:student'
  */
 export async function findRecipient(typed: string, channel: Target, services: Services): Promise<Recipient> {
   const withoutArticles = typed.replace(articlesPattern, '')
-  const named = findNamedPerson(typed, services) ?? findNamedPerson(withoutArticles, services)
-  if (named) return named
+  const namedRecipient = findNamedPerson(typed, services) ?? findNamedPerson(withoutArticles, services)
+  if (namedRecipient) return namedRecipient
 
   if (oncallPattern.test(withoutArticles)) {
     const [person] = await listOncall(services)
@@ -41,11 +49,11 @@ export async function findRecipient(typed: string, channel: Target, services: Se
   }
 
   const [word = ''] = /^(?:<[^<>]*>|\S+)/.exec(withoutArticles) ?? []
-  const given = word.replace(/[,:.]$/, '')
+  const typedName = word.replace(/[,:.]$/, '')
 
   // The rotation can name somebody who has neither an entry in the team nor a role. Alerts wake them too.
-  const isInRotation = (await listOncall(services)).includes(given)
-  const person = isInRotation ? given : await findByAccount(given, channel, services)
+  const isInRotation = (await listOncall(services)).includes(typedName)
+  const person = isInRotation ? typedName : await findByAccount(typedName, channel, services)
   return { person, reason: withoutArticles.slice(word.length) }
 }
 
@@ -55,7 +63,10 @@ export async function listOncall({ oncall }: Services): Promise<string[]> {
   return chainAt(oncall.now(), oncall.plan, swaps)
 }
 
-/** Those whom the asker can page: the people on call, the rest of the team, then accounts that have a role and no person. */
+/**
+ * Those whom the caller can page: the people on call, the rest of the team, then accounts that have a role and no
+ * person.
+ */
 export async function listColleagues(caller: Identity, services: Services): Promise<string[]> {
   const { access, pages } = services
   const oncall = await listOncall(services)
@@ -72,12 +83,12 @@ export async function listColleagues(caller: Identity, services: Services): Prom
 function findNamedPerson(typed: string, { access }: Services): Recipient | undefined {
   const words = typed.split(/\s+/)
   for (let count = Math.min(maxWordsInName, words.length); count > 0; count--) {
-    const given = words
+    const typedName = words
       .slice(0, count)
       .join(' ')
       .replace(/[,:.]$/, '')
-    const similar = access.people.filter(({ name }) => normalizeWord(name) === normalizeWord(given))
-    const person = similar.length === 1 ? similar[0] : similar.find(({ name }) => name === given)
+    const similar = access.people.filter(({ name }) => normalizeWord(name) === normalizeWord(typedName))
+    const person = similar.length === 1 ? similar[0] : similar.find(({ name }) => name === typedName)
     if (person) return { person: person.name, reason: words.slice(count).join(' ') }
   }
   return undefined
@@ -98,7 +109,7 @@ async function findByAccount(word: string, channel: Target, services: Services):
   if (!colleague || (isGuess && !isListed)) {
     const mentioned = findNamedPerson(word.replace(/^@/, ''), services)
     if (mentioned) return mentioned.person
-    throw refuseUnknown(word, services)
+    throw createUnknownPersonError(word, services)
   }
 
   const grants = await access.grantsOf(colleague.account)
@@ -106,12 +117,12 @@ async function findByAccount(word: string, channel: Target, services: Services):
   return colleague.account
 }
 
-function refuseUnknown(word: string, { access }: Services): UserError {
-  const given = toPlainText(word).slice(0, 80)
+function createUnknownPersonError(word: string, { access }: Services): UserError {
+  const typedName = toPlainText(word).slice(0, maxQuotedNameLength)
   const names = access.people.map(({ name }) => name)
-  const nearNames = closestMatches(given.replace(/^@/, ''), names)
-  if (nearNames.length === 0) return new UserError('unknown-person', { given })
-  return new UserError('unknown-person-near', { given, names: nearNames.join(', ') })
+  const nearNames = closestMatches(typedName.replace(/^@/, ''), names)
+  if (nearNames.length === 0) return new UserError('unknown-person', { given: typedName })
+  return new UserError('unknown-person-near', { given: typedName, names: nearNames.join(', ') })
 }
 
 /** One line without secrets, control characters, or the marks that make code, a button or the end of a quotation. */

@@ -1,4 +1,10 @@
-/** Puts a page into words: the card of the person who asks, the direct message, and the push notification. */
+/**
+ * The texts of the `page` command, with which one person wakes another: the sender's status message, the recipient's
+ * direct message, and the push notification.
+ *
+ * The sender sees a line for each way of delivery. The page counts as failed only when all of them have failed and none
+ * is still being retried.
+ */
 import { interpolate, type Language } from '../../../../core/language.ts'
 import { type Action, commandButton, type Field, type Message, optionalField } from '../../../../core/message.ts'
 import type { Strings } from '../../../../core/ports.ts'
@@ -92,8 +98,12 @@ export function writeStatusCard(page: PageState, context: RenderContext): Messag
 
 /** A success follows any failure, and a final failure follows one that was retried. */
 function findResult(method: NotifyMethod, { notifications }: PageState): Notification | undefined {
-  const own = notifications.filter(({ how }) => how === method)
-  return own.find(({ result }) => result === 'delivered') ?? own.find(({ problem }) => !problem?.isRetried) ?? own[0]
+  const methodNotifications = notifications.filter(({ how }) => how === method)
+  return (
+    methodNotifications.find(({ result }) => result === 'delivered') ??
+    methodNotifications.find(({ problem }) => !problem?.isRetried) ??
+    methodNotifications[0]
+  )
 }
 
 function describeUnconfirmed(method: NotifyMethod, to: string, { language, strings }: RenderContext): string {

@@ -1,3 +1,12 @@
+/**
+ * Delivers a page, with which one person wakes another, and keeps its chat messages up to date.
+ *
+ * The bot sends the first direct message itself, so that it arrives even while no worker runs. Workers do the rest in
+ * `follow`: push notifications, for which only they have the secrets, and the person's other chat accounts.
+ *
+ * Messages and pushes have keys that are derived from the page's id, and each message is rendered from the stored page.
+ * So after a crash, or in several workers at once, the same calls update what exists and wake nobody twice.
+ */
 import type { WriteAudit } from '../../../../core/audit.ts'
 import { CardStage, type Outbox } from '../../../../core/cards/outbox.ts'
 import type { Language } from '../../../../core/language.ts'
@@ -37,10 +46,7 @@ interface Options extends Recipients {
   now(): number
 }
 
-/**
- * Sends pages and keeps their cards current. The bot sends the first direct message itself, so that it arrives even while no
- * worker runs. Only workers have the secrets of the push services, so they do the rest in `follow`.
- */
+/** Used by both the bot and the workers. */
 export class PageService implements Pages {
   readonly #options: Options
 
@@ -58,7 +64,7 @@ export class PageService implements Pages {
 
   async send(request: PageRequest): Promise<PageAdmission> {
     const admission = await this.#options.store.admit(request)
-    if (admission.kind === 'admitted') await this.#show(request.id)
+    if (admission.kind === 'admitted') await this.#updateMessages(request.id)
     return admission
   }
 
@@ -71,7 +77,7 @@ export class PageService implements Pages {
       await store.addAck(id, { ...ack, atMs: now() })
     }
 
-    await this.#show(id)
+    await this.#updateMessages(id)
   }
 
   /** Does what is due for the recent pages. Every worker calls it every second, and nothing is sent twice. */
@@ -82,11 +88,11 @@ export class PageService implements Pages {
       if (!page) continue
 
       const { person, services } = page.request
-      const untried = services.filter((service) => !page.notifications.some(({ how }) => how === service))
-      for (const service of untried) await pushes.add({ cause: { kind: 'page', id }, person, service }, id)
+      const pendingServices = services.filter((service) => !page.notifications.some(({ how }) => how === service))
+      for (const service of pendingServices) await pushes.add({ cause: { kind: 'page', id }, person, service }, id)
 
       await this.#followDirectMessage(page)
-      await this.#show(id)
+      await this.#updateMessages(id)
     }
   }
 
@@ -98,7 +104,7 @@ export class PageService implements Pages {
     return {
       isWaiting: page.ack === undefined && isRecent(page, now()),
       write: async (person) => writePushMessage(page.request, (await renderContextOf(person)).language),
-      record: (notification) => store.addNotification(id, notification).then(() => this.#show(id)),
+      record: (notification) => store.addNotification(id, notification).then(() => this.#updateMessages(id)),
       acknowledge: (person) => this.acknowledge(id, { by: identityOf(person), via: 'pushover' }, receiptTarget),
     }
   }
@@ -126,7 +132,7 @@ export class PageService implements Pages {
     if (dueCount > accounts.length) await record('failed', personName)
   }
 
-  async #show(id: string): Promise<void> {
+  async #updateMessages(id: string): Promise<void> {
     const { store, cards } = this.#options
     const page = await store.get(id)
     if (!page) return
@@ -146,7 +152,7 @@ export class PageService implements Pages {
       target: account,
       message: writeDirectMessage(page, context),
       language: context.language,
-      order: orderOf(page),
+      order: getCardOrder(page),
     })
   }
 
@@ -161,9 +167,9 @@ export class PageService implements Pages {
       ...writeStatusCard(page, { language, strings: strings[language] }),
       request: answer.message.request,
     }
-    const card = { key, target, language, message, order: orderOf(page) }
+    const card = { key, target, language, message, order: getCardOrder(page) }
     await outbox.put(thread === undefined ? card : { ...card, thread, message: { ...message, thread } })
   }
 }
 
-const orderOf = (page: PageState): number => CardStage.final + countFacts(page)
+const getCardOrder = (page: PageState): number => CardStage.final + countFacts(page)

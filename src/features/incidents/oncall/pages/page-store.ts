@@ -1,3 +1,10 @@
+/**
+ * Stores pages (one person waking another) in Redis, and limits how often somebody can be paged.
+ *
+ * Each page is a hash with one signed field for each fact: the request, each delivery result, and the acknowledgement.
+ * Fields are only added, so processes never conflict and the first acknowledgement wins. A request whose id is already
+ * stored is admitted again without counting against the limit, which makes it safe to repeat after a crash.
+ */
 import type { RecordCrypto } from '../../../../engine/store/record-crypto.ts'
 import type { TrackRecord } from '../../../../engine/store/record-monitor.ts'
 import type { Redis } from '../../../../engine/store/redis.ts'
@@ -43,14 +50,13 @@ redis.call('PEXPIRE', KEYS[3], ARGV[4])
 redis.call('SET', KEYS[4], ARGV[1], 'PX', ARGV[6])
 return {'admitted'}`
 
-/** Pages in Redis: a hash for each, with one signed field for each fact. No field is ever changed, so no write conflicts. */
 export class PageStore {
   readonly #options: Options
-  readonly #track: TrackRecord
+  readonly #trackRecord: TrackRecord
 
   constructor(options: Options) {
     this.#options = options
-    this.#track = options.recordCrypto.monitor.register('page', async (id) => {
+    this.#trackRecord = options.recordCrypto.monitor.register('page', async (id) => {
       const page = await this.#read(id)
       return page && { revision: countFacts(page) }
     })
@@ -76,17 +82,21 @@ export class PageStore {
   async get(id: string): Promise<PageState | undefined> {
     const page = await this.#read(id)
     // An old page may expire while it is monitored, which would be reported as a loss.
-    if (page && isRecent(page, Date.now())) this.#track(id, { revision: countFacts(page) })
+    if (page && isRecent(page, Date.now())) this.#trackRecord(id, { revision: countFacts(page) })
     return page
   }
 
   async #read(id: string): Promise<PageState | undefined> {
     const { redis, recordCrypto } = this.#options
-    const { request: sealedRequest, ack: sealedAck, ...others } = await redis.hgetall(this.#key(`facts:${id}`))
+    const {
+      request: sealedRequest,
+      ack: sealedAck,
+      ...sealedNotifications
+    } = await redis.hgetall(this.#key(`facts:${id}`))
     const request = recordCrypto.unwrap<PageRequest>('page-request', id, sealedRequest)
     if (!request) return undefined
 
-    const notifications = Object.values(others).flatMap(
+    const notifications = Object.values(sealedNotifications).flatMap(
       (sealed) => recordCrypto.unwrap<Notification>('page-notification', id, sealed) ?? [],
     )
     return { request, notifications, ack: recordCrypto.unwrap<PageAck>('page-ack', id, sealedAck) }

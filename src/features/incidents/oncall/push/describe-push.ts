@@ -1,3 +1,4 @@
+/** Describes for the chat what became of a push notification to a phone, sent through the service ntfy or Pushover. */
 import { type Bilingual, interpolate, type Language } from '../../../../core/language.ts'
 import type { PushFault, PushProblem, PushService } from './push.ts'
 

@@ -1,3 +1,10 @@
+/**
+ * Connects an incident to push notifications: what the phone shows, whether it should still ring, and where the result
+ * is recorded.
+ *
+ * Pushover lets a person acknowledge on the phone, and reports that through a "receipt". It acknowledges the incident
+ * if the person may do so; otherwise the timeline says why the alerts go on.
+ */
 import type { Identity } from '../../../../core/roles.ts'
 import { timestampsAsText } from '../../../../core/time.ts'
 import { incidentCard } from '../../cards/incident-card.ts'

@@ -1,3 +1,7 @@
+/**
+ * Sends a push notification through ntfy, a service in which phones subscribe to a topic, the last part of a URL like
+ * `https://ntfy.sh/my-alerts`. Whoever knows that URL may be able to read the topic, so it is kept as a secret.
+ */
 import { z } from 'zod'
 import type { Severity } from '../../../../core/cluster-events.ts'
 import type { Secret } from '../../../../core/secret.ts'
@@ -15,7 +19,7 @@ export interface NtfyTopic {
 const priorities: Record<Severity, number> = { critical: 5, warning: 4, info: 3 }
 
 /** A proxy's login page is answered with 200 too, so only the stored message proves that ntfy has it. */
-const published = z.object({ id: z.string(), event: z.literal('message') })
+const publishedMessageSchema = z.object({ id: z.string(), event: z.literal('message') })
 
 /**
  * Publishes as JSON to the server's root, because a header cannot carry a title with accents.
@@ -33,6 +37,6 @@ export async function publishToNtfy({ url, token, ca }: NtfyTopic, message: Push
   const body = JSON.stringify({ topic, title, message: text, priority: priorities[severity], sequence_id: id })
   const answer = await sendRequest({ method: 'POST', url: new URL('.', topicUrl), headers, body, ca })
 
-  const isPublished = answer.status === 200 && published.safeParse(answer.json).success
+  const isPublished = answer.status === 200 && publishedMessageSchema.safeParse(answer.json).success
   if (!isPublished) throw new PushError(faultOfStatus(answer.status), answer)
 }

@@ -1,3 +1,11 @@
+/**
+ * Sends push notifications to phones in the background, so that a slow push server delays no other alert.
+ *
+ * Each notification is one BullMQ job and one signed record in Redis with its state. The job takes a step, stores the
+ * record, and is postponed when it has to wait. After a crash, another worker repeats the step that was not stored, so
+ * a message can be sent twice, with the same id. A finished record is kept, so adding the notification again sends
+ * nothing.
+ */
 import { clockSlackMs } from '../../../../core/time.ts'
 import {
   type Job,
@@ -21,10 +29,7 @@ interface Options extends StepOptions {
 /** Servers that do not answer must not use up the places of those that do. */
 const concurrency = 100
 
-/**
- * Sends push notifications from every worker. Each is one queued job, so one worker at a time makes its requests, and
- * another one continues after a crash. Nobody waits for a push server but that job.
- */
+/** Every worker has one, and each job runs in one worker at a time. */
 export class PushQueue {
   readonly #options: Options
   readonly #queue: Queue
@@ -40,7 +45,7 @@ export class PushQueue {
       backoff: { type: 'fixed', delay: requestGapMs },
     })
 
-    this.#worker = startQueueWorker('push', options, (job, token) => this.#work(job, token), { concurrency })
+    this.#worker = startQueueWorker('push', options, (job, token) => this.#processJob(job, token), { concurrency })
     this.#worker.on('failed', (_job, err) => options.log.warn({ err }, 'a push notification is tried again'))
   }
 
@@ -55,14 +60,14 @@ export class PushQueue {
     await this.#queue.add('push', {}, { jobId: id })
   }
 
-  async #work(job: Job, token: string | undefined): Promise<void> {
+  async #processJob(job: Job, token: string | undefined): Promise<void> {
     const { redis, recordCrypto, now, speed = 1 } = this.#options
     const id = job.id!
     let push = recordCrypto.unwrap<Push>('push', id, await redis.get(this.#key(id)))
 
-    const setBackMs = (push?.storedAtMs ?? 0) - now()
-    if (push && setBackMs > clockSlackMs) {
-      push = { ...push, queuedAtMs: push.queuedAtMs - setBackMs, notBeforeMs: push.notBeforeMs - setBackMs }
+    const clockSetBackMs = (push?.storedAtMs ?? 0) - now()
+    if (push && clockSetBackMs > clockSlackMs) {
+      push = { ...push, queuedAtMs: push.queuedAtMs - clockSetBackMs, notBeforeMs: push.notBeforeMs - clockSetBackMs }
       await this.#store(push)
     }
 

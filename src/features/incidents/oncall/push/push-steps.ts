@@ -3,7 +3,12 @@
  *
  *     sending → reporting → ringing → cancelling → finished
  *
- * Only Pushover's emergencies ring and are cancelled.
+ * `sending` retries temporary failures for 15 minutes, and `reporting` records the result with the incident or page.
+ * Only Pushover's emergency messages ring: they repeat on the phone, and come with a receipt that is polled to learn
+ * whether the person has acknowledged. If somebody acknowledges in the chat first, the ringing is cancelled.
+ *
+ * A crash after the server has accepted a message sends it again with the same id. ntfy then replaces the first copy,
+ * and Pushover's copies are cancelled together by that id. Each result is recorded only once.
  */
 import type { Secret } from '../../../../core/secret.ts'
 import type { RecordCrypto } from '../../../../engine/store/record-crypto.ts'
@@ -59,7 +64,7 @@ export interface StepOptions {
 
 /** Pushover allows a receipt to be polled, and a failed request to be repeated, no sooner than this. */
 export const requestGapMs = 5000
-const longestRetryGapMs = 60_000
+const maxRetryGapMs = 60_000
 const retryForMs = 15 * 60_000
 /** By then even a message that was accepted at the last attempt has stopped ringing. */
 const followForMs = retryForMs + ringForSeconds * 1000
@@ -73,12 +78,12 @@ export async function takeStep(push: Push, options: StepOptions): Promise<Push> 
     case 'sending':
       return send(push, subject, options)
     case 'reporting':
-      await report(push, push.problem, subject)
+      await recordResult(push, push.problem, subject)
       return { ...push, state: chooseStateAfterReport(push) }
     case 'ringing':
-      return poll(push, subject, options).catch((error) => retryWhileRinging(push, error, options))
+      return pollReceipt(push, subject, options).catch((error) => retryWhileRinging(push, error, options))
     case 'cancelling':
-      return cancel(push, options).catch((error) => retryWhileRinging(push, error, options))
+      return cancelRinging(push, options).catch((error) => retryWhileRinging(push, error, options))
     case 'finished':
       return push
   }
@@ -118,18 +123,18 @@ async function retryOrGiveUp(push: Push, error: PushError, subject: PushSubject,
   const { fault, status } = error
   options.log.warn({ person, service, fault, status }, 'a push notification was not accepted')
 
-  const gapMs = Math.min(requestGapMs * 2 ** failedAttempts, longestRetryGapMs)
+  const gapMs = Math.min(requestGapMs * 2 ** failedAttempts, maxRetryGapMs)
   const notBeforeMs = options.now() + Math.max(gapMs, error.retryAfterMs)
   const isRetried = error.isTemporary && notBeforeMs <= queuedAtMs + retryForMs
   const problem = { fault, status, isRetried }
   if (!isRetried) return { ...push, state: 'reporting', problem }
 
-  await report(push, problem, subject)
+  await recordResult(push, problem, subject)
   return { ...push, failedAttempts: failedAttempts + 1, notBeforeMs }
 }
 
 /** The first failure that is retried and the result are each recorded once. */
-async function report({ id, person, service }: Push, problem: PushProblem | undefined, subject: PushSubject) {
+async function recordResult({ id, person, service }: Push, problem: PushProblem | undefined, subject: PushSubject) {
   const once = `push.${id}.${problem?.isRetried ? 'retried' : 'result'}`
   await subject.record({ how: service, to: person, result: problem ? 'failed' : 'delivered', problem, once })
 }
@@ -142,7 +147,7 @@ function chooseStateAfterReport({ service, receipt, problem }: Push): Push['stat
   return mayRing ? 'cancelling' : 'finished'
 }
 
-async function poll(push: Push, subject: PushSubject, options: StepOptions): Promise<Push> {
+async function pollReceipt(push: Push, subject: PushSubject, options: StepOptions): Promise<Push> {
   const { recordCrypto, pushover, now, readSubject } = options
   const receipt = recordCrypto.decrypt('push receipt', push.id, push.receipt)
   if (!subject.isWaiting || !pushover || receipt === undefined) return { ...push, state: 'cancelling' }
@@ -159,7 +164,7 @@ async function poll(push: Push, subject: PushSubject, options: StepOptions): Pro
   return { ...push, notBeforeMs: now() + requestGapMs }
 }
 
-async function cancel(push: Push, { pushover }: StepOptions): Promise<Push> {
+async function cancelRinging(push: Push, { pushover }: StepOptions): Promise<Push> {
   await pushover?.stopRinging(push.id)
   return { ...push, state: 'finished' }
 }

@@ -1,3 +1,7 @@
+/**
+ * Pushover lets a person acknowledge an alert on their phone, which Quorum learns from the message's "receipt". That
+ * bypasses the chat and its role check, so the role is checked here.
+ */
 import { isGroup } from '../../../../config/people-kinds.ts'
 import type { Target } from '../../../../core/message.ts'
 import type { Access, Identity } from '../../../../core/roles.ts'
