@@ -1,3 +1,7 @@
+/**
+ * The check of `doctor` that Slack accepts Quorum's messages ("cards"). It has one of each kind validated, so that a
+ * layout which Slack refuses is noticed before a real message needs it.
+ */
 import { type Found, reason, result, type Translate } from './say.ts'
 import type { Word } from './texts.ts'
 

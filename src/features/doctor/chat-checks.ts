@@ -1,3 +1,7 @@
+/**
+ * The checks of `doctor`, Quorum's self-test, for Slack and Discord: whether the bot's token works and has every
+ * permission that the bot uses. A platform that is not configured passes.
+ */
 import { formatDuration } from '../../core/time.ts'
 import { type Found, reason, result, type Translate } from './say.ts'
 
@@ -19,20 +23,22 @@ export interface ChatInspectors {
 
 type Platform = keyof ChatInspectors
 
-export async function chatChecks(looks: ChatInspectors, translate: Translate): Promise<Found[]> {
+export async function chatChecks(inspectors: ChatInspectors, translate: Translate): Promise<Found[]> {
   const platforms: Platform[] = ['slack', 'discord']
-  const results = await Promise.all(platforms.map((platform) => platformChecks(platform, looks[platform], translate)))
+  const results = await Promise.all(
+    platforms.map((platform) => checkPlatform(platform, inspectors[platform], translate)),
+  )
   return results.flat()
 }
 
-async function platformChecks(platform: Platform, readRights: ChatInspector, translate: Translate): Promise<Found[]> {
+async function checkPlatform(platform: Platform, readRights: ChatInspector, translate: Translate): Promise<Found[]> {
   const what = translate(platform)
   if (readRights === 'off') return [result('pass', what, translate('chatOff'))]
 
   try {
     const rights = await readRights()
-    const checks = [rightsCheck(platform, rights, translate)]
-    if (rights.expiresInSeconds !== undefined) checks.push(rotationCheck(rights.expiresInSeconds, translate))
+    const checks = [checkRights(platform, rights, translate)]
+    if (rights.expiresInSeconds !== undefined) checks.push(describeTokenRotation(rights.expiresInSeconds, translate))
     return checks
   } catch (error) {
     const why = reason(error)
@@ -41,13 +47,13 @@ async function platformChecks(platform: Platform, readRights: ChatInspector, tra
   }
 }
 
-function rightsCheck(platform: Platform, { held, wanted }: ChatRights, translate: Translate): Found {
+function checkRights(platform: Platform, { held, wanted }: ChatRights, translate: Translate): Found {
   const missing = wanted.filter((permission) => !held.includes(permission)).join(', ')
   if (missing === '') return result('pass', translate(platform), translate('chatPass', { count: wanted.length }))
   return result('fail', translate(platform), translate('chatMissing', { missing }), translate(`${platform}Fix`))
 }
 
-function rotationCheck(expiresInSeconds: number, translate: Translate): Found {
-  const found = translate('slackRotation', { duration: formatDuration(expiresInSeconds) })
-  return result('warn', translate('slackToken'), found, translate('slackRotationFix'))
+function describeTokenRotation(expiresInSeconds: number, translate: Translate): Found {
+  const message = translate('slackRotation', { duration: formatDuration(expiresInSeconds) })
+  return result('warn', translate('slackToken'), message, translate('slackRotationFix'))
 }

@@ -1,4 +1,12 @@
-/** The checks of `doctor` for a cluster: its endpoints and certificates, quorum, clocks and API tokens. */
+/**
+ * The checks of `doctor`, Quorum's self-test, for one Proxmox cluster: its endpoints and their certificates, quorum (a
+ * majority of the nodes' votes), clocks, and API tokens. A bad result comes with the commands that fix it, where there
+ * are any.
+ *
+ * Quorum trusts an endpoint either through a certificate authority or by a pinned fingerprint. It uses the token `read`
+ * for watching and planning, and the token `act` for changes. Only workers have the latter, so its check may rest on a
+ * worker's report.
+ */
 import { held, type TokenInspection, type TokenRights } from '../../cluster/access/rights.ts'
 import { extendTokenLine, warnBeforeExpirySeconds } from '../../cluster/access/token-faults.ts'
 import { hostOf } from '../../config/address.ts'
@@ -38,8 +46,8 @@ export async function endpointCheck(ports: EndpointPorts, translate: Translate):
     return result('fail', endpoint, translate('endpointSilent', { why: certificate.why }), testConnection)
   }
   if (certificate.kind === 'other-certificate') {
-    const found = translate('certificateOther', { got: certificate.got ?? '-' })
-    return result('fail', endpoint, found, translate('certificateRead'), translate('certificatePin'))
+    const message = translate('certificateOther', { got: certificate.got ?? '-' })
+    return result('fail', endpoint, message, translate('certificateRead'), translate('certificatePin'))
   }
   if (certificate.kind === 'untrusted') {
     return result(
@@ -51,7 +59,7 @@ export async function endpointCheck(ports: EndpointPorts, translate: Translate):
   }
 
   const days = Math.floor((certificate.validUntil - ports.now()) / dayMs)
-  const check = await versionCheck(ports, translate(isPinned ? 'pinned' : 'byCa', { days }), translate)
+  const check = await checkVersion(ports, translate(isPinned ? 'pinned' : 'byCa', { days }), translate)
   const expiresSoon = days < (isPinned ? warningDays.pinned : warningDays.trusted)
   if (!expiresSoon) return check
 
@@ -64,7 +72,7 @@ export async function endpointCheck(ports: EndpointPorts, translate: Translate):
   return result(verdict, endpoint, `${check.found}; ${expiry}`, ...check.next, ...renewalSteps)
 }
 
-async function versionCheck(ports: EndpointPorts, certificate: string, translate: Translate): Promise<Found> {
+async function checkVersion(ports: EndpointPorts, certificate: string, translate: Translate): Promise<Found> {
   const { endpoint, proxmox, signal } = ports
   const cannotRead = (why: string) => result('unknown', endpoint, translate('versionRead', { certificate, why }))
   if (!proxmox) return cannotRead(translate('noReading'))
@@ -104,8 +112,8 @@ export function quorumCheck(status: ClusterStatus | Error, translate: Translate)
   const count = members.length
   const online = members.filter(isUp).length
   if (!cluster.quorate) return result('fail', what, translate('notQuorate', { online, count }), 'pvecm status')
-  const found = translate('quorate', { online, count })
-  return online === count ? result('pass', what, found) : result('warn', what, found, 'pvecm status')
+  const message = translate('quorate', { online, count })
+  return online === count ? result('pass', what, message) : result('warn', what, message, 'pvecm status')
 }
 
 /** Proxmox reports whole seconds; HA and Ceph have problems above this difference. */
@@ -123,13 +131,13 @@ export async function clockCheck(
 
   try {
     const times = await Promise.all(nodes.map(async (node) => ({ node, at: await proxmox.nodeTime(node, { signal }) })))
-    const tookSeconds = (now() - startedAt) / 1000
+    const elapsedSeconds = (now() - startedAt) / 1000
 
     times.sort((a, b) => a.at - b.at)
     const slow = times[0]!
     const fast = times.at(-1)!
     const seconds = fast.at - slow.at
-    if (seconds <= maxClockDifferenceSeconds + tookSeconds) {
+    if (seconds <= maxClockDifferenceSeconds + elapsedSeconds) {
       return result('pass', what, translate('clocksPass', { seconds: Math.max(1, seconds) }))
     }
 
@@ -143,15 +151,15 @@ export async function clockCheck(
 /** `none`: this process has no such token. `nobody`: no process that has it has reported. */
 export type TokenReport = TokenInspection | 'none' | 'nobody'
 
-export function tokenCheck(kind: 'read' | 'act', look: TokenReport, translate: Translate): Found {
+export function tokenCheck(kind: 'read' | 'act', report: TokenReport, translate: Translate): Found {
   const what = translate(kind === 'read' ? 'readToken' : 'actToken')
-  if (look === 'none') return result('fail', what, translate('tokenNone'), translate('giveSecret'))
-  if (look === 'nobody') return result('unknown', what, translate('tokenNobody'), 'quorum worker')
+  if (report === 'none') return result('fail', what, translate('tokenNone'), translate('giveSecret'))
+  if (report === 'nobody') return result('unknown', what, translate('tokenNobody'), 'quorum worker')
 
-  const { token } = look
-  if ('permissions' in look) return expiryCheck(what, look, translate)
-  if (look.trouble === 'unreachable') {
-    return result('fail', what, translate('tokenUnreachable', { token, raw: look.raw }), translate('tokenRetry'))
+  const { token } = report
+  if ('permissions' in report) return checkTokenExpiry(what, report, translate)
+  if (report.trouble === 'unreachable') {
+    return result('fail', what, translate('tokenUnreachable', { token, raw: report.raw }), translate('tokenRetry'))
   }
 
   const [user = '', name = ''] = token.split('!')
@@ -160,13 +168,13 @@ export function tokenCheck(kind: 'read' | 'act', look: TokenReport, translate: T
   return result('fail', what, translate('tokenRefused', { token }), extendTokenLine(token), createAgain)
 }
 
-function expiryCheck(what: string, { token, expiry = 'unknown' }: TokenRights, translate: Translate): Found {
+function checkTokenExpiry(what: string, { token, expiry = 'unknown' }: TokenRights, translate: Translate): Found {
   if (expiry === 'never') return result('pass', what, translate('tokenPass', { token }))
   if (expiry === 'unknown') return result('pass', what, translate('tokenUndated', { token }))
 
-  const found = translate('tokenUntil', { token, day: new Date(expiry.atSeconds * 1000).toISOString().split('T')[0] })
+  const message = translate('tokenUntil', { token, day: new Date(expiry.atSeconds * 1000).toISOString().split('T')[0] })
   const endsSoon = expiry.atSeconds - Date.now() / 1000 < warnBeforeExpirySeconds
-  return endsSoon ? result('warn', what, found, expiry.line) : result('pass', what, found)
+  return endsSoon ? result('warn', what, message, expiry.line) : result('pass', what, message)
 }
 
 const audits = [
@@ -181,18 +189,18 @@ export const missingAudits = (permissions: TokenRights['permissions']): typeof a
   audits.filter(({ path, privilege }) => held(permissions, path, privilege) !== 'everywhere')
 
 /** Like `tokenCheck`, and checks that the token can see everything: Proxmox omits what a token may not see. */
-export function readTokenCheck(look: TokenReport, translate: Translate): Found {
-  const check = tokenCheck('read', look, translate)
-  if (typeof look === 'string' || !('permissions' in look)) return check
+export function readTokenCheck(report: TokenReport, translate: Translate): Found {
+  const check = tokenCheck('read', report, translate)
+  if (typeof report === 'string' || !('permissions' in report)) return check
 
-  const missing = missingAudits(look.permissions)
+  const missing = missingAudits(report.permissions)
   if (missing.length === 0) return check
 
   const lines = missing.flatMap(({ path, privilege }) =>
-    grantLines(look, { path, privileges: [privilege] }, 'read', []),
+    grantLines(report, { path, privileges: [privilege] }, 'read', []),
   )
   const names = missing.map(({ path, privilege }) => `${privilege} ${path}`).join(', ')
-  return result('fail', check.what, translate('tokenLow', { token: look.token, missing: names }), ...new Set(lines))
+  return result('fail', check.what, translate('tokenLow', { token: report.token, missing: names }), ...new Set(lines))
 }
 
 /** Some calls are allowed only to root@pam, which needs a worker that was started with `--root`. */

@@ -1,3 +1,11 @@
+/**
+ * The checks of `doctor` that say, for each of Quorum's commands, whether its API tokens have the Proxmox privileges
+ * that it needs.
+ *
+ * Commands declare their privileges, so nothing is tried out. Proxmox grants a privilege on a path such as `/vms`, so a
+ * token can have it everywhere (pass), on some objects only (warning), or nowhere (failure). A result includes the
+ * `pveum` commands that grant what is missing.
+ */
 import { listLogGrantLines, logPrivilege } from '../../cluster/access/log-access.ts'
 import { collectionOf, held, keepKnownPrivileges } from '../../cluster/access/rights.ts'
 import { type Permission, privilegesByPath } from '../../core/permissions.ts'
@@ -7,6 +15,8 @@ import type { TokenReport } from './cluster-checks.ts'
 import { grantLines } from './grant.ts'
 import { type Found, result, type Translate } from './say.ts'
 
+const maxListedPaths = 5
+
 export interface TokenReports extends Record<TokenKind, TokenReport> {
   /** Whether a worker with --root has reported. */
   root: boolean
@@ -15,19 +25,19 @@ export interface TokenReports extends Record<TokenKind, TokenReport> {
 }
 
 /** Checks for every command whether the tokens have its privileges, with the lines that add missing ones. */
-export function commandChecks(catalogue: Catalogue, looks: TokenReports, translate: Translate): Found[] {
+export function commandChecks(catalogue: Catalogue, reports: TokenReports, translate: Translate): Found[] {
   const entries = catalogue.entries.filter(({ path, file }) => path === file)
-  return entries.map((entry) => commandCheck(entry, catalogue, looks, translate))
+  return entries.map((entry) => checkCommand(entry, catalogue, reports, translate))
 }
 
 /** Privileges were renamed in Proxmox VE 9. Without the version, only a verdict that holds before and after stands. */
 export function commandChecksWithoutVersion(
   catalogue: Catalogue,
-  looks: Omit<TokenReports, 'major'>,
+  reports: Omit<TokenReports, 'major'>,
   translate: Translate,
 ): Found[] {
-  const older = commandChecks(catalogue, { ...looks, major: 8 }, translate)
-  return commandChecks(catalogue, { ...looks, major: 9 }, translate).map((check, i) =>
+  const older = commandChecks(catalogue, { ...reports, major: 8 }, translate)
+  return commandChecks(catalogue, { ...reports, major: 9 }, translate).map((check, i) =>
     check.verdict === older[i]?.verdict ? check : result('unknown', check.what, translate('commandNoVersion')),
   )
 }
@@ -35,14 +45,16 @@ export function commandChecksWithoutVersion(
 const tokenKinds: readonly TokenKind[] = ['read', 'act', 'access']
 const worstFirst = ['fail', 'warn', 'unknown'] as const
 
-function commandCheck(entry: Entry, catalogue: Catalogue, looks: TokenReports, translate: Translate): Found {
+function checkCommand(entry: Entry, catalogue: Catalogue, reports: TokenReports, translate: Translate): Found {
   const { path: what } = entry
   const permissions = permissionsOf(entry, catalogue)
-  const missing = tokenKinds.flatMap((kind) => missingPrivileges(kind, permissions[kind], catalogue, looks, translate))
-  if (!looks.root) missing.push(...rootCalls(permissions.act, translate))
+  const missing = tokenKinds.flatMap((kind) =>
+    findMissingPrivileges(kind, permissions[kind], catalogue, reports, translate),
+  )
+  if (!reports.root) missing.push(...checkRootOnlyCalls(permissions.act, translate))
 
   if (missing.length === 0) {
-    const privileges = listPrivileges(Object.values(permissions).flat(), looks.major)
+    const privileges = listPrivileges(Object.values(permissions).flat(), reports.major)
     return result('pass', what, privileges ? translate('commandPass', { privileges }) : translate('commandNothing'))
   }
 
@@ -58,45 +70,45 @@ const listPrivileges = (permissions: readonly Permission[], major: number): stri
 const tokenStrings = { read: 'theReading', act: 'theActing', access: 'theAccess' } as const
 
 /** A result for each privilege that a token does not have everywhere. */
-function missingPrivileges(
+function findMissingPrivileges(
   kind: TokenKind,
   permissions: readonly Permission[],
   catalogue: Catalogue,
-  looks: TokenReports,
+  reports: TokenReports,
   translate: Translate,
 ): Found[] {
-  const look = looks[kind]
-  const names = listPrivileges(permissions, looks.major)
+  const report = reports[kind]
+  const names = listPrivileges(permissions, reports.major)
   if (names === '') return []
 
-  if (typeof look === 'string' || !('permissions' in look)) {
-    const token = typeof look === 'string' ? translate(tokenStrings[kind]) : look.token
+  if (typeof report === 'string' || !('permissions' in report)) {
+    const token = typeof report === 'string' ? translate(tokenStrings[kind]) : report.token
     return [result('unknown', '', translate('commandUnknown', { privileges: names, token }))]
   }
 
-  const { token } = look
-  return privilegesByPath(permissions, looks.major).flatMap(({ path, privileges }) =>
-    keepKnownPrivileges(privileges, look.roles).flatMap((privilege) => {
-      const reach = held(look.permissions, path, privilege)
+  const { token } = report
+  return privilegesByPath(permissions, reports.major).flatMap(({ path, privileges }) =>
+    keepKnownPrivileges(privileges, report.roles).flatMap((privilege) => {
+      const reach = held(report.permissions, path, privilege)
       if (reach === 'everywhere') return []
 
       // The tokens of earlier releases lack it, and an upgrade must not make an installation fail.
       if (privilege === logPrivilege) {
-        return result('warn', '', translate('logsMissing', { token }), ...listLogGrantLines(token, look.roles))
+        return result('warn', '', translate('logsMissing', { token }), ...listLogGrantLines(token, report.roles))
       }
 
-      const all = keepKnownPrivileges(listAllPrivileges(catalogue, kind, looks.major), look.roles)
-      const next = grantLines(look, { path, privileges: [privilege] }, kind, all)
+      const allPrivileges = keepKnownPrivileges(listAllPrivileges(catalogue, kind, reports.major), report.roles)
+      const next = grantLines(report, { path, privileges: [privilege] }, kind, allPrivileges)
       if (reach === 'nowhere') {
         return result('fail', '', translate('commandMissing', { token, privilege, path: collectionOf(path) }), ...next)
       }
-      const only = reach.only.slice(0, 5).join(', ')
+      const only = reach.only.slice(0, maxListedPaths).join(', ')
       return result('warn', '', translate('commandPartly', { token, privilege, only }), ...next)
     }),
   )
 }
 
-const rootCalls = (permissions: readonly Permission[], translate: Translate): Found[] =>
+const checkRootOnlyCalls = (permissions: readonly Permission[], translate: Translate): Found[] =>
   permissions.flatMap((permission) => {
     if (!('rootOnly' in permission)) return []
     const found = `${translate('commandRoot', { call: permission.rootOnly })}; ${translate('rootUnknown')}`

@@ -1,3 +1,11 @@
+/**
+ * `doctor`, Quorum's self-test: checks the configuration, Redis, the chat platforms and each cluster, and says how to
+ * fix what is wrong.
+ *
+ * It is needed most when something is broken, so a part that cannot be reached gives a result (`fail` or `unknown`)
+ * instead of an error, and the other checks still run. Everything external comes in through `DoctorPorts`, so that the
+ * command line and a running bot can share it.
+ */
 import { setMaxListeners } from 'node:events'
 import type { Fault } from '../../config/faults.ts'
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
@@ -67,48 +75,50 @@ export function createDoctor(ports: DoctorPorts): Doctor {
       // Dozens of requests listen to this signal; Node.js would print a warning.
       setMaxListeners(0, signal)
       const translate = speaker(language)
-      const wanted = ports.clusters.filter(({ name }) => clusters?.includes(name) ?? true)
+      const selectedClusters = ports.clusters.filter(({ name }) => clusters?.includes(name) ?? true)
 
       const isLocal = await isRedisLocal(ports)
-      const [keyFit, redis, chat, cards, entries, examined] = await Promise.all([
+      const [keyFit, redis, chat, cards, entries, clusterResults] = await Promise.all([
         ports.keyFit?.().catch(asError),
         redisChecks(ports.redis.at, isLocal, ports.redis.look, translate),
         chatChecks(ports.chat, translate),
         cardChecks(ports.validateCards, translate),
         entryChecks(ports.entries, ports.clusters, signal, translate),
-        Promise.all(wanted.map((cluster) => examineCluster(cluster, { ...ports, signal, language }, translate))),
+        Promise.all(
+          selectedClusters.map((cluster) => examineCluster(cluster, { ...ports, signal, language }, translate)),
+        ),
       ])
 
-      const look = ports.installation()
+      const installationFacts = ports.installation()
       const installation =
-        'faults' in look
-          ? faultChecks(look.faults, translate)
-          : installationChecks(look, { isRedisLocal: isLocal }, translate)
-      const sites = examined.map(({ site }) => site)
+        'faults' in installationFacts
+          ? faultChecks(installationFacts.faults, translate)
+          : installationChecks(installationFacts, { isRedisLocal: isLocal }, translate)
+      const sites = clusterResults.map(({ site }) => site)
       return [
         ...placed({ area: 'installation' }, [...installation, ...entries]),
         ...placed({ area: 'redis' }, [...redis, ...keyFitChecks(keyFit ?? 'unknown', translate)]),
         ...placed({ area: 'installation' }, await locationChecks(ports, sites, translate)),
         ...placed({ area: 'chat' }, [...chat, ...cards]),
-        ...examined.flatMap(({ checks }) => checks),
+        ...clusterResults.flatMap(({ checks }) => checks),
       ]
     },
     ownServicesAt: (addresses) => ownServicesAt(ports, addresses),
   }
 }
 
-interface Examining extends Pick<DoctorPorts, 'catalogue' | 'now' | 'network' | 'shutdowns'> {
+interface ExamineContext extends Pick<DoctorPorts, 'catalogue' | 'now' | 'network' | 'shutdowns'> {
   signal: AbortSignal
   language: Language
 }
 
 async function examineCluster(
   cluster: WatchedCluster,
-  { catalogue, now, network, shutdowns, signal, language }: Examining,
+  { catalogue, now, network, shutdowns, signal, language }: ExamineContext,
   translate: Translate,
 ): Promise<{ checks: Check[]; site: Site }> {
   const { read, name, isPinned } = cluster
-  const [status, version, readLook, actLook, accessLook, rootReport, ups, endpoints] = await Promise.all([
+  const [status, version, readReport, actReport, accessReport, rootReport, ups, endpoints] = await Promise.all([
     read ? read.clusterStatus({ signal }).catch(asError) : new Error(translate('noReading')),
     read ? observe(read.version({ signal })) : unobserved('no-answer'),
     cluster.rights('read', signal),
@@ -130,19 +140,19 @@ async function examineCluster(
 
   const clusterChecks = [...endpoints, quorumCheck(status, translate)]
   if (read && online.length > 1) clusterChecks.push(await clockCheck(read, online, { now, signal }, translate))
-  clusterChecks.push(readTokenCheck(readLook, translate), tokenCheck('act', actLook, translate))
+  clusterChecks.push(readTokenCheck(readReport, translate), tokenCheck('act', actReport, translate))
   if (hasRoot || needsRoot(catalogue)) clusterChecks.push(rootCheck({ hasRoot }, translate))
   clusterChecks.push(...ups)
 
-  const looks = { read: readLook, act: actLook, access: accessLook, root: hasRoot }
+  const tokenReports = { read: readReport, act: actReport, access: accessReport, root: hasRoot }
   const commands = version.isKnown
-    ? commandChecks(catalogue, { ...looks, major: version.value.major }, translate)
-    : commandChecksWithoutVersion(catalogue, looks, translate)
+    ? commandChecks(catalogue, { ...tokenReports, major: version.value.major }, translate)
+    : commandChecksWithoutVersion(catalogue, tokenReports, translate)
   const checks = [
     ...placed({ area: 'cluster', cluster: name }, clusterChecks),
     ...placed({ area: 'command', cluster: name }, commands),
   ]
-  const nodes = await nodeAddresses(cluster, members, network)
+  const nodes = await resolveNodeAddresses(cluster, members, network)
   return { checks, site: { cluster: name, nodes, isPartial: members.length === 0 } }
 }
 
@@ -151,12 +161,12 @@ async function examineUps(
   shutdowns: ShutdownStore | undefined,
   language: Language,
 ): Promise<Found[]> {
-  const look = await cluster.ups()
-  if (look.reading.state === 'not-configured') return []
+  const upsFacts = await cluster.ups()
+  if (upsFacts.reading.state === 'not-configured') return []
 
   const record =
     shutdowns && (await bestEffort(shutdowns.readNewest(cluster.name), 'the time is then called an estimate'))
-  return upsChecks({ ...look, record, proxmox: cluster.read }, language)
+  return upsChecks({ ...upsFacts, record, proxmox: cluster.read }, language)
 }
 
 const needsRoot = (catalogue: Catalogue): boolean =>
@@ -164,7 +174,7 @@ const needsRoot = (catalogue: Catalogue): boolean =>
 
 const asError = (error: unknown): Error => (error instanceof Error ? error : new Error(String(error)))
 
-async function nodeAddresses(
+async function resolveNodeAddresses(
   { endpoints }: WatchedCluster,
   members: ClusterStatus['members'],
   network: Locations['network'],

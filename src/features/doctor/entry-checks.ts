@@ -1,4 +1,10 @@
-/** Finds the hosts, power devices and probes of quorum.yaml that name no cluster, although several have their name. */
+/**
+ * The check of `doctor` for ambiguous entries in quorum.yaml.
+ *
+ * Hosts, power devices and probes are configured by the name of a node or guest, and may leave out the cluster. If two
+ * clusters both have a node pve1, such an entry does not say which machine it means. The check names these entries and
+ * prints the corrected line for each candidate.
+ */
 import { sidOf } from '../../cluster/guests/ha-state.ts'
 import { type Ambiguity, isSameName, writeEntryLine } from '../../cluster/nodes/ownership.ts'
 import { listEntries } from '../../config/entry-keys.ts'
@@ -47,14 +53,14 @@ async function readNames(proxmox: Proxmox | undefined, signal: AbortSignal): Pro
 
 function checkEntry(entry: Entry, readings: readonly ClusterNames[], translate: Translate): Found[] {
   const hasName = ({ names }: ClusterNames) => names.isKnown && names.value.some((name) => isSameName(name, entry.name))
-  const holders = readings.filter(hasName).map(({ cluster }) => cluster)
-  const unread = readings.filter(({ names }) => !names.isKnown).map(({ cluster }) => cluster)
-  const candidates = [...holders, ...unread]
+  const matchingClusters = readings.filter(hasName).map(({ cluster }) => cluster)
+  const unreadClusters = readings.filter(({ names }) => !names.isKnown).map(({ cluster }) => cluster)
+  const candidates = [...matchingClusters, ...unreadClusters]
   if (candidates.length < 2) return []
 
   const what = `${entry.section}: ${entry.name}`
   const next = [translate('entryFix'), ...candidates.map((cluster) => `# ${writeEntryLine(entry, cluster)}`)]
-  if (holders.length > 1)
-    return [result('fail', what, translate('entryAmbiguous', { clusters: holders.join(', ') }), ...next)]
-  return [result('unknown', what, translate('entryUnknown', { clusters: unread.join(', ') }), ...next)]
+  if (matchingClusters.length > 1)
+    return [result('fail', what, translate('entryAmbiguous', { clusters: matchingClusters.join(', ') }), ...next)]
+  return [result('unknown', what, translate('entryUnknown', { clusters: unreadClusters.join(', ') }), ...next)]
 }

@@ -1,4 +1,11 @@
-/** Suggests the `pveum` commands that give an API token the privileges that it lacks. */
+/**
+ * Suggests the commands of `pveum`, Proxmox's tool for users and permissions, that give an API token the privileges
+ * that it lacks.
+ *
+ * In Proxmox, privileges are bundled into roles, and an access control (ACL) entry gives a role to a user or token on a
+ * path. An entry on `/vms` replaces what the same subject inherits from `/`, so a careless grant can take rights away.
+ * And a token with separated privileges has only what both it and its user have, so both may need the grant.
+ */
 import { logRole } from '../../cluster/access/log-access.ts'
 import { collectionOf, type TokenRights } from '../../cluster/access/rights.ts'
 import { shellLine } from '../../core/shell.ts'
@@ -21,14 +28,14 @@ export interface Missing {
 /**
  * The `pveum` commands that add missing privileges to a token. They can be run more than once. If the token or its user
  * already has a custom role on the path, that role is extended. Otherwise another role is added where the current
- * entries are, because an entry on a longer path would replace the inherited ones. `all`: every privilege for a new
+ * entries are, because an entry on a longer path would replace the inherited ones. `allPrivileges` are those for a new
  * role.
  */
 export function grantLines(
   rights: Pick<TokenRights, 'token' | 'permissions' | 'acl' | 'roles'>,
   missing: Missing,
   kind: TokenKind,
-  all: readonly string[],
+  allPrivileges: readonly string[],
 ): string[] {
   const path = collectionOf(missing.path)
   const subjects = listSubjects(rights)
@@ -50,7 +57,9 @@ export function grantLines(
         lines.add(extendRoleLine(customEntry.role, lacking))
         continue
       }
-      lines.add(findRole(role) ? extendRoleLine(role, lacking) : `pveum role add ${role} --privs "${all.join(',')}"`)
+      lines.add(
+        findRole(role) ? extendRoleLine(role, lacking) : `pveum role add ${role} --privs "${allPrivileges.join(',')}"`,
+      )
     }
     lines.add(aclLine(subject, entries[0]?.path ?? '/', role))
   }
@@ -75,19 +84,21 @@ function aclLine(subject: { kind: 'user' | 'token'; id: string }, path: string, 
  */
 function listSubjects({ token, permissions, acl }: Pick<TokenRights, 'token' | 'permissions' | 'acl'>) {
   const user = token.split('!')[0]!
-  const ofUser = { kind: 'user' as const, id: user }
-  const ofToken = { kind: 'token' as const, id: token }
+  const userSubject = { kind: 'user' as const, id: user }
+  const tokenSubject = { kind: 'token' as const, id: token }
 
   const hasTokenEntry = acl?.some(({ type, who }) => type === 'token' && who === token)
   const inherits = hasTokenEntry === false && Object.keys(permissions).length > 0
-  return inherits ? [ofUser] : [ofUser, ofToken]
+  return inherits ? [userSubject] : [userSubject, tokenSubject]
 }
 
 /** The entries that apply to a path: those on the path itself, or else on the nearest parent. */
 function findNearestEntries(acl: readonly AclEntry[], who: string, path: string): AclEntry[] {
-  const ofSubject = acl.filter((entry) => entry.who === who && entry.type !== 'group')
-  for (let at = path; ; at = at.slice(0, at.lastIndexOf('/')) || '/') {
-    const here = ofSubject.filter((entry) => entry.path === at && (at === path || entry.propagate))
-    if (here.length > 0 || at === '/') return here
+  const subjectEntries = acl.filter((entry) => entry.who === who && entry.type !== 'group')
+  for (let currentPath = path; ; currentPath = currentPath.slice(0, currentPath.lastIndexOf('/')) || '/') {
+    const entriesAtPath = subjectEntries.filter(
+      (entry) => entry.path === currentPath && (currentPath === path || entry.propagate),
+    )
+    if (entriesAtPath.length > 0 || currentPath === '/') return entriesAtPath
   }
 }

@@ -1,4 +1,10 @@
-/** The checks of `doctor` for this machine: the configuration, the data folder, the signing key and where alerts go. */
+/**
+ * The checks of `doctor`, Quorum's self-test, for this machine: the configuration, the data folder, the signing key and
+ * where alerts go.
+ *
+ * The key signs Quorum's records in Redis. It comes from `QUORUM_KEY` or from a file, and all processes that share a
+ * Redis need the same one. So a key file is a warning when Redis is on another machine.
+ */
 import type { Fault } from '../../config/faults.ts'
 import type { lookAtKey } from '../../config/key.ts'
 import { shellLine } from '../../core/shell.ts'
@@ -40,25 +46,25 @@ export function installationChecks(
   const { file = translate('noFile'), clusters, data, key, oncall } = installation
   const checks = [
     result('pass', translate('config'), translate('configPass', { file, clusters })),
-    dataFolderCheck(data, translate),
-    keyCheck(key, location, translate),
+    checkDataFolder(data, translate),
+    checkKey(key, location, translate),
   ]
 
   if (oncall) {
-    checks.push(alertChannelCheck(installation.clustersWithoutChannel, translate))
+    checks.push(checkAlertChannels(installation.clustersWithoutChannel, translate))
     checks.push(...oncallChecks(oncall, translate))
   }
   return checks
 }
 
-function dataFolderCheck({ dir, why }: InstallationFacts['data'], translate: Translate): Found {
+function checkDataFolder({ dir, why }: InstallationFacts['data'], translate: Translate): Found {
   if (why === undefined) return result('pass', translate('dataFolder'), translate('dataPass', { dir }))
 
   const createFolder = shellLine`sudo install -d -m 700 -o "$USER" ${dir}`
   return result('fail', translate('dataFolder'), translate('dataFail', { dir, why }), createFolder)
 }
 
-function keyCheck(key: InstallationFacts['key'], { isRedisLocal }: RedisLocation, translate: Translate): Found {
+function checkKey(key: InstallationFacts['key'], { isRedisLocal }: RedisLocation, translate: Translate): Found {
   const what = translate('key')
   if (key.kind === 'given') return result('pass', what, translate('keyGiven'))
 
@@ -68,21 +74,21 @@ function keyCheck(key: InstallationFacts['key'], { isRedisLocal }: RedisLocation
     return result('fail', what, translate('keyOpen', { file, mode: key.mode }), shellLine`chmod 600 ${file}`)
   }
 
-  const found = translate(hasKeyFile ? 'keyFile' : 'keyNone', { file })
-  if (isRedisLocal) return result(hasKeyFile ? 'pass' : 'warn', what, found)
+  const message = translate(hasKeyFile ? 'keyFile' : 'keyNone', { file })
+  if (isRedisLocal) return result(hasKeyFile ? 'pass' : 'warn', what, message)
 
   // Other machines may use the same Redis, and all of them need the same key.
   const printKey = hasKeyFile ? shellLine`cat ${file}` : 'openssl rand -hex 32'
-  return result('warn', what, `${found}. ${translate('keyShared')}`, `export QUORUM_KEY=$(${printKey})`)
+  return result('warn', what, `${message}. ${translate('keyShared')}`, `export QUORUM_KEY=$(${printKey})`)
 }
 
 const isOpenToOthers = (octalMode: string): boolean => (Number.parseInt(octalMode, 8) & 0o077) !== 0
 
-function alertChannelCheck(clustersWithoutChannel: readonly string[], translate: Translate): Found {
+function checkAlertChannels(clustersWithoutChannel: readonly string[], translate: Translate): Found {
   if (clustersWithoutChannel.length === 0)
     return result('pass', translate('alertChannel'), translate('alertChannelPass'))
-  const found = translate('alertChannelNone', { clusters: clustersWithoutChannel.join(', ') })
-  return result('warn', translate('alertChannel'), found, translate('alertChannelFix'))
+  const message = translate('alertChannelNone', { clusters: clustersWithoutChannel.join(', ') })
+  return result('warn', translate('alertChannel'), message, translate('alertChannelFix'))
 }
 
 /** Whether the key opens what Redis holds. `unknown`: Redis or the configuration cannot be read, which other checks report. */

@@ -1,3 +1,7 @@
+/**
+ * Finds out whether Quorum or its Redis runs on a node of a cluster that it watches, by comparing IP addresses. If that
+ * node fails, Quorum fails with it and cannot report the failure.
+ */
 import type { RedisAddress } from '../../config/redis-url.ts'
 import { type Found, result, type Translate } from './say.ts'
 
@@ -25,7 +29,7 @@ export interface Site {
   isPartial?: boolean
 }
 
-async function redisAddresses({ redis: { at }, network }: Locations): Promise<Addresses> {
+async function resolveRedisAddresses({ redis: { at }, network }: Locations): Promise<Addresses> {
   if (!at || at.kind === 'unix' || !network) return []
   const hosts = at.kind === 'tcp' ? [at.host] : at.sentinels.map(({ host }) => host)
   return (await Promise.all(hosts.map((host) => network.resolve(host)))).flat()
@@ -35,7 +39,7 @@ async function redisAddresses({ redis: { at }, network }: Locations): Promise<Ad
 export async function isRedisLocal(locations: Locations): Promise<boolean> {
   const { redis, network } = locations
   if (!redis.at || redis.at.kind === 'unix' || !network) return true
-  const addresses = await redisAddresses(locations)
+  const addresses = await resolveRedisAddresses(locations)
   return addresses.length > 0 && addresses.every((address) => network.own().includes(address))
 }
 
@@ -44,7 +48,7 @@ export async function ownServicesAt(locations: Locations, addresses: Addresses):
   if (!locations.network) return []
 
   const botHost = locations.network.own()
-  const redisHost = (await isRedisLocal(locations)) ? botHost : await redisAddresses(locations)
+  const redisHost = (await isRedisLocal(locations)) ? botHost : await resolveRedisAddresses(locations)
 
   const services: ('bot' | 'redis')[] = []
   if (botHost.some((address) => addresses.includes(address))) services.push('bot')
@@ -58,24 +62,24 @@ export async function locationChecks(
   translate: Translate,
 ): Promise<Found[]> {
   if (!locations.network || sites.length === 0) return []
-  const ofBot = locationCheck(translate('locationBot'), locations.network.own(), sites, translate)
-  if (await isRedisLocal(locations)) return [ofBot]
-  return [ofBot, locationCheck(translate('locationRedis'), await redisAddresses(locations), sites, translate)]
+  const botCheck = checkLocation(translate('locationBot'), locations.network.own(), sites, translate)
+  if (await isRedisLocal(locations)) return [botCheck]
+  return [botCheck, checkLocation(translate('locationRedis'), await resolveRedisAddresses(locations), sites, translate)]
 }
 
 /**
  * Warns if Quorum or Redis runs on a node of a watched cluster. It cannot find out whether they run in a guest of the
  * cluster, which would be as bad.
  */
-function locationCheck(what: string, addresses: Addresses, sites: readonly Site[], translate: Translate): Found {
-  const known = sites.filter(({ nodes }) => nodes.length > 0)
-  for (const { cluster, nodes } of known) {
+function checkLocation(what: string, addresses: Addresses, sites: readonly Site[], translate: Translate): Found {
+  const sitesWithNodes = sites.filter(({ nodes }) => nodes.length > 0)
+  for (const { cluster, nodes } of sitesWithNodes) {
     const address = addresses.find((candidate) => nodes.includes(candidate))
     if (address === undefined) continue
     return result('warn', what, translate('locationWarn', { address, cluster }), translate('locationMove', { cluster }))
   }
 
-  const lacksNodes = known.length < sites.length || sites.some(({ isPartial }) => isPartial)
+  const lacksNodes = sitesWithNodes.length < sites.length || sites.some(({ isPartial }) => isPartial)
   if (lacksNodes || addresses.length === 0) return result('unknown', what, translate('locationUnknown'))
   return result('pass', what, translate('locationPass'))
 }

@@ -1,3 +1,8 @@
+/**
+ * The checks of `doctor` that an alert would reach somebody: the people in the on-call rotation have a contact, a pager
+ * or push notification can wake them, and an external monitor gets a heartbeat, so that it notices when Quorum itself
+ * is down.
+ */
 import { type Found, result, type Translate } from './say.ts'
 
 /** Settings for alerts. */
@@ -11,8 +16,8 @@ export interface OncallFacts {
 
 /** Checks that somebody would be alerted about incidents, and about a failure of the bot itself. */
 export const oncallChecks = ({ people, pager, hasHeartbeat }: OncallFacts, translate: Translate): Found[] => [
-  rotationCheck(people, translate),
-  pager === 'none' ? pushCheck(people, translate) : pagerCheck(pager, translate),
+  checkRotation(people, translate),
+  pager === 'none' ? checkPush(people, translate) : checkPager(pager, translate),
   hasHeartbeat
     ? result('pass', 'Heartbeat', translate('heartbeatPass'))
     : result(
@@ -23,30 +28,30 @@ export const oncallChecks = ({ people, pager, hasHeartbeat }: OncallFacts, trans
       ),
 ]
 
-const names = (people: OncallFacts['people']) => ({ names: people.map(({ name }) => name).join(', ') })
+const toNameValues = (people: OncallFacts['people']) => ({ names: people.map(({ name }) => name).join(', ') })
 
-function rotationCheck(people: OncallFacts['people'], translate: Translate): Found {
+function checkRotation(people: OncallFacts['people'], translate: Translate): Found {
   const what = translate('oncall')
   const [first, ...others] = people.filter(({ hasAccount, hasPush }) => !hasAccount && !hasPush)
   if (people.length === 0) {
     return result('warn', what, translate('oncallNobody'), '# /pve oncall rotation ana luis')
   }
-  if (!first) return result('pass', what, translate('oncallPass', names(people)))
+  if (!first) return result('pass', what, translate('oncallPass', toNameValues(people)))
   const next = `# people: [{ name: ${first.name}, ids: ["slack:U1"] }]`
-  return result('fail', what, translate('oncallLost', names([first, ...others])), next)
+  return result('fail', what, translate('oncallLost', toNameValues([first, ...others])), next)
 }
 
 /** Without a pager, only a push notification rings on a phone that silences the chat at night. */
-function pushCheck(people: OncallFacts['people'], translate: Translate): Found {
+function checkPush(people: OncallFacts['people'], translate: Translate): Found {
   const withoutPush = people.filter(({ hasPush }) => !hasPush)
   if (people.length > 0 && withoutPush.length === 0) return result('pass', 'Pager', translate('pushPass'))
 
-  const found = people.length === 0 ? translate('pagerNone') : translate('pushLacking', names(withoutPush))
+  const message = people.length === 0 ? translate('pagerNone') : translate('pushLacking', toNameValues(withoutPush))
   const next = `# people: [{ name: ${withoutPush[0]?.name ?? 'ana'}, ntfy: { url: … } }], ${translate('oncallPage')}`
-  return result('warn', 'Pager', found, next)
+  return result('warn', 'Pager', message, next)
 }
 
-function pagerCheck(pager: Exclude<OncallFacts['pager'], 'none'>, translate: Translate): Found {
+function checkPager(pager: Exclude<OncallFacts['pager'], 'none'>, translate: Translate): Found {
   if (pager === 'unseen') return result('pass', 'Pager', translate('pagerUnseen'))
   if (pager === 'both-ways') return result('pass', 'Pager', translate('pagerPass'))
   return result('warn', 'Pager', translate('pagerOneWay'), `# oncall.pager.hookSecret, ${translate('oncallPage')}`)

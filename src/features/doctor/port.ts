@@ -1,9 +1,10 @@
+/** The interface of `doctor`, Quorum's self-test of its installation and clusters, and the order of its verdicts. */
 import type { Language } from '../../core/language.ts'
 
 /** `unknown`: the check could not run. It never counts as passed. */
 export type Verdict = 'pass' | 'warn' | 'fail' | 'unknown'
 
-/** One result, with texts in the asker's language. */
+/** One result, with texts in the caller's language. */
 export interface Check {
   area: 'installation' | 'redis' | 'chat' | 'cluster' | 'command'
   cluster?: string

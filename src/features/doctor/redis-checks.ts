@@ -1,11 +1,17 @@
-/** The checks of `doctor` for Redis, which holds all jobs: its version, persistence, eviction and who can reach it. */
+/**
+ * The checks of `doctor`, Quorum's self-test, for Redis: its version, persistence, eviction policy, and who can reach
+ * it.
+ *
+ * Redis is Quorum's database and not a cache. It holds the job queue and the record of what each job has already sent
+ * to Proxmox, so settings that suit a cache can lose jobs. Each bad result comes with a next step.
+ */
 import type { RedisAddress } from '../../config/redis-url.ts'
 import { shellLine } from '../../core/shell.ts'
 import type { RedisInfo } from '../../engine/store/redis-info.ts'
 import { type Found, reason, result, type Translate } from './say.ts'
 
 /** The oldest version that BullMQ supports. */
-const oldestVersion = { major: 6, minor: 2 }
+const minVersion = { major: 6, minor: 2 }
 
 /**
  * @param isLocal whether Redis runs on this machine
@@ -56,11 +62,11 @@ function checkVersion(address: RedisAddress, info: RedisInfo['info'], translate:
     name: info.valkey_version ? 'Valkey' : 'Redis',
     version,
     where: formatAddress(address),
-    oldest: `${oldestVersion.major}.${oldestVersion.minor}`,
+    oldest: `${minVersion.major}.${minVersion.minor}`,
   }
 
   const [major = 0, minor = 0] = version.split('.').map(Number)
-  const isTooOld = major < oldestVersion.major || (major === oldestVersion.major && minor < oldestVersion.minor)
+  const isTooOld = major < minVersion.major || (major === minVersion.major && minor < minVersion.minor)
   if (isTooOld) return result('fail', 'Redis', translate('redisOld', values), 'apt install redis-server')
   return result('pass', 'Redis', translate('redisPass', values))
 }
@@ -73,7 +79,7 @@ function checkPersistence(
 ): Found {
   const what = translate('aof')
   if (info.aof_enabled !== '1')
-    return result('fail', what, translate('aofOff'), configSetLine(address, 'appendonly', 'yes'))
+    return result('fail', what, translate('aofOff'), buildConfigSetCommand(address, 'appendonly', 'yes'))
 
   const status = info.aof_last_write_status ?? 'ok'
   if (status !== 'ok') return result('fail', what, translate('aofBroken', { status }), translate('aofDisk'))
@@ -84,7 +90,7 @@ function checkPersistence(
     case 'everysec':
       return result('pass', what, translate('aofEverysec'))
     case 'no':
-      return result('warn', what, translate('aofNever'), configSetLine(address, 'appendfsync', 'everysec'))
+      return result('warn', what, translate('aofNever'), buildConfigSetCommand(address, 'appendfsync', 'everysec'))
     default:
       return result('unknown', what, translate('aofUnseen'), `${redisCli(address)} config get appendfsync`)
   }
@@ -102,7 +108,7 @@ function checkEviction(address: RedisAddress, info: RedisInfo['info'], translate
     'fail',
     what,
     translate('evictionFail', { policy }),
-    configSetLine(address, 'maxmemory-policy', 'noeviction'),
+    buildConfigSetCommand(address, 'maxmemory-policy', 'noeviction'),
   )
 }
 
@@ -142,7 +148,7 @@ function redisCli(address: RedisAddress): string {
   return `redis-cli -h ADDRESS_OF_${address.master}`
 }
 
-function configSetLine(address: RedisAddress, key: string, value: string): string {
+function buildConfigSetCommand(address: RedisAddress, key: string, value: string): string {
   const cli = redisCli(address)
   return `${cli} config set ${key} ${value} && ${cli} config rewrite`
 }

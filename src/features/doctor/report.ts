@@ -1,3 +1,7 @@
+/**
+ * Formats the results of `quorum doctor` for a terminal. There is a check for every command in every cluster, far more
+ * than a screen holds, so the summary shows the worst problems with their next steps and counts the rest.
+ */
 import type { Language } from '../../core/language.ts'
 import { type Check, problemsFirst, type Verdict } from './port.ts'
 import { speaker, type Translate } from './say.ts'
@@ -5,8 +9,8 @@ import { speaker, type Translate } from './say.ts'
 export const marks = { pass: '✓', warn: '!', fail: '✗', unknown: '?' } as const
 
 /** A terminal of 24 rows also has to hold the typed line, the summary and the next prompt. */
-const rowsForProblems = 18
-const maxStepsOfCommands = 3
+const maxProblemRows = 18
+const maxGrantLines = 3
 
 export const nameOf = ({ cluster, what }: Check): string => (cluster ? `${cluster} / ${what}` : what)
 
@@ -28,7 +32,7 @@ export function problemLines(checks: readonly Check[], language: Language, colum
   for (const [index, check] of problems.entries()) {
     const steps = check.next.map((step) => `    ${step}`).filter((line) => !lines.includes(line))
     const entry = [`${marks[check.verdict]} ${nameOf(check)}: ${check.found}`, ...steps]
-    if (index > 0 && countRows([...lines, ...entry]) > rowsForProblems) {
+    if (index > 0 && countRows([...lines, ...entry]) > maxProblemRows) {
       lines.push(translate('moreResults', { count: problems.length - index }))
       break
     }
@@ -59,7 +63,7 @@ function groupCommands(checks: readonly Check[], verdict: Verdict, translate: Tr
       ...first,
       what,
       found: otherReasons.length === 0 ? reason : `${reason}; …`,
-      next: grants.length <= maxStepsOfCommands ? grants : [translate('updateRole')],
+      next: grants.length <= maxGrantLines ? grants : [translate('updateRole')],
     }
   })
 }

@@ -1,8 +1,14 @@
+/**
+ * Passes reports on the permissions of Proxmox credentials from the workers to `quorum doctor`, through Redis.
+ *
+ * Only workers have the credentials that can change a cluster, so `doctor` cannot test these itself. Reports expire, so
+ * that a stopped worker shows as unknown, and are signed, so that write access to Redis cannot fake a good result.
+ */
 import type { RecordCrypto } from '../../engine/store/record-crypto.ts'
 import type { Redis } from '../../engine/store/redis.ts'
 
 /** Three reports may be lost before the last one expires. */
-const keepSeconds = 20 * 60
+const reportTtlSeconds = 20 * 60
 export const reportIntervalMs = 5 * 60_000
 
 const purpose = 'rights'
@@ -10,10 +16,7 @@ const purpose = 'rights'
 /** The token or password that a report is about. */
 export type Holder = 'act' | 'access' | 'root'
 
-/**
- * Reports of the worker processes about the rights of their tokens, for `quorum doctor`, which does not have these tokens.
- * Signed, so that nobody else can make the doctor say that all is well.
- */
+/** Keeps the newest report for each cluster and credential. */
 export class RightsBoard {
   readonly #redis: Redis
   readonly #prefix: string
@@ -27,7 +30,7 @@ export class RightsBoard {
 
   async post(cluster: string, holder: Holder, report: unknown): Promise<void> {
     const key = this.#key(cluster, holder)
-    await this.#redis.set(key, this.#recordCrypto.wrap(purpose, key, report), 'EX', keepSeconds)
+    await this.#redis.set(key, this.#recordCrypto.wrap(purpose, key, report), 'EX', reportTtlSeconds)
   }
 
   /** Undefined when there is no recent report that this installation has signed. */

@@ -1,8 +1,12 @@
 /**
- * Tests Quorum's own API tokens, and tells the channels once when one stops working and once when it works again.
+ * Tests Quorum's own Proxmox API tokens, and tells the channels once when one stops working and once when it works
+ * again.
  *
- * Nothing else uses the acting token until somebody orders a change, which may be the shutdown in a power cut. A token may be limited
- * to some guests or commands on purpose, so only a few privileges count here; `doctor` lists the rest.
+ * Nothing else uses the token `act` until somebody orders a change, which may be the shutdown in a power cut. A token
+ * may be limited to some guests or commands on purpose, so only a few privileges count here; `doctor` lists the rest.
+ *
+ * A message goes into the outbox before the new state is stored, under a key made from the old state's change count.
+ * After a crash in between, the same change is found again and yields the same key, so it is posted once.
  */
 import { held, readTokenRights, type TokenRights, tokenIdOf } from '../../cluster/access/rights.ts'
 import { describeTokenFault, type TokenFault } from '../../cluster/access/token-faults.ts'
@@ -21,13 +25,13 @@ import { grantLines, type Missing } from './grant.ts'
 export interface TokenWatch {
   cluster: string
   services: Pick<DispatchServices, 'health' | 'outbox' | 'hash' | 'catalogue' | 'power' | 'incidents'>
-  clients: Record<Kind, Proxmox>
+  clients: Record<WatchedToken, Proxmox>
   channels: readonly Pick<Channel, 'target' | 'language'>[]
   /** Passes the time before a change is tested again. While pmxcfs restarts, a node refuses good tokens for some seconds. */
   wait(): Promise<void>
 }
 
-type Kind = TokenFault['kind']
+type WatchedToken = TokenFault['kind']
 type Verdict = TokenFault | 'works' | 'unknown'
 
 const en = {
@@ -42,7 +46,7 @@ const titles: Bilingual<typeof en> = {
   },
 }
 
-const essentialPermissions: Record<Kind, readonly Permission[]> = {
+const essentialPermissions: Record<WatchedToken, readonly Permission[]> = {
   read: [readPermissions.cluster, readPermissions.guests],
   act: [readPermissions.guests, { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] }],
 }
@@ -52,12 +56,12 @@ export async function checkTokens(watch: TokenWatch): Promise<'changed' | 'uncha
   let result: 'changed' | 'unchanged' = 'unchanged'
   for (const kind of ['act', 'read'] as const) {
     const { faults } = await watch.services.health.tokens(watch.cluster)
-    const known = faults.find((fault) => fault.kind === kind) ?? 'works'
+    const storedVerdict = faults.find((fault) => fault.kind === kind) ?? 'works'
     const verdict = await testToken(kind, watch)
-    if (verdict === 'unknown' || summarize(verdict) === summarize(known)) continue
+    if (verdict === 'unknown' || toComparisonKey(verdict) === toComparisonKey(storedVerdict)) continue
 
     await watch.wait()
-    if (summarize(await testToken(kind, watch)) !== summarize(verdict)) continue
+    if (toComparisonKey(await testToken(kind, watch)) !== toComparisonKey(verdict)) continue
 
     await recordChange(kind, verdict === 'works' ? verdict : await addGrantLines(verdict, watch), watch)
     result = 'changed'
@@ -65,15 +69,15 @@ export async function checkTokens(watch: TokenWatch): Promise<'changed' | 'uncha
   return result
 }
 
-const summarize = (verdict: Verdict): string =>
+const toComparisonKey = (verdict: Verdict): string =>
   typeof verdict === 'string' ? verdict : `${verdict.token} ${verdict.lacks?.privileges.join() ?? 'refused'}`
 
-async function testToken(kind: Kind, watch: TokenWatch): Promise<Verdict> {
+async function testToken(kind: WatchedToken, watch: TokenWatch): Promise<Verdict> {
   const client = watch.clients[kind]
   const token = tokenIdOf(client)
   try {
     const missing = findMissing(kind, await client.permissions(), watch)
-    const privileges = [...new Set(missing.flatMap((need) => need.privileges))].sort()
+    const privileges = [...new Set(missing.flatMap((requirement) => requirement.privileges))].sort()
     return privileges.length === 0 ? 'works' : { kind, token, lacks: { privileges, grantLines: [] } }
   } catch (error) {
     return error instanceof PveError && error.status === 401 ? { kind, token } : 'unknown'
@@ -82,7 +86,7 @@ async function testToken(kind: Kind, watch: TokenWatch): Promise<Verdict> {
 
 /** With a UPS rule, the acting token must be able to shut down every guest and node. */
 function findMissing(
-  kind: Kind,
+  kind: WatchedToken,
   permissions: TokenRights['permissions'],
   { services, cluster }: TokenWatch,
 ): Missing[] {
@@ -116,16 +120,16 @@ async function addGrantLines(fault: TokenFault, watch: TokenWatch): Promise<Toke
   return { ...fault, lacks: { ...lacks, grantLines: [...new Set(lines)] } }
 }
 
-/** The cards are stored before the note of them, and their keys follow from that note, so a crash neither loses nor repeats one. */
-async function recordChange(kind: Kind, verdict: TokenFault | 'works', watch: TokenWatch): Promise<void> {
+/** Posts the change, unless an incident reports it or the channels already know of a fault, and then stores it. */
+async function recordChange(kind: WatchedToken, verdict: TokenFault | 'works', watch: TokenWatch): Promise<void> {
   const { cluster, services, channels } = watch
   const before = await services.health.tokens(cluster)
   const wasPosted = before.faults.some((fault) => fault.kind === kind && fault.isPosted)
-  const isPosted = verdict !== 'works' && (wasPosted || !(await isToldByIncident(verdict, watch)))
+  const isPosted = verdict !== 'works' && (wasPosted || !(await isReportedByIncident(verdict, watch)))
 
   for (const { target, language } of isPosted === wasPosted ? [] : channels) {
     const key = `token-${services.hash([cluster, target, kind, before.changeCount])}`
-    const message = tokenCard(verdict, { kind, cluster }, language)
+    const message = buildTokenCard(verdict, { kind, cluster }, language)
     await services.outbox.put({ key, target, language, cluster, message, order: CardStage.final })
   }
 
@@ -135,7 +139,7 @@ async function recordChange(kind: Kind, verdict: TokenFault | 'works', watch: To
 }
 
 /** The watcher opens an incident when its token cannot read the cluster at all, unless it has one for silent nodes already. */
-async function isToldByIncident({ kind, lacks }: TokenFault, { services, cluster }: TokenWatch): Promise<boolean> {
+async function isReportedByIncident({ kind, lacks }: TokenFault, { services, cluster }: TokenWatch): Promise<boolean> {
   const blindsWatcher = kind === 'read' && (!lacks || lacks.privileges.includes('Sys.Audit'))
   if (!blindsWatcher) return false
 
@@ -144,7 +148,11 @@ async function isToldByIncident({ kind, lacks }: TokenFault, { services, cluster
   return !outage || newestEvent(outage, 'cluster.unseen')?.cause !== undefined
 }
 
-function tokenCard(verdict: TokenFault | 'works', about: { kind: Kind; cluster: string }, language: Language): Message {
+function buildTokenCard(
+  verdict: TokenFault | 'works',
+  about: { kind: WatchedToken; cluster: string },
+  language: Language,
+): Message {
   if (verdict === 'works') return { title: interpolate(titles[language].works, about), state: 'ok' }
   return {
     title: interpolate(titles[language].fails, about),

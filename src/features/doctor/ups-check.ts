@@ -1,3 +1,7 @@
+/**
+ * The check of `doctor` for a cluster's uninterruptible power supply (UPS). The "rule" is the configured automatic
+ * shutdown of the cluster when the battery's remaining runtime gets short.
+ */
 import type { Language } from '../../core/language.ts'
 import { formatDuration } from '../../core/time.ts'
 import type { ShutdownSources } from '../power/needed-time.ts'
@@ -28,7 +32,7 @@ export async function upsChecks(
     ...(reading.warnings ?? []).map((warning) => describeUpsWarning(warning, language)),
     ...risks.map((risk) => describeUpsRisk(risk, language)),
   ]
-  const isWell = reading.source !== 'battery' && !reading.isBatteryLow && warnings.length === 0
+  const isHealthy = reading.source !== 'battery' && !reading.isBatteryLow && warnings.length === 0
   const sentences = [
     describeUpsSource(reading, language),
     describeBattery(reading, language),
@@ -36,6 +40,6 @@ export async function upsChecks(
     rule ? translate('upsRuleOn', { runtimeLeft: formatDuration(rule.runtimeLeftMs / 1000) }) : translate('upsRuleOff'),
   ]
 
-  const found = sentences.join(' ')
-  return [isWell ? result('pass', 'UPS', found) : result('warn', 'UPS', found, '# /pve ups')]
+  const message = sentences.join(' ')
+  return [isHealthy ? result('pass', 'UPS', message) : result('warn', 'UPS', message, '# /pve ups')]
 }

@@ -1,3 +1,11 @@
+/**
+ * Posts the new findings of the background health checks in the chat, so that each problem is announced once.
+ *
+ * Redis remembers which findings the channels know, and a round counter. The messages go into the outbox first, under
+ * keys that contain this counter, and the counter is raised last. After a crash in between, the next round uses the
+ * same keys and updates those messages instead of posting new ones. A snoozed finding is posted again when its snooze
+ * ends.
+ */
 import { CardStage } from '../../core/cards/outbox.ts'
 import { interpolate, type Locale } from '../../core/language.ts'
 import type { Message, Target } from '../../core/message.ts'
@@ -17,9 +25,8 @@ export interface Channel extends Locale {
 const forgetAfterMs = 1.5 * daySeconds * 1000
 
 /**
- * Posts the findings that are new or whose snooze has ended. The cards are stored before the note of them, and their keys follow
- * from that note, so a crash neither loses nor repeats one.
- * @param roundBeganAtMs a finding that was read before may have been fixed since, so it waits until it is read again
+ * Findings that were last read before `roundBeganAtMs` may have been fixed since, so they wait until they are read
+ * again.
  */
 export async function announceFindings(
   services: Pick<DispatchServices, 'health' | 'outbox' | 'hash'>,
@@ -35,7 +42,7 @@ export async function announceFindings(
 
   for (const channel of channels) {
     const { target, language } = channel
-    for (const [topic, message] of cardsByTopic(summary, announced, channel)) {
+    for (const [topic, message] of buildCardsByTopic(summary, announced, channel)) {
       const key = `h-${hash([cluster, target, topic, announced.roundCount])}`
       await outbox.put({
         key,
@@ -80,7 +87,7 @@ async function removeEndedSnoozes(
 }
 
 /** A card for each check that has news. The first check of a cluster finds all that has piled up, which goes on one card. */
-function cardsByTopic(summary: Summary, announced: Announced, locale: Locale): [topic: string, card: Message][] {
+function buildCardsByTopic(summary: Summary, announced: Announced, locale: Locale): [topic: string, card: Message][] {
   const strings = texts[locale.language]
   const isFirst = announced.roundCount === 0
   function isNews({ id, kind }: ListedFinding): boolean {
@@ -100,8 +107,15 @@ function cardsByTopic(summary: Summary, announced: Announced, locale: Locale): [
 
   return groups.map((active) => {
     const { check } = active[0]!
-    const news = { ...summary, active, snoozed: [], unknowns: [], guestReadings: [], fileSystemReadings: {} }
-    const card = checkCard(news, check, locale)
+    const newFindingsSummary = {
+      ...summary,
+      active,
+      snoozed: [],
+      unknowns: [],
+      guestReadings: [],
+      fileSystemReadings: {},
+    }
+    const card = checkCard(newFindingsSummary, check, locale)
     return [check.id, { ...card, title: interpolate(strings.titleOfNew, { title: card.title }) }]
   })
 }

@@ -1,9 +1,20 @@
+/**
+ * One round of the health checks that run without being asked for. It reads the cluster slowly, to add little load, and
+ * posts what is new.
+ *
+ * Nothing is posted during a maintenance window, a rolling update or a shutdown of the cluster, when findings such as
+ * differing versions are expected. A round that is interrupted before it stores its report is simply lost, and the next
+ * one reads again.
+ */
 import type { DispatchServices } from '../../orders/events.ts'
 import { isPowerJob, isUnfinished } from '../power/planned-outage.ts'
 import { announceFindings, type Channel } from './announce.ts'
 import { afterEachWait } from './gate.ts'
 import { listFindings, type Report } from './report.ts'
 import { runChecks } from './run-checks.ts'
+
+const maxGuestsPerRound = 500
+const maxAgentsPerRound = 250
 
 /** The pause before each request, which keeps the checks of a cluster and of its tokens under one request a second. */
 export const requestPauseMs = 1400
@@ -23,17 +34,20 @@ export async function checkInBackground(
 ): Promise<void> {
   const wasBeingMaintained = await isBeingMaintained(services, cluster)
   const proxmox = services.clusters.get(cluster)
-  const agents = { maxCount: 250, signal }
-  const check = (): Promise<Report> =>
-    runChecks({ proxmox, services, cluster }, { maxGuests: 500, agents, gate: afterEachWait(wait), signal })
+  const agents = { maxCount: maxAgentsPerRound, signal }
+  const runRound = (): Promise<Report> =>
+    runChecks(
+      { proxmox, services, cluster },
+      { maxGuests: maxGuestsPerRound, agents, gate: afterEachWait(wait), signal },
+    )
 
   const beganAtMs = services.health.now()
   const endedBefore = await listEndedJobIds(services, cluster)
-  let report = await check()
+  let report = await runRound()
 
   // A round takes minutes, in which a job may have fixed what the round had already found.
   const hasJobEnded = (await listEndedJobIds(services, cluster)).some((id) => !endedBefore.includes(id))
-  if (hasJobEnded && (await hasUnpostedFinding(services, cluster, report))) report = await check()
+  if (hasJobEnded && (await hasUnpostedFinding(services, cluster, report))) report = await runRound()
 
   if (channels.length === 0 || wasBeingMaintained || (await isBeingMaintained(services, cluster))) return
   await announceFindings(services, cluster, report, channels, beganAtMs)

@@ -1,11 +1,15 @@
+/**
+ * Decides when a guest's newest backup is too old, from the schedules of the Proxmox backup jobs that include it: after
+ * 2 days with a daily job, after 8 with a weekly one, and after 7 without a job.
+ */
 import { maxPauseDays } from '../../cluster/backups/schedule-days.ts'
 import type { Guest, Proxmox } from '../../proxmox/port.ts'
 
 type BackupJob = Awaited<ReturnType<Proxmox['backupJobs']>>[number]
 
-const daysWithoutJob = 7
+const maxAgeDaysWithoutJob = 7
 
-function covers(job: BackupJob, { vmid, node, pool }: Guest): boolean {
+function includesGuest(job: BackupJob, { vmid, node, pool }: Guest): boolean {
   if (!job.enabled || (job.node ?? node) !== node) return false
   if (job.all) return !job.exclude.includes(String(vmid))
   return job.pool === undefined ? job.vmid.includes(String(vmid)) : job.pool === pool
@@ -16,7 +20,7 @@ function covers(job: BackupJob, { vmid, node, pool }: Guest): boolean {
  * jobs. A job that does not repeat counts as none.
  */
 export function maxBackupAgeDays(guest: Guest, jobs: readonly BackupJob[], nowSeconds = Date.now() / 1000): number {
-  const schedules = jobs.filter((job) => covers(job, guest)).map(({ schedule }) => schedule)
+  const schedules = jobs.filter((job) => includesGuest(job, guest)).map(({ schedule }) => schedule)
   const pauseDays = maxPauseDays(schedules, new Date(nowSeconds * 1000).getUTCFullYear())
-  return pauseDays === undefined ? daysWithoutJob : pauseDays + 1
+  return pauseDays === undefined ? maxAgeDaysWithoutJob : pauseDays + 1
 }

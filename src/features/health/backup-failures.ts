@@ -1,3 +1,9 @@
+/**
+ * Reads the backups that failed in the last eight days, for the health check of backups.
+ *
+ * Proxmox runs a backup job as one `vzdump` task that names no guest, so the failed guests are parsed from its log. To
+ * limit the requests, each node's three newest failed tasks and its last job are the only logs that are read.
+ */
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import { isSameGuestSince, readVmidEvents } from '../../core/guests/guest-history.ts'
 import { requestEach } from '../../core/parallel.ts'
@@ -23,7 +29,7 @@ interface BackupFailures {
 const lookBackSeconds = 8 * daySeconds
 const maxLogsPerNode = 3
 
-/** The failed backups of the last days. The task of a job names no guest: only its log does. */
+/** A node that cannot be read is returned among the `unknowns`. */
 export async function readBackupFailures(context: CheckContext): Promise<BackupFailures> {
   const nodeResults = await requestEach(context.onlineNodes, (node) =>
     readNodeFailures(context, node).catch(

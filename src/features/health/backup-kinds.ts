@@ -1,3 +1,4 @@
+/** The findings that the health check of backups can report, with their severities and texts. */
 import type { Kind } from './check.ts'
 
 const fixMany = (vmids: string[]): string => `backup run vmids:${vmids.join(',')}`

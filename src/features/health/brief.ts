@@ -1,4 +1,9 @@
-/** The brief: a scheduled card with the state of a cluster and the findings of its health checks. */
+/**
+ * Posts the "brief": a scheduled chat message with a cluster's state and the findings of its health checks.
+ *
+ * It is posted even when the cluster does not answer, since silence could be taken for good news. Its key is made from
+ * the id of the scheduled run, so a retry after a crash runs the checks again but updates the same message.
+ */
 import { type Card, CardStage } from '../../core/cards/outbox.ts'
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { interpolate } from '../../core/language.ts'
@@ -54,7 +59,7 @@ async function readBrief(services: DispatchServices, brief: Brief): Promise<Cont
   const report = await checkNow({ proxmox, services, cluster })
   const summary = await summarize(services.health, cluster, report)
   const counts = await countCluster(services, cluster)
-  return { message: briefCard(summary, counts, brief), seenAtSeconds: report.seenAtSeconds }
+  return { message: buildBriefCard(summary, counts, brief), seenAtSeconds: report.seenAtSeconds }
 }
 
 type ClusterCounts = Record<'onlineCount' | 'nodeCount' | 'runningCount' | 'guestCount' | 'incidentCount', number>
@@ -77,7 +82,7 @@ async function countCluster(services: DispatchServices, cluster: string): Promis
 }
 
 /** The card of `health`, with offline nodes and open incidents in front of its findings. */
-function briefCard(summary: Summary, counts: ClusterCounts, brief: Brief): Message {
+function buildBriefCard(summary: Summary, counts: ClusterCounts, brief: Brief): Message {
   const strings = texts[brief.language]
   const offlineCount = counts.nodeCount - counts.onlineCount
 

@@ -1,4 +1,11 @@
-/** Shows the report of a cluster's health checks: as a card, as the card of one check, and as one line in `status`. */
+/**
+ * Renders the report of a cluster's health checks: as a chat message ("card") for all checks, as the card of one check,
+ * and as one line in the `status` command.
+ *
+ * A finding is something that is wrong, such as an old backup; people can snooze it for a time. An "unknown" is
+ * something that could not be checked. A card is green only without active findings and with nothing unknown. Chat
+ * platforms limit a message's size, so what does not fit is attached as a file.
+ */
 import { describeTokenFault, tokenTexts } from '../../cluster/access/token-faults.ts'
 import { asDetail } from '../../core/cards/marks.ts'
 import { interpolate, type Locale } from '../../core/language.ts'
@@ -45,7 +52,7 @@ const maxButtons = 10
 const maxUnknownLines = 4
 const maxNamedSubjects = 6
 const maxLinesInFile = 1000
-const longestSubjectList = 1500
+const maxSubjectListLength = 1500
 
 export async function summarize(health: HealthStore, cluster: string, report: Report): Promise<Summary> {
   const [snoozes, { faults }] = await Promise.all([health.snoozes(cluster), health.tokens(cluster)])
@@ -102,7 +109,7 @@ export async function readHealthLine(
     health.tokens(cluster),
   ])
 
-  const fault = faults.find((one) => (snoozes[findingId(toTokenFinding(one))] ?? 0) <= health.now())
+  const fault = faults.find((candidate) => (snoozes[findingId(toTokenFinding(candidate))] ?? 0) <= health.now())
   if (fault) {
     const problem = interpolate(tokenTexts[locale.language].inStatusTitle, { kind: fault.kind })
     return { name: strings.health, value: describeTokenFault(fault, locale.language), state: 'warning', problem }
@@ -157,28 +164,28 @@ export function healthCard(summary: Summary, locale: Locale): Message {
 }
 
 /** The card of one check, which also has buttons to snooze its findings. */
-export function checkCard(whole: Summary, check: Check, locale: Locale): Message {
+export function checkCard(fullSummary: Summary, check: Check, locale: Locale): Message {
   const strings = texts[locale.language]
   const summary: Summary = {
-    ...whole,
-    active: whole.active.filter((listed) => listed.check === check),
-    snoozed: whole.snoozed.filter((listed) => listed.check === check),
-    unknowns: whole.unknowns.filter((unknown) => [check.id, 'visibility'].includes(unknown.check)),
-    guestReadings: check.checkGuests ? whole.guestReadings : [],
-    fileSystemReadings: check === fileSystems ? whole.fileSystemReadings : {},
+    ...fullSummary,
+    active: fullSummary.active.filter((listed) => listed.check === check),
+    snoozed: fullSummary.snoozed.filter((listed) => listed.check === check),
+    unknowns: fullSummary.unknowns.filter((unknown) => [check.id, 'visibility'].includes(unknown.check)),
+    guestReadings: check.checkGuests ? fullSummary.guestReadings : [],
+    fileSystemReadings: check === fileSystems ? fullSummary.fileSystemReadings : {},
   }
 
   const title = interpolate(strings.titleOfCheck, {
     check: check.title[locale.language],
-    cluster: whole.cluster,
+    cluster: fullSummary.cluster,
     count: describeCount(summary, locale),
   })
   const card = { ...healthCard(summary, locale), title }
-  card.fields = [...card.fields!, ...showGaps(summary, locale)]
+  card.fields = [...card.fields!, ...buildGapFields(summary, locale)]
   if (summary.active.length === 0) return card
 
   const subjects = summary.active.map(({ finding }) => finding.subject).join(',')
-  const canBeTyped = subjects.length <= longestSubjectList && /^[\w./,-]+$/.test(subjects)
+  const canBeTyped = subjects.length <= maxSubjectListLength && /^[\w./,-]+$/.test(subjects)
   const snooze = canBeTyped ? `snooze ${check.id} ${subjects}` : `snooze ${check.id}`
   const buttons = [
     commandButton(`${snooze} for:7d`, strings.snoozeWeek),
@@ -188,7 +195,7 @@ export function checkCard(whole: Summary, check: Check, locale: Locale): Message
 }
 
 /** Names the guests whose file systems are unknown, with what to do about it. */
-function showGaps({ fileSystemReadings }: Summary, locale: Locale): Field[] {
+function buildGapFields({ fileSystemReadings }: Summary, locale: Locale): Field[] {
   return listGaps(fileSystemReadings, locale).map(({ guests, explained }) => ({
     name: `❔ ${texts[locale.language].unknown}`,
     value: `${listSubjects(guests)}: ${explained}`,

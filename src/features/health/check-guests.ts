@@ -1,3 +1,10 @@
+/**
+ * Runs the health checks that need each guest's configuration and snapshots.
+ *
+ * That costs two requests for each guest, too many for a large cluster. So a run reads only `maxGuests` of them: first
+ * those whose findings people see, then those that have waited longest. The others keep their previous findings, with
+ * the time at which these were read.
+ */
 import { requestEach } from '../../core/parallel.ts'
 import type { Guest } from '../../proxmox/port.ts'
 import { type CheckContext, type InspectedGuest, ownerOf, type Result } from './check.ts'
@@ -12,7 +19,7 @@ const recheckedPerKind = 10
 const toReadingKey = ({ vmid, kind, name, node, haState }: Guest): string =>
   `${vmid} ${kind} ${name} ${node} ${haState ? 'ha' : '-'}`
 
-/** Runs the checks that need the configuration of each guest, on as many guests as allowed. The others keep their readings. */
+/** Returns a reading for every guest that is not a template, whether it was read this time or not. */
 export async function checkGuests(
   context: CheckContext,
   previous: Readings,

@@ -1,3 +1,11 @@
+/**
+ * The interface of a health check, which looks for problems that cause no outage yet, such as a missing backup or a
+ * worn disk.
+ *
+ * A `Check` declares the `Kind`s of problem that it knows, and returns a `Finding` for each instance: the kind
+ * `disk-worn` with the subject `pve1/sda`. What it cannot judge, it returns as `Unknown`, so that this is not mistaken
+ * for a good result.
+ */
 import type { Language, Values } from '../../core/language.ts'
 import type { Services } from '../../core/services.ts'
 import type { Guest, GuestConfig, GuestSnapshot, Proxmox, Resources } from '../../proxmox/port.ts'

@@ -1,4 +1,9 @@
-/** Turns the findings of a health check into the numbered lines and buttons of one chat message. */
+/**
+ * Turns the findings of the health checks into the numbered lines and fix buttons of one chat message.
+ *
+ * A cluster can have thousands of findings, and a message has room for 2,400 characters of them. So findings that one
+ * command can fix share a line, as in "12 guests have no backup", and the kinds take turns for the remaining room.
+ */
 import { interpolate, type Locale } from '../../core/language.ts'
 import { type Action, commandButton, type Field } from '../../core/message.ts'
 import { formatDay, timestampMarkup } from '../../core/time.ts'
@@ -21,7 +26,7 @@ interface Line {
 const maxCharacters = 2400
 const maxLinesPerKind = 10
 /** This many findings of one kind share a line, if one command can fix them all. */
-const mergeFromCount = 4
+const minFindingsToMerge = 4
 const maxNamesPerLine = 15
 const icons = { critical: '❌', warning: '⚠️', notice: 'ℹ️' }
 
@@ -54,7 +59,7 @@ function buildLinesForKind(findings: readonly ListedFinding[], context: LineCont
 
   const fixable = findings.filter(findFix)
   const lines: Line[] = []
-  while (kind.fixMany && fixable.length >= mergeFromCount && lines.length < maxLinesPerKind) {
+  while (kind.fixMany && fixable.length >= minFindingsToMerge && lines.length < maxLinesPerKind) {
     const merged = fixable.splice(0, maxNamesPerLine)
     const fix = kind.fixMany(merged.map(({ finding }) => finding.subject))
     const names = merged.map(({ finding }) => finding.values.name).join(', ')
@@ -62,8 +67,8 @@ function buildLinesForKind(findings: readonly ListedFinding[], context: LineCont
     lines.push({ findings: merged, text: `${says} \`/pve ${fix}\``, fix })
   }
 
-  const others = [...fixable, ...findings.filter((listed) => !findFix(listed))]
-  return [...lines, ...others.slice(0, maxLinesPerKind - lines.length).map(toSingleLine)]
+  const unmerged = [...fixable, ...findings.filter((listed) => !findFix(listed))]
+  return [...lines, ...unmerged.slice(0, maxLinesPerKind - lines.length).map(toSingleLine)]
 }
 
 /** Takes a line of each kind in turn while there is room, so that many findings of one kind hide no other kind. */

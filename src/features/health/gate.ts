@@ -1,3 +1,9 @@
+/**
+ * Puts all requests of the health checks behind one policy, a "gate", by wrapping the Proxmox client.
+ *
+ * The same checks run in two ways. While a person waits, requests go out at once and are cut off at a deadline
+ * (`untilAborted`). In the background they go out one by one with a pause (`afterEachWait`).
+ */
 import { once } from 'node:events'
 
 /** Decides when a request is sent and how long it is waited for. */
@@ -16,25 +22,25 @@ export function gateCalls<Client extends object>(client: Client, gate: Gate): Cl
 
 /** Sends at once. When the signal aborts, open and later requests fail. */
 export function untilAborted(signal: AbortSignal): Gate {
-  const rejectOpen = new Set<(reason: unknown) => void>()
+  const pendingRejects = new Set<(reason: unknown) => void>()
   void once(signal, 'abort').then(() => {
-    for (const reject of rejectOpen) reject(signal.reason)
+    for (const reject of pendingRejects) reject(signal.reason)
   })
   return (request) =>
     new Promise((resolve, reject) => {
       signal.throwIfAborted()
-      rejectOpen.add(reject)
+      pendingRejects.add(reject)
       void request()
         .then(resolve, reject)
-        .finally(() => rejectOpen.delete(reject))
+        .finally(() => pendingRejects.delete(reject))
     })
 }
 
 /** Sends one request after each `wait`. Once `wait` has failed, all further requests fail. */
 export function afterEachWait(wait: () => Promise<void>): Gate {
-  let turn = Promise.resolve()
+  let lastTurn = Promise.resolve()
   return (request) => {
-    turn = turn.then(wait)
-    return turn.then(request)
+    lastTurn = lastTurn.then(wait)
+    return lastTurn.then(request)
   }
 }

@@ -1,3 +1,10 @@
+/**
+ * What the health checks keep in Redis for each cluster: the last report, which findings were announced or snoozed, the
+ * scheduled reports ("briefs"), the state of Quorum's API tokens, and the times in which nobody watched.
+ *
+ * All records are signed with Quorum's key. A brief is stored twice, as a record and as a BullMQ job scheduler, and the
+ * two writes are ordered so that a crash between them leaves only a scheduler, which posts nothing.
+ */
 import type { TokenFault } from '../../cluster/access/token-faults.ts'
 import type { Locale } from '../../core/language.ts'
 import type { Target } from '../../core/message.ts'
@@ -136,7 +143,7 @@ export class RedisHealthStore implements HealthStore {
     return this.#briefs.values()
   }
 
-  /** The scheduler comes first: one without its record posts nothing, while a record without it would be a false promise. */
+  /** The scheduler is stored first, because a record without it would be listed but never posted. */
   async saveBrief(brief: Brief): Promise<void> {
     const id = briefId(brief)
     await this.#useQueue((queue) =>

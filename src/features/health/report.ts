@@ -1,3 +1,10 @@
+/**
+ * The stored result of a cluster's health checks.
+ *
+ * Not everything is read in each run: a node may be offline, and the guests of a large cluster take turns. So a report
+ * consists of "readings", one for each guest and for each check of a node or of the cluster, and each has its own time.
+ * A failed attempt keeps the earlier findings, so that a problem does not seem fixed because it could not be read.
+ */
 import { type Check, type Finding, findingId, type Kind, severities } from './check.ts'
 import { kindsById } from './checks.ts'
 import type { Unknown } from './unknown.ts'
@@ -74,8 +81,8 @@ export function listFindings(report: Report): ListedFinding[] {
   for (const { findings, readAtMs } of readingsOf(report)) {
     for (const finding of findings) {
       const id = findingId(finding)
-      const known = kindsById.get(finding.kind)
-      if (known) byId.set(id, { id, finding, readAtMs, ...known })
+      const kindAndCheck = kindsById.get(finding.kind)
+      if (kindAndCheck) byId.set(id, { id, finding, readAtMs, ...kindAndCheck })
     }
   }
 
@@ -106,7 +113,7 @@ export function mergeReports(a: Report, b: Report): Report {
     ...later,
     ofChecks: merge('ofChecks', 'readAtMs'),
     ofGuests: merge('ofGuests', 'readAtMs'),
-    // That a VM has no agent is an answer too. If it were lost, the VM would take the turn of another one again.
+    // Compared by attempt, because "no agent" is a result too. Without it, that VM would be asked again before others.
     ofFileSystems: merge('ofFileSystems', 'triedAtMs'),
   }
 }

@@ -1,3 +1,10 @@
+/**
+ * Runs all health checks of a cluster within a budget of requests and time, and stores the report.
+ *
+ * A check that fails or times out does not fail the run: it becomes an "unknown" and keeps its earlier findings. Only
+ * the finished report is stored, so a crash leaves the previous one. A person's run and the background run can overlap;
+ * the one that ends later merges the two reports.
+ */
 import { hasLeftCluster, listRemainingNodes } from '../../core/evidence/node-liveness.ts'
 import { readResources } from '../../core/guests/find.ts'
 import { mapParallel } from '../../core/parallel.ts'
@@ -11,6 +18,9 @@ import { checkFileSystems } from './file-systems/read-guests.ts'
 import { type Gate, gateCalls, untilAborted } from './gate.ts'
 import { mergeReports, neverRead, type Reading, type Readings, type Report } from './report.ts'
 import { type Unknown, unknown, unknownAfter } from './unknown.ts'
+
+const maxGuestsWhileWaiting = 100
+const maxAgentsWhileWaiting = 50
 
 export interface Target {
   proxmox: Proxmox
@@ -30,13 +40,13 @@ interface Budget {
 const answerTimeoutMs = 15_000
 /** Agents that hang cost the person who waits no more than this. */
 const askAgentsTimeoutMs = 5000
-const checksAtOnce = 12
+const maxConcurrentChecks = 12
 
 /** Checks a cluster while somebody waits for the answer, and stores the report. */
 export async function checkNow(target: Target): Promise<Report> {
   const signal = AbortSignal.timeout(answerTimeoutMs)
-  const agents = { maxCount: 50, signal: AbortSignal.timeout(askAgentsTimeoutMs) }
-  return runChecks(target, { maxGuests: 100, agents, gate: untilAborted(signal), signal })
+  const agents = { maxCount: maxAgentsWhileWaiting, signal: AbortSignal.timeout(askAgentsTimeoutMs) }
+  return runChecks(target, { maxGuests: maxGuestsWhileWaiting, agents, gate: untilAborted(signal), signal })
 }
 
 /** Runs every check and stores the report. What is not read this time keeps its earlier findings, with their date. */
@@ -89,7 +99,7 @@ function shareNodeVersions(proxmox: Proxmox): CheckContext['readNodeVersion'] {
 }
 
 /** One check, of the cluster or of one node. */
-interface Step {
+interface CheckRun {
   key: string
   check: Check
   subject: string
@@ -98,8 +108,8 @@ interface Step {
 }
 
 /** Slow checks come last, so that a timeout costs as few results as possible. */
-function listSteps(context: CheckContext): Step[] {
-  const clusterSteps = checks
+function listCheckRuns(context: CheckContext): CheckRun[] {
+  const clusterRuns = checks
     .filter(({ checkCluster }) => checkCluster)
     .map((check) => ({
       key: check.id,
@@ -109,7 +119,7 @@ function listSteps(context: CheckContext): Step[] {
       run: () => check.checkCluster!(context),
     }))
 
-  const nodeSteps = context.resources.nodes.flatMap(({ name, status }) =>
+  const nodeRuns = context.resources.nodes.flatMap(({ name, status }) =>
     checks
       .filter(({ checkNode }) => checkNode)
       .map((check) => ({
@@ -121,21 +131,19 @@ function listSteps(context: CheckContext): Step[] {
       })),
   )
 
-  return [...clusterSteps, ...nodeSteps].sort(
-    (a, b) => Number(a.check.isSlow ?? false) - Number(b.check.isSlow ?? false),
-  )
+  return [...clusterRuns, ...nodeRuns].sort((a, b) => Number(a.check.isSlow ?? false) - Number(b.check.isSlow ?? false))
 }
 
 async function checkClusterAndNodes(context: CheckContext, previous: Readings, checkedAtMs: number): Promise<Readings> {
-  const entries = await mapParallel(listSteps(context), checksAtOnce, async (step) => [
-    step.key,
-    await runStep(step, previous, checkedAtMs),
+  const entries = await mapParallel(listCheckRuns(context), maxConcurrentChecks, async (checkRun) => [
+    checkRun.key,
+    await executeCheckRun(checkRun, previous, checkedAtMs),
   ])
   return Object.fromEntries(entries)
 }
 
-async function runStep(step: Step, previous: Readings, checkedAtMs: number): Promise<Reading> {
-  const { key, check, subject, isOffline, run } = step
+async function executeCheckRun(checkRun: CheckRun, previous: Readings, checkedAtMs: number): Promise<Reading> {
+  const { key, check, subject, isOffline, run } = checkRun
   const addCheckId = (result: Unknown): Reading['unknowns'][number] => ({ ...result, check: check.id })
   const keepPrevious = (reason: Unknown): Reading => ({
     ...(previous[key] ?? neverRead),

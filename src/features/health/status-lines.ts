@@ -1,4 +1,11 @@
-/** The lines of the card of `status`. Their texts are those of the command. */
+/**
+ * Builds the lines of the `status` command's answer: quorum (whether a majority of the nodes' votes is present), high
+ * availability (HA), storages, troubled guests, tasks, jobs and incidents.
+ *
+ * Each line has a state and, if that is bad, a short `problem` from which the title is made. Inputs are `Observed`,
+ * which means known or unknown with a reason, so that a failed request shows as "unknown" and not as "fine". The texts
+ * belong to the command and arrive through `translate`.
+ */
 import { describeCondition } from '../../cluster/guests/describe-guest.ts'
 import { describeUnread } from '../../cluster/guests/prediction.ts'
 import { isTroubled } from '../../cluster/guests/troubles.ts'
@@ -49,7 +56,12 @@ export function toField({ state, problem: _problem, ...field }: Line): Field {
   return tone === undefined || field.weight === 'detail' ? field : { tone, ...field }
 }
 
-const unknownLine = (name: string, problem: string, { reason }: Unobserved, { strings, language }: Texts): Line => ({
+const buildUnknownLine = (
+  name: string,
+  problem: string,
+  { reason }: Unobserved,
+  { strings, language }: Texts,
+): Line => ({
   name,
   value: strings.common.unknown,
   short: `${strings.common.unknown}: ${describeReason(reason, language)}`,
@@ -59,13 +71,13 @@ const unknownLine = (name: string, problem: string, { reason }: Unobserved, { st
 })
 
 /** A list that is of little interest while it is empty. */
-function listLine(name: string, entries: readonly string[], none: string): Line {
+function buildListLine(name: string, entries: readonly string[], none: string): Line {
   if (entries.length === 0) return { name, value: none, state: 'info', weight: 'detail' }
   return { name, value: entries.join('\n'), state: 'info' }
 }
 
 /** HA states in which a guest should have a process. */
-const wantedByHa = ['started', 'fence', 'recovery']
+const runningHaStates = ['started', 'fence', 'recovery']
 
 /** Each kind of trouble, with the key of its text for the title. */
 const troubles = {
@@ -78,7 +90,7 @@ const troubles = {
 
 function findTrouble(guest: Guest): keyof typeof troubles | 'none' {
   const condition = judgeGuest(guest)
-  if (condition === 'stopped' && wantedByHa.includes(guest.haState ?? '')) return condition
+  if (condition === 'stopped' && runningHaStates.includes(guest.haState ?? '')) return condition
   if (!isTroubled(guest)) return 'none'
   return condition === 'frozen' || condition === 'paused' || condition === 'unfamiliar' ? condition : 'broken'
 }
@@ -95,9 +107,9 @@ export function troubleLines(
     const group = troubled.filter((guest) => findTrouble(guest) === trouble)
     if (group.length === 0) return []
 
-    const showsWord = trouble === 'broken' || trouble === 'unfamiliar'
+    const showsCondition = trouble === 'broken' || trouble === 'unfamiliar'
     const names = group.slice(0, maxNamedGuests).map((guest) => {
-      const label = showsWord ? `${guest.name}: ${describeCondition(guest, strings)}` : guest.name
+      const label = showsCondition ? `${guest.name}: ${describeCondition(guest, strings)}` : guest.name
       return `${label} (\`why ${guest.vmid}\`)`
     })
     if (group.length > names.length)
@@ -165,7 +177,7 @@ function describeNodes(nodes: readonly Node[], status: 'offline' | 'unknown', { 
 export function quorumLine(voters: Observed<Voters | 'lone'>, texts: Texts): Line {
   const { translate, strings } = texts
   const name = translate('quorum')
-  if (!voters.isKnown) return unknownLine(name, translate('quorumUnknown'), voters, texts)
+  if (!voters.isKnown) return buildUnknownLine(name, translate('quorumUnknown'), voters, texts)
   if (voters.value === 'lone') return { name, value: translate('lone'), state: 'ok', weight: 'detail' }
 
   const quorum = computeQuorum(voters.value)
@@ -182,7 +194,7 @@ export function quorumLine(voters: Observed<Voters | 'lone'>, texts: Texts): Lin
 export function haLine(entries: Observed<HaEntry[]>, nodes: readonly Node[], quorum: Line, texts: Texts): Line {
   const { translate, language } = texts
   const name = 'HA'
-  if (!entries.isKnown) return unknownLine(name, translate('haUnknown'), entries, texts)
+  if (!entries.isKnown) return buildUnknownLine(name, translate('haUnknown'), entries, texts)
 
   const ha = entries.value
   const guests = ha.filter(({ type }) => type === 'service')
@@ -239,7 +251,7 @@ export function storageLine(storages: StorageOnNode[], { translate }: Texts): Li
 /** Only the tasks show a start that hangs, so the cluster is not called healthy without them. */
 export function tasksLine(tasks: Observed<Task[]>, guests: readonly Guest[], texts: Texts): Line {
   const { translate, strings } = texts
-  if (!tasks.isKnown) return unknownLine(translate('tasks'), translate('tasksUnknown'), tasks, texts)
+  if (!tasks.isKnown) return buildUnknownLine(translate('tasks'), translate('tasksUnknown'), tasks, texts)
 
   const running = tasks.value.filter(({ endtime }) => endtime === undefined)
   const list = (describe: (task: Task) => string): string[] => {
@@ -248,16 +260,16 @@ export function tasksLine(tasks: Observed<Task[]>, guests: readonly Guest[], tex
     return lines
   }
 
-  const line = listLine(translate('tasks'), list(taskTitle), translate('noTasks'))
+  const line = buildListLine(translate('tasks'), list(taskTitle), translate('noTasks'))
   if (running.length > 0) line.short = list((task) => describeTask(task, guests, strings)).join('\n')
   return line
 }
 
 export function jobsLine(reading: Observed<JobView[]>, { translate, strings }: Texts): Line {
-  if (!reading.isKnown) return listLine(translate('jobs'), [], strings.common.unknown)
+  if (!reading.isKnown) return buildListLine(translate('jobs'), [], strings.common.unknown)
 
   const jobs = reading.value
-  const line = listLine(
+  const line = buildListLine(
     translate('jobs'),
     jobs.map(({ id, title }) => `${title} (${id})`),
     strings.common.none,
@@ -269,11 +281,11 @@ export function jobsLine(reading: Observed<JobView[]>, { translate, strings }: T
 export function incidentsLine(reading: Observed<Incident[]>, context: RenderContext, texts: Texts): Line {
   const { translate, strings } = texts
   const name = translate('incidents')
-  if (!reading.isKnown) return unknownLine(name, translate('incidentsUnknown'), reading, texts)
+  if (!reading.isKnown) return buildUnknownLine(name, translate('incidentsUnknown'), reading, texts)
 
   const incidents = reading.value
   const entries = incidents.slice(0, maxTasks).map((incident) => `${incidentTitle(incident, context)} (${incident.id})`)
-  const line = listLine(name, entries, strings.common.none)
+  const line = buildListLine(name, entries, strings.common.none)
   if (incidents.length === 0) return line
 
   const short = incidents

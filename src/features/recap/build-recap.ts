@@ -1,4 +1,11 @@
-/** Decides what belongs in a recap. It reads nothing and words nothing. */
+/**
+ * Decides what belongs in a recap, the answer to "what happened since last night?" for a cluster, a node or a guest. It
+ * neither reads nor writes texts.
+ *
+ * The sources overlap: one backup can be a job in Quorum's audit trail, a task in Proxmox and an incident. Each thing
+ * is kept once, so a failed backup appears only among the failed backups. Proxmox reuses VMIDs, so a recap of one guest
+ * covers only the time in which it had its VMID.
+ */
 import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import type { Incident } from '../incidents/incidents.ts'
@@ -11,26 +18,28 @@ import type { Sources } from './read-sources.ts'
 import type { Change, FailedBackup, Gap, Recap, Subject } from './recap.ts'
 
 /**
- * @param given the guest or node that it is about, as typed
+ * @param typedSubject the guest or node that it is about, as typed
  * @throws UserError as `findGuest`
  */
-export function buildRecap(sources: Sources, given?: string): Recap {
+export function buildRecap(sources: Sources, typedSubject?: string): Recap {
   const { cluster, sinceMs, nowMs, resources, tasks } = sources
 
-  const ordered = findOrderedChanges(sources)
-  const changes = [...ordered, ...findOutsideChanges(sources, ordered)].sort((a, b) => a.atMs - b.atMs)
+  const orderedChanges = findOrderedChanges(sources)
+  const changes = [...orderedChanges, ...findOutsideChanges(sources, orderedChanges)].sort((a, b) => a.atMs - b.atMs)
   const history = new GuestHistory(resources.guests, changes, sources.incidents)
-  const subject = findSubject(given, sources, history)
+  const subject = findSubject(typedSubject, sources, history)
 
-  const failures = listFailedBackups(sources, history, ordered).filter(({ atMs }) => atMs >= sinceMs)
+  const failures = listFailedBackups(sources, history, orderedChanges).filter(({ atMs }) => atMs >= sinceMs)
   const failedUpids = new Set(failures.map(({ upid }) => upid))
   const isFailedBackup = ({ deed, order }: Change): boolean =>
     deed.kind === 'guests' && deed.verb === 'backup' && Boolean(order?.upids.some((upid) => failedUpids.has(upid)))
 
   const incidents = sources.incidents.filter((incident) => isIncidentAbout(incident, subject))
-  const past = incidents.filter((incident) => incident.state === 'resolved' && endOfIncidentMs(incident) >= sinceMs)
+  const pastIncidents = incidents.filter(
+    (incident) => incident.state === 'resolved' && endOfIncidentMs(incident) >= sinceMs,
+  )
 
-  const orderedUpids = new Set(ordered.flatMap(({ order }) => order?.upids ?? []))
+  const orderedUpids = new Set(orderedChanges.flatMap(({ order }) => order?.upids ?? []))
   const routineBackups = tasks.filter(
     (task) => isEndedBackup(task) && hasSucceeded(task) && !orderedUpids.has(task.upid) && endOfTaskMs(task) >= sinceMs,
   )
@@ -41,7 +50,7 @@ export function buildRecap(sources: Sources, given?: string): Recap {
     sinceMs,
     nowMs,
     openIncidents: incidents.filter(({ state }) => state !== 'resolved'),
-    pastIncidents: past.filter((incident) => !isToldAsBackups(incident, failedUpids)),
+    pastIncidents: pastIncidents.filter((incident) => !isCoveredByBackupSection(incident, failedUpids)),
     changes: changes.filter(
       (change) => change.endMs >= sinceMs && !isFailedBackup(change) && isChangeAbout(change, subject),
     ),
@@ -52,18 +61,24 @@ export function buildRecap(sources: Sources, given?: string): Recap {
   }
 }
 
-function findSubject(given: string | undefined, { resources, cluster }: Sources, history: GuestHistory): Subject {
-  if (given === undefined) return { kind: 'cluster' }
+function findSubject(
+  typedSubject: string | undefined,
+  { resources, cluster }: Sources,
+  history: GuestHistory,
+): Subject {
+  if (typedSubject === undefined) return { kind: 'cluster' }
 
-  const node = resources.nodes.find(({ name }) => name.toLowerCase() === given.toLowerCase())
-  return node ? { kind: 'node', node: node.name } : history.findSubject(given, cluster)
+  const node = resources.nodes.find(({ name }) => name.toLowerCase() === typedSubject.toLowerCase())
+  return node ? { kind: 'node', node: node.name } : history.findSubject(typedSubject, cluster)
 }
 
-function listFailedBackups(sources: Sources, history: GuestHistory, ordered: readonly Change[]): FailedBackup[] {
+function listFailedBackups(sources: Sources, history: GuestHistory, orderedChanges: readonly Change[]): FailedBackup[] {
   const hasUnreadNodes = sources.gaps.some(({ kind }) => kind === 'nodes')
   const failures = findFailedBackups({ tasks: sources.tasks, logs: sources.backupLogs, history, hasUnreadNodes })
 
-  const actorsByUpid = new Map(ordered.flatMap(({ order, actor }) => order?.upids.map((upid) => [upid, actor]) ?? []))
+  const actorsByUpid = new Map(
+    orderedChanges.flatMap(({ order, actor }) => order?.upids.map((upid) => [upid, actor]) ?? []),
+  )
   return failures.map((failure) => ({ ...failure, requester: actorsByUpid.get(failure.upid) }))
 }
 
@@ -71,7 +86,7 @@ export const endOfIncidentMs = ({ resolved, lastAt }: Incident): number =>
   Math.max(Date.parse(resolved?.at ?? lastAt), Date.parse(lastAt))
 
 /** An incident of failed backups says no more than their own section, if that has them all. */
-function isToldAsBackups({ kind, timeline }: Incident, failedUpids: ReadonlySet<string>): boolean {
+function isCoveredByBackupSection({ kind, timeline }: Incident, failedUpids: ReadonlySet<string>): boolean {
   const failures = timeline.filter(({ event }) => event?.kind === 'backup.failed')
   return kind === 'backup.failed' && failures.every(({ event }) => failedUpids.has(event?.upid ?? ''))
 }

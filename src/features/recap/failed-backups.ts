@@ -1,5 +1,10 @@
-/** Finds the backups that failed, and whether a later one made up for each. */
-
+/**
+ * For a recap: finds the backups that failed, and whether a later one made up for each.
+ *
+ * Proxmox runs a backup job as one `vzdump` task that names no guest, so the results come from task logs, of which only
+ * a few are read. "No backup since" is claimed only if nothing unread could hide one; otherwise the later success is
+ * `unknown`.
+ */
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import { bestEffort } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
@@ -33,10 +38,10 @@ export async function readBackupLogs(
   const laterJobs = backups.filter(
     (task) => task.id === '' && hasSucceeded(task) && task.starttime > firstFailed.starttime,
   )
-  const chosen = [...failed.slice(-maxFailedLogs), ...laterJobs.slice(-maxLaterLogs)]
+  const tasksToRead = [...failed.slice(-maxFailedLogs), ...laterJobs.slice(-maxLaterLogs)]
 
   const logs = new Map<string, BackupResult[]>()
-  await requestEach(chosen, async ({ upid }) => {
+  await requestEach(tasksToRead, async ({ upid }) => {
     const log = await bestEffort(
       proxmox.taskLog(upid, { start: 0, limit: 0 }, { timeoutMs: logTimeoutMs }),
       'the task is still told as failed',
@@ -68,13 +73,13 @@ export function findFailedBackups({ tasks, logs, history, hasUnreadNodes }: Back
 
     for (const result of results.toReversed()) {
       const vmid = Number(result.vmid)
-      const guest = history.keyOf(vmid, atMs)
+      const guestKey = history.keyOf(vmid, atMs)
       if (result.outcome === 'done') {
-        nextSuccessMsByGuest.set(guest, atMs)
+        nextSuccessMsByGuest.set(guestKey, atMs)
         continue
       }
 
-      const laterSuccess = nextSuccessMsByGuest.get(guest) ?? (mayMissSuccess ? 'unknown' : 'none')
+      const laterSuccess = nextSuccessMsByGuest.get(guestKey) ?? (mayMissSuccess ? 'unknown' : 'none')
       failures.push({ atMs, node, upid, vmid, error: result.error, laterSuccess })
     }
 

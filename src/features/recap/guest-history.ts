@@ -1,3 +1,10 @@
+/**
+ * Tells apart and names the guests that have had the same VMID, because Proxmox reuses the number after a deletion.
+ *
+ * If web1 was VM 100 until Monday and db1 has been since, a recap must not attribute web1's reboot to db1. So a guest
+ * is identified by its VMID and the number of earlier deletions of it. Proxmox's tasks have no names, so these are
+ * collected from incidents, the titles of Quorum's jobs, and the current list.
+ */
 import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { UserError } from '../../core/errors.ts'
 import { findGuest } from '../../core/guests/find.ts'
@@ -7,8 +14,8 @@ import type { Change, Subject } from './recap.ts'
 
 /** Plans name a guest as `VM 100 (web1)`, or without its name as `CT 101`. */
 export function listGuestsInTitle(title = ''): { vmid: number; name: string | undefined }[] {
-  const found = [...title.matchAll(/\b(?:VM|CT|[Cc]ontainer|[Cc]ontenedor) (\d{3,9})\b(?: \(([\w.-]+)\))?/g)]
-  return found.map(([, vmid, name]) => ({ vmid: Number(vmid), name }))
+  const matches = [...title.matchAll(/\b(?:VM|CT|[Cc]ontainer|[Cc]ontenedor) (\d{3,9})\b(?: \(([\w.-]+)\))?/g)]
+  return matches.map(([, vmid, name]) => ({ vmid: Number(vmid), name }))
 }
 
 interface KnownName {
@@ -17,7 +24,7 @@ interface KnownName {
   atMs: number
 }
 
-/** Tells apart and names the guests that have had a VMID. Proxmox gives it to the next guest after a deletion. */
+/** Knows only the deletions that are among the given changes. */
 export class GuestHistory {
   readonly #guests: readonly Guest[]
   readonly #deletionsMsByVmid = new Map<number, number[]>()
@@ -56,22 +63,24 @@ export class GuestHistory {
    * have left no name.
    * @throws UserError as `findGuest`
    */
-  findSubject(given: string, cluster: string): Subject {
+  findSubject(typedGuest: string, cluster: string): Subject {
     try {
-      return this.#toSubject(findGuest(this.#guests, given, cluster).vmid, Number.POSITIVE_INFINITY)
+      return this.#toSubject(findGuest(this.#guests, typedGuest, cluster).vmid, Number.POSITIVE_INFINITY)
     } catch (error) {
       const isUnknown = error instanceof UserError && error.code !== 'ambiguous-guest'
-      const former = isUnknown ? this.#findFormerGuest(given) : undefined
+      const former = isUnknown ? this.#findFormerGuest(typedGuest) : undefined
       if (!former) throw error
       return former
     }
   }
 
-  #findFormerGuest(given: string): Subject | undefined {
-    const vmid = Number(/^(?:(?:vm|ct):)?([1-9]\d{2,8})$/i.exec(given)?.[1])
+  #findFormerGuest(typedGuest: string): Subject | undefined {
+    const vmid = Number(/^(?:(?:vm|ct):)?([1-9]\d{2,8})$/i.exec(typedGuest)?.[1])
     if (vmid) return this.#toSubject(vmid, this.#listDeletions(vmid).at(-1) ?? Number.POSITIVE_INFINITY)
 
-    const namesakes = [...this.#namesByKey.values()].filter(({ name }) => name.toLowerCase() === given.toLowerCase())
+    const namesakes = [...this.#namesByKey.values()].filter(
+      ({ name }) => name.toLowerCase() === typedGuest.toLowerCase(),
+    )
     const last = namesakes.sort((a, b) => a.atMs - b.atMs).at(-1)
     return last && this.#toSubject(last.vmid, last.atMs)
   }

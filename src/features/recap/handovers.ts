@@ -1,3 +1,11 @@
+/**
+ * Announces a change of the person on call: a recap of the ended shift in each cluster's channels, and a direct message
+ * to the person who takes over. During quiet hours nobody is mentioned, and the direct message waits.
+ *
+ * Every worker compares the schedule with the last shift stored in Redis. The messages go into the outbox first, under
+ * keys made from the ended shift, and the new shift is stored last. After a crash in between, the same handover is
+ * found again and no message is posted twice.
+ */
 import { CardStage } from '../../core/cards/outbox.ts'
 import { interpolate } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
@@ -34,10 +42,7 @@ const purpose = 'oncall-shift'
 /** A shift that has not changed is stored again this often, so that a later worker knows how long none has run. */
 const storeIntervalMs = 60_000
 
-/**
- * Tells the channels, and the person who takes over, when the person on call changes. Every worker runs it. The keys of the
- * cards are made of the shift that has ended, and the new one is stored after them: nothing is lost or sent twice.
- */
+/** Call `postIfDue` regularly in every worker. */
 export class Handovers {
   readonly #options: Options
   readonly #key: string
@@ -51,30 +56,30 @@ export class Handovers {
     const { redis, recordCrypto, services } = this.#options
     const { oncall } = services
 
-    // The shift is read first. With a newer shift than schedule, a handover would seem to be taken back.
-    const seen = recordCrypto.unwrap<Shift>(purpose, 'current', await redis.get(this.#key))
+    // Read the shift before the schedule: a shift that is newer than the schedule would look like a handover back.
+    const storedShift = recordCrypto.unwrap<Shift>(purpose, 'current', await redis.get(this.#key))
     const swaps = await oncall.swaps()
     const nowMs = oncall.now()
 
-    const { shift, handover } = followShift(seen, nowMs, { plan: oncall.plan, swaps })
+    const { shift, handover } = followShift(storedShift, nowMs, { plan: oncall.plan, swaps })
     if (!shift) {
-      if (seen) await redis.del(this.#key)
+      if (storedShift) await redis.del(this.#key)
       return
     }
 
     const isQuiet = quietUntil(nowMs, oncall.plan) !== undefined
-    if (seen && handover) {
+    if (storedShift && handover) {
       const mentioned = isQuiet ? [] : this.#options.accountsOf(handover.to)
-      for (const cluster of services.clusterNames) await this.#post(cluster, handover, seen, mentioned)
+      for (const cluster of services.clusterNames) await this.#post(cluster, handover, storedShift, mentioned)
     }
 
     if (shift.untoldAfter && !isQuiet) {
-      await this.#tellPerson(shift, shift.untoldAfter)
+      await this.#notifyPerson(shift, shift.untoldAfter)
       await this.#store({ ...shift, untoldAfter: undefined })
       return
     }
 
-    const isStored = seen?.sinceMs === shift.sinceMs && shift.seenAtMs - seen.seenAtMs < storeIntervalMs
+    const isStored = storedShift?.sinceMs === shift.sinceMs && shift.seenAtMs - storedShift.seenAtMs < storeIntervalMs
     if (!isStored) await this.#store(shift)
   }
 
@@ -83,12 +88,12 @@ export class Handovers {
     await redis.set(this.#key, recordCrypto.wrap(purpose, 'current', shift))
   }
 
-  async #post(cluster: string, handover: Handover, seen: Shift, mentioned: readonly Identity[]): Promise<void> {
+  async #post(cluster: string, handover: Handover, storedShift: Shift, mentioned: readonly Identity[]): Promise<void> {
     const { outbox, hash } = this.#options.services
     let recap: Recap | undefined
 
     for (const { target, renderContext } of this.#options.posts(cluster)) {
-      const key = `o-${hash([seen.person, seen.sinceMs, handover.to, cluster, target])}`
+      const key = `o-${hash([storedShift.person, storedShift.sinceMs, handover.to, cluster, target])}`
       if (await outbox.find(key)) continue
 
       recap ??= await this.#readRecap(cluster, handover)
@@ -97,7 +102,7 @@ export class Handovers {
         target,
         cluster,
         language: renderContext.language,
-        message: handoverCard(handover, recap, renderContext),
+        message: buildHandoverCard(handover, recap, renderContext),
         mentions: mentioned.filter((account) => canMention(account, target)),
         order: CardStage.final,
       })
@@ -114,7 +119,7 @@ export class Handovers {
   }
 
   /** The message has nothing about a cluster, since the person may have no role in their direct messages. */
-  async #tellPerson({ person, sinceMs }: Shift, predecessor: Predecessor): Promise<void> {
+  async #notifyPerson({ person, sinceMs }: Shift, predecessor: Predecessor): Promise<void> {
     const { outbox, hash } = this.#options.services
     const [account] = this.#options.accountsOf(person)
     if (account === undefined) return
@@ -132,7 +137,7 @@ export class Handovers {
   }
 }
 
-function handoverCard({ from, to, atMs }: Handover, recap: Recap, context: RenderContext): Message {
+function buildHandoverCard({ from, to, atMs }: Handover, recap: Recap, context: RenderContext): Message {
   const { title, shift } = texts[context.language].handover
   const names = { from: context.nameOf(from), to: context.nameOf(to) }
 

@@ -1,4 +1,13 @@
-/** Makes changes of the entries of the audit trail: one for each job, with the person behind Quorum's token. */
+/**
+ * For a recap: turns the entries of Quorum's audit trail into changes, one for each job that somebody ordered.
+ *
+ * Proxmox's task list names only Quorum's API token, while the audit trail knows the person and the approvers. A job
+ * leaves several entries there: `ordered`, an `effect` for each write, a `upid` for each Proxmox task, and `ended`.
+ * They are grouped by job and become, for example, "Ana rebooted web1".
+ *
+ * The trail is dated by Quorum's clock and tasks by the cluster's. All times are converted to the cluster's, so that
+ * both sort into one history.
+ */
 import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import type { AuditKind, AuditRecord } from '../../core/audit.ts'
 import { hasFailed } from '../../core/evidence/task-exit.ts'
@@ -38,10 +47,10 @@ const isAuditOnly = (path = ''): boolean => /^(?:access|team) /.test(path)
 /** These change nothing that lasts, or are told with their incident or job. */
 const isRoutine = (path = ''): boolean => /^(?:incident |job |class |language$|node update-check$)/.test(path)
 
-/** A question has the id of its job before there is one. Only these entries show that the job was queued. */
-const kindsOfJob: readonly AuditKind[] = ['ordered', 'retried', 'started', 'effect', 'upid', 'cancelled', 'ended']
+/** A request for confirmation already has the id of its future job. Only these entries show that the job was queued. */
+const queuedJobKinds: readonly AuditKind[] = ['ordered', 'retried', 'started', 'effect', 'upid', 'cancelled', 'ended']
 
-const longestAbortMs = 30_000
+const maxAbortDelayMs = 30_000
 
 /** The VMID of a task, if it is about a guest. */
 export const vmidOfTask = ({ id }: Pick<Task, 'id'>): number | undefined =>
@@ -80,7 +89,7 @@ function findAborts({ records, cluster }: AuditSources, lookups: Lookups): Chang
 
   return attempts.flatMap((record, index): Change[] => {
     const next = attempts[index + 1]
-    const wasTooLate = next?.result === 'too-late' && Date.parse(next.at) - Date.parse(record.at) < longestAbortMs
+    const wasTooLate = next?.result === 'too-late' && Date.parse(next.at) - Date.parse(record.at) < maxAbortDelayMs
     if (record.kind !== 'rejected' || !record.who || wasTooLate) return []
 
     const atMs = toClusterMs(record, lookups)
@@ -135,10 +144,10 @@ function toClusterMs({ at }: AuditRecord, { clockReadings }: Lookups): number {
   return atMs + previous.offsetMs + Math.round(share * (next.offsetMs - previous.offsetMs))
 }
 
-function toChange(records: readonly AuditRecord[], ordered: AuditRecord | undefined, lookups: Lookups): Change[] {
-  if (!records.some(({ kind }) => kindsOfJob.includes(kind))) return []
+function toChange(records: readonly AuditRecord[], orderRecord: AuditRecord | undefined, lookups: Lookups): Change[] {
+  if (!records.some(({ kind }) => queuedJobKinds.includes(kind))) return []
 
-  const { path = '', line, plan, approvals = [] } = ordered ?? records[0]!
+  const { path = '', line, plan, approvals = [] } = orderRecord ?? records[0]!
   const end = records.findLast(({ kind }) => kind === 'ended' || kind === 'cancelled')
 
   // The entries of a cancellation name the person who cancelled.
@@ -148,21 +157,21 @@ function toChange(records: readonly AuditRecord[], ordered: AuditRecord | undefi
   if (!who || end?.result === 'plan-changed') return []
 
   const upids = [...new Set(records.flatMap((record) => record.upids ?? []))].filter(isUpid)
-  const started = upids.map(parseUpid)
+  const startedTasks = upids.map(parseUpid)
   const tasks = upids.flatMap((upid) => lookups.tasksByUpid.get(upid) ?? [])
 
   const titledVmids = listGuestsInTitle(plan?.title).map(({ vmid }) => vmid)
-  const taskVmids = started.flatMap((task) => vmidOfTask(task) ?? [])
+  const taskVmids = startedTasks.flatMap((task) => vmidOfTask(task) ?? [])
   const vmids = [...new Set([...titledVmids, ...taskVmids, ...listHaVmids(records)])]
   const typedNodes = findNodes(line, lookups)
   const titledNodes = findNodes(plan?.title, lookups)
 
   const outcome = toOutcome(end, titledVmids)
   const deed = chooseDeed({ path, outcome, vmids, typedNodes, titledNodes })
-  const hasSentNothing = ordered !== undefined && !records.some(({ kind }) => kind === 'effect' || kind === 'upid')
+  const hasSentNothing = orderRecord !== undefined && !records.some(({ kind }) => kind === 'effect' || kind === 'upid')
   if (deed.kind === 'guests' && outcome === 'done' && hasSentNothing) return []
 
-  const atMs = findStartMs(records, started, lookups)
+  const atMs = findStartMs(records, startedTasks, lookups)
   const recordedEndMs = atMs + toClusterMs(records.at(-1)!, lookups) - toClusterMs(findBeginning(records), lookups)
 
   const change: Change = {
@@ -173,7 +182,7 @@ function toChange(records: readonly AuditRecord[], ordered: AuditRecord | undefi
     outcome,
     error: tasks.findLast(hasFailed)?.exit,
     vmids,
-    nodes: [...new Set([...typedNodes, ...titledNodes, ...started.map(({ node }) => node)])],
+    nodes: [...new Set([...typedNodes, ...titledNodes, ...startedTasks.map(({ node }) => node)])],
     approvers: approvals,
     order: { path, title: plan?.title, upids },
   }
@@ -199,7 +208,10 @@ function findStartMs(
   const beginning = findBeginning(records)
   if (tasks.length === 0) return toClusterMs(beginning, lookups)
 
-  const firstTaskSeconds = tasks.reduce((least, { starttime }) => Math.min(least, starttime), Number.POSITIVE_INFINITY)
+  const firstTaskSeconds = tasks.reduce(
+    (earliest, { starttime }) => Math.min(earliest, starttime),
+    Number.POSITIVE_INFINITY,
+  )
   const firstTaskEntry = records.find(({ kind }) => kind === 'upid') ?? beginning
   const leadSeconds = Math.floor((toClusterMs(firstTaskEntry, lookups) - toClusterMs(beginning, lookups)) / 1000)
   return (firstTaskSeconds - leadSeconds) * 1000

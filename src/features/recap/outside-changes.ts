@@ -1,4 +1,10 @@
-/** Makes changes of the tasks that no job of Quorum has started. One change often causes several tasks, and is still told once. */
+/**
+ * For a recap: finds the changes that were made outside of Quorum, from Proxmox's task list.
+ *
+ * One action often leaves several tasks. Starting a guest under high availability (HA) creates `hastart` by the person,
+ * and then `qmstart` by `root@pam` when HA does the work. A migration or a reboot can stop and start its guest with
+ * further tasks. Such follow-up tasks are merged into the change that caused them, and can change its outcome.
+ */
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import type { Task } from '../../proxmox/port.ts'
 import { taskTitle } from '../../proxmox/tasks/task-history.ts'
@@ -16,6 +22,7 @@ const restartTypes = /(?:igrate|reboot|vzdump)$/
 /** These only start a task for each guest. */
 const bulkTypes = /^(?:(?:start|stop|migrate|suspend)all|bulk-.*)$/
 
+/** By task type without its prefix `qm`, `vz` or `ha`, which leaves `igrate` of `qmigrate`. */
 const verbsByAction: Readonly<Record<string, GuestVerb>> = {
   destroy: 'delete',
   config: 'set',
@@ -37,12 +44,12 @@ const haDelayMs = 5 * 60_000
 /** A VM that reboots is started again just after the task of its reboot. */
 const restartDelayMs = 15_000
 
-function verbOf({ type }: Task): GuestVerb | undefined {
+function toGuestVerb({ type }: Task): GuestVerb | undefined {
   const action = type.replace(/^(?:qm|vz|ha)/, '')
   return verbsByAction[action] ?? guestVerbs.find((verb) => verb === action)
 }
 
-function outcomeOf(task: Task): Outcome {
+function toOutcome(task: Task): Outcome {
   if (task.exit === undefined) return 'unconfirmed'
   return hasSucceeded(task) ? 'done' : 'failed'
 }
@@ -99,12 +106,12 @@ class TaskReader {
     if (!restart || !isByRoot(task) || !/^(?:hastart|(?:qm|vz)(?:start|resume|shutdown|stop))$/.test(task.type))
       return undefined
 
-    const isStartOfReboot = restart.task.type.endsWith('reboot') && verbOf(task) === 'start'
+    const isStartOfReboot = restart.task.type.endsWith('reboot') && toGuestVerb(task) === 'start'
     const delayMs = isStartOfReboot ? restartDelayMs : 0
     if (task.starttime * 1000 > this.#actors.endMs(restart.task) + delayMs) return undefined
 
     const { change } = restart
-    if (change && isStartOfReboot && outcomeOf(task) === 'failed') {
+    if (change && isStartOfReboot && toOutcome(task) === 'failed') {
       change.outcome = 'failed'
       change.error = task.exit
     }
@@ -122,10 +129,10 @@ class TaskReader {
     const request = this.#haRequestsByVmid.get(vmid)
     if (!request || !mayBeByHa(task)) return undefined
 
-    const isSameAction = haActions[verbOf(task)!] === haActions[verbOf(request.task)!]
+    const isSameAction = haActions[toGuestVerb(task)!] === haActions[toGuestVerb(request.task)!]
     if (!isSameAction || (task.starttime - request.task.starttime) * 1000 > haDelayMs) return undefined
 
-    const outcome = outcomeOf(task)
+    const outcome = toOutcome(task)
     if (outcome === 'done') this.#haRequestsByVmid.delete(vmid)
     if (request.change) Object.assign(request.change, { outcome, error: task.exit, endMs: this.#actors.endMs(task) })
     return request
@@ -141,8 +148,8 @@ class TaskReader {
       return undefined
     }
 
-    const verb = vmid === undefined ? undefined : verbOf(task)
-    const outcome = outcomeOf(task)
+    const verb = vmid === undefined ? undefined : toGuestVerb(task)
+    const outcome = toOutcome(task)
 
     const change: Change = {
       atMs: task.starttime * 1000,

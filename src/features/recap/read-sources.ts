@@ -1,4 +1,11 @@
-/** Reads all that a recap is made of. The requests grow with the nodes, and not with guests or changes. */
+/**
+ * Reads everything that a recap ("what happened since…?") is made of: Proxmox's tasks, Quorum's audit trail and
+ * incidents, and the times in which Quorum was not watching. The requests grow with the nodes, not with guests or
+ * changes.
+ *
+ * Each source has limits: Proxmox drops old tasks, an offline node gives none, and lists are capped. Whatever may be
+ * missing is returned as a `Gap`, so that the recap does not take missing data for a quiet night.
+ */
 import type { AuditRecord } from '../../core/audit.ts'
 import { bestEffort } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
@@ -44,7 +51,7 @@ const clusterTimeoutMs = 4000
 const clockToleranceMs = 5000
 
 /** What began this long before the period is read too, because it may have ended in it. */
-const leadMs = 6 * 3600_000
+const lookBehindMs = 6 * 3600_000
 /** More times in which Quorum was not watching do not fit on the card. */
 const maxUnwatched = 3
 const maxAuditEntries = 20_000
@@ -75,7 +82,7 @@ export async function readSources(context: RecapContext, present: Present, since
 
   const [history, trail, incidents, tokens] = await Promise.all([
     readTaskHistory(proxmox, resources.nodes, sinceMs),
-    services.trail.since(sinceMs - clockOffsetMs - leadMs, maxAuditEntries),
+    services.trail.since(sinceMs - clockOffsetMs - lookBehindMs, maxAuditEntries),
     services.incidents.list({ limit: maxIncidents }),
     services.ownTokens(cluster),
   ])
@@ -116,7 +123,7 @@ async function readTaskHistory(
   nodes: readonly Node[],
   sinceMs: number,
 ): Promise<Pick<Sources, 'tasks' | 'backupLogs' | 'gaps'>> {
-  const since = Math.max(0, Math.floor((sinceMs - leadMs) / 1000))
+  const since = Math.max(0, Math.floor((sinceMs - lookBehindMs) / 1000))
   const limit = Math.min(maxTasksPerNode, Math.ceil(maxTasks / nodes.length))
   const { tasks: newestFirst, unreadNodes } = await readTasks(proxmox, nodes, { since, limit })
   const tasks = newestFirst.toReversed()
@@ -124,18 +131,18 @@ async function readTaskHistory(
   const [backupLogs, starts] = await Promise.all([
     readBackupLogs(proxmox, tasks, sinceMs),
     requestEach(nodes, async ({ name }) => {
-      const ofNode = tasks.filter(({ node }) => node === name)
-      return { name, startMs: await findHistoryStart(proxmox, ofNode, { sinceMs, limit }) }
+      const nodeTasks = tasks.filter(({ node }) => node === name)
+      return { name, startMs: await findHistoryStart(proxmox, nodeTasks, { sinceMs, limit }) }
     }),
   ])
 
   const gaps: Gap[] = []
   if (unreadNodes.length > 0) gaps.push({ kind: 'nodes', nodes: unreadNodes })
 
-  const shortened = starts.filter(({ startMs }) => startMs > sinceMs)
-  if (shortened.length > 0) {
-    const beforeMs = Math.max(...shortened.map(({ startMs }) => startMs))
-    gaps.push({ kind: 'oldTasks', nodes: shortened.map(({ name }) => name), beforeMs })
+  const truncatedNodes = starts.filter(({ startMs }) => startMs > sinceMs)
+  if (truncatedNodes.length > 0) {
+    const beforeMs = Math.max(...truncatedNodes.map(({ startMs }) => startMs))
+    gaps.push({ kind: 'oldTasks', nodes: truncatedNodes.map(({ name }) => name), beforeMs })
   }
   return { tasks, backupLogs, gaps }
 }

@@ -1,4 +1,10 @@
-/** Arranges the sentences of a recap on a card that fits a phone. */
+/**
+ * Lays out a recap, the summary of what happened in a period, as one chat message that fits a phone.
+ *
+ * It has a section each for open incidents, past incidents, power, changes and failed backups. If the text is too long,
+ * the fullest section loses its oldest lines, and a button offers everything as a file. What could not be read is
+ * always named.
+ */
 import { asDetail } from '../../core/cards/marks.ts'
 import { interpolate } from '../../core/language.ts'
 import { type Action, commandButton, type Field, type Message, optionalField, type State } from '../../core/message.ts'
@@ -25,7 +31,7 @@ export interface CardOptions {
 }
 
 /** Discord shows 1500 characters of a card's text. */
-const longestText = 1400
+const maxTextLength = 1400
 const maxLinesOnCard = 10
 const maxLinesInFile = 1000
 const weekMs = 7 * 86_400_000
@@ -42,7 +48,7 @@ export function recapCard(recap: Recap, context: RenderContext, options: CardOpt
   const { subject, cluster, sinceMs, gaps } = recap
 
   const sections = listSections(recap, context, options.hasFile ? maxLinesInFile : maxLinesOnCard)
-  const shown = shorten(sections, longestText - (options.opening?.length ?? 0), context)
+  const shown = shorten(sections, maxTextLength - (options.opening?.length ?? 0), context)
   const isShortened = shown.some(({ lines, totalCount }) => lines.length < totalCount)
 
   const paragraphs = shown.map((section) => writeSection(section, context))
@@ -50,12 +56,12 @@ export function recapCard(recap: Recap, context: RenderContext, options: CardOpt
   else if (recap.openIncidents.length === 0) paragraphs.unshift(strings.nothingOpen)
   if (options.opening !== undefined) paragraphs.unshift(options.opening)
 
-  const wholeLine = `${writeRecapLine(recap, writeSince(sinceMs))} all:true`
+  const fullRecapCommand = `${writeRecapLine(recap, writeSince(sinceMs))} all:true`
   const actions = listButtons(recap, sections, context)
   const notes = listNotes(recap, sections, context, options)
   if (isShortened && !options.hasFile) {
-    notes.unshift(interpolate(strings.leftOut, { line: wholeLine }))
-    actions.push(commandButton(wholeLine, strings.buttons.all))
+    notes.unshift(interpolate(strings.leftOut, { line: fullRecapCommand }))
+    actions.push(commandButton(fullRecapCommand, strings.buttons.all))
   }
 
   const fields: Field[] = optionalField(strings.unknown, gaps.map((gap) => describeGap(gap, context)).join(' '))
@@ -72,8 +78,8 @@ export function recapCard(recap: Recap, context: RenderContext, options: CardOpt
   })
   const card: Message = { title, state: chooseState(recap), text: paragraphs.join('\n\n'), fields, actions }
   if (options.hasFile) {
-    const whole = [title, ...sections.map((section) => writeSection(section, context))].join('\n\n')
-    card.files = [{ name: 'recap.txt', text: `${timestampsAsText(whole)}\n` }]
+    const fullText = [title, ...sections.map((section) => writeSection(section, context))].join('\n\n')
+    card.files = [{ name: 'recap.txt', text: `${timestampsAsText(fullText)}\n` }]
   }
   return card
 }
@@ -88,10 +94,10 @@ export function sumUp(recap: Recap, { language }: RenderContext): string {
     [counts.backups, recap.failedBackups.length],
   ] as const
 
-  const found = parts
+  const phrases = parts
     .filter(([, count]) => count > 0)
     .map(([forms, count]) => interpolate(plural(forms, count), { count }))
-  if (found.length > 0) return found.join(', ')
+  if (phrases.length > 0) return phrases.join(', ')
   return recap.gaps.length === 0 ? counts.quiet : counts.nothingFound
 }
 
@@ -140,9 +146,9 @@ function shorten(sections: readonly Section[], maxLength: number, context: Rende
 
 function writeSection({ name, lines, totalCount }: Section, { language }: RenderContext): string {
   const strings = texts[language]
-  const written = [`${strings.headings[name]}:`, ...lines.map((line) => `• ${line}`)]
-  if (lines.length < totalCount) written.push(interpolate(strings.earlier, { count: totalCount - lines.length }))
-  return written.join('\n')
+  const outputLines = [`${strings.headings[name]}:`, ...lines.map((line) => `• ${line}`)]
+  if (lines.length < totalCount) outputLines.push(interpolate(strings.earlier, { count: totalCount - lines.length }))
+  return outputLines.join('\n')
 }
 
 function listNotes(recap: Recap, sections: readonly Section[], context: RenderContext, options: CardOptions): string[] {

@@ -1,4 +1,8 @@
-/** The data model of a recap. Times are milliseconds on the cluster's clock. */
+/**
+ * The data model of a recap: what happened in a cluster, on a node or to a guest during a period, and who did it. It
+ * combines incidents, changes made through Quorum or directly in Proxmox, and failed backups. Times are milliseconds on
+ * the cluster's clock.
+ */
 import type { Who } from '../../core/audit.ts'
 import type { Incident } from '../incidents/incidents.ts'
 import type { UnwatchedPeriod } from '../watch/unwatched.ts'

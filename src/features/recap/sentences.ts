@@ -1,4 +1,10 @@
-/** Puts the parts of a recap into sentences. */
+/**
+ * Writes the lines of a recap: one for each incident, group of changes or group of failed backups, with its time and
+ * the person behind it.
+ *
+ * Error messages and job titles come from Proxmox or from people, so they are stripped of secrets and control
+ * characters and shortened before they are quoted.
+ */
 import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { summarizeVerdict } from '../../cluster/nodes/logs/describe-verdict.ts'
 import { hasRebooted } from '../../cluster/nodes/logs/verdict.ts'
@@ -23,13 +29,13 @@ import type { Group } from './sum-up.ts'
 import { texts } from './texts.ts'
 
 const dayMs = 86_400_000
-const longestQuote = 100
+const maxQuoteLength = 100
 
 /** `At 02:14` for today, and with its date for any other day. */
 function describeTime(atMs: number, { nowMs }: Recap, context: RenderContext): string {
   const { at, on } = texts[context.language]
-  const dayOf = (ms: number): number => Math.floor(toWallClock(ms, context.tz) / dayMs)
-  if (dayOf(atMs) === dayOf(nowMs)) return interpolate(at, { time: timestampMarkup(atMs, context, 'time') })
+  const toDayNumber = (ms: number): number => Math.floor(toWallClock(ms, context.tz) / dayMs)
+  if (toDayNumber(atMs) === toDayNumber(nowMs)) return interpolate(at, { time: timestampMarkup(atMs, context, 'time') })
   return interpolate(on, { time: timestampMarkup(atMs, context) })
 }
 
@@ -43,15 +49,17 @@ function toQuote(text: string): string {
     .replace(/[\s\p{C}]+/gu, ' ')
     .replaceAll('`', "'")
   const characters = [...line.trim().replace(/\.$/, '')]
-  return characters.length > longestQuote ? `${characters.slice(0, longestQuote - 1).join('')}…` : characters.join('')
+  return characters.length > maxQuoteLength
+    ? `${characters.slice(0, maxQuoteLength - 1).join('')}…`
+    : characters.join('')
 }
 
 const describeReason = (error: string | undefined): string => (error ? `: ${toQuote(error)}` : '')
 
-const nameOfPerson = ({ person, identity }: Who, context: RenderContext): string => person ?? context.nameOf(identity)
+const getPersonName = ({ person, identity }: Who, context: RenderContext): string => person ?? context.nameOf(identity)
 
 function nameActor(actor: Actor, context: RenderContext): string {
-  if (actor.kind === 'person') return nameOfPerson(actor.who, context)
+  if (actor.kind === 'person') return getPersonName(actor.who, context)
 
   const { actors } = texts[context.language]
   return actor.kind === 'proxmox'
@@ -80,7 +88,7 @@ export function describeChanges(group: Group<Change>, recap: Recap, context: Ren
   })
   if (approvers.length === 0) return sentence
 
-  const names = approvers.map((who) => nameOfPerson(who, context))
+  const names = approvers.map((who) => getPersonName(who, context))
   return `${sentence} ${interpolate(strings.approved, { people: listNames(names, context) })}`
 }
 
@@ -117,7 +125,7 @@ export function describeBackups(group: Group<FailedBackup>, recap: Recap, contex
   if (vmid === undefined) return interpolate(backup.ofJob, { ...values, node, task: shownTaskId(upid) })
 
   const guests = group.map((failure) => ({ vmid: failure.vmid ?? vmid, atMs }))
-  const sequel =
+  const laterSuccessText =
     typeof laterSuccess === 'number'
       ? interpolate(backup.succeeded, { when: describeTimeWithin(laterSuccess, recap, context) })
       : backup[laterSuccess]
@@ -125,7 +133,7 @@ export function describeBackups(group: Group<FailedBackup>, recap: Recap, contex
   return joinSentences([
     interpolate(plural(backup.ofGuests, group.length), { ...values, guests: nameGuests(guests, recap, context) }),
     requester && interpolate(backup.requested, { who: nameActor(requester, context) }),
-    sequel,
+    laterSuccessText,
   ])
 }
 

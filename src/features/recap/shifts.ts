@@ -1,4 +1,11 @@
-/** Decides whether the person on call has changed. Times are milliseconds on the clock of `Oncall.now`. */
+/**
+ * Decides whether the person on call has changed since a worker last checked. Times are milliseconds on the clock of
+ * `Oncall.now`.
+ *
+ * The schedule is a weekly rotation plus swaps, in which somebody takes over for a time. Comparing it with the stored
+ * shift gives a handover: "from Ana to Luis at 09:00". If no worker ran for a while, only the latest handover is
+ * returned, and none if it is more than two hours old.
+ */
 import type { OncallPlan } from '../../cluster/access/oncall-plan.ts'
 import type { Swap } from '../incidents/oncall/oncall.ts'
 import { chainAt, turnAt } from '../incidents/oncall/rotation.ts'
@@ -32,7 +39,7 @@ const maxDelayMs = 2 * 3600_000
 /** Swaps are kept for a week after their end, so the schedule is not known further back. */
 const knownPastMs = 7 * 86_400_000
 
-const personAt = (atMs: number, { plan, swaps }: Schedule): string | undefined => chainAt(atMs, plan, swaps)[0]
+const findPersonOnCall = (atMs: number, { plan, swaps }: Schedule): string | undefined => chainAt(atMs, plan, swaps)[0]
 
 /** The moments after `afterMs` and up to `nowMs` at which the schedule has another person than before, oldest first. */
 function listChanges(afterMs: number, nowMs: number, schedule: Schedule): number[] {
@@ -40,7 +47,8 @@ function listChanges(afterMs: number, nowMs: number, schedule: Schedule): number
   const moments = swaps.flatMap(({ from, until }) => [from, until])
   if (plan.rotation) moments.push(turnAt(nowMs, plan.rotation, plan.tz).from)
 
-  const changesPerson = (atMs: number): boolean => personAt(atMs - 1, schedule) !== personAt(atMs, schedule)
+  const changesPerson = (atMs: number): boolean =>
+    findPersonOnCall(atMs - 1, schedule) !== findPersonOnCall(atMs, schedule)
   const changes = [...new Set(moments)].filter((atMs) => atMs > afterMs && atMs <= nowMs && changesPerson(atMs))
   return changes.sort((a, b) => a - b)
 }
@@ -51,36 +59,38 @@ const findShiftStart = (atMs: number, schedule: Schedule): number =>
 
 /** The shift of this moment, and the handover to post, if there is one. Without a rotation there is no shift. */
 export function followShift(
-  seen: Shift | undefined,
+  storedShift: Shift | undefined,
   nowMs: number,
   schedule: Schedule,
 ): { shift?: Shift; handover?: Handover } {
-  const person = schedule.plan.rotation && personAt(nowMs, schedule)
+  const person = schedule.plan.rotation && findPersonOnCall(nowMs, schedule)
   if (person === undefined) return {}
-  if (!seen) return { shift: { person, sinceMs: findShiftStart(nowMs, schedule), seenAtMs: nowMs } }
+  if (!storedShift) return { shift: { person, sinceMs: findShiftStart(nowMs, schedule), seenAtMs: nowMs } }
 
   // The clock of this worker is a little behind that of another one, which may have seen a handoff already.
-  const isClockBehind = nowMs < seen.seenAtMs && seen.seenAtMs - nowMs < maxDelayMs
-  if (isClockBehind) return { shift: seen }
+  const isClockBehind = nowMs < storedShift.seenAtMs && storedShift.seenAtMs - nowMs < maxDelayMs
+  if (isClockBehind) return { shift: storedShift }
 
-  const scheduledMs = listChanges(seen.seenAtMs, nowMs, schedule).at(-1)
+  const scheduledMs = listChanges(storedShift.seenAtMs, nowMs, schedule).at(-1)
   const atMs = scheduledMs ?? nowMs
-  const ended = findEndedShift(seen, scheduledMs, schedule)
-  if (ended.person === person) return { shift: { ...seen, ...ended, seenAtMs: nowMs } }
+  const endedShift = findEndedShift(storedShift, scheduledMs, schedule)
+  if (endedShift.person === person) return { shift: { ...storedShift, ...endedShift, seenAtMs: nowMs } }
 
-  // A change that the schedule does not explain is a new rotation, from some time since the last look.
+  // If the schedule does not explain the change, the rotation was replaced at some time since the last check.
   const shift: Shift = { person, sinceMs: atMs, seenAtMs: nowMs }
-  const delayMs = Math.abs(nowMs - (scheduledMs ?? seen.seenAtMs))
+  const delayMs = Math.abs(nowMs - (scheduledMs ?? storedShift.seenAtMs))
   if (delayMs > maxDelayMs) return { shift }
 
-  const handover = { from: ended.person, to: person, atMs, shiftSinceMs: ended.sinceMs }
-  return { shift: { ...shift, untoldAfter: { person: ended.person, sinceMs: ended.sinceMs } }, handover }
+  const handover = { from: endedShift.person, to: person, atMs, shiftSinceMs: endedShift.sinceMs }
+  return { shift: { ...shift, untoldAfter: { person: endedShift.person, sinceMs: endedShift.sinceMs } }, handover }
 }
 
-/** That is the one seen last, unless whole shifts have passed while no worker ran. */
-function findEndedShift(seen: Shift, scheduledMs: number | undefined, schedule: Schedule): Predecessor {
-  if (scheduledMs === undefined) return seen
+/** The ended shift is the stored one, unless whole shifts have passed while no worker ran. */
+function findEndedShift(storedShift: Shift, scheduledMs: number | undefined, schedule: Schedule): Predecessor {
+  if (scheduledMs === undefined) return storedShift
 
-  const sinceMs = listChanges(seen.seenAtMs, scheduledMs - 1, schedule).at(-1)
-  return sinceMs === undefined ? seen : { person: personAt(sinceMs, schedule) ?? seen.person, sinceMs }
+  const sinceMs = listChanges(storedShift.seenAtMs, scheduledMs - 1, schedule).at(-1)
+  return sinceMs === undefined
+    ? storedShift
+    : { person: findPersonOnCall(sinceMs, schedule) ?? storedShift.person, sinceMs }
 }

@@ -1,5 +1,9 @@
-/** Reads the beginning of a period as people type it. */
-
+/**
+ * Parses the beginning of a period as people type it, in English or Spanish: `8h`, `last night`, `ayer`, `mon 09:00`.
+ *
+ * Days and times of day are meant in the reader's time zone. They are computed on "wall clock" milliseconds, which are
+ * local time written as if it were UTC, and converted back at the end.
+ */
 import type { Locale } from '../../core/language.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
 import { dateInYear, splitDate } from '../../core/values/dates.ts'
@@ -25,8 +29,8 @@ const openingWords = /^(?:(?:since|from|past|last|the|on|desde|hace|el|las?|los|
  * The moment, in milliseconds, that `8h`, `ayer`, `22:00`, `mon 09:00`, `24 dec` or `2026-12-24` means for this reader. A weekday,
  * a time of day and a date without a year mean the last one. Other text has no result.
  */
-export function parseSince(given: string, nowMs: number, locale: Locale): number | undefined {
-  const typed = normalizeWord(given.trim()).replace(/\s+/g, ' ')
+export function parseSince(input: string, nowMs: number, locale: Locale): number | undefined {
+  const typed = normalizeWord(input.trim()).replace(/\s+/g, ' ')
   const text = typed.replace(openingWords, '').replace(/ ago$/, '')
 
   const durationMs = parseDurationMs(
@@ -43,8 +47,8 @@ export function parseSince(given: string, nowMs: number, locale: Locale): number
 
 /** All times from here on are local ones, as `toWallClock` gives them. */
 function parseLocalTime(text: string, nowMs: number, locale: Locale): number | undefined {
-  const normal = normalizeTimes(text.replace(/^(\d{4}-\d\d-\d\d)t/, '$1 ').replace(/^mar$/, 'tue'))
-  const [, day = normal, hours, minutes] = /^(.*?),? ?(?:\bat |\ba las? )?(\d\d):([0-5]\d)$/.exec(normal) ?? []
+  const normalized = normalizeTimes(text.replace(/^(\d{4}-\d\d-\d\d)t/, '$1 ').replace(/^mar$/, 'tue'))
+  const [, day = normalized, hours, minutes] = /^(.*?),? ?(?:\bat |\ba las? )?(\d\d):([0-5]\d)$/.exec(normalized) ?? []
   if (Number(hours) > 23) return undefined
 
   const timeMs = hours === undefined ? undefined : (Number(hours) * 60 + Number(minutes)) * 60_000

@@ -1,4 +1,8 @@
-/** Puts similar things together, so that each group needs one sentence. */
+/**
+ * Groups similar entries of a recap, so that twenty guests which one person started together need one sentence.
+ *
+ * The order must stay true for each guest: in "start web1, stop web1, start web1", the two starts are not merged.
+ */
 import type { Change, FailedBackup } from './recap.ts'
 
 /** The first of a group stands for what all have in common. */
@@ -14,7 +18,7 @@ export function groupChanges(changes: readonly Change[]): Group<Change>[] {
   const lastIndexByVmid = new Map<number, number>()
 
   for (const change of changes) {
-    const key = keyOf(change)
+    const key = getGroupKey(change)
     const index = indexByKey.get(key) ?? -1
     const group = groups[index]
     const isSoonAfter = group !== undefined && change.atMs - group.at(-1)!.atMs <= maxPauseMs
@@ -28,11 +32,11 @@ export function groupChanges(changes: readonly Change[]): Group<Change>[] {
   return groups
 }
 
-function keyOf({ actor, deed, outcome, error, approvers, order, nodes }: Change): string {
+function getGroupKey({ actor, deed, outcome, error, approvers, order, nodes }: Change): string {
   const reason = outcome === 'failed' ? error : undefined
   const quoted = deed.kind === 'command' ? (order?.title ?? order?.path) : undefined
-  const place = actor.kind === 'ha' || actor.kind === 'haOrRoot' || deed.kind === 'task' ? nodes[0] : undefined
-  return JSON.stringify([actor, deed, outcome, reason, approvers, quoted, place])
+  const node = actor.kind === 'ha' || actor.kind === 'haOrRoot' || deed.kind === 'task' ? nodes[0] : undefined
+  return JSON.stringify([actor, deed, outcome, reason, approvers, quoted, node])
 }
 
 /** Groups the failures of one task that have the same reason and the same sequel. */

@@ -1,4 +1,11 @@
-/** Decides who is behind a task. Proxmox names `root@pam` for a person, and also for HA, a backup and a node that boots. */
+/**
+ * For a recap: decides who is behind a Proxmox task.
+ *
+ * A task names a user, but `root@pam` can be a person, the high-availability (HA) manager, a backup, or a node that
+ * starts its guests at boot. The context tells them apart: a `qmstart` by root during that node's `startall` belongs to
+ * the boot, and one for a guest under HA to HA. Where that is not certain, the answer says so, as in `haOrRoot`. Tasks
+ * that belong to a job of Quorum are recognised too, so that they are not listed twice.
+ */
 import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { hasFailed } from '../../core/evidence/task-exit.ts'
 import type { Task } from '../../proxmox/port.ts'
@@ -10,7 +17,7 @@ import type { Actor, Change } from './recap.ts'
 export type TaskSources = Pick<Sources, 'tasks' | 'resources' | 'incidents' | 'ownTokens' | 'nowMs'>
 
 /** The task belongs to a job of Quorum. `nodeJob` is the one for which a node has stopped or started all its guests. */
-interface OfJob {
+interface JobActor {
   kind: 'job'
   nodeJob?: Change
 }
@@ -31,7 +38,7 @@ export const mayBeByHa = (task: Task): boolean =>
 /** A backup in the mode `stop` or `suspend` runs these for a VM. */
 const mayBeByBackup = (task: Task): boolean => isByRoot(task) && /^qm(?:start|shutdown|pause|resume)$/.test(task.type)
 
-/** It must learn from all tasks, from the oldest to the newest, and answers for the one that it has learned from last. */
+/** Pass every task to `learnFrom`, oldest first. `find` is valid only for the task that was passed last. */
 export class TaskActors {
   readonly #sources: TaskSources
   readonly #orderedUpids: ReadonlySet<string>
@@ -81,7 +88,7 @@ export class TaskActors {
     }
   }
 
-  find(task: Task, vmid: number | undefined): Actor | OfJob {
+  find(task: Task, vmid: number | undefined): Actor | JobActor {
     if (this.#orderedUpids.has(task.upid)) return { kind: 'job' }
 
     // A task of a job can start further ones, which the audit trail does not name.
@@ -104,7 +111,7 @@ export class TaskActors {
   }
 
   /** It is HA for sure only if the guest was under HA before the task, and still is. */
-  #findHa(task: Task, vmid: number): Actor | OfJob | undefined {
+  #findHa(task: Task, vmid: number): Actor | JobActor | undefined {
     const wasUnderHa =
       (this.#haSeenMsByVmid.get(vmid) ?? Number.POSITIVE_INFINITY) <= task.starttime * 1000 + roundingMs
     const isUnderHa = this.#haVmids.has(vmid)
@@ -115,7 +122,7 @@ export class TaskActors {
   }
 
   /** A guest that fails to stop or start with its node is news, also if a job of Quorum has rebooted the node. */
-  #findNode(task: Task): Actor | OfJob | undefined {
+  #findNode(task: Task): Actor | JobActor | undefined {
     const { node, exit } = task
     const bulk = this.#bulkTasksByNode.get(node)
     if (!bulk || !this.#isDuringTask(task, bulk)) return undefined

@@ -1,6 +1,9 @@
 /**
- * Proxmox lists the disk and network traffic of guests only as totals since their start. A rate takes two readings, so the
- * watcher keeps an earlier one, from the list that it polls anyway.
+ * Computes the disk and network rates of guests for the `top` command.
+ *
+ * Proxmox lists this traffic only as totals since a guest's start, so a rate takes two readings. To answer at once, the
+ * watcher stores an earlier reading in Redis, from the list of guests that it polls anyway. For example, 300 MB more
+ * than 30 seconds of uptime ago is 10 MB/s.
  */
 import type { Installation } from '../../engine/messaging/remote-answers.ts'
 import type { Guest, Proxmox } from '../../proxmox/port.ts'
@@ -26,9 +29,9 @@ export interface Rates {
 
 const readIntervalMs = 30_000
 /** Uptimes are whole seconds, so a shorter period would be too inexact. */
-const shortestPeriodSeconds = 9
+const minPeriodSeconds = 9
 /** An average over a longer time says little about now. */
-const longestPeriodSeconds = 300
+const maxPeriodSeconds = 300
 
 function toRow({ vmid, uptime, counters }: Guest): CounterRow | undefined {
   return counters && [vmid, uptime, counters.diskread + counters.diskwrite, counters.netin + counters.netout]
@@ -58,7 +61,7 @@ function compareRows(before: CounterRow, after: CounterRow): Rates | undefined {
   const [, uptime, disk, network] = after
 
   const periodSeconds = uptime - uptimeBefore
-  if (periodSeconds < shortestPeriodSeconds || periodSeconds > longestPeriodSeconds) return undefined
+  if (periodSeconds < minPeriodSeconds || periodSeconds > maxPeriodSeconds) return undefined
   if (network < networkBefore) return undefined
 
   const rates: Rates = { network: (network - networkBefore) / periodSeconds, periodSeconds }
@@ -98,11 +101,12 @@ export function withCounterReadings<P extends Pick<Proxmox, 'resources'>>(proxmo
 const purpose = 'guest-counters'
 
 export function openCounterStore({ redis, prefix, recordCrypto }: Omit<Installation, 'now'>): CounterStore {
-  const keyOf = (cluster: string): string => `${prefix}:${purpose}:${cluster}`
+  const getRedisKey = (cluster: string): string => `${prefix}:${purpose}:${cluster}`
   return {
-    read: async (cluster) => recordCrypto.unwrap<CounterReading>(purpose, cluster, await redis.get(keyOf(cluster))),
+    read: async (cluster) =>
+      recordCrypto.unwrap<CounterReading>(purpose, cluster, await redis.get(getRedisKey(cluster))),
     async save(cluster, reading) {
-      await redis.set(keyOf(cluster), recordCrypto.wrap(purpose, cluster, reading), 'EX', longestPeriodSeconds)
+      await redis.set(getRedisKey(cluster), recordCrypto.wrap(purpose, cluster, reading), 'EX', maxPeriodSeconds)
     },
   }
 }

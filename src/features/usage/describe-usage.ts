@@ -1,5 +1,10 @@
-/** The sentences, fields and buttons that the cards of `top` share. */
-
+/**
+ * The sentences, fields and buttons that the answers of the `top` command share. `top` shows what uses a cluster's CPU,
+ * memory, disks and network.
+ *
+ * Two measures of waiting appear. Pressure is Linux's share of time in which processes waited for a resource; I/O wait
+ * is the share of time in which a node's CPUs were idle while waiting for disks.
+ */
 import { asDetail, percentOf } from '../../core/cards/marks.ts'
 import { interpolate, type Locale } from '../../core/language.ts'
 import { type Action, commandButton, type Field } from '../../core/message.ts'
@@ -51,8 +56,8 @@ export function describeFinding(
   tense: Partial<UsageTexts['now']>,
   { texts }: RenderContext,
 ): string {
-  const shown = sign === 'traffic' ? formatRate(value) : formatPercent(value)
-  return interpolate(tense[sign] ?? '', { name, value: shown, object: texts.objects[resource] })
+  const formattedValue = sign === 'traffic' ? formatRate(value) : formatPercent(value)
+  return interpolate(tense[sign] ?? '', { name, value: formattedValue, object: texts.objects[resource] })
 }
 
 /** A finding of a node, with what is uncertain about it. */
@@ -74,15 +79,15 @@ export function keepVisibleTasks(tasks: readonly Task[], { sees, guests }: Rende
 /** @param allTasks tell whether a VMID has been given to another guest since */
 export function listTasks(tasks: readonly Task[], allTasks: readonly Task[], context: RenderContext): string {
   const { texts, strings, guests } = context
-  const at = (seconds: number): string => timestampMarkup(seconds * 1000, context, 'time')
+  const formatTime = (seconds: number): string => timestampMarkup(seconds * 1000, context, 'time')
 
   const named = tasks.slice(0, maxNamedTasks).map((task) => {
     const values = {
       task: describeTask(task, guestsAtTimeOf(task, allTasks, guests), strings),
-      from: at(task.starttime),
+      from: formatTime(task.starttime),
     }
     if (task.endtime === undefined) return interpolate(texts.taskSince, values)
-    return interpolate(texts.taskBetween, { ...values, to: at(task.endtime) })
+    return interpolate(texts.taskBetween, { ...values, to: formatTime(task.endtime) })
   })
   return tasks.length > named.length ? `${named.join('; ')} (+${tasks.length - named.length})` : named.join('; ')
 }

@@ -1,7 +1,17 @@
-/** Decides what stands out in the figures of nodes and guests. A finding says what was measured, never what caused it. */
+/**
+ * Decides what stands out in the usage figures of nodes and guests, for the `top` command. A finding says what was
+ * measured, never what caused it.
+ *
+ * High use alone need not slow anything down, so signs of waiting count as well. Pressure, which Proxmox VE 9 records,
+ * is the share of time in which processes waited for CPU, disk or memory. Older versions have only a node's I/O wait.
+ * Full memory is judged with care, because ZFS on a node and the system inside a VM both fill free memory with cache.
+ */
 import { MiB } from '../../core/values/args.ts'
 import type { Guest, NodeUsageSample, Task, UsageSample } from '../../proxmox/port.ts'
 import { findLatest, type GuestUsage, type NodeUsage, type Resource } from './read-usage.ts'
+
+/** A node's history counts for a guest only from this long after the guest has started there. */
+const arrivalMarginSeconds = 120
 
 export interface Finding {
   of: 'guest' | 'node'
@@ -16,7 +26,7 @@ export interface Finding {
 const limits = { pressurePercent: 15, iowaitPercent: 10, cpuPercent: 90, memoryPercent: 95, bytesPerSecond: 50 * MiB }
 
 /** A guest that uses less than this is not named as a busy one. */
-const leastNotable: Record<Resource, number> = { cpu: 0.5, memory: 256 * MiB, disk: 5 * MiB, network: 5 * MiB }
+const minNotableAmount: Record<Resource, number> = { cpu: 0.5, memory: 256 * MiB, disk: 5 * MiB, network: 5 * MiB }
 
 export const pressureKeys = [
   ['cpu', 'pressurecpusome'],
@@ -80,12 +90,12 @@ export function findTraffic({ amounts }: GuestUsage): Finding[] {
 export function judgeGuest(usage: GuestUsage, history: readonly UsageSample[], node: NodeUsage | undefined): Finding[] {
   const { guest } = usage
   const memoryShare = isHostFigure(guest) ? undefined : (guest.memory ?? 0) / guest.maxMemory
-  const ofNode = node ? judgeNode(node) : []
+  const nodeFindings = node ? judgeNode(node) : []
 
   // More cores do not help a guest whose node has none to spare, so the node comes before the guest's own limit.
   return firstOfEachResource([
     ...findWaits('guest', findLatest(history)),
-    ...ofNode,
+    ...nodeFindings,
     ...findCpuLimit(usage),
     ...findFull('guest', 'memory', memoryShare),
     ...findTraffic(usage),
@@ -110,7 +120,7 @@ export function findWorstMinute(
   nodeHistory: readonly NodeUsageSample[],
 ): PastFinding | undefined {
   const startedAt = (nodeHistory.at(-1)?.time ?? 0) - uptime
-  const whileThere = nodeHistory.filter(({ time }) => time > startedAt + 120)
+  const nodeSamplesSinceStart = nodeHistory.filter(({ time }) => time > startedAt + arrivalMarginSeconds)
 
   const findWorst = <Sample extends { time: number }>(
     samples: readonly Sample[],
@@ -122,8 +132,8 @@ export function findWorstMinute(
 
   return (
     findWorst(history, (sample) => findWaits('guest', sample)) ??
-    findWorst(whileThere, findIowait) ??
-    findWorst(whileThere, ({ cpu }) => findFull('node', 'cpu', cpu)) ??
+    findWorst(nodeSamplesSinceStart, findIowait) ??
+    findWorst(nodeSamplesSinceStart, ({ cpu }) => findFull('node', 'cpu', cpu)) ??
     findWorst(history, ({ cpu }) => findFull('guest', 'cpu', cpu))
   )
 }
@@ -138,10 +148,10 @@ export function rankGuests(guests: readonly GuestUsage[], resource: Resource, co
     const amount = usage.amounts[resource]
     if (amount === undefined) continue
 
-    const place = ranked.findLastIndex(({ amounts }) => amounts[resource]! >= amount) + 1
-    if (place >= count) continue
+    const position = ranked.findLastIndex(({ amounts }) => amounts[resource]! >= amount) + 1
+    if (position >= count) continue
 
-    ranked.splice(place, 0, usage)
+    ranked.splice(position, 0, usage)
     if (ranked.length > count) ranked.pop()
   }
   return ranked
@@ -149,7 +159,7 @@ export function rankGuests(guests: readonly GuestUsage[], resource: Resource, co
 
 export function findBusiest(guests: readonly GuestUsage[], resource: Resource): GuestUsage | 'all-quiet' | 'unknown' {
   const [busiest] = rankGuests(guests, resource, 1)
-  if (busiest && busiest.amounts[resource]! >= leastNotable[resource]) return busiest
+  if (busiest && busiest.amounts[resource]! >= minNotableAmount[resource]) return busiest
   return guests.some(({ amounts }) => amounts[resource] === undefined) ? 'unknown' : 'all-quiet'
 }
 
@@ -166,9 +176,9 @@ export function findCopyingTasks(
   { node, vmids }: { node: string; vmids: ReadonlySet<number> },
   { from, to }: { from: number; to: number },
 ): Task[] {
-  const found = tasks.filter(({ type, id, starttime, endtime = Number.POSITIVE_INFINITY, ...task }) => {
+  const copyingTasks = tasks.filter(({ type, id, starttime, endtime = Number.POSITIVE_INFINITY, ...task }) => {
     const isHere = task.node === node || (type.endsWith('migrate') && vmids.has(Number(id)))
     return isHere && copyingTaskPattern.test(type) && starttime <= to && endtime >= from
   })
-  return [...new Map(found.map((task) => [task.upid, task])).values()].sort((a, b) => a.starttime - b.starttime)
+  return [...new Map(copyingTasks.map((task) => [task.upid, task])).values()].sort((a, b) => a.starttime - b.starttime)
 }

@@ -1,4 +1,10 @@
-/** The card of `top` for one guest: what it waits for, who else uses that, and what ran at the time. */
+/**
+ * The answer of `top GUEST`, for the question "why is this guest slow?".
+ *
+ * It says what the guest or its node is short of, which neighbour on the same node uses most of that, and which backups
+ * or migrations ran at the time. If nothing is short now, it names the worst minute of the last hour. A reader whose
+ * role is limited to some pools of guests sees neither the node's figures nor other people's guests.
+ */
 import { describeStatus } from '../../cluster/guests/describe-guest.ts'
 import { guestTitle } from '../../cluster/guests/guest.ts'
 import type { UsageChart } from '../../cluster/guests/usage-chart.ts'
@@ -49,12 +55,12 @@ export interface GuestFacts extends GuestUsage {
 }
 
 /** A paragraph of the card, with its next steps. */
-interface Part {
+interface Paragraph {
   sentences: string[]
   buttons: Action[]
 }
 
-const rowSeconds = 60
+const sampleSeconds = 60
 
 /** @param usage of the guest's node */
 export function collectFacts(
@@ -63,23 +69,23 @@ export function collectFacts(
   { history, tasks }: GuestPast,
   context: RenderContext,
 ): GuestFacts | 'no-statistics' {
-  const own = usage.guests.find(({ guest }) => guest.vmid === vmid)
-  if (!own) return 'no-statistics'
+  const guestUsage = usage.guests.find(({ guest }) => guest.vmid === vmid)
+  if (!guestUsage) return 'no-statistics'
 
   // Without an earlier reading of the counters, the guest's own history has its rates.
   const latest = findLatest(history)
-  const amounts = { ...own.amounts }
-  if (own.periodSeconds === undefined) {
+  const amounts = { ...guestUsage.amounts }
+  if (guestUsage.periodSeconds === undefined) {
     amounts.disk = addKnown(latest?.diskread, latest?.diskwrite)
     amounts.network = addKnown(latest?.netin, latest?.netout)
   }
 
   return {
-    ...own,
+    ...guestUsage,
     amounts,
     history,
     node: usage.nodes[0]!,
-    neighbours: usage.guests.filter((other) => other !== own),
+    neighbours: usage.guests.filter((other) => other !== guestUsage),
     tasks: usage.tasks && keepVisibleTasks([...usage.tasks, ...tasks], context),
   }
 }
@@ -87,12 +93,12 @@ export function collectFacts(
 const addKnown = (a: number | undefined, b: number | undefined): number | undefined =>
   a === undefined || b === undefined ? undefined : a + b
 
-const showButton = ({ kind, vmid, name }: Guest, { texts }: RenderContext): Action =>
+const createShowButton = ({ kind, vmid, name }: Guest, { texts }: RenderContext): Action =>
   commandButton(`${kind === 'qemu' ? 'vm' : 'ct'} show ${vmid}`, interpolate(texts.buttons.show, { name }))
 
 /** `why` is closed to a role that is limited to pools. */
-const explainButton = (guest: Guest, context: RenderContext): Action =>
-  context.sees === 'everything' ? whyButton(guest.vmid, guest.name, context) : showButton(guest, context)
+const createExplainButton = (guest: Guest, context: RenderContext): Action =>
+  context.sees === 'everything' ? whyButton(guest.vmid, guest.name, context) : createShowButton(guest, context)
 
 /** For a guest that is stopped, paused or frozen, and for a template. */
 export function describeIdleGuest(guest: Guest, context: RenderContext): Answer {
@@ -103,7 +109,7 @@ export function describeIdleGuest(guest: Guest, context: RenderContext): Answer 
     title: interpolate(isOff ? texts.titles.notRunning : texts.titles.inState, { subject: guestTitle(guest), state }),
     state: isOff ? 'info' : 'warning',
     text: texts.stopped,
-    actions: [explainButton(guest, context)],
+    actions: [createExplainButton(guest, context)],
   }
 }
 
@@ -114,7 +120,7 @@ export function describeUnmeasuredGuest(guest: Guest, { nodes: [node] }: Usage, 
     title: interpolate(texts.titles.unknown, { subject: guestTitle(guest) }),
     state: 'stale',
     text: node && !isNodeReporting ? describeMissingStatistics(node, context) : texts.noStatisticsYet,
-    actions: [explainButton(guest, context), commandButton(`top ${guest.vmid}`, texts.buttons.again)],
+    actions: [createExplainButton(guest, context), commandButton(`top ${guest.vmid}`, texts.buttons.again)],
   }
 }
 
@@ -128,7 +134,7 @@ export function describeGuest(facts: GuestFacts, context: RenderContext): Answer
 
   // The figures of waiting are those of the last recorded minute, so a task that has ended since still counts.
   const latestTime = findLatest(history)?.time ?? findLatest(facts.node.history)?.time ?? Number.MAX_SAFE_INTEGER
-  const current = { from: latestTime - rowSeconds, to: Number.POSITIVE_INFINITY }
+  const current = { from: latestTime - sampleSeconds, to: Number.POSITIVE_INFINITY }
 
   const parts = findings.map((finding) => explainFinding(finding, facts, context))
   if (worst) {
@@ -136,12 +142,12 @@ export function describeGuest(facts: GuestFacts, context: RenderContext): Answer
     parts.push({ sentences: [describeFinding(worst, name, texts.past, context)], buttons: [] })
   }
   if (parts.length === 0) parts.push({ sentences: [texts.calmGuest], buttons: [] })
-  parts.push(describeTasks(facts, worst ? { from: worst.time - rowSeconds, to: worst.time } : current, context))
+  parts.push(describeTasks(facts, worst ? { from: worst.time - sampleSeconds, to: worst.time } : current, context))
   if (!findLatest(history)) parts.push({ sentences: [interpolate(texts.noHistory, { name: guest.name })], buttons: [] })
 
   const buttons = [
     ...parts.flatMap((part) => part.buttons),
-    showButton(guest, context),
+    createShowButton(guest, context),
     nodeButton(guest.node, context),
   ]
   const paragraphs = parts.map(({ sentences }) => sentences.join(' ')).filter((paragraph) => paragraph !== '')
@@ -149,7 +155,7 @@ export function describeGuest(facts: GuestFacts, context: RenderContext): Answer
     title: buildTitle(facts, findings[0], worst?.time, context),
     state: hasShortage ? 'warning' : 'info',
     text: paragraphs.join('\n'),
-    fields: [...useFields(facts, context), ...waitFields(facts, context), ...listNotes(facts, context)],
+    fields: [...buildUsageFields(facts, context), ...buildWaitFields(facts, context), ...listNotes(facts, context)],
     actions: firstButtons(buttons),
   }
 }
@@ -169,7 +175,7 @@ function buildTitle(
   return interpolate(titles.calmNow, { subject, time: timestampMarkup(worstTime * 1000, context, 'time') })
 }
 
-function explainFinding(finding: Finding, facts: GuestFacts, context: RenderContext): Part {
+function explainFinding(finding: Finding, facts: GuestFacts, context: RenderContext): Paragraph {
   const { texts } = context
   const { guest, node } = facts
   const { of, resource, sign } = finding
@@ -192,11 +198,11 @@ function explainFinding(finding: Finding, facts: GuestFacts, context: RenderCont
   return { sentences, buttons: [] }
 }
 
-function describeNeighbours({ resource }: Finding, facts: GuestFacts, context: RenderContext): Part {
+function describeNeighbours({ resource }: Finding, facts: GuestFacts, context: RenderContext): Paragraph {
   const { texts } = context
   const guest = facts.guest.name
-  const part: Part = { sentences: [], buttons: [] }
-  const amountOf = ({ amounts }: GuestUsage): string => formatAmount(resource, amounts[resource]!, context)
+  const part: Paragraph = { sentences: [], buttons: [] }
+  const formatUsage = ({ amounts }: GuestUsage): string => formatAmount(resource, amounts[resource]!, context)
 
   const neighbour = findBusiest(facts.neighbours, resource)
   if (neighbour === 'unknown') return { sentences: [texts.busiestUnknown], buttons: [] }
@@ -205,11 +211,11 @@ function describeNeighbours({ resource }: Finding, facts: GuestFacts, context: R
   const seesAll = context.sees === 'everything'
   const isBusiestItself = findBusiest([facts, ...facts.neighbours], resource) === facts
   if (seesAll && isBusiestItself)
-    part.sentences.push(interpolate(texts.busiest, { name: guest, amount: amountOf(facts) }))
+    part.sentences.push(interpolate(texts.busiest, { name: guest, amount: formatUsage(facts) }))
 
   if (neighbour !== 'all-quiet') {
     const sentence = seesAll ? texts.busiestNeighbour : texts.busiestOwnNeighbour
-    part.sentences.push(interpolate(sentence, { guest, name: neighbour.guest.name, amount: amountOf(neighbour) }))
+    part.sentences.push(interpolate(sentence, { guest, name: neighbour.guest.name, amount: formatUsage(neighbour) }))
     part.buttons.push(guestButton(neighbour.guest, context))
   } else if (seesAll) {
     part.sentences.push(interpolate(texts.quietNeighbours, { guest }))
@@ -222,21 +228,21 @@ function findTasks({ guest, neighbours, tasks = [] }: GuestFacts, period: { from
   return findCopyingTasks(tasks, { node: guest.node, vmids }, period)
 }
 
-function describeTasks(facts: GuestFacts, period: { from: number; to: number }, context: RenderContext): Part {
+function describeTasks(facts: GuestFacts, period: { from: number; to: number }, context: RenderContext): Paragraph {
   const { texts } = context
   if (!facts.tasks) return { sentences: [texts.noTasks], buttons: [] }
 
-  const found = findTasks(facts, period)
-  if (found.length === 0) return { sentences: [], buttons: [] }
+  const copyingTasks = findTasks(facts, period)
+  if (copyingTasks.length === 0) return { sentences: [], buttons: [] }
 
-  const button = commandButton(`task list node:${found[0]!.node}`, texts.buttons.tasks)
+  const button = commandButton(`task list node:${copyingTasks[0]!.node}`, texts.buttons.tasks)
   return {
-    sentences: [interpolate(texts.meanwhile, { tasks: listTasks(found, facts.tasks, context) })],
+    sentences: [interpolate(texts.meanwhile, { tasks: listTasks(copyingTasks, facts.tasks, context) })],
     buttons: context.sees === 'everything' ? [button] : [],
   }
 }
 
-function useFields({ guest, amounts }: GuestFacts, context: RenderContext): Field[] {
+function buildUsageFields({ guest, amounts }: GuestFacts, context: RenderContext): Field[] {
   const { texts, strings } = context
   const { unknown } = strings.common
   const percent = percentOf(guest.cpu ?? 0, 1)
@@ -258,15 +264,15 @@ function useFields({ guest, amounts }: GuestFacts, context: RenderContext): Fiel
 }
 
 /** The guest's own waiting, or before Proxmox VE 9 what its node shows. */
-function waitFields({ history, node }: GuestFacts, context: RenderContext): Field[] {
-  const own = pressureFields(findLatest(history), context)
-  if (own.length > 0 || context.sees === 'own-pools') return own
+function buildWaitFields({ history, node }: GuestFacts, context: RenderContext): Field[] {
+  const guestFields = pressureFields(findLatest(history), context)
+  if (guestFields.length > 0 || context.sees === 'own-pools') return guestFields
 
   const { labels, resources } = context.texts
-  const ofNode = (label: string): string => interpolate(labels.ofNode, { label, node: node.node.name })
+  const labelWithNode = (label: string): string => interpolate(labels.ofNode, { label, node: node.node.name })
   return [
-    percentField(ofNode(resources.cpu), node.node.cpu * 100, context),
-    iowaitField(ofNode(labels.iowait), node, context),
+    percentField(labelWithNode(resources.cpu), node.node.cpu * 100, context),
+    iowaitField(labelWithNode(labels.iowait), node, context),
   ]
 }
 

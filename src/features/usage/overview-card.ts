@@ -1,4 +1,11 @@
-/** The cards of `top` for a cluster and for a node: what stands out, and then who uses what. */
+/**
+ * The answer of the `top` command for a cluster or a node: first what stands out, then a table of the guests that use
+ * the most.
+ *
+ * The title names the first of these that applies: an overloaded node, a guest at its CPU limit, a guest with heavy
+ * traffic. If there is none, it says so, and also whether some figures were missing. A reader whose role is limited to
+ * some pools of guests (`own-pools`) gets no figures of nodes.
+ */
 import { guestTitle } from '../../cluster/guests/guest.ts'
 import { listNames } from '../../cluster/guests/selection.ts'
 import { cellToField, percentOf, usageCell } from '../../core/cards/marks.ts'
@@ -57,18 +64,21 @@ export function describeNode(usage: Usage, context: RenderContext): Answer {
   const scope = { name: interpolate(texts.titles.node, { node: name }), line: `top ${name}`, calmText: texts.calmNode }
   const card = buildCard(scope, usage, context)
   if (nodeUsage.statistics !== 'current' || context.sees === 'own-pools') return card
-  return { ...card, fields: [...nodeFields(nodeUsage, context), ...(card.fields ?? [])] }
+  return { ...card, fields: [...buildNodeFields(nodeUsage, context), ...(card.fields ?? [])] }
 }
 
 function buildCard(scope: Scope, usage: Usage, context: RenderContext): Answer {
   const { texts } = context
   const gaps = describeGaps(usage, context)
-  const ofNodes = judgeNodes(usage, context)
-  const ofGuests = [...judgeCpuLimits(usage.guests, context), ...judgeTraffic(usage.guests, context)]
+  const nodeVerdicts = judgeNodes(usage, context)
+  const guestVerdicts = [...judgeCpuLimits(usage.guests, context), ...judgeTraffic(usage.guests, context)]
 
   // A guest that is named as the busiest of an overloaded node needs no sentence of its own.
-  const offered = new Set(ofNodes.flatMap(({ buttons }) => buttons.map(({ id }) => id)))
-  const verdicts = [...ofNodes, ...ofGuests.filter(({ buttons }) => buttons.some(({ id }) => !offered.has(id)))]
+  const offeredButtonIds = new Set(nodeVerdicts.flatMap(({ buttons }) => buttons.map(({ id }) => id)))
+  const verdicts = [
+    ...nodeVerdicts,
+    ...guestVerdicts.filter(({ buttons }) => buttons.some(({ id }) => !offeredButtonIds.has(id))),
+  ]
   if (verdicts.length === 0) verdicts.push(judgeCalm(scope, usage, gaps.lines, context))
 
   const { title, state } = verdicts[0]!
@@ -109,9 +119,9 @@ function judgeNodes({ nodes, guests }: Usage, context: RenderContext): Verdict[]
   if (overloaded.length > 1) verdict.title = interpolate(texts.titles.manyNodes, { count: overloaded.length })
 
   for (const { usage, findings } of overloaded.slice(0, maxDescribedNodes)) {
-    const residents = guests.filter(({ guest }) => guest.node === usage.node.name)
+    const guestsOnNode = guests.filter(({ guest }) => guest.node === usage.node.name)
     for (const finding of findings) {
-      const busiest = findBusiest(residents, finding.resource)
+      const busiest = findBusiest(guestsOnNode, finding.resource)
       verdict.lines.push(
         `${describeNodeFinding(finding, usage, context)} ${describeBusiest(busiest, finding, context)}`,
       )
@@ -157,7 +167,7 @@ function judgeCpuLimits(guests: readonly GuestUsage[], context: RenderContext): 
 function judgeTraffic(guests: readonly GuestUsage[], context: RenderContext): Verdict[] {
   return (['disk', 'network'] as const).flatMap((resource) => {
     const [busiest] = rankGuests(guests, resource, 1)
-    const finding = busiest && findTraffic(busiest).find((found) => found.resource === resource)
+    const finding = busiest && findTraffic(busiest).find((candidate) => candidate.resource === resource)
     return busiest && finding ? judgeOneGuest(busiest, finding, 'info', context) : []
   })
 }
@@ -239,7 +249,7 @@ function describeGaps({ nodes, unmeasuredCount }: Usage, context: RenderContext)
   return gaps
 }
 
-function nodeFields(usage: NodeUsage, context: RenderContext): Field[] {
+function buildNodeFields(usage: NodeUsage, context: RenderContext): Field[] {
   const { texts, strings } = context
   const { node } = usage
   const latest = findLatest(usage.history)

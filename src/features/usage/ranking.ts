@@ -1,4 +1,8 @@
-/** The table of the guests that use the most of each resource. */
+/**
+ * The table in the answer of `top`: the three guests that use the most of each resource. A bar for CPU or memory shows
+ * the share of the guest's node. Disks and links have no known maximum, so their bars share one scale, which grows with
+ * the highest rate.
+ */
 import { percentOf } from '../../core/cards/marks.ts'
 import { interpolate } from '../../core/language.ts'
 import type { Field, Table } from '../../core/message.ts'
@@ -22,13 +26,13 @@ export function buildRanking({ guests, nodes }: Usage, context: RenderContext): 
   const buildRow = (resource: Resource, usage: GuestUsage): (string | Cell)[] => {
     const { guest, amounts } = usage
     const node = nodesByName.get(guest.node)!
-    const full = { cpu: node.cpus, memory: node.maxMemory, disk: fullRate, network: fullRate }[resource]
+    const fullScale = { cpu: node.cpus, memory: node.maxMemory, disk: fullRate, network: fullRate }[resource]
     const amount = amounts[resource]!
-    const use = { text: formatAmount(resource, amount, context), percent: percentOf(amount, full) }
+    const usageCell = { text: formatAmount(resource, amount, context), percent: percentOf(amount, fullScale) }
 
     // The bar is a share of the node, so it does not show that a small guest is at its limit.
     const isAtLimit = resource === 'cpu' && findCpuLimit(usage).length > 0
-    return [texts.resources[resource], isAtLimit ? { text: guest.name, tone: 'warning' } : guest.name, use]
+    return [texts.resources[resource], isAtLimit ? { text: guest.name, tone: 'warning' } : guest.name, usageCell]
   }
 
   const rows = resources.flatMap((resource) => {

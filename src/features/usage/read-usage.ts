@@ -1,10 +1,19 @@
-/** Reads what nodes and guests use now. It takes one request for each of the busiest nodes, and none for a guest. */
+/**
+ * Reads what nodes and guests use now, for the `top` command.
+ *
+ * Proxmox's list of resources has the current CPU and memory of everything, as collected by each node's status daemon,
+ * pvestatd. How long processes wait is only in a node's history, which has a row for each minute and costs a request.
+ * So only the busiest nodes are asked, and a guest's history is read only for an answer about that guest.
+ */
 import { hasLeftCluster, hasStatistics } from '../../core/evidence/node-liveness.ts'
 import { bestEffort } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
 import { MiB } from '../../core/values/args.ts'
 import type { Guest, GuestRef, Node, NodeUsageSample, Proxmox, Task, UsageSample } from '../../proxmox/port.ts'
 import { type CounterReading, computeRates, type Rates } from './counters.ts'
+
+/** A node that has just booted has no recent rows in its history yet. */
+const justBootedSeconds = 180
 
 export const resources = ['cpu', 'memory', 'disk', 'network'] as const
 export type Resource = (typeof resources)[number]
@@ -40,7 +49,7 @@ export interface Usage {
 /** An overloaded cluster answers slowly, and that is when people ask. What takes even longer is shown as unknown. */
 const timeoutMs = 4000
 
-/** Proxmox needs two looks at a process to tell its CPU use, and reports 0 after the first. */
+/** Proxmox needs two samples of a process to compute its CPU use, and reports 0 after the first. */
 const firstStatisticsSeconds = 10
 
 /** Only a history tells how long a node waits. Those of more nodes would delay the answer on a large cluster. */
@@ -101,7 +110,7 @@ function rankNodes(
 
 /** When pvestatd hangs, Proxmox goes on listing its last figures for five minutes. Only the history shows that they are old. */
 function isReporting(node: Node, history: readonly NodeUsageSample[]): boolean {
-  const hasJustBooted = node.uptime < 180
+  const hasJustBooted = node.uptime < justBootedSeconds
   const hasStopped = history.length > 0 && !findLatest(history) && !hasJustBooted
   return hasStatistics(node) && !hasStopped
 }

@@ -1,3 +1,10 @@
+/**
+ * Health check: finds guests whose newest backup is missing, old or damaged, and backups that have failed.
+ *
+ * An empty list does not prove that there is no backup. Proxmox lists none, without an error, to a token that lacks the
+ * privileges, and a storage may be disabled or unreadable. In those cases the guest's result is unknown instead of a
+ * finding.
+ */
 import type { TokenRights } from '../../../cluster/access/rights.ts'
 import type { Backup } from '../../../cluster/backups/backups.ts'
 import { readAllBackups } from '../../../cluster/backups/ownership.ts'
@@ -42,21 +49,21 @@ export const backups: Check = {
         failure: failureByVmid.get(vmid),
         maxAgeDays: maxBackupAgeDays(guest, jobs, nowSeconds),
       }
-      const found = judgeBackups(guest, facts, nowSeconds)
-      if (!found) return []
+      const backupFinding = judgeBackups(guest, facts, nowSeconds)
+      if (!backupFinding) return []
 
       const storages = backupStorages.filter((storage) => storage.node === node)
-      const unseen = findUnseenBackups(guest, storages, list.unread, permissions)
+      const blindSpots = findUnseenBackups(guest, storages, list.unread, permissions)
       for (const { storage, nodes = [node] } of list.disabled) {
-        if (nodes.includes(node)) unseen.push(unknown('disabled-storage', vmid, storage))
+        if (nodes.includes(node)) blindSpots.push(unknown('disabled-storage', vmid, storage))
       }
-      if (!seesAllStorages) unseen.push(unknown('privilege', vmid, 'Datastore.Audit (/storage)'))
+      if (!seesAllStorages) blindSpots.push(unknown('privilege', vmid, 'Datastore.Audit (/storage)'))
 
       // The failure of a task is certain. That a backup is missing is not, while some are out of sight.
-      if (unseen.length > 0 && found.kind !== backupKinds.failed.id) return unseen
+      if (blindSpots.length > 0 && backupFinding.kind !== backupKinds.failed.id) return blindSpots
 
       const canBackUpNow = !lock && storages.length > 0 && onlineNodes.includes(node)
-      return canBackUpNow ? [{ ...found, fix: `backup run ${vmid}` }] : [found]
+      return canBackUpNow ? [{ ...backupFinding, fix: `backup run ${vmid}` }] : [backupFinding]
     }
 
     return [

@@ -1,3 +1,7 @@
+/**
+ * Health check: reports the problems of Ceph, the cluster's distributed storage. A finding is stored before its
+ * reader's language is known, so it carries its cause in both languages.
+ */
 import { listProblems } from '../../../cluster/ceph/problems.ts'
 import { readCeph } from '../../../cluster/ceph/read.ts'
 import { type Check, finding, type Kind } from '../check.ts'
@@ -23,7 +27,10 @@ export const ceph: Check = {
     }
     const inSpanish = listProblems(reading, 'es')
     return listProblems(reading, 'en').map(({ code, severity, cause }, index) =>
-      finding({ critical, warning }[severity], code, { causeEn: cause, causeEs: inSpanish[index]!.cause }),
+      finding({ critical, warning }[severity], code, {
+        causeEn: cause,
+        causeEs: inSpanish[index]!.cause,
+      }),
     )
   },
 }

@@ -1,3 +1,10 @@
+/**
+ * Health check: finds TLS certificates of the nodes that have expired or will soon.
+ *
+ * Each has its own remedy. `pve-root-ca.pem` is the cluster's own authority, and `pve-ssl.pem` the node certificate
+ * that it signs. Any other was ordered through ACME (such as Let's Encrypt) or uploaded by an admin. Proxmox renews
+ * node and ACME certificates by itself, so the warnings begin only after that should have happened.
+ */
 import { type Check, daySeconds, type Finding, finding, type Kind } from '../check.ts'
 
 /** Proxmox renews an ACME certificate 30 days before its end, so by now that has failed for more than a week. */
@@ -41,7 +48,7 @@ export const certificates: Check = {
   title: { en: 'Certificates', es: 'Certificados' },
   kinds: [expired, authority, expiring],
   async checkNode({ proxmox, nowSeconds }, node) {
-    const describe = async (filename: string, atSeconds: number): Promise<Finding> => {
+    const buildFinding = async (filename: string, atSeconds: number): Promise<Finding> => {
       if (filename === 'pve-root-ca.pem') return finding(authority, filename, { atSeconds })
 
       const kind = atSeconds <= nowSeconds ? expired : expiring
@@ -58,6 +65,6 @@ export const certificates: Check = {
     const endingSoon = dates.filter(({ filename, expiresAtSeconds }) =>
       isEndingSoon(filename, expiresAtSeconds - nowSeconds),
     )
-    return Promise.all(endingSoon.map(({ filename, expiresAtSeconds }) => describe(filename, expiresAtSeconds)))
+    return Promise.all(endingSoon.map(({ filename, expiresAtSeconds }) => buildFinding(filename, expiresAtSeconds)))
   },
 }

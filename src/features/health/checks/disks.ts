@@ -1,3 +1,10 @@
+/**
+ * Health check: finds physical disks that are failing or worn, from the SMART self-assessment that Proxmox reads on
+ * each node.
+ *
+ * Despite its name, Proxmox's `wearout` is the percentage of life that is left, or `N/A`. A disk without SMART data, or
+ * with implausible values, is reported as unknown and not as healthy.
+ */
 import { classifySmartHealth } from '../../../cluster/hosts/smart.ts'
 import { quote } from '../../../core/observed.ts'
 import type { DiskHealth } from '../../../proxmox/replies/health.ts'
@@ -41,10 +48,10 @@ export const disks: Check = {
   title: { en: 'Disks', es: 'Discos' },
   kinds: [failing, warned, worn],
   isSlow: true,
-  checkNode: async ({ proxmox }, node) => (await proxmox.diskHealth(node)).flatMap((disk) => judge(node, disk)),
+  checkNode: async ({ proxmox }, node) => (await proxmox.diskHealth(node)).flatMap((disk) => judgeDisk(node, disk)),
 }
 
-function judge(node: string, { devpath, serial, health, wearout }: DiskHealth): Result[] {
+function judgeDisk(node: string, { devpath, serial, health, wearout }: DiskHealth): Result[] {
   const subject = `${node}/${devpath.replace('/dev/', '')}`
   const values = { node, disk: devpath, serial: quote(serial), health: quote(health) }
   const verdict = classifySmartHealth(health)

@@ -1,4 +1,10 @@
-/** Finds file systems that are nearly full inside guests. ../file-systems/ decides which guests are read in a round. */
+/**
+ * Health check: finds file systems that are nearly full inside guests, which the usage of a storage does not show.
+ *
+ * For a VM, the figures come from the QEMU guest agent, a service inside it that lists every mount. Read-only, virtual
+ * and network file systems are left out. Names from the agent are chosen by whoever controls the guest, so they are
+ * sanitised before they reach the chat. ../file-systems/ decides which guests are read in a round.
+ */
 import { guestTitle } from '../../../cluster/guests/guest.ts'
 import { quote } from '../../../core/observed.ts'
 import { formatSize, GiB } from '../../../core/values/args.ts'
@@ -8,9 +14,9 @@ import { type Check, type Finding, finding, type Kind } from '../check.ts'
 
 const limitPercent = { critical: 95, warning: 90 }
 /** A finding lasts until the usage is this far below its limit, so that it does not come and go. */
-const recoveryPercent = 3
+const hysteresisPercent = 3
 const maxFindingsPerGuest = 3
-const longestMountPoint = 60
+const maxMountPointLength = 60
 const maxGrowthGiB = 100
 
 const vmNearlyFull: Kind = {
@@ -78,15 +84,16 @@ export function selectWritable(reported: readonly AgentFileSystem[]): AgentFileS
 type Usage = Pick<AgentFileSystem, 'mountPoint' | 'usedBytes' | 'totalBytes' | 'disk'>
 
 /** Rounded up, as `df` does. Like `df`, the agent leaves the blocks that are reserved for root out of the total. */
-const percentOf = ({ usedBytes, totalBytes }: Usage): number => Math.min(100, Math.ceil((usedBytes * 100) / totalBytes))
+const getUsedPercent = ({ usedBytes, totalBytes }: Usage): number =>
+  Math.min(100, Math.ceil((usedBytes * 100) / totalBytes))
 
 /** The findings for the fullest file systems of a guest. `earlier` are those of its last reading. */
 export function findFullFileSystems(guest: Guest, usages: readonly Usage[], earlier: readonly Finding[]): Finding[] {
   const bySubject = new Map<string, Finding>()
-  for (const usage of usages.toSorted((a, b) => percentOf(b) - percentOf(a))) {
+  for (const usage of usages.toSorted((a, b) => getUsedPercent(b) - getUsedPercent(a))) {
     const subject = toSubject(guest, usage)
-    const earlierKindId = earlier.find((found) => found.subject === subject)?.kind
-    const kind = chooseKind(guest, percentOf(usage), earlierKindId)
+    const earlierKindId = earlier.find((previous) => previous.subject === subject)?.kind
+    const kind = chooseKind(guest, getUsedPercent(usage), earlierKindId)
     if (kind && !bySubject.has(subject)) bySubject.set(subject, describeUsage(kind, guest, usage))
     if (bySubject.size === maxFindingsPerGuest) break
   }
@@ -95,8 +102,8 @@ export function findFullFileSystems(guest: Guest, usages: readonly Usage[], earl
 
 function chooseKind(guest: Guest, percent: number, earlierKindId: string | undefined): Kind | undefined {
   const { critical, warning } = kindsByGuest[guest.kind]
-  const criticalFrom = limitPercent.critical - (earlierKindId === critical.id ? recoveryPercent : 0)
-  const warningFrom = limitPercent.warning - (earlierKindId === undefined ? 0 : recoveryPercent)
+  const criticalFrom = limitPercent.critical - (earlierKindId === critical.id ? hysteresisPercent : 0)
+  const warningFrom = limitPercent.warning - (earlierKindId === undefined ? 0 : hysteresisPercent)
 
   if (percent >= criticalFrom) return critical
   return percent >= warningFrom ? warning : undefined
@@ -104,7 +111,7 @@ function chooseKind(guest: Guest, percent: number, earlierKindId: string | undef
 
 /** `100/var/log`, `100/C`, `100/rootfs`. It has only characters that `snooze` takes. */
 function toSubject({ vmid }: Guest, { mountPoint }: Usage): string {
-  const path = showMountPoint(mountPoint)
+  const path = sanitizeMountPoint(mountPoint)
     .replace(/^\/|:?[\\/]$/g, '')
     .replace(/[^\w/-]/g, '_')
   return `${vmid}/${path || 'rootfs'}`
@@ -114,29 +121,29 @@ function toSubject({ vmid }: Guest, { mountPoint }: Usage): string {
  * The guest's administrator chooses this text. Without spaces and marks it can be no mention or markup. It ends like a
  * folder, because the chats would take `/backup` for a command and rewrite it.
  */
-function showMountPoint(mountPoint: string): string {
+function sanitizeMountPoint(mountPoint: string): string {
   const text = quote(mountPoint)
-    .slice(0, longestMountPoint)
+    .slice(0, maxMountPointLength)
     .replace(/[^\p{L}\p{N}_./:\\-]/gu, '?')
   return /[\\/]$/.test(text) ? text : `${text}/`
 }
 
 function describeUsage(kind: Kind, guest: Guest, usage: Usage): Finding {
   const { vmid, name } = guest
-  const found = finding(kind, toSubject(guest, usage), {
+  const usageFinding = finding(kind, toSubject(guest, usage), {
     guest: guestTitle(guest),
     vmid,
     name,
-    mount: showMountPoint(usage.mountPoint),
-    percent: percentOf(usage),
+    mount: sanitizeMountPoint(usage.mountPoint),
+    percent: getUsedPercent(usage),
     used: formatSize(usage.usedBytes),
     total: formatSize(usage.totalBytes),
   })
 
   // A disk cannot shrink again, so there is a button only where growing that disk helps. A boot partition lies before the others.
   const isBootPartition = /^\/(?:boot|efi)(?:\/|$)/.test(usage.mountPoint)
-  if (usage.disk === undefined || isBootPartition) return found
+  if (usage.disk === undefined || isBootPartition) return usageFinding
 
   const growthGiB = Math.min(maxGrowthGiB, Math.ceil(usage.totalBytes / 4 / GiB))
-  return { ...found, fix: `vm disk resize ${vmid} ${usage.disk} +${growthGiB}G` }
+  return { ...usageFinding, fix: `vm disk resize ${vmid} ${usage.disk} +${growthGiB}G` }
 }

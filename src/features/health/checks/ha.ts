@@ -1,4 +1,11 @@
-/** Finds guests under HA that could not be recovered on another node if theirs failed. */
+/**
+ * Health check: finds guests that Proxmox's high availability (HA) could not recover if their node failed.
+ *
+ * HA chooses the new node without asking whether the guest can start there. A VM with a disk on a local storage
+ * therefore looks protected until its node fails. So each guest is checked against the nodes that its rules would
+ * select. The check also reports what stops HA as a whole: no working manager, a dead agent (LRM) on a node, or HA
+ * being disarmed.
+ */
 import { parseConfig } from '../../../cluster/guests/config/parse.ts'
 import { diskContent, storagesFor } from '../../../cluster/guests/create/choose-storage.ts'
 import { guestTitle } from '../../../cluster/guests/guest.ts'

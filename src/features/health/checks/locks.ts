@@ -1,3 +1,10 @@
+/**
+ * Health check: finds guests with a stale lock.
+ *
+ * Proxmox writes a lock such as `backup` into a guest's configuration while a task works on it, and refuses other
+ * operations meanwhile. If the task is killed, the lock can stay. A lock counts as stale when no running task explains
+ * it.
+ */
 import { guestTitle } from '../../../cluster/guests/guest.ts'
 import { findLockTask } from '../../../cluster/guests/lock-task.ts'
 import { type Check, type Finding, finding, type Kind } from '../check.ts'
@@ -42,8 +49,8 @@ export const locks: Check = {
         if (config.lock !== lock) continue
       }
 
-      const found = finding(stale, vmid, { guest: guestTitle(guest), name, vmid, node, lock })
-      findings.push(kind === 'qemu' ? { ...found, fix: `vm unlock ${vmid}` } : found)
+      const lockFinding = finding(stale, vmid, { guest: guestTitle(guest), name, vmid, node, lock })
+      findings.push(kind === 'qemu' ? { ...lockFinding, fix: `vm unlock ${vmid}` } : lockFinding)
     }
     return findings
   },

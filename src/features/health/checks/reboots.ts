@@ -1,3 +1,7 @@
+/**
+ * Health check: finds nodes on which a newer kernel is installed than the one that runs. It takes effect only with a
+ * reboot.
+ */
 import { findPendingKernel } from '../../updates/pending-reboot.ts'
 import { type Check, finding, type Kind } from '../check.ts'
 

@@ -1,3 +1,9 @@
+/**
+ * Health check: finds replication jobs that fail, are late or are disabled.
+ *
+ * Proxmox replicates a guest's ZFS disks to another node on a schedule. After a node failure the guest starts from that
+ * replica, so everything written since the last successful run is lost.
+ */
 import { guestTitle } from '../../../cluster/guests/guest.ts'
 import { quote } from '../../../core/observed.ts'
 import type { ReplicationRun } from '../../../proxmox/replies/health.ts'

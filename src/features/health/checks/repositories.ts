@@ -1,3 +1,7 @@
+/**
+ * Health check: finds nodes that get no Proxmox updates because of their APT repositories. The enterprise repository
+ * needs a paid subscription; the suggested fix switches to the free `no-subscription` one.
+ */
 import { readRepositoryVerdict } from '../../../cluster/hosts/packages/repositories.ts'
 import { quote } from '../../../core/observed.ts'
 import { type Check, finding, type Kind } from '../check.ts'

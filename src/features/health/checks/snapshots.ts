@@ -1,8 +1,12 @@
+/**
+ * Health check: finds snapshots that are at least 30 days old and probably forgotten. One that was taken with an expiry
+ * date, which Quorum writes into its description, is left alone until that date.
+ */
 import { expiryIn } from '../../../cluster/guests/expiry/expiry.ts'
 import { guestTitle } from '../../../cluster/guests/guest.ts'
 import { type Check, daySeconds, finding, type Kind } from '../check.ts'
 
-const oldFromDays = 30
+const oldAfterDays = 30
 
 const old: Kind = {
   id: 'snapshot-old',
@@ -20,14 +24,14 @@ export const snapshots: Check = {
       snapshots.flatMap(({ name: snapshot, takenAt, description }) => {
         const days = Math.floor((nowSeconds - takenAt) / daySeconds)
         const isStillWanted = (expiryIn(description) ?? 0) > nowSeconds
-        if (takenAt === 0 || days < oldFromDays || isStillWanted) return []
-        const found = finding(old, `${guest.vmid}/${snapshot}`, {
+        if (takenAt === 0 || days < oldAfterDays || isStillWanted) return []
+        const snapshotFinding = finding(old, `${guest.vmid}/${snapshot}`, {
           guest: guestTitle(guest),
           name: guest.name,
           snapshot,
           days,
         })
-        return { ...found, fix: `vm delsnapshot ${guest.vmid} ${snapshot}` }
+        return { ...snapshotFinding, fix: `vm delsnapshot ${guest.vmid} ${snapshot}` }
       }),
     ),
 }

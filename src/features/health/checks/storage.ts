@@ -1,4 +1,9 @@
-/** Finds storages and thin pools that are nearly full, or will be soon. */
+/**
+ * Health check: finds storages that are nearly full, or will be soon according to their usage history.
+ *
+ * It also checks LVM thin pools, which allocate space on demand and track it in a separate metadata area. That area can
+ * fill up while the storage still shows free space.
+ */
 import { readForecast } from '../../../cluster/storage/forecast.ts'
 import { storageLabel } from '../../../cluster/storage/volumes.ts'
 import type { StorageOnNode } from '../../../proxmox/port.ts'

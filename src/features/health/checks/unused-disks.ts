@@ -1,3 +1,7 @@
+/**
+ * Health check: finds disks that take space although no guest uses them. Detaching a disk in Proxmox does not delete
+ * it: it stays in the guest's configuration as `unused0`, `unused1` and so on.
+ */
 import { parseConfig } from '../../../cluster/guests/config/parse.ts'
 import { guestTitle } from '../../../cluster/guests/guest.ts'
 import { type Check, finding, type Kind } from '../check.ts'
@@ -29,8 +33,12 @@ export const unusedDisks: Check = {
       return unusedDisks
         .filter(({ volid }) => !attached.has(volid))
         .map(({ key, volid }) => {
-          const found = finding(unused, `${guest.vmid}/${key}`, { guest: guestTitle(guest), name: guest.name, volid })
-          return isProtected ? found : { ...found, fix: `vm disk delete ${guest.vmid} ${key}` }
+          const diskFinding = finding(unused, `${guest.vmid}/${key}`, {
+            guest: guestTitle(guest),
+            name: guest.name,
+            volid,
+          })
+          return isProtected ? diskFinding : { ...diskFinding, fix: `vm disk delete ${guest.vmid} ${key}` }
         })
     })
   },

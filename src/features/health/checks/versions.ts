@@ -1,3 +1,7 @@
+/**
+ * Health check: finds nodes that run an older Proxmox VE than the newest node of their cluster. An update is offered
+ * only within the same major version.
+ */
 import { requestEach } from '../../../core/parallel.ts'
 import { type Check, finding, type Kind, type Result } from '../check.ts'
 import { unknownAfter } from '../unknown.ts'
@@ -36,9 +40,11 @@ export const versions: Check = {
     const [newest = ''] = [...versionByNode.values()].sort((a, b) => b.localeCompare(a, 'en', { numeric: true }))
     for (const [node, version] of versionByNode) {
       if (version === newest) continue
-      const found = finding(behind, node, { node, version, newest })
+      const versionFinding = finding(behind, node, { node, version, newest })
       results.push(
-        parseMajorVersion(version) === parseMajorVersion(newest) ? { ...found, fix: `node update ${node}` } : found,
+        parseMajorVersion(version) === parseMajorVersion(newest)
+          ? { ...versionFinding, fix: `node update ${node}` }
+          : versionFinding,
       )
     }
     return results

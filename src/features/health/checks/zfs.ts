@@ -1,3 +1,9 @@
+/**
+ * Health check: finds ZFS pools that are degraded or have errors.
+ *
+ * Proxmox's list of pools has only one word for each, and `ONLINE` can hide damaged data or a failing disk. So the
+ * details of each online pool, which correspond to `zpool status`, are read as well.
+ */
 import { quote } from '../../../core/observed.ts'
 import { PveError } from '../../../proxmox/errors/errors.ts'
 import type { ZfsDetails, ZfsRow } from '../../../proxmox/replies/health.ts'

@@ -1,4 +1,12 @@
-/** Asks the guest agents of VMs for their file systems, a fixed number in each round. */
+/**
+ * Asks the guest agents of VMs for the usage of their file systems, a limited number in each round of the health
+ * checks.
+ *
+ * Proxmox cannot see inside a VM's disk; only the QEMU guest agent, a service in the VM, can. These calls are costly:
+ * an agent that does not run blocks one of the node's few API processes for seconds. So VMs take turns, each node gets
+ * one call at a time, and an agent that did not answer is left alone for five minutes. The reason why a VM has no
+ * figures is recorded as its `gap`.
+ */
 import { asksAgent } from '../../../cluster/guests/network.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import { BadReply, PveError } from '../../../proxmox/errors/errors.ts'

@@ -1,4 +1,10 @@
-/** Says in how many running guests the file systems are known, and why not in the others. */
+/**
+ * Tells the reader of a health report in how many running guests the file systems were checked, and why not in the
+ * others.
+ *
+ * A VM reveals them only through the QEMU guest agent, which many do not have. Without these sentences, a report
+ * without findings would suggest that no guest is running out of space.
+ */
 import { type Bilingual, interpolate, type Locale } from '../../../core/language.ts'
 import { timestampMarkup } from '../../../core/time.ts'
 import { type FileSystemReadings, type Gap, gaps } from '../report.ts'
@@ -79,7 +85,7 @@ const texts: Bilingual<typeof en> = {
 }
 
 /** `web1 (100)` for the key of a reading. */
-function nameGuest(key: string): string {
+function formatGuestName(key: string): string {
   const [vmid, _kind, ...nameParts] = key.split(' ')
   return `${nameParts.join(' ')} (${vmid})`
 }
@@ -91,7 +97,7 @@ export function listGaps(
 ): (GapStrings & { guests: readonly string[] })[] {
   const entries = Object.entries(readings)
   return gaps.flatMap((gap) => {
-    const guests = entries.filter(([, reading]) => reading.gap === gap).map(([key]) => nameGuest(key))
+    const guests = entries.filter(([, reading]) => reading.gap === gap).map(([key]) => formatGuestName(key))
     return guests.length === 0 ? [] : { ...texts[language].gaps[gap], guests }
   })
 }

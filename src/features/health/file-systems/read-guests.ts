@@ -1,4 +1,9 @@
-/** Reads the file systems of the running guests: of all containers, and of as many VMs as a round allows. */
+/**
+ * Reads how full the file systems of the running guests are, for the health checks.
+ *
+ * Containers cost no request, because Proxmox's list of guests has the usage of their root file system. Each VM's guest
+ * agent must be asked separately, so only some VMs are read in a round.
+ */
 import type { Guest } from '../../../proxmox/port.ts'
 import type { CheckContext } from '../check.ts'
 import { findFullFileSystems } from '../checks/file-systems.ts'
@@ -38,7 +43,7 @@ export async function checkFileSystems(
   return readings
 }
 
-/** Then it may have been restored, or be another guest with the same VMID and name. */
+/** A guest that has started since its reading may have been restored, or be another one with the same VMID and name. */
 const hasStartedSince = ({ status, uptime }: Guest, { triedAtMs }: FileSystemReading, nowMs: number): boolean =>
   status === 'running' && nowMs - uptime * 1000 > triedAtMs
 
