@@ -1,4 +1,5 @@
 #!/usr/bin/env node
+/** The executable `quorum`. Its subcommands are listed in app/cli/program.ts. */
 import { existsSync } from 'node:fs'
 
 // The bundle starts in half the time. A build deletes it when a source has changed, so it is never out of date.
@@ -13,11 +14,11 @@ const { createProgram }: typeof import('./app/cli/program.ts') = existsSync(bund
 const expectedErrors = ['CliError', 'ConfigFaults', 'NoPrivateRedis', 'StoreRefused']
 
 // `quorum help worker` is another way to write `quorum worker --help`.
-const typed = process.argv.slice(2)
-const words = typed[0] === 'help' ? [...typed.slice(1), '--help'] : typed
+const typedArgs = process.argv.slice(2)
+const args = typedArgs[0] === 'help' ? [...typedArgs.slice(1), '--help'] : typedArgs
 
 createProgram()
-  .parseAsync(words, { from: 'user' })
+  .parseAsync(args, { from: 'user' })
   .catch((error: unknown) => {
     const isExpected = error instanceof Error && expectedErrors.includes(error.name)
     console.error(isExpected ? error.message : error)

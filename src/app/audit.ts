@@ -1,3 +1,13 @@
+/**
+ * Connects the audit trail, the record of who ordered what, to a running process.
+ *
+ * Each entry is signed together with the one before it, so a changed entry breaks the chain. Cutting off the newest
+ * entries would not, which is why the newest signature (the head) is also saved in a file on each host and posted to
+ * the channels.
+ *
+ * Processes also read the trail to learn which jobs have ended on other hosts. A job that somebody puts back into Redis
+ * is then not run again.
+ */
 import { join } from 'node:path'
 import type { Head } from '../core/audit.ts'
 import { CardStage } from '../core/cards/outbox.ts'

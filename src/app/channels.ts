@@ -1,3 +1,9 @@
+/**
+ * Looks up what quorum.yaml says about a chat channel: its cluster, its language, and whether it takes commands.
+ *
+ * A channel is named by a target such as `slack:C0123` or `web:general`. If no channel is configured, commands are
+ * taken everywhere.
+ */
 import type { GetCardStyle } from '../chat/cards.ts'
 import type { Config } from '../config.ts'
 import { steadyNow } from '../core/time.ts'
@@ -8,8 +14,8 @@ import { strings } from './runtime.ts'
 
 export type Readers = ReturnType<typeof openViews>
 
-/** Chats give a completion 3 s: lists may be this old, and a slow cluster is waited for no longer than this. */
-const completion = { maxAgeMs: 3000, staleAfterMs: 800, now: steadyNow }
+/** A completion must answer within 3 s, so it reuses recent lists and waits only briefly for a slow cluster. */
+const completionCaching = { maxAgeMs: 3000, staleAfterMs: 800, now: steadyNow }
 
 /** The configured clusters and languages of the channels. */
 export function describeChannels(config: Config) {
@@ -34,4 +40,4 @@ export function cardStyleOf(config: Config, lab: boolean): GetCardStyle {
 
 /** For completion and forms: each answer of a cluster is reused for 3 s. */
 export const withCompletionCache = (readers: Readers) =>
-  new Map(readers.names.map((name) => [name, withCache(readers.get(name), completion)]))
+  new Map(readers.names.map((name) => [name, withCache(readers.get(name), completionCaching)]))

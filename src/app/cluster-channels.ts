@@ -3,6 +3,6 @@ import type { Target } from '../core/message.ts'
 
 /** The channels for messages about a cluster. What is about no cluster concerns all channels. */
 export function listClusterChannels({ channels }: Pick<Config, 'channels'>, cluster: string | undefined): Target[] {
-  const own = cluster ? channels.filter((channel) => (channel.cluster ?? cluster) === cluster) : channels
-  return [...new Set(own.flatMap(({ post }) => post))]
+  const concerned = cluster ? channels.filter((channel) => (channel.cluster ?? cluster) === cluster) : channels
+  return [...new Set(concerned.flatMap(({ post }) => post))]
 }

@@ -1,4 +1,10 @@
-/** Gives each cluster its own hosts, power devices and probes from quorum.yaml, by the rule of cluster/nodes/ownership.ts. */
+/**
+ * Gives each cluster its own entries of quorum.yaml.
+ *
+ * That file lists hosts and power devices by node name, and two clusters can both have a `pve1`. A plan for one cluster
+ * must never reach the machine of the other. cluster/nodes/ownership.ts has the rule; this file supplies it with the
+ * node names of each cluster.
+ */
 import {
   type ClusterScope,
   createScope,
@@ -12,7 +18,7 @@ import type { Runtime } from './runtime.ts'
 
 type Settings = Pick<Runtime, 'config' | 'nodes'>
 
-/** The cluster of services that are opened for all. With several it is none, so these reach no cluster's machines. */
+/** Returns the name of the only cluster. With several it returns '', so that shared services reach no cluster's machines. */
 export const nameOnlyCluster = ({ clusters }: Config): string => (clusters.length === 1 ? clusters[0]!.name : '')
 
 /** It uses the node names that were last read, because a cluster is also powered on while none of them answers. */

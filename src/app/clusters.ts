@@ -1,3 +1,12 @@
+/**
+ * Opens the Proxmox clients of all configured clusters, with the token that fits each use.
+ *
+ * The bot has only the read token, and workers have the acting one. Every node of a cluster serves the whole API, so
+ * the clients learn the addresses of all nodes and ask another when one fails.
+ *
+ * A node that is cut off from the majority (has no quorum) still answers, but with old data. Commands must not show
+ * that as the present state, while the watcher needs to see it. Hence the two kinds of read clients.
+ */
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'

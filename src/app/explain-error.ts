@@ -1,3 +1,9 @@
+/**
+ * Tells expected failures from bugs.
+ *
+ * An expected one, such as a token that Proxmox refuses or a Redis that is down, becomes an error whose text says what
+ * to do. Everything else is left to the caller, who logs it and shows only an id.
+ */
 import type { Config } from '../config.ts'
 import { Unavailable, UserError } from '../core/errors.ts'
 import { findWriteRefusal } from '../engine/store/write-probe.ts'
@@ -17,11 +23,13 @@ export function explainer(config: Config) {
   }
 }
 
+const unreachableRedis =
+  /Connection is closed|enableOfflineQueue|ECONNREFUSED|max retries per request|Command timed out/i
+const unreadyRedis = /^(?:LOADING|CLUSTERDOWN|TRYAGAIN) /
+
+/** Redis cannot be reached, is not ready, or refuses writes because it is a replica, is out of memory or cannot save. */
 const isRedisUnavailable = (error: unknown): boolean =>
   error instanceof Error &&
-  // Not reachable, or not writable: still loading, a replica, out of memory, or its disk fails.
-  (/Connection is closed|enableOfflineQueue|ECONNREFUSED|max retries per request|Command timed out/i.test(
-    error.message,
-  ) ||
+  (unreachableRedis.test(error.message) ||
     findWriteRefusal(error.message) !== undefined ||
-    /^(?:LOADING|CLUSTERDOWN|TRYAGAIN) /.test(error.message))
+    unreadyRedis.test(error.message))

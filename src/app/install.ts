@@ -1,4 +1,14 @@
-/** Serves answer files, with which Proxmox's installer sets up a host without a keyboard. */
+/**
+ * Serves answer files, with which Proxmox's installer sets up a host without a keyboard.
+ *
+ * `quorum medium pve4` prints the command that builds an installation medium with the URL of this listener. The
+ * installer boots from it, sends the machine's serial number and MAC addresses, and asks for its file. At the end it
+ * calls a second URL.
+ *
+ * The file makes the installer erase a disk, and contains the hash of root's password. So it is served only to the
+ * configured machine, only once, and only within the time (the window) that `node prepare` has opened. If the answer is
+ * lost after the window was used up, the file is not served again.
+ */
 import { X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { serveHttp } from '../chat/http/serve.ts'
@@ -25,7 +35,7 @@ const texts = { en: installEn, es: installEs }
 const listInstallableHosts = ({ hosts }: Config): InstallableHost[] =>
   hosts.filter((host): host is InstallableHost => host.install?.passwordHash !== undefined && host.mac !== undefined)
 
-/** Where installers find the listener: as it is written, or where it listens if that is one address. */
+/** Returns the URL for installers: the configured one, or else that of the listener unless it listens on all addresses. */
 export function installUrl({ http }: Config, port = http.install?.listen.port): string | undefined {
   if (!http.install) return undefined
   if (http.install.url !== undefined) return http.install.url
@@ -80,12 +90,12 @@ export async function openInstallListener(
   runtime: Runtime,
 ): Promise<{ url: string; close(): Promise<void> } | undefined> {
   const { config, log } = runtime
-  const at = config.http.install
-  if (!at || listInstallableHosts(config).length === 0) return undefined
+  const listener = config.http.install
+  if (!listener || listInstallableHosts(config).length === 0) return undefined
 
   const service = new AnswerFileService(runtime)
   const app = installListener({ ask: service.ask, installed: service.installed, log })
-  const server = await serveHttp(app, at.listen, config.http.tls)
+  const server = await serveHttp(app, listener.listen, config.http.tls)
   service.url = installUrl(config, server.port)
 
   const url = service.url ?? `port ${server.port}`
@@ -195,9 +205,15 @@ class AnswerFileService {
     )
   }
 
-  async #post({ name }: InstallableHost, { window }: State, what: string, message: Message, order = 0): Promise<void> {
+  async #post(
+    { name }: InstallableHost,
+    { window }: State,
+    cardName: string,
+    message: Message,
+    order = 0,
+  ): Promise<void> {
     const { target, language, until } = window
-    await this.#runtime.outbox.put({ key: `install-${name}-${until}-${what}`, target, language, message, order })
+    await this.#runtime.outbox.put({ key: `install-${name}-${until}-${cardName}`, target, language, message, order })
   }
 }
 

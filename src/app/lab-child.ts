@@ -1,3 +1,10 @@
+/**
+ * Runs the bot or the worker of `quorum lab` as a child process, and defines the messages that it exchanges with the
+ * lab.
+ *
+ * They are separate processes so that a person can kill one and watch its jobs go on, and so that a new build can
+ * restart both while the simulated cluster keeps its state.
+ */
 import { type ChildProcess, fork } from 'node:child_process'
 import { closeSync, openSync } from 'node:fs'
 import { join } from 'node:path'

@@ -16,10 +16,10 @@ export class RepeatedErrors {
 
   log(fields: object, text: string | undefined, write: (fields: object) => void): void {
     const key = identifyError(fields, text)
-    const known = key === undefined ? undefined : this.#repeatsByKey.get(key)
-    if (known) {
-      known.count += 1
-      known.writeNewest = (count) => write({ ...fields, repeats: count })
+    const repeats = key === undefined ? undefined : this.#repeatsByKey.get(key)
+    if (repeats) {
+      repeats.count += 1
+      repeats.writeNewest = (count) => write({ ...fields, repeats: count })
       return
     }
 

@@ -1,3 +1,9 @@
+/**
+ * Tells people when records have disappeared from Redis or were replaced by older copies.
+ *
+ * A signature proves that a record is genuine, but not that it is the newest, and a deleted record has none. The
+ * monitor of `RecordCrypto` finds such losses. This file asks it every two seconds and reports what it has found.
+ */
 import { randomUUID } from 'node:crypto'
 import { pause } from '../core/pause.ts'
 import type { LostRecord, RecordKind } from '../engine/store/record-monitor.ts'
@@ -6,7 +12,7 @@ import { type Runtime, strings } from './runtime.ts'
 
 const checkIntervalMs = 2000
 /** Every process may notice the same loss. Within this time, each kind of record is posted once. */
-const noticeEverySeconds = 600
+const noticeIntervalSeconds = 600
 
 /** Reports records that Redis has lost, in the log, the audit trail and the channels. Returns the function that stops it. */
 export function watchForLostRecords(runtime: Runtime): () => void {
@@ -38,7 +44,7 @@ async function writeAudit(lost: LostRecord[], { audit }: Runtime): Promise<void>
 async function postNotice(lost: LostRecord[], runtime: Runtime): Promise<void> {
   const kinds: RecordKind[] = []
   for (const kind of new Set(lost.map((record) => record.kind))) {
-    if (await runtime.audit.log.first(`lost-${kind}`, noticeEverySeconds)) kinds.push(kind)
+    if (await runtime.audit.log.first(`lost-${kind}`, noticeIntervalSeconds)) kinds.push(kind)
   }
   if (kinds.length === 0) return
 

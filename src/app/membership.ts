@@ -1,3 +1,8 @@
+/**
+ * Answers which groups a person is in, so that quorum.yaml can give a role to a group such as `web:*`.
+ *
+ * Each chat platform knows only its own people, so the answers of all sources are joined.
+ */
 import type { Membership } from '../core/roles.ts'
 
 /** In the lab, every web user with another name is a student. */

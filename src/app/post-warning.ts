@@ -8,11 +8,11 @@ const labChannels = [{ post: ['web:general'], language: 'en' }] as const
 export async function postWarning(
   { config, outbox, labTime }: Runtime,
   key: string,
-  wordsIn: (language: Language) => { title: string; text: string },
+  textIn: (language: Language) => { title: string; text: string },
 ): Promise<void> {
   const channels = config.channels.length === 0 && labTime ? labChannels : config.channels
   for (const { post, language } of channels) {
-    const message = { ...wordsIn(language ?? 'en'), state: 'warning' as const }
+    const message = { ...textIn(language ?? 'en'), state: 'warning' as const }
     for (const target of post) await outbox.put({ key: `${key}-${target}`, target, message, order: CardStage.final })
   }
 }

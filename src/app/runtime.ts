@@ -1,3 +1,14 @@
+/**
+ * Builds the `Runtime`: the connections, stores and settings that every bot and worker needs.
+ *
+ * The processes share no memory. They exchange lines, jobs and cards (the chat messages that Quorum edits as work goes
+ * on) through Redis, and sign what they store with the installation's key, so that write access to Redis is not enough
+ * to forge a job.
+ *
+ * A start has two steps. `connectRuntime` does not wait for Redis, so that the process can raise an alarm if Redis is
+ * down. `loadStore` then waits for it and migrates its data. Each student of a class gets a runtime too, from
+ * `createRuntime`.
+ */
 import { randomBytes, randomUUID } from 'node:crypto'
 import { readdirSync } from 'node:fs'
 import { basename, join } from 'node:path'
@@ -79,9 +90,9 @@ export interface Runtime {
   config: Config
   log: Logger
   recordCrypto: RecordCrypto
-  /** Commands wait until Redis is back: for queues and background work. */
+  /** Redis commands on it wait until Redis is back: for queues and background work. */
   queueRedis: Redis
-  /** Commands fail at once while Redis is away: for requests that a person waits for. */
+  /** Redis commands on it fail at once while Redis is away: for requests that a person waits for. */
   requestRedis: Redis
   subscriber: Redis
   prefix: string
@@ -163,7 +174,7 @@ export async function loadStore(runtime: Runtime, { labTime, key, environment }:
   // This read waits for Redis, so that no stored job is refused because its requester's role is not known yet.
   runtime.team.use(await openTeamStore({ ...runtime, redis: queueRedis }).read())
 
-  // A restart of Redis is dated by the first call after it.
+  // A loss of data is dated by the first read after it, so that read is made at each reconnect.
   queueRedis.on('ready', () => readLossTime(queueRedis, prefix).catch(onError))
   await readLossTime(queueRedis, prefix).catch(onError)
   showPresence(subscriber, prefix)
@@ -178,7 +189,7 @@ export function createRuntime(
   const { log, catalogue, queueRedis, requestRedis, subscriber } = resources
   const { prefix } = config.redis
 
-  // The stores need the seal, which reports to the audit trail, which names the people of the team.
+  // The team is created before its stores, which need `recordCrypto`, which needs the audit trail, which needs the team.
   const team = new Team(config, { read: () => teamReader.read(), update: (change) => teamWriter.update(change) })
   const access = new Access(config.roles, config.people, options.membership, {
     team,

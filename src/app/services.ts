@@ -1,5 +1,9 @@
-/** Lists all that commands and workers may use beyond Proxmox. Core passes these on without knowing their types. */
-
+/**
+ * Declares what commands and jobs may use beyond Proxmox, as far as it belongs to no feature.
+ *
+ * Core passes these services on but may not import their types, so its interfaces are empty and are filled by
+ * declaration merging. Each feature adds its own members in the same way, in ./features.
+ */
 import type { ChatAccount } from '../cluster/access/find-colleague.ts'
 import type { Team } from '../cluster/access/team.ts'
 import type { Expiry } from '../cluster/guests/expiry/expiry.ts'

@@ -1,4 +1,9 @@
-/** Migrates the data in Redis when a process starts, and reports the records that cannot be read. */
+/**
+ * Migrates the data in Redis when a process starts, and reports the records that cannot be read.
+ *
+ * Each record is checked against its schema when it is read. One that fails, for example because another version of
+ * Quorum wrote it, is skipped, so that it does not stop the work on all others.
+ */
 import { interpolate } from '../core/language.ts'
 import { openStore } from '../engine/store/open-store.ts'
 import type { UnreadableRecord } from '../engine/store/records.ts'
@@ -17,7 +22,7 @@ const texts = {
 }
 
 /** Each kind is posted once in this time, whatever the number of records and processes. */
-const noticeEverySeconds = 24 * 3600
+const noticeIntervalSeconds = 24 * 3600
 
 /** Reports records that cannot be read: each once in the log, and its kind in the audit trail and the channels. */
 export class UnreadableRecords {
@@ -35,7 +40,7 @@ export class UnreadableRecords {
 
 async function announce(kind: string, runtime: Runtime): Promise<void> {
   const result = `${kind.replaceAll(' ', '-')}-unreadable`
-  if (!(await runtime.audit.log.first(result, noticeEverySeconds))) return
+  if (!(await runtime.audit.log.first(result, noticeIntervalSeconds))) return
 
   await runtime.audit.log.append({ kind: 'lost', result })
   await postWarning(runtime, `${result}-${Date.now()}`, (language) => ({

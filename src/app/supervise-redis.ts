@@ -1,3 +1,9 @@
+/**
+ * Starts the private Redis of a data folder, and starts it again whenever it has ended.
+ *
+ * `quorum start` without REDIS_URL and `quorum class` run a Redis server of their own. No service manager knows of that
+ * server, so nothing else would bring it back after a crash.
+ */
 import { statfs } from 'node:fs/promises'
 import { bestEffort } from '../core/observed.ts'
 import { pause } from '../core/pause.ts'
@@ -14,7 +20,6 @@ const checkIntervalMs = 1000
 const fullBelowBytes = 1024 * 1024
 
 /**
- * Starts the private Redis of a data folder, and starts it again whenever it has ended: no service manager knows of it.
  * On a full disk even the first start is repeated, so that Quorum runs and can tell people.
  * @throws NoPrivateRedis if the first start fails for another reason
  */

@@ -1,4 +1,9 @@
-/** The team is the people and roles that admins add in the chat. They are stored in Redis, and extend those of quorum.yaml. */
+/**
+ * Connects the team, the people and roles that admins add in the chat with `team add`, to the configuration.
+ *
+ * The team is stored in Redis and extends quorum.yaml. It changes while the process runs, so `withTeam` merges the two
+ * at each read. To add somebody by name, the bot looks up their account in Slack or Discord.
+ */
 import { withTimeLimit } from '../chat/time-limit.ts'
 import type { ChatAccount } from '../cluster/access/find-colleague.ts'
 import type { Team, TeamStore } from '../cluster/access/team.ts'

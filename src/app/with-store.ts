@@ -1,4 +1,9 @@
-/** Opens Quorum's stored data for `quorum backup` and `quorum restore`. */
+/**
+ * Opens Quorum's stored data for `quorum backup` and `quorum restore`.
+ *
+ * They cannot use a runtime like the bot's, which migrates the data as it starts: a backup must save what is there,
+ * unchanged.
+ */
 import { loadConfig, readEnvironment } from '../config.ts'
 import type { Language } from '../core/language.ts'
 import type { StoreLocation } from '../engine/store/backup.ts'

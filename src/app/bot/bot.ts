@@ -1,3 +1,12 @@
+/**
+ * The bot process, which receives lines and clicks from the chats, answers them, and delivers cards.
+ *
+ * It has the chat tokens, but no token that changes a cluster. A change becomes a job in Redis, which a worker runs.
+ *
+ * Both directions go through queues in Redis, so that a restart loses neither a stored line nor a card. The chats put
+ * what they receive into the inbox, and the router passes it on to the commands or to a student's lab. Every process
+ * puts its cards into the outbox, from which one sender for each platform posts or edits them.
+ */
 import { join } from 'node:path'
 import { HostMeasurer } from '../../cluster/nodes/host-measurements.ts'
 import { answerMembership } from '../../cluster/nodes/membership/membership-facts.ts'
@@ -66,10 +75,6 @@ interface BotOptions {
   lessons?: Host['lessons']
 }
 
-/**
- * The bot process: receives messages from the chats, answers them, and delivers cards. It has no token that changes a
- * cluster.
- */
 export async function startBot(options: BotOptions): Promise<Running> {
   const { config, environment, key, classKeys, tempo = 1, lab = false } = options
   // What was started last is closed first.
@@ -80,8 +85,12 @@ export async function startBot(options: BotOptions): Promise<Running> {
   const { queueRedis, requestRedis, prefix, recordCrypto, access, log } = runtime
   closers.push(() => runtime.close())
 
-  const held = new HeldMessages()
-  const alarm = new StoreAlarm(runtime, { ...options, role: 'bot', listDeliveries: deliverToChats(runtime, held) })
+  const heldMessages = new HeldMessages()
+  const alarm = new StoreAlarm(runtime, {
+    ...options,
+    role: 'bot',
+    listDeliveries: deliverToChats(runtime, heldMessages),
+  })
   // The chats connect only when Redis answers.
   await alarm.startAndLoadStore()
 
@@ -126,7 +135,7 @@ export async function startBot(options: BotOptions): Promise<Running> {
 
   const ends = readEnds(runtime, environment.dataDir)
   closers.push(() => ends.close())
-  // Otherwise a change that another host has made could be made again.
+  // No line is handled before the ended orders are known, or a change that another host has made could be made again.
   await ends.catchUp()
 
   const services = dispatchServices({
@@ -165,8 +174,8 @@ export async function startBot(options: BotOptions): Promise<Running> {
   const deliver = (sender: ChatSender): void => {
     const { cards, outbox } = runtime
     const present = (card: StoredCard): Message => presentCard(card, sender.platform, services)
-    const followed = extensions.wrapSender(registry?.chats.follow(sender) ?? sender)
-    const worker = startDelivery({ ...queues, cards, outbox, sender: followed, present, tempo, log })
+    const wrapped = extensions.wrapSender(registry?.chats.follow(sender) ?? sender)
+    const worker = startDelivery({ ...queues, cards, outbox, sender: wrapped, present, tempo, log })
     closers.push(() => worker.close(true))
   }
 
@@ -180,7 +189,7 @@ export async function startBot(options: BotOptions): Promise<Running> {
     onLabReset: (language) => cleanUpAfterLabReset(context, language),
     ends,
     deliver,
-    held,
+    held: heldMessages,
     lab,
     registry,
     classKeys,
@@ -195,7 +204,7 @@ export async function startBot(options: BotOptions): Promise<Running> {
 
   const slack = slackClients && (await openSlack({ ...chat, clients: slackClients, tempo }))
   if (slack) closers.push(() => slack.close())
-  const discord = discordAccess && (await openDiscord({ ...chat, readers, preferences, known: discordAccess }))
+  const discord = discordAccess && (await openDiscord({ ...chat, readers, preferences, account: discordAccess }))
   if (discord) closers.push(() => discord.close())
 
   const features = startFeaturesInBot({ ...context, isStoreWritable: () => alarm.outageState === 'none' })

@@ -1,3 +1,9 @@
+/**
+ * Starts the bot of `quorum class`, with a web chat and the course and nothing else.
+ *
+ * It reads no quorum.yaml and has no cluster of its own, so a teacher needs no Proxmox. There is no worker process
+ * either: each student's simulated cluster brings its worker along, inside this process.
+ */
 import { createHmac } from 'node:crypto'
 import { type Config, type Environment, loadConfig, loadKey } from '../../config.ts'
 import { type ClassKeys, teacherIdentity } from '../classroom/admission.ts'
@@ -14,7 +20,6 @@ interface ClassOptions {
   lessons: Host['lessons']
 }
 
-/** Starts the bot of `quorum class`, with a web chat and the course and nothing else. It reads no quorum.yaml and has no cluster of its own. */
 export async function startClass({
   environment,
   listen,

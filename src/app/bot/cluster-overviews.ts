@@ -1,3 +1,10 @@
+/**
+ * Reads what the side panel of the web chat shows of real clusters: nodes, guests, storages, running tasks and quorum
+ * (whether the nodes that see each other have a majority of the votes).
+ *
+ * Proxmox is asked only while somebody with a role looks, and all who look share one read. Each person's view is cut
+ * from that read afterwards: somebody whose role is limited to resource pools gets only the guests of those pools.
+ */
 import { withTimeLimit } from '../../chat/time-limit.ts'
 import type { ClusterOverview, PanelGuest, PanelGuests, PanelNode, PanelQuorum } from '../../chat/web/page/wire.ts'
 import { computeQuorum, parseQdevice } from '../../cluster/hosts/quorum.ts'
@@ -27,7 +34,6 @@ interface OverviewOptions {
   now(): number
 }
 
-/** What the web chat's panel shows of real clusters. Proxmox is asked only while somebody with a role looks. */
 export class ClusterOverviews {
   readonly #options: OverviewOptions
   readonly #reads = new Map<string, { snapshot: Promise<Snapshot | undefined>; expiresAtMs: number }>()
@@ -53,14 +59,14 @@ export class ClusterOverviews {
 
     const snapshot = await this.#readShared(name)
     if (!snapshot) return { kind: 'unreachable', name }
-    return seesWholeCluster ? describeWhole(name, snapshot) : describePools(name, snapshot.resources, pools)
+    return seesWholeCluster ? describeCluster(name, snapshot) : describePools(name, snapshot.resources, pools)
   }
 
   /** Reads the cluster once for everybody who asks. A cluster that does not answer gives no snapshot. */
   #readShared(name: string): Promise<Snapshot | undefined> {
     const { clusters, now } = this.#options
-    const known = this.#reads.get(name)
-    if (known && now() < known.expiresAtMs) return known.snapshot
+    const cached = this.#reads.get(name)
+    if (cached && now() < cached.expiresAtMs) return cached.snapshot
 
     const snapshot = bestEffort(
       withTimeLimit(readTimeoutMs, readSnapshot(clusters.get(name))),
@@ -101,7 +107,7 @@ async function readQuorum(proxmox: Proxmox): Promise<PanelQuorum> {
   return { state, votes: { present, expected } }
 }
 
-function describeWhole(name: string, { resources, quorum, tasks }: Snapshot): ClusterOverview {
+function describeCluster(name: string, { resources, quorum, tasks }: Snapshot): ClusterOverview {
   const nodes = resources.nodes.map((node) => describeNode(node, resources))
   const runningTasks = tasks
     ?.filter(({ endtime }) => endtime === undefined)

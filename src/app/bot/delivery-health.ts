@@ -1,4 +1,9 @@
-/** Runs a `DeliveryMonitor` for each chat platform, and words its result for `/readyz`. */
+/**
+ * Reports in `/readyz` whether cards still reach Slack and Discord.
+ *
+ * A bot can be connected and deliver nothing, and it cannot say so in the chat. One `DeliveryMonitor` for each platform
+ * watches the outbox for that.
+ */
 import { repeat } from '../../core/repeat.ts'
 import { DeliveryMonitor } from '../../engine/messaging/delivery-monitor.ts'
 import type { Runtime } from '../runtime.ts'

@@ -1,4 +1,10 @@
-/** Connects the bot process to Discord, and keeps trying while Discord does not answer. */
+/**
+ * Connects the bot process to Discord, and keeps trying while Discord does not answer.
+ *
+ * An outage of Discord must not take the other chats with it, so the bot starts without a connection after ten seconds.
+ * Discord offers only slash commands that were registered with it. That is retried separately, and `/readyz` names the
+ * servers where it has failed.
+ */
 import { argumentHelp } from '../../chat/discord/argument-help.ts'
 import type { DiscordConnection } from '../../chat/discord/discord.ts'
 import type { Config } from '../../config.ts'
@@ -33,8 +39,8 @@ export async function openDiscordMembership({ chat }: Config, { log }: Runtime) 
 export const discordPermissions = async (access: Discord['access']) =>
   (await import('../../chat/discord/permissions.ts')).lookAtPermissions(access)
 
-const firstWaitMs = 1000
-const maxWaitMs = 300_000
+const minRetryDelayMs = 1000
+const maxRetryDelayMs = 300_000
 /** The bot starts without Discord if it does not connect within this time, and keeps trying. */
 const startTimeoutMs = 10_000
 
@@ -48,7 +54,7 @@ interface Parts {
   deliver: (sender: ChatSender) => void
   note: DialogNoteForm
   lab: boolean
-  known: Discord
+  account: Discord
   router: Router
 }
 
@@ -62,7 +68,7 @@ export async function openDiscord(
   let unregisteredServers: string[] = []
 
   const keepRegistering = async (connection: DiscordConnection, onFirstTry: () => void): Promise<void> => {
-    for (let waitMs = firstWaitMs; !closing.signal.aborted; waitMs = Math.min(waitMs * 2, maxWaitMs)) {
+    for (let waitMs = minRetryDelayMs; !closing.signal.aborted; waitMs = Math.min(waitMs * 2, maxRetryDelayMs)) {
       unregisteredServers = (await connection.register()).failed
       onFirstTry()
       if (unregisteredServers.length === 0) return
@@ -71,7 +77,7 @@ export async function openDiscord(
   }
 
   const keepConnecting = async (onFirstTry: () => void) => {
-    for (let waitMs = firstWaitMs; !closing.signal.aborted; waitMs = Math.min(waitMs * 2, maxWaitMs)) {
+    for (let waitMs = minRetryDelayMs; !closing.signal.aborted; waitMs = Math.min(waitMs * 2, maxRetryDelayMs)) {
       try {
         discord = await connect(parts)
         if (closing.signal.aborted) return discord.close()
@@ -101,7 +107,7 @@ export async function openDiscord(
 }
 
 async function connect(parts: Parts): Promise<DiscordConnection> {
-  const { inbox, runtime, readers, preferences, known, note } = parts
+  const { inbox, runtime, readers, preferences, account, note } = parts
   const { connectDiscord } = await import('../../chat/discord/discord.ts')
   const { catalogue, access, recordCrypto, cards, log } = runtime
 
@@ -115,8 +121,8 @@ async function connect(parts: Parts): Promise<DiscordConnection> {
   })
 
   return connectDiscord({
-    ...known.access,
-    membership: known.membership,
+    ...account.access,
+    membership: account.membership,
     inbox,
     catalogue,
     clusters,

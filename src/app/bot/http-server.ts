@@ -1,3 +1,10 @@
+/**
+ * Opens the bot's two HTTP listeners, apart from that of the web chat.
+ *
+ * The public one serves `/healthz`, Slack's events, the webhooks of features, and the one-time pages on which people
+ * enter a secret. The monitoring one serves `/readyz` and `/metrics`, which name clusters and channels and so are not
+ * for everybody. The public listener serves those too only if nothing suggests that another machine can reach it.
+ */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { HttpBindings } from '@hono/node-server'
 import { RESPONSE_ALREADY_SENT } from '@hono/node-server/utils/response'
@@ -28,14 +35,13 @@ interface Parts {
   discord: { connected(): boolean; troubles(): string[] } | undefined
 }
 
-interface Opened {
+interface Listeners {
   /** Absent if the port is taken. */
   urls: { http?: string; monitoring?: string }
   close(): Promise<void>
 }
 
-/** Opens the listener for other programs and one-time links, and the one for operators. */
-export async function openHttpServer(parts: Parts): Promise<Opened> {
+export async function openHttpServer(parts: Parts): Promise<Listeners> {
   const { log, config } = parts.runtime
   const { listen, tls, monitoring } = config.http
 
@@ -49,20 +55,21 @@ export async function openHttpServer(parts: Parts): Promise<Opened> {
   }
 
   // A second bot on the same machine works without these listeners.
-  const warnAndGoOn = (error: Error) => void log.warn({ error: error.message }, 'an HTTP listener could not be opened')
+  const warnAndContinue = (error: Error) =>
+    void log.warn({ error: error.message }, 'an HTTP listener could not be opened')
 
   const platforms = (['slack', 'discord'] as const).filter((platform) => parts[platform] !== undefined)
   const delivery = monitorDelivery(parts.runtime, platforms)
   servers.push(delivery)
 
-  const operatorPages = monitoringApp(parts, delivery)
-  const publicPages = publicApp(parts)
+  const operatorPages = createMonitoringApp(parts, delivery)
+  const publicPages = createPublicApp(parts)
   if (isOnlyLocal(parts)) publicPages.route('/', forLocalRequests(operatorPages))
   const http = open(publicPages, listen, 'health and links', tls)
   const urls = {
     // Slack sends its events to this port, so the bot cannot work without it.
-    http: await (parts.slack?.requests ? http : http.catch(warnAndGoOn)),
-    monitoring: await open(operatorPages, monitoring.listen, 'monitoring').catch(warnAndGoOn),
+    http: await (parts.slack?.requests ? http : http.catch(warnAndContinue)),
+    monitoring: await open(operatorPages, monitoring.listen, 'monitoring').catch(warnAndContinue),
   }
 
   return {
@@ -79,7 +86,7 @@ function isOnlyLocal({ runtime, slack, features }: Parts): boolean {
   return isLoopback(http.listen.host) && !hasPublicUrl && !hasWebhook
 }
 
-function publicApp({ runtime, slack, features }: Parts): Hono {
+function createPublicApp({ runtime, slack, features }: Parts): Hono {
   const { http } = runtime.config
   const app = new Hono()
   app.get('/healthz', (c) => c.json({ ok: true }))
@@ -105,7 +112,10 @@ function publicApp({ runtime, slack, features }: Parts): Hono {
 
 const unlessEmpty = (lines: string[] = []): string[] | undefined => (lines.length > 0 ? lines : undefined)
 
-function monitoringApp({ runtime, jobs, alarm, slack, discord, features }: Parts, delivery: DeliveryHealth): Hono {
+function createMonitoringApp(
+  { runtime, jobs, alarm, slack, discord, features }: Parts,
+  delivery: DeliveryHealth,
+): Hono {
   const parts = () => ({
     slack: slack?.connected(),
     slackTroubles: unlessEmpty(slack?.troubles()),

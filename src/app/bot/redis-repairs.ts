@@ -1,4 +1,10 @@
-/** Tells the channels that the file of the private Redis was repaired, at the start or when the server was started again. */
+/**
+ * Tells the channels that the file of the private Redis was repaired.
+ *
+ * Redis appends every write to a file, whose end a power cut can damage. Quorum cuts off that end to start its Redis,
+ * which may lose the last writes. No message can be stored before Redis runs, so the repair is announced afterwards, by
+ * this loop.
+ */
 import { resolve } from 'node:path'
 import { interpolate } from '../../core/language.ts'
 import { repeat } from '../../core/repeat.ts'

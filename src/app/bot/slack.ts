@@ -1,3 +1,9 @@
+/**
+ * Connects the bot process to Slack, in two steps.
+ *
+ * The API clients are opened early, because roles can depend on Slack's user groups and stored lines are handled as
+ * soon as the inbox starts. The connection that receives events is opened later, once there is an inbox to put them in.
+ */
 import type { Config } from '../../config.ts'
 import { steadyNow } from '../../core/time.ts'
 import { type ChatSender, deliveryErrors } from '../../engine/messaging/delivery.ts'

@@ -1,4 +1,9 @@
-/** The bot's part of the alarm: channels and direct messages. Its clients need neither Redis nor a socket to the platform. */
+/**
+ * The bot's part of the alarm that Redis takes no writes: messages to channels and to the person on call.
+ *
+ * The outbox is in Redis, so these are posted directly, by clients that need neither Redis nor a socket to the
+ * platform. The web chat keeps its messages in Redis too, so there they are held in memory until they can be stored.
+ */
 import type { ShownCard } from '../../chat/cards.ts'
 import type { Language } from '../../core/language.ts'
 import type { Target } from '../../core/message.ts'
@@ -12,7 +17,7 @@ import type { Runtime } from '../runtime.ts'
 import type { Announcement, Delivery, ListDeliveries } from '../store-alarm/announcer.ts'
 import { openSlackClients } from './slack.ts'
 
-/** Any bot but the first waits between one and two of these, and then finds the message of a faster bot in the channel. */
+/** A standby bot waits once to twice this long, so that it finds the message of a faster bot instead of posting it again. */
 const standbyDelayMs = 8000
 
 interface Poster {
@@ -24,7 +29,7 @@ export function deliverToChats(runtime: Runtime, held: HeldMessages): ListDelive
   const posters = new Map<string, Promise<Poster>>()
 
   return (announcement) =>
-    [...listReaders(runtime, announcement)].map(([target, language]): Delivery => {
+    [...listRecipients(runtime, announcement)].map(([target, language]): Delivery => {
       const key = `store-${runtime.recordCrypto.name([announcement.id, target])}`
       const message = announcement.messageIn(language)
       const platform = platformOf(target)
@@ -48,15 +53,15 @@ export function deliverToChats(runtime: Runtime, held: HeldMessages): ListDelive
     })
 }
 
-function listReaders({ config }: Runtime, { cluster, contacts }: Announcement): Map<Target, Language> {
+function listRecipients({ config }: Runtime, { cluster, contacts }: Announcement): Map<Target, Language> {
   const { languageOf } = describeChannels(config)
   const channels = config.channels.length === 0 ? ['web:general'] : listClusterChannels(config, cluster)
 
-  const readers = new Map<Target, Language>(channels.map((target) => [target, languageOf(target) ?? 'en']))
+  const recipients = new Map<Target, Language>(channels.map((target) => [target, languageOf(target) ?? 'en']))
   for (const { accounts, language } of contacts) {
-    for (const account of accounts) readers.set(account, language)
+    for (const account of accounts) recipients.set(account, language)
   }
-  return readers
+  return recipients
 }
 
 /** The SDKs take long to load, so each is imported only where its platform is configured. */

@@ -1,3 +1,9 @@
+/**
+ * Tells somebody else when Slack or Discord refuses an alert.
+ *
+ * If the bot was never invited to `#ops`, for example, every alert for that channel is refused, and its readers take
+ * the silence for good news. So admins get a direct message with the remedy, and the other channels get a warning.
+ */
 import { isAnswer } from '../../chat/cards.ts'
 import { type Card, CardStage } from '../../core/cards/outbox.ts'
 import { type Bilingual, interpolate, type Language } from '../../core/language.ts'
@@ -37,7 +43,7 @@ const strings: Bilingual<typeof en> = {
   },
 }
 
-/** Makes a carrier report the alerts that their channel or recipient refuses. */
+/** Makes a sender report the alerts that their channel or recipient refuses. */
 export const reportingUndelivered = (sender: ChatSender, runtime: Runtime): ChatSender =>
   Object.assign(sender, { onRefused: (card: Card, reason: string) => reportUndelivered(card, reason, runtime) })
 
@@ -75,7 +81,7 @@ async function reportUndelivered(card: Card, reason: string, runtime: Runtime): 
   }
 
   const isOther = (target: Target): boolean => target !== card.target
-  for (const admin of adminsOf(card, runtime).filter(isOther)) {
+  for (const admin of listReachableAdmins(card, runtime).filter(isOther)) {
     await warn(admin, access.person(admin)?.language ?? card.language ?? 'en', 'forwarded', card.key)
   }
 
@@ -86,7 +92,7 @@ async function reportUndelivered(card: Card, reason: string, runtime: Runtime): 
 }
 
 /** The admins who can get a direct message and may see every cluster. The members of groups are not known. */
-function adminsOf({ target }: Card, { config, access }: Runtime): Identity[] {
+function listReachableAdmins({ target }: Card, { config, access }: Runtime): Identity[] {
   return access
     .whoMay('admin', { channel: target, everything: true })
     .flatMap((who) => config.people.find(({ name }) => name === who)?.ids ?? [who])

@@ -1,3 +1,10 @@
+/**
+ * Connects Quorum's own web chat to the bot process.
+ *
+ * The server in chat/web may import neither Redis nor Proxmox. It is given functions (`WebPorts`) for all that it
+ * needs: the inbox, the history of each channel, sign-in, who may read what, and completion. With the course switched
+ * on, classroom/web-ports.ts wraps these to keep the students' channels private.
+ */
 import { randomBytes, randomUUID } from 'node:crypto'
 import { type HttpServer, serveHttp } from '../../chat/http/serve.ts'
 import { webSender } from '../../chat/web/sender.ts'
@@ -27,6 +34,8 @@ import type { Runtime } from '../runtime.ts'
 import { ClusterOverviews } from './cluster-overviews.ts'
 
 const storeHeldIntervalMs = 1000
+const maxExtraPorts = 20
+const maxCompletions = 20
 
 /** Serves the web chat and delivers cards there. Undefined if it is not configured. */
 export async function openWeb(parts: {
@@ -55,7 +64,7 @@ export async function openWeb(parts: {
   const url = `http://${at.host}:${server.port}`
   runtime.log.info({ url }, 'web chat')
 
-  // The held messages themselves report that Redis refuses them.
+  // Errors are ignored here, because the held messages are the very notices that Redis refuses writes.
   const closing = new AbortController()
   void repeat(() => channels.storeHeld(), {
     intervalMs: storeHeldIntervalMs,
@@ -94,12 +103,12 @@ export const openSignIn = (
 
 function openChat(parts: Parameters<typeof openWeb>[0]): ReturnType<typeof webChat> {
   const { registry, classKeys } = parts
-  const ports = portsOf(parts)
+  const ports = createPorts(parts)
   if (!registry) return webChat(ports)
   return webChat(classKeys ? withJoining(ports, registry, classKeys) : withCourse(ports, registry))
 }
 
-function portsOf({
+function createPorts({
   config,
   environment,
   runtime,
@@ -120,7 +129,7 @@ function portsOf({
     inbox,
     channels,
     listHeld: (channel) => held.list().filter((message) => message.channel === channel),
-    listChannels: async () => withConfigured(config, await channels.list()),
+    listChannels: async () => addConfiguredChannels(config, await channels.list()),
     mayRead: async (identity, channel) => {
       const target = `web:${channel}`
       const place = { cluster: clusterOf(target), channel: target }
@@ -133,7 +142,7 @@ function portsOf({
       const stored = await cards.get(card)
       return stored?.target.startsWith('web:') ? stored.target.slice('web:'.length) : undefined
     },
-    complete: completer({ runtime, config, readers, services }),
+    complete: createCompleter({ runtime, config, readers, services }),
     listClusters: (identity, channel) => overviews.list(identity, `web:${channel}`),
     labControl: environment.labControl,
     labIsChanging: (locales) => runtime.labLanguage?.noteBrowser(locales),
@@ -148,7 +157,7 @@ function portsOf({
 }
 
 /** Adds the configured channels in which nothing was posted yet. */
-function withConfigured(config: Config, used: { name: string; at: string }[]): { name: string; at?: string }[] {
+function addConfiguredChannels(config: Config, used: { name: string; at: string }[]): { name: string; at?: string }[] {
   const posts = config.channels.flatMap(({ post }) => post).filter((target) => target.startsWith('web:'))
   const configured = ['general', ...posts.map((target) => target.slice('web:'.length))]
   const unused = new Set(configured.filter((channel) => !used.some(({ name }) => name === channel)))
@@ -165,14 +174,14 @@ async function listenFrom(
     try {
       return await serveHttp(app, { host: at.host, port })
     } catch (error) {
-      const taken = (error as NodeJS.ErrnoException).code === 'EADDRINUSE'
-      if (!taken || !tryNext || port >= at.port + 20) throw error
+      const isTaken = (error as NodeJS.ErrnoException).code === 'EADDRINUSE'
+      if (!isTaken || !tryNext || port >= at.port + maxExtraPorts) throw error
     }
   }
 }
 
 /** Completes a line with the commands that this person may run, and with names from the cluster. */
-function completer({
+function createCompleter({
   runtime,
   config,
   readers,
@@ -186,26 +195,26 @@ function completer({
   const preferences = new RedisPreferences(runtime.requestRedis, runtime.prefix, runtime.access)
   const cached = withCompletionCache(readers)
   const channels = describeChannels(config)
-  return async (ask: { identity: string; channel: string; text: string; locales: string[] }) => {
-    const cluster = channels.clusterOf(ask.channel) ?? (readers.names.length === 1 ? readers.names[0] : undefined)
-    const place = { cluster, channel: ask.channel }
-    const role = await runtime.access.roleOf(ask.identity, place)
-    const pools = isRoleAtLeast(role, 'viewer') ? [] : await runtime.access.poolsOf(ask.identity, place, 'viewer')
-    const poolRole = await runtime.access.roleOf(ask.identity, { ...place, pools })
+  return async (request: { identity: string; channel: string; text: string; locales: string[] }) => {
+    const cluster = channels.clusterOf(request.channel) ?? (readers.names.length === 1 ? readers.names[0] : undefined)
+    const place = { cluster, channel: request.channel }
+    const role = await runtime.access.roleOf(request.identity, place)
+    const pools = isRoleAtLeast(role, 'viewer') ? [] : await runtime.access.poolsOf(request.identity, place, 'viewer')
+    const poolRole = await runtime.access.roleOf(request.identity, { ...place, pools })
     const proxmox = cluster === undefined ? undefined : cached.get(cluster)
     const language =
-      (await preferences.language(ask.identity)) ??
-      runtime.access.person(ask.identity)?.language ??
-      pickLanguage(...ask.locales) ??
-      channels.languageOf(ask.channel) ??
+      (await preferences.language(request.identity)) ??
+      runtime.access.person(request.identity)?.language ??
+      pickLanguage(...request.locales) ??
+      channels.languageOf(request.channel) ??
       'en'
-    return complete(ask.text, runtime.catalogue, {
+    return complete(request.text, runtime.catalogue, {
       language,
       cluster,
       lists: isRoleAtLeast(role, 'viewer') ? services : undefined,
       proxmox: proxmox && (pools.length > 0 ? limitToPools(proxmox, pools) : proxmox),
       may: ({ command }) => isRoleAtLeast(command.pools === undefined ? role : poolRole, command.role),
-      limit: 20,
+      limit: maxCompletions,
     })
   }
 }

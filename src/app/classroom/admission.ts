@@ -1,3 +1,10 @@
+/**
+ * Decides who gets into the web chat of `quorum class`, where nobody has an account.
+ *
+ * The teacher shows one PIN to the room. A student enters it with their name, and gets a random identity and a personal
+ * PIN of eight digits, with which they can return from another browser. The teacher's link has a long key in place of a
+ * PIN.
+ */
 import { randomBytes, randomInt } from 'node:crypto'
 import type { Admission, Applicant } from '../../chat/web/join.ts'
 import type { Registry } from './registry.ts'

@@ -1,3 +1,4 @@
+/** Answers and refusals that the class gives by itself, without starting a student's lab. */
 import { CardStage } from '../../core/cards/outbox.ts'
 import type { Language, Values } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
@@ -12,12 +13,12 @@ export const groupOf = (line: string, { catalogue }: DispatchServices): string =
 
 /** Answers a line where it was typed, to its author alone. */
 export async function answerLine(
-  said: TypedLine,
+  typed: TypedLine,
   services: DispatchServices,
   write: (language: Language) => Message,
 ): Promise<void> {
-  const { language } = await readLocaleForLine(said, services)
-  const card = { key: answerCardKey(said, services), target: said.target, onlyTo: said.identity, language }
+  const { language } = await readLocaleForLine(typed, services)
+  const card = { key: answerCardKey(typed, services), target: typed.target, onlyTo: typed.identity, language }
   await services.outbox.put({ ...card, message: write(language), order: CardStage.waiting })
 }
 

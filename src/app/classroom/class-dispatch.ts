@@ -1,3 +1,10 @@
+/**
+ * Takes the lines and clicks of the class: a teacher's go to the `class` commands, and a student's to their own lab.
+ *
+ * A student types the same commands as an operator. They run in an ordinary `Dispatch`, but with the services of that
+ * student's simulated cluster. The first `learn` line enrolls a student. `doctor` is refused, because it would inspect
+ * the machine and the Redis of the real installation.
+ */
 import { CardStage } from '../../core/cards/outbox.ts'
 import { Unavailable } from '../../core/errors.ts'
 import { Dispatch } from '../../dialog/dispatch.ts'
@@ -18,7 +25,6 @@ import type { StudentLab } from './student-lab.ts'
 /** A student who sends more at once would take the places of the others in the inbox. */
 const maxWaitingEvents = 15
 
-/** Takes the lines and clicks of the class: a teacher's go to the `class` commands, a student's to their own lab. */
 export class ClassDispatch {
   readonly #services: DispatchServices
   readonly #registry: Registry

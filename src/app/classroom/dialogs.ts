@@ -1,4 +1,10 @@
-/** Slack and Discord ask for forms and completions before the inbox has the event, so these are routed here. */
+/**
+ * Routes forms and completions to the installation's clusters or to a student's.
+ *
+ * Typed lines and clicks pass through the inbox, where the router sorts them. But Slack and Discord want a dialog or a
+ * list of completions as the immediate answer to their request, so these need the same decision here. Otherwise a
+ * student's form would offer the guests of a real cluster.
+ */
 import { type ArgumentHelp, argumentHelp } from '../../chat/discord/argument-help.ts'
 import { Forms } from '../../dialog/forms.ts'
 import { conversationOf, type Speaker } from '../../features/course/classroom/conversation.ts'

@@ -1,4 +1,11 @@
-/** Of several bot processes, the one that holds a lease in Redis runs the class. */
+/**
+ * Chooses the one bot process that runs the class, by a lease in Redis.
+ *
+ * A student's simulated cluster lives in the memory of one process. So every bot forwards the events of the class to a
+ * separate inbox, and only the holder of the lease reads it. If the holder crashes, its lease expires and the next bot
+ * loads the students from their files. Idle clusters are saved every ten seconds, and what came after the last save is
+ * lost.
+ */
 import { repeat } from '../../core/repeat.ts'
 import { steadyNow } from '../../core/time.ts'
 import { type Inbox, startInbox } from '../../engine/messaging/inbox.ts'

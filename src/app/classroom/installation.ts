@@ -1,6 +1,10 @@
 /**
- * A whole Quorum for one student's simulated cluster. It has its own key, Redis prefix and folder, and a configuration that is
- * built from the defaults, so it knows no real cluster, channel, person or pager.
+ * Starts a whole Quorum for one student's simulated cluster, inside the bot's process.
+ *
+ * Students get the real jobs, watcher and incidents, so that they practise what they will use. Each installation has
+ * its own key, Redis prefix and folder, and a configuration that is built from the defaults. It therefore knows no real
+ * cluster, channel, person or pager. It shares only the catalogue of commands and two Redis connections with the bot,
+ * which delivers its cards.
  */
 import { hkdfSync } from 'node:crypto'
 import { mkdir, rm, writeFile } from 'node:fs/promises'
@@ -114,10 +118,14 @@ function createStudentRuntime(
   return Object.assign(runtime, { outbox, nodes: new Map([[practiceCluster, new SimulatedNodes(sim)]]) })
 }
 
-/** A whole class runs its drills at once, so each reads its cluster only every five simulated seconds, within these bounds. */
+const simulatedDrillPollMs = 5000
+const minDrillPollMs = 150
+const maxDrillPollMs = 1000
+
+/** A whole class runs its drills at once, so each reads its cluster only every five simulated seconds, within real bounds. */
 function paceDrills({ polling }: DrillServices, { cluster: { clock } }: RunningSim): void {
   const followSpeed = (): void => {
-    polling.intervalMs = Math.max(150, Math.min(1000, 5000 / clock.speed))
+    polling.intervalMs = Math.max(minDrillPollMs, Math.min(maxDrillPollMs, simulatedDrillPollMs / clock.speed))
   }
   followSpeed()
   clock.follow(followSpeed)
@@ -190,17 +198,22 @@ class SimulatedNodes extends KnownNodes {
   }
 }
 
+const maxCardsToEnd = 500
+
 async function endCards(
   { runs, outbox }: Runtime,
   { jobs, incidents }: DispatchServices,
   { identity }: StudentRecord,
   text: string,
 ): Promise<void> {
-  for (const { id } of await incidents.list({ live: true, limit: 500 })) {
+  for (const { id } of await incidents.list({ live: true, limit: maxCardsToEnd })) {
     await incidents.act(id, { kind: 'resolve', by: identity, text }, {})
   }
 
-  const lists = await Promise.all([jobs.list({ live: true, limit: 500 }), jobs.list({ scheduled: true, limit: 500 })])
+  const lists = await Promise.all([
+    jobs.list({ live: true, limit: maxCardsToEnd }),
+    jobs.list({ scheduled: true, limit: maxCardsToEnd }),
+  ])
   for (const { id, title } of lists.flat()) {
     const job = await runs.record(id)
     if (!job) continue

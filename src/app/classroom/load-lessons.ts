@@ -1,4 +1,9 @@
-/** Loads the lessons of a class. A teacher's file with a fault is left out, so that the class goes on. */
+/**
+ * Loads the lessons of a class: the built-in ones, and then the teacher's own files.
+ *
+ * A file can be well-formed and still ask for an impossible start, such as a VM on a storage that does not exist. So
+ * each starting state is tried on a simulated cluster. A file with a fault is left out, so that the class goes on.
+ */
 import type { Language } from '../../core/language.ts'
 import type { Lesson } from '../../features/course/lesson.ts'
 import { readBuiltInLessons, readOwnLessons } from '../../features/course/lessons/lesson-folder.ts'

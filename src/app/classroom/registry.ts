@@ -1,3 +1,12 @@
+/**
+ * Knows who may study and teach, and keeps the seats of a class. A seat is one student's record and simulated cluster.
+ *
+ * It also carries out what a teacher does to everybody: `class cut`, for example, makes the same node fail in every
+ * student's cluster, except for those who are being graded.
+ *
+ * Only the bot that hosts the class has the seats, between `open` and `close`. Other bots learn from a set in Redis who
+ * is enrolled.
+ */
 import { join } from 'node:path'
 import type { Config } from '../../config.ts'
 import { CardStage } from '../../core/cards/outbox.ts'
@@ -23,10 +32,6 @@ import { StudentChats } from './student-chats.ts'
 
 type NewStudent = Pick<StudentRecord, 'identity' | 'name' | 'chatLanguage' | 'personalPin'>
 
-/**
- * Knows who may study and teach, and keeps the seats of a class. A seat is one student's record and simulated cluster. The seats
- * are loaded by `open` and dropped by `close`.
- */
 export class Registry implements Teaching {
   readonly size: number
   readonly lessons: readonly Lesson[]

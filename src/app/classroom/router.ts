@@ -1,5 +1,10 @@
-/** Decides for each line, click, form and completion whether it is about the installation's clusters or a student's. */
-
+/**
+ * Decides for each line and click whether it is about the installation's clusters or a student's.
+ *
+ * One bot can serve real clusters and the course, and `vm stop web` looks the same for both. So the place decides: a
+ * course channel and the direct messages of an enrolled student are practice, except in the thread of a real alert. For
+ * a click, the card decides. What belongs to the class goes to its own inbox, and everything else to the commands.
+ */
 import type { Identity, Membership } from '../../core/roles.ts'
 import { Dispatch } from '../../dialog/dispatch.ts'
 import { guessCommand } from '../../dialog/resolver/guess-line.ts'

@@ -1,4 +1,10 @@
-/** Carries out what lessons and students do to a simulated cluster and its hardware. */
+/**
+ * Carries out what lessons and students do to a simulated cluster and its hardware.
+ *
+ * A lesson lists the steps that lead to its starting state, such as creating a VM and then filling a storage. API calls
+ * go through the simulator's own routes, so a lesson is refused what a user would be refused. Faults that no API
+ * causes, such as a pulled disk, change the model directly.
+ */
 import type {
   ApiCall,
   BulkyBackup,

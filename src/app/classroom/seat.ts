@@ -1,3 +1,9 @@
+/**
+ * A student's place in the class, which starts their lab when it is needed and stops it after half an hour without use.
+ *
+ * A student can send lines from several tabs at once, while the teacher changes their cluster or a timer saves it. All
+ * of these go through one queue, so that the lab does one thing at a time.
+ */
 import { steadyNow } from '../../core/time.ts'
 import { SerialQueue } from '../../features/course/classroom/serial-queue.ts'
 import type { StudentFiles, StudentRecord } from '../../features/course/classroom/student-files.ts'
@@ -15,7 +21,6 @@ const labStarts = [new SerialQueue(), new SerialQueue(), new SerialQueue()]
 const shortestQueue = (queues: SerialQueue[]): SerialQueue =>
   queues.reduce((shortest, queue) => (queue.waitingCount < shortest.waitingCount ? queue : shortest))
 
-/** A student's place in the class. It starts their lab when it is needed, and does one thing at a time, whatever the number of tabs. */
 export class Seat {
   readonly record: StudentRecord
   readonly queue = new SerialQueue()
@@ -31,7 +36,7 @@ export class Seat {
     this.record = record
   }
 
-  /** For a look at the cluster that neither starts it nor keeps it running. */
+  /** The lab, if it runs. Reading this neither starts it nor counts as use. */
   get runningLab(): StudentLab | undefined {
     return this.#lab
   }

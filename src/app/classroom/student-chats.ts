@@ -1,3 +1,9 @@
+/**
+ * Keeps the chats of the students, for their teachers to read.
+ *
+ * In the web chat, a student's channel already is that record. Quorum cannot read direct messages back from Slack or
+ * Discord, so it copies the lines and cards of the course, and nothing else, into such a channel.
+ */
 import { type Card, CardStage } from '../../core/cards/outbox.ts'
 import type { ListedMessage } from '../../core/message.ts'
 import { redact } from '../../core/redact.ts'
@@ -11,10 +17,6 @@ import type { TypedLine } from '../../orders/events.ts'
 import { shortTitle } from '../../orders/order-card.ts'
 import type { Runtime } from '../runtime.ts'
 
-/**
- * The chats of the students, for their teachers to read. That of a student in the web chat is their channel. Quorum cannot read
- * direct messages back from Slack or Discord, so it copies the lines and cards of the course, and nothing else, into such a channel.
- */
 export class StudentChats {
   readonly #runtime: Runtime
   readonly #log: ChannelLog
@@ -52,7 +54,7 @@ export class StudentChats {
     await this.#log.write(channel, { id: `m-${recordCrypto.name(event)}`, author: identity, message })
   }
 
-  /** Copies the cards of the course as the carrier shows them. */
+  /** Copies the cards of the course as the sender shows them. */
   follow(sender: ChatSender): ChatSender {
     if (sender.platform === 'web') return sender
 

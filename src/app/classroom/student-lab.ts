@@ -1,3 +1,13 @@
+/**
+ * A student's simulated cluster and the installation of Quorum that manages it, while they run.
+ *
+ * The student's record names their cluster by an id. A reset, as at the start of a lesson, only writes a new id and
+ * starting state to the record. `Seat` then sees `isReplaced`, discards this lab and starts another. So the command
+ * that asked for the reset can still finish and answer.
+ *
+ * A cluster is saved to a file only while it is idle. After a crash the student gets the last saved cluster, or the
+ * lesson's starting state if there is none.
+ */
 import { setFlagsFromString } from 'node:v8'
 import { CardStage } from '../../core/cards/outbox.ts'
 import type { ChangePlan } from '../../core/command.ts'
@@ -29,10 +39,9 @@ import { StepFailed, startSimulation } from './simulation.ts'
 
 const maxKeptChanges = 100
 
-/** These are the hands of the student in the server room. The other `learn` commands only lead through the course. */
+/** These commands change the simulated hardware. The other `learn` commands only lead through the course. */
 const hardwareCommands = ['learn cut', 'learn restore']
 
-/** A student's simulated cluster and the installation that manages it, while they run. `Seat` makes one call at a time. */
 export class StudentLab {
   readonly #host: Host
   readonly #files: StudentFiles

@@ -1,3 +1,9 @@
+/**
+ * Matches the name that somebody types with those of the class.
+ *
+ * A returning student rarely types their name exactly as before: `pérez, ana` must find `Ana Perez`.
+ */
+
 /** How the name that somebody types is matched with those of the class. */
 
 /** It ignores case and accents. */

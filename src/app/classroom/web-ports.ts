@@ -1,3 +1,10 @@
+/**
+ * Adds the course to the functions (ports) through which the web chat reaches the bot: a private channel for each
+ * student, the panel of their simulated cluster, and the teacher's roster and gradebook.
+ *
+ * Only the bot that hosts the class has the students in memory. Any other answers requests for these with
+ * `class-elsewhere`.
+ */
 import { ApiFault } from '../../chat/web/api-fault.ts'
 import type { ClassroomPorts } from '../../chat/web/classroom.ts'
 import type { Gradebook, GradebookEntry } from '../../chat/web/page/wire.ts'
@@ -31,7 +38,7 @@ const isPrivate = (channel: string): boolean => isCourseChannel(`web:${channel}`
 export function withCourse(ports: WebPorts, registry: Registry): WebPorts & { classroom: ClassroomPorts } {
   return {
     ...ports,
-    classroom: classroomPorts(registry),
+    classroom: createClassroomPorts(registry),
     listChannels: async () => (await ports.listChannels()).filter(({ name }) => !isPrivate(name)),
     async mayRead(identity, channel) {
       if (channel === teachersChannel) return registry.isTeacher(identity)
@@ -69,7 +76,7 @@ export function withJoining(ports: WebPorts, registry: Registry, keys: ClassKeys
   }
 }
 
-function classroomPorts(registry: Registry): ClassroomPorts {
+function createClassroomPorts(registry: Registry): ClassroomPorts {
   async function requireSeat(identity: string): Promise<Seat> {
     if (!registry.isOpen) throw new ApiFault('class-elsewhere')
 

@@ -1,3 +1,8 @@
+/**
+ * `quorum audit` verifies, lists and exports the audit trail, the signed record of who ordered what.
+ *
+ * It needs no running bot. Anyone who can read the installation's key may read the whole trail here, without a role.
+ */
 import type { Command } from 'commander'
 import { type EntryFilter, matchesEntry, postVerdict, type ReadEntry } from '../../core/audit.ts'
 import { UserError } from '../../core/errors.ts'
@@ -8,7 +13,6 @@ import type { Audit } from '../audit.ts'
 import { CliError } from '../cli-error.ts'
 import { numberBetween } from './simulator-options.ts'
 
-/** Anyone who can read the key may read the whole trail here, without a role. */
 export function configure(command: Command): void {
   command.helpCommand(false)
   command

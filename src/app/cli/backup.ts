@@ -1,3 +1,9 @@
+/**
+ * `quorum backup` saves Quorum's own data, not that of guests: its entries in Redis and its files in the data folder.
+ *
+ * The data is signed with the installation's key and is useless without it. So the command first checks that the key at
+ * hand fits the data, and says afterwards where that key is. It never overwrites a file.
+ */
 import { existsSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Command } from 'commander'

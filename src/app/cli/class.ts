@@ -1,3 +1,9 @@
+/**
+ * `quorum class` teaches the course from one machine, such as a teacher's laptop, without Proxmox or a configuration.
+ *
+ * It serves the web chat on this machine's address in the network of the room, and prints the link and PIN for students
+ * and the teacher's link. The class has its own Redis and its own folder below the data folder.
+ */
 import { mkdirSync } from 'node:fs'
 import { networkInterfaces } from 'node:os'
 import { join } from 'node:path'
@@ -61,7 +67,7 @@ interface Options {
 
 export function configure(command: Command): void {
   command
-    .option('--address <address>', "this machine's IPv4 address in the network of the room", ownAddresses()[0])
+    .option('--address <address>', "this machine's IPv4 address in the network of the room", listLocalAddresses()[0])
     .option('--port <port>', 'port of the page', wholeNumberUpTo(65_535), 8484)
     .option(
       '--size <students>',
@@ -97,7 +103,7 @@ async function checkLessons(options: Options): Promise<void> {
 async function runClass(options: Options): Promise<void> {
   const { address, port, size, language } = options
   const strings = texts[language]
-  const addresses = ownAddresses()
+  const addresses = listLocalAddresses()
   if (!addresses.includes(address))
     throw new CliError(interpolate(strings.address, { address, addresses: addresses.join(', ') }))
 
@@ -131,12 +137,12 @@ async function runClass(options: Options): Promise<void> {
 }
 
 /** The likeliest first: Wi-Fi and Ethernet, then bridges of containers, VPNs and self-assigned addresses, then loopback. */
-function ownAddresses(): string[] {
-  const found = Object.entries(networkInterfaces()).flatMap(([name, entries = []]) =>
+function listLocalAddresses(): string[] {
+  const interfaces = Object.entries(networkInterfaces()).flatMap(([name, entries = []]) =>
     entries.filter(({ family, internal }) => family === 'IPv4' && !internal).map(({ address }) => ({ name, address })),
   )
-  const likely = found.filter(({ name, address }) => /^(?:en|eth|wl)/.test(name) && !isLinkLocal(address))
-  return [...new Set([...likely, ...found].map(({ address }) => address)), '127.0.0.1']
+  const likely = interfaces.filter(({ name, address }) => /^(?:en|eth|wl)/.test(name) && !isLinkLocal(address))
+  return [...new Set([...likely, ...interfaces].map(({ address }) => address)), '127.0.0.1']
 }
 
 function wholeNumberUpTo(largest: number): (text: string) => number {

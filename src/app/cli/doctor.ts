@@ -1,3 +1,9 @@
+/**
+ * `quorum doctor` checks the installation from a shell, before the chat works or when it no longer does.
+ *
+ * It runs the checks of the chat command, but can take nothing for granted: the configuration may have faults, Redis
+ * may be down, and the key may be missing. Each of these becomes a finding, and the other checks run with what is left.
+ */
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import type { Command } from 'commander'
@@ -27,7 +33,8 @@ import { openTeamStore, withTeam } from '../team.ts'
 import { languageOption } from './terminal-language.ts'
 
 const examineTimeoutMs = 30_000
-const columnsOfPipe = 120
+const fallbackColumns = 120
+const maxNameColumns = 44
 
 interface Options {
   language: Language
@@ -41,7 +48,7 @@ export function configure(command: Command): void {
     const { examine, close } = await openToolDoctor()
     try {
       const checks = await examine({ language, signal: AbortSignal.timeout(examineTimeoutMs) })
-      console.log(reportLines(checks, { language, all }).join('\n'))
+      console.log(formatReport(checks, { language, all }).join('\n'))
       process.exitCode = worstOf(checks) === 'fail' ? 1 : 0
     } finally {
       await close()
@@ -49,19 +56,19 @@ export function configure(command: Command): void {
   })
 }
 
-function reportLines(checks: readonly Check[], { language, all }: Options): string[] {
+function formatReport(checks: readonly Check[], { language, all }: Options): string[] {
   if (all) return tableLines(problemsFirst(checks), language)
-  if (process.stdout.isTTY) return summaryLines(checks, language, process.stdout.columns || columnsOfPipe)
+  if (process.stdout.isTTY) return summaryLines(checks, language, process.stdout.columns || fallbackColumns)
 
   // Scripts look for the line of a check, so a pipe also gets the whole table, in the order of the checks.
-  const problems = problemLines(checks, language, columnsOfPipe)
+  const problems = problemLines(checks, language, fallbackColumns)
   return [...problems, '', ...tableLines(checks, language), '', ...countLines(checks, language)]
 }
 
 /** The checks of `quorum doctor`. They run with any part of the configuration that can be read, and report the rest. */
 export async function openToolDoctor(env?: Env): Promise<Doctor & { close(): Promise<void> }> {
-  const environment = attempt(() => readEnvironment(env))
-  const config = attempt(() => loadConfig({ role: 'tool', env }))
+  const environment = catchConfigFaults(() => readEnvironment(env))
+  const config = catchConfigFaults(() => loadConfig({ role: 'tool', env }))
   const hasFaults = config instanceof ConfigFaults || environment instanceof ConfigFaults
   const settings = hasFaults ? undefined : { config, environment }
 
@@ -87,7 +94,7 @@ export async function openToolDoctor(env?: Env): Promise<Doctor & { close(): Pro
     clusters,
     shutdowns: stored?.shutdowns,
     entries: settings?.config,
-    chat: chatLooks(settings?.config.chat ?? {}),
+    chat: createChatInspectors(settings?.config.chat ?? {}),
     validateCards: settings && slackCardValidator(settings.config),
     async keyFit() {
       if (!redis || redisError || !settings) return 'unknown'
@@ -127,7 +134,7 @@ async function openStoredData(
   }
 }
 
-function attempt<T>(read: () => T): T | ConfigFaults {
+function catchConfigFaults<T>(read: () => T): T | ConfigFaults {
   try {
     return read()
   } catch (error) {
@@ -138,7 +145,9 @@ function attempt<T>(read: () => T): T | ConfigFaults {
 
 /** Finds the key without creating one. Another check reports a key that is missing or wrong. */
 function findKey(dataDir: string, env: Env | undefined): Buffer | undefined {
-  const key = attempt(() => (lookAtKey({ env, dataDir }).kind === 'none' ? undefined : loadKey({ env, dataDir })))
+  const key = catchConfigFaults(() =>
+    lookAtKey({ env, dataDir }).kind === 'none' ? undefined : loadKey({ env, dataDir }),
+  )
   return key instanceof ConfigFaults ? undefined : key
 }
 
@@ -147,7 +156,7 @@ async function requireReady(redis: Redis): Promise<void> {
 }
 
 /** Asks Slack and Discord directly, so that a wrong token is found before the bot starts. */
-function chatLooks({ slack, discord }: Partial<Config['chat']>): ChatInspectors {
+function createChatInspectors({ slack, discord }: Partial<Config['chat']>): ChatInspectors {
   const { botToken } = slack ?? {}
   const { token } = discord ?? {}
   return {
@@ -162,7 +171,7 @@ function chatLooks({ slack, discord }: Partial<Config['chat']>): ChatInspectors 
 export function tableLines(checks: readonly Check[], language: Language): string[] {
   const names = checks.map(nameOf)
   const { verdicts } = strings[language]
-  const nameWidth = Math.min(44, Math.max(...names.map((name) => name.length)))
+  const nameWidth = Math.min(maxNameColumns, Math.max(...names.map((name) => name.length)))
   const verdictWidth = Math.max(...Object.values(verdicts).map((word) => word.length))
 
   return checks.flatMap(({ verdict, found, next }, i) => [

@@ -3,7 +3,7 @@ import { loadConfig, loadKey, lookAtKey, type ProcessRole, readDataDir, readEnvi
 import { CliError } from '../cli-error.ts'
 import { localMembership } from '../membership.ts'
 
-/** Configuration, environment and key of a bot or a worker. @throws UserError without REDIS_URL */
+/** Configuration, environment and key of a bot or a worker. @throws CliError without REDIS_URL */
 export function loadSettings(role: ProcessRole) {
   const environment = readEnvironment()
   if (!environment.redis) {

@@ -1,8 +1,12 @@
+/**
+ * `quorum medium NODE` prints the command that builds the medium for an unattended installation of Proxmox.
+ *
+ * That command contains the node's installation token, which is a secret.
+ */
 import type { Command } from 'commander'
 import { loadConfig, loadKey, readEnvironment } from '../../config.ts'
 import { CliError } from '../cli-error.ts'
 
-/** The printed command contains the node's installation token, which is a secret. */
 export function configure(command: Command): void {
   command.action(async (name: string) => {
     const config = loadConfig({ role: 'tool' })

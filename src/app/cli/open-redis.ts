@@ -9,7 +9,7 @@ const answerTimeoutMs = 3000
 
 /**
  * Connects to Redis for a command that does one thing and ends. The caller disconnects.
- * @throws UserError if Redis does not answer within 3 s
+ * @throws CliError if Redis does not answer within 3 s
  */
 export async function openRedis() {
   const { redis: address, dataDir } = readEnvironment()

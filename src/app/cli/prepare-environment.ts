@@ -1,3 +1,9 @@
+/**
+ * Prepares the environment of a subcommand: reads quorum.env, and finds a Redis if REDIS_URL is not set.
+ *
+ * `quorum start` runs a private Redis in the data folder. A tool such as `quorum backup` must use that server while it
+ * runs, and start it for a moment while it does not.
+ */
 import { applyEnvFile, hasRedisUrl, readDataDir, setRedisUrl } from '../../config.ts'
 import {
   hasPrivateRedisData,

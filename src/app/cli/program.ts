@@ -1,3 +1,9 @@
+/**
+ * Lists the subcommands of `quorum`, and loads only the one that is used.
+ *
+ * The chat SDKs and the simulator take long to load, and `quorum --help` needs none of them. So this file has only the
+ * name and summary of each subcommand. Its options and its action are in a file that is imported when it is chosen.
+ */
 import { Command } from 'commander'
 import { readVersion } from '../../version.ts'
 import type { preparations } from './prepare-environment.ts'

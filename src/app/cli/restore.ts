@@ -1,3 +1,9 @@
+/**
+ * `quorum restore` replaces Quorum's own data by a file that `quorum backup` wrote.
+ *
+ * It refuses while a bot or worker runs, and if the file's signature does not fit the key. The data and key that it
+ * replaces are first saved in the data folder, so a restore that was interrupted or was a mistake can be undone.
+ */
 import { mkdir, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Command } from 'commander'

@@ -1,3 +1,9 @@
+/**
+ * `quorum secret set HANDLE` enters a secret that a job waits for, such as a root password.
+ *
+ * Secrets are never typed in the chat, which would keep them. The job shows a handle there instead, and the person
+ * enters the secret on a one-time web page or with this command.
+ */
 import { randomBytes } from 'node:crypto'
 import type { Command } from 'commander'
 import { CliError } from '../cli-error.ts'

@@ -1,4 +1,9 @@
-/** `quorum start` runs the bot and a worker, and a private Redis unless REDIS_URL names one. */
+/**
+ * `quorum start` runs the bot and a worker, and a private Redis unless REDIS_URL names one.
+ *
+ * Bot and worker share one process, which halves the memory. Each still loads the configuration for its own role, and
+ * they talk to each other only through Redis.
+ */
 import type { Command } from 'commander'
 import { hasRedisUrl, loadConfig, readDataDir, setRedisUrl } from '../../config.ts'
 import { interpolate, type Language } from '../../core/language.ts'
@@ -25,7 +30,6 @@ export function configure(command: Command): void {
     .action(start)
 }
 
-/** Bot and worker share one process, which halves the memory. They still talk to each other only through Redis. */
 async function start({ root, language }: { root: boolean; language: Language }): Promise<void> {
   const workerRole = root ? 'root-worker' : 'worker'
 

@@ -1,3 +1,9 @@
+/**
+ * `quorum web-login NAME` prints a link that signs a person in to the web chat.
+ *
+ * The web chat has no passwords. Whoever can run this command has the installation's key, and hands the link to the
+ * person. It works once, for ten minutes.
+ */
 import { randomBytes } from 'node:crypto'
 import type { Command } from 'commander'
 import type { Person } from '../../core/roles.ts'
@@ -15,8 +21,8 @@ export function configure(command: Command): void {
     try {
       const { prefix } = config.redis
       const team = await openTeamStore({ redis, prefix, recordCrypto }).read()
-      const identity = webIdentity(name.normalize('NFC'), buildRoster(config.people, team?.members ?? []).people)
-      const [address, ...others] = chatAddresses(config.chat.web, config.http.publicUrl)
+      const identity = resolveWebIdentity(name.normalize('NFC'), buildRoster(config.people, team?.members ?? []).people)
+      const [address, ...others] = listChatAddresses(config.chat.web, config.http.publicUrl)
 
       const signIn = new WebSignIn({ redis, prefix, recordCrypto, now: Date.now, random: randomBytes })
       const path = `/sign-in?link=${await signIn.issue(identity)}`
@@ -32,9 +38,9 @@ export function configure(command: Command): void {
 
 /**
  * `name` is a person in the configuration, or a web identity with or without `web:`.
- * @throws UserError for a person without a web identity, and for characters that an identity cannot have
+ * @throws CliError for a person without a web identity, and for characters that an identity cannot have
  */
-function webIdentity(name: string, people: readonly Person[]): string {
+function resolveWebIdentity(name: string, people: readonly Person[]): string {
   const person = people.find((candidate) => candidate.name === name)
   if (person) {
     const webId = person.ids.find((id) => id.startsWith('web:'))
@@ -53,9 +59,9 @@ function webIdentity(name: string, people: readonly Person[]): string {
 
 /**
  * Addresses of the web chat, the public one first. The server refuses requests for any other host name.
- * @throws UserError if the chat is off, needs no sign-in, or has no address that a browser can reach
+ * @throws CliError if the chat is off, needs no sign-in, or has no address that a browser can reach
  */
-function chatAddresses(
+function listChatAddresses(
   web: { listen: { host: string; port: number }; signIn: 'link' | 'none' } | undefined,
   publicUrl: string | undefined,
 ): [string, ...string[]] {

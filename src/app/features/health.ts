@@ -1,5 +1,11 @@
-/** The health work of a worker process: periodic checks, and briefs, which are scheduled health reports. */
-
+/**
+ * Connects health checks to the processes. They look for trouble that is no failure yet, such as a filling storage or
+ * an old backup.
+ *
+ * Workers run the checks in the background, and post briefs, which are health reports on a schedule. A round sends many
+ * requests, so the workers share a lease for each cluster in Redis. If its holder crashes, the lease expires and
+ * another worker begins the round again.
+ */
 import { pause } from '../../core/pause.ts'
 import { repeat } from '../../core/repeat.ts'
 import { capExpiry } from '../../engine/store/clock-steps.ts'
@@ -27,8 +33,8 @@ export const healthFeature = {
 } satisfies Feature
 
 const briefPollIntervalMs = 15_000
-/** Longer than any request, so that a worker keeps its turn while it waits for an answer. */
-const turnMs = 90_000
+/** Longer than any request, so that a worker keeps its lease while it waits for an answer. */
+const leaseMs = 90_000
 
 /** Checks each cluster again and again, first after one interval. Returns a function that stops it. */
 function startHealthChecks(runtime: Runtime, services: DispatchServices, lab: boolean): () => void {
@@ -41,14 +47,14 @@ function startHealthChecks(runtime: Runtime, services: DispatchServices, lab: bo
   // The key exists during a round and for one interval after it, so more workers send no more requests.
   const checkIfDue = async (cluster: string): Promise<void> => {
     const key = `${prefix}:health-turn:${cluster}`
-    await capExpiry(redis, key, Math.max(turnMs, intervalMs))
-    const hasTurn = await redis.set(key, '1', 'PX', turnMs, 'NX')
-    if (!hasTurn) return
+    await capExpiry(redis, key, Math.max(leaseMs, intervalMs))
+    const hasLease = await redis.set(key, '1', 'PX', leaseMs, 'NX')
+    if (!hasLease) return
 
     const wait = async (): Promise<void> => {
       await pause(requestPauseMs, signal)
       signal.throwIfAborted()
-      await redis.pexpire(key, turnMs)
+      await redis.pexpire(key, leaseMs)
     }
 
     const channels = posts(cluster).map(({ target, renderContext: { language, tz } }) => ({ target, language, tz }))

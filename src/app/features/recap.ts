@@ -1,3 +1,4 @@
+/** Posts a handover, a recap of the last shift, whenever the person on call changes. */
 import { repeat } from '../../core/repeat.ts'
 import { Handovers } from '../../features/recap/handovers.ts'
 import { openIncidents } from './incidents/incidents.ts'

@@ -1,3 +1,10 @@
+/**
+ * Runs the bot or the worker of the lab, in a child process that ends when `quorum lab` ends.
+ *
+ * The parent sends the addresses and credentials of its simulated cluster. They replace any clusters in quorum.yaml, so
+ * the lab never reaches a real one. As in production, the bot's configuration gets only the read token, and the
+ * worker's the others and root's password.
+ */
 import { join } from 'node:path'
 import { type Config, type Environment, loadConfig, loadKey, parseRedisUrl, readEnvironment } from '../../config.ts'
 import { Secret } from '../../core/secret.ts'
@@ -11,7 +18,6 @@ import { startWorker } from '../worker/worker.ts'
 /** The lab's own roles have one admin, whom nobody could approve. */
 const labSoloMs = 5000
 
-/** Runs the bot or the worker of the lab with the settings that `quorum lab` sends. Ends when `quorum lab` ends. */
 export async function runLabProcess(role: 'bot' | 'worker'): Promise<{ close(): Promise<void> }> {
   const settings = await new Promise<LabSettings & ClockMessage>((resolve) =>
     process.once('message', (message) => resolve(message as LabSettings & ClockMessage)),
@@ -24,7 +30,7 @@ export async function runLabProcess(role: 'bot' | 'worker'): Promise<{ close(): 
   const environment: Environment = { ...readEnvironment(), labControl: settings.control }
   if (settings.redisUrl !== undefined) environment.redis = parseRedisUrl(settings.redisUrl)
   const options = {
-    config: labConfig(role, settings),
+    config: buildLabConfig(role, settings),
     environment,
     key: loadKey({ dataDir: environment.dataDir }),
     membership: localMembership(true),
@@ -45,7 +51,10 @@ export async function runLabProcess(role: 'bot' | 'worker'): Promise<{ close(): 
 }
 
 /** The configuration file if there is one, with the simulated cluster in place of the configured ones. */
-function labConfig(role: 'bot' | 'worker', { cluster, hosts, rootPassword, prefix, linkPort }: LabSettings): Config {
+function buildLabConfig(
+  role: 'bot' | 'worker',
+  { cluster, hosts, rootPassword, prefix, linkPort }: LabSettings,
+): Config {
   const file = loadConfig({ role: 'lab' })
   const token = ({ id, secret }: { id: string; secret: string }) => ({ id, secret: new Secret(secret) })
   const { endpoints, act, read, access, ca, ups } = cluster

@@ -1,3 +1,10 @@
+/**
+ * `quorum lab`: a whole Quorum in front of a simulated Proxmox cluster, for trying it out and for development.
+ *
+ * This process runs the simulator and a simulated UPS, and starts a private Redis unless REDIS_URL is set. The bot and
+ * a worker are its child processes. A child that ends is started again, so that people can kill one and see its jobs go
+ * on.
+ */
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { mkdirSync, writeFileSync } from 'node:fs'
@@ -66,10 +73,6 @@ const battery: Partial<UpsSettings> = {
   pace: 'real',
 }
 
-/**
- * Starts the simulated cluster in this process, and a bot and a worker as child processes. A child that ends is started again,
- * so that people can kill one and see its jobs go on.
- */
 export async function runLab(options: LabOptions): Promise<{ close(): Promise<void> }> {
   const environment = readEnvironment()
   const config = loadConfig({ role: 'lab' })

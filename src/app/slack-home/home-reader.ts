@@ -1,4 +1,11 @@
-/** What a person sees in Slack's Home tab. They have the rights that they have in a direct message. */
+/**
+ * Reads what a person sees in the Home tab of Quorum's Slack app: the status of each cluster, open incidents, and the
+ * orders (commands that were planned but not yet agreed) that wait for their confirmation or approval.
+ *
+ * The tab has no rules of its own about who may see what. It runs the checks of the `status` command and of the
+ * buttons, as if the person had used them, and leaves out what is refused. For the status they have the rights that
+ * they have in a direct message.
+ */
 import { AnswerCache } from '../../chat/answer-cache.ts'
 import type { GetCardStyle } from '../../chat/cards.ts'
 import type { HomeContent, HomeEntry, ReadHome } from '../../chat/slack/home.ts'
@@ -63,10 +70,10 @@ export class HomeReader {
   /** For roles that are limited to pools, which are checked against the cluster. */
   readonly #cachedServices: DispatchServices
   readonly #runtime: Runtime
-  readonly #lookOf: GetCardStyle
+  readonly #getCardStyle: GetCardStyle
   readonly #statuses: AnswerCache<Status>
 
-  constructor(services: DispatchServices, runtime: Runtime, lookOf: GetCardStyle) {
+  constructor(services: DispatchServices, runtime: Runtime, getCardStyle: GetCardStyle) {
     const { clusters, now, report } = services
     const caching = { maxAgeMs: statusFreshMs, staleAfterMs: statusTimeoutMs, now }
     const cached = new Map(clusters.names.map((name) => [name, withCache(clusters.get(name), caching)]))
@@ -74,7 +81,7 @@ export class HomeReader {
     this.#services = services
     this.#cachedServices = { ...services, clusters: { names: clusters.names, get: (name) => cached.get(name)! } }
     this.#runtime = runtime
-    this.#lookOf = lookOf
+    this.#getCardStyle = getCardStyle
     this.#statuses = new AnswerCache({
       freshMs: statusFreshMs,
       now,
@@ -85,7 +92,7 @@ export class HomeReader {
   read: ReadHome = async ({ identity, locales }) => {
     const services = this.#services
     const locale = await readLocale({ identity, target: identity, locales }, services)
-    const look = this.#lookOf({ target: identity, language: locale.language })
+    const look = this.#getCardStyle({ target: identity, language: locale.language })
     const updated = timestampMarkup(services.now(), locale)
 
     try {
@@ -117,7 +124,7 @@ export class HomeReader {
     const order = await unlessRefused(readOrder(typed, locale, services))
     if (!order) return undefined
 
-    // The lead is not cached, so that a power cut shows at once.
+    // What `withLead` puts above the answer is not cached, so that a power cut shows at once.
     const status = await this.#readCachedStatus(order, locale)
     return { ...status, message: await withLead(status.message, order, services) }
   }
@@ -141,7 +148,7 @@ export class HomeReader {
     return status ?? { message: { title, state: 'stale' }, readAt: services.now() }
   }
 
-  /** A failure is an answer too, so that it is remembered like one. */
+  /** A failure is returned as a message, so that it is cached like an answer. */
   async #askStatus(order: Order): Promise<Status> {
     const services = this.#services
     const readAt = services.now()

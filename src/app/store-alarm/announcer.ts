@@ -1,4 +1,12 @@
-/** Sends the alarm's notices past the outbox, which needs Redis. Each recipient is tried until it has the notice. */
+/**
+ * Sends the notices of the alarm that Redis takes no writes. They bypass the outbox, which is in Redis.
+ *
+ * This file therefore does the outbox's work in memory: it tries each recipient until the notice arrives, is refused
+ * permanently, or is no longer true. The bot supplies the deliveries to chats, and a worker those to phones and the
+ * pager.
+ *
+ * A restart forgets the retries but not the open alerts, so their end still reaches the people who were woken.
+ */
 import { backoffMs } from '../../core/backoff.ts'
 import type { Language } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
@@ -31,11 +39,11 @@ export interface Delivery {
   send(): Promise<unknown>
 }
 
-/** The ways on which one kind of process reaches people. */
+/** Lists the deliveries that one kind of process can make with its secrets. */
 export type ListDeliveries = (announcement: Announcement) => Delivery[]
 
 /** Pushover asks for this pause after a failure. */
-const shortestRetryMs = 5000
+const minRetryDelayMs = 5000
 
 export class Announcer {
   readonly #runtime: Runtime
@@ -50,7 +58,7 @@ export class Announcer {
   }
 
   announce(notice: Notice): void {
-    const announcement = this.#address(notice)
+    const announcement = this.#toAnnouncement(notice)
     const { id, isAlert, ended, contacts } = announcement
     this.#runtime.log.warn({ notice: notice.kind }, announcement.messageIn('en').title)
 
@@ -71,7 +79,7 @@ export class Announcer {
     for (const sending of this.#sendingById.values()) sending.abort()
   }
 
-  #address(notice: Notice): Announcement {
+  #toAnnouncement(notice: Notice): Announcement {
     const { recordCrypto, nodes } = this.#runtime
     const { outageId, alerts, turn } = this.#memory
     const { cluster, cut } = 'cluster' in notice ? notice : { cluster: undefined, cut: 0 }
@@ -84,7 +92,9 @@ export class Announcer {
     // The end goes to those who were woken, also after a handoff.
     const isAlert = notice.kind === 'cannot-store' || notice.kind === 'on-battery'
     const people = isAlert ? [this.#memory.findOncall()] : ended.map(({ contact }) => contact)
-    const contactsByPerson = new Map(people.filter((one) => one !== undefined).map((one) => [one.person, one]))
+    const contactsByPerson = new Map(
+      people.filter((contact) => contact !== undefined).map((contact) => [contact.person, contact]),
+    )
 
     const nodeNames = nodes.get(cluster ?? '')?.names ?? 'unknown'
     return {
@@ -108,13 +118,13 @@ export class Announcer {
       } catch (error) {
         const { message, retryAfterMs = 0 } = error as Error & { retryAfterMs?: number }
         this.#runtime.log.warn({ to, error: message }, 'a notice about Redis was not sent')
-        if (isRefusedForGood(error)) return
+        if (isPermanentRefusal(error)) return
 
-        await pause(Math.max(shortestRetryMs, backoffMs(attempt), retryAfterMs), signal)
+        await pause(Math.max(minRetryDelayMs, backoffMs(attempt), retryAfterMs), signal)
       }
     }
   }
 }
 
-const isRefusedForGood = (error: unknown): boolean =>
+const isPermanentRefusal = (error: unknown): boolean =>
   error instanceof Gone || error instanceof PagerRefused || (error instanceof PushError && !error.isTemporary)

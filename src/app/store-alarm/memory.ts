@@ -29,7 +29,7 @@ type Facts = z.output<typeof factsSchema>
 export type OpenAlert = Facts['alerts'][number]
 
 /** The id expires in every outage that is long enough to be announced, so the next outage has another. */
-const outageIdLivesMs = 15_000
+const outageIdLifetimeMs = 15_000
 const leaseMs = 6000
 
 /**
@@ -39,13 +39,13 @@ const leaseMs = 6000
 const agreeScript = `
 local id, holder = unpack(redis.call('MGET', KEYS[1], KEYS[2]))
 if not id or id == ARGV[2] then id = ARGV[1] end
-redis.call('SET', KEYS[1], id, 'PX', ${outageIdLivesMs})
+redis.call('SET', KEYS[1], id, 'PX', ${outageIdLifetimeMs})
 if not holder or ARGV[4] == 'true' then holder = ARGV[3] end
 if holder == ARGV[3] then redis.call('SET', KEYS[2], holder, 'PX', ${leaseMs}) end
 return {id, holder}`
 
 export class AlarmMemory {
-  /** Of the processes of a group, the `first` one speaks. The others stand in for it. */
+  /** Of the processes of a group, the `first` one sends the notices. The others are its standbys. */
   turn: 'first' | 'standby' | 'unknown' = 'unknown'
   readonly #runtime: Runtime
   readonly #role: 'bot' | 'worker'

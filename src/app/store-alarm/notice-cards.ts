@@ -1,4 +1,10 @@
-/** The words of the alarm. They have no buttons, because a click could not be stored. */
+/**
+ * The cards of the alarm that Redis takes no writes. They have no buttons, because a click could not be stored.
+ *
+ * Without Redis, Quorum cannot shut a cluster down in a power cut. That card therefore lists the shell lines with which
+ * a person does it. They begin with the guests under HA, Proxmox's service that restarts the guests of a failed node
+ * elsewhere.
+ */
 import { type Bilingual, interpolate, type Language } from '../../core/language.ts'
 import type { Field, Message } from '../../core/message.ts'
 import { describeBattery } from '../../features/power/nut/texts.ts'

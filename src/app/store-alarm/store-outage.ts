@@ -15,10 +15,10 @@ export type Notice =
 /** This is longer than a restart of Redis. */
 const alarmAfterMs = 20_000
 /** A process that was frozen has not seen Redis fail for all that time. */
-const longestRoundMs = 7000
+const maxCountedRoundMs = 7000
 /** A Redis at its limit takes a write now and then. */
 const probesUntilRecovered = 5
-/** A flicker wakes nobody, and takes no warning back. */
+/** A brief change of the power source neither raises a warning nor ends one. */
 const readingsUntilSteady = 3
 
 interface Supply {
@@ -49,7 +49,7 @@ export class StoreOutage {
     }
 
     const wasDue = this.#failingMs >= alarmAfterMs
-    this.#failingMs += Math.min(elapsedMs, longestRoundMs)
+    this.#failingMs += Math.min(elapsedMs, maxCountedRoundMs)
     if (wasDue || this.#failingMs < alarmAfterMs) return []
 
     this.state = 'announced'
@@ -67,19 +67,19 @@ export class StoreOutage {
     return wasAnnounced ? [{ kind: 'stores-again' }] : []
   }
 
-  /** A UPS that falls silent keeps its last status: the switch before it may have lost power. */
+  /** A UPS that falls silent keeps its last status: the network switch in front of it may have lost power. */
   takeUps(cluster: string, reading: UpsReading): Notice[] {
-    const known = this.#supplies.get(cluster)
-    const status = reading.state === 'read' ? reading : known?.status
+    const previous = this.#supplies.get(cluster)
+    const status = reading.state === 'read' ? reading : previous?.status
     if (!status) return []
 
-    const supply = known ?? { status, steadyRounds: 0, cut: 0, isAnnounced: false }
+    const supply = previous ?? { status, steadyRounds: 0, cut: 0, isAnnounced: false }
     supply.steadyRounds = isOnBattery(status) === isOnBattery(supply.status) ? supply.steadyRounds + 1 : 1
     supply.status = status
     this.#supplies.set(cluster, supply)
 
-    const isNews = supply.steadyRounds >= readingsUntilSteady && isOnBattery(status) !== supply.isAnnounced
-    if (this.state !== 'announced' || !isNews) return []
+    const hasChanged = supply.steadyRounds >= readingsUntilSteady && isOnBattery(status) !== supply.isAnnounced
+    if (this.state !== 'announced' || !hasChanged) return []
 
     supply.isAnnounced = isOnBattery(status)
     if (!isOnBattery(status)) return [{ kind: 'on-mains', cluster, cut: supply.cut }]

@@ -1,4 +1,9 @@
-/** A worker's part of the alarm: ntfy, Pushover and the external pager. The bot has none of their secrets. */
+/**
+ * A worker's part of the alarm that Redis takes no writes: pushes by ntfy and Pushover, and the external pager.
+ *
+ * The bot has none of their secrets. An alert goes to the person on call as critical. Its end goes to the same person,
+ * stops Pushover's ringing, and resolves the alert in the pager.
+ */
 import type { Config } from '../../config.ts'
 import type { Message } from '../../core/message.ts'
 import { type PagerEvent, pagerClient } from '../../features/incidents/oncall/pagerduty.ts'

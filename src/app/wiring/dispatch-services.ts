@@ -1,3 +1,10 @@
+/**
+ * Puts together everything that commands and the buttons on cards may use.
+ *
+ * The bot calls this to answer and plan commands. A worker calls it too, because it plans a job again before it runs
+ * it. What differs between the two, such as how the contents of a storage are listed, is passed in. ../services.ts
+ * describes the members, and the features add theirs.
+ */
 import { RedisDrafts } from '../../cluster/ha/drafts.ts'
 import type { HostMeasurer } from '../../cluster/nodes/host-measurements.ts'
 import { RedisDrains } from '../../cluster/nodes/maintenance/drains.ts'

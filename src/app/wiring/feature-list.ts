@@ -13,7 +13,7 @@ import { watchFeature } from '../features/watch/feature.ts'
 /**
  * Every feature. They are started, closed and offered a click in this order.
  *
- * `oncall` must come before `watch`, whose size limit for `/hooks/*` would otherwise apply to the pager's webhook too.
+ * `incidents` comes before `power`, because the reset of a lab ends a shutdown before it resolves the incidents.
  */
 export const featureList = [
   incidentsFeature,

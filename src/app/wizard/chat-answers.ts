@@ -32,6 +32,9 @@ export interface ChatAnswers {
   channelId: string
 }
 
+const maxListedMatches = 10
+const maxSuggestions = 3
+
 const describeNamed = ({ id, names }: Named): string => `${names[0]} (${id})`
 
 /** Only a whole name counts, and only if nobody else has it: the answer decides who becomes admin. */
@@ -40,10 +43,14 @@ export function findByNameOrId(typed: string, candidates: Named[], translate: Tr
 
   const [match, another] = matches
   if (another)
-    throw new CliError(translate('ambiguous', { typed, matches: matches.slice(0, 10).map(describeNamed).join(', ') }))
+    throw new CliError(
+      translate('ambiguous', { typed, matches: matches.slice(0, maxListedMatches).map(describeNamed).join(', ') }),
+    )
   if (match) return match
 
-  const similar = closestMatches(typed, [...new Set(candidates.flatMap(({ names }) => names))], 3).join(', ')
+  const similar = closestMatches(typed, [...new Set(candidates.flatMap(({ names }) => names))], maxSuggestions).join(
+    ', ',
+  )
   throw new CliError(translate(similar ? 'notFoundButSimilar' : 'notFound', { typed, similar }))
 }
 

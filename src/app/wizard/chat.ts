@@ -1,3 +1,4 @@
+/** The step of `quorum setup` that chooses the chat, and connects Quorum's own web chat if that is the choice. */
 import { identity } from '../../config/people-kinds.ts'
 import { CliError } from '../cli-error.ts'
 import type { ChatAnswers } from './chat-answers.ts'

@@ -1,3 +1,9 @@
+/**
+ * Reads the admin and their colleagues from an answer such as `ana, luis, eva:viewer`.
+ *
+ * The first is the admin. The others are operators unless a role follows the colon. Each name is looked up in the chat
+ * at once, so that a typing mistake is asked again instead of being saved.
+ */
 import { type Role, roles } from '../../core/roles.ts'
 import { parseChoice } from '../../core/values/choice.ts'
 import { CliError } from '../cli-error.ts'
@@ -5,7 +11,7 @@ import { adminQuestion, type ChatAnswers, type Colleague, type Named, readNameOr
 import type { Platform, SetupContext } from './context.ts'
 import type { Translate } from './texts.ts'
 
-/** Finds the one account with this name or ID. @throws UserError */
+/** Finds the one account with this name or ID. @throws CliError */
 type FindAccount = (nameOrId: string) => Promise<Named>
 
 type People = Pick<ChatAnswers, 'admin' | 'colleagues'>

@@ -47,7 +47,7 @@ export const refuseWith =
     throw new CliError(translate(text, { why: reason(error) }))
   }
 
-/** A pasted token without the spaces and quotes around it. @throws UserError if no request could carry it */
+/** A pasted token without the spaces and quotes around it. @throws CliError if no request could carry it */
 export function readToken(pasted: string, translate: Translate): string {
   const token = pasted.trim().replace(/^(['"])(.*)\1$/, '$2')
   if (!/^[\w.~+/=-]+$/.test(token)) throw new CliError(translate('tokenMalformed'))

@@ -1,3 +1,10 @@
+/**
+ * How the steps of `quorum setup` ask their questions.
+ *
+ * Every question has a flag that answers it, so the same steps serve a person and a script. A step passes a function
+ * that tests the answer. In a terminal a wrong answer is asked again (terminal-dialog.ts); in a script it ends the
+ * setup.
+ */
 import { CliError } from '../cli-error.ts'
 import type { Translate } from './texts.ts'
 
@@ -16,7 +23,7 @@ export interface Choice<T extends string> {
   label: string
 }
 
-/** Tests an answer and returns what it stands for. @throws UserError with the reason and the next step */
+/** Tests an answer and returns what it stands for. @throws CliError with the reason and the next step */
 export type Accept<T> = (answer: string) => Promise<T>
 
 /** How the steps of the setup talk to the person: with prompts in a terminal, or by flags alone. */

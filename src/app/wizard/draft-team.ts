@@ -1,9 +1,16 @@
+/**
+ * Writes the admin and the colleagues into `people`, `roles` and the on-call rotation of the draft of quorum.yaml.
+ *
+ * The setup can run again on a configuration that is in use, so this only adds. A listed account keeps its name, a role
+ * that is held already is not granted twice, and a rotation of several people is left alone.
+ */
 import { isRoleAtLeast, isUnlimited, type Role } from '../../core/roles.ts'
 import type { ChatAnswers, Colleague } from './chat-answers.ts'
 import { findFreeName, type Platform, type SetupContext } from './context.ts'
 import type { Draft } from './draft.ts'
 
-/** Writes the admin and the colleagues into `people`, `roles` and the rotation. */
+const maxNameLength = 50
+
 export function draftTeam(draft: Draft, { platform, admin, colleagues }: ChatAnswers, context: SetupContext): void {
   const { dialog, translate, installation } = context
   const takenNames = installation.config.people.map(({ name }) => name)
@@ -60,7 +67,7 @@ function draftPerson(
 
   const words = member.names[0]
     ?.normalize('NFC')
-    .slice(0, 50)
+    .slice(0, maxNameLength)
     .match(/[\p{L}\p{N}]+/gu)
   const wantedName = words?.join('.') ?? member.role
 

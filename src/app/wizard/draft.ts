@@ -1,3 +1,10 @@
+/**
+ * The next quorum.yaml and quorum.env, in memory, until `quorum setup` saves them.
+ *
+ * The files may have been edited by hand, so the YAML is changed as a document and not written anew: what is not set
+ * here stays as it is, comments included. Secrets go to quorum.env, and quorum.yaml gets a reference such as
+ * `${PVE_ACT_SECRET}`.
+ */
 import { parseEnv } from 'node:util'
 import { type Document, isAlias, isCollection, isNode, isScalar, parseDocument, visit } from 'yaml'
 import { mask, unmask } from '../../config/mask.ts'
@@ -12,7 +19,6 @@ export interface DraftFile {
   mode: number
 }
 
-/** The next quorum.yaml and quorum.env, in memory. Everything that is not set here stays as it is, comments included. */
 export class Draft {
   readonly variables: Record<string, string> = {}
   readonly otherFiles: DraftFile[] = []

@@ -1,3 +1,6 @@
+/**
+ * Reads the quorum.yaml and quorum.env that exist before `quorum setup`, which offers their values and keeps the rest.
+ */
 import { accessSync, constants, existsSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { readEnvFile } from '../../config/env-file.ts'

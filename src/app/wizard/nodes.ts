@@ -22,6 +22,8 @@ export interface ClusterNodes {
 
 export const connectTimeoutMs = 5000
 
+const clusterNamePattern = /^[A-Za-z0-9][\w.-]{0,62}$/
+
 /** Asks where the cluster is. One address is enough, since a running Quorum learns the others from the cluster. */
 export async function askForNodes(context: SetupContext): Promise<ClusterNodes> {
   const { flags, dialog, translate, installation } = context
@@ -99,7 +101,7 @@ function askForClusterName(
 
   const message = translate('clusterName', { names: clusters.map(({ name }) => name).join(', ') || '-' })
   return dialog.ask({ message, flag: '--cluster', answer }, async (name) => {
-    if (!/^[A-Za-z0-9][\w.-]{0,62}$/.test(name)) throw new CliError(translate('nameMalformed'))
+    if (!clusterNamePattern.test(name)) throw new CliError(translate('nameMalformed'))
     if (owner && owner.name !== name) throw new CliError(translate('nodeOfOtherCluster', { name: owner.name }))
     return name
   })

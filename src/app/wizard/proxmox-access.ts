@@ -1,4 +1,10 @@
-/** The step of `quorum setup` that gets access to Proxmox: by a login, by a token that is pasted, or by the saved tokens. */
+/**
+ * The step of `quorum setup` that gets access to Proxmox.
+ *
+ * Quorum uses two API tokens: `read` for the bot and `act` for workers. The person can log in once, so that the setup
+ * creates both later; the password is not saved. Or they paste one token, which then serves as both, or keep the saved
+ * tokens if Proxmox still accepts them.
+ */
 import { Secret } from '../../core/secret.ts'
 import { shellOptions } from '../../core/shell.ts'
 import { missingAudits } from '../../features/doctor/cluster-checks.ts'
@@ -10,6 +16,9 @@ import { CliError } from '../cli-error.ts'
 import { readToken, refuseWith, type SetupContext } from './context.ts'
 import type { ClusterNodes } from './nodes.ts'
 import type { TextName, Translate } from './texts.ts'
+
+/** `USER@REALM!NAME`, such as `quorum@pve!read`. */
+const tokenIdPattern = /^[^\s:/!=$]+@[A-Za-z][\w.-]*![A-Za-z][\w.-]+$/
 
 export interface Tokens {
   read: ApiToken
@@ -101,8 +110,7 @@ async function askForToken(node: TrustedNode, { flags, dialog, translate }: Setu
   const id = await dialog.ask(
     { message: translate('tokenId'), flag: '--token-id', answer: flags.tokenId },
     async (typed) => {
-      if (!/^[^\s:/!=$]+@[A-Za-z][\w.-]*![A-Za-z][\w.-]+$/.test(typed))
-        throw new CliError(translate('tokenIdMalformed'))
+      if (!tokenIdPattern.test(typed)) throw new CliError(translate('tokenIdMalformed'))
       return typed
     },
   )

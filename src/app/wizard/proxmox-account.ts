@@ -1,3 +1,13 @@
+/**
+ * Creates Quorum's user, roles and two API tokens on Proxmox, during `quorum setup`.
+ *
+ * A token with privilege separation (`privsep`) has only the rights that were granted both to it and to its user. The
+ * token `read` is such a token, while `act` has all rights of the user.
+ *
+ * Proxmox shows a token's secret only when it is created. So a token whose secret is not known here cannot be reused,
+ * and the new one gets the next free name, such as `read-2`. Each change is tracked with its undo, in case a later step
+ * fails.
+ */
 import { logPrivilege, logRole } from '../../cluster/access/log-access.ts'
 import { keepKnownPrivileges } from '../../cluster/access/rights.ts'
 import { shellOptions } from '../../core/shell.ts'

@@ -1,3 +1,12 @@
+/**
+ * `quorum setup` connects a Proxmox cluster and a chat, and writes quorum.yaml and quorum.env.
+ *
+ * It has two phases. The first asks every question and tests each answer, and changes nothing but for a test message.
+ * The second, after one confirmation, creates Quorum's account on Proxmox and saves the files. If it fails, the changes
+ * on Proxmox are undone, and the error lists the shell lines for any that could not be.
+ *
+ * It can be run again, to add a cluster or replace a token, and keeps the rest of the files.
+ */
 import { listLogGrantLines, logPrivilege } from '../../cluster/access/log-access.ts'
 import { held } from '../../cluster/access/rights.ts'
 import type { Env } from '../../config.ts'
@@ -33,7 +42,7 @@ interface Plan {
 
 const stopSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
-/** Asks and tests everything first, then changes Proxmox and the files. @throws UserError that says what is left changed */
+/** @throws CliError that says what is left changed */
 export async function runSetup(flags: SetupFlags, dialog: Dialog, shellEnv: Env): Promise<void> {
   const translate = textsIn(flags.language)
   const context = { flags, dialog, translate, installation: readInstallation(shellEnv, translate) }

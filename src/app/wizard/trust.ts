@@ -1,4 +1,10 @@
-/** The step of `quorum setup` that decides how the certificates of a cluster's nodes are verified. */
+/**
+ * The step of `quorum setup` that decides how the certificates of a cluster's nodes are verified.
+ *
+ * By default a Proxmox cluster signs its certificates with an authority of its own, which no machine trusts. So the
+ * person compares one fingerprint before any password is sent. Over that connection the setup can fetch the cluster's
+ * authority, which covers the other nodes and later renewals. Fingerprints are pinned only if no authority fits.
+ */
 import { existsSync } from 'node:fs'
 import { inspectCertificate } from '../../proxmox/http/certificate.ts'
 import type { Auth } from '../../proxmox/http/credentials.ts'
@@ -37,7 +43,7 @@ export async function confirmCertificate(
     const expected = flags.fingerprint.flatMap((list) => list.split(',')).map(toHexDigits)
     if (!expected.includes(toHexDigits(fingerprint))) throw new CliError(translate('fingerprintDiffers', { endpoint }))
   } else if (flags.ca) {
-    await readGivenAuthority(flags.ca, [node], context)
+    await readAuthorityFile(flags.ca, [node], context)
   } else if (!(await verifiesAll(readConfiguredTrust(cluster), [node]))) {
     dialog.info(translate('compareCertificate'))
     await dialog.confirmTrust(translate('sameFingerprint'), translate('fingerprintMissing', { fingerprint }))
@@ -55,7 +61,7 @@ export async function chooseTrust(
 ): Promise<Trust> {
   const { flags, dialog, translate } = context
   const { online, configured } = cluster
-  if (flags.ca) return { kind: 'authority', pem: await readGivenAuthority(flags.ca, online, context) }
+  if (flags.ca) return { kind: 'authority', pem: await readAuthorityFile(flags.ca, online, context) }
 
   const configuredTrust = readConfiguredTrust(cluster)
   const hasOfflineNodes = online.length < cluster.endpoints.length
@@ -84,7 +90,7 @@ function readConfiguredTrust({ configured }: ClusterNodes): TlsTrust {
   return readTlsTrust(configured)
 }
 
-async function readGivenAuthority(path: string, nodes: OnlineNode[], { translate }: SetupContext): Promise<string> {
+async function readAuthorityFile(path: string, nodes: OnlineNode[], { translate }: SetupContext): Promise<string> {
   // The copy is readable by everybody, so a private key in the same file is left out.
   const certificates = readText(path).match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []
   const pem = `${certificates.join('\n')}\n`

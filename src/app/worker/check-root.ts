@@ -1,3 +1,9 @@
+/**
+ * Tests whether this worker can log in as root on some nodes, while a command is being planned.
+ *
+ * A wrong password, a second factor or an untrusted certificate would otherwise show only when the job is under way.
+ * Each problem is returned as the code of the error that the person will read.
+ */
 import { type RootProblem, rootCheckTimeoutMs } from '../../cluster/nodes/root-access.ts'
 import { UserError } from '../../core/errors.ts'
 import { redact } from '../../core/redact.ts'

@@ -1,3 +1,4 @@
+/** Snapshots and temporary guests can have an expiry date. This loop notices when one has come. */
 import { checkExpiries } from '../../cluster/guests/expiry/expiry-check.ts'
 import { ExpiryStore } from '../../cluster/guests/expiry/expiry-store.ts'
 import { repeat } from '../../core/repeat.ts'

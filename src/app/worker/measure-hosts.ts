@@ -1,3 +1,10 @@
+/**
+ * Reads the facts of hosts that are in no cluster yet, for the checks before they create or join one.
+ *
+ * A cluster's tokens do not exist on such a host, so it is asked at its own address with root's password. A person is
+ * waiting for the answer. A host that cannot be read in time is therefore returned as not measured, with the reason,
+ * and does not fail the others.
+ */
 import { type NodeFacts, notMeasured } from '../../cluster/nodes/node-check.ts'
 import { readClocks, readNodes } from '../../cluster/nodes/node-facts.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'

@@ -1,3 +1,10 @@
+/**
+ * Gives a worker the services with which the bot has planned a job, so that it can plan the job again.
+ *
+ * Time passes between a confirmation and the start of its job, and the cluster may change in it. So the worker runs the
+ * command's planning once more. Unlike the bot, it has no chat tokens to check, and lists storages with its own acting
+ * token.
+ */
 import { HostMeasurer } from '../../cluster/nodes/host-measurements.ts'
 import { openRootChecks } from '../../cluster/nodes/root-access.ts'
 import type { Config, Environment } from '../../config.ts'
@@ -11,7 +18,6 @@ import type { Runtime } from '../runtime.ts'
 import { dispatchServices } from '../wiring/dispatch-services.ts'
 import { openFeatureServices } from '../wiring/feature-hooks.ts'
 
-/** What a worker needs to plan a job again: the same services as the bot, which has planned it first. */
 export function openPlanning(
   runtime: Runtime,
   parts: {

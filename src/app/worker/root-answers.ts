@@ -1,4 +1,9 @@
-/** The bot has no root password, so it asks a root worker to measure hosts and to test logins. */
+/**
+ * Answers the bot's questions that need root's password: measuring hosts, and testing logins.
+ *
+ * Only a worker that was started with `--root` has that password. The bot puts each question into a queue in Redis
+ * while it plans a command, and waits briefly for the answer.
+ */
 import { answerHostMeasurements } from '../../cluster/nodes/host-measurements.ts'
 import { answerRootChecks } from '../../cluster/nodes/root-access.ts'
 import type { DispatchServices } from '../../orders/events.ts'
@@ -22,7 +27,7 @@ export class RootAnswers {
     this.#writers = writers
   }
 
-  /** Does nothing the second time, or after `close`. */
+  /** Starts to serve both queues. It does nothing the second time, or after `close`. */
   start(): void {
     const queues = { ...this.#runtime, redis: this.#runtime.queueRedis, now: Date.now }
     const warn = (error: Error): void => queues.log.warn({ error: error.message }, 'root checks')

@@ -1,3 +1,13 @@
+/**
+ * Logs in as root@pam, for the calls that Proxmox refuses to API tokens, such as joining a cluster.
+ *
+ * The password comes from the node's entry under `hosts:` in quorum.yaml, else from `root:` of its cluster, else from a
+ * person who enters it for one job. This file decides which address gets the password, and which certificate that
+ * address must show.
+ *
+ * A node gets a new certificate when it joins a cluster. So besides the configured one, the fingerprint that the
+ * cluster lists for that member is trusted.
+ */
 import { findEntry, listOwnHosts, toAmbiguityError } from '../../cluster/nodes/ownership.ts'
 import type { Config } from '../../config.ts'
 import { UserError } from '../../core/errors.ts'
@@ -14,7 +24,6 @@ import type { Runtime } from '../runtime.ts'
 const connectTimeoutMs = 3000
 
 /**
- * Logs in as root@pam on configured hosts and clusters, for the calls that Proxmox refuses to tokens.
  * @param clients tell what identifies a cluster, and the certificate of a host that has joined it
  * @param ownCluster the cluster of the job. The hosts of other clusters are out of its reach.
  */
@@ -58,7 +67,7 @@ export function openRoot(
   }
 
   /** Each node keeps its own root password after a join, so that password is sent to the node's own address. */
-  function connectionTo(place: RootPlace): Omit<ProxmoxOptions, 'auth'> {
+  function chooseConnection(place: RootPlace): Omit<ProxmoxOptions, 'auth'> {
     const cluster = findCluster(place.cluster)
     const host = findHost(place)
     const usesClusterPassword = host?.password === undefined && cluster?.root?.password !== undefined
@@ -84,9 +93,9 @@ export function openRoot(
     },
     knows: ({ host, cluster }) => (findOwnHost(host)?.password ?? findCluster(cluster)?.root?.password) !== undefined,
     password,
-    open(place, given = password(place)) {
-      if (!given) throw new Error(`root's password of ${JSON.stringify(place)} is unknown`)
-      const client = createProxmoxRoot({ ...connectionTo(place), auth: { root: { password: given } } })
+    open(place, rootPassword = password(place)) {
+      if (!rootPassword) throw new Error(`root's password of ${JSON.stringify(place)} is unknown`)
+      const client = createProxmoxRoot({ ...chooseConnection(place), auth: { root: { password: rootPassword } } })
 
       // A host that is to join has no cluster to prove. The join checks its name, and that it is in none.
       if (place.cluster === undefined) return client

@@ -1,3 +1,13 @@
+/**
+ * The worker process, which runs jobs on Proxmox and the background loops of all features.
+ *
+ * It has the tokens that change a cluster, and none for a chat: it takes jobs from a queue in Redis, and puts cards
+ * into the outbox for the bot to deliver. Any number of workers can run, on any host. When one stops or crashes,
+ * another takes over its jobs.
+ *
+ * `runWorker` is the part that each student of a class also gets, inside the bot's process. `startWorker` adds what
+ * only a real process does, such as the alarm about Redis and calls to people.
+ */
 import { MembershipFacts } from '../../cluster/nodes/membership/membership-facts.ts'
 import { answerVolumeLists } from '../../cluster/storage/volume-lists.ts'
 import type { Config, Environment } from '../../config.ts'
@@ -47,10 +57,7 @@ interface WorkerOptions {
   tempo?: number
 }
 
-/**
- * The worker process: runs jobs on Proxmox, watches the clusters and calls people on call. Any number can run, on any
- * host. `labTime` is the simulated clock, in milliseconds.
- */
+/** Starts a worker process. Only the lab passes `labTime`, its simulated clock in milliseconds. */
 export async function startWorker(
   options: WorkerOptions & { key: Buffer; membership: Membership; labTime?: () => number },
 ): Promise<{ close(): Promise<void> }> {
@@ -61,7 +68,7 @@ export async function startWorker(
   await alarm.waitUntilWritable()
 
   const lab = options.lab === true
-  const queues = queueAccess(runtime)
+  const queues = toQueueOptions(runtime)
 
   // Only the bot has the chat tokens, so workers ask it who is in which group.
   const facts = new MembershipFacts(queues, ['slack', 'discord'])
@@ -110,23 +117,23 @@ interface RunningWorker {
 interface WorkerParts {
   writers: Writers
   secrets: Secrets
-  /** No other process works on its store, as for a student. It then looks less often for what others may have left there. */
+  /** No other process works on its store, as for a student. It then polls less often for the work of others. */
   isAlone?: boolean
 }
 
 /** The pause of a worker that is alone, in those loops that have nothing to do. */
-const restMsAlone = 5000
+const idlePauseWhenAloneMs = 5000
 
 /** Runs jobs and watches the clusters, but calls nobody. The caller closes the runtime. */
 export async function runWorker(runtime: Runtime, options: WorkerOptions & WorkerParts): Promise<RunningWorker> {
   const { config, environment, writers, isAlone = false } = options
   const lab = options.lab === true
   const jobService = openJobService(runtime, writers)
-  const restMs = isAlone ? restMsAlone : undefined
+  const restMs = isAlone ? idlePauseWhenAloneMs : undefined
   const tasks = startTaskPollers(runtime, writers, { tempo: options.tempo, restMs })
   const access = openAccess(runtime)
-  const rootOf = options.root ? (cluster: string) => openRoot(config, runtime.nodes, writers, cluster) : undefined
-  const rootAnswers = rootOf && new RootAnswers(runtime, rootOf, writers)
+  const rootAccessTo = options.root ? (cluster: string) => openRoot(config, runtime.nodes, writers, cluster) : undefined
+  const rootAnswers = rootAccessTo && new RootAnswers(runtime, rootAccessTo, writers)
   if (!isAlone) rootAnswers?.start()
 
   const auditedEnds = readEnds(runtime, environment.dataDir, restMs)
@@ -167,10 +174,10 @@ export async function runWorker(runtime: Runtime, options: WorkerOptions & Worke
       audit: runtime.audit.log.append,
       outbox: runtime.outbox,
       secrets: options.secrets,
-      root: rootOf?.(nameOnlyCluster(config)),
+      root: rootAccessTo?.(nameOnlyCluster(config)),
       access,
       services: jobServices,
-      forCluster: (cluster) => ({ root: rootOf?.(cluster), services: jobServicesIn(cluster) }),
+      forCluster: (cluster) => ({ root: rootAccessTo?.(cluster), services: jobServicesIn(cluster) }),
       strings,
       nameOf: (identity) => runtime.access.nameOf(identity),
       isOutcomeUnknown: (error) =>
@@ -222,7 +229,7 @@ export async function runWorker(runtime: Runtime, options: WorkerOptions & Worke
 }
 
 /** What a service needs to exchange questions and answers with the bot. */
-const queueAccess = (runtime: Runtime) => ({ ...runtime, redis: runtime.queueRedis, now: Date.now })
+const toQueueOptions = (runtime: Runtime) => ({ ...runtime, redis: runtime.queueRedis, now: Date.now })
 
 /** One poller per cluster reads the state of all running Proxmox tasks, and its board shares that with every job. */
 function startTaskPollers(

@@ -1,3 +1,12 @@
+/**
+ * Gives the checks of `doctor` their view of the real world: the network, the data folder, Redis and each cluster.
+ *
+ * The same checks serve the chat command and `quorum doctor`. They get clients of their own, including one for each
+ * configured endpoint, because the usual client would hide a dead node by asking another.
+ *
+ * A process can test only the tokens that it has. For the others it reads what workers have reported with
+ * `reportRights`.
+ */
 import { lookup } from 'node:dns/promises'
 import { accessSync, constants, existsSync } from 'node:fs'
 import { networkInterfaces } from 'node:os'
@@ -38,7 +47,7 @@ export const connectTimeoutMs = 3000
 const endpointTimeoutMs = 8000
 
 type Cluster = Config['clusters'][number]
-type Reach = Pick<ProxmoxOptions, 'endpoints' | 'nodes' | 'readTimeoutMs'>
+type Route = Pick<ProxmoxOptions, 'endpoints' | 'nodes' | 'readTimeoutMs'>
 type Client = Proxmox & { close(): Promise<void> }
 
 /** This machine, and the names that it can resolve. */
@@ -46,8 +55,8 @@ export const network: Network = {
   own: () =>
     Object.values(networkInterfaces()).flatMap((all) => (all ?? []).map(({ address }) => address.toLowerCase())),
   resolve: async (host) => {
-    const found = await bestEffort(lookup(host, { all: true }), 'a machine without an address is shown as unknown')
-    return (found ?? []).map(({ address }) => address.toLowerCase())
+    const addresses = await bestEffort(lookup(host, { all: true }), 'a machine without an address is shown as unknown')
+    return (addresses ?? []).map(({ address }) => address.toLowerCase())
   },
 }
 
@@ -59,7 +68,7 @@ export function openDoctor(parts: {
   nodes: Runtime['nodes']
   environment: Environment
   catalogue: Catalogue
-  /** Fails at once. */
+  /** In the bot, its commands fail at once while Redis is away. */
   redis: Redis
   board: RightsBoard
   chat: ChatInspectors
@@ -101,9 +110,9 @@ export function watchCluster(
   const codeOf = (error: unknown) => explain(error, name)?.code
 
   const clients: Client[] = []
-  const open = (token: 'read' | 'act', reach: Reach): Client | undefined => {
+  const open = (token: 'read' | 'act', route: Route): Client | undefined => {
     if (!cluster.tokens[token]) return undefined
-    const client = createProxmox({ ...clientOptions(cluster, token), ...reach, connectTimeoutMs })
+    const client = createProxmox({ ...clientOptions(cluster, token), ...route, connectTimeoutMs })
     clients.push(client)
     return client
   }
@@ -143,9 +152,9 @@ export function inspectInstallation(
     file: config.file,
     clusters: config.clusters.length,
     clustersWithoutChannel: findClustersWithoutChannel(config),
-    data: { dir, why: writeError(dir) },
+    data: { dir, why: findWriteError(dir) },
     key: lookAtKey({ env, dataDir: dir }),
-    oncall: labControl === undefined ? oncallLook(config, { isBot }) : undefined,
+    oncall: labControl === undefined ? inspectOncall(config, { isBot }) : undefined,
   }
 }
 
@@ -158,7 +167,7 @@ function findClustersWithoutChannel(config: Config): string[] {
 }
 
 /** Only the bot has the secret that the pager signs its webhooks with. */
-function oncallLook(config: Config, { isBot }: { isBot: boolean }): OncallFacts {
+function inspectOncall(config: Config, { isBot }: { isBot: boolean }): OncallFacts {
   const { rotation, pager } = config.oncall
 
   let pagerState: OncallFacts['pager'] = 'unseen'
@@ -180,7 +189,7 @@ function oncallLook(config: Config, { isBot }: { isBot: boolean }): OncallFacts 
 /**
  * The error code if the folder cannot be written. A missing folder is created later, so its parent must be writable.
  */
-function writeError(dir: string): string | undefined {
+function findWriteError(dir: string): string | undefined {
   try {
     accessSync(existsSync(dir) ? dir : dirname(dir), constants.W_OK)
     return undefined
@@ -233,8 +242,8 @@ export function reportRights(parts: {
     const codeOf = (error: unknown) => explain(error, name)?.code
     if (await knowsRootPasswords(cluster)) await board.post(name, 'root', true)
     await board.post(name, 'act', await readTokenRights(writers.get(name), codeOf))
-    const forAccess = access.get(name)
-    if (forAccess) await board.post(name, 'access', await readTokenRights(forAccess, codeOf))
+    const accessClient = access.get(name)
+    if (accessClient) await board.post(name, 'access', await readTokenRights(accessClient, codeOf))
   }
 
   const stopping = new AbortController()

@@ -1,5 +1,8 @@
-/** Connects the test of Quorum's own API tokens to a worker process. */
-
+/**
+ * Tests Quorum's own API tokens regularly, so that a revoked or expired one is noticed before a job needs it.
+ *
+ * Every worker runs this, but only the holder of a cluster's lease in Redis sends requests.
+ */
 import { pause } from '../../../core/pause.ts'
 import { checkTokens } from '../../../features/doctor/token-watch.ts'
 import type { DispatchServices } from '../../../orders/events.ts'
@@ -9,12 +12,11 @@ import { openIncidents } from '../incidents/incidents.ts'
 
 export const testTokensIntervalMs = 30_000
 const confirmAfterMs = 10_000
-/** A worker keeps its turn while it runs, so two workers with different secrets do not contradict each other in the chat. */
-const turnMs = testTokensIntervalMs + 5000
+/** A worker keeps its lease while it runs, so two workers with different secrets do not contradict each other in the chat. */
+const leaseMs = testTokensIntervalMs + 5000
 
 export type TokenTest = (cluster: string, signal: AbortSignal) => ReturnType<typeof checkTokens>
 
-/** One worker tests the tokens of a cluster, however many there are. */
 export function openTokenTest(
   runtime: Runtime,
   services: DispatchServices,
@@ -25,9 +27,9 @@ export function openTokenTest(
 
   return async (cluster, signal) => {
     const key = `${prefix}:token-turn:${cluster}`
-    await redis.set(key, holder, 'PX', turnMs, 'NX')
+    await redis.set(key, holder, 'PX', leaseMs, 'NX')
     if ((await redis.get(key)) !== holder) return 'unchanged'
-    await redis.pexpire(key, turnMs)
+    await redis.pexpire(key, leaseMs)
 
     return checkTokens({
       cluster,

@@ -1,3 +1,13 @@
+/**
+ * Creates the services of drills: power devices and probes, stored reports and schedules, pictures, and messages to the
+ * channels.
+ *
+ * A power device switches a node off and on, and a probe tests whether a guest answers. In the lab both lead to the
+ * simulator's control port (`labControl`).
+ *
+ * A drill's job can repeat a call after a crash. So the id of a schedule and the keys of cards are derived from the
+ * job, and a second call finds the same schedule or edits the same card.
+ */
 import { createScope } from '../../../cluster/nodes/ownership.ts'
 import { WakeAddresses } from '../../../cluster/nodes/wake-addresses.ts'
 import { CardStage } from '../../../core/cards/outbox.ts'
@@ -33,7 +43,8 @@ const scheduleLifetimeMs = 365 * 24 * 3600_000
 /** A snapshot of the watcher is used for two of its rounds, and this much longer. */
 const snapshotGraceMs = 1000
 
-/** Connects drills to power devices or the lab, to stored reports and schedules, and to the channels of the cluster. */
+const maxIncidentsToSearch = 50
+
 export function openDrills(
   runtime: Runtime,
   schedules: ScheduleStore,
@@ -147,7 +158,7 @@ export function openDrills(
       }
     },
     async incidentsOf(cluster, drill) {
-      const all = await incidents.list({ cluster, limit: 50 })
+      const all = await incidents.list({ cluster, limit: maxIncidentsToSearch })
       return all
         .filter(({ timeline }) => timeline.some(({ event }) => event?.beyond?.job === wholeJobId(drill)))
         .map(({ id, learntAt, firstAckAt }) => {

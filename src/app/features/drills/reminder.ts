@@ -1,3 +1,9 @@
+/**
+ * Names, every Monday morning, the HA groups that no drill has tested for a long time.
+ *
+ * Every worker does so every ten minutes, for 24 hours from 9:00. The card has the same key each time, so it is posted
+ * once, even if no worker was running at 9:00.
+ */
 import { CardStage } from '../../../core/cards/outbox.ts'
 import { repeat } from '../../../core/repeat.ts'
 import { nextTime } from '../../../engine/store/queues.ts'
@@ -12,10 +18,6 @@ const dayMs = 24 * 3600_000
 const checkIntervalMs = 10 * 60_000
 const readTimeoutMs = 20_000
 
-/**
- * Names, every Monday morning, the HA groups that no drill has tested for long. Every worker does so, again and again during
- * that day: the card has the same key each time, so it is posted once.
- */
 export function startDrillReminder(
   runtime: Runtime,
   drills: DrillServices,

@@ -1,3 +1,13 @@
+/**
+ * Starts the runs of scheduled drills, which take a node down while nobody may be watching.
+ *
+ * People approve a schedule once, long before its runs. So each run is checked again when it is due: the audit trail
+ * must show the approval and no cancellation, no maintenance window may be open, a fresh plan must be no riskier than
+ * the approved one, and the requester must still have the role. Otherwise the run is skipped, with the reason.
+ *
+ * The job's id is derived from the schedule and the due time. After a crash, a job that is stored counts as started. A
+ * run that reached the audit trail but not the queue is given up, so that it can never run twice.
+ */
 import type { Config, Environment } from '../../../config.ts'
 import { CardStage } from '../../../core/cards/outbox.ts'
 import { findNode } from '../../../core/guests/find.ts'
@@ -30,7 +40,7 @@ import { startDrillReminder } from './reminder.ts'
 
 const readTimeoutMs = 20_000
 /** A run that has been started may wait this much longer for other jobs. */
-const waitsForLocksMs = 5 * 60_000
+const maxLockWaitMs = 5 * 60_000
 
 interface Parts {
   config: Config
@@ -90,8 +100,8 @@ function openScheduledRuns(
       try {
         return await planRun(schedule, at)
       } catch (error) {
-        const known = explainer(config)(error, schedule.cluster)
-        return skipped('unreachable', known?.code ?? report(error, { schedule: schedule.id }))
+        const explained = explainer(config)(error, schedule.cluster)
+        return skipped('unreachable', explained?.code ?? report(error, { schedule: schedule.id }))
       }
     },
 
@@ -176,7 +186,7 @@ function createDrillJob(
     shows: [scheduleField, ...planFields(plan, order, strings[language])],
     askedAt: at,
     since,
-    startBy: at + schedule.withinMs + waitsForLocksMs,
+    startBy: at + schedule.withinMs + maxLockWaitMs,
   }
   if (approvedIn) job.approvedIn = approvedIn
   return job

@@ -1,3 +1,12 @@
+/**
+ * Connects the conversations about alerts to their incidents.
+ *
+ * Somebody who answers in the thread of an alert means that incident and its cluster, without naming them. Slack and
+ * Discord identify a thread by their own id of the posted message, so this file maps cards to those ids.
+ *
+ * A change that somebody orders in a direct message during an incident gets a trace, a message in the incident's thread
+ * for their colleagues to see.
+ */
 import * as discord from '../../../chat/discord/place.ts'
 import * as slack from '../../../chat/slack/place.ts'
 import type { ChatSender } from '../../../engine/messaging/delivery.ts'
@@ -11,17 +20,16 @@ import type { Runtime } from '../../runtime.ts'
 
 interface OpenAlerts {
   alerts: Alerts
-  /** Makes a carrier update the traces of a card before it delivers the card. */
+  /** Makes a sender update the traces of a card before it delivers the card. */
   withTraces(sender: ChatSender): ChatSender
 }
 
-/** Connects the conversations about alerts to their incidents. */
 export function openAlerts(runtime: Runtime, services: DispatchServices): OpenAlerts {
   const { cards, queueRedis: redis, prefix, recordCrypto, now } = runtime
   const threads = new AlertThreads({
     incidents: services.incidents,
     pageCards: (incident) => readPageCards(incident, { redis, prefix, recordCrypto }),
-    threadBelow: async (key) => threadBelow(await cards.get(key)),
+    threadBelow: async (key) => findThreadKey(await cards.get(key)),
     now,
   })
   const traces = new ChangeTraces({ ...services, threads })
@@ -47,7 +55,7 @@ export function openAlerts(runtime: Runtime, services: DispatchServices): OpenAl
 }
 
 /** In the web chat a thread is named by the key of its card, so nothing needs to be looked up there. */
-function threadBelow(card: StoredCard | undefined): string | undefined {
+function findThreadKey(card: StoredCard | undefined): string | undefined {
   if (card?.posted === undefined) return undefined
 
   switch (platformOf(card.target)) {

@@ -1,3 +1,9 @@
+/**
+ * Opens the incidents in Redis, and finds the channels that they are posted to.
+ *
+ * A `Post` is one such channel, with the language and time zone in which its cards are written. Other features use the
+ * same list for their own messages about a cluster.
+ */
 import type { Language } from '../../../core/language.ts'
 import { createRenderContext, type RenderContext } from '../../../features/incidents/cards/incident-lines.ts'
 import type { Post } from '../../../features/incidents/cards/post-incident.ts'
@@ -5,7 +11,6 @@ import { IncidentService } from '../../../features/incidents/incident-service.ts
 import { IncidentStore } from '../../../features/incidents/incident-store.ts'
 import { type Runtime, strings } from '../../runtime.ts'
 
-/** Opens the incidents in Redis, and finds the channels that they are posted to. */
 export function openIncidents(runtime: Runtime, lab: boolean) {
   const { access, outbox, audit } = runtime
   const store = new IncidentStore(runtime.queueRedis, runtime.prefix, runtime.recordCrypto)
@@ -25,7 +30,7 @@ export function openIncidents(runtime: Runtime, lab: boolean) {
 /** Lists the channels of a cluster, each with its language. If none is configured, only the lab posts, to its own chat. */
 function listPosts(runtime: Runtime, cluster: string, { lab }: { lab: boolean }): Post[] {
   const { channels, oncall } = runtime.config
-  const readerIn = (language: Language = 'en'): RenderContext =>
+  const renderContextIn = (language: Language = 'en'): RenderContext =>
     createRenderContext(strings, runtime.access, { language, tz: oncall.tz })
 
   if (channels.length === 0 && lab) {
@@ -33,7 +38,7 @@ function listPosts(runtime: Runtime, cluster: string, { lab }: { lab: boolean })
       target: 'web:general',
       // Posts are kept for the life of a process, and the person in the lab can change their language.
       get renderContext(): RenderContext {
-        return readerIn(runtime.labLanguage?.read())
+        return renderContextIn(runtime.labLanguage?.read())
       },
     }
     return [labChat]
@@ -41,5 +46,5 @@ function listPosts(runtime: Runtime, cluster: string, { lab }: { lab: boolean })
 
   return channels
     .filter((channel) => (channel.cluster ?? cluster) === cluster)
-    .flatMap(({ post, language }) => post.map((target) => ({ target, renderContext: readerIn(language) })))
+    .flatMap(({ post, language }) => post.map((target) => ({ target, renderContext: renderContextIn(language) })))
 }

@@ -1,3 +1,11 @@
+/**
+ * Starts the loops that turn what the watcher has seen into incidents.
+ *
+ * The watcher writes events, such as a node that went offline, to a log in Redis. For each cluster, an
+ * `IncidentUpdater` groups them into incidents and updates their cards, an `OutageFollower` checks how a shutdown of
+ * the whole cluster ends, and a `VerdictPoster` says why a node went down. A cluster with a UPS also gets the loop that
+ * reports power cuts.
+ */
 import { StartBlockerCache } from '../../../cluster/ha/prediction/start-blocker-cache.ts'
 import { WakeAddresses } from '../../../cluster/nodes/wake-addresses.ts'
 import { CardStage } from '../../../core/cards/outbox.ts'

@@ -1,4 +1,9 @@
-/** How the people of the configuration are reached: their accounts, their push contacts and their language. */
+/**
+ * Looks up how a person is reached: their chat accounts, their push contacts and their language.
+ *
+ * A person is named as in the rotation, by a name under `people:` in quorum.yaml or by an account such as `slack:U123`.
+ * Every process knows which push services (ntfy, Pushover) somebody has, but only workers have the secrets to use them.
+ */
 import { readFileSync } from 'node:fs'
 import type { Config } from '../../../config.ts'
 import type { Identity } from '../../../core/roles.ts'

@@ -1,4 +1,10 @@
-/** Connects the on-call feature to a process: who is notified of incidents, the external pager, and the heartbeat. */
+/**
+ * Starts the loops that call people, and opens their stores.
+ *
+ * One loop notifies those on call about open incidents, and keeps the external pager (PagerDuty's API) up to date. One
+ * follows the pages that people send each other. One sends the heartbeat, a regular request to an outside monitor,
+ * which raises the alarm when Quorum itself has gone silent.
+ */
 import { repeat } from '../../../core/repeat.ts'
 import { createRenderContext } from '../../../features/incidents/cards/incident-lines.ts'
 import type { Incidents } from '../../../features/incidents/incidents.ts'

@@ -1,3 +1,10 @@
+/**
+ * Connects `cluster shutdown` and `cluster start` to their record, to the UPS and to the configuration.
+ *
+ * The record says what a shutdown has stopped, so that the start can bring the same back. The UPS is read from a server
+ * of NUT (Network UPS Tools). The configuration can also say where Quorum itself runs, since a shutdown of that node or
+ * guest ends Quorum too.
+ */
 import type { Config } from '../../../config.ts'
 import { readNutUps } from '../../../features/power/nut/client.ts'
 import { judgeReading } from '../../../features/power/nut/judge.ts'
@@ -9,7 +16,6 @@ import type { Runtime } from '../../runtime.ts'
 
 type Cluster = Config['clusters'][number]
 
-/** Connects `cluster shutdown` and `cluster start` to their record, to the UPS and to the configuration. */
 export function openPower({ config, queueRedis, prefix, recordCrypto }: Runtime): Power {
   const shutdowns = new ShutdownStore(queueRedis, prefix, recordCrypto)
   const upsStates = new UpsStore(queueRedis, prefix, recordCrypto)

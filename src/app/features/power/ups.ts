@@ -1,3 +1,12 @@
+/**
+ * Starts the loops that follow the UPS of a cluster through a power cut.
+ *
+ * The monitor reads the UPS every two seconds and applies the cluster's rule, which can count down and then order the
+ * shutdown as a job. The reporter turns what the monitor has stored into an incident. They are separate loops, so that
+ * a failure to report does not hold up the shutdown.
+ *
+ * The state of an outage is in Redis, so after a crash any worker goes on from there.
+ */
 import type { Enqueue } from '../../../core/order.ts'
 import { repeat } from '../../../core/repeat.ts'
 import { createRenderContext } from '../../../features/incidents/cards/incident-lines.ts'
@@ -18,7 +27,7 @@ const reportIntervalMs = 500
 const pagerIntervalMs = 5000
 
 /** A job needs a place for its card, also if nobody can read it there. */
-const placeWithoutChannels = { target: 'web:general', language: 'en' } as const
+const fallbackChannel = { target: 'web:general', language: 'en' } as const
 
 interface Options {
   enqueue: Enqueue
@@ -67,7 +76,7 @@ function openMonitor(
 
   const findPlace = () => {
     const [post] = posts
-    const place = post ? { target: post.target, language: post.renderContext.language } : placeWithoutChannels
+    const place = post ? { target: post.target, language: post.renderContext.language } : fallbackChannel
     return { ...place, tz: config.oncall.tz }
   }
 

@@ -1,4 +1,10 @@
-/** Notices when the workers no longer watch a cluster or update its incidents, and tells its channels. */
+/**
+ * Notices when the workers no longer watch a cluster or update its incidents, and tells its channels.
+ *
+ * A dead worker raises no alert, which looks the same as a healthy cluster. So the bot checks two signs in Redis: the
+ * time of the last poll, which must keep changing, and a count of recent errors for each loop. One card announces the
+ * failure, and the same card is edited when the loop works again.
+ */
 import { randomUUID } from 'node:crypto'
 import { CardStage, type Outbox } from '../../../core/cards/outbox.ts'
 import { interpolate } from '../../../core/language.ts'
@@ -42,6 +48,7 @@ interface WatchedCluster {
 const errorsUntilFailing = 3
 /** This is longer than a restart or the takeover by another worker. */
 const minSilenceMs = 45_000
+const minErrorCountLifetimeMs = 10_000
 
 const errorsKey = ({ prefix, cluster }: WatchedCluster, loop: Loop): string =>
   `${prefix}:loop-errors:${loop}:${cluster}`
@@ -49,7 +56,7 @@ const errorsKey = ({ prefix, cluster }: WatchedCluster, loop: Loop): string =>
 /** A worker calls this for each round that throws. The count expires once a few rounds have passed without an error. */
 export async function countLoopError(watched: WatchedCluster, loop: Loop): Promise<void> {
   const key = errorsKey(watched, loop)
-  const keepMs = Math.max(10_000, 3 * watched.pollMs)
+  const keepMs = Math.max(minErrorCountLifetimeMs, 3 * watched.pollMs)
 
   // If Redis refuses this too, the bot still notices that no poll is stored.
   await watched.redis

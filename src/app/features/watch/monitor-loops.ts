@@ -1,4 +1,4 @@
-/** Runs a `LoopMonitor` for each cluster, which notices when the workers no longer watch it or update its incidents. */
+/** Runs a `LoopMonitor` for each cluster in the bot, and gives its results to `/readyz`. */
 import { repeat } from '../../../core/repeat.ts'
 import type { Post } from '../../../features/incidents/cards/post-incident.ts'
 import type { Runtime } from '../../runtime.ts'

@@ -1,4 +1,9 @@
-/** Tells the channels of a time in which a cluster was not watched, and keeps it for `recap`. */
+/**
+ * Tells the channels of a time in which a cluster was not watched, and keeps it for `recap`.
+ *
+ * While no worker runs, a node can fail and come back without an alert. People must not take that silence for a quiet
+ * night. If the gap follows a shutdown of the cluster, the card says so.
+ */
 import { CardStage } from '../../../core/cards/outbox.ts'
 import { RedisHealthStore } from '../../../features/health/health-store.ts'
 import { isUnfinished } from '../../../features/power/planned-outage.ts'

@@ -1,4 +1,10 @@
-/** Starts the watchers, which poll each cluster and turn what has changed into events. */
+/**
+ * Starts the watchers, which poll each cluster and turn what has changed into events.
+ *
+ * Quorum finds failures by comparing each poll with the one before. The events and the watcher's state go to an
+ * `EventLog` in Redis, from which incidents are made. Because the state is stored, another worker continues the
+ * comparison after a crash.
+ */
 import type { Config } from '../../../config.ts'
 import { steadyNow } from '../../../core/time.ts'
 import { openCounterStore, withCounterReadings } from '../../../features/usage/counters.ts'
@@ -79,7 +85,7 @@ export function startWatchers(runtime: Runtime, config: Config, clusters: Cluste
     createWatcher({
       cluster: name,
       log: openEventLog(runtime, name),
-      proxmox: keepCounters(runtime, name, clusters.get(name)),
+      proxmox: withSavedCounters(runtime, name, clusters.get(name)),
       pollMs,
       holder: runtime.process,
       clock: { now: Date.now, steady: () => performance.now() },
@@ -98,7 +104,7 @@ export function startWatchers(runtime: Runtime, config: Config, clusters: Cluste
 }
 
 /** `top` needs an earlier reading of the guests' counters, and the watcher has the list anyway. */
-function keepCounters(
+function withSavedCounters(
   { queueRedis, prefix, recordCrypto, labTime, log }: Runtime,
   cluster: string,
   proxmox: Proxmox,
