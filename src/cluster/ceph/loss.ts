@@ -1,4 +1,15 @@
-/** Predicts what happens to the data in Ceph if a node or an OSD stops. */
+/**
+ * Predicts what happens to the data in Ceph, the storage that spans the nodes, if a node or one OSD (a disk's daemon)
+ * stops.
+ *
+ * A pool keeps `size` copies of its data, or chunks of it if it is erasure-coded, and blocks I/O when fewer than
+ * `minSize` are left. Ceph also stops without a majority of its monitors. For example, with three nodes, size 3 and
+ * minSize 2, stopping one node leaves two copies and nowhere to rebuild the third: `stays-degraded`. With a fourth node
+ * it `recovers`.
+ *
+ * A loss counts as safe only if the data stays available and would survive one more failed disk. Whatever cannot be
+ * read or understood is not safe.
+ */
 import { UserError } from '../../core/errors.ts'
 import { listAbsentNodes } from '../../core/evidence/node-liveness.ts'
 import { interpolate, type Language } from '../../core/language.ts'
@@ -65,7 +76,7 @@ export async function readCephLosses(
   targets: readonly LossTarget[],
   options: CallOptions,
 ): Promise<CephLoss[]> {
-  const unknown = targets.map(
+  const unknownLosses = targets.map(
     (target): CephLoss => ({ verdict: 'unknown', isDegraded: false, values: { target: describeTarget(target) } }),
   )
 
@@ -73,7 +84,7 @@ export async function readCephLosses(
   // An election of the monitors is usually over after the 5 s that this answer has taken.
   if (reading.state === 'silent') reading = await readCeph(proxmox, options)
   if (reading.state === 'absent') return targets.map(() => ({ verdict: 'no-ceph', isDegraded: false, values: {} }))
-  if (reading.state !== 'running' || !reading.status.hasActiveManager) return unknown
+  if (reading.state !== 'running' || !reading.status.hasActiveManager) return unknownLosses
 
   try {
     const { members } = await proxmox.clusterStatus(options)
@@ -87,7 +98,7 @@ export async function readCephLosses(
     const facts = { ...layout, status: reading.status, monitors, offlineNodes }
     return targets.map((target) => predictLoss(facts, target))
   } catch {
-    return unknown
+    return unknownLosses
   }
 }
 
@@ -127,7 +138,7 @@ export function predictLoss(facts: LossFacts, target: LossTarget): CephLoss {
 
   // A node may be shut down to swap its own failed disk: the copies that are missing are its own.
   const lacksOwnCopiesOnly =
-    stoppedOsds.length > 0 && stoppedElsewhere.length === 0 && !hasPgState(status, ...unsettledStates)
+    stoppedOsds.length > 0 && stoppedElsewhere.length === 0 && !hasPgState(status, ...unsettledPgStates)
   if (redundancy === 'degraded' && !lacksOwnCopiesOnly) return conclude('degraded')
 
   const affected = findAffectedPools(facts, status, stoppingOsds)
@@ -157,11 +168,11 @@ interface PoolOutcome {
 function predictPoolLoss({ pool, osds }: Placement, isTarget: (osd: CephOsd) => boolean): PoolOutcome {
   const { name, size, minSize } = pool
   const isErasureCoded = pool.type === 'erasure'
-  const left = Math.max(0, Math.min(size, countFailureDomains(osds)) - 1)
-  const spare = left - countNeededPieces(pool)
-  const outcome = { isErasureCoded, values: { pool: name, size, minSize, left, spare } }
+  const remainingCount = Math.max(0, Math.min(size, countFailureDomains(osds)) - 1)
+  const spare = remainingCount - countNeededPieces(pool)
+  const outcome = { isErasureCoded, values: { pool: name, size, minSize, left: remainingCount, spare } }
 
-  if (left < minSize) return { ...outcome, verdict: 'below-min-size' }
+  if (remainingCount < minSize) return { ...outcome, verdict: 'below-min-size' }
   if (spare < 1) {
     const isGuess = isErasureCoded && pool.dataChunkCount === undefined
     return { ...outcome, verdict: isGuess ? 'unknown-coding' : 'last-copy' }
@@ -183,7 +194,7 @@ function compareOutcomes(a: PoolOutcome, b: PoolOutcome): number {
 }
 
 /** With placement groups in these states, a running OSD lacks copies too, and the status does not say which one. */
-const unsettledStates = [
+const unsettledPgStates = [
   'recovering',
   'recovery_wait',
   'recovery_toofull',

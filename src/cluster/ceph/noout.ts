@@ -1,6 +1,12 @@
 /**
- * While the flag `noout` is set, Ceph waits for stopped OSDs and does not rebuild their data elsewhere. The flag has no owner,
- * so a job stores whether it found it set, and removes only its own. Jobs that use it hold the lock `ha`, so they never overlap.
+ * Sets Ceph's flag `noout` while a job takes a node down, and clears it afterwards.
+ *
+ * Ceph normally rebuilds the data of a stopped OSD (a disk's daemon) on other disks. `noout` makes it wait instead. The
+ * flag is global and has no owner, so the job stores who set it. For example, `node reboot pve2` leaves the flag alone
+ * if an admin had set it before. Jobs that use the flag hold the lock `ha`, so they never overlap.
+ *
+ * After a crash the job reads the stored owner, not the flag, so it never mistakes its own flag for the admin's. Step
+ * results are stored as `name#iteration`, after a prefix such as `2/` in a child job; the cleanup searches those keys.
  */
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import { interpolate, type Language } from '../../core/language.ts'
@@ -45,28 +51,31 @@ type Context = Pick<
 export type NooutOwner = 'job' | 'person' | 'nobody'
 
 /** OSDs start within minutes after their node, and then fetch only what was written meanwhile. */
-const catchUp = { intervalMs: 2000, timeoutMs: 10 * 60_000 }
+const recoveryPolling = { intervalMs: 2000, timeoutMs: 10 * 60_000 }
 /** The monitors hold an election when a node leaves or returns, and answer nothing meanwhile. */
-const election = { intervalMs: 2000, timeoutMs: 60_000 }
+const electionPolling = { intervalMs: 2000, timeoutMs: 60_000 }
 
-const isSet = async (proxmox: ProxmoxWriterPort): Promise<boolean> => (await proxmox.cephFlags()).includes('noout')
+/** Each step name covers several stored results. Running jobs have stored these numbers, so they must not change. */
+const iterations = { setFlag: 2, rememberNode: 3, clearFlag: 2, recheckFlag: 0, clearFlagAfterFailure: 3 }
 
-async function mayBeSet(proxmox: ProxmoxWriterPort): Promise<boolean> {
-  const flag = await observe(isSet(proxmox))
+const isFlagSet = async (proxmox: ProxmoxWriterPort): Promise<boolean> => (await proxmox.cephFlags()).includes('noout')
+
+async function mayFlagBeSet(proxmox: ProxmoxWriterPort): Promise<boolean> {
+  const flag = await observe(isFlagSet(proxmox))
   return !flag.isKnown || flag.value
 }
 
-/** Sets the flag, once for a job or a part. Its worker needs `cleanUpNoout` and `listNooutLeftovers`. */
+/** Call this before the node goes down. The worker must also use `cleanUpNoout` and `listNooutLeftovers`. */
 export async function setNoout({ payload, proxmox, runStep, applyOnce }: Context): Promise<NooutOwner> {
-  const owner = await runStep<NooutOwner>('noout', async () => ((await isSet(proxmox)) ? 'person' : 'job'))
+  const owner = await runStep<NooutOwner>('noout', async () => ((await isFlagSet(proxmox)) ? 'person' : 'job'))
   if (owner === 'person') return owner
 
-  await runStep('noout', async () => payload.node, 3)
-  await applyOnce('noout', buildFlagChange(proxmox, 'noout', 'set'), 2)
+  await runStep('noout', async () => payload.node, iterations.rememberNode)
+  await applyOnce('noout', buildFlagChange(proxmox, 'noout', 'set'), iterations.setFlag)
   return owner
 }
 
-/** Once the node is back: waits for whole redundancy, removes the job's own flag, and says how Ceph is now. */
+/** Call this when the node is back. It waits for Ceph to recover, clears the job's own flag, and reports Ceph's state. */
 export async function releaseNoout(
   context: Context,
   owner: NooutOwner,
@@ -74,14 +83,17 @@ export async function releaseNoout(
   if (owner === 'nobody') return { fields: [], warnings: [] }
 
   const { isWhole, text } = await context.runStep('redundancy', () => waitForRedundancy(context))
-  if (owner === 'job') await context.applyOnce('redundancy', buildFlagChange(context.proxmox, 'noout', 'unset'), 2)
+  if (owner === 'job')
+    await context.applyOnce('redundancy', buildFlagChange(context.proxmox, 'noout', 'unset'), iterations.clearFlag)
 
-  const mayRemain = owner === 'job' && (await context.runStep('redundancy', () => mayBeSet(context.proxmox), 0))
+  const mayRemain =
+    owner === 'job' &&
+    (await context.runStep('redundancy', () => mayFlagBeSet(context.proxmox), iterations.recheckFlag))
   if (mayRemain) return { fields: [], warnings: [`Ceph: ${text} ${nooutTexts[context.job.language].left}`] }
 
-  const value = `${text} ${nooutTexts[context.job.language][owner]}`
-  if (isWhole) return { fields: [{ name: 'Ceph', value }], warnings: [] }
-  return { fields: [], warnings: [`Ceph: ${value} \`ceph status\``] }
+  const summary = `${text} ${nooutTexts[context.job.language][owner]}`
+  if (isWhole) return { fields: [{ name: 'Ceph', value: summary }], warnings: [] }
+  return { fields: [], warnings: [`Ceph: ${summary} \`ceph status\``] }
 }
 
 async function waitForRedundancy({
@@ -99,23 +111,27 @@ async function waitForRedundancy({
       text: describeRedundancy(reading.status, job.language),
     }
     return latest.isWhole || (await readStopRequest())
-  }, catchUp)
+  }, recoveryPolling)
   return latest
 }
 
-/** The prefix of the steps of the job, or of its part, that may have set the flag and has not removed it. */
-function findHoldingPart(results: Results): string | undefined {
+/** The prefix of the steps of the job or child job that may have set the flag and has not removed it. */
+function findFlagHolderPrefix(results: Results): string | undefined {
   for (const [name, stored] of Object.entries(results)) {
-    const part = /^((?:\d+\/)*)noout$/.exec(name)?.[1]
-    if (part === undefined || `${part}redundancy#2` in results) continue
-    if ((stored as { result: NooutOwner }).result === 'job') return part
+    const prefix = /^((?:\d+\/)*)noout$/.exec(name)?.[1]
+    if (prefix === undefined || `${prefix}redundancy#2` in results) continue
+    if ((stored as { result: NooutOwner }).result === 'job') return prefix
   }
   return undefined
 }
 
 /** The node for which the flag was set, unless the cluster shows that it is there. */
-async function findAbsentNode(proxmox: ProxmoxWriterPort, results: Results, part: string): Promise<string | undefined> {
-  const node = (results[`${part}noout#3`] as { result: string } | undefined)?.result
+async function findAbsentNode(
+  proxmox: ProxmoxWriterPort,
+  results: Results,
+  prefix: string,
+): Promise<string | undefined> {
+  const node = (results[`${prefix}noout#3`] as { result: string } | undefined)?.result
   // A job of an earlier release has not stored its node.
   if (node === undefined) return (await proxmox.clusterStatus()).members.find((member) => !isUp(member))?.name
 
@@ -128,11 +144,12 @@ export async function cleanUpNoout(
   _upids: readonly string[],
   results: Results,
 ): Promise<void> {
-  const part = findHoldingPart(results)
-  if (part === undefined || (await findAbsentNode(proxmox, results, part)) !== undefined) return
+  const prefix = findFlagHolderPrefix(results)
+  if (prefix === undefined || (await findAbsentNode(proxmox, results, prefix)) !== undefined) return
 
-  await pollUntil(() => isSet(proxmox), election)
-  await applyOnce('redundancy', buildFlagChange(proxmox, 'noout', 'unset'), 3)
+  // Any answer, true or false, shows that the election is over.
+  await pollUntil(() => isFlagSet(proxmox), electionPolling)
+  await applyOnce('redundancy', buildFlagChange(proxmox, 'noout', 'unset'), iterations.clearFlagAfterFailure)
 }
 
 /** A line for the card if the job has left its flag, on purpose or not. */
@@ -141,11 +158,11 @@ export async function listNooutLeftovers(
   results: Results,
   language: Language,
 ): Promise<Leftover[]> {
-  const part = findHoldingPart(results)
-  if (part === undefined) return []
-  if (!(await mayBeSet(proxmox)))
-    return [`${part}noout`, `${part}redundancy`, 'redundancy'].map((undone) => ({ undone }))
+  const prefix = findFlagHolderPrefix(results)
+  if (prefix === undefined) return []
+  if (!(await mayFlagBeSet(proxmox)))
+    return [`${prefix}noout`, `${prefix}redundancy`, 'redundancy'].map((undone) => ({ undone }))
 
-  const node = await bestEffort(findAbsentNode(proxmox, results, part), 'the flag is named in any case')
+  const node = await bestEffort(findAbsentNode(proxmox, results, prefix), 'the flag is named in any case')
   return [node === undefined ? nooutTexts[language].left : interpolate(nooutTexts[language].kept, { node })]
 }

@@ -1,5 +1,13 @@
-/** Works out from the CRUSH map on which OSDs each Ceph pool keeps its data, and how many losses it survives. */
-
+/**
+ * Works out on which OSDs (the daemons of single disks) each Ceph pool keeps its data.
+ *
+ * Ceph places data by its CRUSH map: a tree of buckets, such as root, rack and host, with the OSDs as leaves. Each pool
+ * has a rule that names a subtree and a "failure domain", the type of bucket that gets at most one copy. For example,
+ * `take default; chooseleaf firstn 0 type host; emit` puts each copy on a different host. An erasure-coded pool stores
+ * chunks in place of copies, of which k are needed to read the data.
+ *
+ * Only rules of that simple form are understood. For any other the result is an uncertainty, never a guess.
+ */
 import type { CallOptions } from '../../proxmox/http/call-options.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
 import type { CephOsd, CephPool } from '../../proxmox/replies/ceph.ts'
@@ -65,7 +73,7 @@ export const acceptsData = ({ isUp, isIn, crushWeight }: CephOsd): boolean => is
 export function findAffectedPools(
   layout: CephLayout,
   status: CephStatus,
-  stopping: readonly CephOsd[],
+  stoppingOsds: readonly CephOsd[],
 ): Placement[] | LayoutUncertainty {
   const placements: Placement[] = []
   for (const pool of layout.pools) {
@@ -75,8 +83,8 @@ export function findAffectedPools(
   }
 
   // After a rule has changed, data stays on OSDs outside of it until it has been moved. An OSD that is out causes such states itself.
-  const isMoving = hasPgState(status, 'remapped') && stopping.some(({ isIn, pgCount }) => isIn && pgCount > 0)
-  const isStopping = ({ id }: CephOsd): boolean => stopping.some((osd) => osd.id === id)
+  const isMoving = hasPgState(status, 'remapped') && stoppingOsds.some(({ isIn, pgCount }) => isIn && pgCount > 0)
+  const isStopping = ({ id }: CephOsd): boolean => stoppingOsds.some((osd) => osd.id === id)
   const affected = isMoving ? placements : placements.filter(({ osds }) => osds.some(isStopping))
 
   for (const { pool, osds } of affected) {
@@ -109,7 +117,7 @@ function findNodeInSeveralDomains(osds: readonly PlacedOsd[]): string | undefine
 /** Finds the OSDs that the pool's rule can choose. It finds no placement for a type or a rule that it does not understand. */
 export function placePool({ osds, crush }: CephLayout, pool: CephPool): Placement | undefined {
   const rule = crush.rules.find(({ name }) => name === pool.crushRule)
-  const choice = rule && readSimpleRule(rule, pool.size)
+  const choice = rule && parseSimpleRule(rule, pool.size)
   if (!choice || !['replicated', 'erasure'].includes(pool.type)) return undefined
   const { root, deviceClass, domainType } = choice
 
@@ -136,13 +144,13 @@ interface SimpleRule {
 }
 
 /** The form that Proxmox and `ceph osd crush rule create-*` write: one root, and one choice for all copies. */
-const simpleRule =
+const simpleRulePattern =
   /^take (?<root>\S+)(?: class (?<deviceClass>\S+))?;(?<choose>choose|chooseleaf) (?:firstn|indep) (?<count>\d+) type (?<domainType>\S+);emit$/
 
-function readSimpleRule({ steps }: CrushRule, poolSize: number): SimpleRule | undefined {
+function parseSimpleRule({ steps }: CrushRule, poolSize: number): SimpleRule | undefined {
   // Steps such as `set_choose_tries` only tune how often CRUSH tries.
   const placingSteps = steps.filter((step) => !step.startsWith('set_'))
-  const { root, deviceClass, choose, count, domainType } = simpleRule.exec(placingSteps.join(';'))?.groups ?? {}
+  const { root, deviceClass, choose, count, domainType } = simpleRulePattern.exec(placingSteps.join(';'))?.groups ?? {}
   if (root === undefined || domainType === undefined) return undefined
 
   const endsAtOsds = choose === 'chooseleaf' || domainType === 'osd'

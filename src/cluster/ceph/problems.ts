@@ -1,3 +1,11 @@
+/**
+ * Turns Ceph's status into a list of problems, each with a cause and a next step that a person can act on.
+ *
+ * Ceph reports health checks with codes such as `OSD_DOWN`, but its own rating cannot be shown as it is. It only warns
+ * when guests already hang, an admin can mute a check, and it can say HEALTH_OK while an OSD (a disk's daemon) is down.
+ * So some checks are raised to critical, some mutes are ignored, and some problems are inferred from the counts of
+ * daemons and the states of the placement groups (PGs), the units in which Ceph replicates data.
+ */
 import { interpolate, type Language } from '../../core/language.ts'
 import type { Field, State } from '../../core/message.ts'
 import { quote } from '../../core/observed.ts'
@@ -63,10 +71,15 @@ function inferProblems(status: CephStatus, language: Language): CephProblem[] {
     problems.push({ code: 'PG_AVAILABILITY', severity: 'critical', ...texts.PG_AVAILABILITY })
   }
 
-  const word = findUnfamiliarPgState(status)
-  if (word !== undefined) {
+  const unfamiliarState = findUnfamiliarPgState(status)
+  if (unfamiliarState !== undefined) {
     const { cause, next } = statusTexts[language].unfamiliar
-    problems.push({ code: 'UNKNOWN', severity: 'warning', cause: interpolate(cause, { word: quote(word) }), next })
+    problems.push({
+      code: 'UNKNOWN',
+      severity: 'warning',
+      cause: interpolate(cause, { word: quote(unfamiliarState) }),
+      next,
+    })
   }
 
   if (!status.hasActiveManager) problems.push({ code: 'MGR_DOWN', severity: 'warning', ...texts.MGR_DOWN })

@@ -1,4 +1,11 @@
-/** Finds out whether the cluster has its own Ceph, and which node can answer questions about it. */
+/**
+ * Finds out whether the cluster has its own Ceph, and which node can answer questions about it.
+ *
+ * Proxmox answers a request for Ceph's status with an error if Ceph is not installed on the node that was asked, is not
+ * set up, or has lost the majority of its monitors. Callers must tell these apart: a cluster without Ceph may stop a
+ * node, while one whose Ceph cannot be read may not. Not every node need have Ceph, so "not installed" is checked on
+ * another.
+ */
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { PveError } from '../../proxmox/errors/errors.ts'
 import type { CallOptions } from '../../proxmox/http/call-options.ts'

@@ -1,3 +1,12 @@
+/**
+ * Judges whether all data in Ceph has all of its copies, and words the progress of a recovery.
+ *
+ * Ceph divides each pool into placement groups (PGs), and reports a set of states for each. `active+clean` is healthy.
+ * `active+undersized+degraded` lacks a copy and still works. `undersized+peered` has too few copies to serve I/O.
+ *
+ * These figures come from Ceph's manager. Without one, or with a state that this file does not know, the answer is
+ * `unknown`.
+ */
 import { interpolate, type Language } from '../../core/language.ts'
 import { formatDuration } from '../../core/time.ts'
 import { formatSize } from '../../core/values/args.ts'

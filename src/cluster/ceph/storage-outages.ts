@@ -1,6 +1,10 @@
 /**
- * Finds storages that serve no data. Their guests wait for their disks, while Proxmox and HA go on calling them running. The
- * cluster's list does not say which guests those are, so a card about many guests names the storage.
+ * Finds storages that serve no data, for the cards (chat messages) that sum up a cluster.
+ *
+ * Guests with disks on such a storage hang, while Proxmox and its high availability go on calling them running. The
+ * cluster's list does not say which guests those are, so the card names the storage.
+ *
+ * Ceph is asked directly, because its storage can still be listed as active when too few copies are left to serve I/O.
  */
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { type Bilingual, interpolate, type Language } from '../../core/language.ts'
@@ -76,12 +80,12 @@ export function findStorageOutage(
   const cephOutage = ceph && findCephOutage(ceph, language)
   if (cephOutage) return cephOutage
 
-  const lost = listDiskStorages(resources).filter(({ status }) => status !== 'available')
-  const [first] = lost
+  const lostStorages = listDiskStorages(resources).filter(({ status }) => status !== 'available')
+  const [first] = lostStorages
   if (!first) return undefined
 
-  const list = (key: 'storage' | 'node') => [...new Set(lost.map((row) => row[key]))].join(', ')
-  const values = { storages: list('storage'), nodes: list('node') }
+  const joinDistinct = (key: 'storage' | 'node') => [...new Set(lostStorages.map((row) => row[key]))].join(', ')
+  const values = { storages: joinDistinct('storage'), nodes: joinDistinct('node') }
   return {
     state: 'warning',
     summary: interpolate(texts[language].storage, values),

@@ -1,4 +1,12 @@
-// Affinity rules tell HA on which nodes guests may run. A `sid` is the id of a guest in HA, such as `vm:100`.
+/**
+ * The rules that tell Proxmox's high availability (HA) on which nodes a guest may run, in one model for all versions.
+ *
+ * A node affinity ranks nodes for some guests. With `pve1:2,pve2:1`, HA prefers pve1, then pve2, and then any other
+ * node unless the rule is strict. Proxmox VE 9 stores that as a rule; older versions store a group, which each guest
+ * names. A resource affinity, which only version 9 has, keeps guests on one node or on different ones.
+ *
+ * A `sid` is the id of a guest in HA, such as `vm:100`.
+ */
 import type { HaGroup, HaResource, HaRule, RankedNode } from '../../proxmox/port.ts'
 
 /** A node affinity rule, or a group before PVE 9. */
@@ -152,25 +160,27 @@ export function companions(affinities: Affinities, sid: string): string[] {
 export interface MoveEffects {
   /** Guests that HA moves with it. */
   along: string[]
-  /** Guests on the target node that must be separate from one of them. */
+  /** Guests on the target node that must be separate from one of the moved guests. */
   blocking: { sid: string; rule: string }[]
-  /** Those of them that a strict node affinity forbids on the target node. */
+  /** The moved guests that a strict node affinity forbids on the target node. */
   barred: { sid: string; rule: string }[]
 }
 
-/** @param places the node of each guest, or the one that it is being moved to */
+/** @param nodeBySid the node of each guest, or the one that it is being moved to */
 export function effectsOfMove(
   affinities: Affinities,
   sid: string,
   target: string,
-  places: Readonly<Record<string, string>>,
+  nodeBySid: Readonly<Record<string, string>>,
 ): MoveEffects {
   const movedSids = companions(affinities, sid)
   const effects: MoveEffects = { along: movedSids.filter((movedSid) => movedSid !== sid), blocking: [], barred: [] }
 
   for (const movedSid of movedSids) {
     for (const rule of listResourceAffinities(affinities, 'apart', movedSid)) {
-      const sidsOnTarget = rule.sids.filter((otherSid) => !movedSids.includes(otherSid) && places[otherSid] === target)
+      const sidsOnTarget = rule.sids.filter(
+        (otherSid) => !movedSids.includes(otherSid) && nodeBySid[otherSid] === target,
+      )
       for (const otherSid of sidsOnTarget) effects.blocking.push({ sid: otherSid, rule: rule.name })
     }
 

@@ -1,4 +1,12 @@
-/** The requests that arm and disarm HA. Proxmox answers them with OK before anything has happened. */
+/**
+ * Reads whether HA is armed, and builds the job steps that arm and disarm it.
+ *
+ * While HA is disarmed it neither fences a failed node nor restarts its guests elsewhere. In the mode `freeze` HA
+ * guests stay as they are, and in `ignore` they can be started and moved by hand.
+ *
+ * Proxmox only queues both requests and answers OK before anything has happened. So each step reads the HA status to
+ * learn whether its change is there, which is also how a job that resumes after a crash avoids a second request.
+ */
 import type { ProxmoxWriterPort } from '../../core/ports.ts'
 import type { ChangeEffect } from '../../core/worker.ts'
 import type { HaEntry } from '../../proxmox/port.ts'

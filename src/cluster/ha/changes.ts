@@ -1,4 +1,12 @@
-// A plan describes what it will do to the HA configuration as a list of changes, which the worker `ha-config` applies.
+/**
+ * Describes edits of Proxmox's high availability (HA) configuration as plain data.
+ *
+ * The configuration has sections of three kinds: resources (the guests that HA manages), affinity rules (from Proxmox
+ * VE 9) and groups (before that). A command plans a list of changes, each with a section's settings before and after,
+ * and the worker `ha-config` applies it. For example, `{ what: 'rule', id: 'web', was: null, to: {…} }` creates a rule.
+ *
+ * The list is stored with the queued job, so its keys must stay as they are.
+ */
 import { z } from 'zod'
 import type { HaGroup, HaResource, HaRule } from '../../proxmox/port.ts'
 import { type Affinities, type HaConfiguration, ranked, toAffinities } from './affinity.ts'

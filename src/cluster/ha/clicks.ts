@@ -1,9 +1,10 @@
+/** Words changes of the HA configuration as steps in Proxmox's web interface, which `--explain` shows to learners. */
 import { interpolate } from '../../core/language.ts'
 import type { Strings } from '../../core/ports.ts'
 import type { HaChange } from './changes.ts'
 import { describeChanges } from './describe-changes.ts'
 
-/** The same changes in the web interface. Each step has its values, since it is also shown without the plan. */
+/** Each step repeats its values, because the steps are also shown without the plan. */
 export const listClicks = (changes: readonly HaChange[], strings: Strings): string[] => [
   strings.ha.clicks.open,
   ...changes.map((change) => describeClick(change, strings)),
@@ -14,11 +15,11 @@ function describeClick(change: HaChange, strings: Strings): string {
   const settings = describeChanges([change], strings).map(
     ({ name, value }) => `${name.replace(`${id}: `, '')} ${value}`,
   )
-  const template = strings.ha.clicks[what][nameStep(change)]
+  const template = strings.ha.clicks[what][classifyChange(change)]
   return interpolate(template, { id, list: nameRuleList(change), settings: settings.join('; ') })
 }
 
-function nameStep({ was, to }: HaChange): 'add' | 'edit' | 'remove' {
+function classifyChange({ was, to }: HaChange): 'add' | 'edit' | 'remove' {
   if (!to) return 'remove'
   return was ? 'edit' : 'add'
 }

@@ -1,3 +1,14 @@
+/**
+ * Reduces what was read from Proxmox to the model on which failures, drains and capacity are predicted without further
+ * requests.
+ *
+ * High availability (HA) has one manager for the cluster (the CRM), which decides where guests run, and a service on
+ * each node (the LRM), which starts and stops them. The manager does not check whether a guest's disks, bridges or
+ * devices exist on the node that it chooses. So each guest carries its "start blockers": the reasons why a start would
+ * fail on certain nodes.
+ *
+ * A guest whose configuration was not read gets a blocker of its own, so that it is predicted as unknown, not as safe.
+ */
 import { type HaVerdict, type LrmVerdict, type Protection, protectionOf } from '../../core/evidence/ha-protection.ts'
 import { hasLeftCluster } from '../../core/evidence/node-liveness.ts'
 import type { Reason } from '../../core/observed.ts'

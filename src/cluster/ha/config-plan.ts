@@ -1,3 +1,10 @@
+/**
+ * Turns changes of the high availability (HA) configuration into a plan: what a person sees before the job is queued.
+ *
+ * Such a change looks harmless, but HA acts on it by itself. Requesting the state `stopped` shuts a guest down, and a
+ * rule that prefers another node restarts a container there, because containers cannot migrate live. The plan finds
+ * both cases and then requires a confirmation.
+ */
 import type { RunPlan } from '../../core/command.ts'
 import { pickClockNode } from '../../core/evidence/node-liveness.ts'
 import { interpolate } from '../../core/language.ts'

@@ -1,3 +1,13 @@
+/**
+ * Checks a set of HA affinity rules for contradictions before any of them is sent to Proxmox.
+ *
+ * A node affinity names the nodes that some guests prefer or, if it is strict, are limited to. A resource affinity
+ * keeps guests together on one node, or apart. Proxmox's HA manager ignores rules that cannot be satisfied, so their
+ * guests would run without the placement that the admin expects.
+ *
+ * For example, three guests cannot be apart if a strict rule limits them all to pve1 and pve2. A `sid` is the id of a
+ * guest in HA, such as `vm:100`.
+ */
 import { vmidOfSid } from '../guests/ha-state.ts'
 import {
   type Affinities,
@@ -63,18 +73,18 @@ export function conflictsWith(conflicts: readonly Conflict[], ruleName: string):
   return conflicts.filter(({ rule, values }) => rule === ruleName || values.other === ruleName)
 }
 
-function conflict(code: Conflict['code'], rule: string, values: Conflict['values'] = {}): Conflict {
+function createConflict(code: Conflict['code'], rule: string, values: Conflict['values'] = {}): Conflict {
   return { code, rule, values: { rule, ...values } }
 }
 
 function checkNodeAffinity(rule: NodeAffinity, context: RuleContext): Conflict[] {
   const conflicts: Conflict[] = []
-  if (rule.nodes.length === 0) conflicts.push(conflict('ha-no-nodes', rule.name))
-  if (rule.sids.length === 0 && !context.mayBeEmpty) conflicts.push(conflict('ha-no-guests', rule.name))
+  if (rule.nodes.length === 0) conflicts.push(createConflict('ha-no-nodes', rule.name))
+  if (rule.sids.length === 0 && !context.mayBeEmpty) conflicts.push(createConflict('ha-no-guests', rule.name))
 
   for (const { node } of rule.nodes) {
     if (context.nodes.includes(node)) continue
-    conflicts.push(conflict('ha-unknown-node', rule.name, { node, nodes: context.nodes.join(', ') }))
+    conflicts.push(createConflict('ha-unknown-node', rule.name, { node, nodes: context.nodes.join(', ') }))
   }
 
   return [...conflicts, ...checkGuestsAreManaged(rule, context)]
@@ -82,13 +92,13 @@ function checkNodeAffinity(rule: NodeAffinity, context: RuleContext): Conflict[]
 
 function checkResourceAffinity(rule: ResourceAffinity, context: RuleContext): Conflict[] {
   const conflicts = checkGuestsAreManaged(rule, context)
-  if (new Set(rule.sids).size < 2) conflicts.unshift(conflict('ha-needs-two', rule.name))
+  if (new Set(rule.sids).size < 2) conflicts.unshift(createConflict('ha-needs-two', rule.name))
   return conflicts
 }
 
 function checkGuestsAreManaged({ name, sids }: NodeAffinity | ResourceAffinity, { managed }: RuleContext): Conflict[] {
   const unmanagedSids = sids.filter((sid) => !managed.includes(sid))
-  return unmanagedSids.map((sid) => conflict('ha-not-managed', name, { sid, guest: vmidOfSid(sid) }))
+  return unmanagedSids.map((sid) => createConflict('ha-not-managed', name, { sid, guest: vmidOfSid(sid) }))
 }
 
 function checkOneNodeAffinityPerGuest({ nodeAffinities }: Affinities): Conflict[] {
@@ -96,7 +106,9 @@ function checkOneNodeAffinityPerGuest({ nodeAffinities }: Affinities): Conflict[
   for (const [first, second] of listPairs(nodeAffinities)) {
     const sharedSids = first.sids.filter((sid) => second.sids.includes(sid))
     for (const sid of sharedSids) {
-      conflicts.push(conflict('ha-two-preferences', second.name, { other: first.name, sid, guest: vmidOfSid(sid) }))
+      conflicts.push(
+        createConflict('ha-two-preferences', second.name, { other: first.name, sid, guest: vmidOfSid(sid) }),
+      )
     }
   }
   return conflicts
@@ -109,7 +121,7 @@ function checkNotAlsoTogether({ name, sids }: ResourceAffinity, enabled: Affinit
     if (!companions(enabled, first).includes(second)) continue
 
     const togetherRule = listResourceAffinities(enabled, 'together', first)[0]?.name ?? ''
-    conflicts.push(conflict('ha-together-and-apart', name, { other: togetherRule, sids: `${first}, ${second}` }))
+    conflicts.push(createConflict('ha-together-and-apart', name, { other: togetherRule, sids: `${first}, ${second}` }))
   }
   return conflicts
 }
@@ -117,7 +129,7 @@ function checkNotAlsoTogether({ name, sids }: ResourceAffinity, enabled: Affinit
 /** Guests that must be apart need a node each. Strict rules may limit their choice, so this is a bipartite matching. */
 function checkEnoughNodes({ name, sids }: ResourceAffinity, enabled: Affinities, { nodes }: RuleContext): Conflict[] {
   if (sids.length > nodes.length) {
-    return [conflict('ha-apart-too-many', name, { count: sids.length, nodes: nodes.length })]
+    return [createConflict('ha-apart-too-many', name, { count: sids.length, nodes: nodes.length })]
   }
 
   const guestByNode = new Map<string, string>()
@@ -139,7 +151,7 @@ function checkEnoughNodes({ name, sids }: ResourceAffinity, enabled: Affinities,
 
   const unplacedSids = sids.filter((sid) => !tryToPlace(sid, new Set()))
   if (unplacedSids.length === 0) return []
-  return [conflict('ha-apart-no-room', name, { sids: unplacedSids.join(', ') })]
+  return [createConflict('ha-apart-no-room', name, { sids: unplacedSids.join(', ') })]
 }
 
 /** Guests that must be together need a node that all of their node affinities contain. */
@@ -154,7 +166,7 @@ function checkCommonNode({ name, sids }: ResourceAffinity, enabled: Affinities):
   if (hasCommonNode) return []
 
   const ruleNames = memberRules.map((rule) => rule.name)
-  return [conflict('ha-no-common-node', name, { preferences: ruleNames.join(', '), other: ruleNames.at(-1)! })]
+  return [createConflict('ha-no-common-node', name, { preferences: ruleNames.join(', '), other: ruleNames.at(-1)! })]
 }
 
 /** Proxmox ignores a resource affinity of guests whose node affinity has several priorities. */
@@ -164,7 +176,7 @@ function checkSinglePriority({ name, sids }: ResourceAffinity, { nodeAffinities 
     const sharedSids = affinity.sids.filter((sid) => sids.includes(sid))
     if (priorities.size < 2 || sharedSids.length === 0) return []
 
-    return [conflict('ha-several-priorities', name, { other: affinity.name, sids: sharedSids.join(', ') })]
+    return [createConflict('ha-several-priorities', name, { other: affinity.name, sids: sharedSids.join(', ') })]
   })
 }
 

@@ -1,3 +1,8 @@
+/**
+ * Shows planned changes of the HA configuration in two ways: as `before → after` fields for the person who confirms
+ * them, and as the commands of Proxmox's CLI `ha-manager` that would do the same. The commands are only shown, never
+ * run.
+ */
 import type { Field } from '../../core/message.ts'
 import type { Strings } from '../../core/ports.ts'
 import { quoteForShell } from '../../core/shell.ts'

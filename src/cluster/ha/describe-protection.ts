@@ -1,4 +1,10 @@
-/** Words the faults of HA that Proxmox's list of states does not show, for the cards that sum up a cluster or a node. */
+/**
+ * Words the faults of high availability (HA) that Proxmox's list of guest states does not show, for the cards that sum
+ * up a cluster or a node.
+ *
+ * HA needs one manager in the cluster (pve-ha-crm) to decide on a recovery, and a service on each node (pve-ha-lrm) to
+ * carry it out. If either is dead, Proxmox still lists the guests as `started`, although nothing would restart them.
+ */
 import { type HaGap, type HaVerdict, hasGap, listDeadLrmNodes } from '../../core/evidence/ha-protection.ts'
 import { type Bilingual, interpolate, type Language, type Values } from '../../core/language.ts'
 import { describeReason, type Reason } from '../../core/observed.ts'

@@ -1,3 +1,8 @@
+/**
+ * Stores HA groups that Proxmox VE 9 cannot hold. It has replaced groups with node affinity rules and refuses a rule
+ * without guests. So a group that is created empty, or loses its last guest, lives in Redis as a "draft" until a guest
+ * joins it.
+ */
 import { ClusterRecords } from '../../engine/store/cluster-records.ts'
 import type { RecordCrypto } from '../../engine/store/record-crypto.ts'
 import type { Redis } from '../../engine/store/redis.ts'
@@ -36,7 +41,7 @@ export class RedisDrafts extends ClusterRecords<Draft> implements Drafts {
   }
 
   async keep(cluster: string, draft: Draft): Promise<void> {
-    // Earlier versions of Quorum let the whole hash expire.
+    // A hash that an earlier release of Quorum has written may have an expiry, which would delete all drafts.
     await this.removeExpiry(cluster)
     await this.save(cluster, draft)
   }

@@ -1,4 +1,12 @@
-/** Plans how guests return to a node after it was drained, that is, emptied for maintenance. */
+/**
+ * Plans how guests return to a node after it was drained, that is, emptied for maintenance.
+ *
+ * Each guest that the drain moved is migrated back, stays with a reason, or is left to high availability (HA). The last
+ * case is failback: HA itself moves a guest to the node that its rule prefers, so a migration of ours would be a second
+ * one. Such a guest is not listed, but its memory counts against the node.
+ *
+ * A drain can last for days and Proxmox reuses VMIDs, so callers first drop the guests that were replaced meanwhile.
+ */
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { findReplacedGuests } from '../../core/guests/guest-identity.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
@@ -52,15 +60,15 @@ export function planReturn(
     const { sid, name, running } = guest
     const managed = model.managed.find((resource) => resource.sid === sid && resource.wanted !== 'ignored')
     const hasFailback = managed?.wanted === 'started' && (managed.failback || failbackSids.includes(sid))
-    const allowed = (hasFailback ? preferredNodes : allowedNodes)(model.affinities, sid, openNodes)
+    const acceptableNodes = (hasFailback ? preferredNodes : allowedNodes)(model.affinities, sid, openNodes)
 
     const [obstacle] = findObstacles(facts, guest, node, { isAllowed: true })
     const why = closedReason ?? findReasonToStay(model, guest) ?? obstacle?.why
-    const failsBackByItself = hasFailback && !allowed.includes(guest.node)
+    const failsBackByItself = hasFailback && !acceptableNodes.includes(guest.node)
 
     if (why) {
       stays.push({ sid, name, why, key: obstacle?.key ?? '' })
-    } else if (managed && !allowed.includes(node)) {
+    } else if (managed && !acceptableNodes.includes(node)) {
       stays.push({ sid, name, why: 'prefers-other', key: '' })
     } else if (failsBackByItself) {
       freeBytes -= guest.memory

@@ -1,4 +1,14 @@
-// A drain migrates all guests off a node, so that the node can be maintained.
+/**
+ * Plans a drain: the migration of all guests off a node, so that the node can be maintained. Nothing here changes the
+ * cluster.
+ *
+ * A guest under high availability (HA) goes where HA's rules would put it. Any other guest goes to the node with the
+ * most free memory. A guest that cannot move, for example because of a passed-through device, stays with its reason.
+ *
+ * If a rule prefers the drained node, HA would move the guest straight back ("failback"). The plan flags such a move as
+ * `bounces`. The job then disables failback and notes that in the guest's HA comment, with the helpers at the end of
+ * this file, so that the cluster itself records what must be enabled again.
+ */
 import { hasGap } from '../../core/evidence/ha-protection.ts'
 import type { Strings } from '../../core/ports.ts'
 import { freeMemoryOf } from '../guests/free-memory.ts'
@@ -51,7 +61,7 @@ interface DrainContext {
 
 /**
  * Plans to which nodes the guests of a node are moved when it is drained, and which of them must stay.
- * @param copies disks on local storages may be copied to the storage of the same name on the target node
+ * @param copies whether disks on local storages may be copied to the storage of the same name on the target node
  * @param only the HA id of a guest, to find a node for that one alone
  * @param avoid nodes that take no guests, because they are drained themselves
  */
@@ -92,8 +102,8 @@ function chooseTarget(context: DrainContext, guest: ModelGuest, prediction: Pred
   if (managed) return chooseByHa(facts.model, managed, candidates, prediction)
 
   const target = findNodeWithMostFreeMemory(guest, candidates, freeMemory)
-  const mayHideRoom = candidates.some((candidate) => facts.snapshot.zfsCaches.get(candidate) === 'unknown')
-  return target === undefined && mayHideRoom ? { why: 'zfs-cache' } : { target }
+  const mayCacheHideRoom = candidates.some((candidate) => facts.snapshot.zfsCaches.get(candidate) === 'unknown')
+  return target === undefined && mayCacheHideRoom ? { why: 'zfs-cache' } : { target }
 }
 
 /** Finds the node to which HA moves the guest, among those where it can start. */
@@ -194,17 +204,17 @@ function findManagedGuest(model: ClusterModel, sid: string): ManagedGuest | unde
 }
 
 /** This is added to the HA comment of a guest whose failback was switched off, so that `undrain` finds it in the cluster. */
-const drainMark = (node: string): string => `[quorum: failback off while ${node} is drained]`
+const formatDrainMark = (node: string): string => `[quorum: failback off while ${node} is drained]`
 
 /** Whether the drain of any node has disabled the failback that this comment belongs to. */
 export const hasDrainMark = (comment = ''): boolean => comment.includes('[quorum: failback off while ')
 
 export function marked(comment: string | undefined, node: string): string {
-  return comment ? `${comment} ${drainMark(node)}` : drainMark(node)
+  return comment ? `${comment} ${formatDrainMark(node)}` : formatDrainMark(node)
 }
 
 /** Returns the comment without the mark of this node's drain, if it has that mark. */
 export function unmarked(comment: string | undefined, node: string): string | undefined {
-  if (!comment?.includes(drainMark(node))) return undefined
-  return comment.replace(drainMark(node), '').trim()
+  if (!comment?.includes(formatDrainMark(node))) return undefined
+  return comment.replace(formatDrainMark(node), '').trim()
 }

@@ -1,4 +1,13 @@
-/** Plans how guests return to the nodes where they ran before a failure. */
+/**
+ * Plans how guests return to the nodes where they ran before a failure.
+ *
+ * When a node fails, Proxmox's high availability (HA) restarts its guests elsewhere. It brings them back only if a rule
+ * prefers that node, so the others need a migration. For example, web1 was recovered on pve2; once pve1 is online
+ * again, the plan moves it there, unless somebody has moved or deleted it since.
+ *
+ * The checks are those for the end of a drain (drain-return.ts), plus the rules that tie guests to each other. Every
+ * guest that does not move is listed with its reason.
+ */
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { allowedNodes, effectsOfMove } from './affinity.ts'
 import type { ClusterModel } from './cluster-model.ts'
@@ -48,7 +57,7 @@ export function planFailback(
   const left: LeftGuest[] = []
   const candidates: AwayGuest[] = []
   for (const guest of awayGuests) {
-    const reason = findEarlyReason(model, guest, drainedNodes)
+    const reason = findReasonToSkip(model, guest, drainedNodes)
     if (reason) left.push({ ...guest, reason })
     else candidates.push(guest)
   }
@@ -71,7 +80,7 @@ export function planFailback(
   return { moves: byRules.moves, left: [...left, ...byRules.left] }
 }
 
-function findEarlyReason(
+function findReasonToSkip(
   { nodes }: ClusterModel,
   { home, since }: AwayGuest,
   drainedNodes: readonly string[],
@@ -111,7 +120,7 @@ function applyResourceRules({ affinities, managed }: ClusterModel, possibleMoves
     const { sid, name, target: home } = move
     const { blocking, along } = effectsOfMove(affinities, sid, home, places)
     const isReturningToo = (other: string): boolean =>
-      places[other] === home || possibleMoves.some((one) => one.sid === other && one.target === home)
+      places[other] === home || possibleMoves.some((candidate) => candidate.sid === other && candidate.target === home)
     const staying = along.filter((other) => !isReturningToo(other))
 
     if (move.ha && blocking.length > 0) {

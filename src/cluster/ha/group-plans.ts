@@ -1,5 +1,12 @@
-// Plans for the `ha group` commands. Proxmox VE 9 has rules in place of groups and cannot store a rule without guests, so
-// Quorum stores such a group itself, as a draft.
+/**
+ * Plans for the `ha group` commands, which save and delete a ranked list of nodes for some HA guests.
+ *
+ * A group is stored in one of three ways. Before Proxmox VE 9 it is a native group. From version 9 on, which is when
+ * `snapshot.rules` exists, it is a node affinity rule, and `nofailback` (do not move back to a preferred node) becomes
+ * a setting of each guest. Version 9 refuses a rule without guests, so Quorum keeps an empty group in Redis as a draft.
+ *
+ * Changes to Proxmox are returned as a job for the queue. A change that concerns only a draft is an immediate action.
+ */
 import { type CommandStrings, type Plan, type PlanContext, planAction, planJob } from '../../core/command.ts'
 import { UserError } from '../../core/errors.ts'
 import { findAnyNode } from '../../core/guests/find.ts'
@@ -54,25 +61,30 @@ interface GroupArguments {
   nofailback?: boolean | undefined
 }
 
-/** Plans to save `before` with the typed settings. @throws UserError if Proxmox would refuse or ignore the result */
-export function planSavingGroup(worker: ConfigWorker, facts: GroupFacts, before: Group, args: GroupArguments): Plan {
+/** Plans to save `currentGroup` with the typed settings. @throws UserError if Proxmox would refuse or ignore the result */
+export function planSavingGroup(
+  worker: ConfigWorker,
+  facts: GroupFacts,
+  currentGroup: Group,
+  args: GroupArguments,
+): Plan {
   const { snapshot, groups, cluster, strings } = facts
   refuseWithoutQuorum(snapshot, cluster)
 
-  const added = guestsNamed(snapshot, args.guests ?? '', cluster).map(sidOf)
+  const addedSids = guestsNamed(snapshot, args.guests ?? '', cluster).map(sidOf)
   const group: Group = {
-    name: before.name,
-    nodes: args.nodes === undefined ? before.nodes : resolveNodes(facts, args.nodes),
-    strict: args.restricted ?? before.strict,
-    nofailback: args.nofailback ?? before.nofailback,
-    sids: [...new Set([...before.sids, ...added])].sort(),
+    name: currentGroup.name,
+    nodes: args.nodes === undefined ? currentGroup.nodes : resolveNodes(facts, args.nodes),
+    strict: args.restricted ?? currentGroup.strict,
+    nofailback: args.nofailback ?? currentGroup.nofailback,
+    sids: [...new Set([...currentGroup.sids, ...addedSids])].sort(),
   }
   if (snapshot.rules && group.sids.length === 0) return planSavingDraft(facts, group)
 
   const changes = withoutUnchanged(
     snapshot.rules ? computeRuleChanges(facts, group, args) : saveAsNativeGroup(snapshot, group),
   )
-  const isUnchanged = changes.length === 0 && group.nofailback === before.nofailback
+  const isUnchanged = changes.length === 0 && group.nofailback === currentGroup.nofailback
   if (isUnchanged) throw new UserError('ha-nothing-to-change', { what: group.name })
   refuseConflicts(snapshot, changes, group.name)
 
@@ -86,9 +98,9 @@ export function planSavingGroup(worker: ConfigWorker, facts: GroupFacts, before:
   })
 }
 
-function resolveNodes({ snapshot, cluster }: GroupFacts, given: string): RankedNode[] {
-  const nodes = parseNodes(given.toLowerCase())
-  if (!nodes) throw new UserError('ha-bad-group-nodes', { given, arg: 'nodes' })
+function resolveNodes({ snapshot, cluster }: GroupFacts, typedNodes: string): RankedNode[] {
+  const nodes = parseNodes(typedNodes.toLowerCase())
+  if (!nodes) throw new UserError('ha-bad-group-nodes', { given: typedNodes, arg: 'nodes' })
 
   return ranked(
     nodes.map(({ node, priority }) => ({ node: findAnyNode(snapshot.nodes, node, cluster).name, priority })),

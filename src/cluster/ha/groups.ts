@@ -1,3 +1,13 @@
+/**
+ * Lets people work with HA groups in the same way on every version of Proxmox.
+ *
+ * A group is a ranked list of the nodes on which high availability (HA) should run some guests. Proxmox VE 9 has
+ * replaced groups with node affinity rules, which differ in three ways: a rule lists its guests, it cannot be empty,
+ * and failback (moving a guest back to a preferred node) is set on each guest. Quorum stores what a rule cannot hold as
+ * a "draft".
+ *
+ * `snapshot.rules` exists only on clusters with rules. The functions here compute changes; they send nothing.
+ */
 import { UserError } from '../../core/errors.ts'
 import type { HaResource, RankedNode } from '../../proxmox/port.ts'
 import { type HaSnapshot, vmidOfSid } from '../guests/ha-state.ts'
@@ -55,21 +65,21 @@ function listRulesAndDrafts(snapshot: HaSnapshot, drafts: readonly Draft[]): Gro
 }
 
 /** The group with this name. The upgrade to Proxmox VE 9 renames the group NAME to `ha-group-NAME`. */
-export function findGroup(groups: readonly Group[], given: string): Group | undefined {
-  return groups.find(({ name }) => name === given) ?? groups.find(({ name }) => name === `ha-group-${given}`)
+export function findGroup(groups: readonly Group[], typedName: string): Group | undefined {
+  return groups.find(({ name }) => name === typedName) ?? groups.find(({ name }) => name === `ha-group-${typedName}`)
 }
 
 /**
  * Finds a group by its exact name, or else by ignoring case if that leaves only one.
  * @throws UserError `ha-no-group`
  */
-export function requireGroup(groups: readonly Group[], given: string): Group {
-  const group = findGroup(groups, given)
+export function requireGroup(groups: readonly Group[], typedName: string): Group {
+  const group = findGroup(groups, typedName)
   if (group) return group
 
-  const spellings = [given.toLowerCase(), `ha-group-${given.toLowerCase()}`]
+  const spellings = [typedName.toLowerCase(), `ha-group-${typedName.toLowerCase()}`]
   const [match, ...others] = groups.filter(({ name }) => spellings.includes(name.toLowerCase()))
-  if (!match || others.length > 0) throw new UserError('ha-no-group', { group: given })
+  if (!match || others.length > 0) throw new UserError('ha-no-group', { group: typedName })
   return match
 }
 
@@ -90,13 +100,13 @@ export function readGroupArgument(
 export function failbackAfterJoining(
   resource: HaResource,
   groups: readonly Group[],
-  joined: Group | undefined,
+  newGroup: Group | undefined,
 ): boolean {
   const currentGroup = groups.find(({ sids }) => sids.includes(resource.sid))
-  const staysInGroup = currentGroup?.name === joined?.name
+  const staysInGroup = currentGroup?.name === newGroup?.name
   if (staysInGroup || hasDrainMark(resource.comment)) return resource.failback
 
-  if (joined?.nofailback) return false
+  if (newGroup?.nofailback) return false
   return currentGroup?.nofailback === true || resource.failback
 }
 

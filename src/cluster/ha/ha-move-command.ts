@@ -1,3 +1,13 @@
+/**
+ * The shared definition of `ha migrate` and `ha relocate`, which ask Proxmox's high availability (HA) manager to move a
+ * guest. A migration moves a running VM live. A relocation stops the guest and starts it on the other node.
+ *
+ * Proxmox only queues the request, and the manager later drops one that it cannot fulfil without telling the caller. So
+ * the plan checks beforehand what would stop the move: the guest's HA state, the target node, the affinity rules, and
+ * disks or devices that cannot follow. It also warns if HA would move the guest straight back ("failback").
+ *
+ * Planning only reads. The worker `ha-move` sends the request.
+ */
 import { z } from 'zod'
 import {
   type Aliases,
@@ -66,10 +76,7 @@ interface MoveWorker {
 
 type ManagedGuest = ReturnType<typeof findManaged>
 
-/**
- * Defines `ha migrate` or `ha relocate`, the chat commands that have HA move a guest to another node. Proxmox accepts every
- * such request and silently drops those that it cannot fulfil, so the plan refuses them first.
- */
+/** Builds one of the two commands from its texts and its kind of move. */
 export function haMoveCommand(worker: MoveWorker, definition: MoveCommandDefinition): Command {
   const { how, aliases, text, phrases, examples } = definition
 
@@ -211,8 +218,8 @@ function refuseByRules(effects: MoveEffects, values: Record<string, string | num
 }
 
 function addSharedText({ summary, ...strings }: MoveText, shared: typeof en) {
-  const allWords = { ...shared.strings, ...strings } as typeof shared.strings & Record<keyof typeof strings, string>
-  return { summary, args: shared.args, strings: allWords }
+  const allStrings = { ...shared.strings, ...strings } as typeof shared.strings & Record<keyof typeof strings, string>
+  return { summary, args: shared.args, strings: allStrings }
 }
 
 const en = {

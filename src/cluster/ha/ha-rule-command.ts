@@ -1,3 +1,12 @@
+/**
+ * The shared definition of `ha together` and `ha apart`, which differ only in their texts and the kind of rule.
+ *
+ * Both save a resource affinity rule, which Proxmox has from version 9 on. For example, `ha apart 100 101` creates the
+ * rule `apart-100-101`, and high availability (HA) then keeps these two guests on different nodes. If a rule of that
+ * name and kind exists, its guests are replaced.
+ *
+ * The plan refuses a rule that contradicts others. It only reads; the worker `ha-config` makes the change.
+ */
 import { z } from 'zod'
 import { type Aliases, type Command, defineCommand, type Example, type Phrases, planJob } from '../../core/command.ts'
 import { UserError } from '../../core/errors.ts'

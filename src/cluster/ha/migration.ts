@@ -1,3 +1,12 @@
+/**
+ * Finds what prevents the migration of a guest to another node, and runs a migration as a job step.
+ *
+ * The search begins with the guest's start blockers: what it needs and another node lacks, such as a storage or a
+ * bridge. A migration overcomes some of them, because it can copy local disks. A live migration adds others: mapped
+ * devices, and a CPU of type `host` if the target lacks one of its features.
+ *
+ * After a crash, `migrateGuest` finds the task that it has started and waits for it, instead of starting a second one.
+ */
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import { requestEach } from '../../core/parallel.ts'
 import { shellOptions } from '../../core/shell.ts'
@@ -57,12 +66,12 @@ export const localDisksOf = (snapshot: PlacementFacts, vmid: number): Disk[] =>
 
 /** Something that prevents a migration. `key` is the drive or device. */
 export interface Obstacle {
-  why: (typeof reasons)[keyof typeof reasons] | 'snapshots' | 'cpu' | 'mapped-live'
+  why: (typeof reasonByBlocker)[keyof typeof reasonByBlocker] | 'snapshots' | 'cpu' | 'mapped-live'
   key: string
   storage: string
 }
 
-const reasons = {
+const reasonByBlocker = {
   'ha-template': 'template',
   'ha-local-disk': 'local-disk',
   'ha-cdrom': 'cdrom',
@@ -123,7 +132,7 @@ export function findObstacles(
     if (key === cloudInit?.key && isLocalStorage(storage, snapshot) && hasTargetStorage(storage)) return undefined
 
     const isCopied = localDisksOf(snapshot, vmid).some((disk) => disk.key === key)
-    if (!isCopied) return reasons[code]
+    if (!isCopied) return reasonByBlocker[code]
     if (!hasTargetStorage(storage)) return 'storage'
 
     // Thin LVM cannot export snapshots. While the VM runs, they get to the target only by replication.
@@ -147,11 +156,11 @@ const migrationOptions = (kind: GuestRef['kind'], { running, localDisks, storage
     ? { online: running || undefined, 'with-local-disks': localDisks || undefined, targetstorage: storage }
     : { restart: running || undefined, 'target-storage': storage }
 
-/** The same by hand. */
+/** The shell command that makes the same migration. */
 export const migrationLine = (guest: Omit<GuestRef, 'node'>, migration: Migration): string =>
   `${guestCliName(guest)} migrate ${guest.vmid} ${migration.target} ${shellOptions(migrationOptions(guest.kind, migration))}`.trim()
 
-/** Migrates a guest in the step `move`. @throws UserError if Proxmox does not, or if the task fails */
+/** Migrates a guest in the step `move`. @throws UserError if Proxmox refuses, or if the task fails */
 export const migrateGuest = (
   context: WithSteps<'move'>,
   guest: GuestRef,

@@ -1,8 +1,11 @@
 /**
- * Decides whether a node may stop. It lists the objections; each command decides which of them it refuses and which it lets a
- * person confirm.
+ * Decides whether a node may be stopped. It only lists the objections; each command decides which of them it refuses
+ * and which it lets a person confirm.
+ *
+ * Three things can suffer beyond the node itself. The other nodes need quorum, a majority of the cluster's votes, to
+ * start or change anything. Ceph, the storage that spans the nodes, needs enough copies of its data. And high
+ * availability (HA) needs a node for each guest that it would move.
  */
-
 import type { Language } from '../../core/language.ts'
 import type { CallOptions } from '../../proxmox/http/call-options.ts'
 import type { Proxmox } from '../../proxmox/port.ts'

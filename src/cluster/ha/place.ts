@@ -1,3 +1,7 @@
+/**
+ * Reads on which node HA has a guest, and whether it is still moving it. The HA status names only the present node; the
+ * target of a move is in the manager's own status, so both are read.
+ */
 import type { ProxmoxPort } from '../../core/ports.ts'
 
 interface HaPlace {

@@ -1,3 +1,8 @@
+/**
+ * Computes how the HA affinity rules change when one guest joins or leaves them. In Proxmox VE 9 a rule lists its
+ * guests, so moving a guest from one node affinity to another edits both rules, and may delete the first or create the
+ * second.
+ */
 import { UserError } from '../../core/errors.ts'
 import type { HaRule, RankedNode } from '../../proxmox/port.ts'
 import { type HaChange, ruleSettings } from './changes.ts'

@@ -1,4 +1,13 @@
-// Predicts the node that Proxmox's HA manager selects for a guest.
+/**
+ * Predicts the node that Proxmox's high availability (HA) manager selects for a guest, by taking the same steps.
+ *
+ * The manager drops the nodes on which the start has failed, and those of guests that must be apart from this one. Of
+ * the rest it takes those with the highest priority in the guest's node affinity. If guests that must be together with
+ * it ("companions") are on one of them, that node wins. Otherwise the scheduler decides by load.
+ *
+ * For example, with the affinity `pve1:2,pve2:1,pve3:1` and pve1 offline, the default scheduler picks whichever of pve2
+ * and pve3 runs fewer HA guests. A `sid` is the id of a guest in HA, such as `vm:100`.
+ */
 import { type Affinities, companions, findNodeAffinity, listResourceAffinities } from './affinity.ts'
 
 /** Where a guest is, and where it is being moved to. */

@@ -1,3 +1,14 @@
+/**
+ * Finds the weaknesses of storages that show only when something fails.
+ *
+ * Proxmox's high availability (HA) restarts a guest on another node without checking that its disks are there. So a
+ * disk is a risk if its storage is local, is limited to other nodes, lacks a replica, or is down on a node that HA may
+ * choose.
+ *
+ * The data itself is at risk if a local storage has no redundancy, such as a ZFS pool on a single disk. A node whose
+ * disks cannot be read is reported as such, not as safe. A "section" is the entry of one storage in Proxmox's
+ * storage.cfg.
+ */
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import { interpolate, type Values } from '../../core/language.ts'
 import type { Strings } from '../../core/ports.ts'
@@ -108,10 +119,10 @@ function findMissingDisks(
 export function unreachedOn(
   storage: string,
   nodes: readonly string[],
-  site: { nodes: Nodes; storages: readonly StorageOnNode[] },
+  cluster: { nodes: Nodes; storages: readonly StorageOnNode[] },
 ): string[] {
-  const online = site.nodes.filter((member) => isUp(member) && nodes.includes(member.name))
-  return site.storages
+  const online = cluster.nodes.filter((member) => isUp(member) && nodes.includes(member.name))
+  return cluster.storages
     .filter((entry) => entry.storage === storage && entry.status !== 'available')
     .map(({ node }) => node)
     .filter((node) => online.some(({ name }) => name === node))

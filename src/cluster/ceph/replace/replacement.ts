@@ -1,4 +1,12 @@
-/** Plans the replacement of an OSD. */
+/**
+ * Plans the replacement of the disk behind an OSD, the Ceph daemon that serves one disk. It only reads the cluster.
+ *
+ * The plan names the old disk, the method (see safety.ts) and the new disk. That is the one that the person named, or
+ * the smallest suitable empty disk in the node, or else `to-be-inserted`: the job then waits for a new disk to appear.
+ *
+ * The result is the job's payload. It records what cannot be read once the OSD is destroyed, such as its size, its
+ * device class and its place in the CRUSH tree, by which Ceph distributes data.
+ */
 import { z } from 'zod'
 import { UserError } from '../../../core/errors.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
@@ -40,12 +48,12 @@ export const Replacement = z.object({
 export type Replacement = z.output<typeof Replacement>
 
 /** Disks of one class differ a little, such as 960 GB and 1 TB. */
-const minSizeShare = 0.9
+const minSizeRatio = 0.9
 const pausingFlags = ['nobackfill', 'norecover', 'norebalance', 'noin', 'noup', 'nodown', 'pause']
 
 export async function planReplacement(
   proxmox: Proxmox,
-  given: { osd: string; disk?: string | undefined },
+  request: { osd: string; disk?: string | undefined },
   language: Language,
   options: CallOptions,
 ): Promise<Replacement> {
@@ -55,7 +63,7 @@ export async function planReplacement(
     reading.state === 'running' && (await readOsdFacts(proxmox, chooseCephNode(reading.status, members), options))
   if (!facts) throw new UserError('ceph-not-answering')
 
-  const osd = findOsd(facts.osds, given.osd)
+  const osd = findOsd(facts.osds, request.osd)
   const placements = requirePoolsOn(facts, osd, language)
   const onlineNodes = listUpNodes(members)
   if (!onlineNodes.includes(osd.node)) throw new UserError('node-offline', { node: osd.node })
@@ -68,11 +76,11 @@ export async function planReplacement(
   if (oldDisk && oldDisk.osdIds.length > 1)
     throw new UserError('ceph-disk-has-osds', { disk: describeDisk(oldDisk), node: osd.node })
 
-  const wanted: WantedDisk = { minSizeBytes: Math.floor(osdSizeBytes(osd) * minSizeShare) }
+  const wanted: WantedDisk = { minSizeBytes: Math.floor(osdSizeBytes(osd) * minSizeRatio) }
   if (placements.some(({ isBoundToClass }) => isBoundToClass))
     wanted.deviceClass = { name: osd.deviceClass, diskKind: chooseDiskKind(osd, oldDisk) }
   const newDisk =
-    given.disk === undefined ? findSpareDisk(disks, wanted) : findNamedDisk(disks, osd, wanted, given.disk)
+    request.disk === undefined ? findSpareDisk(disks, wanted) : findNamedDisk(disks, osd, wanted, request.disk)
 
   const replacement: Replacement = {
     ...wanted,
@@ -107,10 +115,10 @@ function suitsClass({ type }: Disk, { deviceClass }: WantedDisk): boolean {
 export const isSuitedSpare = (disk: Disk, wanted: WantedDisk): boolean =>
   disk.state === 'empty' && disk.sizeBytes >= wanted.minSizeBytes && suitsClass(disk, wanted)
 
-function findOsd(osds: readonly CephOsd[], given: string): LocatedOsd {
+function findOsd(osds: readonly CephOsd[], typedOsd: string): LocatedOsd {
   if (osds.length === 0) throw new UserError('ceph-no-osds')
-  const osd = osds.find(({ id }) => String(id) === given.replace(/^osd\.?/i, ''))
-  if (!osd) throw new UserError('ceph-unknown-osd', { given, osds: osds.map(({ id }) => id).join(', ') })
+  const osd = osds.find(({ id }) => String(id) === typedOsd.replace(/^osd\.?/i, ''))
+  if (!osd) throw new UserError('ceph-unknown-osd', { given: typedOsd, osds: osds.map(({ id }) => id).join(', ') })
   if (!isLocated(osd)) throw new UserError('ceph-osd-unlocated', { osd: `osd.${osd.id}` })
   return osd
 }

@@ -1,4 +1,13 @@
-/** Decides how an OSD can be replaced without losing data. Proxmox itself destroys any OSD that is out and down. */
+/**
+ * Decides how the disk of an OSD (Ceph's daemon for one disk) can be replaced without losing data. Proxmox itself
+ * destroys any OSD that is stopped and marked `out`, even if it holds the last copy.
+ *
+ * Marking an OSD out makes Ceph move its data to other OSDs, but only if the pool has enough failure domains (usually
+ * nodes) and space left. For example, three nodes with one OSD each have nowhere to put a third copy. The new disk must
+ * then be added first, or the pool runs with two copies until it is filled.
+ *
+ * A pool keeps `size` copies and blocks I/O below `minSize`. A placement group (PG) is the unit in which it replicates.
+ */
 import { UserError } from '../../../core/errors.ts'
 import { interpolate, type Language } from '../../../core/language.ts'
 import { PveError } from '../../../proxmox/errors/errors.ts'
@@ -126,23 +135,23 @@ export function chooseMethod(
   if (judgeRedundancy(status) === 'unavailable' || hasFailureElsewhere(facts, osd.id))
     throw new UserError('ceph-last-copy', values)
 
-  const crowded = placements.filter((placement) => !hasRoomWithout(facts, placement, osd.id))
-  const hasRoom = crowded.length === 0 && !isTooFullToRecover(status)
+  const crowdedPools = placements.filter((placement) => !hasRoomWithout(facts, placement, osd.id))
+  const hasRoom = crowdedPools.length === 0 && !isTooFullToRecover(status)
   // With mixed classes, the data would otherwise wait on fewer or on slower disks.
   const hasOtherClasses = facts.osds.some(({ deviceClass }) => deviceClass !== osd.deviceClass)
   if (hasNewDisk && (!hasRoom || hasOtherClasses)) return 'add-first'
   if (hasRoom) return 'move-first'
 
   // Ceph starts to move a pool that has enough failure domains left, and would fill their OSDs.
-  const wouldOverfill = crowded.some(
+  const wouldOverfill = crowdedPools.some(
     (placement) => countFailureDomains(findReceivers(placement, osd.id)) >= placement.pool.size,
   )
   if (wouldOverfill || isTooFullToRecover(status)) throw new UserError('ceph-no-room', values)
 
-  const fragile = placements.find(isFragile)?.pool
-  if (fragile) {
-    const settings = { ...values, pool: fragile.name, size: fragile.size, minSize: fragile.minSize }
-    throw new UserError(fragile.type === 'erasure' ? 'ceph-few-chunks' : 'ceph-few-copies', settings)
+  const fragilePool = placements.find(isFragile)?.pool
+  if (fragilePool) {
+    const settings = { ...values, pool: fragilePool.name, size: fragilePool.size, minSize: fragilePool.minSize }
+    throw new UserError(fragilePool.type === 'erasure' ? 'ceph-few-chunks' : 'ceph-few-copies', settings)
   }
   if (!hasOtherCopies(facts, osd)) throw new UserError('ceph-last-copy', values)
   return 'fewer-copies'

@@ -1,4 +1,13 @@
-/** The steps of replacing an OSD. Hours can pass between them, so each one checks the copies again. */
+/**
+ * The job steps that replace the disk of an OSD, the Ceph daemon that serves one disk.
+ *
+ * The OSD is marked `out`, so that Ceph moves its data away; then it is stopped and destroyed, and a new one is
+ * created. Moving data, or waiting for a person to insert a disk, can take days, and another disk can fail meanwhile.
+ * So the copies are checked again before the stop, after it, and before the OSD is destroyed.
+ *
+ * After a crash, `markOut` sends nothing if the OSD is out already, and `stopOsd` finds the task that it has started.
+ * The waits keep no state, so an unfinished one starts again with its whole timeout.
+ */
 import { UserError } from '../../../core/errors.ts'
 import { shellLine } from '../../../core/shell.ts'
 import type { Proxmox } from '../../../proxmox/port.ts'
@@ -21,7 +30,7 @@ const weekMs = 7 * 24 * 3600_000
 /** A copy that is missing for longer becomes an incident, even though this job has caused it. */
 const degradedForMs = 3600_000
 
-const nameOsdAndNode = ({ osdId, node }: Replacement): { osd: string; node: string } => ({ osd: `osd.${osdId}`, node })
+const toErrorValues = ({ osdId, node }: Replacement): { osd: string; node: string } => ({ osd: `osd.${osdId}`, node })
 
 /** Proxmox refuses to destroy an OSD in a custom bucket, so that takes Ceph's own commands. */
 export function destroyOsdLine({ osdId, customBucket }: Replacement): string {
@@ -61,20 +70,23 @@ export async function waitUntilDrained(context: Context): Promise<void> {
     await showRedundancy(context, status)
 
     const osd = await readOsd(proxmox, payload)
-    if (!osd || osd.isIn) throw new UserError('ceph-osd-changed', nameOsdAndNode(payload))
+    if (!osd || osd.isIn) throw new UserError('ceph-osd-changed', toErrorValues(payload))
     if (await isDrained(proxmox, status, osd)) return true
 
     const isStuck = status.recoveryObjectsPerSecond === 0 && hasPgState(status, 'backfill_toofull', 'recovery_toofull')
-    if (isStuck) throw new UserError('ceph-no-room', nameOsdAndNode(payload))
+    if (isStuck) throw new UserError('ceph-no-room', toErrorValues(payload))
     return false
   })
-  if (!isDone) throw new UserError('ceph-recovery-unfinished', nameOsdAndNode(payload))
+  if (!isDone) throw new UserError('ceph-recovery-unfinished', toErrorValues(payload))
 }
 
-type Removal = 'safe' | 'unsafe' | 'gone'
+type RemovalVerdict = 'safe' | 'unsafe' | 'gone'
 
 /** Gives no verdict while Ceph does not answer, because that says nothing about the copies. */
-async function judgeRemoval({ proxmox, payload: { node, osdId, method } }: Context): Promise<Removal | undefined> {
+async function judgeRemoval({
+  proxmox,
+  payload: { node, osdId, method },
+}: Context): Promise<RemovalVerdict | undefined> {
   const facts = await readOsdFacts(proxmox, node)
   if (!facts) return undefined
 
@@ -90,7 +102,7 @@ async function judgeRemoval({ proxmox, payload: { node, osdId, method } }: Conte
 }
 
 /** @throws UserError `ceph-not-answering` if Ceph does not answer for minutes */
-async function waitForVerdict(context: Context): Promise<Removal> {
+async function waitForVerdict(context: Context): Promise<RemovalVerdict> {
   const verdict = await waitFor(context, startTimeoutMs, () => judgeRemoval(context))
   if (!verdict) throw new UserError('ceph-not-answering')
   return verdict
@@ -99,7 +111,7 @@ async function waitForVerdict(context: Context): Promise<Removal> {
 /** It waits a little, because placement groups peer for some seconds after each change. */
 async function requireRemovable(context: Context): Promise<void> {
   if (await waitFor(context, startTimeoutMs, async () => (await judgeRemoval(context)) === 'safe')) return
-  if ((await waitForVerdict(context)) !== 'safe') throw new UserError('ceph-last-copy', nameOsdAndNode(context.payload))
+  if ((await waitForVerdict(context)) !== 'safe') throw new UserError('ceph-last-copy', toErrorValues(context.payload))
 }
 
 /** Even if one pool has nowhere to go, Ceph moves those whose rules allow other OSDs. */
@@ -115,7 +127,7 @@ async function waitForOtherPools(context: Context): Promise<void> {
 /** The service of a dead disk is stopped too, so that it cannot start again while it is destroyed. */
 export async function stopOsd(context: Context): Promise<void> {
   const { proxmox, payload, startTaskOnce, waitForTask, expectChanges } = context
-  const { node, osd } = nameOsdAndNode(payload)
+  const { node, osd } = toErrorValues(payload)
   if (payload.method === 'fewer-copies') await waitForOtherPools(context)
   await requireRemovable(context)
 
@@ -135,7 +147,7 @@ export function destroyOsd(context: Context): Promise<void> {
   const { node, osdId } = payload
   const isGone = async (): Promise<boolean> => (await readOsd(proxmox, payload)) === undefined
   async function check(): Promise<void> {
-    if ((await waitForVerdict(context)) === 'unsafe') throw new UserError('ceph-last-copy', nameOsdAndNode(payload))
+    if ((await waitForVerdict(context)) === 'unsafe') throw new UserError('ceph-last-copy', toErrorValues(payload))
   }
 
   const task: PastedTask<'destroy'> = {
@@ -203,7 +215,7 @@ export async function waitForNewDisk(context: Context): Promise<ChosenDisk> {
     const disks = await readDisks(context.proxmox, node)
     return disks.find((disk) => isSuitedSpare(disk, context.payload) && !isKnown(disk))
   })
-  if (!newDisk) throw new UserError('ceph-no-new-disk', nameOsdAndNode(context.payload))
+  if (!newDisk) throw new UserError('ceph-no-new-disk', toErrorValues(context.payload))
   return ChosenDisk.parse(newDisk)
 }
 
@@ -214,11 +226,11 @@ export async function waitUntilWhole(context: Context): Promise<'whole'> {
     await showRedundancy(context, status)
     return judgeRedundancy(status) === 'whole' && areAllPgs(status, 'clean')
   })
-  if (!isWhole) throw new UserError('ceph-recovery-unfinished', nameOsdAndNode(context.payload))
+  if (!isWhole) throw new UserError('ceph-recovery-unfinished', toErrorValues(context.payload))
   return 'whole'
 }
 
-/** Undoes `stopOsd` and `markOut`, as the second round of their steps. */
+/** Undoes `stopOsd` and `markOut`, as the second iteration of their steps. */
 export async function restoreOsd(context: Context): Promise<void> {
   const { proxmox, payload, applyOnce, startTaskOnce, waitForTask } = context
   const { node, osdId } = payload

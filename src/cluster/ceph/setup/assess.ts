@@ -1,5 +1,13 @@
-/** Says in words what Ceph on these disks would give and cost, and whether another storage suits better. */
-
+/**
+ * Says in words what Ceph on some disks would give and cost, and whether another storage suits the cluster better.
+ *
+ * Ceph runs one daemon (an OSD) for each disk and keeps three copies of all data on different nodes. So three nodes
+ * with 1 TB each give 1 TB of usable space, and after the loss of one node the third copy has nowhere to go. sizing.ts
+ * has the arithmetic.
+ *
+ * A "shortage" is hardware that falls short of Ceph's needs, and changes the recommendation. A "risk" is only a
+ * warning, such as sharing a network with corosync, whose heartbeats decide which nodes belong to the cluster.
+ */
 import { interpolate } from '../../../core/language.ts'
 import type { Field } from '../../../core/message.ts'
 import { formatSize } from '../../../core/values/args.ts'
@@ -22,7 +30,7 @@ import type { Survey, SurveyedNode } from './survey.ts'
 import type { SetupTexts } from './texts.ts'
 
 /** If Ceph can fill less than this share of the raw space, the nodes count as uneven in size. */
-const minUsedShare = 0.9
+const minUsedRatio = 0.9
 
 /** The OSDs that hold data now, and the new ones. */
 export const osdsAfter = ({ osds }: Survey, disks: ChosenDisk[]): SizedOsd[] => [
@@ -105,7 +113,7 @@ export function findShortages(survey: Survey, osds: SizedOsd[], { shortages }: S
 export function findRisks(survey: Survey, disks: ChosenDisk[], network: string, { risks }: SetupTexts): string[] {
   const osds = osdsAfter(survey, disks)
   const usesHdd = survey.disks.some((disk) => disk.type === 'hdd' && disks.some((chosen) => isSameDisk(chosen, disk)))
-  const areNodesUneven = usableBytes(osds) * copyCount < rawBytes(osds) * minUsedShare
+  const areNodesUneven = usableBytes(osds) * copyCount < rawBytes(osds) * minUsedRatio
 
   const warnings: string[] = []
   if (!survey.hasPlainLayout) warnings.push(risks.customLayout)

@@ -1,4 +1,12 @@
-/** Decides which disks of a node can become OSDs. */
+/**
+ * Decides which disks of a node can become OSDs. An OSD is Ceph's daemon for one disk, and takes over the whole disk.
+ *
+ * Choosing wrongly destroys data, so only a disk without any sign of use is `empty`. One with old partitions `has-data`
+ * and must be wiped first; one that is mounted, or belongs to LVM or ZFS, is never offered.
+ *
+ * A name such as /dev/sdb can belong to another disk after a reboot or a swap. So a confirmed disk is identified by its
+ * name, serial number and size together, and `rereadDisk` checks all three before a job touches it.
+ */
 import { z } from 'zod'
 import { UserError } from '../../../core/errors.ts'
 import { formatSize } from '../../../core/values/args.ts'
@@ -30,7 +38,7 @@ type DiskRow = Awaited<ReturnType<Proxmox['hostDisks']>>[number]
 const minDiskBytes = 5 * 1024 ** 3
 const minLifeLeftPercent = 10
 /** Proxmox's disk list does not tell an active volume group or ZFS pool from an abandoned one, so neither is ever wiped. */
-const activeUse = /mounted|LVM|ZFS|Device Mapper|BIOS boot|raid|mpath/i
+const activeUsePattern = /mounted|LVM|ZFS|Device Mapper|BIOS boot|raid|mpath/i
 
 /** The whole disks of a node, in the order of their names. */
 export async function readDisks(proxmox: Proxmox, node: string, options?: CallOptions): Promise<Disk[]> {
@@ -61,7 +69,7 @@ export async function readDisks(proxmox: Proxmox, node: string, options?: CallOp
 function classifyDisk(disk: DiskRow, partitions: DiskRow[]): DiskState {
   const parts = [disk, ...partitions]
   if (parts.some(({ osdIds }) => osdIds.length > 0)) return 'osd'
-  if (parts.some(({ used = '', isMounted }) => isMounted || activeUse.test(used))) return 'in-use'
+  if (parts.some(({ used = '', isMounted }) => isMounted || activeUsePattern.test(used))) return 'in-use'
 
   const isWornOut = (disk.lifeLeft ?? 100) < minLifeLeftPercent
   if (isWornOut || classifySmartHealth(disk.health) === 'failing') return 'failing'
@@ -98,11 +106,11 @@ export const isSameDisk = (a: ChosenDisk, b: ChosenDisk): boolean =>
  * `pve1:sdb` is one disk; `sdb` is that disk on every node that has it. Both may be written with `/dev/`.
  * @throws UserError `ceph-unknown-disk`
  */
-export function findDisks(disks: Disk[], given: string): Disk[] {
-  const name = given.toLowerCase().replace('/dev/', '')
-  const found = disks.filter((disk) => [diskName(disk).toLowerCase(), deviceName(disk)].includes(name))
-  if (found.length === 0) throw new UserError('ceph-unknown-disk', { given })
-  return found
+export function findDisks(disks: Disk[], typedName: string): Disk[] {
+  const name = typedName.toLowerCase().replace('/dev/', '')
+  const matches = disks.filter((disk) => [diskName(disk).toLowerCase(), deviceName(disk)].includes(name))
+  if (matches.length === 0) throw new UserError('ceph-unknown-disk', { given: typedName })
+  return matches
 }
 
 /** @throws UserError unless the disk is empty and suited */

@@ -1,4 +1,14 @@
-/** Decides what `ceph setup` creates, and refuses beforehand what Proxmox would refuse halfway. */
+/**
+ * Decides what `ceph setup` creates, and refuses beforehand what Proxmox would refuse halfway.
+ *
+ * A working Ceph needs its packages on each node, a configuration with a network, monitors (which keep the cluster map
+ * and decide by majority), managers (which report usage), an OSD daemon for each disk, a pool, and a Proxmox storage on
+ * that pool.
+ *
+ * The layout lists only the parts that the survey of the cluster found missing. For example, after a setup that failed
+ * with two monitors running, the same command plans one more monitor and the rest, and after a complete one it plans
+ * nothing.
+ */
 import { z } from 'zod'
 import { UserError } from '../../../core/errors.ts'
 import type { StorageConfig } from '../../../proxmox/port.ts'
@@ -146,19 +156,21 @@ function findCommonNetworks({ nodes }: Survey): string[] {
 
 /** Chooses Ceph's public network. If none is requested or configured, it prefers one that corosync does not use. */
 export function chooseNetwork(survey: Survey, request: SetupRequest): string {
-  const existing = networkOf(survey.publicNetwork) ?? survey.publicNetwork
+  const existingNetwork = networkOf(survey.publicNetwork) ?? survey.publicNetwork
 
   if (request.network !== undefined) {
-    const wanted = networkOf(request.network)
-    if (!wanted) throw new UserError('ceph-bad-network', { given: request.network })
-    if (existing && existing !== wanted) throw new UserError('ceph-other-network', { network: existing })
+    const wantedNetwork = networkOf(request.network)
+    if (!wantedNetwork) throw new UserError('ceph-bad-network', { given: request.network })
+    if (existingNetwork && existingNetwork !== wantedNetwork)
+      throw new UserError('ceph-other-network', { network: existingNetwork })
 
-    const nodeWithoutAddress = survey.nodes.find((node) => countAddresses(node, wanted) === 0)
-    if (nodeWithoutAddress) throw new UserError('ceph-no-address', { node: nodeWithoutAddress.name, network: wanted })
-    return wanted
+    const nodeWithoutAddress = survey.nodes.find((node) => countAddresses(node, wantedNetwork) === 0)
+    if (nodeWithoutAddress)
+      throw new UserError('ceph-no-address', { node: nodeWithoutAddress.name, network: wantedNetwork })
+    return wantedNetwork
   }
 
-  if (existing) return existing
+  if (existingNetwork) return existingNetwork
 
   const commonNetworks = findCommonNetworks(survey)
   const chosen = commonNetworks.find((network) => !carriesCorosync(survey, network)) ?? commonNetworks[0]

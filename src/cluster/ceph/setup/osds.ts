@@ -1,4 +1,12 @@
-/** Turns disks into OSDs. */
+/**
+ * The job steps that wipe a disk and turn it into an OSD, Ceph's daemon for one disk.
+ *
+ * Proxmox allows both only to root@pam, so they go through root-task.ts: the job sends the call as root, or a person
+ * pastes the line. Either way the disk is read again just before, since its name may belong to another disk by now.
+ *
+ * A task can end with OK before the OSD is up, so the result is read from the cluster. After a crash the job finds its
+ * task again, or sees that the pasted line has worked.
+ */
 import type { Permission } from '../../../core/permissions.ts'
 import { shellLine } from '../../../core/shell.ts'
 import { type ChosenDisk, deviceName, requireEmpty, rereadDisk } from './disks.ts'
@@ -26,8 +34,8 @@ export function wipeDisk(context: StepContext<'wipe'>, disk: ChosenDisk, iterati
     id: deviceName(disk),
     shellLine: wipeLine(disk),
     async check(): Promise<void> {
-      const current = await rereadDisk(context.proxmox, disk)
-      if (current.state !== 'has-data') requireEmpty(current)
+      const currentDisk = await rereadDisk(context.proxmox, disk)
+      if (currentDisk.state !== 'has-data') requireEmpty(currentDisk)
     },
     send: (root) => root.wipeDisk(disk.node, disk.devpath),
     hasBegun: isEmpty,

@@ -1,5 +1,9 @@
-/** Installs the same release of Ceph on every node. */
-
+/**
+ * Installs the same release of Ceph on every node, one node after the other.
+ *
+ * No API call installs packages, so `pveceph install` runs in root's terminal, or a person pastes it. Each node has its
+ * own stored step: after a crash the job skips the finished nodes and continues with the one that it was at.
+ */
 import { requestEach } from '../../../core/parallel.ts'
 import type { CallOptions } from '../../../proxmox/http/call-options.ts'
 import type { Proxmox } from '../../../proxmox/port.ts'
@@ -31,10 +35,10 @@ export async function installCeph(
   retryLine: string,
 ): Promise<void> {
   const install = context.payload.hasRoot ? installAsRoot : installByPaste
-  for (const [i, node] of nodes.entries()) {
+  for (const [index, node] of nodes.entries()) {
     await install(context, {
       node,
-      iteration: i + 1,
+      iteration: index + 1,
       retryLine,
       program: { command: 'ceph_install', options },
       lines: [installLine(options)],

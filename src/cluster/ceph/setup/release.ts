@@ -1,4 +1,10 @@
-/** Chooses the release of Ceph to install. */
+/**
+ * Chooses the release of Ceph to install. Releases have a number and a name: 19 is `squid`.
+ *
+ * Each version of Proxmox VE offers only a few releases, and a node that is added to an existing Ceph must get the
+ * release that the others run. So the choice is checked against every node that still lacks Ceph before anything is
+ * installed.
+ */
 import { UserError } from '../../../core/errors.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import { PveError } from '../../../proxmox/errors/errors.ts'
@@ -16,7 +22,7 @@ const releaseNames: Readonly<Record<number, string>> = {
 }
 
 /** The releases that a node can install. */
-interface Offer {
+interface ReleaseOffer {
   /** The oldest comes first. */
   releases: string[]
   recommended: string | undefined
@@ -66,7 +72,8 @@ export async function requireOffered(
 }
 
 /** `squid` for `Squid`, `19` and `19.2`. */
-const toReleaseName = (given: string): string => releaseNames[Number(given.split('.')[0])] ?? given.toLowerCase()
+const toReleaseName = (typedRelease: string): string =>
+  releaseNames[Number(typedRelease.split('.')[0])] ?? typedRelease.toLowerCase()
 
 async function readInstalledRelease(
   proxmox: Proxmox,
@@ -90,7 +97,7 @@ async function readInstalledRelease(
   return releaseNames[newestMajor]
 }
 
-async function readOffer(proxmox: Proxmox, node: string, options?: CallOptions): Promise<Offer> {
+async function readOffer(proxmox: Proxmox, node: string, options?: CallOptions): Promise<ReleaseOffer> {
   try {
     const installable = (await proxmox.cephReleases(node, options)).filter(({ isInstallable }) => isInstallable)
     const recommended = installable.find(({ isDefault }) => isDefault) ?? installable.at(-1)
@@ -102,7 +109,7 @@ async function readOffer(proxmox: Proxmox, node: string, options?: CallOptions):
 }
 
 /** Older versions of Proxmox VE do not list their releases of Ceph, so these are listed here. */
-function findKnownOffer({ major, minor }: Version): Offer {
+function findKnownOffer({ major, minor }: Version): ReleaseOffer {
   if (major === 9 && minor < 2) return { releases: ['squid'], recommended: 'squid' }
   if (major >= 9) return { releases: ['squid', 'tentacle'], recommended: 'tentacle' }
 

@@ -1,4 +1,13 @@
-/** Proxmox lets only root@pam wipe disks and create or destroy OSDs. Without a root worker, a person pastes the line. */
+/**
+ * Runs a job step that Proxmox allows only to root@pam and never to an API token: wiping a disk, and creating or
+ * destroying an OSD (Ceph's daemon for one disk).
+ *
+ * With root access (`hasRoot`) the job logs in and starts the task. Without it, the job posts a shell line in its chat
+ * thread for a person to paste. In both cases the step ends only when the cluster shows the result.
+ *
+ * A crash repeats the unfinished step. As root, the job logs in again and finds its task instead of starting a second
+ * one. Otherwise it edits the same message and goes on waiting.
+ */
 import { UserError } from '../../../core/errors.ts'
 import { interpolate } from '../../../core/language.ts'
 import { logInAsRoot, type RootClient, readRootPassword } from '../../hosts/root-login.ts'
@@ -51,8 +60,8 @@ async function runAsStep<Step extends string>(
 
 async function runAsRoot<Step extends string>(context: StepContext<Step>, task: RootTask<Step>): Promise<void> {
   const { step, iteration, node, type, id } = task
-  const place = { host: node, cluster: context.job.cluster }
-  const root = await logInAsRoot(context.root, place, await readRootPassword(context, step, place))
+  const loginTarget = { host: node, cluster: context.job.cluster }
+  const root = await logInAsRoot(context.root, loginTarget, await readRootPassword(context, step, loginTarget))
 
   async function send(): Promise<string> {
     await task.check()
@@ -60,8 +69,8 @@ async function runAsRoot<Step extends string>(context: StepContext<Step>, task: 
   }
 
   try {
-    const startedTask = await context.startTaskOnce(step, { node, types: [type], id, by: root, send }, iteration)
-    await context.waitForTask(step, startedTask)
+    const upid = await context.startTaskOnce(step, { node, types: [type], id, by: root, send }, iteration)
+    await context.waitForTask(step, upid)
   } finally {
     await root.close()
   }

@@ -1,4 +1,10 @@
-/** The steps of a Ceph setup that need only an API token, not root: configuration, monitors, managers, pool and storage. */
+/**
+ * The steps of a Ceph setup that need only an API token, not root: its configuration, the monitors (which keep the
+ * cluster map and decide by majority), the managers (which report usage), the pool and its storage in Proxmox.
+ *
+ * Proxmox's task can end with OK before the daemon works. So each step with a task waits for that task, and then until
+ * Ceph itself shows the result. After a crash an unfinished step finds its task again and only repeats the waiting.
+ */
 import { UserError } from '../../../core/errors.ts'
 import { shellLine } from '../../../core/shell.ts'
 import { copyCount, type Layout, minCopyCount } from './layout.ts'
@@ -7,8 +13,8 @@ import { installLine } from './packages.ts'
 import { areAllPgs, readStatus, type StepContext, startTimeoutMs, waitFor } from './wait.ts'
 
 const poolSizes = { size: copyCount, min_size: minCopyCount }
-/** Proxmox's default of 128 causes a health warning on a small cluster. The autoscaler raises the number later. */
-const firstPgCount = 32
+/** A pool is divided into placement groups. Proxmox's default of 128 causes a health warning on a small cluster. The autoscaler raises the number later. */
+const initialPgCount = 32
 
 export async function initCeph(
   { applyOnce, proxmox }: StepContext<'init'>,
@@ -29,8 +35,8 @@ export async function createMonitor(context: StepContext<'monitor'>, node: strin
     (await readStatus(proxmox, node))?.monitors.some(({ name, isInQuorum }) => name === node && isInQuorum)
 
   async function create(): Promise<void> {
-    const task = await startTaskOnce('monitor', { node, types: ['cephcreatemon'], id: `mon.${node}`, send }, iteration)
-    await waitForTask('monitor', task)
+    const upid = await startTaskOnce('monitor', { node, types: ['cephcreatemon'], id: `mon.${node}`, send }, iteration)
+    await waitForTask('monitor', upid)
     if (!(await waitFor(context, startTimeoutMs, hasJoined))) throw new UserError('ceph-monitor-outside', { node })
   }
 
@@ -46,8 +52,8 @@ export async function createManager(context: StepContext<'manager'>, node: strin
     )
 
   async function create(): Promise<void> {
-    const task = await startTaskOnce('manager', { node, types: ['cephcreatemgr'], id: `mgr.${node}`, send }, iteration)
-    await waitForTask('manager', task)
+    const upid = await startTaskOnce('manager', { node, types: ['cephcreatemgr'], id: `mgr.${node}`, send }, iteration)
+    await waitForTask('manager', upid)
     if (!(await waitFor(context, startTimeoutMs, isRunning)))
       throw new UserError('ceph-no-result', { node, action: 'pveceph mgr create' })
   }
@@ -70,7 +76,7 @@ export async function createPool(
     return proxmox.createCephPool(node, {
       name,
       ...poolSizes,
-      pg_num: firstPgCount,
+      pg_num: initialPgCount,
       pg_autoscale_mode: 'on',
       add_storages: true,
     })
@@ -85,8 +91,8 @@ export async function createPool(
   }
 
   await runStep('pool', async () => {
-    const task = await startTaskOnce('pool', { node, types: ['cephcreatepool'], id: name, send })
-    await waitForTask('pool', task)
+    const upid = await startTaskOnce('pool', { node, types: ['cephcreatepool'], id: name, send })
+    await waitForTask('pool', upid)
     if (!(await waitFor(context, startTimeoutMs, isActive)))
       throw new UserError('ceph-no-result', { node, action: poolLine(name) })
   })
@@ -102,7 +108,7 @@ export async function addStorage({ applyOnce, proxmox }: StepContext<'pool'>, { 
 }
 
 export const poolLine = (name: string): string =>
-  shellLine`pveceph pool create ${name} --size ${copyCount} --min_size ${minCopyCount} --pg_num ${firstPgCount} --pg_autoscale_mode on --add_storages 1`
+  shellLine`pveceph pool create ${name} --size ${copyCount} --min_size ${minCopyCount} --pg_num ${initialPgCount} --pg_autoscale_mode on --add_storages 1`
 
 /** The shell lines that do the whole setup by hand. */
 export function setupLines(layout: Layout, installOptions: string[]): string[] {

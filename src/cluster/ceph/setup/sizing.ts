@@ -1,4 +1,9 @@
-/** The space, memory and network of a planned Ceph cluster. */
+/**
+ * Estimates the space, memory and network speed of a planned Ceph cluster. An OSD is Ceph's daemon for one disk.
+ *
+ * Each copy of the data must be on a different node, so raw space divided by the number of copies is only an upper
+ * bound. For example, nodes with 1, 1 and 4 TB hold 1 TB of data in three copies, not 2 TB.
+ */
 import type { CephOsd } from '../../../proxmox/replies/ceph.ts'
 import { copyCount } from './layout.ts'
 import type { SurveyedNode } from './survey.ts'
@@ -55,11 +60,11 @@ export function estimateMemory(node: SurveyedNode, osds: SizedOsd[]): { neededBy
   }
 }
 
-const fastCard = /\b(?:10|25|40|50|100|200)[ -]?G|SFP(?:\+|28)|ConnectX|\b(?:X[XLV]*[57]\d0|E810|82599)/i
-const slowCard = /Gigabit|\b(?:1|2\.5|5)Gb|\bI(?:2[12]\d|350)/i
+const fastCardPattern = /\b(?:10|25|40|50|100|200)[ -]?G|SFP(?:\+|28)|ConnectX|\b(?:X[XLV]*[57]\d0|E810|82599)/i
+const slowCardPattern = /Gigabit|\b(?:1|2\.5|5)Gb|\bI(?:2[12]\d|350)/i
 
 /** Whether a node has a card for 10 Gbit/s. The API reports no link speeds, so this goes by product names. */
 export function judgeCardSpeed({ cardNames }: SurveyedNode): 'fast' | 'slow' | 'unknown' {
-  if (cardNames.some((name) => fastCard.test(name))) return 'fast'
-  return cardNames.length > 0 && cardNames.every((name) => slowCard.test(name)) ? 'slow' : 'unknown'
+  if (cardNames.some((name) => fastCardPattern.test(name))) return 'fast'
+  return cardNames.length > 0 && cardNames.every((name) => slowCardPattern.test(name)) ? 'slow' : 'unknown'
 }

@@ -1,4 +1,11 @@
-/** Reads the disks, networks and memory of the nodes, and the parts of Ceph that exist already. */
+/**
+ * Reads what a Ceph setup is planned from: the disks, networks and memory of the nodes, and the parts of Ceph that
+ * exist.
+ *
+ * A setup can be interrupted anywhere, and Proxmox's calls about Ceph fail until the part that answers them is there.
+ * So the existing parts are read in stages: the configuration only once Ceph is initialized, the daemons only once a
+ * monitor runs, and the OSDs (the daemons of the disks) and pools only if the status does not show that there are none.
+ */
 import { UserError } from '../../../core/errors.ts'
 import { findAnyNode } from '../../../core/guests/find.ts'
 import { bestEffort } from '../../../core/observed.ts'

@@ -1,4 +1,8 @@
-/** Waits for Ceph to show the result of a step of a job. */
+/**
+ * Waits for Ceph to show the result of a job step. Proxmox's task often ends seconds before that, and Ceph does not
+ * answer at all while its monitors elect a leader. Nothing here is stored, so after a crash a wait starts again from
+ * zero.
+ */
 import { UserError } from '../../../core/errors.ts'
 import type { RunContext, WorkerStrings } from '../../../core/worker.ts'
 import type { Proxmox } from '../../../proxmox/port.ts'
@@ -16,7 +20,7 @@ export const startTimeoutMs = 180_000
 const quickPhaseMs = 60_000
 
 /**
- * Waits until `probe` returns something, and returns false if it does not in time. Only a refusal ends the wait early: Ceph
+ * Waits until `probe` returns something, and returns false if it does not in time. Only a `UserError` ends the wait early: Ceph
  * does not answer during an election, and a wait of hours must outlast a restart of the API.
  */
 export async function waitFor<T>(

@@ -1,3 +1,8 @@
+/**
+ * Reads what the command `ceph status` shows beyond Ceph's own status: each OSD (a disk's daemon) with its latency, and
+ * how full the storages on Ceph are and will be. The list of OSDs needs Ceph's manager and times out without one, so it
+ * is skipped then.
+ */
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { bestEffort } from '../../../core/observed.ts'
 import type { CallOptions } from '../../../proxmox/http/call-options.ts'
@@ -66,10 +71,10 @@ export async function readStorageUsage(
 }
 
 /** A busy hard disk needs tens of milliseconds to commit a write, a flash disk a few. */
-const slowMs = { hdd: 250, flash: 100 }
+const slowLatencyMs = { hdd: 250, flash: 100 }
 
 function isSlow({ isUp, deviceClass, latencyMs }: CephOsd): boolean {
-  const limitMs = deviceClass === 'hdd' ? slowMs.hdd : slowMs.flash
+  const limitMs = deviceClass === 'hdd' ? slowLatencyMs.hdd : slowLatencyMs.flash
   return isUp && latencyMs >= limitMs
 }
 

@@ -1,5 +1,7 @@
-/** Reads what `capacity` calculates with. The number of requests does not depend on the number of guests. */
-
+/**
+ * Reads the figures with which the command `capacity` says how full a cluster is and whether more VMs fit. It reads no
+ * guest's configuration, so the number of requests does not grow with the number of guests.
+ */
 import { hasLeftCluster, hasStatistics } from '../../../core/evidence/node-liveness.ts'
 import { seenNow } from '../../../core/guests/find.ts'
 import type { Guest, Node, Proxmox, StorageConfig, StorageOnNode } from '../../../proxmox/port.ts'

@@ -1,5 +1,12 @@
-/** The card of `capacity` with a size: whether such VMs fit, and where. */
-
+/**
+ * Builds the card (chat message) with which `capacity` answers whether new VMs of a given size fit, and where.
+ *
+ * There are two questions: whether the VMs fit today (new-guests.ts), and whether the cluster could then still lose its
+ * largest node (node-loss.ts). The card is green only if neither gives a warning.
+ *
+ * Proxmox counts the cache of ZFS as used memory, although ZFS can give it back. VMs that fit only into that cache get
+ * the verdict `needs-cache`, which is a warning and not a refusal.
+ */
 import { cellToField, usageCell } from '../../../core/cards/marks.ts'
 import type { Answer, Caller } from '../../../core/command.ts'
 import { interpolate } from '../../../core/language.ts'
@@ -31,19 +38,19 @@ export function fitCard(facts: CapacityFacts, wanted: WantedGuests, caller: Call
   // A role that is limited to pools learns what `vm create` would tell it, and nothing about other guests.
   if (caller.pools) return { title, state: fit.verdict === 'fits' ? 'ok' : 'warning', fields, actions }
 
-  const leftOut = describeLeftOutNodes(facts, texts)
+  const excludedNodeLines = describeLeftOutNodes(facts, texts)
   if (!hasPlaces(fit)) {
-    const lines = [...describeShortage(fit, texts), ...leftOut]
+    const lines = [...describeShortage(fit, texts), ...excludedNodeLines]
     if (fit.shortage?.of === 'memory') fields.push(...listMemoryNotes(sumNodeUsages(facts), facts, texts))
     return { title, state: 'warning', text: lines.join('\n'), fields }
   }
 
   const loss = judgeNodeLoss(facts, { wanted, places: fit.places, name: texts.fit.newVm })
-  const warnings = warnOfPlaces(fit.places, loss, facts, texts)
+  const warnings = listPlacementWarnings(fit.places, loss, facts, texts)
   const lossSentences = [describeLoss(loss, texts)]
   if (loss.isShortToday) lossSentences.push(texts.fit.alreadyShort)
   const room = fit.verdict === 'fits' ? describeSpares(fit, texts) : texts.fit.cacheRisk
-  const lines = [room, lossSentences.join(' '), ...warnings, ...leftOut]
+  const lines = [room, lossSentences.join(' '), ...warnings, ...excludedNodeLines]
 
   const usages = listUsagesAfterwards(facts, fit, wanted)
   if (usages.length === 1 && fit.verdict === 'fits') {
@@ -74,7 +81,7 @@ function describeSize(wanted: WantedGuests, sizes: WantedGuests['given'], texts:
   return parts.length === 0 ? last : interpolate(texts.fit.and, { first: parts.join(', '), last })
 }
 
-/** The title repeats the sizes that were asked about. A plain no names all, because a default may be the reason. */
+/** The title repeats the sizes that were asked about. If no VM fits it names all sizes, because a default may be the reason. */
 function chooseTitle({ verdict, places }: Fit, wanted: WantedGuests, texts: CapacityTexts): string {
   const { titles } = texts.fit
   const { count, given } = wanted
@@ -129,7 +136,7 @@ function listPlaceFields({ places, verdict }: Fit, wanted: WantedGuests, texts: 
   return [...fields, { name: texts.fit.place, value: listNames(lines, texts) }]
 }
 
-function warnOfPlaces(
+function listPlacementWarnings(
   places: readonly NewPlace[],
   loss: NodeLoss,
   { closed, nodes }: CapacityFacts,
@@ -137,10 +144,10 @@ function warnOfPlaces(
 ): string[] {
   const warnings: string[] = []
 
-  const local = places.find(({ storage }) => !storage.shared)
-  const isSaidAlready = loss.verdict === 'local-disk'
-  if (local && nodes.length > 1 && !isSaidAlready)
-    warnings.push(interpolate(texts.fit.localDisk, { storage: local.storage.storage }))
+  const localPlace = places.find(({ storage }) => !storage.shared)
+  const isInLossSentence = loss.verdict === 'local-disk'
+  if (localPlace && nodes.length > 1 && !isInLossSentence)
+    warnings.push(interpolate(texts.fit.localDisk, { storage: localPlace.storage.storage }))
 
   const drained = places.find(({ node }) => closed.has(node))
   if (drained) warnings.push(interpolate(texts.fit.drained, { node: drained.node }))
@@ -156,7 +163,7 @@ function listUsagesAfterwards(facts: CapacityFacts, { places }: Fit, { memoryByt
   })
 }
 
-/** The line has no name, so the button opens the form of `vm create`. */
+/** The command gives the VM no name, so the button opens the form of `vm create`. */
 function offerCreation(fit: Fit, wanted: WantedGuests, { role, pools }: Caller, texts: CapacityTexts): Action[] {
   const [place] = fit.places
   if (!place || !hasPlaces(fit) || !isRoleAtLeast(role, 'operator')) return []

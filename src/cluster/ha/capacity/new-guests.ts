@@ -1,5 +1,13 @@
-/** Finds nodes and storages for VMs that do not exist yet, in the order in which `vm create` would choose them. */
-
+/**
+ * Finds nodes and storages for VMs that do not exist yet, in the order in which `vm create` would choose them.
+ *
+ * It simulates their creation on copies of the cluster's figures: each VM goes to the node with the most free memory
+ * that also has the cores and the disk space. It goes on past the wanted number, to tell how many more would fit and
+ * what runs out first.
+ *
+ * Proxmox counts the cache of ZFS as used memory, although ZFS can give it back. So the simulation runs a second time
+ * with that memory free. If a node or storage reports no figures, a "does not fit" becomes "unknown".
+ */
 import { hasStatistics } from '../../../core/evidence/node-liveness.ts'
 import type { Node, StorageOnNode } from '../../../proxmox/port.ts'
 import { isCephType } from '../../ceph/read.ts'
@@ -42,7 +50,7 @@ export interface Fit {
   places: NewPlace[]
   /** How many more would fit after the wanted ones. */
   spareCount: number
-  /** Whether that is only the least number. */
+  /** Whether `spareCount` is only a lower bound. */
   mayFitMore: boolean
   /** What runs out first. Absent if the counting stopped before. */
   shortage?: Shortage
@@ -90,13 +98,13 @@ function fillNodes(facts: CapacityFacts, wanted: WantedGuests): Pick<Fit, 'place
     if ('of' in next) return { places, shortage: next }
 
     next.host.memory += wanted.memoryBytes
-    for (const entry of storagesBySpace.get(nameSpace(next.storage, facts))!) entry.used! += wanted.diskBytes
+    for (const entry of storagesBySpace.get(getSpaceKey(next.storage, facts))!) entry.used! += wanted.diskBytes
     places.push({ node: next.host.name, storage: next.storage })
   }
   return { places }
 }
 
-/** As in `vm create`, a drained node is the last choice, and one that HA has closed is none. */
+/** As in `vm create`, a drained node is the last choice, and any other closed node gets no guests. */
 const mayGetGuests = ({ closed }: CapacityFacts, node: string): boolean => (closed.get(node) ?? 'drained') === 'drained'
 
 const isWanted = ({ storage }: StorageOnNode, wanted: WantedGuests): boolean =>
@@ -110,8 +118,8 @@ function listHosts(facts: CapacityFacts, wanted: WantedGuests): Host[] {
     .map((node) => ({ ...node, storages: storagesFor(usable, node.name, 'images').map((entry) => ({ ...entry })) }))
 }
 
-/** Entries with the same name use up the same free space: a shared storage on all nodes, and all pools of one Ceph. */
-function nameSpace(entry: StorageOnNode, { storageConfigs }: CapacityFacts): string {
+/** Entries with the same key use up the same free space: a shared storage on all nodes, and all pools of one Ceph. */
+function getSpaceKey(entry: StorageOnNode, { storageConfigs }: CapacityFacts): string {
   if (!isCephType(entry)) return storageLabel(entry)
 
   const monitors = storageConfigs.find(({ storage }) => storage === entry.storage)?.options.monhost
@@ -121,7 +129,7 @@ function nameSpace(entry: StorageOnNode, { storageConfigs }: CapacityFacts): str
 function groupBySpace(hosts: readonly Host[], facts: CapacityFacts): Map<string, StorageOnNode[]> {
   const groups = new Map<string, StorageOnNode[]>()
   for (const entry of hosts.flatMap(({ storages }) => storages)) {
-    const space = nameSpace(entry, facts)
+    const space = getSpaceKey(entry, facts)
     groups.set(space, [...(groups.get(space) ?? []), entry])
   }
   return groups

@@ -1,5 +1,11 @@
-/** Decides whether the running guests would fit on the other nodes if the largest one failed. */
-
+/**
+ * Decides whether the running guests would fit on the other nodes if the largest one failed (the "N+1" check).
+ *
+ * The remaining nodes first need quorum, a majority of the cluster's votes, or nothing starts on them at all. Then the
+ * lost node's guests are distributed. Those under high availability (HA) go where its manager would put them, and its
+ * default scheduler counts guests, not memory. So HA can overfill pve2 although pve3 has room: that is the verdict
+ * `overfills`. The other guests go wherever they fit, as a person would place them.
+ */
 import { hasStatistics } from '../../../core/evidence/node-liveness.ts'
 import { GiB } from '../../../core/values/args.ts'
 import type { Node } from '../../../proxmox/port.ts'
@@ -35,7 +41,7 @@ interface Additions {
 }
 
 /** A guest of the lost node. */
-interface Displaced {
+interface DisplacedGuest {
   name: string
   memoryBytes: number
   /** The cores that its node must have. A container starts on any node. */
@@ -48,7 +54,7 @@ const codesWithoutTarget: readonly (PredictionCode | undefined)[] = ['strict', '
 /**
  * Guests under HA go where `impact` predicts them, and the others wherever there is room. Each counts with all of its memory.
  * Their configurations are not read, so their local disks and devices are left to `impact`.
- * `isShortToday`: the verdict is that without the additions, because the guests of today do not fit either.
+ * `isShortToday` means that the present guests do not fit even without the additions, and the verdict is about them alone.
  */
 export function judgeNodeLoss(facts: CapacityFacts, additions?: Additions): NodeLoss & { isShortToday?: true } {
   const nodes = facts.nodes.filter(hasStatistics)
@@ -80,7 +86,7 @@ const hasRoom = ({ verdict }: NodeLoss): boolean => verdict === 'fits' || verdic
 function judgeRoom(
   facts: CapacityFacts,
   node: string,
-  displaced: readonly Displaced[],
+  displaced: readonly DisplacedGuest[],
   additions?: Additions,
 ): NodeLoss {
   const openNames = openNodesOf(facts.model).map(({ name }) => name)
@@ -114,11 +120,11 @@ function findLargestNode(facts: CapacityFacts, additions: Additions | undefined)
   return sizes.sort((a, b) => b.memoryGiB - a.memoryGiB || b.guestBytes - a.guestBytes)[0]!.name
 }
 
-function listDisplaced(facts: CapacityFacts, node: string): Displaced[] {
+function listDisplaced(facts: CapacityFacts, node: string): DisplacedGuest[] {
   const { predictions } = predictNodeLoss(assumeMovableGuests(facts.model, node), { node, kind: 'power' })
   const predictionBySid = new Map(predictions.map((prediction) => [prediction.sid, prediction]))
 
-  const displaced: Displaced[] = []
+  const displaced: DisplacedGuest[] = []
   for (const guest of facts.guests) {
     const prediction = predictionBySid.get(sidOf(guest))
     const needsNode = guest.node === node && (holdsMemory(guest) || prediction?.outcome === 'moves')
@@ -138,22 +144,22 @@ const assumeMovableGuests = (model: ClusterModel, node: string): ClusterModel =>
 })
 
 /** Adds the guests to the memory of the survivors, the largest guest first. */
-function distribute(displaced: readonly Displaced[], survivors: readonly Node[], node: string): NodeLoss {
+function distribute(displaced: readonly DisplacedGuest[], survivors: readonly Node[], node: string): NodeLoss {
   const forbidden = displaced.filter(({ prediction }) => codesWithoutTarget.includes(prediction?.code))
   if (forbidden.length > 0) return { verdict: 'forbidden', node, names: forbidden.map(({ name }) => name) }
 
   // HA acts before any person does, and its `basic` scheduler does not look at memory.
-  const hasTarget = ({ prediction }: Displaced): boolean => prediction?.to !== undefined
+  const hasTarget = ({ prediction }: DisplacedGuest): boolean => prediction?.to !== undefined
   const ordered = displaced.toSorted(
     (a, b) => Number(hasTarget(b)) - Number(hasTarget(a)) || b.memoryBytes - a.memoryBytes,
   )
 
-  const names: string[] = []
+  const unplacedNames: string[] = []
   const overfilled = new Set<Node>()
   for (const guest of ordered) {
     const target = chooseSurvivor(guest, survivors)
     if (!target) {
-      names.push(guest.name)
+      unplacedNames.push(guest.name)
       continue
     }
 
@@ -163,7 +169,7 @@ function distribute(displaced: readonly Displaced[], survivors: readonly Node[],
 
   const [fullest] = [...overfilled].sort((a, b) => freeMemoryOf(a) - freeMemoryOf(b))
   if (fullest) return { verdict: 'overfills', node, target: fullest.name, missingBytes: -freeMemoryOf(fullest) }
-  if (names.length > 0) return { verdict: 'no-room', node, names }
+  if (unplacedNames.length > 0) return { verdict: 'no-room', node, names: unplacedNames }
 
   const manualCount = displaced.filter(({ prediction }) => prediction?.outcome !== 'moves').length
   const isHaUnknown = displaced.some(({ prediction }) => prediction?.outcome === 'unknown')
@@ -172,7 +178,7 @@ function distribute(displaced: readonly Displaced[], survivors: readonly Node[],
 
 /** Without a certain target, the node that the guest fills best: that keeps large gaps for other guests. */
 function chooseSurvivor(
-  { memoryBytes, leastCores, prediction }: Displaced,
+  { memoryBytes, leastCores, prediction }: DisplacedGuest,
   survivors: readonly Node[],
 ): Node | undefined {
   const withCores = survivors.filter(({ cpus }) => cpus >= leastCores)

@@ -1,5 +1,11 @@
-/** The card of `capacity` without arguments: how full the cluster is. */
-
+/**
+ * Builds the card (chat message) of `capacity` without arguments: how full the cluster's memory, CPUs and storages are,
+ * and whether it could lose its largest node.
+ *
+ * Totals include only the nodes that report figures. The others are named, and make the card a warning, so that a
+ * partial sum is not taken for the whole. For a large cluster there is also an abridged form with only the fullest
+ * nodes.
+ */
 import { cellToField, nearlyFullPercent, percentOf, usageCell } from '../../../core/cards/marks.ts'
 import type { Answer } from '../../../core/command.ts'
 import { hasLeftCluster, hasStatistics } from '../../../core/evidence/node-liveness.ts'
@@ -46,8 +52,8 @@ export function overviewCard(facts: CapacityFacts, cluster: string, context: Ren
   const storageVerdicts = storages.flatMap((usage) => describeFullStorage(usage, texts)).slice(0, 1)
   const verdicts = [...summarizeLoss(loss, texts), ...storageVerdicts]
 
-  const leftOut = describeLeftOutNodes(facts, texts)
-  const lines = [describeLoss(loss, texts), ...describeMostFree(facts, texts), ...leftOut]
+  const excludedNodeLines = describeLeftOutNodes(facts, texts)
+  const lines = [describeLoss(loss, texts), ...describeMostFree(facts, texts), ...excludedNodeLines]
   const fields = [
     cellToField(strings.labels.memory, memory),
     cellToField(strings.labels.cpu, sumCpu(measured, texts)),
@@ -58,7 +64,7 @@ export function overviewCard(facts: CapacityFacts, cluster: string, context: Ren
   const isNearlyFull = storageVerdicts.length > 0 || measured.some((node) => isShortOfMemory(node, facts))
   const card: Answer = {
     title: [interpolate(texts.title, { cluster, percent: memory.percent }), ...verdicts].join('; '),
-    state: isLossAWarning(loss, facts) || isNearlyFull || leftOut.length > 0 ? 'warning' : 'ok',
+    state: isLossAWarning(loss, facts) || isNearlyFull || excludedNodeLines.length > 0 ? 'warning' : 'ok',
     text: lines.join('\n'),
     fields,
     table,
@@ -68,14 +74,14 @@ export function overviewCard(facts: CapacityFacts, cluster: string, context: Ren
 
   const fullest = usages
     .filter(({ node }) => hasStatistics(node))
-    .sort((a, b) => usedPercentOf(b.node) - usedPercentOf(a.node))
+    .sort((a, b) => getMemoryPercent(b.node) - getMemoryPercent(a.node))
     .slice(0, maxShownNodes)
   const remark = interpolate(texts.fullestNodes, { shown: fullest.length, count: usages.length })
   card.abridged = { text: [...lines, remark].join('\n'), fields, table: tabulateNodes(fullest, facts, context) }
   return card
 }
 
-const usedPercentOf = ({ memory, maxMemory }: Node): number => percentOf(memory, maxMemory)
+const getMemoryPercent = ({ memory, maxMemory }: Node): number => percentOf(memory, maxMemory)
 
 /** As in `top`, a cache of ZFS whose size is known does not make a node full. */
 function isShortOfMemory({ name, memory, maxMemory }: Node, { zfsCaches }: CapacityFacts): boolean {
@@ -84,18 +90,18 @@ function isShortOfMemory({ name, memory, maxMemory }: Node, { zfsCaches }: Capac
   return percentOf(memory - cacheBytes, maxMemory) >= nearlyFullPercent
 }
 
-const sumOf = (nodes: readonly Node[], figure: (node: Node) => number): number =>
+const sumBy = (nodes: readonly Node[], figure: (node: Node) => number): number =>
   nodes.reduce((sum, node) => sum + figure(node), 0)
 
 function sumMemory(nodes: readonly Node[]): Cell {
-  const usedBytes = sumOf(nodes, ({ memory }) => memory)
-  const totalBytes = sumOf(nodes, ({ maxMemory }) => maxMemory)
+  const usedBytes = sumBy(nodes, ({ memory }) => memory)
+  const totalBytes = sumBy(nodes, ({ maxMemory }) => maxMemory)
   return usageCell(usedBytes, totalBytes)
 }
 
 function sumCpu(nodes: readonly Node[], texts: CapacityTexts): Cell {
-  const cores = sumOf(nodes, ({ cpus }) => cpus)
-  const busyCores = sumOf(nodes, ({ cpu, cpus }) => cpu * cpus)
+  const cores = sumBy(nodes, ({ cpus }) => cpus)
+  const busyCores = sumBy(nodes, ({ cpu, cpus }) => cpu * cpus)
   const percent = percentOf(busyCores, Math.max(1, cores))
   return { text: interpolate(texts.cpuIs, { percent, cores }), percent }
 }

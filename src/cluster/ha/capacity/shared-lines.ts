@@ -1,5 +1,10 @@
-/** The sentences and remarks that both cards of `capacity` have. */
-
+/**
+ * The sentences and notes that both cards (chat messages) of the command `capacity` show: the overview, and the answer
+ * to whether new VMs fit.
+ *
+ * They word what would happen if the largest node failed, and why "free memory" can mislead: running guests may grow to
+ * their configured size, stopped guests may be started, and Proxmox counts the cache of ZFS as used.
+ */
 import { hasStatistics, listAbsentNodes } from '../../../core/evidence/node-liveness.ts'
 import { interpolate } from '../../../core/language.ts'
 import { type Action, commandButton, type Field } from '../../../core/message.ts'
@@ -66,8 +71,8 @@ export function describeLeftOutNodes({ nodes, closed }: CapacityFacts, texts: Ca
 export function listMemoryNotes(allUsages: readonly NodeUsage[], facts: CapacityFacts, texts: CapacityTexts): Field[] {
   const { notes } = texts
   const usages = allUsages.filter(({ node }) => hasStatistics(node))
-  const listShortNodes = (needs: (usage: NodeUsage) => number): string[] =>
-    usages.filter((usage) => needs(usage) > Math.max(0, freeMemoryOf(usage.node))).map(({ node }) => node.name)
+  const listShortNodes = (getNeededBytes: (usage: NodeUsage) => number): string[] =>
+    usages.filter((usage) => getNeededBytes(usage) > Math.max(0, freeMemoryOf(usage.node))).map(({ node }) => node.name)
   const fields: Field[] = []
 
   const overcommitted = listShortNodes(({ growthBytes }) => growthBytes)
@@ -79,8 +84,8 @@ export function listMemoryNotes(allUsages: readonly NodeUsage[], facts: Capacity
   if (stoppedCount > 0) {
     const memory = formatSize(usages.reduce((sum, usage) => sum + usage.stoppedBytes, 0))
     const sentences = [interpolate(notes.stoppedIs, { count: stoppedCount, memory })]
-    const short = listShortNodes(({ stoppedBytes }) => stoppedBytes)
-    if (short.length > 0) sentences.push(interpolate(notes.stoppedShort, { nodes: listNames(short, texts) }))
+    const shortNodes = listShortNodes(({ stoppedBytes }) => stoppedBytes)
+    if (shortNodes.length > 0) sentences.push(interpolate(notes.stoppedShort, { nodes: listNames(shortNodes, texts) }))
     fields.push(toNote(notes.stopped, sentences.join(' ')))
   }
 

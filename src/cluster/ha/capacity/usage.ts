@@ -1,4 +1,10 @@
-/** Sums up what the guests of each node use and may use, and how full the storages are. */
+/**
+ * Sums up what the guests of each node use and may use, and how full the storages are.
+ *
+ * Proxmox lists a storage once for each node. The rows of a shared storage describe the same space, while those of a
+ * local one, such as `local-lvm`, are separate disks with one name. So rows are never added up: a storage is as full as
+ * it is on its fullest node.
+ */
 import type { Guest, Node, StorageOnNode } from '../../../proxmox/port.ts'
 import { type CapacityFacts, hasKnownSize, holdsMemory } from './facts.ts'
 
@@ -34,8 +40,8 @@ export function sumNodeUsages({ nodes, guests }: Pick<CapacityFacts, 'nodes' | '
     if (holdsMemory(guest)) {
       usage.assignedBytes += guest.maxMemory
       usage.assignedCores += guest.cpus
-      usage.guestBytes += usedBytesOf(guest)
-      usage.growthBytes += Math.max(0, guest.maxMemory - usedBytesOf(guest))
+      usage.guestBytes += getUsedBytes(guest)
+      usage.growthBytes += Math.max(0, guest.maxMemory - getUsedBytes(guest))
     } else {
       usage.stoppedCount += 1
       usage.stoppedBytes += guest.maxMemory
@@ -45,7 +51,7 @@ export function sumNodeUsages({ nodes, guests }: Pick<CapacityFacts, 'nodes' | '
 }
 
 /** `memory` is the guest's own view if it has a balloon driver. Both figures can exceed `maxMemory`, by QEMU's own needs. */
-const usedBytesOf = ({ hostMemory, memory }: Guest): number => hostMemory ?? memory ?? 0
+const getUsedBytes = ({ hostMemory, memory }: Guest): number => hostMemory ?? memory ?? 0
 
 /**
  * The nodes as they would be if ZFS gave back its whole cache, which Proxmox counts as used. A cache of unknown size may be all
@@ -71,7 +77,8 @@ export interface StorageUsage {
 
 const holdsDisks = ({ content }: StorageOnNode): boolean => content.includes('images') || content.includes('rootdir')
 
-const usedShareOf = ({ fullest }: Pick<StorageUsage, 'fullest'>): number => (fullest ? fullest.used / fullest.total : 0)
+const getUsedFraction = ({ fullest }: Pick<StorageUsage, 'fullest'>): number =>
+  fullest ? fullest.used / fullest.total : 0
 
 /** Each storage once, the fullest first. */
 export function listStorageUsages(storages: readonly StorageOnNode[]): StorageUsage[] {
@@ -87,8 +94,8 @@ export function listStorageUsages(storages: readonly StorageOnNode[]): StorageUs
     if (!hasKnownSize(entry)) continue
 
     usage.nodeCount += 1
-    if (!usage.fullest || used / total > usedShareOf(usage)) usage.fullest = { node, used, total }
+    if (!usage.fullest || used / total > getUsedFraction(usage)) usage.fullest = { node, used, total }
   }
 
-  return [...usages.values()].sort((a, b) => usedShareOf(b) - usedShareOf(a))
+  return [...usages.values()].sort((a, b) => getUsedFraction(b) - getUsedFraction(a))
 }

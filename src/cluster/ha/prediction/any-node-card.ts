@@ -1,4 +1,10 @@
-/** The answer to "will we survive losing a node?": the prediction of `impact` for every node, the worst first. */
+/**
+ * Builds the card (chat message) that answers "will we survive losing a node?". It has one line for each node with what
+ * its loss would do, the worst first, and buttons for the details of the worst ones.
+ *
+ * Nodes with the same rating are ordered by the number of guests that they harm. A loss that costs the cluster its
+ * quorum (the majority of votes) or endangers Ceph, its shared storage, counts as harming all guests.
+ */
 import type { Answer } from '../../../core/command.ts'
 import { listAbsentNodes } from '../../../core/evidence/node-liveness.ts'
 import { type Bilingual, interpolate } from '../../../core/language.ts'
@@ -36,8 +42,8 @@ const texts: Bilingual<typeof en> = {
   },
 }
 
-const ranks = { failed: 0, warning: 1, ok: 2 }
-const tones = { failed: 'bad', warning: 'warning', ok: 'good' } as const
+const rankByState = { failed: 0, warning: 1, ok: 2 }
+const toneByState = { failed: 'bad', warning: 'warning', ok: 'good' } as const
 const maxButtons = 3
 
 export interface NodeLoss {
@@ -50,7 +56,7 @@ export function anyNodeImpactCard(losses: readonly NodeLoss[], context: RenderCo
   const strings = texts[context.language]
   const rated = losses
     .map((loss) => rateLoss(loss, context))
-    .sort((a, b) => ranks[a.state] - ranks[b.state] || b.harmedCount - a.harmedCount)
+    .sort((a, b) => rankByState[a.state] - rankByState[b.state] || b.harmedCount - a.harmedCount)
   const worst = rated[0]!
   const { stop, facts } = losses[0]!
   const { kind } = stop.impact
@@ -88,7 +94,7 @@ function rateLoss({ stop, facts }: NodeLoss, context: RenderContext) {
   const down = predictions
     .filter(({ outcome }) => outcome === 'down' || outcome === 'waits')
     .map(({ sid, name }) => ({ guest: sid, name }))
-  const field: Field = { name: node, value: verdicts, tone: tones[state] }
+  const field: Field = { name: node, value: verdicts, tone: toneByState[state] }
   if (down.length > 0) field.value += `\n${interpolate(strings.down, { guests: listNames(down, context) })}`
 
   const harmsAll = stop.objections.includes('quorum-lost') || stop.objections.includes('ceph-unsafe')

@@ -1,4 +1,13 @@
-/** Decides what becomes of the guests of a failed node, and when. outlook.ts puts that into words. */
+/**
+ * Decides what becomes of the guests of a failed node, and when. outlook.ts puts that into words.
+ *
+ * Proxmox's high availability (HA) does not restart a guest at once, because a silent node may still run it. It first
+ * fences the node: it waits until the node's lock has expired, by when the node's watchdog has reset it. Then the HA
+ * manager chooses another node, whose own HA service (the LRM) starts the guest.
+ *
+ * Each guest gets one forecast, which is the key of a sentence. For example, an HA guest on a node that went offline 30
+ * s ago `restarts` elsewhere, while a guest without HA `needsNode`: it stays down until the node is back.
+ */
 import type { GuestCondition } from '../../../core/evidence/guest-condition.ts'
 import { hasGap, type Protection } from '../../../core/evidence/ha-protection.ts'
 import type { Reason } from '../../../core/observed.ts'
@@ -62,7 +71,7 @@ export interface RecoveryTime {
 }
 
 /**
- * The node's lock expires after 120 s, and HA looks every 10 s. If the HA manager was lost with the node, another node
+ * The node's lock expires after 120 s, and the HA manager checks it every 10 s. If the HA manager was lost with the node, another node
  * takes over first, which costs a minute more. Measured on recorded failures: 121 to 125 s, with the manager 181 s.
  */
 export function recoveryTime(isManager?: boolean): RecoveryTime {
@@ -117,7 +126,7 @@ const forecastByCondition: Partial<Record<GuestCondition, Forecast>> = {
   unknown: 'unclear',
 }
 
-/** These need a person also while the guest runs. */
+/** Finds a fault of HA itself, which needs a person even while the guest runs. */
 function findHaFault({ protection }: OutlookGuest): Forecast | undefined {
   if (protection?.verdict === 'unknown') return 'haUnknown'
   if (hasGap(protection, 'no-manager')) return 'noManager'
@@ -133,8 +142,8 @@ function findForecast(guest: OutlookGuest, facts: OutlookFacts): Forecast | unde
 
   if (haState === 'error') return 'error'
 
-  const ownFault = isOnline && guest.condition ? forecastByCondition[guest.condition] : undefined
-  const fault = ownFault ?? findHaFault(guest)
+  const guestFault = isOnline && guest.condition ? forecastByCondition[guest.condition] : undefined
+  const fault = guestFault ?? findHaFault(guest)
   if (fault !== undefined) return fault
 
   if (!isDown(guest, node)) return undefined
@@ -162,12 +171,16 @@ function findForecast(guest: OutlookGuest, facts: OutlookFacts): Forecast | unde
 /** For how long a node in each state has been offline at least. */
 const minOfflineSeconds = { online: 0, offline: 0, fencing: 60, fenced: 120 }
 
+/** How long HA may take to start the guests once their node is fenced. */
+const startAfterFencingSeconds = 60
+
 /** Computes what is left of the recovery time. It is zero once the recovery is overdue. */
 export function secondsToRecovery({ state, offlineSeconds, isManager }: OutlookNode): RecoveryTime {
   const { from, to } = recoveryTime(isManager)
   const elapsedSeconds = offlineSeconds ?? minOfflineSeconds[state]
 
   // Once the node is fenced, HA is about to start its guests, however long the rest took.
-  if (state === 'fenced') return { from: 0, to: elapsedSeconds < to + 60 ? 60 : 0 }
+  if (state === 'fenced')
+    return { from: 0, to: elapsedSeconds < to + startAfterFencingSeconds ? startAfterFencingSeconds : 0 }
   return { from: Math.max(0, from - elapsedSeconds), to: Math.max(0, to - elapsedSeconds) }
 }

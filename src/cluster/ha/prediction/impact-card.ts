@@ -1,5 +1,14 @@
-// The cards (chat messages) with which the command `impact` answers what the loss of a node or a storage would do.
-
+/**
+ * Builds the cards (chat messages) with which the command `impact` answers what the loss of a node or a storage would
+ * do. The predictions are made elsewhere; this file rates and words them.
+ *
+ * The title names the worst consequences, and a table has a row for each affected guest. Two consequences outrank the
+ * fate of single guests: the loss of quorum (the majority of votes without which no node starts a guest), and too few
+ * copies in Ceph, the storage that spans the nodes.
+ *
+ * A lost storage differs from a lost node: high availability (HA) does not watch disks, so the guests hang where they
+ * are.
+ */
 import { percentOf } from '../../../core/cards/marks.ts'
 import type { Answer } from '../../../core/command.ts'
 import { interpolate } from '../../../core/language.ts'
@@ -118,7 +127,11 @@ function summarizeNodeStop(
   return summary === '' ? disclaimer : `${summary}\n${disclaimer}`
 }
 
-function listNodeFields(stop: NodeStop, { look, ownParts }: NodeFacts, { strings, language }: RenderContext): Field[] {
+function listNodeFields(
+  stop: NodeStop,
+  { look: placement, ownParts }: NodeFacts,
+  { strings, language }: RenderContext,
+): Field[] {
   const { card: labels } = strings.ha.impact
   const { impact, cephLoss } = stop
   const fields: Field[] = [{ name: labels.quorum, value: describeQuorumAfter(stop, strings) }]
@@ -142,7 +155,7 @@ function listNodeFields(stop: NodeStop, { look, ownParts }: NodeFacts, { strings
     if (nodeMemory.after > nodeMemory.before) fields.push(describeMemory(nodeMemory, strings))
   }
 
-  if (!look.options)
+  if (!placement.options)
     fields.push({ name: strings.common.warning, value: interpolate(labels.unread, { what: 'datacenter.cfg' }) })
 
   return fields
@@ -211,12 +224,12 @@ function addVerdicts(title: string, verdicts: readonly string[]): string {
 export function storageImpactCard(
   storage: string,
   node: string | undefined,
-  look: PlacementFacts,
+  placement: PlacementFacts,
   strings: Strings,
 ): Answer {
   const { card: labels, titles } = strings.ha.impact
-  const model = modelCluster(look)
-  const lostStorages = listStoragesLostWith(look.storages, storage)
+  const model = modelCluster(placement)
+  const lostStorages = listStoragesLostWith(placement.storages, storage)
 
   const fields: Field[] = []
   const otherLostStorages = lostStorages.slice(1)
@@ -225,7 +238,7 @@ export function storageImpactCard(
   if (node !== undefined) {
     const { predictions } = storageImpact(model, { storage, gone: lostStorages, node })
     return {
-      ...describeGuests(predictions, look, strings),
+      ...describeGuests(predictions, placement, strings),
       title: addVerdicts(interpolate(titles.storage, { node, storage }), countOutcomes(predictions, strings)),
       text: interpolate(labels.storageHolds, { node, storage }),
       fields,
@@ -235,12 +248,12 @@ export function storageImpactCard(
   const allPredictions = predictStorageLoss(model, { storage, gone: lostStorages })
   const predictions = allPredictions.filter(({ code }) => code !== 'elsewhere' && code !== 'is-off')
 
-  const storageConfig = look.storages.find((config) => config.storage === storage)
-  const nodeNames = storageConfig?.nodes ?? look.ha.nodes.map(({ name }) => name)
+  const storageConfig = placement.storages.find((config) => config.storage === storage)
+  const nodeNames = storageConfig?.nodes ?? placement.ha.nodes.map(({ name }) => name)
   return {
-    ...describeGuests(predictions, look, strings),
+    ...describeGuests(predictions, placement, strings),
     title: addVerdicts(interpolate(labels.storageTitle, { storage }), countOutcomes(predictions, strings)),
-    text: predictions.length > 0 || look.ha.hidden ? labels.storageHint : labels.storageNobody,
+    text: predictions.length > 0 || placement.ha.hidden ? labels.storageHint : labels.storageNobody,
     fields: [{ name: labels.storageSeen, value: nodeNames.join(', ') }, ...fields],
   }
 }

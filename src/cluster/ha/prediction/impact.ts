@@ -1,3 +1,11 @@
+/**
+ * Predicts what the failure or shutdown of one node would do to the cluster's votes, its guests and the memory of the
+ * other nodes. It works on a model of the cluster and sends no request.
+ *
+ * Proxmox's high availability (HA) restarts the guests that it manages on other nodes, provided that those keep quorum:
+ * a majority of the votes. Its manager places the guests one after the other, and each adds load to its new node. So
+ * three guests of pve1 may be predicted on pve2, pve3 and pve2. predict-guest.ts decides about each single guest.
+ */
 import type { Reason } from '../../../core/observed.ts'
 import { computeQuorum, type Quorum, quorumWithout } from '../../hosts/quorum.ts'
 import { type ClusterModel, openNodesOf, votersOf } from '../cluster-model.ts'

@@ -1,3 +1,13 @@
+/**
+ * Tells people what a node's failure means: what is broken, what happens next by itself, and what they should do.
+ *
+ * forecast.ts decides what becomes of each guest. Guests with the same forecast share one sentence here, and the
+ * commands that would help are collected in the order in which to type them. For example, a guest that HA has given up
+ * on gets `ha set 100 state:disabled` and then `state:started`, because Proxmox clears the state `error` only in that
+ * way.
+ *
+ * "Nothing to do" is said only if everything could be read.
+ */
 import { interpolate, type Language, type Values } from '../../../core/language.ts'
 import type { Field } from '../../../core/message.ts'
 import { conclude, known } from '../../../core/observed.ts'

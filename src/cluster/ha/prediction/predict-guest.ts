@@ -1,3 +1,15 @@
+/**
+ * Predicts what Proxmox's high availability (HA) does with one guest when its node fails or is shut down.
+ *
+ * HA has one manager for the cluster, which chooses a new node by its rules, and a service on each node (the LRM),
+ * which starts the guest. Both need quorum, a majority of the cluster's votes. The manager does not check whether the
+ * guest can start on the node that it chooses: after a failed start it tries up to `maxRelocate` other nodes, and then
+ * gives up.
+ *
+ * For example, a VM whose bridge exists on pve3 but not on pve2 may fail on pve2 first and then run on pve3. Such
+ * obstacles are called start blockers. Where several nodes are possible and only some would work, the outcome can be
+ * `unknown`.
+ */
 import { hasGap } from '../../../core/evidence/ha-protection.ts'
 import { freeMemoryOf } from '../../guests/free-memory.ts'
 import { vmidOfSid } from '../../guests/ha-state.ts'
@@ -118,7 +130,7 @@ interface Attempts {
  * Follows the HA manager: it chooses a node and, if the start fails there, tries others. Where several nodes are possible,
  * the worst case is assumed.
  */
-function followAttempts(
+function simulateAttempts(
   chooseNodes: (triedNodes: readonly string[]) => string[],
   blockers: readonly StartBlocker[],
   maxTryCount: number,
@@ -157,7 +169,7 @@ function predictPlacement(
   const chooseNodes = (tried: readonly string[]): string[] =>
     findPossibleNodes({ sid, affinities: model.affinities, places, guestCounts, online, tried }, model.scheduler)
 
-  const attempts = followAttempts(chooseNodes, blockers, maxTryCount)
+  const attempts = simulateAttempts(chooseNodes, blockers, maxTryCount)
   if (attempts.first.length === 0) {
     const result = predictWithoutTarget(model, sid, failure)
     if (action === 'migrate') result.blocksShutdown = true
@@ -222,7 +234,7 @@ function predictFailedStart(guest: ModelGuest, { code, values }: StartBlocker, a
   }
 
   const isLeftOutOfReplica = code === 'ha-local-disk' && (guest.replicas ?? []).length > 0
-  const predictionCode = isLeftOutOfReplica ? 'no-replica' : codeOfBlocker[code]
+  const predictionCode = isLeftOutOfReplica ? 'no-replica' : codeByBlocker[code]
   return { outcome: 'down', code: predictionCode, values, ...toTargetFields(first) }
 }
 
@@ -261,8 +273,9 @@ function predictWithoutTarget(model: ClusterModel, sid: string, failure: Failure
   const inMaintenance = model.nodes
     .map(({ name }) => name)
     .filter((name) => name !== failure.node && isInMaintenance(model, name))
-  const closed = chooseNode({ ...failure, sid, affinities, online: inMaintenance })
-  if (closed !== undefined) return { outcome: 'waits', code: 'in-maintenance', values: { closed } }
+  const maintenanceNode = chooseNode({ ...failure, sid, affinities, online: inMaintenance })
+  if (maintenanceNode !== undefined)
+    return { outcome: 'waits', code: 'in-maintenance', values: { closed: maintenanceNode } }
 
   const affinity = findNodeAffinity(affinities, sid)
   if (affinity?.strict && !affinity.nodes.some(({ node }) => online.includes(node))) {
@@ -274,7 +287,7 @@ function predictWithoutTarget(model: ClusterModel, sid: string, failure: Failure
   return { outcome: 'waits', code: 'no-node' }
 }
 
-const codeOfBlocker: Record<StartBlocker['code'], PredictionCode> = {
+const codeByBlocker: Record<StartBlocker['code'], PredictionCode> = {
   'ha-template': 'in-error',
   'ha-local-disk': 'local-disk',
   'ha-cdrom': 'cdrom',
@@ -291,17 +304,17 @@ const codeOfBlocker: Record<StartBlocker['code'], PredictionCode> = {
 /** Whether a drive or device keeps the guest from getting to the node that HA chooses, or may do so. */
 export function isBlockedByHardware({ code }: Pick<Prediction, 'code'>): boolean {
   if (code === 'in-error') return false
-  return ['mapped-live', 'may-not-start', 'copies-disk', ...Object.values(codeOfBlocker)].includes(code)
+  return ['mapped-live', 'may-not-start', 'copies-disk', ...Object.values(codeByBlocker)].includes(code)
 }
 
 /** The node to which HA moves the guest back (failback) when the failed node has returned. */
-function findFailbackNode(model: ClusterModel, sid: string, at: string, failure: Failure): string | undefined {
+function findFailbackNode(model: ClusterModel, sid: string, currentNode: string, failure: Failure): string | undefined {
   // The maintenance mode outlasts a reboot.
   if (isInMaintenance(model, failure.node)) return undefined
 
   const { affinities } = model
-  const places = { ...failure.places, [sid]: { node: at, idle: false } }
-  return findFailbackTarget({ sid, affinities, places, online: [...failure.online, failure.node], at })
+  const places = { ...failure.places, [sid]: { node: currentNode, idle: false } }
+  return findFailbackTarget({ sid, affinities, places, online: [...failure.online, failure.node], at: currentNode })
 }
 
 function lacksMemory({ nodes }: ClusterModel, { memory }: ModelGuest, to: string): boolean {

@@ -1,3 +1,6 @@
+/**
+ * Predicts whether a cluster keeps quorum, the majority of votes that it needs to change anything, when a node stops.
+ */
 import { computeQuorum, type Quorum, quorumWithout, type Voters } from '../../hosts/quorum.ts'
 
 export type QuorumOutcome = 'kept' | 'lost' | 'unknown'

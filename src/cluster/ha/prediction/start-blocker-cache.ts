@@ -1,3 +1,11 @@
+/**
+ * Reads in advance on which nodes each HA guest could start, so that the report of a failed node can say whether its
+ * guests will come back. By then it is too late to ask: Proxmox serves a guest's configuration only through its own
+ * node.
+ *
+ * A "start blocker" is something that the guest needs and another node lacks, such as a local disk or a bridge. The
+ * cache is in memory and is filled a few guests at a time, so a guest that has not been read yet counts as unverified.
+ */
 import { listRemainingNodes } from '../../../core/evidence/node-liveness.ts'
 import { bestEffort } from '../../../core/observed.ts'
 import { requestEach } from '../../../core/parallel.ts'
@@ -19,7 +27,7 @@ interface Entry {
   readAtMs: number
 }
 
-/** Remembers where HA guests can start, because Proxmox does not show the configuration of a guest once its node has failed. */
+/** Call `refresh` regularly. The other methods answer from memory. */
 export class StartBlockerCache {
   readonly #proxmox: Proxmox
   readonly #entries = new Map<string, Entry>()

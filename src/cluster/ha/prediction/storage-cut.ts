@@ -1,3 +1,7 @@
+/**
+ * Predicts which guests hang when a storage becomes unreachable, for one node or for all. The command `impact` shows
+ * this, and a drill (a rehearsed failure) that cuts a node off from a storage expects it.
+ */
 import { vmidOfSid } from '../../guests/ha-state.ts'
 import type { ClusterModel, ModelGuest } from '../cluster-model.ts'
 import { type Impact, type Prediction, predictNodeLoss } from './impact.ts'
@@ -24,8 +28,11 @@ export function predictStorageLoss({ guests }: Pick<ClusterModel, 'guests'>, los
     .map((guest) => predictGuest(guest, loss))
 }
 
-function predictGuest({ sid, name, node, running, drives }: ModelGuest, { storage, gone }: StorageLoss): Prediction {
-  const lostDrives = (drives ?? []).filter((drive) => gone.includes(drive.storage))
+function predictGuest(
+  { sid, name, node, running, drives }: ModelGuest,
+  { storage, gone: lostStorages }: StorageLoss,
+): Prediction {
+  const lostDrives = (drives ?? []).filter((drive) => lostStorages.includes(drive.storage))
   const lostDisks = lostDrives.filter(({ cdrom }) => !cdrom)
 
   // CD drives are named only if no disk is lost.

@@ -1,3 +1,11 @@
+/**
+ * Collects the facts from which the command `why` explains a guest's state: what high availability (HA) knows of it,
+ * what its own node reports, whether its storages can be reached, and its last task.
+ *
+ * People ask `why` when something is broken, so a failed read does not fail the command. The fact is left out and
+ * `unread` keeps the reason. Which reads fail is itself a fact: a node that returns the configuration but not the
+ * status has a hanging guest, and one that returns neither is not answering.
+ */
 import { hasLeftCluster } from '../../../core/evidence/node-liveness.ts'
 import { hasSucceeded, withoutQemuArguments } from '../../../core/evidence/task-exit.ts'
 import { observe, type Reason } from '../../../core/observed.ts'
@@ -95,7 +103,7 @@ export async function readWhyFacts(
   const nodes = snapshot.nodes.map(({ name, status }) => ({ name, online: !hasLeftCluster({ status }) }))
   const isNodeOnline = nodes.some(({ name, online }) => name === guest?.node && online)
 
-  const [ofNode, tasks] = await Promise.all([
+  const [nodeFacts, tasks] = await Promise.all([
     guest && isNodeOnline ? readFromGuestNode(proxmox, snapshot, guest, signal) : undefined,
     observe(proxmox.clusterTasks({ signal })),
   ])
@@ -115,7 +123,7 @@ export async function readWhyFacts(
   if (snapshot.manager) facts.manager = snapshot.manager
 
   if (guest) facts.guest = { ...guest, status: 'unknown' }
-  Object.assign(facts, ofNode)
+  Object.assign(facts, nodeFacts)
   if (!tasks.isKnown) return { ...facts, unread: tasks.reason }
 
   const lastTask = findLastTask(tasks.value, vmid, facts.guest?.status)
@@ -140,8 +148,8 @@ async function readFromGuestNode(
   const [state, config, facts] = await Promise.all([
     stateReading,
     configReading,
-    configReading.then((read): Promise<Partial<WhyFacts>> | Partial<WhyFacts> =>
-      read.isKnown ? readDependencies(proxmox, snapshot, guest, read.value, signal) : { unread: read.reason },
+    configReading.then((reading): Promise<Partial<WhyFacts>> | Partial<WhyFacts> =>
+      reading.isKnown ? readDependencies(proxmox, snapshot, guest, reading.value, signal) : { unread: reading.reason },
     ),
   ])
 

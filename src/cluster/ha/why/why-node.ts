@@ -1,5 +1,11 @@
-// Explains why HA runs a guest on its present node, or why it finds no node for it.
-
+/**
+ * Explains why high availability (HA) runs a guest on its present node, or why it finds no node for it.
+ *
+ * Proxmox does not report its reasons, so they are inferred from the rules and from where the other guests are. For
+ * example, if a guest's rule prefers pve1, which is online, and the guest runs on pve2, then either a guest that must
+ * be apart from it is on pve1, or its failback (the automatic return to a preferred node) is disabled. If nothing fits,
+ * no reason is made up.
+ */
 import { receivingNodes } from '../../guests/receiving-nodes.ts'
 import {
   allowedNodes,

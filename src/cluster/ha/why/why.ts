@@ -1,3 +1,14 @@
+/**
+ * The reasoning of the command `why`: from the facts about a guest to a list of reason codes. Their texts are in
+ * texts.ts.
+ *
+ * Proxmox shows a guest's state but not its cause. Most causes lie in high availability (HA), where a manager (the CRM)
+ * decides what should run where, and a service on each node (the LRM) carries that out. For example, the manager's
+ * state `fence` means that it waits to be sure that a failed node is off, and `recovery` that it has found no new node
+ * yet.
+ *
+ * An `explain…` function that returns undefined has nothing to say, and the next one is asked.
+ */
 import { judgeGuest } from '../../../core/evidence/guest-condition.ts'
 import {
   type HaVerdict,
@@ -20,9 +31,10 @@ import { explainLeavingMaintenance, explainNode, explainNoTarget } from './why-n
  * is empty.
  */
 export function findReasons(facts: WhyFacts): Reason[] {
-  const ownReasons = explainCondition(facts)
-  const haReasons = explainCluster(facts) ?? explainHaState(facts) ?? (ownReasons.length > 0 ? [] : explainNode(facts))
-  const mainReasons = [...ownReasons, ...haReasons]
+  const conditionReasons = explainCondition(facts)
+  const haReasons =
+    explainCluster(facts) ?? explainHaState(facts) ?? (conditionReasons.length > 0 ? [] : explainNode(facts))
+  const mainReasons = [...conditionReasons, ...haReasons]
   return [...explainLostDisks(facts), ...mainReasons, ...listAdditionalReasons(facts, mainReasons)]
 }
 
