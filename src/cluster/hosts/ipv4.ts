@@ -1,4 +1,4 @@
-/** A dotted IPv4 address as a number; undefined for anything else. */
+/** Converts a dotted IPv4 address to a number, and returns undefined for anything else. */
 function toNumber(address: string): number | undefined {
   const parts = address.split('.').map(Number)
   const isValid = parts.length === 4 && parts.every((part) => Number.isInteger(part) && part >= 0 && part <= 255)

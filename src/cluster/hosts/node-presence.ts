@@ -1,6 +1,13 @@
 /**
- * Whether a node that a job has rebooted or shut down is still away. Proxmox starts no task for these commands, and a node that
- * is going down answers for minutes, so the job stores that it has sent one.
+ * Tells whether a node that a job has rebooted or shut down is still away.
+ *
+ * Proxmox starts no task for these commands, and a node that is going down keeps answering for a while. So "it answers"
+ * can mean that it is back, or that it has not gone yet. The job stores the command with its time before sending it,
+ * and the node counts as back only if its uptime shows a boot after that time.
+ *
+ * The functions that take `results` search the job's stored steps, also after a crash or a failure. `act#2` is the
+ * command of the first attempt, `act#3` says that it was not sent, and `down` and `back` are the worker's waits for the
+ * node.
  */
 import { Cancelled, LostJob } from '../../core/errors.ts'
 import { isAlive } from '../../core/evidence/node-liveness.ts'
@@ -23,7 +30,7 @@ export type Presence = 'present' | 'going-down' | 'without-api' | 'offline' | 'u
 type Context = Pick<RunContext<unknown, { steps: { act: string }; done: string }>, 'job' | 'runStep'>
 
 /**
- * Sends the command. Each attempt of the job has two rounds of the step `act`: an even one stores the command before it is sent,
+ * Sends the command. Each attempt of the job has two iterations of the step `act`: an even one stores the command before it is sent,
  * and the odd one after it says that it has not reached the node.
  */
 export async function sendPowerCommand(
@@ -48,12 +55,12 @@ export function mayHaveArrived(error: unknown): boolean {
 /** The command of a job, or of one of its parts, whose node has not been seen back. */
 export function findOpenCommand(results: Results): PowerCommand | undefined {
   for (const [name, stored] of Object.entries(results)) {
-    // A result is named `STEP#ROUND`, after a prefix such as `2/` if it belongs to a part of the job.
-    const [, part, round] = /^((?:\d+\/)*)act#(\d*[02468])$/.exec(name) ?? []
-    if (part === undefined) continue
+    // A result is named `STEP#ITERATION`, after a prefix such as `2/` if it belongs to a child job.
+    const [, prefix, iteration] = /^((?:\d+\/)*)act#(\d*[02468])$/.exec(name) ?? []
+    if (prefix === undefined) continue
 
-    const wasNotSent = `${part}act#${Number(round) + 1}` in results
-    const isNodeBack = `${part}back` in results
+    const wasNotSent = `${prefix}act#${Number(iteration) + 1}` in results
+    const isNodeBack = `${prefix}back` in results
     if (wasNotSent || isNodeBack) continue
 
     const { result } = stored as { result?: Partial<PowerCommand> }

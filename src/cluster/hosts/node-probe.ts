@@ -1,8 +1,9 @@
 /**
  * Asks a node itself whether it is still on.
  *
- * A node that shuts down answers some calls with 500, then resets and refuses connections, and only then falls silent. So a failed
- * request often shows life. Silence proves nothing either: only a BMC can say that a node is off.
+ * A node that shuts down answers some calls with 500, then resets and refuses connections, and only then stops
+ * answering. So an error or a refused connection shows that the machine runs. A timeout proves nothing, since it may
+ * only have lost its network: only its BMC, the management controller of a server, can say that a node is off.
  */
 import { judgeLiveness, type Liveness, type LivenessFacts } from '../../core/evidence/node-liveness.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
@@ -62,9 +63,9 @@ export async function waitForPowerOff(
 ): Promise<Liveness | 'has-power'> {
   if (drills.powerControl(node).restore !== 'redfish') return 'unknown'
 
-  const readSettled = async () => {
+  const readSettledPower = async () => {
     const power = await drills.readPower(node)
     return power === 'off' || power === 'unknown' ? judgeLiveness({ api: 'silent', power }) : undefined
   }
-  return (await pollUntil(readSettled, { intervalMs: 1000, timeoutMs })) ?? 'has-power'
+  return (await pollUntil(readSettledPower, { intervalMs: 1000, timeoutMs })) ?? 'has-power'
 }

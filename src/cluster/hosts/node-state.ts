@@ -1,3 +1,10 @@
+/**
+ * Reads whether a node is up and whether its cluster has quorum (a majority of the votes), for jobs that wait for a
+ * node to leave or to return.
+ *
+ * Another member is asked first, because a node that is cut off reports an outdated view. Membership alone is not
+ * enough either: a booting node can be in the cluster before its API answers. So `online` needs both.
+ */
 import { isAlive, judgeLiveness, type Liveness, listUpNodes } from '../../core/evidence/node-liveness.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
 import type { ClusterStatus } from '../../proxmox/port.ts'
@@ -24,7 +31,7 @@ export interface NodeState {
 
 /**
  * Asks another member about a node, and the node itself if it is online.
- * @param isAlone there may be no other member to ask, so a failed read tells of the node instead of failing the call
+ * @param isAlone there may be no other member to ask, so a failed read is evidence about the node, not an error
  */
 export async function readNodeState(proxmox: ProxmoxPort, node: string, { isAlone = false } = {}): Promise<NodeState> {
   let status: ClusterStatus

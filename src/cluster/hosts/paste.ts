@@ -1,3 +1,8 @@
+/**
+ * Asks a person to run shell lines that a job cannot run through Proxmox's API. The job learns the result by watching
+ * the cluster. The message has a fixed name, so a job that resumes after a crash edits it instead of posting a second
+ * one.
+ */
 import { interpolate } from '../../core/language.ts'
 import type { RunContext, WorkerStrings } from '../../core/worker.ts'
 

@@ -1,3 +1,13 @@
+/**
+ * The arithmetic of quorum. Corosync, which connects the nodes of a Proxmox cluster, lets a group of nodes change the
+ * configuration or start guests only while it has more than half of all votes.
+ *
+ * Each node usually has one vote. So three nodes need 2 votes and can lose one node, while two nodes also need 2 and
+ * can lose none, unless a QDevice (an outside voter) adds a third.
+ *
+ * An admin can lower the expected votes by hand, which the API does not show. So `quorate` is what corosync
+ * reports, and the margin is given only if the sums here agree with it.
+ */
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import type { Reason } from '../../core/observed.ts'
 

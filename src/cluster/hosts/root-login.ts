@@ -1,4 +1,9 @@
-/** Logs in as root@pam, for the calls that Proxmox does not allow to an API token. */
+/**
+ * Logs in as root@pam, for the calls that Proxmox allows to no API token, such as joining a cluster or wiping a disk.
+ *
+ * The password is configured, or else the job's requester enters it outside of the chat. An entered password is never
+ * stored, so a job that resumes after a crash asks for it again.
+ */
 import { UserError } from '../../core/errors.ts'
 import { hasFailed } from '../../core/evidence/task-exit.ts'
 import { interpolate, type Values } from '../../core/language.ts'
@@ -6,7 +11,9 @@ import { bestEffort } from '../../core/observed.ts'
 import type { ProxmoxRootPort, Strings } from '../../core/ports.ts'
 import type { Secret } from '../../core/secret.ts'
 
-type Place = Parameters<ProxmoxRootPort['open']>[0]
+const taskReadTimeoutMs = 2500
+
+type LoginTarget = Parameters<ProxmoxRootPort['open']>[0]
 export type RootClient = ReturnType<ProxmoxRootPort['open']>
 
 /** The part of a worker's context that `readRootPassword` uses. */
@@ -20,7 +27,7 @@ interface Context {
 export async function readRootPassword(
   { root, strings, secret }: Context,
   step: string,
-  place: Place,
+  place: LoginTarget,
 ): Promise<Secret> {
   const label = interpolate(strings.hosts.rootPassword, { host: place.host })
   return root.password(place) ?? secret(step, { purpose: 'root-password', label })
@@ -28,21 +35,21 @@ export async function readRootPassword(
 
 /**
  * Logs in as root@pam, so that a wrong password or a wrong cluster is reported before anything is changed.
- * @param about values for the texts of the errors: `host` is the host that joins or leaves, `member` a node of the cluster
+ * @param errorValues values for the texts of the errors: `host` is the host that joins or leaves, `member` a node of the cluster
  * @throws UserError `root-password`, `root-second-factor`, `root-other-host`
  */
 export async function logInAsRoot(
   root: ProxmoxRootPort,
-  place: Place,
+  place: LoginTarget,
   password: Secret,
-  about: Values = {},
+  errorValues: Values = {},
 ): Promise<RootClient> {
   const client = root.open(place, password)
   try {
     const result = await client.logIn()
     if (result === 'in') return client
 
-    const values = { host: place.host, member: place.host, ...about, place: place.host }
+    const values = { host: place.host, member: place.host, ...errorValues, place: place.host }
     throw new UserError(result === 'wrong-password' ? 'root-password' : 'root-second-factor', values)
   } catch (error) {
     await client.close()
@@ -52,6 +59,9 @@ export async function logInAsRoot(
 
 /** The error of a Proxmox task. Undefined while it runs, after success, or when it cannot be read. */
 export async function readFailure(client: Pick<RootClient, 'task'>, upid: string): Promise<string | undefined> {
-  const task = await bestEffort(client.task(upid, { timeoutMs: 2500 }), 'callers prove success by the cluster itself')
+  const task = await bestEffort(
+    client.task(upid, { timeoutMs: taskReadTimeoutMs }),
+    'callers prove success by the cluster itself',
+  )
   return task && hasFailed(task) ? task.exit : undefined
 }

@@ -1,3 +1,8 @@
+/**
+ * Reads the votes from which a cluster's quorum (its majority) is computed: those of the nodes, and of a QDevice, an
+ * outside voter for small clusters. A failed read of either is returned in `unread`, so that no caller takes the sums
+ * for certain.
+ */
 import { observe } from '../../core/observed.ts'
 import type { CallOptions } from '../../proxmox/http/call-options.ts'
 import type { ClusterStatus, Proxmox } from '../../proxmox/port.ts'
@@ -8,7 +13,7 @@ export async function readVoters(proxmox: Proxmox, options: CallOptions): Promis
   return readVotersOf(await proxmox.clusterStatus(options), proxmox, options)
 }
 
-/** Reads the voters for a status that has been read already. What cannot be read is told in `unread`. */
+/** Reads the voters for a status that has been read already. The reason for a failed read is in `unread`. */
 export async function readVotersOf(
   { cluster, members }: ClusterStatus,
   proxmox: Proxmox,
@@ -18,7 +23,7 @@ export async function readVotersOf(
   const voters: Voters = { quorate: cluster?.quorate ?? true, members, votes: votes.isKnown ? votes.value : [] }
   if (device.isKnown) voters.qdevice = parseQdevice(device.value, members.length)
 
-  const failed = [votes, device].find((reading) => !reading.isKnown)
-  if (cluster && failed) voters.unread = failed.reason
+  const failedReading = [votes, device].find((reading) => !reading.isKnown)
+  if (cluster && failedReading) voters.unread = failedReading.reason
   return voters
 }

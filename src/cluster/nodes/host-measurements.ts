@@ -1,3 +1,10 @@
+/**
+ * Lets the bot get the hardware facts of hosts that are not in a cluster yet, for `node check`.
+ *
+ * Quorum's API tokens do not exist on such a host, so reading it takes root's password, which only one kind of worker
+ * process has. The bot sends its question through a queue in Redis, and that worker answers. Both ends are in this
+ * file.
+ */
 import type { HostMeasurements } from '../../core/services.ts'
 import { answerQuestions, type Installation, RemoteAnswers, type Topic } from '../../engine/messaging/remote-answers.ts'
 
@@ -14,8 +21,10 @@ type MeasuringWorker = Installation & {
 }
 
 /** Runs in a worker that may log in on hosts, and measures them for the processes that may not. */
-export function answerHostMeasurements({ look, log, ...installation }: MeasuringWorker): { close(): Promise<void> } {
-  const measure = ({ cluster, names }: Question): Promise<HostMeasurements> => look(cluster, names)
+export function answerHostMeasurements({ look: measureHosts, log, ...installation }: MeasuringWorker): {
+  close(): Promise<void>
+} {
+  const measure = ({ cluster, names }: Question): Promise<HostMeasurements> => measureHosts(cluster, names)
   return answerQuestions<Question, HostMeasurements>(topic, installation, measure, {
     concurrency: 4,
     onError: (error) => log.warn({ error: error.message }, 'host looks'),

@@ -1,12 +1,17 @@
+/**
+ * Checks nodes against the minimum and recommended requirements of Proxmox VE, for the command `node check`. It sends
+ * no request: node-facts.ts reads the facts.
+ *
+ * Each topic has one function in `checks`, which gives a verdict and the keys of two texts in texts.ts: what was found,
+ * and what to do. For example, a node with one network card gets `warn`, `cards` and `second-card`. What could not be
+ * read is `unknown`, never `pass`.
+ *
+ * The topics `links` and `votes` are about corosync, which connects the nodes and needs a majority of their votes.
+ */
 import { networkOf } from '../hosts/ipv4.ts'
 import { type AptSources, findStandardUri, judgeRepositories } from '../hosts/packages/repositories.ts'
 import type { Qdevice } from '../hosts/quorum.ts'
 import { classifySmartHealth } from '../hosts/smart.ts'
-
-/**
- * Checks nodes against the minimum and recommended requirements of Proxmox VE. Each topic has one function in `checks`;
- * its texts are in texts.ts. What could not be read is `unknown`, never `pass`.
- */
 
 export type Verdict = 'pass' | 'warn' | 'fail' | 'unknown'
 
@@ -71,36 +76,43 @@ const GIB = 1024 ** 3
 const TIB = 1024 ** 4
 /** Disk vendors count in powers of ten. */
 const GB = 1e9
+const minBootDiskBytes = 32 * GB
+const minLifeLeftPercent = 10
+/** A node reports less memory than it has, since the kernel reserves some. */
+const reportedMemoryRatio = 0.9
+/** With fewer votes, the loss of one node costs the majority. */
+const minVoteCount = 3
+const clockOffsetSeconds = { warnAbove: 2, failAbove: 60 }
 
 type Result = Omit<Finding, 'topic' | 'node'>
-type Check = (host: NodeFacts, site: ClusterFacts) => Result
+type Check = (host: NodeFacts, cluster: ClusterFacts) => Result
 
 const checks = {
   reach({ online, standalone }) {
-    if (standalone === 'no-worker') return result('unknown', 'unseen', {}, 'root-worker')
-    if (standalone === 'no-login') return result('unknown', 'no-entry', {}, 'host-password')
-    if (standalone === 'other-certificate') return result('fail', standalone, {}, 'host-certificate')
-    if (standalone === 'other-host') return result('fail', standalone, {}, 'host-endpoint')
-    if (online) return result('pass', standalone ? 'online-alone' : 'online')
-    return result('fail', 'offline', {}, 'switch-on')
+    if (standalone === 'no-worker') return createResult('unknown', 'unseen', {}, 'root-worker')
+    if (standalone === 'no-login') return createResult('unknown', 'no-entry', {}, 'host-password')
+    if (standalone === 'other-certificate') return createResult('fail', standalone, {}, 'host-certificate')
+    if (standalone === 'other-host') return createResult('fail', standalone, {}, 'host-endpoint')
+    if (online) return createResult('pass', standalone ? 'online-alone' : 'online')
+    return createResult('fail', 'offline', {}, 'switch-on')
   },
   architecture({ status }) {
     if (!status) return notReadable
     const machine = status.machine ?? (status.flags.includes('lm') ? 'x86_64' : '')
     if (machine === '') return notReadable
-    if (machine !== 'x86_64') return result('fail', 'machine', { machine }, 'other-host')
-    return result('pass', 'machine', { machine })
+    if (machine !== 'x86_64') return createResult('fail', 'machine', { machine }, 'other-host')
+    return createResult('pass', 'machine', { machine })
   },
   virtualization({ status }) {
     if (!status || status.flags.length === 0) return notReadable
-    const flag = status.flags.find((one) => one === 'vmx' || one === 'svm')
-    if (flag) return result('pass', flag)
-    return result('fail', 'no-virtualization', {}, status.flags.includes('hypervisor') ? 'nested' : 'bios')
+    const flag = status.flags.find((item) => item === 'vmx' || item === 'svm')
+    if (flag) return createResult('pass', flag)
+    return createResult('fail', 'no-virtualization', {}, status.flags.includes('hypervisor') ? 'nested' : 'bios')
   },
   passthrough({ cards }) {
     if (!cards || cards.length === 0) return notReadable
-    if (cards.every(({ iommuGroup }) => iommuGroup === undefined)) return result('warn', 'no-iommu', {}, 'iommu')
-    return result('pass', 'iommu')
+    if (cards.every(({ iommuGroup }) => iommuGroup === undefined)) return createResult('warn', 'no-iommu', {}, 'iommu')
+    return createResult('pass', 'iommu')
   },
   memory: checkMemory,
   'boot-disk': checkBootDisk,
@@ -110,38 +122,42 @@ const checks = {
     const cards = interfaces.filter(({ type }) => type === 'eth')
     const up = cards.filter(({ active }) => active).length
     const values = { count: cards.length, up }
-    if (cards.length === 0) return result('fail', 'cards', values, 'card')
-    return cards.length === 1 ? result('warn', 'cards', values, 'second-card') : result('pass', 'cards', values)
+    if (cards.length === 0) return createResult('fail', 'cards', values, 'card')
+    return cards.length === 1
+      ? createResult('warn', 'cards', values, 'second-card')
+      : createResult('pass', 'cards', values)
   },
   address: checkAddress,
   links({ name }, { corosync }) {
-    const links = corosync?.find((one) => one.name === name)?.links
+    const links = corosync?.find((item) => item.name === name)?.links
     if (!links || links.length === 0) return notReadable
     const values = { links: links.join(', ') }
-    return links.length > 1 ? result('pass', 'links', values) : result('warn', 'links', values, 'second-link')
+    return links.length > 1
+      ? createResult('pass', 'links', values)
+      : createResult('warn', 'links', values, 'second-link')
   },
   votes(_, { corosync, qdevice }) {
     if (!corosync || corosync.length === 0 || qdevice === 'unknown') return notReadable
     const deviceVotes = qdevice?.isConnected ? qdevice.votes : 0
     const values = { nodes: corosync.length, votes: corosync.reduce((sum, { votes }) => sum + votes, deviceVotes) }
-    if (qdevice && !qdevice.isConnected) return result('warn', 'votes', values, 'qdevice')
-    if (corosync.length + deviceVotes >= 3) return result('pass', 'votes', values)
-    return result(corosync.length === 1 ? 'fail' : 'warn', 'votes', values, 'third-node')
+    if (qdevice && !qdevice.isConnected) return createResult('warn', 'votes', values, 'qdevice')
+    if (corosync.length + deviceVotes >= minVoteCount) return createResult('pass', 'votes', values)
+    return createResult(corosync.length === 1 ? 'fail' : 'warn', 'votes', values, 'third-node')
   },
   clock({ clockOffset }, { hosts }) {
     if (clockOffset === undefined || hosts.filter(({ online }) => online).length < 2) return notReadable
     const values = { seconds: Math.round(Math.abs(clockOffset)) }
     const found = clockOffset < 0 ? 'behind' : 'ahead'
-    if (values.seconds <= 2) return result('pass', 'in-step')
-    return result(values.seconds > 60 ? 'fail' : 'warn', found, values, 'chrony')
+    if (values.seconds <= clockOffsetSeconds.warnAbove) return createResult('pass', 'in-step')
+    return createResult(values.seconds > clockOffsetSeconds.failAbove ? 'fail' : 'warn', found, values, 'chrony')
   },
   version({ status }, { hosts }) {
     if (!status) return notReadable
     const values = { version: status.version }
-    const versions = new Set(hosts.flatMap(({ status: one }) => one?.version ?? []))
-    if (versions.size === 1) return result('pass', 'version', values)
-    const majors = new Set([...versions].map((one) => one.split('.')[0]))
-    return result(majors.size > 1 ? 'fail' : 'warn', 'version', values, 'same-version')
+    const versions = new Set(hosts.flatMap(({ status: item }) => item?.version ?? []))
+    if (versions.size === 1) return createResult('pass', 'version', values)
+    const majors = new Set([...versions].map((item) => item.split('.')[0]))
+    return createResult(majors.size > 1 ? 'fail' : 'warn', 'version', values, 'same-version')
   },
   updates: checkRepositories,
 } satisfies Record<string, Check>
@@ -151,12 +167,12 @@ export type Topic = keyof typeof checks
 export const topics = Object.keys(checks) as Topic[]
 
 /** All findings, in the order of `topics`. A node that is offline is checked for `reach` only. */
-export function checkNodes(site: ClusterFacts): Finding[] {
+export function checkNodes(cluster: ClusterFacts): Finding[] {
   return topics.flatMap((topic) =>
-    site.hosts
+    cluster.hosts
       .filter(({ online }) => online || topic === 'reach')
       .filter(({ standalone }) => standalone === undefined || !clusterTopics.has(topic))
-      .map((host) => ({ topic, node: host.name, ...checks[topic](host, site) })),
+      .map((host) => ({ topic, node: host.name, ...checks[topic](host, cluster) })),
   )
 }
 
@@ -170,18 +186,19 @@ export const worstOf = (verdicts: readonly Verdict[]): Verdict =>
 
 const notReadable: Result = { verdict: 'unknown', found: 'unread', values: {} }
 
-const result = (verdict: Verdict, found: string, values: Finding['values'] = {}, todo?: string): Result =>
+const createResult = (verdict: Verdict, found: string, values: Finding['values'] = {}, todo?: string): Result =>
   todo === undefined ? { verdict, found, values } : { verdict, found, values, todo }
 
 /** Proxmox VE needs 1 GB; recommended are 2 GB plus 1 GB for each TB of Ceph or ZFS. Guests need theirs in addition. */
 function checkMemory({ status, served, promised }: NodeFacts) {
   if (!status) return notReadable
-  const wanted = 2 * GIB + Math.ceil(served / TIB) * GIB
-  const left = status.memory - promised
-  const values = { total: status.memory, promised, wanted }
-  // A node with 1 GB reports less, since the kernel reserves some.
-  if (status.memory < 0.9 * GIB) return result('fail', 'memory', values, 'memory')
-  return left < 0.9 * wanted ? result('warn', 'memory', values, 'memory-left') : result('pass', 'memory', values)
+  const recommendedBytes = 2 * GIB + Math.ceil(served / TIB) * GIB
+  const spareBytes = status.memory - promised
+  const values = { total: status.memory, promised, wanted: recommendedBytes }
+  if (status.memory < reportedMemoryRatio * GIB) return createResult('fail', 'memory', values, 'memory')
+  return spareBytes < reportedMemoryRatio * recommendedBytes
+    ? createResult('warn', 'memory', values, 'memory-left')
+    : createResult('pass', 'memory', values)
 }
 
 function checkRepositories({ repositories, aptSources, subscription }: NodeFacts): Result {
@@ -190,70 +207,72 @@ function checkRepositories({ repositories, aptSources, subscription }: NodeFacts
   const sources = aptSources ?? { errors: [], enabledUris: handles.map(findStandardUri) }
   const verdict = judgeRepositories(sources, subscription)
 
-  if (verdict.state === 'missing') return result('fail', 'no-repository', {}, 'no-subscription')
+  if (verdict.state === 'missing') return createResult('fail', 'no-repository', {}, 'no-subscription')
   if (verdict.state === 'malformed') {
     const paths = verdict.errors.map(({ path }) => path).join(', ')
-    return result('fail', 'malformed-repository', { paths }, 'correct-repository')
+    return createResult('fail', 'malformed-repository', { paths }, 'correct-repository')
   }
   if (verdict.state === 'unsubscribed') {
     const names = handles.filter((handle) => handle.endsWith('enterprise')).join(', ') || verdict.uris.join(', ')
-    return result('fail', 'enterprise-unpaid', { repositories: names }, 'no-subscription')
+    return createResult('fail', 'enterprise-unpaid', { repositories: names }, 'no-subscription')
   }
 
   // A mirror has no handle.
   const values = { repositories: handles.join(', ') || sources.enabledUris.join(', ') }
-  if (handles.some((handle) => handle.endsWith('test'))) return result('warn', 'test-repository', values, 'no-test')
-  return result('pass', subscription === 'active' ? 'enterprise' : 'unpaid', values)
+  if (handles.some((handle) => handle.endsWith('test')))
+    return createResult('warn', 'test-repository', values, 'no-test')
+  return createResult('pass', subscription === 'active' ? 'enterprise' : 'unpaid', values)
 }
 
 /** Disks with a boot partition. */
-function bootDisks(disks: readonly Disk[]): Disk[] {
-  const from = new Set(
+function findBootDisks(disks: readonly Disk[]): Disk[] {
+  const bootDevpaths = new Set(
     disks.filter(({ parent, used }) => parent && (used === 'EFI' || used === 'BIOS boot')).map(({ parent }) => parent),
   )
-  return disks.filter(({ devpath, parent }) => !parent && from.has(devpath))
+  return disks.filter(({ devpath, parent }) => !parent && bootDevpaths.has(devpath))
 }
 
 function checkBootDisk({ disks }: NodeFacts) {
-  const boot = bootDisks(disks ?? [])
+  const boot = findBootDisks(disks ?? [])
   const [first] = boot
   if (!first) return notReadable
   const values = { disks: boot.map(({ devpath }) => devpath).join(', '), kind: first.type, size: first.size }
-  if (boot.some(({ type }) => type === 'usb')) return result('warn', 'boot-disk', values, 'boot-usb')
-  if (boot.some(({ size }) => size < 32 * GB)) return result('warn', 'boot-disk', values, 'boot-small')
-  return result('pass', 'boot-disk', values, boot.length > 1 ? undefined : 'boot-single')
+  if (boot.some(({ type }) => type === 'usb')) return createResult('warn', 'boot-disk', values, 'boot-usb')
+  if (boot.some(({ size }) => size < minBootDiskBytes)) return createResult('warn', 'boot-disk', values, 'boot-small')
+  return createResult('pass', 'boot-disk', values, boot.length > 1 ? undefined : 'boot-single')
 }
 
 function checkDisks({ disks }: NodeFacts) {
-  const whole = disks?.filter(({ parent }) => !parent)
-  if (!whole || whole.length === 0) return notReadable
+  const wholeDisks = disks?.filter(({ parent }) => !parent)
+  if (!wholeDisks || wholeDisks.length === 0) return notReadable
 
-  const kinds = [...new Set(whole.map(({ type }) => type))].sort()
-  const values = { count: whole.length, kinds: kinds.join(', '), disk: '' }
+  const kinds = [...new Set(wholeDisks.map(({ type }) => type))].sort()
+  const values = { count: wholeDisks.length, kinds: kinds.join(', '), disk: '' }
 
-  const failing = whole.find(({ health }) => classifySmartHealth(health) === 'failing')
-  if (failing) return result('fail', 'disk-failing', { ...values, disk: failing.devpath }, 'replace')
+  const failing = wholeDisks.find(({ health }) => classifySmartHealth(health) === 'failing')
+  if (failing) return createResult('fail', 'disk-failing', { ...values, disk: failing.devpath }, 'replace')
 
-  const worn = whole.find(({ lifeLeft }) => lifeLeft !== undefined && lifeLeft < 10)
-  if (worn) return result('warn', 'disk-worn', { ...values, disk: worn.devpath, left: worn.lifeLeft ?? 0 }, 'replace')
+  const worn = wholeDisks.find(({ lifeLeft }) => lifeLeft !== undefined && lifeLeft < minLifeLeftPercent)
+  if (worn)
+    return createResult('warn', 'disk-worn', { ...values, disk: worn.devpath, left: worn.lifeLeft ?? 0 }, 'replace')
 
-  if (whole.some(({ health }) => classifySmartHealth(health) === 'implausible')) return notReadable
-  if (!kinds.some((kind) => kind === 'ssd' || kind === 'nvme')) return result('warn', 'disks', values, 'ssd')
-  return result('pass', 'disks', values)
+  if (wholeDisks.some(({ health }) => classifySmartHealth(health) === 'implausible')) return notReadable
+  if (!kinds.some((kind) => kind === 'ssd' || kind === 'nvme')) return createResult('warn', 'disks', values, 'ssd')
+  return createResult('pass', 'disks', values)
 }
 
 function checkAddress({ name, ...host }: NodeFacts, { hosts }: ClusterFacts) {
-  const own = managementNetwork(host)
-  if (!own) return notReadable
-  const others = hosts.flatMap((one) => (one.name === name ? [] : (managementNetwork(one) ?? [])))
-  const values = { address: own.cidr ?? '', network: own.network }
-  const isSame = others.every(({ network }) => network === own.network)
-  return isSame ? result('pass', 'address', values) : result('warn', 'address', values, 'one-range')
+  const ownNetwork = findManagementNetwork(host)
+  if (!ownNetwork) return notReadable
+  const others = hosts.flatMap((other) => (other.name === name ? [] : (findManagementNetwork(other) ?? [])))
+  const values = { address: ownNetwork.cidr ?? '', network: ownNetwork.network }
+  const isSame = others.every(({ network }) => network === ownNetwork.network)
+  return isSame ? createResult('pass', 'address', values) : createResult('warn', 'address', values, 'one-range')
 }
 
 /** The node's management address with its network. */
-function managementNetwork({ address, interfaces }: Pick<NodeFacts, 'address' | 'interfaces'>) {
-  const cidr = interfaces?.find((one) => address !== undefined && one.cidr?.startsWith(`${address}/`))?.cidr
+function findManagementNetwork({ address, interfaces }: Pick<NodeFacts, 'address' | 'interfaces'>) {
+  const cidr = interfaces?.find((entry) => address !== undefined && entry.cidr?.startsWith(`${address}/`))?.cidr
   const network = cidr === undefined ? undefined : networkOf(cidr)
   return network === undefined ? undefined : { cidr, network }
 }

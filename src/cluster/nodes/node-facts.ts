@@ -1,4 +1,10 @@
-/** Reads the hardware, network, repositories and clocks of the nodes, for `node check`. */
+/**
+ * Reads the hardware, network, repositories and clocks of the nodes, for the command `node check`.
+ *
+ * The command is most useful on a cluster with problems, so a failed read about one node only leaves that fact out, and
+ * node-check.ts shows it as unknown. Clocks are compared with the median of all nodes, not with Quorum's own, because
+ * it is the nodes that must agree with each other.
+ */
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { seenNow } from '../../core/guests/find.ts'
 import { bestEffort } from '../../core/observed.ts'

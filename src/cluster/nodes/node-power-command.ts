@@ -1,3 +1,13 @@
+/**
+ * The shared definition of `node shutdown` and `node reboot`. It only plans; the worker `node-power` sends the command.
+ *
+ * Before anybody confirms, the plan shows what else stops: whether the other nodes keep quorum (the majority of votes
+ * that they need to work), and what high availability (HA) does with each guest, which depends on the cluster's
+ * shutdown policy. It also warns if Quorum itself runs on the node, or if nothing could power the node on again.
+ *
+ * Of these consequences only a danger to the data in Ceph is refused. The others are warnings, since an admin may
+ * intend them.
+ */
 import { z } from 'zod'
 import { asDetail } from '../../core/cards/marks.ts'
 import { type Aliases, type Command, defineCommand, type Phrases, planJob } from '../../core/command.ts'

@@ -1,4 +1,14 @@
-/** A node that boots starts all of its guests with `onboot`, also those that were off on purpose. They are shut down again. */
+/**
+ * Shuts down guests that a node's boot has started although they were off on purpose.
+ *
+ * When a node boots, Proxmox runs a task `startall`, which starts every guest with the option `onboot`. So a job that
+ * reboots a node would bring back a VM that an admin had stopped. A guest is stopped again only if it was off before,
+ * is still the same guest (VMIDs are reused), and was last started by root during that task. One that somebody has
+ * started since stays on.
+ *
+ * Each shutdown request is stored under a number made from the VMID, so a crash repeats none, whatever the order of the
+ * list.
+ */
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import { isSameGuestSince, readVmidEvents } from '../../core/guests/guest-history.ts'
 import { requestEach } from '../../core/parallel.ts'
@@ -10,7 +20,7 @@ import { hasProcess, isStartTask, readGuests, readTasks } from '../guests/guest-
 export interface BootUndo {
   proxmox: Proxmox
   waitUntil(isMet: () => Promise<boolean>, timeoutMs: number): Promise<unknown>
-  /** Sends the request at most once for each round, and waits for its task. It never forces. */
+  /** Sends the request at most once for each iteration, and waits for its task. It never forces. */
   shutDown(guest: GuestRef, request: { timeoutSeconds: number; iteration: number }): Promise<void>
   /** Whether the job goes on after this error. */
   concernsOneGuest(error: unknown): boolean
@@ -35,7 +45,7 @@ const answerTimeoutMs = 5000
 
 const listVmids = (guests: readonly Guest[]): number[] => guests.map(({ vmid }) => vmid)
 
-/** Asks them to shut down. The caller reads whether they have. */
+/** Asks the guests to shut down, a second time if that fails. The caller must check whether they have stopped. */
 export async function stopUnwantedGuests(context: BootUndo, unwanted: readonly UnwantedGuest[]): Promise<void> {
   await requestEach(unwanted, async (guest) => {
     for (const [attempt, timeoutSeconds] of shutdownTimeoutsSeconds.entries()) {
@@ -94,8 +104,10 @@ async function readStartedByBoot(context: BootUndo, node: string, before: Before
   const { starttime: beganAt, endtime: endedAt = Number.POSITIVE_INFINITY } = bootStart
   const starts = tasks.filter((task) => isStartTask(task) && hasSucceeded(task))
   const lastStarts = [...new Map(starts.map((task) => [task.id, task])).values()]
-  const byBoot = lastStarts.filter((task) => isByRoot(task) && task.starttime >= beganAt && task.starttime <= endedAt)
-  return byBoot.map(({ id }) => Number(id))
+  const bootStarts = lastStarts.filter(
+    (task) => isByRoot(task) && task.starttime >= beganAt && task.starttime <= endedAt,
+  )
+  return bootStarts.map(({ id }) => Number(id))
 }
 
 /** When a node has booted, on its own clock. */

@@ -1,4 +1,11 @@
-/** The interface and the errors of devices that switch a node's power, such as a BMC or a smart plug with a webhook. */
+/**
+ * The interface and the errors of devices that switch a node's power, which Proxmox itself cannot do for a node that is
+ * off or hangs. redfish.ts implements it for a BMC, the management controller of a server, and power-webhook.ts for a
+ * smart plug.
+ *
+ * Quorum uses them to power a node on, to confirm that it is off, and in a drill, which rehearses the failure of a
+ * node.
+ */
 import { UserError } from '../../core/errors.ts'
 import { interpolate } from '../../core/language.ts'
 import type { Strings } from '../../core/ports.ts'

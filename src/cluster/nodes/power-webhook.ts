@@ -1,8 +1,16 @@
+/**
+ * Switches a node's power by posting JSON to a configured URL, behind which can be a smart plug or a script.
+ *
+ * The URL may contain a login or a secret path, and errors are shown in the chat. So they never include the URL or the
+ * underlying error, and redirects are not followed.
+ */
 import { once } from 'node:events'
 import { connect, isIP } from 'node:net'
 import { unescape as decodePercent } from 'node:querystring'
 import { connect as connectTls } from 'node:tls'
 import { deviceTimeoutMs, errorOfStatus, type PowerDevice, PowerDeviceError } from './power-device.ts'
+
+const defaultPorts = { http: 80, https: 443 }
 
 /** An address that takes `{"power":"on"}` and `{"power":"off"}`. It has no way to report the state of the node. */
 export function openPowerWebhook(address: string): PowerDevice {
@@ -44,8 +52,8 @@ async function testConnection({ protocol, hostname, port }: URL): Promise<void> 
   const host = hostname.replace(/^\[|\]$/g, '')
   const isTls = protocol === 'https:'
   const socket = isTls
-    ? connectTls({ host, port: Number(port || 443), servername: isIP(host) ? '' : host })
-    : connect({ host, port: Number(port || 80) })
+    ? connectTls({ host, port: Number(port || defaultPorts.https), servername: isIP(host) ? '' : host })
+    : connect({ host, port: Number(port || defaultPorts.http) })
 
   try {
     await once(socket, isTls ? 'secureConnect' : 'connect', { signal: AbortSignal.timeout(deviceTimeoutMs) })

@@ -1,3 +1,14 @@
+/**
+ * A client for Redfish, the REST API of a server's BMC: the management controller that runs even while the server is
+ * off.
+ *
+ * A BMC lists its servers under /redfish/v1/Systems. Each has a `PowerState` and the URL of a reset action, which takes
+ * a type such as `{ "ResetType": "ForceOff" }`. Vendors differ in the types that they allow and in where they list
+ * them, so both are read before each command.
+ *
+ * Switching is idempotent: a server that is in the wanted state gets no command, so a job may repeat the call after a
+ * crash.
+ */
 import { readFile } from 'node:fs/promises'
 import { Client } from 'undici'
 import { z } from 'zod'
@@ -79,15 +90,15 @@ export class RedfishDevice implements PowerDevice {
   async #readSystem(): Promise<System> {
     const { PowerState, Actions } = await this.#read(await this.#findSystemPath(), systemSchema)
     const action = Actions['#ComputerSystem.Reset']
-    let allowed = action['ResetType@Redfish.AllowableValues']
-    if (!allowed && action['@Redfish.ActionInfo']) {
+    let allowedTypes = action['ResetType@Redfish.AllowableValues']
+    if (!allowedTypes && action['@Redfish.ActionInfo']) {
       const { Parameters } = await this.#read(action['@Redfish.ActionInfo'], actionInfoSchema)
-      allowed = Parameters.find(({ Name }) => Name === 'ResetType')?.AllowableValues
+      allowedTypes = Parameters.find(({ Name }) => Name === 'ResetType')?.AllowableValues
     }
     return {
       state: parsePowerState(PowerState),
       resetPath: action.target,
-      allowedResetTypes: allowed ?? ['On', 'ForceOff'],
+      allowedResetTypes: allowedTypes ?? ['On', 'ForceOff'],
     }
   }
 
@@ -163,7 +174,7 @@ function parsePowerState(reported: string | null | undefined): PowerState {
 const isSuccess = (status: number): boolean => status >= 200 && status < 300
 
 function chooseResetType({ allowedResetTypes }: System, state: 'on' | 'off'): string {
-  const type = resetTypes[state].find((one) => allowedResetTypes.includes(one))
+  const type = resetTypes[state].find((candidate) => allowedResetTypes.includes(candidate))
   if (type === undefined) throw new PowerDeviceError('no-reset-type', resetTypes[state][0])
   return type
 }

@@ -1,4 +1,10 @@
-/** Lets a plan know whether the root worker can act on a node. Only that worker has the passwords, so it is asked. */
+/**
+ * Lets a plan find out whether a job could log in as root on some nodes, before anybody confirms it.
+ *
+ * Plans are made in the bot process, but only the "root worker", a separate process, has the root passwords. So the bot
+ * sends its question through a queue in Redis, and that worker tries the logins and answers. Both ends are in this
+ * file.
+ */
 import type { Services } from '../../core/command.ts'
 import { UserError } from '../../core/errors.ts'
 import { answerQuestions, type Installation, RemoteAnswers, type Topic } from '../../engine/messaging/remote-answers.ts'

@@ -1,15 +1,18 @@
+/**
+ * Remembers in Redis which nodes have no Wake-on-LAN address, so that the advice for a failed node does not suggest a
+ * `node wake` that cannot work.
+ *
+ * Proxmox passes the request for a node's configuration on to that node, so it cannot be read when it matters: while
+ * the node is off. `refresh` reads it beforehand, for a few nodes each time.
+ */
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { Redis } from '../../engine/store/redis.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
 
-/** With all of 64 nodes each minute, this alone would be more than one request a second. */
+/** Reading all nodes of a cluster of 64 each minute would alone take more than one request a second. */
 const maxRereadNodes = 4
 
-/**
- * Remembers which nodes have a Wake-on-LAN address. Proxmox passes the request for a node's configuration on to that node, so
- * it cannot be read when it matters: while the node is off.
- */
 export class WakeAddresses {
   readonly #redis: Redis
   readonly #prefix: string
@@ -38,7 +41,7 @@ export class WakeAddresses {
     const { members } = await proxmox.clusterStatus({ signal })
     const online = listUpNodes(members)
 
-    await requestEach(this.#takeTurn(cluster, online), (name) =>
+    await requestEach(this.#chooseNodesToRead(cluster, online), (name) =>
       proxmox.wakeAddress(name, { signal }).then(
         (address) => this.note(cluster, name, address),
         () => {},
@@ -46,7 +49,7 @@ export class WakeAddresses {
     )
   }
 
-  #takeTurn(cluster: string, online: readonly string[]): string[] {
+  #chooseNodesToRead(cluster: string, online: readonly string[]): string[] {
     const asked = this.#askedByCluster.get(cluster) ?? new Set<string>()
     this.#askedByCluster.set(cluster, asked)
 

@@ -1,4 +1,12 @@
-/** Follows apt in a terminal on a node. The terminal's task always ends with OK, so the result is read from apt's output. */
+/**
+ * Follows apt in a terminal on a node, while Proxmox's `pveupgrade` or `pveceph install` runs it.
+ *
+ * The terminal gives no exit code, and its Proxmox task ends with OK whatever happened. So the result is recognized in
+ * the output, by the patterns below.
+ *
+ * Only one prompt is answered: apt's "Do you want to continue? [Y/n]", with yes unless it would remove packages. Any
+ * other question, such as whether to replace a configuration file, needs a person and ends the dialog as `question`.
+ */
 import { redact } from '../../../core/redact.ts'
 import type { Terminal } from '../../../proxmox/calls/terminal.ts'
 

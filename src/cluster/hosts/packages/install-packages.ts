@@ -1,4 +1,12 @@
-/** Installs packages on a node. Proxmox has no API call for that: it takes root's terminal, or a person with a shell. */
+/**
+ * Installs packages on a node as a job step. Proxmox has no API call for that, so the job either runs the program in
+ * root's web terminal, or shows shell lines for a person to paste and waits for their result.
+ *
+ * A terminal cannot be found again like a task, and apt goes on when its terminal is closed. So a job that resumes
+ * after a crash first opens a shell and waits until the package lock is free. It runs the program again only if nothing
+ * is half installed and the packages are still missing. With pasted lines, a crash only repeats the message and the
+ * wait.
+ */
 import { UserError } from '../../../core/errors.ts'
 import { interpolate } from '../../../core/language.ts'
 import { bestEffort } from '../../../core/observed.ts'
@@ -63,40 +71,43 @@ export async function installByPaste(context: InstallContext, installation: Inst
 export async function installAsRoot(context: InstallContext, installation: Installation): Promise<void> {
   const { node, program, iteration, isDone, hasEndedWell = isDone } = installation
 
-  // A step runs once for each round number. `2 * round - 1` is the whole installation, `2 * round` is the call to Proxmox, and
-  // `-round` notes that the job has been here.
+  // The step `install` stores three results for each installation, under these numbers.
+  const iterations = { whole: 2 * iteration - 1, call: 2 * iteration, firstVisit: -iteration }
+
   async function install(): Promise<void> {
     // Only a job that comes here again after a crash can meet its own apt, which is probably still at work.
     let aptTimeoutMs = ownAptTimeoutMs
     const noteFirstVisit = async (): Promise<void> => {
       aptTimeoutMs = otherAptTimeoutMs
     }
-    await context.runStep('install', noteFirstVisit, -iteration)
+    await context.runStep('install', noteFirstVisit, iterations.firstVisit)
     if (context.job.mayHaveActed) await requireAptFinished(context, installation, aptTimeoutMs)
 
     const send = (): Promise<void> => runProgram(context, installation)
     await context.applyOnce(
       'install',
       { call: `POST /nodes/${node}/termproxy`, id: program.command, isDone, send },
-      2 * iteration,
+      iterations.call,
     )
     await requireDone(context, { ...installation, isDone: hasEndedWell }, resultTimeoutMs)
   }
 
-  await context.runStep('install', install, 2 * iteration - 1)
+  await context.runStep('install', install, iterations.whole)
 }
 
 /** Once apt is confirmed, a cancelled job waits for its end too, because closing the terminal would interrupt dpkg. */
 async function runProgram(context: InstallContext, { node, program, retryLine }: Installation): Promise<void> {
-  await asRoot(context, node, async (root) => {
-    const { end, lastLines } = await inTerminal(root, node, program, (terminal) => followApt(terminal, context.signal))
+  await withRootClient(context, node, async (root) => {
+    const { end, lastLines } = await withTerminal(root, node, program, (terminal) =>
+      followApt(terminal, context.signal),
+    )
     if (end === 'finished') return
 
     if (end === 'locked') await showRunningApt(context, node, lastLines)
     if (end === 'question' || end === 'stalled' || end === 'disconnected') {
       // apt ignores the hangup while dpkg runs, so both outlive their terminal.
       const report = await bestEffort(
-        inTerminal(root, node, { command: 'login' }, auditPackages),
+        withTerminal(root, node, { command: 'login' }, auditPackages),
         'the card then says that the update may still run',
       )
       await showRunningApt(context, node, report)
@@ -145,8 +156,8 @@ export async function requireAptFinished(
     return isLocked ? undefined : true
   }
 
-  const isUnlocked = await asRoot(context, node, (root) =>
-    inTerminal(root, node, { command: 'login' }, (terminal) =>
+  const isUnlocked = await withRootClient(context, node, (root) =>
+    withTerminal(root, node, { command: 'login' }, (terminal) =>
       context.pollUntil(() => checkUnlocked(terminal), { intervalMs: checkIntervalMs, timeoutMs }),
     ),
   )
@@ -156,13 +167,17 @@ export async function requireAptFinished(
   if (report.length > 0) throw new UserError('apt-unfinished', { node, retryLine }, { raw })
 }
 
-async function asRoot<T>(context: InstallContext, node: string, use: (root: RootClient) => Promise<T>): Promise<T> {
-  const place = { host: node, cluster: context.job.cluster }
-  const root = await logInAsRoot(context.root, place, await readRootPassword(context, 'install', place))
+async function withRootClient<T>(
+  context: InstallContext,
+  node: string,
+  use: (root: RootClient) => Promise<T>,
+): Promise<T> {
+  const loginTarget = { host: node, cluster: context.job.cluster }
+  const root = await logInAsRoot(context.root, loginTarget, await readRootPassword(context, 'install', loginTarget))
   return use(root).finally(() => root.close())
 }
 
-async function inTerminal<T>(
+async function withTerminal<T>(
   root: RootClient,
   node: string,
   program: TerminalProgram,

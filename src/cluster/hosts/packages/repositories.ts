@@ -1,4 +1,11 @@
-/** Whether a node can get updates from its repositories. `node check`, `health`, `node set` and the plans all ask here. */
+/**
+ * Decides whether a node can get updates from its apt repositories. `node check`, `health`, `node set` and the plans of
+ * updates all ask here, so that they agree.
+ *
+ * Proxmox's enterprise repository needs a paid subscription. If it is enabled without one, `apt-get update` fails.
+ * Disabling it without enabling the free `no-subscription` repository is the quieter mistake: updates then succeed, but
+ * bring nothing for Proxmox itself.
+ */
 import { UserError } from '../../../core/errors.ts'
 import { interpolate, type Language } from '../../../core/language.ts'
 import { requestEach } from '../../../core/parallel.ts'
@@ -23,7 +30,7 @@ type Reader = Pick<Proxmox, 'aptSources' | 'subscription'>
 const isEnterprise = (uri: string): boolean => uri.startsWith('https://enterprise.proxmox.com/')
 
 /** Mirrors count too. Ceph has repositories of its own on the same servers. */
-const isOfProxmoxVe = (uri: string): boolean => /pve|proxmox/i.test(uri) && !/ceph|pbs/i.test(uri)
+const isProxmoxVeRepository = (uri: string): boolean => /pve|proxmox/i.test(uri) && !/ceph|pbs/i.test(uri)
 
 /** The release that a repository of Ceph is for, such as `squid`. */
 export const findCephRelease = (uri: string): string | undefined => /\/ceph-([a-z]+)\/?$/.exec(uri)?.[1]
@@ -41,7 +48,7 @@ export function judgeRepositories({ errors, enabledUris }: AptSources, subscript
   const uris = enabledUris.filter(isEnterprise).sort()
   if (uris.length > 0 && subscription !== 'active') return { state: 'unsubscribed', uris }
 
-  return enabledUris.some(isOfProxmoxVe) ? { state: 'working' } : { state: 'missing' }
+  return enabledUris.some(isProxmoxVeRepository) ? { state: 'working' } : { state: 'missing' }
 }
 
 export async function readRepositoryVerdict(

@@ -1,3 +1,13 @@
+/**
+ * Writes the answer file with which Proxmox's automatic installer sets up a host without a person at its console.
+ *
+ * The file is TOML, and names the host, its root password hash, its network and the disk to erase. The installer
+ * fetches it when it boots, and reports to the webhook in the file when it has finished.
+ *
+ * The spelling of the keys depends on the installer's release (`filter-match` from 9.0, `filter_match` before), and it
+ * stops at a key that it does not accept. So every file is checked against the schema at the end of this module before
+ * it is sent.
+ */
 import { stringify } from 'smol-toml'
 import { z } from 'zod'
 import { type Filesystem, keyboards } from '../../../config/install-kinds.ts'
@@ -27,7 +37,7 @@ interface ReportTarget {
  * number or WWN and the network interface by its MAC, so that a host with other hardware reports an error instead of
  * erasing the wrong disk.
  * @param release absent if the installer does not report it
- * @throws UserError `installer-too-old`, and `answer-misfit` for what this release does not take
+ * @throws UserError `installer-too-old`, and `answer-misfit` for a value that this release does not accept
  */
 export function answerFile(
   install: Install,
@@ -145,14 +155,14 @@ export const answerKeys = {
 
 /** The schema of an answer file for one release. */
 export function answerSchema(release: Release): z.ZodType {
-  const section = (keys: Record<string, z.ZodType>) =>
+  const buildSectionSchema = (keys: Record<string, z.ZodType>) =>
     z.strictObject(Object.fromEntries(Object.entries(keys).map(([key, value]) => [keyFor(key, release), value])))
   return z.strictObject({
-    global: section(answerKeys.global),
-    network: z.union([z.strictObject({ source: z.literal('from-dhcp') }), section(answerKeys.network)]),
-    'disk-setup': section(answerKeys['disk-setup']).refine((disk) =>
+    global: buildSectionSchema(answerKeys.global),
+    network: z.union([z.strictObject({ source: z.literal('from-dhcp') }), buildSectionSchema(answerKeys.network)]),
+    'disk-setup': buildSectionSchema(answerKeys['disk-setup']).refine((disk) =>
       ['zfs', 'btrfs'].every((name) => (disk[name] !== undefined) === (disk.filesystem === name)),
     ),
-    'post-installation-webhook': section(answerKeys['post-installation-webhook']),
+    'post-installation-webhook': buildSectionSchema(answerKeys['post-installation-webhook']),
   })
 }

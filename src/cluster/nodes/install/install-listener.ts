@@ -1,3 +1,11 @@
+/**
+ * The HTTP server for Proxmox's automatic installer. A booting installer posts its serial number and MAC addresses to
+ * get its answer file (the settings of the installation), and posts again when it has finished.
+ *
+ * The answer file makes the host erase a disk and contains a password hash. So the URL carries a secret token, and the
+ * file is served only during a "window" that an admin has opened for that host. This file parses the requests and
+ * chooses the status codes; the functions in `InstallPorts` decide.
+ */
 import { type Context, Hono } from 'hono'
 import { bodyLimit } from 'hono/body-limit'
 import { z } from 'zod'
@@ -24,6 +32,8 @@ export interface InstallPorts {
 }
 
 const maxBodyBytes = 256 * 1024
+const maxSerialLength = 128
+const maxInterfaceCount = 64
 
 /**
  * The HTTP endpoints that Proxmox's installer calls: one for the answer file, one for its report. Without an open
@@ -34,7 +44,7 @@ export function installListener({ ask, installed, log }: InstallPorts): Hono {
   app.use('*', bodyLimit({ maxSize: maxBodyBytes, onError: (c) => c.body(null, 413) }))
 
   app.post('/answer/:token', async (c) => {
-    const machine = readMachine(await bestEffort(c.req.json(), 'a bad body is refused below'))
+    const machine = parseMachine(await bestEffort(c.req.json(), 'a bad body is refused below'))
     if (!machine) return c.body(null, 400)
 
     const result = await ask(c.req.param('token'), machine, clientAddress(c))
@@ -45,7 +55,7 @@ export function installListener({ ask, installed, log }: InstallPorts): Hono {
   })
 
   app.post('/installed/:token', async (c) => {
-    const machine = readMachine(await bestEffort(c.req.json(), 'a bad body is refused below'))
+    const machine = parseMachine(await bestEffort(c.req.json(), 'a bad body is refused below'))
     if (!machine) return c.body(null, 400)
 
     const wasExpected = await installed(c.req.param('token'), machine, machine.address)
@@ -64,7 +74,7 @@ export function installListener({ ask, installed, log }: InstallPorts): Hono {
 const clientAddress = (c: Context): string =>
   (c.env as { incoming?: { socket?: { remoteAddress?: string } } }).incoming?.socket?.remoteAddress ?? '?'
 
-const cards = z.array(
+const interfacesSchema = z.array(
   z.object({
     mac: z.string().toLowerCase().catch(''),
     address: z
@@ -82,18 +92,20 @@ const messageSchema = z
     dmi: z.object({ system: z.object({ serial: z.string() }) }),
     iso: z.object({ release: z.string() }).optional().catch(undefined),
   })
-  .and(z.union([z.object({ network_interfaces: cards }), z.object({ 'network-interfaces': cards })]))
+  .and(
+    z.union([z.object({ network_interfaces: interfacesSchema }), z.object({ 'network-interfaces': interfacesSchema })]),
+  )
 
 /** Parses an installer's message, and ignores any other. `address` is that of the management interface. */
-function readMachine(json: unknown): (Machine & { address: string | undefined }) | undefined {
+function parseMachine(json: unknown): (Machine & { address: string | undefined }) | undefined {
   const { data } = messageSchema.safeParse(json)
   if (!data) return undefined
 
   const interfaces = 'network_interfaces' in data ? data.network_interfaces : data['network-interfaces']
   const [, major, minor] = /^(\d{1,3})\.(\d{1,3})/.exec(data.iso?.release ?? '') ?? []
   return {
-    serial: data.dmi.system.serial.trim().slice(0, 128),
-    macs: interfaces.slice(0, 64).map(({ mac }) => mac),
+    serial: data.dmi.system.serial.trim().slice(0, maxSerialLength),
+    macs: interfaces.slice(0, maxInterfaceCount).map(({ mac }) => mac),
     release: major === undefined ? undefined : { major: Number(major), minor: Number(minor) },
     address: interfaces.find((card) => card['is-management'])?.address,
   }

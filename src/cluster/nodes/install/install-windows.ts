@@ -1,3 +1,13 @@
+/**
+ * Stores in Redis when a host may be installed.
+ *
+ * Proxmox's automatic installer erases a disk as soon as it gets its answer file. A host that boots from the
+ * installation medium again would thus be erased twice. So an admin opens a "window" of limited time for one host, in
+ * which its file is served once. The window then lasts until the host reports the end of its installation, or for six
+ * hours.
+ *
+ * Several processes can get requests at once, so opening and serving are Lua scripts, which Redis runs atomically.
+ */
 import type { RecordCrypto } from '../../../engine/store/record-crypto.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
 import type { Window } from './install.ts'
@@ -50,10 +60,10 @@ export class InstallWindows {
 
   tokenOf = (name: string): string => installToken(this.#options.recordCrypto, name)
 
-  async open(name: string, window: Window, once: string): Promise<void> {
+  async open(name: string, window: Window, requestId: string): Promise<void> {
     const remainingMs = Math.max(1, window.until - this.#options.now())
     const keys = [
-      `${this.#options.prefix}:install-once:${once}`,
+      `${this.#options.prefix}:install-once:${requestId}`,
       this.#windowKey(name),
       this.#servedKey(name),
       this.#refusalsKey(name),

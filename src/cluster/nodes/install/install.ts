@@ -1,3 +1,4 @@
+/** The types of an unattended installation, in which Proxmox's installer fetches its settings from Quorum. */
 import type { Identity } from '../../../core/roles.ts'
 
 /** Settings that may be missing in quorum.yaml; they are then given when the window is opened. */

@@ -1,4 +1,11 @@
-/** Puts a verdict into words: one sentence for lists, and the parts of a card. */
+/**
+ * Words a verdict, which is what a node's log says about why it went down: one sentence for lists, and for a card also
+ * the details, the advice and the log lines that it rests on.
+ *
+ * "Fenced" means that the node lost quorum (the majority of the cluster's votes) and that the watchdog of high
+ * availability reset it, so that its guests could safely start elsewhere. The wording keeps a proven cause apart from a
+ * likely one.
+ */
 import { asDetail } from '../../../core/cards/marks.ts'
 import { interpolate, type Locale } from '../../../core/language.ts'
 import type { Field, Message } from '../../../core/message.ts'
@@ -37,9 +44,9 @@ function describeRequester(requester: Requester, context: Pick<VerdictContext, '
 }
 
 /** The sentences that follow the summary. There may be none. */
-export function listVerdictDetails(verdict: Verdict, reader: Locale): string[] {
+export function listVerdictDetails(verdict: Verdict, locale: Locale): string[] {
   const { cause, fencing, requester, wasCutOff, endedAtSeconds } = verdict
-  const { details, lastLine } = verdictTexts[reader.language]
+  const { details, lastLine } = verdictTexts[locale.language]
   const keys: (keyof Texts['details'])[] = []
 
   if (fencing === 'likely') keys.push('likelyFenced')
@@ -56,7 +63,7 @@ export function listVerdictDetails(verdict: Verdict, reader: Locale): string[] {
 
   const sentences = keys.map((key) => details[key])
   if (endedAtSeconds !== undefined)
-    sentences.push(interpolate(lastLine, { at: timestampMarkup(endedAtSeconds * 1000, reader) }))
+    sentences.push(interpolate(lastLine, { at: timestampMarkup(endedAtSeconds * 1000, locale) }))
   return sentences
 }
 
@@ -100,14 +107,14 @@ export function suggestLogCommand(verdict: Verdict): string {
 }
 
 /** The lines that the verdict rests on, or the privilege that is needed to read them. */
-export function describeBasis({ evidence, token }: Verdict, reader: Locale): { fields: Field[]; log?: string[] } {
-  if (token !== undefined) return { fields: describeMissingPrivilege(token, reader.language) }
+export function describeBasis({ evidence, token }: Verdict, locale: Locale): { fields: Field[]; log?: string[] } {
+  if (token !== undefined) return { fields: describeMissingPrivilege(token, locale.language) }
   if (evidence.length === 0) return { fields: [] }
 
-  const { basis, untested } = verdictTexts[reader.language]
+  const { basis, untested } = verdictTexts[locale.language]
   return {
-    fields: [asDetail({ name: basis, value: untested }), describeLogZone(reader)],
-    log: formatLogLines(evidence, reader),
+    fields: [asDetail({ name: basis, value: untested }), describeLogZone(locale)],
+    log: formatLogLines(evidence, locale),
   }
 }
 

@@ -1,3 +1,7 @@
+/**
+ * Finds the person behind a node's shutdown or reboot in Quorum's audit trail. The node's own log shows at most that
+ * the request came through Proxmox's API, not who sent it, so the call is matched by its node and its time.
+ */
 import type { AuditRecord, AuditTrail } from '../../../core/audit.ts'
 import type { Identity } from '../../../core/roles.ts'
 
@@ -8,7 +12,7 @@ interface PowerRequest {
   atMs: number
 }
 
-/** The trail has the call before it is sent, and the node begins seconds later. The rest is for the clocks. */
+/** The call is recorded seconds before the node begins to shut down. The rest of this time allows for differing clocks. */
 const toleranceMs = 120_000
 
 /** The person for whom Quorum itself told the node to shut down or reboot at that time, if it did. */

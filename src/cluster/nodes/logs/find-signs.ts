@@ -1,38 +1,48 @@
-/** Finds the signs in the log of one boot that still held when it ended. What the node outlived is left out. */
+/**
+ * Finds events in the log of one boot that can explain its end: a shutdown and who asked for it, the expiry of the
+ * watchdog, a loss of quorum, and a hung network card. signs.ts recognizes single lines; this file relates them in
+ * time.
+ *
+ * A node with guests under high availability (HA) must keep updating a watchdog. When it loses quorum, the majority of
+ * the cluster's votes, it stops doing so and is reset about a minute later.
+ *
+ * Trouble from which the node recovered is left out. For example, a watchdog warning counts only if no update followed
+ * it.
+ */
 import type { LogLine } from './parse-log.ts'
 import { signs } from './signs.ts'
 import type { Requester } from './verdict.ts'
 
 /** Something that happened, with the lines that show it. */
-interface Shown {
+interface LogEvent {
   atSeconds: number
   lines: LogLine[]
 }
 
-export interface Shutdown extends Shown {
+export interface Shutdown extends LogEvent {
   action: 'shutdown' | 'reboot'
   requester: Requester | undefined
 }
 
-interface Request {
+interface ShutdownRequest {
   requester: Requester
   lines: LogLine[]
 }
 
-export interface Isolation extends Shown {
+export interface Isolation extends LogEvent {
   hasLostLinks: boolean
   /** The line with which HA's service lost its lock. From then on it does not update its watchdog. */
   lostLock: LogLine | undefined
 }
 
-export interface NicHang extends Shown {
+export interface NicHang extends LogEvent {
   nic: string
 }
 
 /** The hardware watchdog resets the node 10 s after the last update, and the warning comes 10 s before that. */
 const resetWithinSeconds = 60
-/** The longest that guests delay a shutdown, as far as a verdict believes it. */
-const longestShutdownSeconds = 3600
+/** Guests can delay a shutdown for long. One that began earlier than this is not taken for the cause of the end. */
+const maxShutdownSeconds = 3600
 /** Proxmox waits 2 s before it runs `reboot`. */
 const requestWithinSeconds = 10
 /** A lost link costs quorum within this time, also with the long token timeout of a large cluster. */
@@ -40,22 +50,25 @@ const quorumLossWithinSeconds = 60
 /** The kernel reports a transmit queue only after it has stood still for 5 to 15 s, which can be after corosync did. */
 const hangReportSeconds = 15
 
-const between = (lines: readonly LogLine[], fromSeconds: number, toSeconds: number): LogLine[] =>
+const filterByTime = (lines: readonly LogLine[], fromSeconds: number, toSeconds: number): LogLine[] =>
   lines.filter(({ atSeconds }) => atSeconds >= fromSeconds && atSeconds <= toSeconds)
 
 export const definedLines = (...lines: (LogLine | undefined)[]): LogLine[] => lines.filter((line) => line !== undefined)
 
 /** The expiry of HA's watchdog, or its warning if no update followed. */
-export function findWatchdog(lines: readonly LogLine[], endSeconds: number): Shown | undefined {
-  const lastLines = between(lines, endSeconds - resetWithinSeconds, endSeconds)
+export function findWatchdog(lines: readonly LogLine[], endSeconds: number): LogEvent | undefined {
+  const lastLines = filterByTime(lines, endSeconds - resetWithinSeconds, endSeconds)
   const sinceAverted = lastLines.slice(lastLines.findLastIndex(signs.watchdogAverted) + 1)
 
-  const shown = definedLines(sinceAverted.findLast(signs.watchdogWarning), lastLines.findLast(signs.watchdogExpired))
-  return shown[0] && { atSeconds: shown[0].atSeconds, lines: shown }
+  const watchdogLines = definedLines(
+    sinceAverted.findLast(signs.watchdogWarning),
+    lastLines.findLast(signs.watchdogExpired),
+  )
+  return watchdogLines[0] && { atSeconds: watchdogLines[0].atSeconds, lines: watchdogLines }
 }
 
 export function findShutdown(lines: readonly LogLine[], endSeconds: number): Shutdown | undefined {
-  const lastLines = between(lines, endSeconds - longestShutdownSeconds, endSeconds)
+  const lastLines = filterByTime(lines, endSeconds - maxShutdownSeconds, endSeconds)
   const begin = lastLines.find(signs.shutdownBegins)
   const end = lastLines.findLast(signs.shutdownEnds)
   const first = begin ?? end
@@ -70,11 +83,11 @@ export function findShutdown(lines: readonly LogLine[], endSeconds: number): Shu
   }
 }
 
-function findRequest(lines: readonly LogLine[], atSeconds: number): Request | undefined {
-  const justBefore = between(lines, atSeconds - requestWithinSeconds, atSeconds)
+function findRequest(lines: readonly LogLine[], atSeconds: number): ShutdownRequest | undefined {
+  const justBefore = filterByTime(lines, atSeconds - requestWithinSeconds, atSeconds)
 
-  const key = justBefore.findLast(signs.powerKey)
-  if (key) return { requester: { via: 'power-key' }, lines: [key] }
+  const powerKeyLine = justBefore.findLast(signs.powerKey)
+  if (powerKeyLine) return { requester: { via: 'power-key' }, lines: [powerKeyLine] }
 
   const sudo = justBefore.findLast(signs.sudoShutdown)
   if (sudo) return { requester: { via: 'shell', user: signs.sudoShutdown(sudo)?.[1] }, lines: [sudo] }
@@ -94,9 +107,9 @@ function findRequest(lines: readonly LogLine[], atSeconds: number): Request | un
 }
 
 /** The newest login that had not ended before the shutdown, which ends them all. */
-function findOpenShell(lines: readonly LogLine[], atSeconds: number): Request | undefined {
-  const endedSessions = new Set(between(lines, 0, atSeconds - 1).map((line) => signs.sessionEnd(line)?.[1]))
-  const logins = between(lines, 0, atSeconds).filter(signs.session)
+function findOpenShell(lines: readonly LogLine[], atSeconds: number): ShutdownRequest | undefined {
+  const endedSessions = new Set(filterByTime(lines, 0, atSeconds - 1).map((line) => signs.sessionEnd(line)?.[1]))
+  const logins = filterByTime(lines, 0, atSeconds).filter(signs.session)
 
   const login = logins.findLast((line) => !endedSessions.has(signs.session(line)![1]))
   return login && { requester: { via: 'open-shell', user: signs.session(login)![2]! }, lines: [login] }
@@ -109,7 +122,7 @@ export function findIsolation(lines: readonly LogLine[], stillAtSeconds = Infini
   const loss = sinceReturn.find(signs.quorumLost)
   if (!loss) return undefined
 
-  const justBefore = between(lines, loss.atSeconds - quorumLossWithinSeconds, loss.atSeconds)
+  const justBefore = filterByTime(lines, loss.atSeconds - quorumLossWithinSeconds, loss.atSeconds)
   const link = justBefore.findLast(signs.linkDown) ?? justBefore.findLast(signs.peersLost)
   return {
     atSeconds: loss.atSeconds,
@@ -122,7 +135,7 @@ export function findIsolation(lines: readonly LogLine[], stillAtSeconds = Infini
 /** A hang of a network card that began just before the cluster lost the node. A log that is cut may begin later than that. */
 export function findNicHang(lines: readonly LogLine[], lostAtSeconds: number): NicHang | undefined {
   const latestSeconds = Math.max(lostAtSeconds, lines[0]?.atSeconds ?? 0) + hangReportSeconds
-  const hang = between(lines, lostAtSeconds - quorumLossWithinSeconds, latestSeconds).find(signs.nicHang)
+  const hang = filterByTime(lines, lostAtSeconds - quorumLossWithinSeconds, latestSeconds).find(signs.nicHang)
   return hang && { atSeconds: hang.atSeconds, nic: signs.nicHang(hang)![1]!, lines: [hang] }
 }
 

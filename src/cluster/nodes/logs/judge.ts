@@ -1,4 +1,14 @@
-/** Decides why a node went down. It reads nothing: it gets the log of the boot that ended, and what the survivors saw. */
+/**
+ * Decides why a node went down, from the log of the boot that ended and from what the other nodes logged when it left.
+ *
+ * The last seconds of a log often never reach the disk, so the cause is inferred from signs and their times. The main
+ * case is fencing: a node with guests under high availability (HA) that loses quorum, the majority of the cluster's
+ * votes, stops updating its watchdog and is reset a minute later. That is `proven` by the watchdog's own line, and
+ * `likely` if only the times fit.
+ *
+ * A log that simply stops, as in a power cut, gives `log-ends`. Two independent explanations give `ambiguous`, not a
+ * choice.
+ */
 import {
   definedLines,
   findIsolation,
@@ -31,7 +41,7 @@ interface Facts {
   watchdogLines: LogLine[]
   fencing: Finding['fencing']
   isolation: Isolation | undefined
-  /** One that cost the node its place in the cluster. */
+  /** A hang that cost the node its place in the cluster. */
   nicHang: NicHang | undefined
   /** A hang shortly before the end that may have had no effect. */
   lateHang: LogLine | undefined
@@ -41,16 +51,16 @@ interface Facts {
 
 type Conclusion = Omit<Finding, 'evidence'> & { lines: LogLine[] }
 
-/** A node that runs for longer than this after a sign has outlived it. */
-const outlivedAfterSeconds = 60
+/** A node that runs for longer than this after a sign was not brought down by it. */
+const survivedAfterSeconds = 60
 /** What the kernel has reported this long before the end of a log is still shown. */
 const kernelTroubleSeconds = 3600
 /** HA's watchdog expires this long after its last update. */
 const watchdogSeconds = 60
 /** The last update of the watchdog can precede the loss of quorum by a round of HA and corosync's timeouts. */
-const shortestResetSeconds = 40
+const minResetSeconds = 40
 /** A node that resets itself boots at once, and servers need minutes for that. */
-const longestResetSeconds = 900
+const maxResetSeconds = 900
 /** Without one of these the node loses quorum, or its watchdog gets no update. */
 const clusterServices = ['corosync', 'pmxcfs', 'pve-ha-lrm', 'pve-ha-crm', 'watchdog-mux']
 
@@ -64,8 +74,10 @@ export function judgeEndedBoot(boot: EndedBoot): Finding {
   const mayHaveCrashed = trouble.some((line) => signs.kernelFault(line) || killsClusterService(line))
   if (conclusion.cause === 'log-ends' && mayHaveCrashed) conclusion.cause = 'ambiguous'
 
-  const shown = [...lines, ...trouble]
-  const ownEvidence = boot.lines.filter((line) => shown.includes(line)).map((line) => toEvidence(boot.node, line))
+  const selectedLines = [...lines, ...trouble]
+  const ownEvidence = boot.lines
+    .filter((line) => selectedLines.includes(line))
+    .map((line) => toEvidence(boot.node, line))
   const evidence = [...ownEvidence, ...seenByOthers].toSorted((a, b) => a.atSeconds - b.atSeconds)
   return { ...conclusion, evidence }
 }
@@ -73,9 +85,14 @@ export function judgeEndedBoot(boot: EndedBoot): Finding {
 /** A fault often repeats for pages, so this gives the first and the last line, and the worst ones between them. */
 function findKernelTrouble(lines: readonly LogLine[]): LogLine[] {
   const sinceSeconds = (lines.at(-1)?.atSeconds ?? 0) - kernelTroubleSeconds
-  const found = lines.filter((line) => line.atSeconds >= sinceSeconds && kernelTrouble(line))
-  const shown = [found[0], found.find(signs.kernelFault), found.find(killsClusterService), found.at(-1)]
-  return found.filter((line) => shown.includes(line))
+  const troubleLines = lines.filter((line) => line.atSeconds >= sinceSeconds && kernelTrouble(line))
+  const selectedLines = [
+    troubleLines[0],
+    troubleLines.find(signs.kernelFault),
+    troubleLines.find(killsClusterService),
+    troubleLines.at(-1),
+  ]
+  return troubleLines.filter((line) => selectedLines.includes(line))
 }
 
 /** For a node that did not reboot: what its log shows of the time when it was away. */
@@ -89,9 +106,9 @@ export function judgeAbsence(node: string, lines: readonly LogLine[]): Pick<Find
   if (!isolation && !nicHang) return { evidence: trouble.map((line) => toEvidence(node, line)) }
 
   const quorumBack = lines.find((line) => line.atSeconds >= lostAtSeconds && signs.quorumBack(line))
-  const shown = definedLines(...(nicHang?.lines ?? []), ...(isolation?.lines ?? []), ...trouble, quorumBack)
-  shown.sort((a, b) => a.atSeconds - b.atSeconds)
-  return { nic: nicHang?.nic, evidence: shown.map((line) => toEvidence(node, line)) }
+  const selectedLines = definedLines(...(nicHang?.lines ?? []), ...(isolation?.lines ?? []), ...trouble, quorumBack)
+  selectedLines.sort((a, b) => a.atSeconds - b.atSeconds)
+  return { nic: nicHang?.nic, evidence: selectedLines.map((line) => toEvidence(node, line)) }
 }
 
 function collectFacts({ lines, nextBootSeconds, departure }: EndedBoot, lastLine: LogLine): Facts {
@@ -110,7 +127,7 @@ function collectFacts({ lines, nextBootSeconds, departure }: EndedBoot, lastLine
 
   // A watchdog expires a minute after the trouble began.
   const troubleSeconds = shutdown?.atSeconds ?? (fencing ? endSeconds - watchdogSeconds : endSeconds)
-  const lastLines = lines.filter(({ atSeconds }) => atSeconds >= troubleSeconds - outlivedAfterSeconds)
+  const lastLines = lines.filter(({ atSeconds }) => atSeconds >= troubleSeconds - survivedAfterSeconds)
 
   return {
     lastLine,
@@ -127,13 +144,10 @@ function collectFacts({ lines, nextBootSeconds, departure }: EndedBoot, lastLine
 
 /** Before version 9 the watchdog gives no warning, and its last line is often lost in the reset. */
 function fitsFencing({ atSeconds, lostLock }: Isolation, endSeconds: number, nextBootSeconds: number): boolean {
-  const hasEndedInTime = endSeconds - atSeconds <= watchdogSeconds + outlivedAfterSeconds
+  const hasEndedInTime = endSeconds - atSeconds <= watchdogSeconds + survivedAfterSeconds
   const secondsToBoot = nextBootSeconds - atSeconds
   return (
-    lostLock !== undefined &&
-    hasEndedInTime &&
-    secondsToBoot >= shortestResetSeconds &&
-    secondsToBoot <= longestResetSeconds
+    lostLock !== undefined && hasEndedInTime && secondsToBoot >= minResetSeconds && secondsToBoot <= maxResetSeconds
   )
 }
 
@@ -181,8 +195,8 @@ function conclude(facts: Facts, departure: Departure | undefined): Conclusion {
   if (fencing === 'proven') return { cause: 'watchdog', fencing, lines }
 
   // Neither lost quorum nor a hang takes a node down, and a node that announces its departure has not simply lost power.
-  const hasLooseEnd = lines.length > 0 || departure?.manner === 'announced'
-  return { cause: hasLooseEnd ? 'ambiguous' : 'log-ends', endedAtSeconds, lines }
+  const hasUnexplainedSign = lines.length > 0 || departure?.manner === 'announced'
+  return { cause: hasUnexplainedSign ? 'ambiguous' : 'log-ends', endedAtSeconds, lines }
 }
 
 /** Whether the log shows two things that can each explain the end, and neither follows from the other. */

@@ -1,6 +1,9 @@
 /**
- * Converts between moments and a node's local time, in which `journalctl` takes and prints all times. A local time is held as
- * the seconds that it would be in UTC, as Proxmox does with `localtime`.
+ * Converts between Unix time and a node's local time, in which `journalctl` takes and prints all times, without an
+ * offset.
+ *
+ * A local time is held as the seconds that it would be in UTC, as Proxmox does with `localtime`. The way back is
+ * ambiguous when summer time ends: in Berlin, 02:30 occurs twice that night, so `listMoments` returns both.
  */
 import type { NodeClock } from '../../../proxmox/port.ts'
 

@@ -1,4 +1,10 @@
-/** Turns the output of `journalctl -o short` into lines that are dated, and safe to store and to show. */
+/**
+ * Turns the output of `journalctl -o short` into lines that are dated, and safe to store and to show.
+ *
+ * A row looks like `Dec 27 18:58:47 pve3 systemd-logind[111]: …`. It has neither a year nor a time zone, so both are
+ * worked out from the node's clock and the window that was read. Any program on the node can write to the log, and the
+ * lines end up in a chat, so secrets and control characters are removed and long lines are cut.
+ */
 import { stripVTControlCharacters } from 'node:util'
 import { hidden, redactLogLine } from '../../../core/redact.ts'
 import type { NodeClock } from '../../../proxmox/port.ts'
@@ -72,8 +78,8 @@ function splitEntries(rows: readonly string[]): Entry[] {
   const entries: Entry[] = []
   let startsBoot = false
 
-  for (const wholeRow of rows) {
-    const row = wholeRow.slice(0, maxSearchedCharacters)
+  for (const fullRow of rows) {
+    const row = fullRow.slice(0, maxSearchedCharacters)
     const match = entryPattern.exec(row)
     const previous = entries.at(-1)
 
@@ -117,8 +123,8 @@ function addYear({ month, day, secondOfDay }: Entry, localUntil: number): number
 function toLine(entry: Entry, atSeconds: number): LogLine {
   const line: LogLine = {
     atSeconds,
-    program: clean(entry.program, maxProgramCharacters),
-    text: clean(entry.message, maxTextCharacters),
+    program: sanitize(entry.program, maxProgramCharacters),
+    text: sanitize(entry.message, maxTextCharacters),
   }
   if (entry.pid !== undefined) line.pid = Number(entry.pid)
   if (entry.startsBoot) line.startsBoot = true
@@ -126,14 +132,14 @@ function toLine(entry: Entry, atSeconds: number): LogLine {
 }
 
 /** Invisible characters go first, since one inside the word `password` would keep its value from being found. */
-function clean(text: string, maxCharacters: number): string {
+function sanitize(text: string, maxCharacters: number): string {
   const visible = stripVTControlCharacters(text)
     .replace(/[\t\n\r\p{Zl}\p{Zp}]/gu, ' ')
     .replace(/[\p{Cc}\p{Cf}\p{Cs}\p{Noncharacter_Code_Point}]/gu, '')
   return cutText(redactLogLine(visible).trim(), maxCharacters)
 }
 
-/** It leaves no half of a character behind. */
+/** Shortens a text with an ellipsis, without splitting a surrogate pair. */
 export function cutText(text: string, maxCharacters: number): string {
   if (text.length <= maxCharacters) return text
 

@@ -1,5 +1,10 @@
-/** Finds the log of a boot that has ended. Proxmox's API cannot select a boot, so it is found by the time of the next one. */
-
+/**
+ * Finds the log of a boot that has ended. Proxmox's API selects lines only by time, not by boot.
+ *
+ * So the lines before the present boot are read and split at the journal's boot markers. Nothing tells how long the
+ * node was off, so the window grows from an hour to a day and then to 30 days, until it holds the end of the wanted
+ * boot.
+ */
 import type { CallOptions } from '../../../proxmox/http/call-options.ts'
 import type { Proxmox } from '../../../proxmox/port.ts'
 import type { LogLine } from './parse-log.ts'
@@ -24,9 +29,9 @@ const hourSeconds = 3600
 /** Nothing tells for how long the node was off. The node reads all of a window to count its lines, so a short one is tried first. */
 const windowsSeconds = [hourSeconds, 24 * hourSeconds, 30 * 24 * hourSeconds]
 /** A window must reach this far back from the last line of the boot. */
-const contextSeconds = 900
+const minContextSeconds = 900
 /** The first lines of a boot are dated by the hardware clock, which can be behind. */
-const bootSlackSeconds = 60
+const bootToleranceSeconds = 60
 
 export async function readBootTime(
   proxmox: Pick<Proxmox, 'hostStatus' | 'nodeTime'>,
@@ -58,7 +63,7 @@ export async function readEndedBoot(
     const lastLine = lines.at(-1)
     if (lastLine) result = { outcome: 'read', lines, isCut: log.isCut }
 
-    const hasContext = lastLine !== undefined && lastLine.atSeconds - sinceSeconds >= contextSeconds
+    const hasContext = lastLine !== undefined && lastLine.atSeconds - sinceSeconds >= minContextSeconds
     if (hasContext || log.isCut) break
   }
 
@@ -70,7 +75,9 @@ function chooseBoot(lines: readonly LogLine[], bootedAtSeconds: number, runningA
 
   const newestStart = boots.at(-1)?.[0]
   const isPresentBoot =
-    newestStart !== undefined && beginsBoot(newestStart) && newestStart.atSeconds >= bootedAtSeconds - bootSlackSeconds
+    newestStart !== undefined &&
+    beginsBoot(newestStart) &&
+    newestStart.atSeconds >= bootedAtSeconds - bootToleranceSeconds
   if (isPresentBoot) boots.pop()
 
   return boots.findLast(([first]) => first!.atSeconds <= runningAtSeconds) ?? boots[0] ?? []

@@ -1,6 +1,9 @@
 /**
- * Reads a time window of a node's system log. It uses `syslog` and not `journal`, which takes a window or a number of lines
- * but not both, so that its answer has no limit.
+ * Reads a time window of a node's system log. A node that is down and a missing privilege are outcomes, not errors.
+ *
+ * It uses Proxmox's `syslog` call and not `journal`, which takes a window or a number of lines but not both, so that
+ * its answer could have any size. `syslog` pages from the oldest line while the newest ones matter: for 5,000 lines and
+ * a limit of 2,000, the first request learns the total, and a second one starts at line 3,000.
  */
 import { BadReply, PveError, Unreachable } from '../../../proxmox/errors/errors.ts'
 import type { CallOptions } from '../../../proxmox/http/call-options.ts'
@@ -12,7 +15,7 @@ import { type LogLine, parseLog } from './parse-log.ts'
 type LogWindow = { sinceSeconds: number; untilSeconds?: number } | { lastSeconds: number }
 
 export type LogQuery = LogWindow & {
-  /** A systemd unit, such as `corosync`. The kernel is none. */
+  /** A systemd unit, such as `corosync`. The kernel is not a unit. */
   service?: string | undefined
   /** @default maxLogLines, which is also the limit */
   maxLines?: number
@@ -52,7 +55,7 @@ export const isProxmoxFailure = (error: unknown): boolean =>
 
 async function readWindow(proxmox: LogSource, node: string, query: LogQuery, options?: CallOptions): Promise<NodeLog> {
   const clock = await proxmox.nodeClock(node, options)
-  const { sinceSeconds, untilSeconds } = findEdges(query, clock.nowSeconds)
+  const { sinceSeconds, untilSeconds } = resolveWindow(query, clock.nowSeconds)
   // journalctl fails on a window that ends before it begins.
   if (sinceSeconds > untilSeconds) return { outcome: 'empty' }
 
@@ -77,7 +80,7 @@ async function readWindow(proxmox: LogSource, node: string, query: LogQuery, opt
   return lines.length === 0 && !isCut ? { outcome: 'empty' } : { outcome: 'read', lines, isCut }
 }
 
-function findEdges(window: LogWindow, nowSeconds: number): { sinceSeconds: number; untilSeconds: number } {
+function resolveWindow(window: LogWindow, nowSeconds: number): { sinceSeconds: number; untilSeconds: number } {
   if ('lastSeconds' in window) return { sinceSeconds: nowSeconds - window.lastSeconds, untilSeconds: nowSeconds }
 
   return {

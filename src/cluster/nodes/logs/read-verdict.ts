@@ -1,4 +1,13 @@
-/** Reads what a verdict needs from a node that is back and from two survivors, in a fixed number of requests. */
+/**
+ * Finds out why a node was away, once it is back. It reads the node's log and those of two other nodes, in a bounded
+ * number of requests, and lets judge.ts give the verdict.
+ *
+ * The first question is whether the node rebooted. If it booted after the cluster lost it, the end of the previous boot
+ * is judged. Otherwise it probably kept running while cut off, and its present log is read. But a loss can be noticed
+ * late, so a node that booted shortly before is checked for having had quorum (the cluster's majority) since.
+ *
+ * The absence is dated by another clock than the log, so its times are first shifted to the node's.
+ */
 import type { AuditTrail } from '../../../core/audit.ts'
 import type { CallOptions } from '../../../proxmox/http/call-options.ts'
 import type { ClusterMember, Proxmox } from '../../../proxmox/port.ts'
@@ -31,7 +40,7 @@ type DatedAbsence = Absence & { nowSeconds: number }
 
 type VerdictReading = { outcome: 'judged'; verdict: Verdict; boot: BootTime } | { outcome: 'no-answer' }
 
-interface Subject extends VerdictSources {
+interface VerdictContext extends VerdictSources {
   node: string
   boot: BootTime
 }
@@ -39,7 +48,7 @@ interface Subject extends VerdictSources {
 /** The cluster and the watcher notice a loss at most this late, unless the watcher was stopped. */
 const lateNoticeSeconds = 120
 /** A node can stay away for long before it is reset, and after that before it joins again. */
-const longestAbsenceSeconds = 86_400
+const maxAbsenceSeconds = 86_400
 /** Without its log, a node that booted this shortly before it was missed is not said to have kept running. */
 const recentBootSeconds = 1800
 /** A node whose hardware clock has lost its time boots with a date that is far off, until NTP sets it. */
@@ -53,9 +62,9 @@ export async function readVerdict(
 ): Promise<VerdictReading> {
   try {
     const boot = await readBootTime(sources.proxmox, node, sources.options)
-    const subject = { ...sources, node, boot }
+    const context = { ...sources, node, boot }
 
-    const verdict = absence ? await explainAbsence(subject, absence) : await explainReboot(subject)
+    const verdict = absence ? await explainAbsence(context, absence) : await explainReboot(context)
     return { outcome: 'judged', verdict, boot }
   } catch (error) {
     if (isProxmoxFailure(error)) return { outcome: 'no-answer' }
@@ -63,26 +72,26 @@ export async function readVerdict(
   }
 }
 
-async function explainAbsence(subject: Subject, dated: DatedAbsence): Promise<Verdict> {
-  const { proxmox, node, boot, options } = subject
+async function explainAbsence(context: VerdictContext, datedAbsence: DatedAbsence): Promise<Verdict> {
+  const { proxmox, node, boot, options } = context
 
-  const aheadSeconds = boot.nowSeconds - dated.nowSeconds
+  const aheadSeconds = boot.nowSeconds - datedAbsence.nowSeconds
   const isStarting = boot.nowSeconds - boot.bootedAtSeconds < unsetClock.forSeconds
-  if (isStarting && Math.abs(aheadSeconds) > unsetClock.offBySeconds) return describeUnread(subject)
+  if (isStarting && Math.abs(aheadSeconds) > unsetClock.offBySeconds) return describeUnread(context)
 
   // From here on all times are on the node's clock.
-  const lostAtSeconds = dated.lostAtSeconds + aheadSeconds
-  const backAtSeconds = dated.backAtSeconds + aheadSeconds
-  const absence = { of: dated.of, lostAtSeconds, backAtSeconds }
-  if (boot.bootedAtSeconds > lostAtSeconds) return explainReboot(subject, absence)
+  const lostAtSeconds = datedAbsence.lostAtSeconds + aheadSeconds
+  const backAtSeconds = datedAbsence.backAtSeconds + aheadSeconds
+  const absence = { of: datedAbsence.of, lostAtSeconds, backAtSeconds }
+  if (boot.bootedAtSeconds > lostAtSeconds) return explainReboot(context, absence)
 
   const sinceSeconds = Math.max(boot.bootedAtSeconds, lostAtSeconds - 2 * lateNoticeSeconds)
   const log = await readNodeLog(proxmox, node, { sinceSeconds, untilSeconds: backAtSeconds }, options)
-  if (log.outcome === 'no-answer') return describeUnread(subject)
+  if (log.outcome === 'no-answer') return describeUnread(context)
 
-  const withoutReboot = describeAbsence(subject, absence, log.outcome === 'read' ? log.lines : [])
+  const withoutReboot = describeAbsence(context, absence, log.outcome === 'read' ? log.lines : [])
   const showsOwnLoss = withoutReboot.evidence.some((line) => !kernelTrouble(line))
-  if (!showsOwnLoss && (await mayHaveBootedWhileAway(subject, absence))) return explainReboot(subject, absence)
+  if (!showsOwnLoss && (await mayHaveBootedWhileAway(context, absence))) return explainReboot(context, absence)
 
   if (log.outcome === 'no-privilege' && absence.of === 'node') withoutReboot.token = formatTokenId(proxmox.identity)
   return withoutReboot
@@ -92,11 +101,14 @@ async function explainAbsence(subject: Subject, dated: DatedAbsence): Promise<Ve
  * A loss can be noticed after the node has booted again, and minutes after that if Quorum itself ran on the node. Then its
  * present boot had not been in the cluster yet.
  */
-async function mayHaveBootedWhileAway({ proxmox, node, boot, options }: Subject, absence: Absence): Promise<boolean> {
+async function mayHaveBootedWhileAway(
+  { proxmox, node, boot, options }: VerdictContext,
+  absence: Absence,
+): Promise<boolean> {
   const sinceSeconds = boot.bootedAtSeconds
   const untilSeconds = absence.lostAtSeconds - lateNoticeSeconds
   if (untilSeconds <= sinceSeconds) return true
-  if (absence.of === 'cluster' || untilSeconds - sinceSeconds > longestAbsenceSeconds) return false
+  if (absence.of === 'cluster' || untilSeconds - sinceSeconds > maxAbsenceSeconds) return false
 
   const log = await readNodeLog(proxmox, node, { sinceSeconds, untilSeconds, service: 'corosync' }, options)
   if (log.outcome === 'empty') return true
@@ -104,33 +116,33 @@ async function mayHaveBootedWhileAway({ proxmox, node, boot, options }: Subject,
   return log.outcome === 'read' && !log.isCut && !log.lines.some(signs.quorumBack)
 }
 
-function describeUnread({ node, boot }: Subject): Verdict {
+function describeUnread({ node, boot }: VerdictContext): Verdict {
   return { node, bootedAtSeconds: boot.bootedAtSeconds, cause: 'unread', evidence: [] }
 }
 
-function describeAbsence({ node, boot }: Subject, absence: Absence, lines: readonly LogLine[]): Verdict {
+function describeAbsence({ node, boot }: VerdictContext, absence: Absence, lines: readonly LogLine[]): Verdict {
   const cause = absence.of === 'node' ? 'cut-off' : 'kept-running'
   return { node, bootedAtSeconds: boot.bootedAtSeconds, cause, ...judgeAbsence(node, lines) }
 }
 
-async function explainReboot(subject: Subject, absence?: Absence): Promise<Verdict> {
-  const { proxmox, node, members, options } = subject
-  const { bootedAtSeconds } = subject.boot
+async function explainReboot(context: VerdictContext, absence?: Absence): Promise<Verdict> {
+  const { proxmox, node, members, options } = context
+  const { bootedAtSeconds } = context.boot
 
   const log = await readEndedBoot(proxmox, node, { bootedAtSeconds, runningAtSeconds: absence?.lostAtSeconds }, options)
-  if (log.outcome === 'no-answer') return describeUnread(subject)
+  if (log.outcome === 'no-answer') return describeUnread(context)
   if (log.outcome === 'no-privilege') {
     return { node, bootedAtSeconds, cause: 'no-privilege', token: formatTokenId(proxmox.identity), evidence: [] }
   }
 
   const lines = log.outcome === 'read' ? log.lines : []
   const lastLineSeconds = lines.at(-1)?.atSeconds
-  if (absence?.of === 'node' && hasOutlived(lines, absence)) return describeAbsence(subject, absence, lines)
+  if (absence?.of === 'node' && hasReturnedInSameBoot(lines, absence)) return describeAbsence(context, absence, lines)
 
   // If the node has booted more than once, a later departure belongs to a later boot.
   const noticedBySeconds = absence && Math.max(absence.lostAtSeconds, lastLineSeconds ?? 0) + lateNoticeSeconds
   const window = {
-    sinceSeconds: (lastLineSeconds ?? bootedAtSeconds) - longestAbsenceSeconds,
+    sinceSeconds: (lastLineSeconds ?? bootedAtSeconds) - maxAbsenceSeconds,
     untilSeconds: Math.min(bootedAtSeconds, noticedBySeconds ?? bootedAtSeconds),
   }
   const survivors = await readSurvivorLogs(proxmox, { node, members }, window, options)
@@ -138,16 +150,16 @@ async function explainReboot(subject: Subject, absence?: Absence): Promise<Verdi
 
   const departure = findDeparture(survivors, nodeId)
   const finding = judgeEndedBoot({ node, lines, nextBootSeconds: bootedAtSeconds, departure })
-  return addPerson(subject, { ...finding, node, bootedAtSeconds })
+  return addPerson(context, { ...finding, node, bootedAtSeconds })
 }
 
 /** Whether an ended boot shows the node's return, so that the reboot came later and is not what the absence was. */
-function hasOutlived(lines: readonly LogLine[], { lostAtSeconds, backAtSeconds }: Absence): boolean {
+function hasReturnedInSameBoot(lines: readonly LogLine[], { lostAtSeconds, backAtSeconds }: Absence): boolean {
   const hasReturned = lines.some((line) => line.atSeconds > lostAtSeconds && signs.quorumBack(line))
   return hasReturned && lines.at(-1)!.atSeconds > backAtSeconds
 }
 
-async function addPerson({ proxmox, trail, node, boot }: Subject, verdict: Verdict): Promise<Verdict> {
+async function addPerson({ proxmox, trail, node, boot }: VerdictContext, verdict: Verdict): Promise<Verdict> {
   const { requester, requestedAtSeconds } = verdict
   const mayBeByQuorum = lacksRequester(verdict) || requester?.via === 'proxmox'
   if (requestedAtSeconds === undefined || !mayBeByQuorum) return verdict

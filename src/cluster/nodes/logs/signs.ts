@@ -1,6 +1,11 @@
 /**
- * The messages that tell why a node went down, as the programs' source has them for Proxmox VE 7 to 9. Each is matched from
- * the start of a line of its own program, so that a user name or a cron job that quotes one means nothing.
+ * The log messages ("signs") that tell why a node went down, as the programs' source has them for Proxmox VE 7 to 9.
+ *
+ * They come from four places: the watchdog with which high availability (HA) resets a node that has lost quorum;
+ * corosync, which connects the nodes and counts their votes; the kernel; and systemd, which logs an orderly shutdown.
+ *
+ * Each is matched from the start of a line of its own program, so that a user name or a cron job that quotes one means
+ * nothing. For example, `signs.nicHang(line)?.[1]` is the name of the network card if the kernel reports that it hangs.
  */
 import type { LogLine } from './parse-log.ts'
 
@@ -73,7 +78,7 @@ export const signs = {
     fromKernel(/^Kernel panic - not syncing: (?:Out of memory|System is deadlocked on memory)/),
   ),
   panic: fromKernel(/^Kernel panic - not syncing: /),
-  // A fault of the kernel or the hardware that a node can outlive. `traps: …` and `segfault at` are crashes of programs.
+  // A fault of the kernel or the hardware that a node can survive. `traps: …` and `segfault at` are crashes of programs.
   kernelFault: anyOf(
     fromKernel(/^(?:Oops\b|BUG: |kernel BUG at |general protection fault|Unable to handle kernel |PANIC\b)/),
     fromKernel(/^(?:invalid opcode|divide error|double fault|stack segment): \w+ \[#\d+\]/),

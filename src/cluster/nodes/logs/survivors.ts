@@ -1,5 +1,11 @@
-/** What other nodes logged when a node left. That dates its loss, and says little of the cause: a power cut looks the same. */
-
+/**
+ * Finds what the other nodes logged when a node left the cluster. A node's own log can end long before the node does,
+ * so theirs dates the loss.
+ *
+ * Corosync, which connects the nodes, logs each new membership with the ids of those that left. It adds "Failed to
+ * receive the leave message" if a node vanished without saying so. That tells an orderly shutdown from a sudden loss,
+ * but no more: a crash, a power cut and a pulled cable look the same.
+ */
 import type { CallOptions } from '../../../proxmox/http/call-options.ts'
 import type { ClusterMember } from '../../../proxmox/port.ts'
 import { cutText, type LogLine } from './parse-log.ts'
@@ -19,7 +25,7 @@ export interface Departure {
   evidence: Evidence[]
 }
 
-/** However large the cluster is. */
+/** Only this many nodes are asked, so that the number of requests does not grow with the cluster. */
 const maxSurvivors = 2
 /** The beginning of a message tells what happened. The rest can be a dump of registers, which fills a phone's screen. */
 const maxEvidenceCharacters = 140
@@ -59,16 +65,16 @@ function findDepartureIn(survivor: string, lines: readonly LogLine[], nodeId: nu
   const namesNode = (sign: Sign) => (line: LogLine) => sign(line)?.[1]?.split(' ').includes(String(nodeId)) === true
 
   const index = lines.findLastIndex(namesNode(signs.membersLeft))
-  const left = lines[index]
-  if (!left) return undefined
+  const leftLine = lines[index]
+  if (!leftLine) return undefined
 
   const laterLines = lines.slice(index + 1)
   if (laterLines.some(namesNode(signs.membersJoined))) return undefined
 
-  const isNear = ({ atSeconds }: LogLine) => Math.abs(atSeconds - left.atSeconds) <= membershipSeconds
+  const isNear = ({ atSeconds }: LogLine) => Math.abs(atSeconds - leftLine.atSeconds) <= membershipSeconds
   const linkDown = lines.slice(0, index).filter(isNear).findLast(namesNode(signs.linkDown))
-  const failed = laterLines.filter(isNear).find(namesNode(signs.membersFailed))
+  const failedLine = laterLines.filter(isNear).find(namesNode(signs.membersFailed))
 
-  const evidence = [linkDown, left, failed].flatMap((line) => (line ? toEvidence(survivor, line) : []))
-  return { atSeconds: left.atSeconds, manner: failed ? 'vanished' : 'announced', evidence }
+  const evidence = [linkDown, leftLine, failedLine].flatMap((line) => (line ? toEvidence(survivor, line) : []))
+  return { atSeconds: leftLine.atSeconds, manner: failedLine ? 'vanished' : 'announced', evidence }
 }

@@ -1,4 +1,8 @@
-/** What the logs say about why a node went down. Incidents store it as JSON, so fields keep their names. */
+/**
+ * The types of a verdict: what the logs say about why a node went down. Incidents store it as JSON, so the fields must
+ * keep their names. "Fencing" is the reset of a node by the watchdog of high availability (HA), usually after it has
+ * lost quorum.
+ */
 import type { Identity } from '../../../core/roles.ts'
 
 export type Cause =
@@ -15,7 +19,7 @@ export type Cause =
   | 'cut-off'
   /** It did not reboot during an outage of the whole cluster. */
   | 'kept-running'
-  // With the others the cause is unknown.
+  // The remaining values mean that the cause is unknown.
   | 'log-ends'
   | 'ambiguous'
   | 'no-log'

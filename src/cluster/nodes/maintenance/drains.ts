@@ -1,3 +1,4 @@
+/** Records which nodes are drained, that is, emptied for maintenance, and which guests are to return to them. */
 import { ClusterRecords } from '../../../engine/store/cluster-records.ts'
 import type { RecordCrypto } from '../../../engine/store/record-crypto.ts'
 import type { Redis } from '../../../engine/store/redis.ts'

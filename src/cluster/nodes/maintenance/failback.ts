@@ -1,4 +1,11 @@
-// With failback, HA migrates a guest back to its preferred node at once. So a drain disables it, and notes that in a comment.
+/**
+ * Reads and switches the failback of HA guests for a drain, which empties a node for maintenance.
+ *
+ * With failback, Proxmox's high availability (HA) migrates a guest back to its preferred node at once, which would undo
+ * the drain. So the drain disables it, and adds `[quorum: failback off while pve1 is drained]` to the HA comment in the
+ * same request. That mark tells the drain's change from an admin's own setting, so `node undrain` enables only what was
+ * disabled for it, and needs no record in Redis for that.
+ */
 import { z } from 'zod'
 import type { ProxmoxPort, ProxmoxWriterPort } from '../../../core/ports.ts'
 import type { HaSnapshot } from '../../guests/ha-state.ts'

@@ -1,4 +1,11 @@
-/** Guests of a dead node that HA manages but will never recover, and the steps that free them. */
+/**
+ * Finds the guests of a dead node that high availability (HA) manages but will never recover, and says how to free
+ * them.
+ *
+ * For example, HA freezes its guests when their node announces a reboot, and waits for that node for ever.
+ * `node rescue` can move a guest by hand, but only one that HA leaves alone. So the way out is to set its HA state to
+ * `ignored` first.
+ */
 import { UserError } from '../../../core/errors.ts'
 import { interpolate, type Language } from '../../../core/language.ts'
 import type { Field } from '../../../core/message.ts'
@@ -72,18 +79,18 @@ function findReason(snapshot: HaSnapshot, { sid, state: requested }: HaResource,
 }
 
 /** `ignored` keeps the guest's HA settings and rules. In the state `error`, Proxmox accepts only `disabled`. */
-const statesThatFree = (reason: Reason): string[] => (reason === 'error' ? ['disabled', 'ignored'] : ['ignored'])
+const listFreeingStates = (reason: Reason): string[] => (reason === 'error' ? ['disabled', 'ignored'] : ['ignored'])
 
 /** One field for each reason, with the commands for each guest. */
-export function describeHeldGuests(held: readonly HeldGuest[], node: string, language: Language): Field[] {
+export function describeHeldGuests(heldGuests: readonly HeldGuest[], node: string, language: Language): Field[] {
   const strings = texts[language]
   return reasons.flatMap((reason) => {
-    const guests = held.filter((heldGuest) => heldGuest.reason === reason).map(({ guest }) => guest)
+    const guests = heldGuests.filter((heldGuest) => heldGuest.reason === reason).map(({ guest }) => guest)
     if (guests.length === 0) return []
 
     const lines = [interpolate(strings[reason].why, { node })]
     for (const guest of guests.slice(0, maxListedCount)) {
-      const commands = statesThatFree(reason).map((state) => `\`ha set ${guest.vmid} state:${state}\``)
+      const commands = listFreeingStates(reason).map((state) => `\`ha set ${guest.vmid} state:${state}\``)
       lines.push(`${guestTitle(guest)}: ${commands.join(' → ')}`)
     }
     if (guests.length > maxListedCount) lines.push(interpolate(strings.more, { count: guests.length - maxListedCount }))
@@ -93,12 +100,12 @@ export function describeHeldGuests(held: readonly HeldGuest[], node: string, lan
 }
 
 /** @throws UserError `rescue-held-by-ha`, with the first step for the first guest, if there is one */
-export function refuseHeldGuests(held: readonly HeldGuest[], node: string): void {
-  const [first] = held
+export function refuseHeldGuests(heldGuests: readonly HeldGuest[], node: string): void {
+  const [first] = heldGuests
   if (!first) return
 
-  const listed = held.slice(0, maxListedCount).map(({ guest }) => guestTitle(guest))
-  if (held.length > maxListedCount) listed.push('…')
-  const [state] = statesThatFree(first.reason)
-  throw new UserError('rescue-held-by-ha', { node, guests: listed.join(', '), guest: first.guest.vmid, state })
+  const listedTitles = heldGuests.slice(0, maxListedCount).map(({ guest }) => guestTitle(guest))
+  if (heldGuests.length > maxListedCount) listedTitles.push('…')
+  const [state] = listFreeingStates(first.reason)
+  throw new UserError('rescue-held-by-ha', { node, guests: listedTitles.join(', '), guest: first.guest.vmid, state })
 }

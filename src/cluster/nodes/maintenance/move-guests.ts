@@ -1,3 +1,14 @@
+/**
+ * The job steps that migrate a list of guests, for example off a node that is drained for maintenance, and the texts
+ * that describe such moves.
+ *
+ * A guest under high availability (HA) is moved by the HA manager. Proxmox only queues that request and gives no task,
+ * so the job watches the HA status: first for the move to begin, since the manager may drop it silently, and then for
+ * its end.
+ *
+ * Each guest has its own stored steps. After a crash the job passes over the finished ones, and for the current guest
+ * finds its migration task, or sees that HA has the request, instead of sending it again.
+ */
 import { UserError } from '../../../core/errors.ts'
 import { interpolate } from '../../../core/language.ts'
 import type { Field } from '../../../core/message.ts'
@@ -10,6 +21,7 @@ import { migrateGuest, migrationLine } from '../../ha/migration.ts'
 import { readHaPlace } from '../../ha/place.ts'
 import type { MoveFromNode, PlannedMove } from '../../ha/planned-move.ts'
 
+const pollIntervalMs = 1000
 const startTimeoutMs = 60_000
 export const moveTimeoutMs = 6 * 3600_000
 
@@ -24,8 +36,8 @@ type MoveContext = Omit<
  */
 export async function moveGuests(context: MoveContext, moves: readonly MoveFromNode[]): Promise<Map<string, string>> {
   const failures = new Map<string, string>()
-  for (const [i, move] of moves.entries()) {
-    const iteration = i + 1
+  for (const [index, move] of moves.entries()) {
+    const iteration = index + 1
     const guest = { node: move.source, kind: kindOfSid(move.sid), vmid: vmidOfSid(move.sid) }
     const readNode = async (): Promise<string> =>
       (await context.proxmox.resources()).guests.find(({ vmid }) => vmid === guest.vmid)?.node ?? ''
@@ -48,8 +60,8 @@ export async function moveGuests(context: MoveContext, moves: readonly MoveFromN
 }
 
 /** A warning for each guest that ran before its migration and is down or unknown after it. */
-export function warnOfMovedGuests(context: MoveContext, moved: readonly PlannedMove[]): Promise<string[]> {
-  const guests = moved.filter(({ running }) => running).map(({ sid, name }) => ({ name, vmid: vmidOfSid(sid) }))
+export function warnOfMovedGuests(context: MoveContext, moves: readonly PlannedMove[]): Promise<string[]> {
+  const guests = moves.filter(({ running }) => running).map(({ sid, name }) => ({ name, vmid: vmidOfSid(sid) }))
   return warnUnlessWorking(context, guests)
 }
 
@@ -84,10 +96,10 @@ async function migrateByHa(
   }
 
   const waitForMove = async (): Promise<string | undefined> => {
-    if (!(await pollUntil(hasStarted, { intervalMs: 1000, timeoutMs: startTimeoutMs }))) return texts.dropped
-    const end = await pollUntil(findFinalPlace, { intervalMs: 1000, timeoutMs: moveTimeoutMs })
-    if (!end) return texts.slow
-    return end.node === target ? undefined : interpolate(texts.failed, { guest: vmidOfSid(sid) })
+    if (!(await pollUntil(hasStarted, { intervalMs: pollIntervalMs, timeoutMs: startTimeoutMs }))) return texts.dropped
+    const finalPlace = await pollUntil(findFinalPlace, { intervalMs: pollIntervalMs, timeoutMs: moveTimeoutMs })
+    if (!finalPlace) return texts.slow
+    return finalPlace.node === target ? undefined : interpolate(texts.failed, { guest: vmidOfSid(sid) })
   }
   return runStep('moved', waitForMove, iteration)
 }

@@ -1,3 +1,10 @@
+/**
+ * The safety checks for commands that treat a node as dead, such as moving its guests to another node by hand.
+ *
+ * The cluster calls a node offline as soon as it cannot reach it. If that node is only cut off and still runs a guest,
+ * a second copy of the guest would write to the same disk. So two more witnesses are asked: whether the node's API
+ * answers Quorum directly, and whether its BMC (the management controller of a server) reports that it has power.
+ */
 import { UserError } from '../../../core/errors.ts'
 import { type Bilingual, interpolate, type Language } from '../../../core/language.ts'
 import type { Guest, Proxmox } from '../../../proxmox/port.ts'
@@ -66,8 +73,8 @@ export async function refuseIfPowered(devices: PowerReader, nodes: readonly stri
 
 /** The guests and templates of a failed node that HA does not manage, or is told to ignore. */
 export function findStrandedGuests({ guests, managed }: HaSnapshot, node: string): Guest[] {
-  const recovered = managed.filter(({ state }) => state !== 'ignored').map(({ sid }) => sid)
-  return guests.filter((guest) => guest.node === node && !recovered.includes(sidOf(guest)))
+  const managedSids = managed.filter(({ state }) => state !== 'ignored').map(({ sid }) => sid)
+  return guests.filter((guest) => guest.node === node && !managedSids.includes(sidOf(guest)))
 }
 
 /** The line that gives a guest to another node, as "Recovering/Moving Guests from Failed Nodes" in Proxmox's manual has it. */

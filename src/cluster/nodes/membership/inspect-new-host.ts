@@ -1,3 +1,11 @@
+/**
+ * Checks a host that somebody wants to join to the cluster by typing its address, such as `10.0.0.4`.
+ *
+ * A typed address could make the bot probe any machine in its network. So the order of the checks matters: the caller's
+ * role comes first, then everything that the cluster alone can refuse, and only then a TLS handshake to read the host's
+ * certificate. No login is tried. The address and fingerprint go into the plan, so the job later talks only to the host
+ * that was confirmed.
+ */
 import type { CommandStrings, PlanContext } from '../../../core/command.ts'
 import { UserError } from '../../../core/errors.ts'
 import { endpointOrigin } from '../../../proxmox/http/endpoints.ts'
@@ -74,9 +82,9 @@ function refuseToConnect({ caller, cluster, channel, path, services }: Context, 
   }
 
   // Every student is the admin of a simulated cluster.
-  const listed = services.hosts.map(({ endpoint }) => endpointOrigin(endpoint))
-  if (services.isSimulated && !listed.includes(origin)) {
-    throw new UserError('join-not-simulated', { addresses: listed.map(formatAddress).join(', ') })
+  const configuredOrigins = services.hosts.map(({ endpoint }) => endpointOrigin(endpoint))
+  if (services.isSimulated && !configuredOrigins.includes(origin)) {
+    throw new UserError('join-not-simulated', { addresses: configuredOrigins.map(formatAddress).join(', ') })
   }
 }
 

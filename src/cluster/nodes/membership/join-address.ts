@@ -1,4 +1,11 @@
-/** Checks the address of a host that somebody named in the chat, and reads its certificate. Nothing is sent to that host. */
+/**
+ * Checks the address of a host that somebody named in the chat, and reads its certificate. Nothing but a TLS handshake
+ * is sent.
+ *
+ * The join will later send root's password to this host. A new Proxmox host has a self-signed certificate, so no
+ * authority can vouch for it. Instead the plan fixes one IP address and one fingerprint, which a person confirms.
+ * Addresses that lead to Quorum's own machine or to a cloud's metadata service are refused.
+ */
 import { lookup } from 'node:dns/promises'
 import { BlockList, isIP } from 'node:net'
 import { z } from 'zod'
@@ -62,7 +69,7 @@ export async function resolveAddress(endpoint: string, clusterUrl: string): Prom
   // Sorted, because the plan must be the same when it is confirmed and approved.
   const [resolved] = addresses.toSorted((a, b) => a.family - b.family || a.address.localeCompare(b.address))
   if (!resolved) throw new UserError('join-unknown-name', { address })
-  if (!mayHaveNode(resolved.address, hostOf(new URL(clusterUrl))))
+  if (!isPlausibleNodeAddress(resolved.address, hostOf(new URL(clusterUrl))))
     throw new UserError('join-local-address', { address })
 
   const port = endpoint.slice(endpoint.lastIndexOf(':'))
@@ -70,7 +77,7 @@ export async function resolveAddress(endpoint: string, clusterUrl: string): Prom
 }
 
 /** Loopback and link-local addresses lead to Quorum's own machine and to its cloud provider, unless the cluster is there too. */
-function mayHaveNode(ip: string, clusterHost: string): boolean {
+function isPlausibleNodeAddress(ip: string, clusterHost: string): boolean {
   if (nonHostAddresses.check(ip, isIP(ip) === 6 ? 'ipv6' : 'ipv4')) return false
   if (isLoopback(ip)) return isLoopback(clusterHost)
   return !isLinkLocal(ip) || isLinkLocal(clusterHost)

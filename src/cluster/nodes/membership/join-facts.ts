@@ -1,3 +1,11 @@
+/**
+ * Reads what is needed to let a host join a cluster: the facts of both sides, which join-rules.ts compares, and whether
+ * the host is a member yet.
+ *
+ * Membership is kept by corosync, which connects the nodes over one or more networks ("links") and counts their votes.
+ * A join has stages: the host is first `listed` in corosync's configuration, and is a member only once it is online
+ * with a vote.
+ */
 import { UserError } from '../../../core/errors.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import type { ProxmoxPort } from '../../../core/ports.ts'
@@ -101,9 +109,13 @@ export async function readTargetCluster(proxmox: ProxmoxPort, options: Options =
 export async function readJoiningHost(host: ProxmoxPort): Promise<JoiningHost> {
   const { cluster, members } = await host.clusterStatus()
   const name = members.find(({ local }) => local)?.name ?? members[0]?.name ?? ''
-  const [facts, { guests }, hosts] = await Promise.all([readHost(host, name), host.resources(), host.hostsFile(name)])
+  const [facts, { guests }, hostsFile] = await Promise.all([
+    readHost(host, name),
+    host.resources(),
+    host.hostsFile(name),
+  ])
 
-  const joiningHost: JoiningHost = { ...facts, name, guests: guests.length, hosts }
+  const joiningHost: JoiningHost = { ...facts, name, guests: guests.length, hosts: hostsFile }
   if (cluster) joiningHost.cluster = cluster.name
   return joiningHost
 }

@@ -1,4 +1,13 @@
-// Decides whether a host can join a cluster, and with which addresses. A link is one of corosync's networks between the nodes.
+/**
+ * Decides whether a host can join a cluster and with which addresses, and explains a join that has failed. It sends
+ * nothing.
+ *
+ * A join replaces the host's whole Proxmox configuration with the cluster's. So the host may have no guests, and loses
+ * its own users, tokens and storages. It also needs an address on each "link", one of the networks over which corosync
+ * connects the nodes: if link0 of the cluster is 10.0.0.0/24, the host's address in that network is chosen.
+ *
+ * A join that fails halfway needs repairs by hand, which is why these checks come first.
+ */
 import { UserError } from '../../../core/errors.ts'
 import type { Values } from '../../../core/language.ts'
 import { isInNetwork } from '../../hosts/ipv4.ts'
@@ -209,7 +218,7 @@ export function findJoinReasons(log: readonly string[]): string[] {
 /** Finds the error code for a failed join. `messages`: the error of the Proxmox task, and the reasons in its log. */
 export function explainJoinFailure(messages: readonly string[]): { code: string; values: Values } {
   for (const [pattern, code] of joinFailures) {
-    const match = messages.map((message) => pattern.exec(message)).find((found) => found !== null)
+    const match = messages.map((message) => pattern.exec(message)).find((candidate) => candidate !== null)
     if (match) return { code, values: { address: match.groups?.address, link: match.groups?.link ?? 'link0' } }
   }
   return { code: 'join-failed', values: {} }

@@ -1,4 +1,14 @@
-// The second half of a join: waits until the new node has a vote and a certificate, and repairs a missing certificate.
+/**
+ * The second half of joining a host to a cluster: waits until the new node has a vote and a certificate, and repairs a
+ * missing certificate.
+ *
+ * The join cannot be followed like other Proxmox tasks. It runs on the host, and replaces that host's logins and
+ * certificate and restarts its API while it does. So success is read from the other members, and the task only explains
+ * a failure.
+ *
+ * The waits only read, so a crash repeats them harmlessly. The one write, the restart of pveproxy (the node's API
+ * server), is skipped if the node answers by then.
+ */
 import { UserError } from '../../../core/errors.ts'
 import { hasSucceeded } from '../../../core/evidence/task-exit.ts'
 import { bestEffort, describeReason, observe } from '../../../core/observed.ts'
@@ -10,6 +20,8 @@ import type { JoinContext, JoinNames, JoinTask } from './start-join.ts'
 
 /** On real hardware it takes 8 to 14 s until the members see the vote of a new node. */
 const voteTimeoutMs = 180_000
+const pollIntervalMs = 1000
+const logTimeoutMs = 2500
 /** After the vote Proxmox creates the node's certificate and restarts its API. */
 export const completeTimeoutMs = 60_000
 
@@ -36,7 +48,7 @@ export async function waitForVote(context: JoinContext, names: JoinNames, task: 
     return undefined
   }
 
-  const membership = await pollUntil(checkVote, { intervalMs: 1000, timeoutMs: voteTimeoutMs })
+  const membership = await pollUntil(checkVote, { intervalMs: pollIntervalMs, timeoutMs: voteTimeoutMs })
   if (membership) return membership
 
   throw new UserError('join-no-vote', { ...names, seconds: voteTimeoutMs / 1000 }, { raw: unreadReason })
@@ -49,7 +61,7 @@ async function saveLog(
   savedLines: readonly string[],
 ): Promise<readonly string[]> {
   const log = await bestEffort(
-    client.taskLog(upid, { start: 0, limit: 0 }, { timeoutMs: 2500 }),
+    client.taskLog(upid, { start: 0, limit: 0 }, { timeoutMs: logTimeoutMs }),
     'the log only adds detail',
   )
   if (!log || log.lines.length === savedLines.length) return savedLines
@@ -105,7 +117,7 @@ export async function waitUntilComplete(
     return node.answers && node.shown ? true : undefined
   }
 
-  await context.pollUntil(checkComplete, { intervalMs: 1000, timeoutMs })
+  await context.pollUntil(checkComplete, { intervalMs: pollIntervalMs, timeoutMs })
   return node
 }
 

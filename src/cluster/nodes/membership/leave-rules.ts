@@ -1,3 +1,10 @@
+/**
+ * Checks that a node can be removed from its cluster for good. It only reads.
+ *
+ * The node must be offline, and two members must say so. The remaining nodes must keep quorum, a majority of their
+ * votes. And nothing may still depend on the node: guests, rules of high availability (HA), Ceph, or replication jobs
+ * that the caller has not agreed to delete. A cluster with a QDevice, an outside voter, is refused.
+ */
 import { UserError } from '../../../core/errors.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import type { ProxmoxPort } from '../../../core/ports.ts'

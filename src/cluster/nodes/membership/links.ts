@@ -1,4 +1,7 @@
-/** The corosync links of a new cluster and of a joining host. A link has the same number on every node. */
+/**
+ * Helpers for corosync links: the up to eight networks over which the nodes of a cluster exchange heartbeats and votes.
+ * A link has the same number on every node, and each node has its own address on it, such as `link0: 10.0.0.1`.
+ */
 import { UserError } from '../../../core/errors.ts'
 import { shellOptions } from '../../../core/shell.ts'
 

@@ -1,3 +1,11 @@
+/**
+ * Lets a worker process find out which chat groups a person is in. "Membership" here is that of Slack or Discord, not
+ * of a cluster.
+ *
+ * Roles can be granted to chat groups, and a worker checks the requester's role again before it runs a job. But only
+ * the bot process has the chat tokens. So the worker asks through a queue in Redis and the bot answers; both ends are
+ * in this file.
+ */
 import type { Identity, Membership } from '../../../core/roles.ts'
 import {
   answerQuestions,

@@ -1,3 +1,10 @@
+/**
+ * Root access for the join of a host that is not in quorum.yaml, but was named by its address in the chat.
+ *
+ * Such a host could claim any name. So it never gets a stored password, only one that a person has entered for this
+ * job, and the connection trusts only the certificate that was confirmed in the plan. The join itself replaces that
+ * certificate, so the one that the cluster reports for the new member is trusted too.
+ */
 import type { Secret } from '../../../core/secret.ts'
 import { createProxmoxRoot } from '../../../proxmox/client.ts'
 import { inspectCertificate } from '../../../proxmox/http/certificate.ts'
@@ -8,8 +15,8 @@ import type { NewHost } from './join-address.ts'
 const connectTimeoutMs = 3000
 
 /**
- * Gives access as root@pam for the join of a host that was named in the chat. It cannot read the configuration, so it knows no
- * stored password, whichever name the host reports. A `place` to log in to is the new host if it has no `cluster`.
+ * Gives access as root@pam for the join of a host that was named in the chat.
+ * A `place` to log in to is the new host if it has no `cluster`.
  * @param known the host's node name once it was checked, and its password if somebody has entered it since this process started
  */
 export function openNewHostAccess(

@@ -1,3 +1,13 @@
+/**
+ * The first half of joining a host to a cluster: logs in, checks the host, and starts Proxmox's join task on it.
+ *
+ * The host does the joining. It is told the address and certificate fingerprint of one member and that member's root
+ * password, so the job needs two root logins. It then enters the configuration of corosync, which connects the nodes.
+ *
+ * Passwords are never stored, so after a crash the logins are repeated, while the checks return their stored results.
+ * If corosync lists the host by then, nothing is sent. Otherwise the job looks for its task on the host before starting
+ * one.
+ */
 import { UserError } from '../../../core/errors.ts'
 import { membershipChanges, membershipTimeoutMs } from '../../../core/expected.ts'
 import { bestEffort } from '../../../core/observed.ts'

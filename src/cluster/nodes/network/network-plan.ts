@@ -1,3 +1,13 @@
+/**
+ * Plans the change of a bridge, bond or VLAN on one node, and refuses what could cut the node off.
+ *
+ * A network change cannot be undone from the chat once the node is unreachable. So an interface that carries the node's
+ * management address or a link of corosync (the cluster's heartbeat) may be changed only if somebody is at the console.
+ * That includes the layers below: if vmbr0 has the address and runs on bond0, then bond0 and its cards count too.
+ *
+ * Proxmox saves changes as pending and applies all of them in one reload, so a node that has pending changes is
+ * refused.
+ */
 import { UserError } from '../../../core/errors.ts'
 import type { ProxmoxPort } from '../../../core/ports.ts'
 import { quoteForShell, shellOptions } from '../../../core/shell.ts'
@@ -40,8 +50,8 @@ export function planInterface(network: NodeNetwork, request: InterfaceRequest, a
   refuseUnknownInterfaces(network, request)
   const type = resolveType(node, request, current)
 
-  const senders = interfacesCarrying(interfaces, addresses)
-  const criticalNames = [iface, ...ports].filter((name) => senders.has(name))
+  const carryingInterfaces = interfacesCarrying(interfaces, addresses)
+  const criticalNames = [iface, ...ports].filter((name) => carryingInterfaces.has(name))
   const isCritical = criticalNames.length > 0
   if (isCritical && !isAtConsole) {
     throw new UserError('network-carries', { node, iface, carries: criticalNames.join(', ') })

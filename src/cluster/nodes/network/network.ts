@@ -1,3 +1,11 @@
+/**
+ * Describes, compares and converts the settings of a node's network interface, for the plan and the job of
+ * `node network`.
+ *
+ * One setting has three names: ours (`ports`), that of Proxmox's API (`bridge_ports`) and that of
+ * /etc/network/interfaces (`bridge-ports`). Interfaces are compared by their description, such as
+ * `bridge, bridge-ports eno1, mtu 9000`, so the text that a person confirms is also what the job checks.
+ */
 import { z } from 'zod'
 import type { HostInterface } from '../../../proxmox/replies/network.ts'
 import { present } from '../../../proxmox/replies/parse.ts'
@@ -26,7 +34,7 @@ export function isChangeable(type: string): type is InterfaceChange['type'] {
 }
 
 /** Each setting with its parameter in the Proxmox API and its option in /etc/network/interfaces. */
-const settings = [
+const settingNames = [
   { key: 'ports', parameter: 'bridge_ports', option: 'bridge-ports' },
   { key: 'slaves', parameter: 'slaves', option: 'bond-slaves' },
   { key: 'bondMode', parameter: 'bond_mode', option: 'bond-mode' },
@@ -48,7 +56,7 @@ export function describeInterface(current: HostInterface | undefined): string {
   if (!current) return noInterface
 
   const parts: string[] = [current.type]
-  for (const { key, option } of settings) {
+  for (const { key, option } of settingNames) {
     const text = formatValue(current[key])
     if (text !== '') parts.push(`${option} ${text}`)
   }
@@ -78,7 +86,7 @@ export function toApiParams(current: HostInterface | undefined, change: Interfac
   const values: Partial<HostInterface> = { ...addresses, ...present(change) }
 
   const params: { type: InterfaceChange['type'] } & Record<string, string | number | boolean> = { type: change.type }
-  for (const { key, parameter } of settings) {
+  for (const { key, parameter } of settingNames) {
     const value = values[key]
     if (value !== undefined) params[parameter] = Array.isArray(value) ? value.join(' ') : value
   }
