@@ -1,3 +1,10 @@
+/**
+ * Works out which person somebody means in a command such as `team add @ana operator`.
+ *
+ * People are named by a mention (`<@U123>` in Slack, `<@123>` in Discord), by an identity such as `web:ana`, or by a
+ * plain name. One person can have accounts on several platforms. The answer decides who gets a role, so only whole
+ * names match, and a name that fits several accounts is refused instead of guessed.
+ */
 import { identity, name as personName } from '../../config/people-kinds.ts'
 import { UserError } from '../../core/errors.ts'
 import type { Target } from '../../core/message.ts'
@@ -20,6 +27,9 @@ export interface Colleague {
   label?: string | undefined
 }
 
+const maxShownInputLength = 80
+const maxSuggestedNameLength = 50
+
 type Directory = Pick<Services, 'access' | 'searchAccounts'>
 
 const slackMention = /^<@([UW][A-Z0-9]+)(?:\|([^<>]*))?>$/
@@ -33,10 +43,10 @@ const groupMention = /^(?:<@&|<!|@(?:everyone|here|channel)$|(?:slack|discord|we
  */
 export async function findColleague(typed: string, channel: Target, directory: Directory): Promise<Colleague> {
   const { access } = directory
-  const given = typed.slice(0, 80)
-  if (groupMention.test(typed)) throw new UserError('is-a-group', { given })
+  const shownInput = typed.slice(0, maxShownInputLength)
+  if (groupMention.test(typed)) throw new UserError('is-a-group', { given: shownInput })
 
-  const mentioned = readAccount(typed)
+  const mentioned = parseAccount(typed)
   if (mentioned) return { ...mentioned, person: access.person(mentioned.account) }
 
   const name = typed.replace(/^@/, '')
@@ -52,13 +62,14 @@ export async function findColleague(typed: string, channel: Target, directory: D
   if (teamMatch && !isMention) return teamMatch
 
   const [account, ...others] = await findAccountsNamed(name, platform, directory)
-  if (others.length > 0) throw new UserError('ambiguous-person', { given, accounts: [account, ...others].join(', ') })
+  if (others.length > 0)
+    throw new UserError('ambiguous-person', { given: shownInput, accounts: [account, ...others].join(', ') })
   if (account) return { account, person: access.person(account), label: name }
   if (teamMatch) return teamMatch
-  throw new UserError('unknown-person', { given })
+  throw new UserError('unknown-person', { given: shownInput })
 }
 
-function readAccount(typed: string): Omit<Colleague, 'person'> | undefined {
+function parseAccount(typed: string): Omit<Colleague, 'person'> | undefined {
   const slack = slackMention.exec(typed)
   if (slack) return { account: `slack:${slack[1]}`, label: slack[2] }
 
@@ -90,7 +101,7 @@ export async function suggestName({ account, label }: Colleague, { searchAccount
 
   const words = displayName
     ?.normalize('NFC')
-    .slice(0, 50)
+    .slice(0, maxSuggestedNameLength)
     .match(/[\p{L}\p{N}]+(?:[_-][\p{L}\p{N}]+)*/gu)
   return words?.join('.') ?? account
 }

@@ -1,3 +1,13 @@
+/**
+ * Models Proxmox's access control, so that a plan can show what granting or revoking a role would really change.
+ *
+ * A role is a set of privileges. An entry of the access control list (ACL) gives a role to a user, group or token on a
+ * path such as `/vms/100`, and with `propagate` also on the paths below. Entries do not add up: the most specific ones
+ * replace the rest. For example, giving PVEAuditor on `/vms/100` to somebody who is PVEVMAdmin on `/` takes away their
+ * right to start that VM.
+ *
+ * Nothing here changes the cluster. The effect is computed on a copy of the list.
+ */
 import { closestMatches } from '../../core/closest-matches.ts'
 import { UserError } from '../../core/errors.ts'
 import type { ProxmoxAccessPort } from '../../core/ports.ts'
@@ -20,6 +30,8 @@ export interface Subject {
   /** `user@realm`, `user@realm!token`, or a group. */
   who: string
 }
+
+const maxSuggestionCount = 8
 
 type Group = Awaited<ReturnType<Proxmox['accessGroups']>>[number]
 
@@ -45,20 +57,20 @@ export async function readAccess(proxmox: Proxmox, signal: AbortSignal): Promise
  * The user (`ana@pve`), token (`ana@pve!x`) or group (`helpdesk`) with this name.
  * @throws UserError `access-who`
  */
-export function findSubject(given: string, { users, groups }: Pick<AccessFacts, 'users' | 'groups'>): Subject {
-  const who = given.trim()
+export function findSubject(input: string, { users, groups }: Pick<AccessFacts, 'users' | 'groups'>): Subject {
+  const who = input.trim()
   const type = inferSubjectType(who)
-  const known = {
+  const namesByType = {
     user: users.map(({ id }) => id),
     token: users.flatMap(({ id, tokens }) => tokens.map((token) => `${id}!${token}`)),
     group: groups.map(({ group }) => group),
   }
-  if (known[type].includes(who)) return { type, who }
+  if (namesByType[type].includes(who)) return { type, who }
 
-  const allNames = [...known.user, ...known.group, ...known.token]
+  const allNames = [...namesByType.user, ...namesByType.group, ...namesByType.token]
   const similarNames = closestMatches(who, allNames)
   const suggestions = similarNames.length > 0 ? similarNames : allNames
-  throw new UserError('access-who', { given: who, near: suggestions.slice(0, 8).join(', ') })
+  throw new UserError('access-who', { given: who, near: suggestions.slice(0, maxSuggestionCount).join(', ') })
 }
 
 function inferSubjectType(name: string): Subject['type'] {
@@ -81,18 +93,18 @@ const validPaths = [
  * The path of Proxmox's access control that was typed; `vm:100` and `pool/web` are accepted too.
  * @throws UserError `access-path`
  */
-export function accessPath(given: string): string {
-  const guest = /^(?:vm|ct):(\d+)$/i.exec(given.trim())?.[1]
-  const path = guest === undefined ? `/${given.trim()}`.replace(/\/+/g, '/').replace(/(?<=.)\/$/, '') : `/vms/${guest}`
+export function accessPath(input: string): string {
+  const guest = /^(?:vm|ct):(\d+)$/i.exec(input.trim())?.[1]
+  const path = guest === undefined ? `/${input.trim()}`.replace(/\/+/g, '/').replace(/(?<=.)\/$/, '') : `/vms/${guest}`
   if (validPaths.some((pattern) => pattern.test(path))) return path
-  throw new UserError('access-path', { given })
+  throw new UserError('access-path', { given: input })
 }
 
 /** @throws UserError `access-role` */
-export function findRole(given: string, roles: readonly AccessRole[]): AccessRole {
-  const role = roles.find(({ name }) => name.toLowerCase() === given.trim().toLowerCase())
+export function findRole(input: string, roles: readonly AccessRole[]): AccessRole {
+  const role = roles.find(({ name }) => name.toLowerCase() === input.trim().toLowerCase())
   if (role) return role
-  throw new UserError('access-role', { given, roles: roles.map(({ name }) => name).join(', ') })
+  throw new UserError('access-role', { given: input, roles: roles.map(({ name }) => name).join(', ') })
 }
 
 /** A role that somebody has on a path. */
@@ -113,7 +125,7 @@ export function rolesOn({ acl, groups }: Pick<AccessFacts, 'acl' | 'groups'>, su
   const groupNames = userGroups.map(({ group }) => group)
 
   let roles: HeldRole[] = []
-  for (const prefix of prefixes(path)) {
+  for (const prefix of listPathPrefixes(path)) {
     const entries = acl.filter((entry) => entry.path === prefix && (prefix === path || entry.propagate))
     const directEntries = entries.filter(({ type, who }) => type === subject.type && who === subject.who)
     const groupEntries = entries.filter(({ type, who }) => type === 'group' && groupNames.includes(who))
@@ -127,7 +139,7 @@ export function rolesOn({ acl, groups }: Pick<AccessFacts, 'acl' | 'groups'>, su
   return roles
 }
 
-function prefixes(path: string): string[] {
+function listPathPrefixes(path: string): string[] {
   const parts = path.split('/').filter((part) => part !== '')
   return ['/', ...parts.map((_, i) => `/${parts.slice(0, i + 1).join('/')}`)]
 }
@@ -139,7 +151,7 @@ export interface EntryChange extends Subject {
   remove: boolean
 }
 
-const isFor =
+const matchesPathAndSubject =
   ({ path, type, who }: EntryChange) =>
   (entry: AclEntry): boolean =>
     entry.path === path && entry.type === type && entry.who === who
@@ -147,30 +159,30 @@ const isFor =
 /** The access control list with the change made. */
 function applyChange(acl: readonly AclEntry[], change: EntryChange): AclEntry[] {
   const { path, type, who, roles, propagate, remove } = change
-  const others = acl.filter((entry) => !(isFor(change)(entry) && roles.includes(entry.role)))
+  const others = acl.filter((entry) => !(matchesPathAndSubject(change)(entry) && roles.includes(entry.role)))
   return remove ? others : [...others, ...roles.map((role) => ({ path, type, who, role, propagate }))]
 }
 
 /** Whether the access control list already contains the change. */
 export function isApplied(acl: readonly AclEntry[], change: EntryChange): boolean {
   const { roles, propagate, remove } = change
-  const own = acl.filter(isFor(change))
-  if (remove) return !own.some(({ role }) => roles.includes(role))
-  return roles.every((role) => own.some((entry) => entry.role === role && entry.propagate === propagate))
+  const subjectEntries = acl.filter(matchesPathAndSubject(change))
+  if (remove) return !subjectEntries.some(({ role }) => roles.includes(role))
+  return roles.every((role) => subjectEntries.some((entry) => entry.role === role && entry.propagate === propagate))
 }
 
 /** The privileges of these roles together. */
 export const privilegesOf = (heldRoles: readonly HeldRole[], roles: readonly AccessRole[]): Set<string> => {
-  const held = heldRoles.map(({ role }) => role)
+  const heldNames = heldRoles.map(({ role }) => role)
   // NoAccess overrides all other roles.
-  if (held.includes('NoAccess')) return new Set()
-  return new Set(roles.filter(({ name }) => held.includes(name)).flatMap(({ privileges }) => privileges))
+  if (heldNames.includes('NoAccess')) return new Set()
+  return new Set(roles.filter(({ name }) => heldNames.includes(name)).flatMap(({ privileges }) => privileges))
 }
 
 /** Whether this is a token of Quorum, its user, or a group of that user: a change then affects Quorum itself. */
-export function isOurs({ type, who }: Subject, own: readonly string[], groups: readonly Group[]): boolean {
-  const users = own.map((token) => token.split('!')[0]!)
-  if (type === 'token') return own.includes(who)
+export function isOurs({ type, who }: Subject, ownTokens: readonly string[], groups: readonly Group[]): boolean {
+  const users = ownTokens.map((token) => token.split('!')[0]!)
+  if (type === 'token') return ownTokens.includes(who)
   if (type === 'user') return users.includes(who)
   return groups.some(({ group, members }) => group === who && members.some((member) => users.includes(member)))
 }
@@ -233,14 +245,14 @@ export function refuseUnconfirmed(
  */
 export function refuseAbsent(
   path: string,
-  there: { guests: readonly { vmid: number }[]; nodes: readonly { name: string }[]; storages: readonly string[] },
+  existing: { guests: readonly { vmid: number }[]; nodes: readonly { name: string }[]; storages: readonly string[] },
 ): void {
   const [, kind, name] = path.split('/')
   if (name === undefined) return
-  const known = {
-    vms: there.guests.map(({ vmid }) => String(vmid)),
-    nodes: there.nodes.map((node) => node.name),
-    storage: there.storages,
+  const existingNames = {
+    vms: existing.guests.map(({ vmid }) => String(vmid)),
+    nodes: existing.nodes.map((node) => node.name),
+    storage: existing.storages,
   }[kind ?? '']
-  if (known && !known.includes(name)) throw new UserError('access-absent', { what: path })
+  if (existingNames && !existingNames.includes(name)) throw new UserError('access-absent', { what: path })
 }

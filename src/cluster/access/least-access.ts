@@ -1,5 +1,10 @@
-/** Finds the privileges that an activity needs, and the smallest Proxmox role that has them. */
-
+/**
+ * Finds the privileges that an activity needs, and the smallest Proxmox role that has them.
+ *
+ * Proxmox grants roles, which are sets of privileges, on paths such as `/pool/web`. With the argument `may:` an admin
+ * says what somebody should be able to do instead: `may:power` stands for VM.Audit and VM.PowerMgmt. A role rarely fits
+ * exactly, so the result also lists what it gives beyond that, and what would be needed on other paths.
+ */
 import { UserError } from '../../core/errors.ts'
 import { type Permission, privilegesByPath } from '../../core/permissions.ts'
 import type { AccessRole } from '../../proxmox/port.ts'
@@ -31,37 +36,38 @@ export interface WantedAccess {
  * The privileges that `may:` stands for: an activity from the list above, a command of Quorum (`vm start`), or a group (`vm`).
  * @throws UserError `access-wish`, `access-wish-elsewhere`
  */
-export function findWantedAccess(given: string, path: string, catalogue: Catalogue, major: number): WantedAccess {
-  const word = given.trim().toLowerCase()
-  const activityPrivileges = activities[word]
+export function findWantedAccess(input: string, path: string, catalogue: Catalogue, major: number): WantedAccess {
+  const activity = input.trim().toLowerCase()
+  const activityPrivileges = activities[activity]
   if (activityPrivileges) return { privileges: [...activityPrivileges].sort(), elsewhere: [] }
 
-  const group = catalogue.groupNamed(word)?.name
-  const command = catalogue.get(word)
+  const group = catalogue.groupNamed(activity)?.name
+  const command = catalogue.get(activity)
   const entries = command ? [command] : catalogue.entries.filter((entry) => entry.group === group)
-  if (entries.length === 0) throw new UserError('access-wish', { given, wishes: Object.keys(activities).join(', ') })
+  if (entries.length === 0)
+    throw new UserError('access-wish', { given: input, wishes: Object.keys(activities).join(', ') })
 
   const permissions = entries.flatMap((entry): readonly Permission[] => {
     const { read, act } = permissionsOf(entry, catalogue)
     return [...read, ...act]
   })
   const allPermissions = privilegesByPath(permissions, major)
-  const needsOnPath = allPermissions.filter((permission) => reaches(path, permission.path))
-  if (needsOnPath.length === 0) {
+  const permissionsOnPath = allPermissions.filter((permission) => appliesTo(path, permission.path))
+  if (permissionsOnPath.length === 0) {
     const wanted = allPermissions
       .map((permission) => `${permission.privileges.join(', ')} (${permission.path})`)
       .join('; ')
-    throw new UserError('access-wish-elsewhere', { given, path, wanted: wanted || '-' })
+    throw new UserError('access-wish-elsewhere', { given: input, path, wanted: wanted || '-' })
   }
 
   return {
-    privileges: [...new Set(needsOnPath.flatMap(({ privileges }) => privileges))].sort(),
-    elsewhere: allPermissions.filter((permission) => !reaches(path, permission.path)),
+    privileges: [...new Set(permissionsOnPath.flatMap(({ privileges }) => privileges))].sort(),
+    elsewhere: allPermissions.filter((permission) => !appliesTo(path, permission.path)),
   }
 }
 
 /** Whether a role applies to calls that Proxmox checks on another path: `/pool/web` applies to the guests in the pool. */
-function reaches(rolePath: string, checkedPath: string): boolean {
+function appliesTo(rolePath: string, checkedPath: string): boolean {
   if (rolePath === '/') return true
 
   const roleKind = rolePath.split('/')[1]!

@@ -1,5 +1,12 @@
-/** Generates the `pveum` lines and the manual page that give Quorum only the privileges that its commands need. */
-
+/**
+ * Generates the lines for `pveum`, Proxmox's CLI for users and permissions, that give Quorum only the privileges that
+ * its commands need, and the manual page that shows them.
+ *
+ * Every command declares its privileges, so the role is their union and cannot fall behind the code. The lines create
+ * separate tokens: `read` for the bot that faces the chat, `act` for the workers that make changes, and optionally
+ * `access`. A token with `--privsep 1` has only the permissions given to it; with `--privsep 0` it has all those of its
+ * user.
+ */
 import { privilegesByPath } from '../../core/permissions.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
 import { listAllPrivileges, permissionsOf } from '../../syntax/command-permissions.ts'
@@ -12,11 +19,11 @@ const roleLine = (privileges: readonly string[]): string => `pveum role add Quor
 
 /** The first line of the script for older versions, which refuse a role with a privilege that they do not know. */
 export function olderRoleLines(catalogue: Catalogue): Record<string, string> {
-  const ofVersion8 = listAllPrivileges(catalogue, 'act', 8)
+  const version8Privileges = listAllPrivileges(catalogue, 'act', 8)
   return {
-    'Proxmox VE 8.2, 8.3, 8.4': roleLine(ofVersion8),
+    'Proxmox VE 8.2, 8.3, 8.4': roleLine(version8Privileges),
     // Sys.AccessNetwork came with an update of 8.1 (libpve-access-control 8.1.2).
-    'Proxmox VE 8.0, 8.1': roleLine(ofVersion8.filter((privilege) => privilege !== 'Sys.AccessNetwork')),
+    'Proxmox VE 8.0, 8.1': roleLine(version8Privileges.filter((privilege) => privilege !== 'Sys.AccessNetwork')),
     'Proxmox VE 7': roleLine(listAllPrivileges(catalogue, 'act', 7)),
   }
 }
@@ -54,7 +61,7 @@ clusters:
       act: { id: quorum@pve!act, secret: \${PVE_ACT_SECRET} }
 \`\`\``
 
-const strings = {
+const pageTexts = {
   en: {
     title: '# Least privilege',
     intro:
@@ -100,7 +107,7 @@ export function leastPrivilege(catalogue: Catalogue): string {
   const calls = listRootCalls(catalogue)
 
   const parts = (['en', 'es'] as const).flatMap((language) => {
-    const texts = strings[language]
+    const texts = pageTexts[language]
     const root = calls.length === 0 ? [] : [`${texts.root}\n\n${calls.map((line) => `- ${line}`).join('\n')}`]
     return [
       texts.title,

@@ -1,3 +1,13 @@
+/**
+ * Plans `team add`, with which an admin gives a colleague a role, a name or a second account from the chat.
+ *
+ * Roles are viewer, operator and admin, and come from two places: the file quorum.yaml and the chat. The chat can add
+ * to the file but never lower it. A grant is "without limits" if it is not restricted to a part of the installation,
+ * such as a pool.
+ *
+ * Some changes need another admin's approval. That includes names and second accounts, because approvals count people:
+ * an admin whose second account passed for somebody else could approve their own requests.
+ */
 import { UserError } from '../../core/errors.ts'
 import { type Grant, type Identity, isRoleAtLeast, isUnlimited, type Person, type Role } from '../../core/roles.ts'
 import type { Services } from '../../core/services.ts'

@@ -1,3 +1,10 @@
+/**
+ * Helpers for synchronizing a realm, a source of logins in Proxmox, with an Active Directory or LDAP server.
+ *
+ * A sync can remove users together with their permissions, and Proxmox reports its changes only as lines in a task's
+ * log. So `access realm test` makes a dry run, whose log is parsed here, and shows a short id of those changes.
+ * `access realm sync` asks for that id, so that it applies only what somebody has seen.
+ */
 import { UserError } from '../../core/errors.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
 
@@ -20,14 +27,14 @@ const changePatterns = [
   { list: 'purges', pattern: /^purge (user|group)s? '(.+)' ACL entries$/ },
   { list: 'overwrites', pattern: /^overwriting (user|group) '(.+)'$/ },
 ] as const
-const keptPattern = /^updating (user|group) '(.+)'$/
+const updatedPattern = /^updating (user|group) '(.+)'$/
 
 export function changesIn(log: readonly string[]): RealmChanges {
   const changes: RealmChanges = { adds: [], removes: [], purges: [], overwrites: [], keeps: 0 }
 
   for (const rawLine of log) {
     const line = rawLine.trim()
-    if (keptPattern.test(line)) changes.keeps += 1
+    if (updatedPattern.test(line)) changes.keeps += 1
 
     for (const { list, pattern } of changePatterns) {
       const match = pattern.exec(line)
@@ -37,16 +44,20 @@ export function changesIn(log: readonly string[]): RealmChanges {
   return changes
 }
 
+const fnvOffsetBasis = 0x811c9dc5
+const fnvPrime = 0x01000193
+const changesIdLength = 10
+
 /** A short hash of the changes, which `access realm sync` asks for: it applies only what somebody has seen. */
 export function changesId({ adds, removes, purges, overwrites }: RealmChanges): string {
   const text = JSON.stringify([adds, removes, purges, overwrites].map((list) => [...list].sort()))
   // FNV-1a forwards and backwards. It only tells two results apart; it is no protection against forgery.
   const hash = (characters: string) => {
-    let value = 0x811c9dc5
-    for (const character of characters) value = Math.imul(value ^ character.codePointAt(0)!, 0x01000193)
+    let value = fnvOffsetBasis
+    for (const character of characters) value = Math.imul(value ^ character.codePointAt(0)!, fnvPrime)
     return (value >>> 0).toString(36)
   }
-  return `${hash(text)}${hash([...text].reverse().join(''))}`.slice(0, 10)
+  return `${hash(text)}${hash([...text].reverse().join(''))}`.slice(0, changesIdLength)
 }
 
 type Realm = Awaited<ReturnType<Proxmox['accessRealms']>>[number]
@@ -55,27 +66,28 @@ type Realm = Awaited<ReturnType<Proxmox['accessRealms']>>[number]
  * A realm of type ad or ldap; only these can be synchronized.
  * @throws UserError `unknown-realm`, `realm-kind`
  */
-export function findDirectory(given: string, realms: readonly Realm[]): Realm {
-  const found = realms.find(({ realm }) => realm === given.trim())
-  if (!found) throw new UserError('unknown-realm', { given, realms: realms.map(({ realm }) => realm).join(', ') })
-  if (found.type !== 'ad' && found.type !== 'ldap') {
-    throw new UserError('realm-kind', { realm: found.realm, type: found.type })
+export function findDirectory(typedName: string, realms: readonly Realm[]): Realm {
+  const match = realms.find(({ realm }) => realm === typedName.trim())
+  if (!match)
+    throw new UserError('unknown-realm', { given: typedName, realms: realms.map(({ realm }) => realm).join(', ') })
+  if (match.type !== 'ad' && match.type !== 'ldap') {
+    throw new UserError('realm-kind', { realm: match.realm, type: match.type })
   }
-  return found
+  return match
 }
 
 /** The parameters of a realm sync. `remove`: users that are no longer in the directory are removed, with their permissions. */
 export function syncParams(
-  wanted: { remove: boolean; enable: boolean; dry: boolean },
+  options: { remove: boolean; enable: boolean; dry: boolean },
   { major, minor }: { major: number; minor: number },
 ): Record<string, string | boolean> {
-  const params: Record<string, string | boolean> = { scope: 'both', 'enable-new': wanted.enable }
+  const params: Record<string, string | boolean> = { scope: 'both', 'enable-new': options.enable }
 
   const acceptsNone = major > 7 || (major === 7 && minor >= 3)
-  if (wanted.remove) params['remove-vanished'] = 'entry;acl'
+  if (options.remove) params['remove-vanished'] = 'entry;acl'
   else if (acceptsNone) params['remove-vanished'] = 'none'
 
-  if (wanted.dry) params['dry-run'] = true
+  if (options.dry) params['dry-run'] = true
   return params
 }
 

@@ -1,3 +1,11 @@
+/**
+ * Reads what one of Quorum's own API tokens may do in Proxmox, so that a missing privilege is found before a command
+ * needs it.
+ *
+ * Proxmox reports permissions by path, such as `{ '/vms': { 'VM.Audit': true } }`, where the value says whether the
+ * privilege propagates to the paths below. Most paths are not listed and inherit from a parent. A command needs its
+ * privilege on a pattern such as `/vms/{vmid}`, so the answer can also be "only for some guests".
+ */
 import { bestEffort } from '../../core/observed.ts'
 import type { AccessRole, AclEntry, Proxmox } from '../../proxmox/port.ts'
 import { findTokenExpiry, type TokenExpiry } from './token-faults.ts'

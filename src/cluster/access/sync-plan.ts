@@ -1,10 +1,13 @@
+/**
+ * The part of the plan that `access realm test` and `access realm sync` share. Both copy users and groups from an
+ * Active Directory or LDAP server into a Proxmox realm; the test only as a dry run.
+ */
 import type { CommandStrings, PlanContext } from '../../core/command.ts'
 import { pickClockNode } from '../../core/evidence/node-liveness.ts'
 import { type Bilingual, interpolate } from '../../core/language.ts'
 import { shellOptions } from '../../core/shell.ts'
 import { findDirectory, syncParams } from './realms.ts'
 
-/** What `access realm test` and `access realm sync` have in common. */
 const en = {
   args: {
     realm: 'A realm of type ad or ldap',

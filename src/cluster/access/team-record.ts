@@ -1,4 +1,10 @@
-/** What admins have set about the team in the chat, and how it is merged with the people of quorum.yaml. */
+/**
+ * What admins have set about the team in the chat, and how it is merged with the people of the file quorum.yaml.
+ *
+ * The file can be edited at any time without the stored record knowing. So nothing is merged in storage: the roster is
+ * rebuilt from both. For example, if the chat gave Ana of the file a second account and she is later removed from
+ * the file, that account loses its role too. A "rotation" is the weekly order in which people are on call.
+ */
 import type { Grant, Identity, Person, Role } from '../../core/roles.ts'
 import type { OncallPlan, Turns } from './oncall-plan.ts'
 

@@ -1,3 +1,12 @@
+/**
+ * The team as Quorum sees it: the people, roles and on-call rotation of the file quorum.yaml, plus what admins have set
+ * in the chat.
+ *
+ * The chat's part is one record in Redis. Each process answers from a copy in memory, which `refresh` reads again.
+ *
+ * A change is planned on that copy, and may wait for an approval. So a write of a member passes the members that the
+ * plan saw (`before`), and fails with `team-changed` if they differ by now, or if no admin would be left.
+ */
 import { canonical } from '../../core/canonical.ts'
 import { UserError } from '../../core/errors.ts'
 import { type ChatTeam, type Grant, type Identity, isUnlimited, type Person } from '../../core/roles.ts'
@@ -20,7 +29,6 @@ export interface TeamStore {
 
 const emptyRecord: TeamRecord = { members: [] }
 
-/** The people, roles and rotation that admins have set in the chat, on top of quorum.yaml. */
 export class Team implements ChatTeam {
   readonly #configured: ConfiguredTeam
   readonly #store: TeamStore
@@ -88,7 +96,7 @@ export class Team implements ChatTeam {
 
   /** What the chat has stored about a person. There are several if quorum.yaml has since given their accounts one name. */
   membersOf(person: Person | undefined): Member[] {
-    return membersNamed(person?.name, this.#roster)
+    return findMembersNamed(person?.name, this.#roster)
   }
 
   /** The accounts that quorum.yaml lists for a person. */
@@ -144,7 +152,7 @@ export class Team implements ChatTeam {
 
   #membersWithout(before: readonly Member[], name: string, record: TeamRecord): Member[] {
     const roster = buildRoster(this.#configured.people, record.members)
-    const current = membersNamed(name, roster)
+    const current = findMembersNamed(name, roster)
     if (canonical(current) !== canonical(before)) throw new UserError('team-changed')
     return [...roster.names.keys()].filter((member) => !current.includes(member))
   }
@@ -165,5 +173,5 @@ export class Team implements ChatTeam {
   }
 }
 
-const membersNamed = (name: string | undefined, { names }: Roster): Member[] =>
+const findMembersNamed = (name: string | undefined, { names }: Roster): Member[] =>
   [...names.keys()].filter((member) => names.get(member) === name)

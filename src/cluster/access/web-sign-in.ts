@@ -1,3 +1,11 @@
+/**
+ * Signs people in to the web chat, which has no passwords: a person gets a one-time link, and opening it sets a session
+ * cookie.
+ *
+ * A link's token is `ID.SECRET`. Redis holds only a keyed hash of the secret, in a signed record. The cookie is signed
+ * too and carries the identity, while Redis only notes that the session is still open. So somebody who can read or
+ * write Redis, but lacks Quorum's key, can neither use a link nor forge a session.
+ */
 import type { Identity } from '../../core/roles.ts'
 import type { RecordCrypto } from '../../engine/store/record-crypto.ts'
 import type { Redis } from '../../engine/store/redis.ts'
@@ -11,11 +19,13 @@ export interface Session {
 const linkLifetimeMs = 10 * 60_000
 const sessionLifetimeMs = 12 * 3600_000
 /** A link ends after so many wrong secrets. */
-const triesPerLink = 5
+const maxTriesPerLink = 5
 /** After so many invalid links a minute, from everybody together, further ones are answered with `slow`. */
 const maxInvalidLinksPerMinute = 30
+const invalidCounterLifetimeSeconds = 120
+const byteCounts = { linkId: 8, linkSecret: 32, sessionId: 16 }
 
-/** Counts a wrong secret, and deletes the link after too many. KEYS: link, tries. ARGV: most tries, lifetime in seconds. */
+/** Counts a wrong secret, and deletes the link after too many. KEYS: link, tries. ARGV: limit of tries, lifetime in seconds. */
 const countWrongSecretScript = `
 local tries = redis.call('INCR', KEYS[2])
 redis.call('EXPIRE', KEYS[2], ARGV[2])
@@ -25,10 +35,6 @@ return tries`
 /** `gone`: never issued, used, expired, or tried too often. `slow`: too many invalid links lately. */
 export type NoLink = 'gone' | 'slow'
 
-/**
- * Signs people in to the web chat by one-time links, and checks their cookies. Redis holds only a signed, keyed hash of
- * each link, and whether a session has ended, so nobody who can read or write Redis can sign in.
- */
 export class WebSignIn {
   readonly #options: Options
 
@@ -44,8 +50,8 @@ export class WebSignIn {
 
   /** The token of a new link, valid once and for ten minutes. */
   async issue(identity: Identity): Promise<string> {
-    const id = this.#options.random(8).toString('hex')
-    const secret = this.#options.random(32).toString('hex')
+    const id = this.#options.random(byteCounts.linkId).toString('hex')
+    const secret = this.#options.random(byteCounts.linkSecret).toString('hex')
     const link: Link = { identity, hash: this.#hashSecret(id, secret), until: this.#options.now() + linkLifetimeMs }
     await this.#options.redis.set(
       this.#linkKey(id),
@@ -75,7 +81,7 @@ export class WebSignIn {
       2,
       this.#linkKey(id),
       this.#triesKey(id),
-      triesPerLink,
+      maxTriesPerLink,
       linkLifetimeMs / 1000,
     )
     return this.#countInvalidLink()
@@ -96,14 +102,14 @@ export class WebSignIn {
   async #countInvalidLink(): Promise<NoLink> {
     const key = `${this.#options.prefix}:web-link-strays:${Math.floor(this.#options.now() / 60_000)}`
     const invalidCount = await this.#options.redis.incr(key)
-    if (invalidCount === 1) await this.#options.redis.expire(key, 120)
+    if (invalidCount === 1) await this.#options.redis.expire(key, invalidCounterLifetimeSeconds)
     return invalidCount > maxInvalidLinksPerMinute ? 'slow' : 'gone'
   }
 
   /** Opens a session for somebody whom the caller has identified. */
   async open(identity: Identity): Promise<Session & { cookie: string }> {
     const ticket: Ticket = {
-      id: this.#options.random(16).toString('hex'),
+      id: this.#options.random(byteCounts.sessionId).toString('hex'),
       identity,
       until: this.#options.now() + sessionLifetimeMs,
     }

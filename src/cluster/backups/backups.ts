@@ -1,3 +1,13 @@
+/**
+ * Lists the backups of a cluster, and chooses a storage for new ones.
+ *
+ * A backup is a volume on a storage, made by Proxmox's program vzdump: either an archive, such as
+ * `nas:backup/vzdump-qemu-100-2026_12_17-07_26_12.vma.zst`, or a snapshot on a Proxmox Backup Server. Proxmox hides
+ * both from the bot's read-only token, so the lists come through a worker (`services.volumes`).
+ *
+ * A storage that cannot be read is named in the result, so that "no backup found" is never mistaken for "no backup
+ * exists".
+ */
 import { UserError } from '../../core/errors.ts'
 import { findGuest, seenNow } from '../../core/guests/find.ts'
 import type { Locale } from '../../core/language.ts'
@@ -42,6 +52,7 @@ export const backupPermissions = [
 
 /** A Proxmox Backup Server lists a snapshot with this size while it is being written. */
 const unfinishedBytes = 1
+const maxNotesLength = 255
 
 /** The finished backups of a cluster, with one request for each storage that holds backups. */
 export async function readBackups(
@@ -64,14 +75,14 @@ export async function readBackups(
 
     const kind = /:backup\/(?:vzdump-(?:lxc|openvz)-|ct\/)/.test(volid) ? 'lxc' : 'qemu'
     const isDamaged = verification?.state === 'failed'
-    return [{ volid, vmid, kind, madeAt, bytes, notes: redact(notes.slice(0, 255)), isDamaged, storage }]
+    return [{ volid, vmid, kind, madeAt, bytes, notes: redact(notes.slice(0, maxNotesLength)), isDamaged, storage }]
   })
   return { backups: backups.sort((a, b) => b.madeAt - a.madeAt), unread: [...unread.keys()], disabled }
 }
 
 /** The VMID that a person means. A deleted guest has no name any more, but may have backups. @throws UserError as `findGuest` */
-export const vmidOf = ({ guests }: Resources, given: string, cluster: string): number =>
-  /^\d{3,9}$/.test(given) ? Number(given) : findGuest(guests, given, cluster).vmid
+export const vmidOf = ({ guests }: Resources, typedGuest: string, cluster: string): number =>
+  /^\d{3,9}$/.test(typedGuest) ? Number(typedGuest) : findGuest(guests, typedGuest, cluster).vmid
 
 /** What people type to choose a backup: the time in its name, such as `2026_12_17-07_26_12`. */
 export const backupId = ({ volid }: Pick<Backup, 'volid'>): string =>
@@ -91,28 +102,28 @@ export async function readBackupConfig(
 }
 
 /** `17 Dec, 03:12, 4 GiB, NASAccess` */
-export const describeBackup = ({ madeAt, bytes, storage }: Backup, reader: Locale): string =>
-  `${timestampMarkup(madeAt * 1000, reader)}, ${formatSize(bytes)}, ${storageLabel(storage)}`
+export const describeBackup = ({ madeAt, bytes, storage }: Backup, locale: Locale): string =>
+  `${timestampMarkup(madeAt * 1000, locale)}, ${formatSize(bytes)}, ${storageLabel(storage)}`
 
 /** The given storage for backups; by default a Proxmox Backup Server, else a shared one. @throws UserError `no-storage-for` */
 export function chooseBackupStorage(
   storages: readonly StorageOnNode[],
   node: string,
-  given: string | undefined,
+  typedStorage: string | undefined,
 ): StorageOnNode {
   const candidates = storagesFor(storages, node, 'backup')
 
-  if (given === undefined) {
+  if (typedStorage === undefined) {
     const preferred = candidates.find(({ type }) => type === 'pbs') ?? candidates[0]
     if (!preferred) throw new UserError('no-storage-for', { node, content: 'backup' })
     return preferred
   }
 
-  const chosen = findStorage(candidates, node, given)
+  const chosen = findStorage(candidates, node, typedStorage)
   if (chosen) return chosen
 
   throw new UserError('not-for-backups', {
-    given,
+    given: typedStorage,
     node,
     storages: candidates.map(({ storage }) => storage).join(', ') || '-',
   })

@@ -1,10 +1,17 @@
+/**
+ * Picks the backup that a person means: the newest one of a guest, or one that they name by a part of its name.
+ *
+ * Proxmox reuses VMIDs, so the backups of VM 100 can include those of a deleted guest. These are never chosen by
+ * default, but can be named. If nothing is found while a storage cannot be read, the error says so instead of "no
+ * backup".
+ */
 import { UserError } from '../../core/errors.ts'
 import { type Backup, backupId } from './backups.ts'
 import type { OwnedBackups } from './ownership.ts'
 
 const suggestedIdCount = 5
 
-const preferSound = (backups: readonly Backup[]): Backup | undefined =>
+const preferUndamaged = (backups: readonly Backup[]): Backup | undefined =>
   backups.find(({ isDamaged }) => !isDamaged) ?? backups[0]
 
 /** A backup that is not found may be on a storage that does not answer. */
@@ -17,34 +24,34 @@ function refuseUnread({ unread }: OwnedBackups): void {
  * @throws UserError `no-backup`, `backup-of-earlier-guest`, `storages-unread`
  */
 export function findNewestBackup(list: OwnedBackups, vmid: number, kind: Backup['kind'] | undefined): Backup {
-  const found = preferSound(list.backups)
-  if (found) return found
+  const newest = preferUndamaged(list.backups)
+  if (newest) return newest
   refuseUnread(list)
   const hasEarlier = list.ofEarlierGuests.some((backup) => backup.kind === kind)
   throw new UserError(hasEarlier ? 'backup-of-earlier-guest' : 'no-backup', { vmid })
 }
 
 /**
- * The backup with this id or volume id, or the only one that has `given` in its name. It may be of an earlier guest.
+ * The backup with this id or volume id, or the only one that has `typedName` in its name. It may be of an earlier guest.
  * @throws UserError `unknown-backup`, `ambiguous-backup`, `storages-unread`
  */
-export function findNamedBackup(list: OwnedBackups, vmid: number, given: string): Backup {
+export function findNamedBackup(list: OwnedBackups, vmid: number, typedName: string): Backup {
   const all = [...list.backups, ...list.ofEarlierGuests]
 
   // Several exact matches are copies of one backup on different storages.
-  const exact = preferSound(all.filter((backup) => backup.volid === given || backupId(backup) === given))
+  const exact = preferUndamaged(all.filter((backup) => backup.volid === typedName || backupId(backup) === typedName))
   if (exact) return exact
 
-  const matches = all.filter(({ volid }) => volid.includes(given))
+  const matches = all.filter(({ volid }) => volid.includes(typedName))
   const ids = [...new Set(matches.map(backupId))]
   if (ids.length > 1) {
     const suggestedIds = ids.slice(0, suggestedIdCount).join(', ')
-    throw new UserError('ambiguous-backup', { vmid, given, count: ids.length, ids: suggestedIds })
+    throw new UserError('ambiguous-backup', { vmid, given: typedName, count: ids.length, ids: suggestedIds })
   }
 
-  const match = preferSound(matches)
+  const match = preferUndamaged(matches)
   if (match) return match
 
   refuseUnread(list)
-  throw new UserError('unknown-backup', { vmid, given })
+  throw new UserError('unknown-backup', { vmid, given: typedName })
 }

@@ -1,3 +1,10 @@
+/**
+ * Makes a restored copy of a guest safe to start while the original runs, as `backup verify` does to test a backup.
+ *
+ * The copy has the original's IP address and may refer to the same devices and folders, so it could disturb the
+ * original or write to its data. What can be disconnected is disconnected first. If anything shared remains, the copy
+ * is not started.
+ */
 import { requestEach } from '../../core/parallel.ts'
 import type { Params } from '../../proxmox/http/params.ts'
 import type { GuestConfig, GuestRef, Proxmox } from '../../proxmox/port.ts'

@@ -1,4 +1,14 @@
-/** Tells the backups of a guest from those of a deleted guest that had its VMID. See docs/guide/backups.md, "Reused VMIDs". */
+/**
+ * Tells the backups of a guest from those of a deleted guest that had its VMID.
+ *
+ * Proxmox files backups by VMID alone, and gives a free VMID to the next new guest. So after web1 (100) is deleted and
+ * db1 is created as 100, web1's backups look like db1's, and restoring the newest would put the wrong system in its
+ * place.
+ *
+ * The best evidence is the task that deleted or created the VMID, but task lists reach back only so far. Without it, a
+ * backup counts as another guest's if it is older than the VM's creation time, or if both the name and the hardware ids
+ * in it differ. docs/guide/backups.md has the limits, under "Reused VMIDs".
+ */
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { isSameGuestSince, readVmidEvents, type VmidEvent } from '../../core/guests/guest-history.ts'
 import { bestEffort } from '../../core/observed.ts'
@@ -55,7 +65,7 @@ export function hasOtherHardware(a: GuestConfig, b: GuestConfig): boolean {
 export const looksLikeOtherGuest = (a: GuestConfig, b: GuestConfig): boolean =>
   (a.name ?? a.hostname) !== (b.name ?? b.hostname) && hasOtherHardware(a, b)
 
-/** The backups that are of this guest according to the configurations. It is older than the task lists. */
+/** The backups that are of this guest according to the configurations, for a guest that is older than the task lists. */
 async function selectByConfig(context: Context, guest: Guest, backups: readonly Backup[]): Promise<Backup[]> {
   const config = await context.proxmox.guestConfig(guest, { signal: context.signal })
   const { createdAtSeconds = 0 } = parseConfig(config)
@@ -74,18 +84,20 @@ export const isOnOnlineNode = ({ nodes }: Resources, { node }: Guest): boolean =
 /** The backups of the guest that has this VMID. If none has it, all backups of the VMID. */
 export async function readGuestBackups(context: Context, resources: Resources, vmid: number): Promise<GuestBackups> {
   const { backups: allBackups, unread, disabled } = await readBackups(context, resources)
-  const ofVmid = allBackups.filter((backup) => backup.vmid === vmid)
+  const vmidBackups = allBackups.filter((backup) => backup.vmid === vmid)
   const guest = resources.guests.find((candidate) => candidate.vmid === vmid)
-  if (!guest || ofVmid.length === 0) {
-    return { backups: ofVmid, ofEarlierGuests: [], unread, disabled, hasHistory: false }
+  if (!guest || vmidBackups.length === 0) {
+    return { backups: vmidBackups, ofEarlierGuests: [], unread, disabled, hasHistory: false }
   }
 
   const events = (await readVmidEvents(context.proxmox, resources, [vmid])).get(vmid)!
   const hasHistory = isConclusive(guest, events)
   const needsConfig = !hasHistory && isOnOnlineNode(resources, guest)
-  const backups = needsConfig ? await selectByConfig(context, guest, ofVmid) : selectByHistory(guest, ofVmid, events)
+  const backups = needsConfig
+    ? await selectByConfig(context, guest, vmidBackups)
+    : selectByHistory(guest, vmidBackups, events)
 
-  const ofEarlierGuests = ofVmid.filter((backup) => !backups.includes(backup))
+  const ofEarlierGuests = vmidBackups.filter((backup) => !backups.includes(backup))
   return { backups, ofEarlierGuests, unread, disabled, hasHistory }
 }
 
@@ -119,17 +131,17 @@ async function selectForEachGuest(
   const unchecked: Guest[] = []
   let inspectionsLeft = inspectedGuestLimit
   const selections = await requestEach(guests, async (guest) => {
-    const ofVmid = backupsByVmid.get(guest.vmid)!
+    const vmidBackups = backupsByVmid.get(guest.vmid)!
     const events = eventsByVmid.get(guest.vmid)!
 
-    const byHistory = selectByHistory(guest, ofVmid, events)
+    const byHistory = selectByHistory(guest, vmidBackups, events)
     const [newest] = byHistory
     const isCertain = isConclusive(guest, events) || (newest !== undefined && isNamedIn(guest, newest))
     if (isCertain) return byHistory
 
     if (isOnOnlineNode(resources, guest) && inspectionsLeft > 0) {
       inspectionsLeft--
-      const byConfig = await bestEffort(selectByConfig(context, guest, ofVmid), 'the guest is listed as unchecked')
+      const byConfig = await bestEffort(selectByConfig(context, guest, vmidBackups), 'the guest is listed as unchecked')
       if (byConfig) return byConfig
     }
 

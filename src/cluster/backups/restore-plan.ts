@@ -1,4 +1,13 @@
-/** What `backup restore` and `backup verify` find out before anything is restored. */
+/**
+ * What `backup restore` and `backup verify` find out before anything is restored: which backup is meant, on which node
+ * and storages it goes, and whether an API token can do it. Nothing is changed here.
+ *
+ * A backup contains the guest's configuration (`archived`), which is compared with that of the guest that has its VMID
+ * now (`current`). VMIDs are reused, so that guest may be another one, and is then not treated as the original.
+ *
+ * Proxmox restores some settings only for root@pam, such as a container's bind mounts or a VM's USB device.
+ * `restoreCompletely` then plans a root login; `restoreByToken` leaves them out where it can.
+ */
 import type { z } from 'zod'
 import { UserError } from '../../core/errors.ts'
 import { findNode, readResources, seenNow } from '../../core/guests/find.ts'
@@ -37,6 +46,8 @@ export const restoreArgs = {
   storage: arg.storage('images', 'rootdir').optional(),
 }
 type Context = WithStrings<never, z.output<z.ZodObject<typeof restoreArgs>> & { overwrite?: boolean }>
+
+const maxBaseNameLength = 50
 
 interface ChosenBackup {
   backup: Backup
@@ -87,7 +98,7 @@ export async function planRestore(context: Context): Promise<RestorePlan> {
     placement: placeDisks({ kind, node, storages, given: args.storage, archived, current }),
     rootOnlyKeys: findRootOnlyKeys(kind, Object.keys(archived).length > 0 ? archived : current),
     title: guestTitle({ kind, vmid, name }),
-    nameWith: (suffix) => `${(name || `guest-${vmid}`).replaceAll(' ', '-').slice(0, 50)}-${suffix}`,
+    nameWith: (suffix) => `${(name || `guest-${vmid}`).replaceAll(' ', '-').slice(0, maxBaseNameLength)}-${suffix}`,
     fields: [
       { name: strings.guests.backup, value: describeBackup(backup, caller) },
       ...optionalField(strings.guests.notes, backup.notes),

@@ -1,5 +1,9 @@
-/** Chooses the storages to which the disks of a backup are restored. */
-
+/**
+ * Chooses the storages to which the disks of a backup are restored.
+ *
+ * Proxmox's parameter `storage` puts all disks on one storage. That would move a container's large data volume to the
+ * small storage of its root file system, so for such a container each volume is named with its own storage and size.
+ */
 import type { GuestConfig, GuestRef, StorageOnNode } from '../../proxmox/port.ts'
 import type { Disk } from '../guests/config/drives.ts'
 import { printOptions } from '../guests/config/grammar.ts'
@@ -31,22 +35,27 @@ export function placeDisks({ kind, node, storages, given, archived, current }: T
   const findUsableStorage = (...disks: (Disk | undefined)[]): string | undefined =>
     disks.find((disk) => disk && usable.includes(disk.storage))?.storage
 
-  const saved = parseConfig(archived)
-  const present = parseConfig(current)
-  const wanted = given ?? findUsableStorage(present.systemDisk, saved.systemDisk)
+  const archivedConfig = parseConfig(archived)
+  const currentConfig = parseConfig(current)
+  const preferredStorage = given ?? findUsableStorage(currentConfig.systemDisk, archivedConfig.systemDisk)
   // Thin storages take disks that are larger than their free space, so Proxmox decides what fits.
-  const { storage } = chooseStorage(storages, node, { kind, storage: wanted, disk: { bytes: 0 } })
-  if (given !== undefined) return { storage, disks: saved.disks.map((disk) => ({ ...disk, storage })) }
+  const { storage } = chooseStorage(storages, node, { kind, storage: preferredStorage, disk: { bytes: 0 } })
+  if (given !== undefined) return { storage, disks: archivedConfig.disks.map((disk) => ({ ...disk, storage })) }
 
-  const findPresentDisk = ({ key }: Disk): Disk | undefined => present.disks.find((disk) => disk.key === key)
+  const findCurrentDisk = ({ key }: Disk): Disk | undefined => currentConfig.disks.find((disk) => disk.key === key)
   return {
     storage,
-    disks: saved.disks.map((disk) => ({ ...disk, storage: findUsableStorage(findPresentDisk(disk), disk) ?? storage })),
+    disks: archivedConfig.disks.map((disk) => ({
+      ...disk,
+      storage: findUsableStorage(findCurrentDisk(disk), disk) ?? storage,
+    })),
   }
 }
 
 export const isOnOneStorage = ({ storage, disks }: Placement): boolean =>
   disks.every((disk) => disk.storage === storage)
+
+const bytesPerGiB = 2 ** 30
 
 /** The parameters that create each volume of a container on its own storage. Proxmox needs the size of all of them. */
 export function mountParams({ disks }: Placement): Record<string, string> | undefined {
@@ -57,7 +66,7 @@ export function mountParams({ disks }: Placement): Record<string, string> | unde
   return Object.fromEntries(
     disks.map(({ key, storage, bytes = 0, options }) => [
       key,
-      printOptions({ volume: `${storage}:${bytes / 2 ** 30}`, ...options, size: undefined }, 'volume'),
+      printOptions({ volume: `${storage}:${bytes / bytesPerGiB}`, ...options, size: undefined }, 'volume'),
     ]),
   )
 }

@@ -1,5 +1,14 @@
-/** What the workers that restore a backup share. */
-
+/**
+ * What the workers that restore a backup share: the payload, the parameters of the call, and the rights with which it
+ * is sent.
+ *
+ * For Proxmox a restore is the creation of a guest from an archive. With an API token it fails on, or drops, settings
+ * that reach into the node, such as bind mounts, `lxc.*` lines and USB devices. A backup that has them is restored as
+ * root@pam.
+ *
+ * After a crash the job logs in again, since no session is stored, and finds its restore task among those of that login
+ * instead of starting a second one. Bind mounts are added afterwards, unless the configuration has them already.
+ */
 import { z } from 'zod'
 import { UserError } from '../../core/errors.ts'
 import { interpolate } from '../../core/language.ts'
@@ -82,13 +91,15 @@ export async function withRestoreRights<Step extends string, Payload extends Res
   const { payload, job, root, startTaskOnce, applyOnce } = context
   if (!needsRoot(payload)) return restore(context)
 
-  const place = { host: payload.node, cluster: job.cluster }
-  const proxmox = await logInAsRoot(root, place, await readRootPassword(context, step, place)).catch((error) => {
-    // The text of this error is about joining a cluster.
-    const hasSecondFactor = error instanceof UserError && error.code === 'root-second-factor'
-    const vmid = /(?:vzdump-\w+-|\/(?:vm|ct)\/)(\d+)/.exec(payload.volid)?.[1]
-    throw hasSecondFactor ? new UserError('restore-second-factor', { vmid, id: backupId(payload) }) : error
-  })
+  const loginTarget = { host: payload.node, cluster: job.cluster }
+  const proxmox = await logInAsRoot(root, loginTarget, await readRootPassword(context, step, loginTarget)).catch(
+    (error) => {
+      // The text of this error is about joining a cluster.
+      const hasSecondFactor = error instanceof UserError && error.code === 'root-second-factor'
+      const vmid = /(?:vzdump-\w+-|\/(?:vm|ct)\/)(\d+)/.exec(payload.volid)?.[1]
+      throw hasSecondFactor ? new UserError('restore-second-factor', { vmid, id: backupId(payload) }) : error
+    },
+  )
 
   try {
     const guest = await restore({
@@ -103,7 +114,7 @@ export async function withRestoreRights<Step extends string, Payload extends Res
       return Object.keys(hostMounts).every((key) => key in config)
     }
     const send = (): Promise<unknown> => proxmox.updateGuest(guest, hostMounts)
-    // The restore itself counts the rounds of this step from 1.
+    // The restore itself counts the iterations of this step from 1.
     await applyOnce(step, { call: 'PUT /nodes/{node}/lxc/{vmid}/config', id: String(guest.vmid), isDone, send }, 0)
     return guest
   } finally {
@@ -121,8 +132,8 @@ export function restoreCopy(
   const { kind, name, keepsMacs } = context.payload
   const copy = { [nameKey(kind)]: name, unique: !keepsMacs, onboot: false, protection: false, tags: 'restored' }
   const params = { ...restoreParams(context.payload), ...copy }
-  return withRestoreRights(context, 'create', (authorized) =>
-    createGuest(authorized, { kind, action: 'restore', params }),
+  return withRestoreRights(context, 'create', (authorizedContext) =>
+    createGuest(authorizedContext, { kind, action: 'restore', params }),
   )
 }
 

@@ -1,6 +1,11 @@
 /**
- * The days on which a schedule runs. Proxmox's calendar events are `[WEEKDAYS] [[YEARS-]MONTHS-DAYS] [TIME] [UTC]`, or a
- * keyword. The time is ignored, because every time occurs on each of these days.
+ * Computes the longest pause between the runs of backup schedules, which tells how old a guest's newest backup may
+ * normally be.
+ *
+ * Proxmox's schedules are calendar events: `[WEEKDAYS] [[YEARS-]MONTHS-DAYS] [TIME] [UTC]`, or a keyword such as
+ * `weekly`. For example, `mon..fri 02:30` pauses for 3 days over the weekend. The time is ignored, because every time
+ * occurs on each of these days. Several schedules can interleave, so the result comes from walking through the calendar
+ * day by day.
  */
 
 /** An empty list means every value. */
@@ -18,7 +23,7 @@ interface Range {
   step: number
 }
 
-const keywords = new Map([
+const eventByKeyword = new Map([
   ['minutely', '*-*'],
   ['hourly', '*-*'],
   ['daily', '*-*'],
@@ -87,7 +92,7 @@ function parseRunDays(schedule: string): RunDays | undefined {
     .toLowerCase()
     .replace(/utc\s*$/, '')
     .trim()
-  const event = keywords.get(text) ?? text
+  const event = eventByKeyword.get(text) ?? text
   const weekdayList = /^[a-z][a-z.,]*/.exec(event)?.[0]
   const dateAndTime = event.slice(weekdayList?.length ?? 0)
   if (event === '' || /[^\d\s*:,./-]/.test(dateAndTime)) return undefined

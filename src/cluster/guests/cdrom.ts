@@ -1,3 +1,8 @@
+/**
+ * Helpers for the CD-ROM drives of a VM. A drive is a key of the configuration, such as `ide2`, whose value names the
+ * disc. Inserting an ISO image does not make the VM boot from it: the drive must also be in the option `boot`, as in
+ * `order=scsi0;ide2`.
+ */
 import type { GuestConfig } from '../../proxmox/port.ts'
 import { isDriversIso } from '../storage/iso.ts'
 import { parseConfig } from './config/parse.ts'

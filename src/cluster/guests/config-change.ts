@@ -1,3 +1,12 @@
+/**
+ * The common plan of the commands that edit a guest's configuration, such as its memory, disks or network cards.
+ *
+ * A command lists the keys that it wants, such as `memory` = `4096`. Those that the guest has already are dropped, and
+ * the rest become one job. Proxmox keeps a change that a running guest cannot take as "pending" until its next start,
+ * so "already set" may still need a reboot.
+ *
+ * The job carries the `digest`, Proxmox's checksum of the configuration that the plan was made from.
+ */
 import { z } from 'zod'
 import { answer, type Plan } from '../../core/command.ts'
 import { UserError } from '../../core/errors.ts'
@@ -34,10 +43,10 @@ export function hasChange(config: GuestConfig, { key, value, isNewDevice }: Conf
 }
 
 export function paramsOfChanges(changes: readonly ConfigChange[]): Params {
-  const removed = changes.filter(({ value }) => value === undefined).map(({ key }) => key)
+  const removedKeys = changes.filter(({ value }) => value === undefined).map(({ key }) => key)
   return {
     ...Object.fromEntries(changes.map(({ key, value }) => [key, value])),
-    delete: removed.join(',') || undefined,
+    delete: removedKeys.join(',') || undefined,
   }
 }
 
@@ -49,15 +58,15 @@ export async function planConfigChanges(
   context: WithStrings<'title' | 'running' | 'click'>,
   facts: GuestFacts,
   worker: { job(payload: GuestId & { digest: string | undefined; changes: ConfigChange[] }): JobRequest },
-  { changes: wanted, ...plan }: Omit<GuestPlan, 'shell' | 'fields'> & { changes: ConfigChange[] },
+  { changes: wantedChanges, ...plan }: Omit<GuestPlan, 'shell' | 'fields'> & { changes: ConfigChange[] },
 ): Promise<Plan> {
   const { guest, config, tool } = facts
-  const changes = wanted.filter((change) => !hasChange(config, change))
+  const changes = wantedChanges.filter((change) => !hasChange(config, change))
 
   if (changes.length === 0) {
     const strings = context.services.strings[context.caller.language]
     const pending = await context.proxmox.pendingChanges(guest, { signal: context.signal })
-    const isPending = pending.some(({ key }) => wanted.some((change) => change.key === key))
+    const isPending = pending.some(({ key }) => wantedChanges.some((change) => change.key === key))
     const title = interpolate(strings.guests[isPending ? 'alreadyPending' : 'alreadySet'], { guest: guestTitle(guest) })
     return answer({ title, state: 'ok', actions: isPending ? rebootButtons(guest.vmid, strings) : [] })
   }
@@ -76,7 +85,9 @@ const slotCounts = { scsi: 31, virtio: 16, sata: 6, ide: 4, mp: 256, net: 32 }
 
 /** The first unused key of a kind, such as `scsi1`. @throws UserError `no-free-slot` */
 export function freeSlot({ config, guest }: GuestFacts, bus: keyof typeof slotCounts): string {
-  const slot = Array.from({ length: slotCounts[bus] }, (_, i) => `${bus}${i}`).find((key) => config[key] === undefined)
+  const slot = Array.from({ length: slotCounts[bus] }, (_, index) => `${bus}${index}`).find(
+    (key) => config[key] === undefined,
+  )
   if (slot === undefined) throw new UserError('no-free-slot', { bus, vmid: guest.vmid })
   return slot
 }

@@ -1,5 +1,7 @@
-/** A guest's configuration as fields of the card of `vm show`. Their texts are those of the command. */
-
+/**
+ * Shows a guest's configuration as the fields of the card (chat message) of `vm show`, whose texts it uses. Terse
+ * values such as `virtio=BC:24:11:00:00:01,bridge=vmbr0,tag=20` become a model, a MAC address, a bridge and a VLAN.
+ */
 import { type Field, optionalField } from '../../core/message.ts'
 import type { Strings } from '../../core/ports.ts'
 import { formatSize, MiB } from '../../core/values/args.ts'
@@ -39,11 +41,11 @@ function describeHardware(facts: GuestFacts, translate: Translate, { labels }: S
   const { config, guest } = facts
   const { memoryMiB, minMemoryMiB } = parseConfig(config)
   const memory = formatSize(memoryMiB * MiB)
-  const least = formatSize(minMemoryMiB * MiB)
+  const minMemory = formatSize(minMemoryMiB * MiB)
   const ostype = config.ostype ?? (guest.kind === 'qemu' ? 'other' : 'unmanaged')
   return [
     { name: labels.cpu, value: describeCores(facts, translate) },
-    { name: labels.memory, value: least === memory ? memory : translate('memory', { memory, least }) },
+    { name: labels.memory, value: minMemory === memory ? memory : translate('memory', { memory, least: minMemory }) },
     { name: translate('system'), value: ostype, short: nameOsType(ostype) },
   ]
 }

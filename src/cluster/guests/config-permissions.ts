@@ -1,4 +1,10 @@
-/** The privileges that Proxmox requires to set or remove each key of a guest's configuration. */
+/**
+ * The privileges that Proxmox requires to set or remove each key of a guest's configuration.
+ *
+ * One API call edits all keys, but Proxmox checks each by its kind: `memory` needs VM.Config.Memory, and `net0` needs
+ * VM.Config.Network. Commands declare the keys that they change, so that a token, or a person who is granted the rights
+ * for one command, gets no more than that command needs.
+ */
 import { narrowWorker, type Permission } from '../../core/permissions.ts'
 import type { Worker } from '../../core/worker.ts'
 import { diskPermissions } from './guest-job.ts'

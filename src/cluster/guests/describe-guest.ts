@@ -1,5 +1,9 @@
-/** Describes the state and the load of a guest for tables and cards. A tone is the colour of a value. */
-
+/**
+ * Describes the state and the load of a guest for tables and cards (chat messages). A tone is the colour of a value.
+ *
+ * Proxmox calls every guest with a process `running`, even one whose start has failed or that hangs on its storage. So
+ * the colour follows the guest's "condition", our own verdict on whether it works, and not that status.
+ */
 import { percentOf, usageCell } from '../../core/cards/marks.ts'
 import { type GuestCondition, type GuestFacts, isWorking, judgeGuest } from '../../core/evidence/guest-condition.ts'
 import { isFamiliarHaState } from '../../core/evidence/ha-protection.ts'

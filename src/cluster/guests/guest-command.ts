@@ -1,3 +1,10 @@
+/**
+ * Building blocks for the chat commands that change one guest, such as `vm set` or `vm snapshot`.
+ *
+ * A command does not change anything itself. It reads the guest and returns a plan: the job to queue, the texts of its
+ * card (chat message), and the equivalent shell line and clicks for `--explain`. The plan also records the guest's
+ * state, so that the person is asked again if the guest changes between their confirmation and the job.
+ */
 import {
   type CommandStrings,
   type Plan,
@@ -24,30 +31,30 @@ export const changesGuest = {
   permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
 } as const
 
-/** The context of any command that has these words. */
-export type WithStrings<Word extends string, Args = unknown> = Omit<PlanContext<Args, CommandStrings>, 'translate'> & {
-  translate: (key: Word, values?: Values) => string
+/** The context of any command whose texts have these keys. */
+export type WithStrings<Key extends string, Args = unknown> = Omit<PlanContext<Args, CommandStrings>, 'translate'> & {
+  translate: (key: Key, values?: Values) => string
 }
 
-/** What a plan says about its job: the card, the same by hand, and its risk. */
+/** What a plan says about its job: the card, the equivalent shell lines and clicks, and its risk. */
 export type PlanDetails = Parameters<typeof planJob>[1]
 
 /** Reads the guest that a command is about to change. @throws UserError if it is locked, and as `readGuest` */
 export async function readUnlockedGuest(
   { proxmox, cluster, signal }: WithStrings<never>,
-  given: string,
+  typedGuest: string,
 ): Promise<GuestFacts> {
-  const facts = await readGuest(proxmox, given, cluster, signal)
+  const facts = await readGuest(proxmox, typedGuest, cluster, signal)
   refuseLocked(facts)
   return facts
 }
 
 export interface GuestPlan extends Pick<RunPlan, 'isCumulative'> {
-  /** For the words `title`, `running` and `click` of the command, in addition to `{guest}`. */
+  /** For the texts `title`, `running` and `click` of the command, in addition to `{guest}`. */
   values?: Values
   fields?: Field[]
   warnings?: string[]
-  /** The same by hand, on the node of the guest. */
+  /** The shell line that does the same on the node of the guest. */
   shell: string
   risk?: Risk | undefined
 }

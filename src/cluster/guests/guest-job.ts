@@ -1,3 +1,11 @@
+/**
+ * Building blocks for the workers that act on one guest: its identity in the payload, its lock, the Proxmox privileges,
+ * and the common steps.
+ *
+ * A job can wait in the queue while its guest migrates, or is deleted and its VMID reused. So the payload names no
+ * node, and the first step finds the guest again and checks its name. That result is stored: after a crash the job uses
+ * the same node, where `runTask` finds the task that it has started instead of sending the call again.
+ */
 import { z } from 'zod'
 import { interpolate } from '../../core/language.ts'
 import { type Action, commandButton } from '../../core/message.ts'
@@ -17,7 +25,7 @@ export const toGuestId = ({ vmid, kind, name }: GuestId): GuestId => ({ vmid, ki
 export const lockGuest = ({ vmid }: { vmid?: number | undefined }): string[] =>
   vmid === undefined ? [] : [`guest:${vmid}`]
 
-/** What the acting token needs to create, grow or move a disk. */
+/** What the token that makes changes needs to create, grow or move a disk. */
 export const diskPermissions: Permission[] = [
   { path: '/vms/{vmid}', privileges: ['VM.Config.Disk'] },
   { path: '/storage/{storage}', privileges: ['Datastore.AllocateSpace'] },

@@ -1,4 +1,9 @@
-/** Reads guests whose node has just booted or failed, with a few requests for each node. */
+/**
+ * Reads the present state of many guests whose node has just booted or failed, with a few requests for each node.
+ *
+ * Proxmox's list of the whole cluster is cheap, but wrong at just these moments: it lags, and goes on calling the
+ * guests of a dead node running. So it only tells where each guest is, and the state comes from that node's own list.
+ */
 import { type GuestCondition, judgeGuest, markOpenStarts } from '../../core/evidence/guest-condition.ts'
 import { listAbsentNodes } from '../../core/evidence/node-liveness.ts'
 import { observe } from '../../core/observed.ts'
@@ -20,9 +25,9 @@ export const hasProcess = (guest: Pick<Guest, 'status'> | undefined): boolean =>
  * state of guests whose node is off. Such guests are `unknown`, as are those of a node that does not answer.
  */
 export async function readGuests(proxmox: Proxmox, vmids: readonly number[]): Promise<Map<number, Guest>> {
-  const wanted = new Set(vmids)
+  const wantedVmids = new Set(vmids)
   const { guests, nodes } = await proxmox.resources()
-  const listed = guests.filter(({ vmid }) => wanted.has(vmid))
+  const listed = guests.filter(({ vmid }) => wantedVmids.has(vmid))
   const offlineNodes = listAbsentNodes(nodes)
 
   const reachable = listed.filter(({ node }) => !offlineNodes.includes(node))
@@ -45,8 +50,8 @@ export type JudgedGuest = Guest & { condition: GuestCondition }
 /** Like `readGuests`, and says whether each works. The tasks are read last, so that they include the start of every process. */
 export async function readConditions(proxmox: Proxmox, vmids: readonly number[]): Promise<Map<number, JudgedGuest>> {
   const guests = [...(await readGuests(proxmox, vmids)).values()]
-  const marked = markOpenStarts(guests, await proxmox.clusterTasks())
-  return new Map(marked.map((guest) => [guest.vmid, { ...guest, condition: judgeGuest(guest) }]))
+  const guestsWithStarts = markOpenStarts(guests, await proxmox.clusterTasks())
+  return new Map(guestsWithStarts.map((guest) => [guest.vmid, { ...guest, condition: judgeGuest(guest) }]))
 }
 
 /** The tasks of a node since a time on its clock, oldest first. */

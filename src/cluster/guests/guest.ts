@@ -1,3 +1,12 @@
+/**
+ * Finds the guest (a VM or container) that a person has named, and reads what commands need to plan a change of it.
+ *
+ * The cluster's list resolves a name to a VMID and a node, but it is up to 10 s old. So the configuration and the state
+ * are read from the guest's own node, and their values win.
+ *
+ * Time passes between a plan, its confirmation and its job. `decidedOn` and `essentialsOf` give the values that are
+ * compared to notice a change meanwhile. One of them is the `digest`, Proxmox's checksum of the configuration.
+ */
 import { UserError } from '../../core/errors.ts'
 import { findGuest, findNode, guestsCalled, readResources } from '../../core/guests/find.ts'
 import { refuseOldName } from '../../core/guests/renamed-guests.ts'
@@ -41,13 +50,14 @@ export const nameKey = (kind: Guest['kind']) => (kind === 'qemu' ? 'name' : 'hos
  */
 export async function readGuest(
   proxmox: Proxmox,
-  given: string,
+  typedGuest: string,
   cluster: string,
   signal: AbortSignal,
   cloneNode?: string,
 ): Promise<GuestFacts> {
   const resources = await readResources(proxmox, signal)
-  const listed = findTemplateOn(resources.guests, given, cloneNode) ?? findGuest(resources.guests, given, cluster)
+  const listed =
+    findTemplateOn(resources.guests, typedGuest, cloneNode) ?? findGuest(resources.guests, typedGuest, cluster)
   findNode(resources.nodes, listed.node, cluster)
 
   const [config, state] = await Promise.all([
@@ -57,7 +67,7 @@ export async function readGuest(
 
   // The list is up to 10 s old.
   const guest = { ...listed, name: state.name || listed.name, template: parseConfig(config).isTemplate }
-  refuseOldName(given, { listed: listed.name, current: guest.name }, cluster)
+  refuseOldName(typedGuest, { listed: listed.name, current: guest.name }, cluster)
 
   const sid = `${guest.kind === 'qemu' ? 'vm' : 'ct'}:${guest.vmid}`
   const isNameUnique = guestsCalled(resources.guests, guest.name).length === 1
@@ -105,8 +115,8 @@ export const decidedOn = ({ guest, state, config }: GuestFacts) => ({
  */
 export function essentialsOf(facts: GuestFacts, { payload }: JobRequest): unknown {
   const { digest: _digest, parent: _parent, lock: _lock, ...config } = facts.config
-  const { digest: _plannedDigest, ...work } = payload as Record<string, unknown>
-  return { ...decidedOn(facts), digest: null, config, work }
+  const { digest: _plannedDigest, ...jobPayload } = payload as Record<string, unknown>
+  return { ...decidedOn(facts), digest: null, config, work: jobPayload }
 }
 
 /** @throws UserError `guest-locked` */

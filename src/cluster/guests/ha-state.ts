@@ -1,3 +1,13 @@
+/**
+ * Reads the state and configuration of Proxmox's high availability (HA), which restarts the guests of a failed node
+ * elsewhere, and finds guests in it.
+ *
+ * Proxmox spreads that over several calls: `managed` is the configuration of each HA guest, `entries` is the status
+ * list that its web interface shows, and `manager` is the internal state of the HA manager. Placement is configured by
+ * `rules` from Proxmox VE 9, and by `groups` before; a snapshot has exactly one of the two.
+ *
+ * HA names a guest by its `sid`, such as `vm:100` or `ct:101`.
+ */
 import { UserError } from '../../core/errors.ts'
 import { type HaVerdict, isFamiliarHaState, judgeHa } from '../../core/evidence/ha-protection.ts'
 import { listAbsentNodes } from '../../core/evidence/node-liveness.ts'
@@ -52,14 +62,17 @@ export async function readHa(proxmox: Proxmox, signal: AbortSignal): Promise<HaS
 export function judgeHaSnapshot(snapshot: HaSnapshot): HaVerdict {
   const ha = judgeHa(snapshot.entries, listAbsentNodes(snapshot.nodes))
   const guests = new Map(ha.guests)
-  const oddNodeState = Object.values(snapshot.manager?.nodes ?? {}).find((state) => !haNodeStates.includes(state))
+  const unfamiliarNodeState = Object.values(snapshot.manager?.nodes ?? {}).find(
+    (state) => !haNodeStates.includes(state),
+  )
 
   for (const [sid, { verdict }] of ha.guests) {
     if (verdict !== 'protected') continue
 
     const state = snapshot.manager?.services[sid]?.state
-    const oddState = state === undefined || isFamiliarHaState(state) ? oddNodeState : state
-    const reason = oddState === undefined ? snapshot.managerUnread : unobserved('unfamiliar', oddState).reason
+    const unfamiliarState = state === undefined || isFamiliarHaState(state) ? unfamiliarNodeState : state
+    const reason =
+      unfamiliarState === undefined ? snapshot.managerUnread : unobserved('unfamiliar', unfamiliarState).reason
     if (reason) guests.set(sid, { verdict: 'unknown', reason })
   }
   return { ...ha, guests }
@@ -90,12 +103,12 @@ interface ManagedGuest {
  * The guest managed by HA that a person named.
  * @throws UserError `ha-not-under`, and as `findGuest`
  */
-export function findManaged(snapshot: HaSnapshot, given: string, cluster: string): ManagedGuest {
-  const typed = given.trim().toLowerCase()
+export function findManaged(snapshot: HaSnapshot, input: string, cluster: string): ManagedGuest {
+  const typed = input.trim().toLowerCase()
   const namedById = snapshot.managed.find(({ sid }) => sid === typed || String(vmidOfSid(sid)) === typed)
   const guest = namedById
     ? snapshot.guests.find(({ vmid }) => vmid === vmidOfSid(namedById.sid))
-    : findGuest(snapshot.guests, given, cluster)
+    : findGuest(snapshot.guests, input, cluster)
 
   const sid = namedById?.sid ?? sidOf(guest!)
   const vmid = vmidOfSid(sid)
@@ -123,8 +136,8 @@ export function refuseWithoutQuorum({ entries }: Pick<HaSnapshot, 'entries'>, cl
 }
 
 /** The name of an affinity rule, if Proxmox accepts it. @throws UserError `ha-bad-name` */
-export function ruleName(given: string): string {
-  const name = given.trim()
+export function ruleName(input: string): string {
+  const name = input.trim()
   if (!/^[a-z][\w-]{1,63}$/i.test(name)) throw new UserError('ha-bad-name', { given: name })
   return name
 }
@@ -138,8 +151,8 @@ export function refuseFirst(conflicts: readonly { code: string; values: Record<s
 /** The guests in a list of names and VMIDs, each once. HA need not manage them. @throws UserError as `findGuest` */
 export function guestsNamed(snapshot: Pick<HaSnapshot, 'guests'>, text: string, cluster: string): Guest[] {
   const guestsByVmid = new Map<number, Guest>()
-  for (const given of text.split(/[\s,;]+/).filter(Boolean)) {
-    const guest = findGuest(snapshot.guests, given, cluster)
+  for (const input of text.split(/[\s,;]+/).filter(Boolean)) {
+    const guest = findGuest(snapshot.guests, input, cluster)
     guestsByVmid.set(guest.vmid, guest)
   }
   return [...guestsByVmid.values()]

@@ -1,3 +1,7 @@
+/**
+ * Finds the task behind a guest's lock. Proxmox writes a lock such as `backup` into the configuration while a task
+ * works on the guest, but not which task that is. So it is matched by its VMID or its type.
+ */
 import type { GuestRef, Task } from '../../proxmox/port.ts'
 
 /**

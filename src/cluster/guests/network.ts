@@ -1,3 +1,9 @@
+/**
+ * Plans changes of a guest's network cards: the bridge (a virtual switch of the node), the VLAN and the IP address.
+ *
+ * A card is one value of the configuration, such as `net0: virtio=BC:24:11:00:00:01,bridge=vmbr0,tag=20`. Proxmox
+ * replaces that value as a whole, so the options that a person has not named are copied from the present one.
+ */
 import type { z } from 'zod'
 import { UserError } from '../../core/errors.ts'
 import { bestEffort } from '../../core/observed.ts'
@@ -26,22 +32,22 @@ export const defaultBridge = 'vmbr0'
 export const nicsOf = (config: GuestConfig): string[] => parseConfig(config).nics.map(({ key }) => key)
 
 /** The key of the named network card, or of the only one. @throws UserError `which-nic` */
-export function findNic({ config, guest }: GuestFacts, given: string | undefined): string {
-  const [nic, other] = nicsOf(config).filter((key) => given === undefined || key === given)
+export function findNic({ config, guest }: GuestFacts, typedKey: string | undefined): string {
+  const [nic, other] = nicsOf(config).filter((key) => typedKey === undefined || key === typedKey)
   if (nic && !other) return nic
   throw new UserError('which-nic', { vmid: guest.vmid, nics: nicsOf(config).join(', ') || '-' })
 }
 
 /** Proxmox accepts any bridge for a stopped guest, which then cannot start. @throws UserError `unknown-bridge` */
-export async function requireBridge(proxmox: Proxmox, node: string, given: string | undefined): Promise<void> {
-  if (given === undefined) return
-  refuseUnknownBridge(await proxmox.bridges(node), node, given)
+export async function requireBridge(proxmox: Proxmox, node: string, bridge: string | undefined): Promise<void> {
+  if (bridge === undefined) return
+  refuseUnknownBridge(await proxmox.bridges(node), node, bridge)
 }
 
 /** @throws UserError `unknown-bridge` */
-export function refuseUnknownBridge(bridges: readonly string[], node: string, given: string): void {
-  if (!bridges.includes(given))
-    throw new UserError('unknown-bridge', { given, node, bridges: bridges.join(', ') || '-' })
+export function refuseUnknownBridge(bridges: readonly string[], node: string, bridge: string): void {
+  if (!bridges.includes(bridge))
+    throw new UserError('unknown-bridge', { given: bridge, node, bridges: bridges.join(', ') || '-' })
 }
 
 /**

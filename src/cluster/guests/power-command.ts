@@ -1,3 +1,14 @@
+/**
+ * The shared definition of the commands that change a guest's power state: start, stop, shutdown, reboot, reset,
+ * suspend and resume. Each command's file gives only its action, its risk and its texts.
+ *
+ * A command only plans; the worker `guest-power` sends the call. The plan refuses what cannot work in the guest's
+ * present state and names what would, such as `vm resume` for a paused VM. With filters, as in `vm stop tag:lab`, it
+ * plans one job for all matching guests. With `at:`, it assumes the state that the action will need by then.
+ *
+ * A guest under high availability (HA) is started and stopped by the HA manager, so its warnings and shell lines
+ * differ.
+ */
 import { z } from 'zod'
 import {
   type Aliases,
@@ -131,8 +142,8 @@ export function powerCommand(worker: PowerWorker, command: PowerCommand): Comman
       const typedGuest = singleGuest(context.args)
       if (typedGuest === undefined) return planForSelection(context, command)
 
-      const present = await readGuest(context.proxmox, typedGuest, context.cluster, context.signal)
-      const facts = context.isForLater ? assumeReady(action, present) : present
+      const currentFacts = await readGuest(context.proxmox, typedGuest, context.cluster, context.signal)
+      const facts = context.isForLater ? assumeReady(action, currentFacts) : currentFacts
       // Every list calls a VM running whose start hangs.
       const mayOnlySeemRunning = action === 'start' && isWorking(facts.state)
       const { condition } = mayOnlySeemRunning
@@ -141,8 +152,8 @@ export function powerCommand(worker: PowerWorker, command: PowerCommand): Comman
       refuseImpossible(action, facts, condition)
 
       const plan = planForGuest(context, command, facts, worker)
-      if (plan.kind === 'run' && facts !== present) {
-        const warning = present.state.status === 'stopped' ? 'stoppedNow' : 'runningNow'
+      if (plan.kind === 'run' && facts !== currentFacts) {
+        const warning = currentFacts.state.status === 'stopped' ? 'stoppedNow' : 'runningNow'
         plan.warnings.unshift(context.translate(warning, { name: facts.guest.name }))
 
         // The plan's state is only assumed, and the warning has the real one.
@@ -264,7 +275,7 @@ function refuseSecondStart(action: 'start' | 'resume', { guest, state }: GuestFa
   if (!canResume) throw new UserError('in-other-state', { name, vmid, status })
 }
 
-/** The same by hand, in a shell on the node of the guest. */
+/** The shell line that does the same on the node of the guest. */
 function buildShellLine(
   action: PowerAction,
   { guest, state, tool, sid }: GuestFacts,
@@ -278,7 +289,7 @@ function buildShellLine(
   return `${tool} ${action} ${guest.vmid}${options}   # ${guest.node}`
 }
 
-/** The words of one command together with those that all power commands share. */
+/** The texts of one command together with those that all power commands share. */
 function mergeSharedTexts(
   { summary, args, ...strings }: PowerText,
   shared: typeof en | typeof es,

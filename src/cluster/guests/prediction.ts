@@ -1,3 +1,11 @@
+/**
+ * The input and the wording of predictions about where guests will run after a node fails or is emptied. The
+ * predictions themselves are made in ha/prediction/.
+ *
+ * The facts are the state of high availability (HA), the votes that decide on quorum, the cluster's options, and the
+ * guests' configurations. Each configuration is a request of its own, so the caller selects the guests that matter. One
+ * that cannot be read is left out, and its guest is then predicted as unknown.
+ */
 import { interpolate, type Values } from '../../core/language.ts'
 import { observe, type Reason } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
@@ -31,7 +39,7 @@ export async function readPlacementFacts(
   const [ha, status, voters, options] = await Promise.all([
     readHa(proxmox, signal),
     statusReading,
-    statusReading.then((read) => readVotersOf(read, proxmox, { signal })),
+    statusReading.then((clusterStatus) => readVotersOf(clusterStatus, proxmox, { signal })),
     observe(proxmox.clusterOptions({ signal })),
   ])
 

@@ -1,8 +1,11 @@
 /**
- * Reads whether guests work after a job has started or moved them.
+ * Reads whether guests work after a job has started or moved them. Their "condition" is our verdict; "status" is
+ * Proxmox's word.
  *
- * HA's `started` and a node's list of guests only show that a process exists, and the cluster's list is up to 10 s old. So each
- * guest is asked for QEMU's own state, and its node for the newest start task: a QEMU that hangs on its disk calls itself running.
+ * The state `started` of high availability (HA) and a node's list of guests only show that a process exists, and the
+ * cluster's list is up to 10 s old. So each guest is asked for the state of QEMU, the process that runs a VM. Even that
+ * can mislead: a VM that hangs on its disk while starting is reported as running. Only its failed or unfinished start
+ * task shows that, so the node's tasks are read too.
  */
 import { type GuestCondition, judgeGuest, markOpenStarts } from '../../core/evidence/guest-condition.ts'
 import { type Bilingual, interpolate } from '../../core/language.ts'
@@ -27,7 +30,7 @@ interface NamedGuest {
 type Context = Pick<RunContext<unknown, never>, 'proxmox' | 'job' | 'pollUntil' | 'strings'>
 
 /** Proxmox gives up an ordinary start after about 30 s. */
-const settleTimes = { intervalMs: 1000, timeoutMs: 60_000 }
+const settlePolling = { intervalMs: 1000, timeoutMs: 60_000 }
 const maxReadAttempts = 3
 /** A guest's uptime and its node's clock are read one after the other, and a silent QEMU delays the first by 3 s. */
 const clockSlackSeconds = 5
@@ -118,7 +121,7 @@ export async function warnUnlessWorking(context: Context, guests: readonly Named
     return guests.some(isPending) ? undefined : true
   }
 
-  await pollUntil(readPending, settleTimes)
+  await pollUntil(readPending, settlePolling)
 
   return guests.flatMap(({ name, vmid }) => {
     const reading = readings.get(vmid)!

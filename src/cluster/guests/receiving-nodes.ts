@@ -1,4 +1,11 @@
-/** Decides which nodes may receive guests. Everything that chooses, checks or predicts a target node asks here. */
+/**
+ * Decides which nodes may receive guests. Everything that chooses, checks or predicts a target node asks here.
+ *
+ * Being online is not enough. The manager of high availability (HA) keeps its own state for each node. It uses none
+ * that is in maintenance mode, or that it is still fencing (waiting until a failed node has certainly stopped its
+ * guests). For example, pve1 can be back in the cluster after a crash and still be `not-ready` until the manager has
+ * noticed.
+ */
 import { hasLeftCluster } from '../../core/evidence/node-liveness.ts'
 import type { ManagerStatus } from '../../proxmox/port.ts'
 
@@ -14,7 +21,7 @@ export interface IntakeFacts {
   manager?: Pick<ManagerStatus, 'nodes' | 'services' | 'lrms'> | undefined
 }
 
-/** The HA manager places guests only on nodes in its state `online`, and drops orders to move one to any other node. */
+/** The HA manager places guests only on nodes in its state `online`, and drops requests to move one to any other node. */
 export function judgeIntake({ nodes, manager }: IntakeFacts, name: string): Intake {
   const node = nodes.find((candidate) => candidate.name === name)
   // In the first seconds after its start, the status of an online node is `unknown`.

@@ -1,3 +1,11 @@
+/**
+ * Lets a command work on many guests, selected by filters: `vm stop tag:lab node:pve1` stops the guests that match
+ * both.
+ *
+ * The selection is resolved to a list when the command is planned, so that people confirm the very guests that will be
+ * touched. The result is one job of the worker `guest-bulk`, which runs the single-guest worker for each of them, a few
+ * at a time.
+ */
 import { z } from 'zod'
 import { type DependentArguments, type Plan, planJob } from '../../core/command.ts'
 import { UserError } from '../../core/errors.ts'
@@ -81,8 +89,8 @@ export async function selectGuests({
 /** A mistyped VMID must not be skipped silently: the card would say that everything was done. */
 function refuseUnselectable(vmids: readonly string[], guests: readonly Guest[], group: 'vm' | 'ct'): void {
   const byVmid = new Map(guests.map((guest) => [String(guest.vmid), guest]))
-  const unknown = vmids.filter((vmid) => !byVmid.has(vmid))
-  if (unknown.length > 0) throw new UserError('unknown-vmids', { vmids: unknown.join(', '), group })
+  const unknownVmids = vmids.filter((vmid) => !byVmid.has(vmid))
+  if (unknownVmids.length > 0) throw new UserError('unknown-vmids', { vmids: unknownVmids.join(', '), group })
   const templates = vmids.filter((vmid) => byVmid.get(vmid)?.template)
   if (templates.length > 0) throw new UserError('template-in-vmids', { vmids: templates.join(', '), group })
 }

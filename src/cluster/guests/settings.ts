@@ -1,3 +1,13 @@
+/**
+ * Turns the arguments of `vm set` into changes of a guest's configuration.
+ *
+ * What people type differs from what Proxmox stores: `memory:4G` becomes `memory: 4096`, and `boot:scsi0,net0` becomes
+ * `boot: order=scsi0;net0`. The table in `createFormats` has, for each argument, its key, that conversion and the way
+ * back for display.
+ *
+ * Some values that Proxmox would store keep the guest from starting later, such as more cores than its node has. They
+ * are refused here. "Ballooning" lets the node take memory back from a running VM, down to the size in `balloon`.
+ */
 import { unescape as decodeUrlText } from 'node:querystring'
 import type { z } from 'zod'
 import { UserError } from '../../core/errors.ts'
@@ -62,6 +72,7 @@ interface SettingFormat<Typed> {
 }
 type SettingFormats = { [Name in keyof Required<Settings>]: SettingFormat<NonNullable<Settings[Name]>> }
 
+const minMemoryBytes = 16 * MiB
 const vmOnlySettings = ['balloon', 'boot', 'agent', 'cpu', 'user', 'key'] as const
 
 const parseBootDevices = (list: string) => [...new Set(parseList(list.toLowerCase()))]
@@ -175,7 +186,7 @@ function refuseUnsupportedSettings(facts: GuestFacts, settings: Settings): void 
 }
 
 function refuseUnusableSizes({ guest, config, nodes }: GuestFacts, { cores = 0, memory, balloon }: Settings): void {
-  if (memory !== undefined && memory < 16 * MiB) throw new UserError('too-little-memory')
+  if (memory !== undefined && memory < minMemoryBytes) throw new UserError('too-little-memory')
 
   const { sockets, memoryMiB } = parseConfig(config)
   const node = nodes.find(({ name }) => name === guest.node)!

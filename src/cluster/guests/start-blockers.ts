@@ -1,3 +1,13 @@
+/**
+ * Finds out on which other nodes a guest could start, and what prevents it on the rest.
+ *
+ * Every node has every guest's configuration, but not necessarily what that refers to: a disk on a local storage, an
+ * ISO image, a passed-through device or a network bridge. Proxmox's high availability (HA) does not check this before
+ * it recovers a guest on another node, so the start fails there.
+ *
+ * For example, `scsi0` on `local-lvm` blocks all other nodes, while a ZFS disk that is replicated to pve2 blocks all
+ * but pve2. What cannot be read gives `ha-start-unknown`, so that it does not pass for safe.
+ */
 import type { GuestConfig, GuestRef, ResourceMapping } from '../../proxmox/port.ts'
 import type { Device, MappedDevice } from './config/devices.ts'
 import { type Disk, type Drive, sourceOf } from './config/drives.ts'
@@ -22,7 +32,7 @@ export interface StartBlocker {
     key: string
     /** The storage, path, mapping or bridge that `key` names. */
     storage: string
-    /** Those on which it cannot start, separated by commas; empty: all others. */
+    /** The nodes on which it cannot start, separated by commas. If it is empty, that is all other nodes. */
     nodes: string
   }
 }
@@ -89,8 +99,10 @@ export function blockersAfterCopy(blockers: readonly StartBlocker[], facts: Star
     const { code, values } = blocker
     if (code !== 'ha-local-disk' && code !== 'ha-no-replica') return [blocker]
 
-    const lacking = values.nodes.split(', ').filter((node) => !hasStorage(node, values.storage, facts))
-    return lacking.length === 0 ? [] : [{ code: 'ha-storage', values: { ...values, nodes: lacking.join(', ') } }]
+    const nodesWithoutStorage = values.nodes.split(', ').filter((node) => !hasStorage(node, values.storage, facts))
+    return nodesWithoutStorage.length === 0
+      ? []
+      : [{ code: 'ha-storage', values: { ...values, nodes: nodesWithoutStorage.join(', ') } }]
   })
 }
 

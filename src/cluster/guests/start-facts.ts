@@ -1,4 +1,11 @@
-/** Reads the storages, replicas, device mappings and bridges that decide on which nodes a guest can start. */
+/**
+ * Reads what decides on which nodes a guest can start, for start-blockers.ts: the storages, the replicas of local ZFS
+ * disks, the network bridges of each node, and the resource mappings, which give one name to a device that several
+ * nodes have.
+ *
+ * This is often needed while a node is down. So a failed read of the last three does not throw: it is recorded as
+ * unknown.
+ */
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import { bestEffort, observe } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'

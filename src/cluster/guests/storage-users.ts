@@ -1,3 +1,12 @@
+/**
+ * Finds the guests that use a storage or a volume, so that neither is taken away from under them.
+ *
+ * Proxmox lets an admin remove or restrict a storage that holds disks, or delete an ISO image that is in a drive. The
+ * damage shows only when a guest next fails to start. No call lists the users, so the configuration of every guest is
+ * read.
+ *
+ * That is impossible for the guests of an offline node. If one of them could be affected, the change is refused too.
+ */
 import { setTimeout as delay } from 'node:timers/promises'
 import { UserError } from '../../core/errors.ts'
 import { listAbsentNodes } from '../../core/evidence/node-liveness.ts'
@@ -111,10 +120,10 @@ export function listByNode(guests: readonly Guest[]): string {
   return [...new Set(guests.map(({ node }) => node))].map((node) => `${node}: ${listTitlesOn(node)}`).join('; ')
 }
 
-/** @throws UserError `guests-unread`, because nothing proves that these guests can do without `what` */
-function refuseUnread(unread: readonly Guest[], what: string): void {
+/** @throws UserError `guests-unread`, because nothing proves that these guests can do without `subject` */
+function refuseUnread(unread: readonly Guest[], subject: string): void {
   const [first] = unread
-  if (first) throw new UserError('guests-unread', { what, guests: listByNode(unread), node: first.node })
+  if (first) throw new UserError('guests-unread', { what: subject, guests: listByNode(unread), node: first.node })
 }
 
 function listUsers(configs: readonly ConfiguredGuest[], isWanted: (drive: Drive) => boolean): StorageUser[] {

@@ -1,4 +1,8 @@
-/** Finds the guests that Proxmox may call running although they do not work, in the same way for every card. */
+/**
+ * Finds the guests that Proxmox may call running although they do not work, in the same way for every card (chat
+ * message). For example, a VM on a full storage has a process, and only the state that QEMU reports for it, `io-error`,
+ * shows that it is frozen.
+ */
 import { type GuestCondition, judgeGuest } from '../../core/evidence/guest-condition.ts'
 import type { Guest } from '../../proxmox/port.ts'
 
@@ -14,9 +18,9 @@ export function isTroubled(guest: Pick<Guest, 'status' | 'openStart'>): boolean 
 
 /**
  * Joins a row of the cluster's list with that of its node's list, which is missing if the node did not answer. The node's list is
- * newer, but calls every process `running`; only the cluster's list has QEMU's word.
+ * newer, but calls every process `running`; only the cluster's list has QEMU's own state, such as `paused`.
  */
 export function withLiveStatus(guest: Guest, live: Pick<Guest, 'status'> | undefined): Guest {
-  const hasQemuWord = guest.status !== 'stopped' && guest.status !== 'unknown'
-  return live?.status === 'running' && hasQemuWord ? guest : { ...guest, status: live?.status ?? 'unknown' }
+  const hasQemuState = guest.status !== 'stopped' && guest.status !== 'unknown'
+  return live?.status === 'running' && hasQemuState ? guest : { ...guest, status: live?.status ?? 'unknown' }
 }

@@ -1,3 +1,10 @@
+/**
+ * Lays out a guest's usage history as a chart for the library ECharts. It draws nothing itself.
+ *
+ * The chart is a grid of small panels in two columns: CPU, memory, disk and network. The chart of the last hour is for
+ * finding out why a guest was slow. So it adds, where Proxmox has the data, the guest's "pressure" (the share of time
+ * in which it waited for CPU, disk or memory) and the load of its node.
+ */
 import type { Strings } from '../../core/ports.ts'
 import type { NodeUsageSample, Task, UsageSample } from '../../proxmox/port.ts'
 
@@ -31,6 +38,9 @@ interface Panel {
 const panelWidth = 300
 const panelHeight = 170
 const captionHeight = 22
+const columnCount = 2
+/** With fewer values, as for a new guest, each gets a dot, because a line would be too short to see. */
+const minValuesForPlainLine = 30
 const colors = ['#1f6feb', '#d4760a', '#8250df']
 const byteUnits = ['B', 'KiB', 'MiB', 'GiB', 'TiB']
 
@@ -39,10 +49,10 @@ const hourAxis = { unitSeconds: 60, min: -60, interval: 20, formatter: '{value} 
 
 /** The panels as options of ECharts. Times count back from the last sample, so they are the same in every time zone. */
 export function layOutUsageChart(chart: UsageChart) {
-  const parts = listPanels(chart).map((panel, index) => buildPanel(chart, panel, index))
-  const panelsHeight = Math.ceil(parts.length / 2) * panelHeight
+  const panels = listPanels(chart).map((panel, index) => buildPanel(chart, panel, index))
+  const panelsHeight = Math.ceil(panels.length / columnCount) * panelHeight
 
-  const titles: object[] = parts.map(({ title }) => title)
+  const titles: object[] = panels.map(({ title }) => title)
   const caption = chart.lastHour?.tasks.length ? chart.lastHour.labels.tasks : undefined
   if (caption) titles.push({ text: caption, left: 6, top: panelsHeight, textStyle: { fontSize: 12, fontWeight: 400 } })
 
@@ -51,13 +61,13 @@ export function layOutUsageChart(chart: UsageChart) {
     backgroundColor: '#ffffff',
     textStyle: { fontFamily: 'DejaVu Sans' },
     title: titles,
-    legend: parts.map(({ legend }) => legend),
-    grid: parts.map(({ grid }) => grid),
-    xAxis: parts.map(({ xAxis }) => xAxis),
-    yAxis: parts.map(({ yAxis }) => yAxis),
-    series: parts.flatMap(({ series }) => series),
+    legend: panels.map(({ legend }) => legend),
+    grid: panels.map(({ grid }) => grid),
+    xAxis: panels.map(({ xAxis }) => xAxis),
+    yAxis: panels.map(({ yAxis }) => yAxis),
+    series: panels.flatMap(({ series }) => series),
   }
-  return { width: 2 * panelWidth, height: panelsHeight + (caption ? captionHeight : 0), option }
+  return { width: columnCount * panelWidth, height: panelsHeight + (caption ? captionHeight : 0), option }
 }
 
 function toLine<Sample extends UsageSample | NodeUsageSample>(
@@ -81,23 +91,23 @@ function listPanels({ samples, labels, lastHour }: UsageChart): Panel[] {
   ]
   if (!lastHour) return panels
 
-  const { nodeSamples, labels: more } = lastHour
-  const waits = [
+  const { nodeSamples, labels: hourLabels } = lastHour
+  const pressureLines = [
     toLine(labels.cpu, samples, 'pressurecpusome'),
-    toLine(more.disk, samples, 'pressureiosome'),
-    toLine(more.memory, samples, 'pressurememorysome'),
+    toLine(hourLabels.disk, samples, 'pressureiosome'),
+    toLine(hourLabels.memory, samples, 'pressurememorysome'),
   ]
-  const ofNode = [toLine(labels.cpu, nodeSamples, 'cpu'), toLine(more.iowait, nodeSamples, 'iowait')]
+  const nodeLines = [toLine(labels.cpu, nodeSamples, 'cpu'), toLine(hourLabels.iowait, nodeSamples, 'iowait')]
   const optionalPanels: Panel[] = [
-    { title: more.waiting, unit: 'percent', lines: waits },
-    { title: more.node, unit: 'share', lines: ofNode },
+    { title: hourLabels.waiting, unit: 'percent', lines: pressureLines },
+    { title: hourLabels.node, unit: 'share', lines: nodeLines },
   ]
   return [...panels, ...optionalPanels.filter(hasData)]
 }
 
 function buildPanel({ samples, labels, lastHour }: UsageChart, panel: Panel, index: number) {
-  const left = (index % 2) * panelWidth
-  const top = Math.floor(index / 2) * panelHeight
+  const left = (index % columnCount) * panelWidth
+  const top = Math.floor(index / columnCount) * panelHeight
 
   const { unitSeconds, min, interval, formatter } = lastHour ? hourAxis : dayAxis
   const endSeconds = samples.at(-1)?.time ?? 0
@@ -121,8 +131,7 @@ function buildPanel({ samples, labels, lastHour }: UsageChart, panel: Panel, ind
     xAxisIndex: index,
     yAxisIndex: index,
     color: colors[lineIndex],
-    // A few minutes of a new guest are too short for a line.
-    showSymbol: values.length < 30,
+    showSymbol: values.length < minValuesForPlainLine,
     symbol: 'circle',
     symbolSize: 4,
     lineStyle: { width: 1.2 },

@@ -1,19 +1,26 @@
+/**
+ * Checks a URL from which a node is to download an ISO image, a container template or a disk image.
+ *
+ * The node fetches the file itself, so a URL that names a loopback or link-local host is refused: it would reach the
+ * node's own services. So is one with a login, because the URL is shown in the chat. Only the text is checked; no name
+ * is resolved.
+ */
 import { UserError } from '../../core/errors.ts'
 import { quoteForShell, shellOptions } from '../../core/shell.ts'
 
 /** Loopback, link-local and unspecified addresses. */
-const isLocal = (host: string) =>
+const isLocalHost = (host: string) =>
   /^(localhost\.?|.*\.localhost\.?|127\..*|0\..*|169\.254\..*|\[::1?\]|\[fe[89ab].*|\[::ffff:.*)$/i.test(host)
 
 /**
  * The URL that was typed; undefined if it is not one.
  * @throws UserError `url-secret`, `url-local`
  */
-export function parseAddress(given: string): URL | undefined {
-  if (!/^https?:\/\//i.test(given) || !URL.canParse(given)) return undefined
-  const url = new URL(given)
+export function parseAddress(typedUrl: string): URL | undefined {
+  if (!/^https?:\/\//i.test(typedUrl) || !URL.canParse(typedUrl)) return undefined
+  const url = new URL(typedUrl)
   if (url.username !== '' || url.password !== '') throw new UserError('url-secret')
-  if (isLocal(url.hostname)) throw new UserError('url-local', { host: url.hostname })
+  if (isLocalHost(url.hostname)) throw new UserError('url-local', { host: url.hostname })
   return url
 }
 
@@ -21,12 +28,12 @@ export function parseAddress(given: string): URL | undefined {
  * The file name on the storage: the given one, or the last part of the URL. Other characters become `_`, as Proxmox
  * does.
  */
-export function nameIn(url: URL, given: string | undefined): string {
-  const last = url.pathname.split('/').at(-1) ?? ''
-  return (given ?? decoded(last)).replace(/^.*[/\\]/, '').replace(/[^-a-zA-Z0-9_.]/g, '_')
+export function nameIn(url: URL, typedName: string | undefined): string {
+  const lastSegment = url.pathname.split('/').at(-1) ?? ''
+  return (typedName ?? decodeIfValid(lastSegment)).replace(/^.*[/\\]/, '').replace(/[^-a-zA-Z0-9_.]/g, '_')
 }
 
-function decoded(text: string): string {
+function decodeIfValid(text: string): string {
   try {
     return decodeURIComponent(text)
   } catch {
@@ -41,7 +48,7 @@ export function detectContentType(name: string): 'iso' | 'vztmpl' | 'import' | u
   return /.\.(qcow2|raw|vmdk|ova)$/i.test(name) ? 'import' : undefined
 }
 
-const algorithms: Readonly<Record<number, string>> = {
+const algorithmByHexLength: Readonly<Record<number, string>> = {
   32: 'md5',
   40: 'sha1',
   56: 'sha224',
@@ -57,7 +64,7 @@ export interface Checksum {
 
 /** A checksum and its algorithm, which follows from its length. Undefined if the text is not a checksum. */
 export function parseChecksum(text: string): Checksum | undefined {
-  const algorithm = /^[0-9a-f]+$/i.test(text) ? algorithms[text.length] : undefined
+  const algorithm = /^[0-9a-f]+$/i.test(text) ? algorithmByHexLength[text.length] : undefined
   return algorithm === undefined ? undefined : { algorithm, sum: text.toLowerCase() }
 }
 

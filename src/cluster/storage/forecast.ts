@@ -1,3 +1,9 @@
+/**
+ * Forecasts when a storage will be full, from the usage history that Proxmox keeps.
+ *
+ * A straight line is fitted through the last two weeks. For example, a storage with 100 GiB free that has grown by 5
+ * GiB a day fills in 20 days. With less than two days of history there is no forecast.
+ */
 import { interpolate, type Locale } from '../../core/language.ts'
 import { formatDay } from '../../core/time.ts'
 import { formatSize } from '../../core/values/args.ts'
@@ -15,7 +21,7 @@ const daySeconds = 86_400
 /** Two weeks even out backups that are written and pruned every week. */
 const windowSeconds = 14 * daySeconds
 /** A shorter history shows the first guests being installed, which is no trend. */
-const shortestHistorySeconds = 2 * daySeconds
+const minHistorySeconds = 2 * daySeconds
 const horizonDays = 365
 
 /** Forecasts one storage from Proxmox's own statistics, with one request. For a shared storage any online node will do. */
@@ -39,7 +45,7 @@ export function forecastFrom(history: readonly StorageSample[]): Forecast {
 
   const samples = history.filter(({ atSeconds }) => newest.atSeconds - atSeconds <= windowSeconds)
   const historySeconds = newest.atSeconds - samples[0]!.atSeconds
-  if (historySeconds < shortestHistorySeconds) return { kind: 'unknown', reason: 'short-history' }
+  if (historySeconds < minHistorySeconds) return { kind: 'unknown', reason: 'short-history' }
 
   const bytesPerDay = fitBytesPerSecond(samples) * daySeconds
   const daysLeft = (newest.totalBytes - newest.usedBytes) / bytesPerDay

@@ -1,3 +1,10 @@
+/**
+ * Finds ISO images on the storages of a cluster.
+ *
+ * People type a file name such as `debian.iso`, but a VM needs the volume id, `local:iso/debian.iso`. An image on a
+ * local storage exists only on that node, while one on a shared storage serves every node that has the storage. So the
+ * same name can lead to different volumes, or to none, depending on the node.
+ */
 import { closestMatches } from '../../core/closest-matches.ts'
 import { UserError } from '../../core/errors.ts'
 import type { Proxmox, StorageOnNode } from '../../proxmox/port.ts'
@@ -12,8 +19,8 @@ export interface Iso {
 const getFileName = ({ volid }: Pick<Iso, 'volid'>) => volid.slice(volid.lastIndexOf('/') + 1)
 
 /** Whether this is the file name or volume id of an image. */
-export const isIsoNamed = (image: Pick<Iso, 'volid'>, given: string): boolean =>
-  [image.volid, getFileName(image)].some((name) => name.toLowerCase() === given.toLowerCase())
+export const isIsoNamed = (image: Pick<Iso, 'volid'>, typedName: string): boolean =>
+  [image.volid, getFileName(image)].some((name) => name.toLowerCase() === typedName.toLowerCase())
 
 const filterIsoStorages = (storages: readonly StorageOnNode[]) =>
   storages.filter(({ content, status }) => content.includes('iso') && status === 'available')
@@ -38,23 +45,24 @@ export async function isosOn(
  * The image with this file name or volume id.
  * @throws UserError `no-such-iso`, `no-such-iso-near`
  */
-export function findIso(images: readonly Iso[], given: string, node: string): Iso {
-  const found = images.find((image) => isIsoNamed(image, given))
-  if (found) return found
+export function findIso(images: readonly Iso[], typedName: string, node: string): Iso {
+  const match = images.find((image) => isIsoNamed(image, typedName))
+  if (match) return match
 
-  const similarNames = closestMatches(given.slice(given.lastIndexOf('/') + 1), images.map(getFileName))
-  if (similarNames.length > 0) throw new UserError('no-such-iso-near', { given, node, near: similarNames.join(', ') })
-  throw new UserError('no-such-iso', { given, node })
+  const similarNames = closestMatches(typedName.slice(typedName.lastIndexOf('/') + 1), images.map(getFileName))
+  if (similarNames.length > 0)
+    throw new UserError('no-such-iso-near', { given: typedName, node, near: similarNames.join(', ') })
+  throw new UserError('no-such-iso', { given: typedName, node })
 }
 
 /** The nodes that can use an image of this name. Storages that cannot be read are skipped. */
 export async function nodesWithIso(
   proxmox: Proxmox,
   storages: readonly StorageOnNode[],
-  given: string,
+  typedName: string,
 ): Promise<string[]> {
   const { volumes } = await readVolumes(proxmox, filterIsoStorages(storages), { content: 'iso' })
-  const matches = volumes.filter(({ volume }) => isIsoNamed(volume, given))
+  const matches = volumes.filter(({ volume }) => isIsoNamed(volume, typedName))
 
   // A shared storage was read through one node, but every node that has it can use the image.
   const hasImage = (candidate: StorageOnNode) => matches.some(({ storage }) => isSameStorage(storage, candidate))
@@ -72,8 +80,8 @@ export async function findDrivers(
   const { volumes } = await readVolumes(proxmox, nodeStorages, { content: 'iso' })
 
   const driversVolid = driversAmong(volumes.map(({ volume }) => volume.volid))
-  const found = volumes.find(({ volume }) => volume.volid === driversVolid)
-  return found && { volid: found.volume.volid, storage: found.storage.storage, shared: found.storage.shared }
+  const match = volumes.find(({ volume }) => volume.volid === driversVolid)
+  return match && { volid: match.volume.volid, storage: match.storage.storage, shared: match.storage.shared }
 }
 
 const driversIsoPattern = /[:/]virtio-win[^/]*\.iso$/i

@@ -1,3 +1,9 @@
+/**
+ * Compares storages with each other and with wanted settings.
+ *
+ * Proxmox allows two storages with different names on the same data, such as one NFS export that was added twice. A
+ * check of who uses a volume, or of what fails together, must then cover both names.
+ */
 import { dataKeys, type StorageParams, type StorageSettings } from './storage-params.ts'
 
 interface StorageLocation {

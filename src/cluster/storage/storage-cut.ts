@@ -1,3 +1,7 @@
+/**
+ * Records what a drill (a rehearsed failure) takes away when it cuts a node off from a storage. More than one name can
+ * be affected: losing an iSCSI storage also loses the LVM storages that are built on its disks (LUNs).
+ */
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import type { Node, Proxmox, StorageConfig } from '../../proxmox/port.ts'
 import { isOnLunOf } from './lun.ts'

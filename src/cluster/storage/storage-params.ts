@@ -1,9 +1,16 @@
+/**
+ * The types of storage that Quorum can add, and how the arguments of `storage add` become parameters of the Proxmox
+ * API.
+ *
+ * Each type locates its data with different parameters: NFS with `server` and `export`, and thin LVM with `vgname` and
+ * `thinpool`. The table `argsByType` lists them, and the form, the API call and the comparison of two storages all
+ * follow from it. A storage's "content" is the kinds of volume that it may hold, such as `iso`, or `images` for the
+ * disks of VMs.
+ */
 import { UserError } from '../../core/errors.ts'
 import { findAnyNode } from '../../core/guests/find.ts'
 import { quoteForShell, shellOptions } from '../../core/shell.ts'
 import { sharingSupport } from './storage-features.ts'
-
-/** The types of storage that Quorum can add, their arguments in `storage add`, and the names of these in the Proxmox API. */
 
 export const storageTypes = [
   'nfs',
@@ -58,7 +65,7 @@ interface TypeArgs {
   content: string
 }
 
-const types: Readonly<Record<StorageType, TypeArgs>> = {
+const argsByType: Readonly<Record<StorageType, TypeArgs>> = {
   nfs: { required: ['server', 'export'], optional: [], content: 'iso,vztmpl,backup' },
   cifs: { required: ['server', 'share'], optional: ['username', 'domain'], content: 'iso,vztmpl,backup' },
   iscsi: { required: ['portal', 'target'], optional: [], content: 'none' },
@@ -71,8 +78,8 @@ const types: Readonly<Record<StorageType, TypeArgs>> = {
   pbs: { required: ['server', 'datastore', 'username'], optional: ['namespace', 'fingerprint'], content: 'backup' },
 }
 
-const isType = (type: string | undefined): type is StorageType => type !== undefined && Object.hasOwn(types, type)
-const listArgs = (type: StorageType): StorageArg[] => [...types[type].required, ...types[type].optional]
+const isType = (type: string | undefined): type is StorageType => type !== undefined && Object.hasOwn(argsByType, type)
+const listArgs = (type: StorageType): StorageArg[] => [...argsByType[type].required, ...argsByType[type].optional]
 
 /** The arguments that a type requires and those that it does not support. */
 export function dependentStorageArgs(type: string | undefined): {
@@ -82,7 +89,7 @@ export function dependentStorageArgs(type: string | undefined): {
   const typeName = type?.trim().toLowerCase()
   if (!isType(typeName)) return { required: [], hidden: [] }
   const hidden = (Object.keys(apiNames) as StorageArg[]).filter((name) => !listArgs(typeName).includes(name))
-  return { required: [...types[typeName].required], hidden: typeName === 'lvm' ? hidden : [...hidden, 'wipe'] }
+  return { required: [...argsByType[typeName].required], hidden: typeName === 'lvm' ? hidden : [...hidden, 'wipe'] }
 }
 
 /** Parameters of `POST /storage`, without the secret. */
@@ -107,9 +114,9 @@ export function parseSettings(
 ): { content: string[] | undefined; nodes: string[] | null | undefined } {
   const splitList = (text: string) => [...new Set(text.split(/[,;\s]+/).filter(Boolean))]
   const content = typed.content === undefined ? undefined : splitList(typed.content.toLowerCase())
-  const known: readonly string[] = contentTypes
-  if (content && (content.length === 0 || content.some((type) => !known.includes(type)))) {
-    throw new UserError('unknown-content', { given: typed.content, contents: known.join(', ') })
+  const knownTypes: readonly string[] = contentTypes
+  if (content && (content.length === 0 || content.some((type) => !knownTypes.includes(type)))) {
+    throw new UserError('unknown-content', { given: typed.content, contents: knownTypes.join(', ') })
   }
 
   if (typed.nodes === undefined) return { content, nodes: undefined }
@@ -123,7 +130,7 @@ export function storageParams(
   { content, nodes, shared, ...args }: StorageArgs & StorageSettings,
 ): StorageParams {
   const params: Record<string, string | boolean> = dataParams(type, args)
-  params.content = content?.join(',') ?? types[type].content
+  params.content = content?.join(',') ?? argsByType[type].content
   if (nodes) params.nodes = nodes.join(',')
 
   // A volume group on a LUN is shared by default, since all nodes see the same LUN.
@@ -151,9 +158,9 @@ export function storageArgs(
   type: string,
   options: Readonly<Record<string, string>>,
 ): ({ type: StorageType } & StorageArgs) | undefined {
-  if (!isType(type) || types[type].required.some((name) => options[apiNames[name]] === undefined)) return undefined
-  const given = listArgs(type).filter((name) => options[apiNames[name]] !== undefined)
-  return { type, ...(Object.fromEntries(given.map((name) => [name, options[apiNames[name]]])) as StorageArgs) }
+  if (!isType(type) || argsByType[type].required.some((name) => options[apiNames[name]] === undefined)) return undefined
+  const presentArgs = listArgs(type).filter((name) => options[apiNames[name]] !== undefined)
+  return { type, ...(Object.fromEntries(presentArgs.map((name) => [name, options[apiNames[name]]])) as StorageArgs) }
 }
 
 export type StorageSecret = 'password' | 'keyring'

@@ -1,5 +1,10 @@
-/** Checks which nodes can use a storage, and describes the result for a chat message. */
-
+/**
+ * Checks which nodes can use a storage, and describes the result for a chat message.
+ *
+ * A storage is configured once for the whole cluster, but each node mounts it by itself. So adding one can succeed
+ * although, for example, the NFS server admits only one of three nodes. Only asking each node shows that. The check
+ * only reads, so a job may repeat it after a crash.
+ */
 import { percentOf } from '../../core/cards/marks.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import { interpolate } from '../../core/language.ts'
@@ -10,7 +15,7 @@ import type { RunContext, WorkerStrings } from '../../core/worker.ts'
 import type { Node, Proxmox, StorageConfig, StorageState } from '../../proxmox/port.ts'
 import { readStorage } from './find-storage.ts'
 
-type Until = RunContext<never, WorkerStrings>['pollUntil']
+type PollUntil = RunContext<never, WorkerStrings>['pollUntil']
 
 /** A node mounts a new storage when it is asked for it, which can take some seconds. */
 const mountTimeoutMs = 30_000
@@ -29,7 +34,7 @@ export interface Reach {
 /** The last step of a job: asks every node until the storage is mounted. Proxmox reports no error if some cannot use it. */
 export async function checkEveryNode(
   storage: string,
-  { proxmox, strings, pollUntil }: { proxmox: Proxmox; strings: Strings; pollUntil: Until },
+  { proxmox, strings, pollUntil }: { proxmox: Proxmox; strings: Strings; pollUntil: PollUntil },
 ): Promise<Reach> {
   const [{ nodes }, section] = await Promise.all([proxmox.resources(), readStorage(proxmox, storage)])
   return readReach(proxmox, section, { nodes, strings, pollUntil })
@@ -39,7 +44,7 @@ export async function checkEveryNode(
 export async function readReach(
   proxmox: Pick<Proxmox, 'storageState'>,
   { storage, disabled, nodes: allowedNodes }: StorageConfig,
-  { nodes, strings, pollUntil = (read) => read() }: { nodes: readonly Node[]; strings: Strings; pollUntil?: Until },
+  { nodes, strings, pollUntil = (read) => read() }: { nodes: readonly Node[]; strings: Strings; pollUntil?: PollUntil },
 ): Promise<Reach> {
   const { storage: texts } = strings
   if (disabled) return { summary: texts.disabled, fields: [], warnings: [] }

@@ -1,3 +1,9 @@
+/**
+ * Checks that what a new storage names really exists, such as an NFS export, an iSCSI target or a ZFS pool.
+ *
+ * Proxmox's "scan" calls list what a server or a node offers. With that list, a mistyped export is refused with the
+ * names that exist. A scan that fails refuses nothing, because the job later checks that the storage is active.
+ */
 import { UserError } from '../../core/errors.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { ProxmoxWriter, Scan } from '../../proxmox/port.ts'
@@ -56,14 +62,14 @@ const checksByType: Readonly<Record<string, readonly ExistenceCheck[]>> = {
   zfspool: [zfsPoolCheck],
 }
 
-type Scans = Pick<ProxmoxWriter, 'scanStorage'>
+type StorageScanner = Pick<ProxmoxWriter, 'scanStorage'>
 
 /**
  * Refuses a name that the server or node does not have, and lists those that exist. If the server does not answer,
  * Proxmox's own error is shown instead.
  * @throws UserError with the code of a check
  */
-export async function refuseMissing(proxmox: Scans, planned: PlannedStorage): Promise<void> {
+export async function refuseMissing(proxmox: StorageScanner, planned: PlannedStorage): Promise<void> {
   // The volume group on a new LUN does not exist yet.
   if (planned.params.base !== undefined) return
 
@@ -77,11 +83,13 @@ export async function refuseMissing(proxmox: Scans, planned: PlannedStorage): Pr
  * The error for a missing CIFS share, after Proxmox has refused it. A scan without a user may not see all shares, so it
  * does not run earlier. It never sends the password, since nodes write it into their access log.
  */
-export const findMissingShare = async (proxmox: Scans, planned: PlannedStorage): Promise<UserError | undefined> =>
-  planned.type === 'cifs' ? findRefusal(proxmox, shareCheck, planned) : undefined
+export const findMissingShare = async (
+  proxmox: StorageScanner,
+  planned: PlannedStorage,
+): Promise<UserError | undefined> => (planned.type === 'cifs' ? findRefusal(proxmox, shareCheck, planned) : undefined)
 
 async function findRefusal(
-  proxmox: Scans,
+  proxmox: StorageScanner,
   { scan, scanParams, param, refusal }: ExistenceCheck,
   { id, node, params }: PlannedStorage,
 ): Promise<UserError | undefined> {

@@ -1,5 +1,11 @@
-/** Lets the bot read storage contents through a worker, because Proxmox shows no disks to the bot's read token. */
-
+/**
+ * Lets the bot read storage contents and the configurations inside backups through a worker process.
+ *
+ * The bot has only a read-only API token, and Proxmox hides disks and backups from it: the list just comes back without
+ * them. Workers hold the token that may change things. So the bot puts a question into a queue in Redis, and a worker
+ * answers. The question is signed, so that access to Redis alone does not give the use of that token. Both ends are in
+ * this file.
+ */
 import { randomUUID } from 'node:crypto'
 import type { Services } from '../../core/command.ts'
 import { UserError } from '../../core/errors.ts'
@@ -20,23 +26,23 @@ type Subject =
 /** `id` makes each question a new one: a backup must be listed as soon as it is made. */
 type Question = Subject & { cluster: string; id: string }
 
-type Listed =
+type Answer =
   | { volumes: Volume[] }
   | { config: string }
   | { permissions: TokenRights['permissions'] }
   | { error: string }
 
 /** Answers pass through Redis, so they have only what a plan needs: no notes, cloud-init passwords or environment. */
-const plannedLine =
+const relevantLinePattern =
   /^(?:(?:(?:ide|sata|scsi|virtio|mp|net|usb|hostpci|virtiofs|efidisk|tpmstate)\d+|rootfs|name|hostname|memory|boot|bootdisk|smbios1):.*|lxc\.[\w.-]+ *[:=]|\[.*)/gm
 
-async function readSubject(proxmox: Proxmox, subject: Subject): Promise<Listed> {
+async function readSubject(proxmox: Proxmox, subject: Subject): Promise<Answer> {
   if ('token' in subject) return { permissions: await proxmox.permissions() }
   if ('storage' in subject) {
     return { volumes: await proxmox.storageContents(subject.node, subject.storage, subject.content) }
   }
 
-  const lines = (await proxmox.backupConfig(subject.node, subject.volid)).match(plannedLine) ?? []
+  const lines = (await proxmox.backupConfig(subject.node, subject.volid)).match(relevantLinePattern) ?? []
   return { config: lines.join('\n') }
 }
 
@@ -46,7 +52,7 @@ export const answerVolumeLists = (
   clusters: Pick<Clusters, 'get'>,
   onError: (error: Error) => void,
 ) =>
-  answerQuestions<string, Listed>(
+  answerQuestions<string, Answer>(
     topic,
     installation,
     async (sealed) => {
@@ -63,32 +69,32 @@ export const answerVolumeLists = (
 
 /** The service `volumes` of the bot. */
 export function openVolumeLists(installation: Installation): Pick<Services, 'volumes'> & { close(): Promise<void> } {
-  const answers = new RemoteAnswers<string, Listed>(topic, installation)
+  const answers = new RemoteAnswers<string, Answer>(topic, installation)
 
-  const ask = (cluster: string, subject: Subject, signal: AbortSignal | undefined): Promise<Listed | undefined> => {
+  const ask = (cluster: string, subject: Subject, signal: AbortSignal | undefined): Promise<Answer | undefined> => {
     const question: Question = { ...subject, cluster, id: randomUUID() }
     return answers.ask(installation.recordCrypto.wrap(topic.queue, 'question', question), signal)
   }
-  const toRefusal = (storages: string, listed: Listed | undefined): UserError =>
-    new UserError('storages-unread', { storages }, { raw: listed && 'error' in listed ? listed.error : undefined })
+  const toUnreadError = (storages: string, answer: Answer | undefined): UserError =>
+    new UserError('storages-unread', { storages }, { raw: answer && 'error' in answer ? answer.error : undefined })
 
   return {
     close: answers.close,
     volumes: (cluster) => ({
       async storageContents(node, storage, content, options) {
-        const listed = await ask(cluster, { node, storage, content }, options?.signal)
-        if (listed && 'volumes' in listed) return listed.volumes
-        throw toRefusal(storage, listed)
+        const answer = await ask(cluster, { node, storage, content }, options?.signal)
+        if (answer && 'volumes' in answer) return answer.volumes
+        throw toUnreadError(storage, answer)
       },
       async permissions(options) {
-        const listed = await ask(cluster, { token: 'act' }, options?.signal)
-        if (listed && 'permissions' in listed) return listed.permissions
-        throw toRefusal(cluster, listed)
+        const answer = await ask(cluster, { token: 'act' }, options?.signal)
+        if (answer && 'permissions' in answer) return answer.permissions
+        throw toUnreadError(cluster, answer)
       },
       async backupConfig(node, volid, options) {
-        const listed = await ask(cluster, { node, volid }, options?.signal)
-        if (listed && 'config' in listed) return listed.config
-        throw toRefusal(volid, listed)
+        const answer = await ask(cluster, { node, volid }, options?.signal)
+        if (answer && 'config' in answer) return answer.config
+        throw toUnreadError(volid, answer)
       },
     }),
   }

@@ -1,3 +1,9 @@
+/**
+ * Lists the volumes (disks, images and backups) on the storages of a cluster.
+ *
+ * Proxmox reports each storage once for every node. For a shared storage these entries show the same contents, while
+ * `local` on pve1 and `local` on pve2 are different storages with one name.
+ */
 import { requestEach } from '../../core/parallel.ts'
 import type { Proxmox, StorageOnNode, Volume } from '../../proxmox/port.ts'
 

@@ -1,5 +1,10 @@
-/** Parses the drives in a guest's configuration: disks, mount points, CD-ROM drives and paths of the node. */
-
+/**
+ * Parses the drives in a guest's configuration: disks, mount points, CD-ROM drives and paths of the node.
+ *
+ * The key alone does not tell what a drive is. `scsi0: local-lvm:vm-100-disk-0,size=8G` is a volume, named by its
+ * "volid" `STORAGE:NAME`. Under the same key, `/dev/sdb` is a physical disk, and `local:iso/debian.iso,media=cdrom` a
+ * CD-ROM drive. The kind decides whether Proxmox can back it up, migrate it or delete it, so callers switch on `kind`.
+ */
 import type { GuestConfig } from '../../../proxmox/port.ts'
 import { entriesMatching, isOff, isOn, parseDiskSize, parseOptions, storageOfVolume } from './grammar.ts'
 
@@ -58,13 +63,13 @@ export interface CdromDrive extends AnyDrive {
 export type VolumeDrive = Disk | UnusedDisk | CloudInitDrive
 export type Drive = VolumeDrive | HostPath | CdromDrive
 
-const driveKey = /^(?:(?:ide|sata|scsi|virtio|mp|unused)\d+|efidisk0|tpmstate0|rootfs)$/
-const mountKey = /^(?:mp\d+|rootfs)$/
-const cloudInitVolume = /(?::cloudinit|[:/]vm-\d+-cloudinit(?:\.(?:raw|qcow2|vmdk))?)$/
+const driveKeyPattern = /^(?:(?:ide|sata|scsi|virtio|mp|unused)\d+|efidisk0|tpmstate0|rootfs)$/
+const mountKeyPattern = /^(?:mp\d+|rootfs)$/
+const cloudInitVolumePattern = /(?::cloudinit|[:/]vm-\d+-cloudinit(?:\.(?:raw|qcow2|vmdk))?)$/
 const firmwareKinds: Record<string, Disk['kind']> = { efidisk0: 'efi', tpmstate0: 'tpm' }
 
 export const parseDrives = (config: GuestConfig): Drive[] =>
-  entriesMatching(config, driveKey).map(([key, value]) => parseDrive(key, value))
+  entriesMatching(config, driveKeyPattern).map(([key, value]) => parseDrive(key, value))
 
 function parseDrive(key: string, value: string): Drive {
   const { file, volume, ...options } = parseOptions(value, 'file')
@@ -74,7 +79,7 @@ function parseDrive(key: string, value: string): Drive {
 
   if (storage !== undefined) {
     if (key.startsWith('unused')) return { ...drive, kind: 'unused', volid: source, storage }
-    if (cloudInitVolume.test(source)) return { ...drive, kind: 'cloud-init', volid: source, storage }
+    if (cloudInitVolumePattern.test(source)) return { ...drive, kind: 'cloud-init', volid: source, storage }
   }
 
   const isCdrom = options.media === 'cdrom' || ['none', 'cdrom'].includes(source)
@@ -97,7 +102,7 @@ function parseDrive(key: string, value: string): Drive {
 function parseHostPath(drive: AnyDrive, path: string): HostPath {
   const { key, options } = drive
   const common = { ...drive, path, isMarkedShared: isOn(options.shared) }
-  if (!mountKey.test(key)) return { ...common, kind: 'physical-disk', isBackedUp: !isOff(options.backup) }
+  if (!mountKeyPattern.test(key)) return { ...common, kind: 'physical-disk', isBackedUp: !isOff(options.backup) }
 
   // A backup of a container has its root file system and its volumes, whatever `backup` says of other mount points.
   return { ...common, kind: path.startsWith('/dev/') ? 'physical-disk' : 'bind-mount', isBackedUp: key === 'rootfs' }

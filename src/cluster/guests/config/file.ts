@@ -1,3 +1,7 @@
+/**
+ * Parses a guest's configuration file, such as the one inside a backup. It has a `key: value` on each line. The API
+ * returns a live guest's configuration already parsed, but that of a backup only as text.
+ */
 import type { GuestConfig } from '../../../proxmox/port.ts'
 
 /**

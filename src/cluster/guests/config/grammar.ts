@@ -1,4 +1,9 @@
-/** The grammar of the values in a guest's configuration, as Proxmox reads them. */
+/**
+ * The grammar of the values in a guest's configuration, as Proxmox reads them.
+ *
+ * Most values are lists of options, of which one may leave out its name: `agent: 1,fstrim_cloned_disks=1` means
+ * `enabled=1`. The name of that option differs for each key, so callers pass it as `mainKey`.
+ */
 
 /** The options in a value such as `virtio=BC:24:11:00:00:01,bridge=vmbr0`. One without a name is listed under `mainKey`. */
 export const parseOptions = (value = '', mainKey = ''): Record<string, string> =>

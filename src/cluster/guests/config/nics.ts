@@ -1,3 +1,7 @@
+/**
+ * Parses the network cards in the configuration of a VM (`net0: virtio=BC:24:11:00:00:01,bridge=vmbr0`) or of a
+ * container (`net0: name=eth0,hwaddr=BC:24:11:00:00:01,bridge=vmbr0`) into one form.
+ */
 import type { GuestConfig } from '../../../proxmox/port.ts'
 import { entriesMatching, isOn, parseOptions } from './grammar.ts'
 
@@ -15,7 +19,7 @@ export interface Nic {
   options: Readonly<Record<string, string>>
 }
 
-const macAddress = /^(?:[\da-f]{2}:){5}[\da-f]{2}$/i
+const macAddressPattern = /^(?:[\da-f]{2}:){5}[\da-f]{2}$/i
 
 export const parseNics = (config: GuestConfig): Nic[] =>
   entriesMatching(config, /^net\d+$/).map(([key, value]) => parseNic(key, value))
@@ -24,7 +28,7 @@ function parseNic(key: string, value: string): Nic {
   const options = parseOptions(value)
 
   // Proxmox abbreviates `model=virtio,macaddr=MAC` to `virtio=MAC`.
-  const [macKey, mac] = Object.entries(options).find(([, option]) => macAddress.test(option)) ?? []
+  const [macKey, mac] = Object.entries(options).find(([, option]) => macAddressPattern.test(option)) ?? []
   const abbreviatedModel = macKey === 'hwaddr' || macKey === 'macaddr' ? undefined : macKey
 
   return {

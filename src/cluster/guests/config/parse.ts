@@ -1,3 +1,11 @@
+/**
+ * Interprets the configuration of a VM or container. Other code asks here instead of reading the values itself.
+ *
+ * Proxmox returns a configuration as flat text values, such as `{ memory: '2048', boot: 'order=scsi0;net0' }`, and does
+ * not fill in defaults for keys that are not set. Some defaults differ by the kind of guest: without `cores`, a VM has
+ * one core and a container may use all. The result is cached for each configuration object, which must therefore not be
+ * changed.
+ */
 import type { GuestConfig } from '../../../proxmox/port.ts'
 import { type Device, parseDevices } from './devices.ts'
 import {
@@ -57,6 +65,10 @@ export interface ParsedConfig {
   createdAtSeconds: number | undefined
 }
 
+/** Proxmox's defaults for keys that a configuration leaves out. */
+const defaultMemoryMiB = 512
+const defaultCpuType = 'kvm64'
+
 const parsedConfigs = new WeakMap<GuestConfig, ParsedConfig>()
 
 /** Each answer of Proxmox is parsed once, so call this wherever a configuration is at hand. */
@@ -79,7 +91,7 @@ function parseValues(config: GuestConfig): ParsedConfig {
   const drives = parseDrives(config)
   const disks = drives.filter((drive): drive is Disk => ['disk', 'efi', 'tpm'].includes(drive.kind))
   const bootOrder = parseList(parseOptions(config.boot).order)
-  const memoryMiB = Number(parseOptions(config.memory, 'current').current ?? 512)
+  const memoryMiB = Number(parseOptions(config.memory, 'current').current ?? defaultMemoryMiB)
   const { ctime } = parseOptions(config.meta)
 
   return {
@@ -97,7 +109,7 @@ function parseValues(config: GuestConfig): ParsedConfig {
     bootOrder,
     cores: parseCores(config),
     sockets: Number(config.sockets ?? 1),
-    cpuType: parseOptions(config.cpu, 'cputype').cputype ?? 'kvm64',
+    cpuType: parseOptions(config.cpu, 'cputype').cputype ?? defaultCpuType,
     memoryMiB,
     minMemoryMiB: Number(config.balloon) || memoryMiB,
     tags: parseList(config.tags),

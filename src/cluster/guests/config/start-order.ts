@@ -1,5 +1,10 @@
-/** The argument `startup` of `vm set`: how people type it, and how cards show it. */
-
+/**
+ * The argument `startup` of `vm set`: how people type it, and how cards show it.
+ *
+ * Proxmox's option of that name, such as `order=2,up=30,down=60`, sets a guest's place in the order in which a node
+ * starts its guests, the pause after its start, and its time to shut down. Proxmox replaces the whole value, so a typed
+ * `up=10` is merged with the stored parts here.
+ */
 import { UserError } from '../../../core/errors.ts'
 import { type Bilingual, interpolate, type Language } from '../../../core/language.ts'
 import { normalizeWord } from '../../../core/normalize-word.ts'
@@ -19,7 +24,7 @@ const partTexts: Bilingual<Record<'order' | 'up' | 'down', string>> = {
   },
 }
 
-const none = /^(?:none|ningun[oa])$/
+const nonePattern = /^(?:none|ningun[oa])$/
 const partPattern = /^(?:(?<name>order|orden|up|down)=)?(?<value>\w+)$/
 
 /**
@@ -29,7 +34,7 @@ const partPattern = /^(?:(?<name>order|orden|up|down)=)?(?<value>\w+)$/
  */
 export function changeStartup(stored: string | undefined, typed: string): string | undefined {
   const text = normalizeWord(typed.trim())
-  if (none.test(text)) return undefined
+  if (nonePattern.test(text)) return undefined
 
   const changes = new Map<string, number | undefined>()
   for (const typedPart of text.split(/[,\s]+/)) {
@@ -47,7 +52,7 @@ function parsePart(typed: string): { name: string; value?: number } | undefined 
   const { name: typedName = 'order', value = '' } = partPattern.exec(typed)?.groups ?? {}
   const name = typedName === 'orden' ? 'order' : typedName
 
-  if (none.test(value)) return { name }
+  if (nonePattern.test(value)) return { name }
   if (!/^\d{1,5}$/.test(value)) return undefined
   return { name, value: Number(value) }
 }

@@ -1,3 +1,10 @@
+/**
+ * Chooses the node for a new guest, or checks the one that a person has named.
+ *
+ * Proxmox does not place guests: the call that creates one names its node. A node is ruled out if it has fewer cores or
+ * less memory in total than the guest, or lacks the wanted storage or ISO image. Free memory only sets the order, since
+ * Proxmox allows overcommitting it. A "drained" node is one that `node drain` has emptied for maintenance.
+ */
 import { UserError } from '../../../core/errors.ts'
 import { isUp } from '../../../core/evidence/node-liveness.ts'
 import { findNode } from '../../../core/guests/find.ts'
@@ -37,9 +44,9 @@ export async function chooseNode(
     const largeEnough = listLargeEnough(online, required, cluster)
     candidates = openFirst(filterByStorage(largeEnough, resources.storages, required.storage), closed)
   } else {
-    const named = findNode(nodes, given, cluster)
-    refuseTooSmall(named, online, required, closed)
-    candidates = [named]
+    const namedNode = findNode(nodes, given, cluster)
+    refuseTooSmall(namedNode, online, required, closed)
+    candidates = [namedNode]
   }
 
   const [best] = candidates
@@ -72,11 +79,11 @@ const describeSizes = (node: Node, { cores, memoryBytes }: Requirements) => ({
 
 /** The nodes that are large enough, sorted by free memory. */
 function listLargeEnough(online: readonly Node[], required: Requirements, cluster: string): Node[] {
-  const biggest = findLargest(online)
-  if (!biggest) throw new UserError('no-online-node', { cluster })
+  const largest = findLargest(online)
+  if (!largest) throw new UserError('no-online-node', { cluster })
 
   const fitting = online.filter((node) => isLargeEnough(node, required))
-  if (fitting.length === 0) throw new UserError('no-node-large-enough', describeSizes(biggest, required))
+  if (fitting.length === 0) throw new UserError('no-node-large-enough', describeSizes(largest, required))
 
   return fitting.sort(byFreeMemory)
 }
@@ -91,15 +98,15 @@ function refuseTooSmall(node: Node, online: readonly Node[], required: Requireme
 }
 
 /** If no node can reach the storage, all are returned: the later check of the storage explains the reason. */
-function filterByStorage(nodes: Node[], storages: StorageOnNode[], wanted: string | undefined): Node[] {
+function filterByStorage(nodes: Node[], storages: StorageOnNode[], wantedStorage: string | undefined): Node[] {
   const usable = storages.filter(
     ({ storage, content, status }) =>
       status === 'available' &&
       content.includes('images') &&
-      (wanted === undefined || storage.toLowerCase() === wanted.toLowerCase()),
+      (wantedStorage === undefined || storage.toLowerCase() === wantedStorage.toLowerCase()),
   )
-  const reaching = nodes.filter(({ name }) => usable.some(({ node }) => node === name))
-  return reaching.length > 0 ? reaching : nodes
+  const nodesWithStorage = nodes.filter(({ name }) => usable.some(({ node }) => node === name))
+  return nodesWithStorage.length > 0 ? nodesWithStorage : nodes
 }
 
 /** Asks the best node first and the others only if it lacks the image: most images are on shared storages. */

@@ -1,3 +1,10 @@
+/**
+ * Chooses the storage for the disk of a new guest, or checks the one that a person has named.
+ *
+ * Proxmox lists each storage once for every node, with the types of content that it takes: `images` for the disks of
+ * VMs, and `rootdir` for containers. A shared storage is preferred, because a guest on it can be recovered on another
+ * node. Among those with room, one that can take snapshots comes first.
+ */
 import { UserError } from '../../../core/errors.ts'
 import type { GuestRef, StorageOnNode } from '../../../proxmox/port.ts'
 import { snapshotSupport } from '../../storage/storage-features.ts'
@@ -13,9 +20,9 @@ interface NewDisk {
 export const findStorage = (
   storages: readonly StorageOnNode[],
   node: string,
-  given: string,
+  typedName: string,
 ): StorageOnNode | undefined =>
-  storages.find((entry) => entry.node === node && entry.storage.toLowerCase() === given.toLowerCase())
+  storages.find((entry) => entry.node === node && entry.storage.toLowerCase() === typedName.toLowerCase())
 
 /** The content type of the storages that can hold disks of this kind of guest. */
 export const diskContent = (kind: GuestRef['kind'] = 'qemu') => (kind === 'qemu' ? 'images' : 'rootdir')
@@ -27,10 +34,10 @@ export const storagesFor = (storages: readonly StorageOnNode[], node: string, co
     .sort((a, b) => Number(b.shared) - Number(a.shared) || a.storage.localeCompare(b.storage))
 
 /** @throws UserError `not-for-images`, `too-little-space`. While its size is unknown, a storage is not refused. */
-export function refuseUnfitStorage(onNode: StorageOnNode, needBytes: number, kind?: GuestRef['kind']): void {
-  const { storage, node, content } = onNode
+export function refuseUnfitStorage(entry: StorageOnNode, needBytes: number, kind?: GuestRef['kind']): void {
+  const { storage, node, content } = entry
   if (!content.includes(diskContent(kind))) throw new UserError('not-for-images', { storage, node })
-  const freeBytes = freeBytesOn(onNode)
+  const freeBytes = freeBytesOn(entry)
   if (freeBytes < needBytes) throw new UserError('too-little-space', { storage, freeBytes, needBytes })
 }
 
@@ -64,16 +71,16 @@ export function chooseStorage(
   const namesTwoStorages = disk.storage !== undefined && storage !== undefined && disk.storage !== storage
   if (namesTwoStorages) throw new UserError('two-storages', { inDisk: disk.storage, given: storage })
 
-  const given = disk.storage ?? storage
+  const typedName = disk.storage ?? storage
   const chosen =
-    given === undefined
+    typedName === undefined
       ? suggestStorage(storagesFor(storages, node, diskContent(kind)), kind ?? 'qemu', disk.bytes)
-      : findStorage(storages, node, given)
+      : findStorage(storages, node, typedName)
 
   if (!chosen) {
-    if (given === undefined) throw new UserError('no-images-storage', { node })
+    if (typedName === undefined) throw new UserError('no-images-storage', { node })
     const names = storages.filter((entry) => entry.node === node).map((entry) => entry.storage)
-    throw new UserError('unknown-storage', { given, node, storages: names.join(', ') })
+    throw new UserError('unknown-storage', { given: typedName, node, storages: names.join(', ') })
   }
 
   refuseUnfitStorage(chosen, disk.bytes, kind)

@@ -1,3 +1,13 @@
+/**
+ * The job steps that clone a VM, container or template.
+ *
+ * A crash must not lead to a second clone, but Proxmox files a clone task under the VMID of the source. So if two jobs
+ * clone template 9000 at once, their tasks look alike. The job recognizes its own task by the new VMID in the task's
+ * log, and a finished clone by the job id that it has put into the description.
+ *
+ * The chosen VMID is a stored step, so a resumed job keeps it. If Redis has lost even that, `findStartedClone` recovers
+ * it from the tasks. If another client takes the VMID first, the steps run again with a new one.
+ */
 import { z } from 'zod'
 import { findGuest } from '../../../core/guests/find.ts'
 import { type Permission, readPermissions } from '../../../core/permissions.ts'
@@ -36,27 +46,30 @@ export const clonePermissions: Permission[] = [
   { path: '/sdn/zones/{zone}', privileges: ['SDN.Use'], since: 8 },
 ]
 
+/** The new VMID is at the beginning of a clone task's log. */
+const searchedLogLineCount = 50
+const logPolling = { intervalMs: 500, timeoutMs: 5000 }
+
 type CloneContext = WithSteps<'find' | 'choose' | 'clone' | 'check', CloneOrder>
 
 /**
- * Clones a guest or template. Proxmox's clone task is filed under the VMID of the source, so several tasks can look alike.
- * After a crash the job recognises its own by the new VMID in the task's log, and a finished clone by the job id in its
- * description.
+ * Clones a guest or template, and returns the clone.
  * @throws UserError `vmid-taken`, or why Proxmox could not clone it
  */
 export async function cloneGuest(context: CloneContext): Promise<GuestRef> {
   const { payload, proxmox, runStep, startTaskOnce, waitForTask, job } = context
   const { name, node, kind = 'qemu' } = payload
 
-  const from = await runStep('find', async () => {
+  const sourceLocation = await runStep('find', async () => {
     const { guests } = await proxmox.resources()
     return { node: findGuest(guests, String(payload.source), job.cluster).node }
   })
-  const source = { node: from.node, kind, vmid: payload.source }
+  const source = { node: sourceLocation.node, kind, vmid: payload.source }
 
   const description = withExpiry(jobMarker(job.id), expiryOf(context))
   const choose = async (iteration: number) => ({
-    vmid: (await findStartedClone(context, from.node)) ?? (await chooseVmid(context, payload.vmid, iteration)),
+    vmid:
+      (await findStartedClone(context, sourceLocation.node)) ?? (await chooseVmid(context, payload.vmid, iteration)),
     node,
   })
 
@@ -65,11 +78,13 @@ export async function cloneGuest(context: CloneContext): Promise<GuestRef> {
     (iteration) => runStep('choose', () => choose(iteration), iteration),
     async ({ vmid }, iteration) => {
       const cloneTask = {
-        node: from.node,
+        node: sourceLocation.node,
         types: [taskType(source, 'clone')],
         id: String(payload.source),
-        isOurs: (task: { upid: string; running: boolean }) => createsChosenVmid(context, from.node, vmid, task),
-        send: () => proxmox.cloneGuest(source, { newid: vmid, description, ...cloneOptions(payload, from.node) }),
+        isOurs: (task: { upid: string; running: boolean }) =>
+          createsChosenVmid(context, sourceLocation.node, vmid, task),
+        send: () =>
+          proxmox.cloneGuest(source, { newid: vmid, description, ...cloneOptions(payload, sourceLocation.node) }),
       }
       await waitForTask('clone', await startTaskOnce('clone', cloneTask, iteration))
       await runStep('check', () => checkNewGuest(context, { node, kind, vmid, name }), iteration)
@@ -90,13 +105,13 @@ export const cloneOptions = (order: CloneOrder, sourceNode: string): Params => (
 
 /** The new VMID according to the log of a clone task: newer versions name it, in older ones only the new disks do. */
 async function readNewVmidFromLog(proxmox: Proxmox, upid: string, source: number): Promise<number | undefined> {
-  const { lines } = await proxmox.taskLog(upid, { start: 0, limit: 50 })
+  const { lines } = await proxmox.taskLog(upid, { start: 0, limit: searchedLogLineCount })
   for (const line of lines) {
-    const named = /\bwith ID (\d+)/.exec(line)?.[1]
-    if (named !== undefined) return Number(named)
+    const loggedVmid = /\bwith ID (\d+)/.exec(line)?.[1]
+    if (loggedVmid !== undefined) return Number(loggedVmid)
     const volumes = [...line.matchAll(/\b(?:vm|subvol)-(\d+)-/g)].map((match) => Number(match[1]))
-    const other = volumes.find((vmid) => vmid !== source)
-    if (other !== undefined) return other
+    const otherVmid = volumes.find((vmid) => vmid !== source)
+    if (otherVmid !== undefined) return otherVmid
   }
   return undefined
 }
@@ -112,10 +127,10 @@ function listCloneTasks({ payload, proxmox, job }: CloneContext, node: string): 
 }
 
 /** The VMID of a clone that this job started before Redis lost its state. */
-async function findStartedClone(context: CloneContext, from: string): Promise<number | undefined> {
+async function findStartedClone(context: CloneContext, sourceNode: string): Promise<number | undefined> {
   const { payload, proxmox, job, claim } = context
   if (!job.mayHaveActed) return undefined
-  for (const task of await listCloneTasks(context, from)) {
+  for (const task of await listCloneTasks(context, sourceNode)) {
     const vmid = await waitForNewVmid(context, { upid: task.upid, running: task.endtime === undefined })
     if (vmid === undefined) continue
     if (await isCreatedBy(proxmox, { node: payload.node, kind: payload.kind ?? 'qemu', vmid }, job.id)) return vmid
@@ -128,24 +143,24 @@ async function findStartedClone(context: CloneContext, from: string): Promise<nu
 /** The new VMID of a clone task. Waits up to 5 s if the task is running and has logged nothing yet. */
 async function waitForNewVmid({ payload, proxmox, pollUntil }: CloneContext, task: { upid: string; running: boolean }) {
   const readVmid = () => readNewVmidFromLog(proxmox, task.upid, payload.source)
-  return task.running ? pollUntil(readVmid, { intervalMs: 500, timeoutMs: 5000 }) : readVmid()
+  return task.running ? pollUntil(readVmid, logPolling) : readVmid()
 }
 
 /** Whether a clone task of this source creates the VMID that this job has chosen. */
 async function createsChosenVmid(
   context: CloneContext,
-  from: string,
+  sourceNode: string,
   vmid: number,
   { upid, running }: { upid: string; running: boolean },
 ): Promise<boolean> {
   const { payload, proxmox } = context
-  const named = await waitForNewVmid(context, { upid, running })
-  if (named !== undefined) return named === vmid
+  const loggedVmid = await waitForNewVmid(context, { upid, running })
+  if (loggedVmid !== undefined) return loggedVmid === vmid
 
-  const unclear: string[] = []
-  for (const task of await listCloneTasks(context, from)) {
-    if ((await readNewVmidFromLog(proxmox, task.upid, payload.source)) === undefined) unclear.push(task.upid)
+  const upidsWithoutVmid: string[] = []
+  for (const task of await listCloneTasks(context, sourceNode)) {
+    if ((await readNewVmidFromLog(proxmox, task.upid, payload.source)) === undefined) upidsWithoutVmid.push(task.upid)
   }
   // If only this task has an unclear log, it must be ours. Following a wrong task is better than cloning twice.
-  return unclear.length === 1 && unclear[0] === upid
+  return upidsWithoutVmid.length === 1 && upidsWithoutVmid[0] === upid
 }

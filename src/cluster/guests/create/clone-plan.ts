@@ -1,3 +1,10 @@
+/**
+ * Plans a clone of a guest or template, and refuses beforehand what Proxmox would refuse. It only reads.
+ *
+ * A full clone copies every disk. A linked clone shares the disks of a template and stores only its differences, so it
+ * is made at once, but needs a storage that supports it and cannot go to another storage. A template gets a linked
+ * clone by default where that is possible. Proxmox clones to another node only if the source's storages are shared.
+ */
 import type { RunPlan } from '../../../core/command.ts'
 import { UserError } from '../../../core/errors.ts'
 import { findNode } from '../../../core/guests/find.ts'
@@ -66,7 +73,7 @@ export async function planClone(
   const isOnImageFiles = storages.length > 0 && storages.every(({ type }) => snapshotSupport(type) === 'qcow2')
   if (full && guest.kind === 'qemu' && isOnImageFiles) order.format = 'qcow2'
 
-  const leftSnippets = parseConfig(source.config).snippets.filter(
+  const unreachableSnippets = parseConfig(source.config).snippets.filter(
     ({ storage }) => node !== guest.node && !findStorage(source.storages, node, storage)?.shared,
   )
   const nameWarnings = warnOfNamesakes(source.guests, name, strings)
@@ -83,7 +90,7 @@ export async function planClone(
     ],
     warnings: [
       ...nameWarnings,
-      ...leftSnippets.map(({ volid }) => interpolate(strings.newGuest.needsSnippet, { snippet: volid, node })),
+      ...unreachableSnippets.map(({ volid }) => interpolate(strings.newGuest.needsSnippet, { snippet: volid, node })),
       ...warnOfClosedNode(node, closed, strings),
       ...storages
         .filter(({ shared }) => !shared)
@@ -101,9 +108,9 @@ export async function planClone(
 }
 
 /** The nodes on which Proxmox can create a clone: others than that of the source only if all storages are shared with them. */
-export function nodesForClone(source: GuestFacts, givenStorage: string | undefined): GuestFacts['nodes'] {
+export function nodesForClone(source: GuestFacts, typedStorage: string | undefined): GuestFacts['nodes'] {
   const snippetStorages = parseConfig(source.config).snippets.map(({ storage }) => storage)
-  const names = [...listStoragesOfDrives(source), ...snippetStorages, givenStorage].filter((name) => name !== undefined)
+  const names = [...listStoragesOfDrives(source), ...snippetStorages, typedStorage].filter((name) => name !== undefined)
   const canUse = (node: string, name: string): boolean => {
     const storage = findStorage(source.storages, node, name)
     return storage?.shared === true && storage.status === 'available'
@@ -128,23 +135,28 @@ function refuseNodePaths({ config, called }: GuestFacts): void {
 function isFullClone({ guest, called, config, storages }: GuestFacts, wanted: WantedClone): boolean {
   if (wanted.full === true) return true
 
-  const unlinkable = parseConfig(config)
+  const storageWithoutLinks = parseConfig(config)
     .disks.flatMap(({ storage }) => findStorage(storages, guest.node, storage) ?? [])
     .find(({ type }) => lacksLinkedClones(type, guest.kind))
-  if (wanted.full === undefined) return !guest.template || unlinkable !== undefined || wanted.storage !== undefined
+  if (wanted.full === undefined)
+    return !guest.template || storageWithoutLinks !== undefined || wanted.storage !== undefined
 
   // A linked clone was asked for.
   const values = { source: called, new: wanted.name }
   if (!guest.template) throw new UserError('not-a-template', values)
   if (wanted.storage !== undefined) throw new UserError('linked-stays', { ...values, storage: wanted.storage })
-  if (unlinkable) throw new UserError('no-links', { ...values, storage: unlinkable.storage, type: unlinkable.type })
+  if (storageWithoutLinks)
+    throw new UserError('no-links', { ...values, storage: storageWithoutLinks.storage, type: storageWithoutLinks.type })
   return false
 }
 
 function refuseOtherNode(source: GuestFacts, { name, node, storage }: WantedClone): void {
   const from = source.guest.node
-  const local = listStoragesOfDrives(source).find((used) => findStorage(source.storages, from, used)?.shared === false)
-  if (local) throw new UserError('source-is-local', { source: source.called, from, new: name, storage: local })
+  const localStorageName = listStoragesOfDrives(source).find(
+    (used) => findStorage(source.storages, from, used)?.shared === false,
+  )
+  if (localStorageName)
+    throw new UserError('source-is-local', { source: source.called, from, new: name, storage: localStorageName })
   if (storage !== undefined && findStorage(source.storages, node, storage)?.shared === false) {
     throw new UserError('clone-to-local-storage', { storage, node })
   }
@@ -154,10 +166,10 @@ function refuseOtherNode(source: GuestFacts, { name, node, storage }: WantedClon
 function findTargetStorages(
   { config, storages }: GuestFacts,
   node: string,
-  given: string | undefined,
+  typedStorage: string | undefined,
 ): { storage: StorageOnNode; disks: Disk[] }[] {
   const { disks } = parseConfig(config)
-  const findTarget = (disk: Disk): string => given ?? disk.storage
+  const findTarget = (disk: Disk): string => typedStorage ?? disk.storage
   return [...new Set(disks.map(findTarget))].map((name) => {
     const storage = findStorage(storages, node, name)
     if (!storage) throw new UserError('not-on-target', { storage: name, node })

@@ -1,5 +1,10 @@
-/** Keeps new guests off closed nodes: those that are in maintenance, not ready for HA, or drained. */
-
+/**
+ * Keeps new guests off "closed" nodes, which are online but should get none.
+ *
+ * Proxmox itself creates a guest on any online node. But one in maintenance mode, or one that high availability (HA)
+ * has not yet seen come back, is used only if a person names it. A node that `node drain` has emptied is the last
+ * choice.
+ */
 import { UserError } from '../../../core/errors.ts'
 import { interpolate } from '../../../core/language.ts'
 import { bestEffort } from '../../../core/observed.ts'

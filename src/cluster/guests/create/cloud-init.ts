@@ -1,5 +1,10 @@
-/** What VMs with cloud-init need: the official cloud images, and the public SSH keys that people paste. */
-
+/**
+ * What VMs with cloud-init need: the official cloud images, and the public SSH keys that people paste.
+ *
+ * A cloud image is an installed system without a login. At its start the program cloud-init reads the user, keys and
+ * address from a small disc that Proxmox generates from the VM's configuration. So a key that was cut off in the chat
+ * would lock its owner out, and each key is decoded to check that it is complete.
+ */
 import { UserError } from '../../../core/errors.ts'
 import { parseConfig } from '../config/parse.ts'
 import { type GuestFacts, guestTitle } from '../guest.ts'
@@ -78,12 +83,14 @@ function formatSshKey(encoded: string): string {
   return `${type} ${encoded}`
 }
 
+const lengthPrefixBytes = 4
+
 /** Each field of a key begins with its length. Empty if the lengths do not add up. */
 function splitFields(key: Buffer): Buffer[] {
   const fields: Buffer[] = []
   let end = 0
-  while (end + 4 <= key.length) {
-    const start = end + 4
+  while (end + lengthPrefixBytes <= key.length) {
+    const start = end + lengthPrefixBytes
     end = start + key.readUInt32BE(end)
     fields.push(key.subarray(start, end))
   }

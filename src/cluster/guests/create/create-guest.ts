@@ -1,3 +1,14 @@
+/**
+ * The job steps that create or restore a guest exactly once, and the report on what a failed attempt has left.
+ *
+ * Proxmox only suggests a free VMID and cannot reserve it. Jobs avoid each other by claiming the VMID in Redis, and
+ * choose again if another client takes it first. Each choice is a stored step: `choose`, then `choose#2`.
+ *
+ * The new guest gets `Quorum job ID` as its description. After a crash the job keeps its stored VMID and finds its task
+ * again. If Redis has lost the steps too, the job finds its guest by that description instead of creating a second one.
+ * Proxmox writes the description last, so a guest that is still being created is recognized by its lock and its running
+ * task.
+ */
 import { UserError } from '../../../core/errors.ts'
 import { interpolate } from '../../../core/language.ts'
 import { requestEach } from '../../../core/parallel.ts'
@@ -36,32 +47,32 @@ export async function refuseTakenVmid(proxmox: Proxmox, vmid: number | undefined
 /**
  * Chooses a VMID and claims it, so that no other job uses it.
  * @param iteration counts the attempts of this job to create its VM, from 1
- * @throws UserError `vmid-taken` if `wanted` belongs to another guest or job
+ * @throws UserError `vmid-taken` if `wantedVmid` belongs to another guest or job
  */
 export async function chooseVmid(
   { proxmox, job, claim }: Pick<Context, 'proxmox' | 'job' | 'claim'>,
-  wanted: number | undefined,
+  wantedVmid: number | undefined,
   iteration: number,
 ): Promise<number> {
-  if (wanted !== undefined) {
-    await refuseTakenVmid(proxmox, wanted)
-    if (await claim(`vmid:${wanted}`)) return wanted
-    throw new UserError('vmid-taken', { vmid: wanted })
+  if (wantedVmid !== undefined) {
+    await refuseTakenVmid(proxmox, wantedVmid)
+    if (await claim(`vmid:${wantedVmid}`)) return wantedVmid
+    throw new UserError('vmid-taken', { vmid: wantedVmid })
   }
   const { vmid: lowest } = await proxmox.nextId()
-  for (let candidate = lowest + offsetFor(job.id, iteration); ; candidate++) {
+  for (let candidate = lowest + computeVmidOffset(job.id, iteration); ; candidate++) {
     if (!(await claim(`vmid:${candidate}`))) continue
     if (candidate === lowest || (await proxmox.nextId(candidate)).free) return candidate
   }
 }
 
-/** 0 in the first round. After a lost race a different number for each job, so that they do not collide again. */
-const offsetFor = (job: string, iteration: number): number =>
+/** How far above the lowest free VMID to search: 0 at first, and after a lost race a hash of the job id, so that jobs spread out. */
+const computeVmidOffset = (job: string, iteration: number): number =>
   iteration === 1
     ? 0
     : [...job].reduce((sum, letter) => (sum * 31 + letter.charCodeAt(0)) % 9973, iteration) % (iteration * 8)
 
-const maxRounds = 20
+const maxAttempts = 20
 
 /**
  * Proxmox cannot reserve a VMID, so another client may take it after it was chosen: then both functions are
@@ -79,7 +90,7 @@ export async function retryTakenVmid<T>(
       return await create(vm, iteration)
     } catch (error) {
       const isTaken = error instanceof UserError && error.code === 'vmid-taken' && payload.vmid === undefined
-      if (!isTaken || iteration >= maxRounds) throw error
+      if (!isTaken || iteration >= maxAttempts) throw error
     }
   }
 }
@@ -92,8 +103,9 @@ export async function checkNewGuest(
   { proxmox, job }: Pick<Context, 'proxmox' | 'job'>,
   { node, kind, vmid, name }: GuestRef & { name: string },
 ): Promise<void> {
-  const { description = '', [nameKey(kind)]: found } = await proxmox.guestConfig({ node, kind, vmid })
-  const isOurs = description.includes(jobMarker(job.id)) || (found === name && !description.includes(jobMarker('')))
+  const { description = '', [nameKey(kind)]: currentName } = await proxmox.guestConfig({ node, kind, vmid })
+  const isOurs =
+    description.includes(jobMarker(job.id)) || (currentName === name && !description.includes(jobMarker('')))
   if (!isOurs) throw new UserError('vmid-taken', { vmid })
 }
 
@@ -106,8 +118,7 @@ interface NewGuestOrder {
 }
 
 /**
- * Creates or restores a new guest, in the steps `choose` and `create`. Its description carries the job id, so that after a crash
- * the job finds the guest instead of creating a second one.
+ * Creates or restores a new guest, in the steps `choose` and `create`.
  * @throws UserError `vmid-taken`, or why Proxmox could not create it
  */
 export function createGuest(
@@ -127,7 +138,7 @@ export function createGuest(
     (iteration) => runStep('choose', () => choose(iteration), iteration),
     async ({ vmid, node }, iteration) => {
       const guest = { node, kind, vmid }
-      const look = {
+      const createTask = {
         node,
         types: [type],
         id: String(vmid),
@@ -135,17 +146,17 @@ export function createGuest(
           mayBeCreatedBy(proxmox, { ...guest, isRunning: running }, job.id),
         send: () => proxmox.createGuest(node, kind, { vmid, ...params, description }),
       }
-      await waitForTask('create', await startTaskOnce('create', look, iteration))
+      await waitForTask('create', await startTaskOnce('create', createTask, iteration))
       await runStep('create', () => checkNewGuest(context, { ...guest, name: payload.name }), iteration)
       return guest
     },
   )
 }
 
-type Search = Pick<WithSteps<never, NewGuestOrder>, 'payload' | 'proxmox' | 'job'>
+type SearchContext = Pick<WithSteps<never, NewGuestOrder>, 'payload' | 'proxmox' | 'job'>
 
 /** The guests that this job may have created before Redis lost its state, on whichever node, with their configuration. */
-async function readCandidates({ payload, proxmox, job }: Search) {
+async function readCandidates({ payload, proxmox, job }: SearchContext) {
   if (!job.mayHaveActed) return []
   const guests = (await proxmox.resources()).guests.filter((guest) => guest.name === payload.name || isUnnamed(guest))
   return requestEach(guests, async (guest) => {
@@ -155,20 +166,20 @@ async function readCandidates({ payload, proxmox, job }: Search) {
 }
 
 /** The `hasActed` of workers that create a guest: a new plan would take it for another guest of the same name. */
-export const hasCreatedGuest = async (context: Search): Promise<boolean> =>
+export const hasCreatedGuest = async (context: SearchContext): Promise<boolean> =>
   (await readCandidates(context)).some(({ hasMark }) => hasMark)
 
 /** The guest that an earlier run of the same order has created. The ids of retries begin with the id of the first run. */
-async function findGuestOfEarlierRun(context: Search): Promise<GuestRef | null> {
-  const mark = jobMarker(firstJobOf(context.job.id))
-  const found = (await readCandidates(context)).find(
-    ({ config }) => config?.description?.includes(mark) && config.lock !== 'create',
+async function findGuestOfEarlierRun(context: SearchContext): Promise<GuestRef | null> {
+  const marker = jobMarker(firstJobOf(context.job.id))
+  const guest = (await readCandidates(context)).find(
+    ({ config }) => config?.description?.includes(marker) && config.lock !== 'create',
   )
-  return found ? { node: found.node, kind: found.kind, vmid: found.vmid } : null
+  return guest ? { node: guest.node, kind: guest.kind, vmid: guest.vmid } : null
 }
 
 /** The `canResume` of workers that have more steps after creating a guest. */
-export const hasGuestOfEarlierRun = async (context: Search): Promise<boolean> =>
+export const hasGuestOfEarlierRun = async (context: SearchContext): Promise<boolean> =>
   (await findGuestOfEarlierRun(context)) !== null
 
 /** A retry goes on with the guest that the failed run has left. Only if there is none, `create` is called. */
@@ -199,10 +210,12 @@ async function findCreatedGuest(context: WithSteps<never, NewGuestOrder>, type: 
   return undefined
 }
 
+const maxListedTasks = 500
+
 /** Running and ended tasks that were started with our own token. */
 export async function listOwnTasks(proxmox: Proxmox, node: string, filter: TaskFilter): Promise<Task[]> {
   const { user, tokenid } = proxmox.identity
-  const tasks = await proxmox.tasks(node, { source: 'all', limit: 500, ...filter })
+  const tasks = await proxmox.tasks(node, { source: 'all', limit: maxListedTasks, ...filter })
   return tasks.filter((task) => task.user === user && (tokenid === undefined || task.tokenid === tokenid))
 }
 
@@ -237,15 +250,15 @@ async function readConfig(proxmox: Proxmox, guest: GuestRef) {
 }
 
 /** The guests that a job has chosen in its step `choose`, the newest last. Steps are stored as `{ result }`. */
-function chosenGuests(results: Results): NewGuest[] {
-  const iterationOf = (step: string) => Number(step.split('#')[1] ?? 1)
+function listChosenGuests(results: Results): NewGuest[] {
+  const parseIteration = (step: string) => Number(step.split('#')[1] ?? 1)
   const chosen = Object.entries(results).filter(([step]) => /^choose(?:#\d+)?$/.test(step))
   return chosen
-    .sort(([a], [b]) => iterationOf(a) - iterationOf(b))
+    .sort(([a], [b]) => parseIteration(a) - parseIteration(b))
     .flatMap(([, stored]) => (stored as { result: NewGuest | null }).result ?? [])
 }
 
-export const chosenVmids = (results: Results): number[] => chosenGuests(results).map(({ vmid }) => vmid)
+export const chosenVmids = (results: Results): number[] => listChosenGuests(results).map(({ vmid }) => vmid)
 
 interface FailedOrder {
   name: string
@@ -265,7 +278,7 @@ const newGuestSteps = ['create', 'clone', 'configure', 'resize', 'isolate', 'sta
 export async function describeLeftGuests(context: FailedJob): Promise<Leftover[]> {
   const { payload, proxmox, job, results, strings } = context
   // Earlier VMIDs were given up because they belong to somebody else.
-  const chosen = chosenGuests(results).at(-1)
+  const chosen = listChosenGuests(results).at(-1)
   if (!chosen) return []
 
   // The list lags behind, so it only says where to look for a guest that is not on the chosen node.

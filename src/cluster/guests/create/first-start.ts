@@ -1,5 +1,10 @@
-/** Starts a guest that a job has just created, and describes the result. */
-
+/**
+ * Starts a guest that a job has just created, and describes the result: its state, its address and how to log in.
+ *
+ * Whether the guest ran already is stored before the start is sent. So a job that resumes after a crash does not take
+ * its own start for somebody else's, and waits for that task. The stored answer also tells a failed job that only the
+ * start is missing.
+ */
 import { UserError } from '../../../core/errors.ts'
 import { interpolate } from '../../../core/language.ts'
 import { optionalField } from '../../../core/message.ts'
@@ -14,12 +19,18 @@ import { readAddresses } from '../network.ts'
 import { readCondition, warnOfCondition } from '../read-condition.ts'
 import { chosenVmids } from './create-guest.ts'
 
-const addressTimeoutMs = 60_000
+const addressPolling = { intervalMs: 2000, timeoutMs: 60_000 }
+/** The iteration of the step `start` that stores whether the guest was running before. */
+const precheckIteration = 0
 
 /** Runs the step `start`. Before a retry, somebody may have started the guest by hand. @throws UserError if the start fails */
 export async function startNewGuest(context: WithSteps<'start'>, guest: GuestRef): Promise<void> {
   const { proxmox, runStep } = context
-  const hasProcess = await runStep('start', async () => (await proxmox.guestState(guest)).status !== 'stopped', 0)
+  const hasProcess = await runStep(
+    'start',
+    async () => (await proxmox.guestState(guest)).status !== 'stopped',
+    precheckIteration,
+  )
   if (hasProcess) return
 
   await runTask(context, 'start', {
@@ -33,8 +44,7 @@ export async function startNewGuest(context: WithSteps<'start'>, guest: GuestRef
 export const waitForAddress = (
   { proxmox, pollUntil }: WithSteps<never>,
   guest: GuestRef,
-): Promise<string | undefined> =>
-  pollUntil(async () => (await readAddresses(proxmox, guest))?.[0], { intervalMs: 2000, timeoutMs: addressTimeoutMs })
+): Promise<string | undefined> => pollUntil(async () => (await readAddresses(proxmox, guest))?.[0], addressPolling)
 
 type StartedGuest = Required<Pick<Outcome, 'verified' | 'fields' | 'warnings'>>
 
@@ -71,5 +81,5 @@ export async function describeStartedGuest(
 /** Tells the user that only the start is missing if a job failed after creating the guest, so that they do not create it again. */
 export function describeMissingStart(results: Results, strings: Strings): string[] {
   const vmid = chosenVmids(results).at(-1)
-  return toStepId('start', 0) in results ? [interpolate(strings.newGuest.onlyStartLeft, { vmid })] : []
+  return toStepId('start', precheckIteration) in results ? [interpolate(strings.newGuest.onlyStartLeft, { vmid })] : []
 }

@@ -1,3 +1,12 @@
+/**
+ * Plans a VM that is made from a template, a guest that cannot run and serves only to be cloned.
+ *
+ * Proxmox's clone call takes no hardware settings. So the plan is a clone followed by changes: cores and memory, the
+ * network card, a larger system disk, and the user, SSH key and address that cloud-init applies at the first start. The
+ * "order" is the job's payload with all of these; whatever it does not name stays as in the template.
+ *
+ * Nothing is changed here. The worker `vm-from-template` runs the steps.
+ */
 import { z } from 'zod'
 import { type Plan, planJob } from '../../../core/command.ts'
 import { UserError } from '../../../core/errors.ts'
@@ -45,6 +54,8 @@ interface TemplateArgs extends NewGuestArgs {
 }
 
 type Context = WithStrings<'title' | 'running' | 'clickTemplate', TemplateArgs>
+const minMemoryMiB = 16
+
 type Settings = TemplateOrder['settings']
 
 /**
@@ -54,11 +65,11 @@ type Settings = TemplateOrder['settings']
  */
 export async function planFromTemplate(
   context: Context,
-  given: string,
+  typedTemplate: string,
   worker: { job(order: TemplateOrder): JobRequest },
 ): Promise<Plan> {
   const { args, proxmox, cluster, translate, services, caller, signal } = context
-  const template = await readGuest(proxmox, given, cluster, signal, args.node)
+  const template = await readGuest(proxmox, typedTemplate, cluster, signal, args.node)
   if (template.guest.kind !== 'qemu' || !template.guest.template) {
     throw new UserError('not-a-vm-template', { source: template.called, new: args.name })
   }
@@ -110,7 +121,7 @@ function planSizeSettings({ cores, memory }: TemplateArgs, { config }: GuestFact
   if (memory === undefined) return settings
 
   const memoryMiB = Math.floor(memory / MiB)
-  if (memoryMiB < 16) throw new UserError('too-little-memory')
+  if (memoryMiB < minMemoryMiB) throw new UserError('too-little-memory')
 
   settings.memory = String(memoryMiB)
   if (Number(config.balloon) > memoryMiB) settings.balloon = settings.memory

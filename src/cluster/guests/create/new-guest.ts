@@ -1,3 +1,11 @@
+/**
+ * The part of planning that `vm create` and `ct create` share. It decides what a person has left open (the node, the
+ * storage and the network bridge) and describes the result for them to confirm. It only reads the cluster.
+ *
+ * What cannot work is refused, such as a VMID that is taken. What merely deserves a second look is a warning: a name
+ * that another guest has, a local storage from which no other node could recover the guest, or a node with little free
+ * memory.
+ */
 import type { z } from 'zod'
 import type { RunPlan } from '../../../core/command.ts'
 import { UserError } from '../../../core/errors.ts'
@@ -37,6 +45,8 @@ export interface NewGuestArgs extends z.output<z.ZodObject<typeof newGuestArgs>>
   node?: string | undefined
   storage?: string | undefined
 }
+
+const minMemoryMiB = 16
 
 interface WantedHardware {
   cores: number
@@ -84,7 +94,7 @@ export async function planNewGuest(
 
   const sshKeys = args.key && parseSshKeys(args.key)
   const memoryMiB = Math.floor(memory / MiB)
-  if (memoryMiB < 16) throw new UserError('too-little-memory')
+  if (memoryMiB < minMemoryMiB) throw new UserError('too-little-memory')
 
   const resources = await readResources(proxmox, signal)
   const closed = await readClosedNodes(context, resources.nodes)

@@ -1,3 +1,12 @@
+/**
+ * The virtual hardware of a new VM for each guest system, as parameters of Proxmox's create call.
+ *
+ * Linux gets the fast VirtIO disk and network card. Windows gets them too, with a second CD-ROM drive for their
+ * drivers, and Windows 11 also needs UEFI and a TPM. A value such as `local-lvm:32` tells Proxmox to allocate a new
+ * volume of 32 GiB.
+ *
+ * The presets named `thesis` reproduce the VMs of the thesis on Proxmox clusters on which this project is based.
+ */
 import { shellOptions } from '../../../core/shell.ts'
 import type { Version } from '../../../proxmox/port.ts'
 import { prefersQcow2 } from '../../storage/storage-features.ts'

@@ -1,5 +1,13 @@
-/** Plans guests that need no installation: a VM from a cloud image, and a container from a template. */
-
+/**
+ * Plans guests that need no installation: a VM from a cloud image, and a container from a template.
+ *
+ * A cloud image is the disk of an installed system. Proxmox imports it as the VM's disk, which is then grown to the
+ * wanted size, and cloud-init sets the user, SSH key and address at the first start. A container template is an archive
+ * of a root file system.
+ *
+ * If the node lacks the file, the plan includes its download. Nothing is changed here: the worker `guest-provision`
+ * does that.
+ */
 import { type Plan, planJob } from '../../../core/command.ts'
 import { UserError } from '../../../core/errors.ts'
 import { optionalField } from '../../../core/message.ts'
@@ -127,12 +135,12 @@ export function planProvisioning(
 }
 
 /**
- * The newest container template whose name begins with `given`: among those that the node has, else among those that Proxmox
+ * The newest container template whose name begins with `typedName`: among those that the node has, else among those that Proxmox
  * offers.
  * @throws UserError `unknown-template`, `no-storage-for`
  */
-export async function findTemplate(proxmox: Proxmox, planned: PlannedGuest, given: string): Promise<SystemFile> {
-  const wanted = basename(given)
+export async function findTemplate(proxmox: Proxmox, planned: PlannedGuest, typedName: string): Promise<SystemFile> {
+  const wanted = basename(typedName)
   const files = await readFiles(proxmox, planned, 'vztmpl')
 
   let template = findNewestMatch(files.volids.map(basename), wanted)
@@ -140,7 +148,7 @@ export async function findTemplate(proxmox: Proxmox, planned: PlannedGuest, give
     const offered = (await proxmox.appliances(planned.node)).map((appliance) => appliance.template)
     template = findNewestMatch(offered, wanted)
   }
-  if (template === undefined) throw new UserError('unknown-template', { given })
+  if (template === undefined) throw new UserError('unknown-template', { given: typedName })
 
   return findOrPlanDownload(files, template, { template })
 }

@@ -1,4 +1,11 @@
-/** What a guest's configuration does not say about its volumes: their owner, sometimes their size, and their snapshots. */
+/**
+ * Reads what a guest's configuration does not say about its volumes: their owner, sometimes their size, and their
+ * snapshots.
+ *
+ * A volume's id usually names its owner, as `local-lvm:vm-100-disk-0` does. But a guest can also use a volume of
+ * another guest, or a LUN that belongs to none, and Proxmox then treats detaching and deleting differently. The storage
+ * is asked only if the name or the configuration gives no answer.
+ */
 import { UserError } from '../../../core/errors.ts'
 import { bestEffort } from '../../../core/observed.ts'
 import { requestEach } from '../../../core/parallel.ts'

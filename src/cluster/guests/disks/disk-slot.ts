@@ -1,3 +1,7 @@
+/**
+ * Chooses where one more disk is attached: a free key such as `scsi1` in a VM, or a mount point such as `mp0` with its
+ * path in a container.
+ */
 import { UserError } from '../../../core/errors.ts'
 import { parseConfig } from '../config/parse.ts'
 import { freeSlot } from '../config-change.ts'
@@ -37,8 +41,8 @@ function chooseMountPoint(facts: GuestFacts, wanted: WantedSlot): DiskSlot {
   const path = wanted.path ?? `/mnt/${key}`
   if (!/^(?:\/[\w-][\w.-]*)+$/.test(path)) throw new UserError('bad-path')
 
-  const mounted = parseConfig(facts.config).drives.find(({ options }) => options.mp === path)
-  if (mounted) throw new UserError('path-in-use', { path, disk: mounted.key, vmid: facts.guest.vmid })
+  const driveAtPath = parseConfig(facts.config).drives.find(({ options }) => options.mp === path)
+  if (driveAtPath) throw new UserError('path-in-use', { path, disk: driveAtPath.key, vmid: facts.guest.vmid })
 
   // By default, backups leave out a mount point.
   return { key, options: { mp: path, backup: '1' } }

@@ -1,3 +1,11 @@
+/**
+ * What the commands for a guest's disks share: finding the disk that a person means by its key, such as `scsi0`,
+ * growing it, and warning if a new drive would keep high availability (HA) from starting the guest on another node.
+ *
+ * `growDisk` is a job step. Proxmox also accepts "+10G", but that would grow the disk twice if a crash repeated it, so
+ * the target size is sent instead. The call starts a task for containers and from Proxmox VE 8, and acts at once
+ * otherwise.
+ */
 import { UserError } from '../../../core/errors.ts'
 import { interpolate } from '../../../core/language.ts'
 import { formatSize, MiB } from '../../../core/values/args.ts'
@@ -15,26 +23,26 @@ import { readStartFacts } from '../start-facts.ts'
  * The drive with this key, or without one the only disk. Unused disks and those for UEFI, the TPM and cloud-init have to be named.
  * @throws UserError `which-disk`
  */
-export function findDisk({ config, guest }: GuestFacts, given: string | undefined): VolumeDrive | HostPath {
+export function findDisk({ config, guest }: GuestFacts, typedKey: string | undefined): VolumeDrive | HostPath {
   const drives = parseConfig(config).drives.filter((drive) => drive.kind !== 'cdrom')
-  const [disk, other] = drives.filter(({ key, kind }) => (given === undefined ? kind === 'disk' : key === given))
+  const [disk, other] = drives.filter(({ key, kind }) => (typedKey === undefined ? kind === 'disk' : key === typedKey))
   if (disk && !other) return disk
   throw new UserError('which-disk', { vmid: guest.vmid, disks: drives.map(({ key }) => key).join(', ') || '-' })
 }
 
 /** The same for what only a volume on a storage can do. @throws UserError `which-disk`, `not-a-volume` */
-export function findVolumeDrive(facts: GuestFacts, given: string | undefined): VolumeDrive {
-  const drive = findDisk(facts, given)
+export function findVolumeDrive(facts: GuestFacts, typedKey: string | undefined): VolumeDrive {
+  const drive = findDisk(facts, typedKey)
   if ('path' in drive)
     throw new UserError('not-a-volume', { disk: drive.key, path: drive.path, vmid: facts.guest.vmid })
   return drive
 }
 
 /** The unused disk with this key, or the only one. @throws UserError `no-unused-disk`, `which-unused-disk` */
-export function findUnusedDisk({ config, guest: { vmid } }: GuestFacts, given: string | undefined): UnusedDisk {
+export function findUnusedDisk({ config, guest: { vmid } }: GuestFacts, typedKey: string | undefined): UnusedDisk {
   const { unusedDisks } = parseConfig(config)
   if (unusedDisks.length === 0) throw new UserError('no-unused-disk', { vmid })
-  const [disk, other] = unusedDisks.filter(({ key }) => given === undefined || key === given)
+  const [disk, other] = unusedDisks.filter(({ key }) => typedKey === undefined || key === typedKey)
   if (disk && !other) return disk
   throw new UserError('which-unused-disk', {
     vmid,
@@ -51,7 +59,7 @@ export const describeDrive = (drive: Drive): string =>
  * @returns the size in bytes that the configuration was read to have at least
  */
 export async function growDisk(
-  context: WithSteps<'resize'> & { applyOnce(step: 'resize', look: ChangeEffect): Promise<unknown> },
+  context: WithSteps<'resize'> & { applyOnce(step: 'resize', change: ChangeEffect): Promise<unknown> },
   guest: GuestRef,
   { disk, bytes, digest }: { disk: string; bytes: number; digest?: string | undefined },
 ): Promise<number> {

@@ -1,3 +1,10 @@
+/**
+ * Finds the disks that a failed or cancelled job has left on a storage, to name them in its report.
+ *
+ * An interrupted create, clone, restore or move can leave a volume such as `vm-105-disk-0` that no configuration
+ * mentions, and that takes up space unnoticed. So the volumes of that VMID are compared with the guest's configuration
+ * and snapshots. Nothing is deleted here, and a storage that cannot be read is reported as unknown.
+ */
 import { type Bilingual, interpolate, type Language } from '../../../core/language.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { RunContext } from '../../../core/worker.ts'
@@ -11,7 +18,7 @@ const en = {
   unread: 'unknown whether a disk is left: {storages} could not be read',
 }
 
-const strings: Bilingual<typeof en> = {
+const texts: Bilingual<typeof en> = {
   en,
   es: {
     detached: 'Disco {volid}, que no está en la configuración de su guest',
@@ -43,7 +50,7 @@ export async function describeLeftDisks(proxmox: Proxmox, search: DiskSearch, la
   const { volumes, unread } = await readVolumes(proxmox, storages)
 
   const usedVolids = configs.flatMap(listVolids)
-  const text = configs.length === 0 ? strings[language].orphaned : strings[language].detached
+  const text = configs.length === 0 ? texts[language].orphaned : texts[language].detached
   const lines = volumes
     .filter(({ volume }) => volume.vmid === vmid && isDiskContent(volume.content) && !usedVolids.includes(volume.volid))
     .map(({ volume }) => interpolate(text, { volid: volume.volid, node }))
@@ -51,7 +58,7 @@ export async function describeLeftDisks(proxmox: Proxmox, search: DiskSearch, la
 
   const unreadNames = [...unread.keys()].sort()
   if (search.storage !== undefined && storages.length === 0) unreadNames.push(search.storage)
-  if (unreadNames.length > 0) lines.push(interpolate(strings[language].unread, { storages: unreadNames.join(', ') }))
+  if (unreadNames.length > 0) lines.push(interpolate(texts[language].unread, { storages: unreadNames.join(', ') }))
   return lines
 }
 

@@ -1,3 +1,14 @@
+/**
+ * The periodic check of temporary guests and snapshots, such as a VM that was created with `for:3d`.
+ *
+ * Before a guest's date, the channel in which it was ordered is asked whether it is still needed. Without an answer it
+ * is shut down in the name of the person who set the date. A snapshot is only asked about, once a week. Nothing is ever
+ * deleted.
+ *
+ * Redis holds only a reminder. The date that counts is in the description on Proxmox, where an admin may have changed
+ * it, so the two are compared first. A reminder is updated only after its message or job is stored. A crash in between
+ * repeats that, but with the same key, so no second message or job results.
+ */
 import { CardStage } from '../../../core/cards/outbox.ts'
 import { UserError } from '../../../core/errors.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
@@ -27,13 +38,13 @@ const askAgainSeconds = 7 * 86_400
 const maxDelaySeconds = 3600
 
 /**
- * Asks about the snapshots and guests that expire, and shuts down expired guests. It deletes nothing. All workers may run this at
+ * Handles every reminder that is due. All workers may run this at
  * once: the keys of cards and jobs follow from the expiry, so each is made once.
- * @param now seconds since the epoch
+ * @param nowSeconds seconds since the epoch
  */
-export async function checkExpiries(store: ExpiryStore, services: DispatchServices, now: number): Promise<void> {
+export async function checkExpiries(store: ExpiryStore, services: DispatchServices, nowSeconds: number): Promise<void> {
   const due = (await store.list()).filter(
-    ({ dueAt, order }) => dueAt <= now && services.clusterNames.includes(order.cluster),
+    ({ dueAt, order }) => dueAt <= nowSeconds && services.clusterNames.includes(order.cluster),
   )
 
   for (const card of new Set(due.map(({ order }) => order.card))) {
@@ -41,9 +52,11 @@ export async function checkExpiries(store: ExpiryStore, services: DispatchServic
       const dueForCard = due.filter(({ order }) => order.card === card)
       const expiries = await dropOutdated(dueForCard, store, services)
 
-      const isAnnounced = ({ next, dueAt }: ScheduledExpiry) => next === 'shut-down' && now - dueAt < maxDelaySeconds
+      const isAnnounced = ({ next, dueAt }: ScheduledExpiry) =>
+        next === 'shut-down' && nowSeconds - dueAt < maxDelaySeconds
       const unasked = expiries.filter((expiry) => !isAnnounced(expiry))
-      while (unasked.length > 0) await ask(unasked.splice(0, guestsPerQuestion), store, services, now)
+      while (unasked.length > 0)
+        await askWhetherToKeep(unasked.splice(0, guestsPerQuestion), store, services, nowSeconds)
       for (const expiry of expiries.filter(isAnnounced)) await shutDown(expiry, store, services)
     } catch (error) {
       // A cluster that does not answer is asked again with the next check.
@@ -70,10 +83,10 @@ async function dropOutdated(expiries: ScheduledExpiry[], store: ExpiryStore, { c
     if (guest && !online.has(guest.node)) return []
 
     if (guest?.kind === expiry.kind && isSameGuestSince(eventsByVmid.get(vmid)!, seenAtSeconds)) {
-      const described = await (snapshot === undefined
+      const guestOrSnapshot = await (snapshot === undefined
         ? proxmox.guestConfig(guest)
         : readGuestSnapshot(proxmox, guest, snapshot))
-      if (expiryIn(described?.description) === at) return [{ ...expiry, name: guest.name }]
+      if (expiryIn(guestOrSnapshot?.description) === at) return [{ ...expiry, name: guest.name }]
     }
 
     await store.remove(expiry)
@@ -83,7 +96,12 @@ async function dropOutdated(expiries: ScheduledExpiry[], store: ExpiryStore, { c
 }
 
 /** Posts one question for all guests of an order. */
-async function ask(expiries: ScheduledExpiry[], store: ExpiryStore, services: DispatchServices, now: number) {
+async function askWhetherToKeep(
+  expiries: ScheduledExpiry[],
+  store: ExpiryStore,
+  services: DispatchServices,
+  nowSeconds: number,
+) {
   const [first] = expiries
   if (!first) return
 
@@ -97,20 +115,27 @@ async function ask(expiries: ScheduledExpiry[], store: ExpiryStore, services: Di
   const subject = isSingle ? first.vmid : selector
   const guest = isSingle ? guestTitle(first) : listNames(expiries, strings)
 
-  const keep = `vm keep ${subject}${snapshot === undefined ? '' : ` snapshot:${snapshot}`}`
-  const actions = [commandButton(`${keep} for:7d`, texts.keepWeek), commandButton(keep, texts.keepForever)]
+  const keepCommand = `vm keep ${subject}${snapshot === undefined ? '' : ` snapshot:${snapshot}`}`
+  const actions = [
+    commandButton(`${keepCommand} for:7d`, texts.keepWeek),
+    commandButton(keepCommand, texts.keepForever),
+  ]
 
   if (snapshot === undefined) {
     // People get at least half of the notice, also if no worker was running when the question was due.
-    const dueAt = Math.max(first.at, Math.ceil(now + noticeSeconds(first) / 2))
+    const dueAt = Math.max(first.at, Math.ceil(nowSeconds + noticeSeconds(first) / 2))
     const text = interpolate(texts.guestText, { time: timestampMarkup(dueAt * 1000, order) })
-    await post(first, { title: interpolate(texts.guestTitle, { guest }), state: 'waiting', text, actions }, services)
+    await postCard(
+      first,
+      { title: interpolate(texts.guestTitle, { guest }), state: 'waiting', text, actions },
+      services,
+    )
     for (const expiry of expiries) await store.save({ ...expiry, next: 'shut-down', dueAt })
   } else {
     actions.push(commandButton(`vm delsnapshot ${subject} name:${snapshot}`, strings.guests.buttons['vm delete']))
     const title = interpolate(texts.snapshotTitle, { snapshot, guest })
-    await post(first, { title, state: 'waiting', text: texts.snapshotText, actions }, services)
-    for (const expiry of expiries) await store.save({ ...expiry, dueAt: Math.ceil(now) + askAgainSeconds })
+    await postCard(first, { title, state: 'waiting', text: texts.snapshotText, actions }, services)
+    for (const expiry of expiries) await store.save({ ...expiry, dueAt: Math.ceil(nowSeconds) + askAgainSeconds })
   }
 }
 
@@ -151,11 +176,11 @@ async function shutDown(expiry: ScheduledExpiry, store: ExpiryStore, services: D
     }
   }
 
-  await post(expiry, message, services)
+  await postCard(expiry, message, services)
   await store.remove(expiry)
 }
 
-async function post({ order, vmid, dueAt }: ScheduledExpiry, message: Message, services: DispatchServices) {
+async function postCard({ order, vmid, dueAt }: ScheduledExpiry, message: Message, services: DispatchServices) {
   const { target, language, cluster, requester } = order
   const key = `e-${services.hash([order.card, vmid, dueAt])}`
   const fields = [{ name: services.strings[language].common.asker, value: services.access.nameOf(requester) }]

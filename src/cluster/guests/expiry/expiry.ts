@@ -1,3 +1,10 @@
+/**
+ * The expiry date of a temporary guest or snapshot, and how a job sets it.
+ *
+ * Proxmox has no field for that, so the date is a line in the description: `Quorum expiry: 2027-01-31T12:00:00.000Z`.
+ * It stays with the guest, and an admin can see and remove it without Quorum. The job also stores a reminder in Redis,
+ * from which expiry-check.ts later asks whether the guest is still needed.
+ */
 import { interpolate } from '../../../core/language.ts'
 import { type Field, optionalField } from '../../../core/message.ts'
 import type { Strings } from '../../../core/ports.ts'
@@ -18,16 +25,16 @@ export interface Expiry extends GuestId {
   seenAtSeconds?: number
 }
 
-const expiryLine = /^Quorum expiry: (\S+)\n?/m
+const expiryLinePattern = /^Quorum expiry: (\S+)\n?/m
 
 /** The expiry date in the description of a guest or snapshot, in seconds since the epoch. */
 export const expiryIn = (description = ''): number | undefined =>
-  Date.parse(expiryLine.exec(description)?.[1] ?? '') / 1000 || undefined
+  Date.parse(expiryLinePattern.exec(description)?.[1] ?? '') / 1000 || undefined
 
 /** The description with another expiry date, or with none. */
 export function withExpiry(description: string | undefined, at: number | undefined): string {
   const line = at === undefined ? '' : `Quorum expiry: ${new Date(at * 1000).toISOString()}`
-  return `${(description ?? '').replace(expiryLine, '').trim()}\n${line}`.trim()
+  return `${(description ?? '').replace(expiryLinePattern, '').trim()}\n${line}`.trim()
 }
 
 /** Gives a guest this expiry date, or none. The rest of its description stays. */
@@ -36,15 +43,15 @@ export const expiryChange = (proxmox: ProxmoxWriter, guest: GuestRef, at: number
   id: String(guest.vmid),
   isDone: async () => expiryIn((await proxmox.guestConfig(guest)).description) === at,
   async send() {
-    const { description: before, digest } = await proxmox.guestConfig(guest)
-    const description = withExpiry(before, at)
+    const { description: currentDescription, digest } = await proxmox.guestConfig(guest)
+    const description = withExpiry(currentDescription, at)
     return proxmox.updateGuest(guest, description === '' ? { delete: 'description', digest } : { description, digest })
   },
 })
 
 type Context = Pick<RunContext<{ lifetime?: number | undefined }, never>, 'payload' | 'job'>
 
-/** Counted from the order, so that every run of a job, and every part of it, gets the same date. */
+/** The date counts from the time of the request, so that a job gets the same one after a crash, as do its child jobs. */
 export const expiryOf = ({ payload: { lifetime }, job }: Context): number | undefined =>
   lifetime === undefined ? undefined : Math.floor(job.ordered.at) + lifetime
 

@@ -1,3 +1,10 @@
+/**
+ * Explains why a guest cannot have snapshots, which Proxmox refuses without naming the disk that is in the way.
+ *
+ * Every disk must support them: either its storage does, as ZFS and Ceph do, or it is a file in the format qcow2. So
+ * the advice is to convert a raw file where that is enough, and otherwise to move the disk to a storage that is
+ * suitable.
+ */
 import { UserError } from '../../../core/errors.ts'
 import type { Version } from '../../../proxmox/port.ts'
 import { prefersQcow2, snapshotSupport } from '../../storage/storage-features.ts'

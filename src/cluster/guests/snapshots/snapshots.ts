@@ -7,14 +7,14 @@ import type { GuestRef, GuestSnapshot, Proxmox } from '../../../proxmox/port.ts'
  */
 export function findSnapshot(
   snapshots: readonly GuestSnapshot[],
-  given: string | undefined,
+  typedName: string | undefined,
   vmid: number,
 ): GuestSnapshot {
-  const found = snapshots.find(({ name, isCurrent }) => (given === undefined ? isCurrent : name === given))
-  if (found) return found
-  if (given === undefined && snapshots.length > 0) return snapshots.at(-1)!
+  const match = snapshots.find(({ name, isCurrent }) => (typedName === undefined ? isCurrent : name === typedName))
+  if (match) return match
+  if (typedName === undefined && snapshots.length > 0) return snapshots.at(-1)!
 
-  throw new UserError(snapshots.length === 0 ? 'no-snapshots' : 'unknown-snapshot', { snapshot: given ?? '', vmid })
+  throw new UserError(snapshots.length === 0 ? 'no-snapshots' : 'unknown-snapshot', { snapshot: typedName ?? '', vmid })
 }
 
 /** Undefined if the guest has no snapshot of this name. */
