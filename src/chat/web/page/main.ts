@@ -124,7 +124,7 @@ function App(): VNode {
         <button type="button" class="icon-button menu" ref=${menuButton} aria-label=${strings.menu} aria-expanded=${isDrawerOpen} aria-controls="sidebar" onClick=${() => setDrawerOpen(!isDrawerOpen)}>
           <${Icon} name="menu" />${channels.some(({ unread }) => unread) && html`<span class="unread"></span>`}
         </button>
-        <${Heading} route=${route} room=${room} words=${strings} />
+        <${Heading} route=${route} room=${room} strings=${strings} />
         ${hasLab && html`<span class="badge">${strings.simulated}</span>`}
         ${(hasCluster || room) && html`<${Tabs} channel=${channel} names=${tabs} open=${tab} />`}
         ${
@@ -136,12 +136,12 @@ function App(): VNode {
       ${course && room && html`<${course.parts.Panel} member=${course} room=${room} speaker=${speaker} lab=${panel.lab} threads=${allThreads} post=${postAndShow} />`}
       <main class="chat" aria-label=${strings.chat}>
         ${messages}
-        <${LinkLine} chat=${chat} words=${strings} />
+        <${LinkLine} chat=${chat} strings=${strings} />
         <${Composer} key=${channel} draft=${draft} history=${history} onSend=${send}
           ask=${(text: string, signal: AbortSignal) => complete(speaker, channel, text, signal)} />
       </main>
       ${panel.view}
-      <${Announcement} chat=${chat} words=${strings} />
+      <${Announcement} chat=${chat} strings=${strings} />
     </div>
   <//>`
 }

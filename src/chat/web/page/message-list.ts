@@ -46,7 +46,7 @@ export function MessageList({ threads, isThread, loaded, firstUnread, starters, 
           thread.card.id === firstUnread && html`<li key="new" class="rule new"><span>${strings.newSince}</span></li>`,
           html`<${Thread} key=${thread.card.id} ...${thread} isOpen=${isThread} />`,
         ])}
-        ${loaded && threads.length === 0 && (isThread ? html`<li class="empty"><p>${strings.noThread}</p></li>` : html`<${Empty} words=${strings} starters=${starters} summary=${summary} />`)}
+        ${loaded && threads.length === 0 && (isThread ? html`<li class="empty"><p>${strings.noThread}</p></li>` : html`<${Empty} strings=${strings} starters=${starters} summary=${summary} />`)}
       </ol>
     </div>
     ${!pinned && html`<button type="button" class="to-end" aria-label=${strings.newest} title=${strings.newest} onClick=${toEnd}><${Icon} name="down" /></button>`}
