@@ -102,7 +102,7 @@ const rooms: Record<string, string[]> = {
     'src/features/incidents/oncall/pages/find-recipient',
     'src/features/incidents/oncall/pages/page-clicks',
   ],
-  'commands/help': ['src/dialog/help/reader', 'src/dialog/help/lists', 'src/dialog/help/about-command'],
+  'commands/help': ['src/dialog/help/context', 'src/dialog/help/lists', 'src/dialog/help/about-command'],
   'workers/cluster/cluster-join-address': [
     'workers/cluster/cluster-join',
     'src/cluster/nodes/membership/joined-node',
