@@ -1,3 +1,12 @@
+/**
+ * The job of `access grant` and `access revoke`: changes one entry of Proxmox's access control list (ACL), and shows
+ * the roles that apply afterwards.
+ *
+ * An entry gives roles to a user, group or API token on a path, such as `/vms/100`. Quorum's own tokens are in the same
+ * list, so a change that concerns them runs only if the requester has confirmed that.
+ *
+ * After a crash the ACL is read again, and the request is sent only if the list does not show the change.
+ */
 import { z } from 'zod'
 import { describeRoles } from '../../src/cluster/access/describe.ts'
 import { accessClient, isApplied, isOurs, privilegesOf, rolesOn } from '../../src/cluster/access/granting.ts'
@@ -5,7 +14,6 @@ import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
-/** Adds or removes entries of the access control list, and shows the roles that apply afterwards. */
 export default defineWorker({
   payload: z.object({
     type: z.enum(['user', 'group', 'token']),
@@ -36,11 +44,11 @@ export default defineWorker({
     const client = accessClient(access, job.cluster)
 
     await runStep('look', async () => {
-      const own = access.own(job.cluster)
-      const ours = isOurs(payload, own, await client.accessGroups())
+      const ownTokens = access.own(job.cluster)
+      const concernsQuorum = isOurs(payload, ownTokens, await client.accessGroups())
       // The command only knew the tokens that workers had reported; here all are known.
       const line = `access ${remove ? 'revoke' : 'grant'} ${who} path:${path} role:${roles[0]}`
-      if (ours && !payload.ours) throw new UserError('access-ours', { who, own: own.join(', '), line })
+      if (concernsQuorum && !payload.ours) throw new UserError('access-ours', { who, own: ownTokens.join(', '), line })
     })
 
     const entry = { path, [`${type}s`]: who, roles: roles.join(',') }
@@ -52,13 +60,17 @@ export default defineWorker({
     })
 
     return runStep('check', async () => {
-      const [acl, groups, all] = await Promise.all([client.accessList(), client.accessGroups(), client.accessRoles()])
+      const [acl, groups, allRoles] = await Promise.all([
+        client.accessList(),
+        client.accessGroups(),
+        client.accessRoles(),
+      ])
       if (!isApplied(acl, payload)) {
         throw new UserError('not-there-after', { what: `${who} ${path}: ${roles.join(', ')}` })
       }
 
       const heldRoles = rolesOn({ acl, groups }, payload, path)
-      const privileges = [...privilegesOf(heldRoles, all)].sort().join(', ')
+      const privileges = [...privilegesOf(heldRoles, allRoles)].sort().join(', ')
       return {
         verified: known(privileges),
         values: { who, path, roles: describeRoles(heldRoles, job.language, path) },

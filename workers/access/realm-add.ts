@@ -1,3 +1,13 @@
+/**
+ * The job of `access realm add`: adds a realm, which is an LDAP or Active Directory server that Proxmox checks logins
+ * against.
+ *
+ * Proxmox may need an account (`bind_dn`) to search the directory. Its password is entered outside of the chat and is
+ * sent only to Proxmox.
+ *
+ * After a crash, a realm with the same name, type and server counts as this job's. If there is none yet, a password
+ * that the crashed process had received must be entered again.
+ */
 import { z } from 'zod'
 import { accessClient } from '../../src/cluster/access/granting.ts'
 import { directoryErrorCode } from '../../src/cluster/access/realms.ts'
@@ -5,7 +15,6 @@ import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
-/** Adds a realm. The password for the directory is entered outside of the chat and sent only to Proxmox. */
 export default defineWorker({
   payload: z.object({
     realm: z.string(),
@@ -65,7 +74,7 @@ export default defineWorker({
       return true
     }
 
-    // This is no step, so it is checked again after a crash and nobody has to enter a password that is no longer needed.
+    // This is outside of a step so that it runs again after a crash: the password may not be needed any more.
     const needsPassword = bindAccount !== undefined && !(await isAdded())
     const label = translate('password', { bind: String(bindAccount), server })
     const password = needsPassword ? await secret('secret', { purpose: 'realm-password', label }) : undefined

@@ -1,3 +1,14 @@
+/**
+ * The job of `access realm test` and `access realm sync`: copies the users and groups of a realm (an LDAP or Active
+ * Directory server) into Proxmox.
+ *
+ * Both begin with a dry run, whose task log lists the changes. A test ends there, and prints a sync command with an id
+ * of that list (`seen:`). A sync goes on only if its own dry run gives the same id, so people get what they have
+ * reviewed.
+ *
+ * After a crash, each of the two tasks is found again by its type and realm. Once the comparison is stored (`judge`),
+ * it is not repeated.
+ */
 import { z } from 'zod'
 import { type AccessClient, accessClient, isOurs } from '../../src/cluster/access/granting.ts'
 import {
@@ -16,10 +27,6 @@ import { defineWorker } from '../../src/core/worker.ts'
 /** Longer lists are shortened. */
 const maxNameCount = 20
 
-/**
- * Tests a realm sync and lists the changes. With `seen` it then synchronizes, but only if the changes are still the
- * same.
- */
 export default defineWorker({
   payload: z.object({
     realm: z.string(),
@@ -120,14 +127,14 @@ export default defineWorker({
     const more = syncArgs(payload)
     const version = await client.version()
 
-    const test = await runTask('test')
+    const dryRunUpid = await runTask('test')
     const changes = await runStep('judge', async () => {
-      const found = changesIn((await proxmox.taskLog(test, { start: 0, limit: 0 })).lines)
-      await refuseOwnAccount(found)
-      if (seen !== undefined && seen !== changesId(found)) {
-        throw new UserError('realm-changed', { realm, more, ...countChanges(found) })
+      const dryRunChanges = changesIn((await proxmox.taskLog(dryRunUpid, { start: 0, limit: 0 })).lines)
+      await refuseOwnAccount(dryRunChanges)
+      if (seen !== undefined && seen !== changesId(dryRunChanges)) {
+        throw new UserError('realm-changed', { realm, more, ...countChanges(dryRunChanges) })
       }
-      return found
+      return dryRunChanges
     })
 
     const warnings = enable || changes.adds.length === 0 ? [] : [translate('disabled')]
@@ -179,9 +186,11 @@ export default defineWorker({
     /** @throws UserError `realm-ours` for changes that remove an account of Quorum, or its permissions */
     async function refuseOwnAccount({ removes, purges }: RealmChanges): Promise<void> {
       const groups = await client.accessGroups()
-      const own = access.own(job.cluster)
+      const ownTokens = access.own(job.cluster)
       const lost = [...removes, ...purges].map((account) => account.split(' ')[1]!)
-      const who = lost.find((name) => isOurs({ type: name.includes('@') ? 'user' : 'group', who: name }, own, groups))
+      const who = lost.find((name) =>
+        isOurs({ type: name.includes('@') ? 'user' : 'group', who: name }, ownTokens, groups),
+      )
       if (who !== undefined) throw new UserError('realm-ours', { realm, who })
     }
 

@@ -1,3 +1,13 @@
+/**
+ * Restores a backup over the stopped guest that it was made of.
+ *
+ * Proxmox deletes the old disks first, so a cancelled job lets the restore end. The backup also brings its own
+ * description, which is where Quorum keeps the expiry date of a temporary guest. The job therefore reads the date first
+ * and writes it back afterwards.
+ *
+ * After a crash the date comes from the stored step `read`, not from the restored guest, and the job waits for the
+ * restore task that it has already started.
+ */
 import { z } from 'zod'
 import {
   needsRoot,
@@ -16,7 +26,6 @@ import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
-/** Restores a backup over its stopped guest. Proxmox deletes the old disks first, so a cancelled job lets the restore end. */
 export default defineWorker({
   payload: RestoreOrder.extend({ vmid: z.int().min(100) }),
   permissions: restorePermissions,

@@ -1,3 +1,12 @@
+/**
+ * Restores a backup as a new guest, next to the original.
+ *
+ * The copy stays stopped, because it has the original's disks and so perhaps its fixed IP address. `restoreCopy`
+ * chooses the VMID, starts the restore task and writes the job's id into the description of the copy.
+ *
+ * After a crash the job keeps its VMID and waits for the same task. If Redis has lost those steps, `hasCreatedGuest`
+ * recognizes the copy by the id in its description.
+ */
 import { z } from 'zod'
 import {
   needsRoot,
@@ -12,7 +21,6 @@ import { guestButton, lockGuest } from '../../src/cluster/guests/guest-job.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
-/** Restores a backup as a new guest, which stays stopped. */
 export default defineWorker({
   payload: RestoreOrder.extend({ vmid: z.int().min(100).optional(), keepsMacs: z.boolean().optional() }),
   permissions: restorePermissions,

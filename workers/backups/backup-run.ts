@@ -1,3 +1,12 @@
+/**
+ * Backs up one guest with vzdump, Proxmox's backup tool, to a file or to a Proxmox Backup Server.
+ *
+ * The task's result does not name the backup. So the job looks on the storage for a backup of this guest that is not
+ * older than the task.
+ *
+ * After a crash the job waits for the same vzdump task. Whether the guest was working before is stored, so a guest that
+ * the backup has stopped is not mistaken for one that was off.
+ */
 import { z } from 'zod'
 import { backupId, backupPermissions } from '../../src/cluster/backups/backups.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
@@ -16,7 +25,6 @@ import { known } from '../../src/core/observed.ts'
 import { formatSize } from '../../src/core/values/args.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
-/** Backs up one guest with vzdump, to a file or to a Proxmox Backup Server. */
 export default defineWorker({
   payload: GuestId.extend({ storage: z.string(), mode: z.enum(['snapshot', 'suspend', 'stop']) }),
   permissions: backupPermissions,
@@ -36,7 +44,7 @@ export default defineWorker({
     const { storage, mode, vmid } = payload
     const guest = await locateGuest(context)
 
-    // The other modes stop or pause the guest, and must bring it back.
+    // The modes `stop` and `suspend` interrupt a working guest, so it is checked again afterwards.
     const wasInterrupted =
       mode !== 'snapshot' && (await runStep('find', async () => isWorking(await proxmox.guestState(guest)), 2))
 

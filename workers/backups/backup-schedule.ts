@@ -1,3 +1,9 @@
+/**
+ * Creates a backup job, which is Proxmox's name for a backup schedule. Proxmox runs it with or without Quorum.
+ *
+ * Its id is the next number after those in use: `quorum-3` after `quorum-2`. Its comment holds the id of this Quorum
+ * job. After a crash the backup job is recognized by that comment, so no second one is created.
+ */
 import { z } from 'zod'
 import { backupPermissions } from '../../src/cluster/backups/backups.ts'
 import { jobMarker } from '../../src/cluster/guests/create/create-guest.ts'
@@ -7,7 +13,6 @@ import { known } from '../../src/core/observed.ts'
 import { timestampMarkup } from '../../src/core/time.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
-/** Creates a backup job of Proxmox, which runs it by its schedule, with or without Quorum. */
 export default defineWorker({
   payload: z.record(z.string(), z.union([z.string(), z.boolean()]).optional()),
   permissions: [

@@ -1,9 +1,13 @@
+/**
+ * Removes a backup job, which is Proxmox's name for a backup schedule. The backups that it has made stay.
+ *
+ * After a crash the list of backup jobs is read again, and the request is sent only if this one is still there.
+ */
 import { z } from 'zod'
 import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
-/** Removes a backup job of Proxmox. Its backups stay. */
 export default defineWorker({
   payload: z.object({ id: z.string() }),
   permissions: [{ path: '/', privileges: ['Sys.Audit', 'Sys.Modify'] }],

@@ -1,3 +1,14 @@
+/**
+ * The job of `backup verify`: tests a backup by restoring it as a temporary guest, booting that, and deleting it.
+ *
+ * The copy must not disturb the original. Its network is disconnected before it starts, and it is not started at all if
+ * it would use the same devices or disks. Only an answer of the guest agent, a service inside the VM, counts as proof
+ * of a boot.
+ *
+ * After a crash the restore, start, stop and delete tasks are found again, and an unfinished wait for the agent starts
+ * over. If the job fails or is cancelled, `cleanUp` deletes the copy. It uses iteration 2 of the steps `stop` and
+ * `delete`, so that it does not get the results that `run` has stored.
+ */
 import { z } from 'zod'
 import { findSharedDevices, isolationParams } from '../../src/cluster/backups/isolation.ts'
 import { needsRoot, RestoreOrder, restoreCopy, restorePermissions } from '../../src/cluster/backups/restore.ts'
@@ -14,7 +25,6 @@ import { PveError } from '../../src/proxmox/errors/errors.ts'
 import type { GuestRef } from '../../src/proxmox/port.ts'
 import { parseUpid } from '../../src/proxmox/replies/upid.ts'
 
-/** Restores a backup as a copy without network, boots the copy, and deletes it again, also if the job fails or is cancelled. */
 export default defineWorker({
   payload: RestoreOrder.extend({
     /** The title of the guest that the backup is of. */
@@ -93,11 +103,11 @@ export default defineWorker({
     }
 
     async function boot() {
-      const notStarted = (keys: string[]) => ({
+      const describeNotStarted = (keys: string[]) => ({
         result: translate('restored'),
         warnings: [translate('shared', { keys: keys.join(', ') })],
       })
-      if (payload.rootOnlyKeys) return notStarted(payload.rootOnlyKeys)
+      if (payload.rootOnlyKeys) return describeNotStarted(payload.rootOnlyKeys)
 
       await applyOnce('isolate', {
         call: `PUT /nodes/{node}/${guest.kind}/{vmid}/config`,
@@ -114,19 +124,19 @@ export default defineWorker({
           canAnswer: guest.kind === 'qemu' && hasAgent({ guest, config }),
         }
       })
-      if (shared.length > 0) return notStarted(shared)
+      if (shared.length > 0) return describeNotStarted(shared)
 
       await runTask(context, 'start', {
         guest,
         type: taskType(guest, 'start'),
         send: () => proxmox.guestPower(guest, 'start'),
       })
-      return runStep('boot', canAnswer ? waitForAgent : () => describeSilentCopy(translate('noAgent')))
+      return runStep('boot', canAnswer ? waitForAgent : () => describeUnconfirmedBoot(translate('noAgent')))
     }
 
-    async function describeSilentCopy(whySilent: string): Promise<{ result: string; warnings: string[] }> {
+    async function describeUnconfirmedBoot(warning: string): Promise<{ result: string; warnings: string[] }> {
       const state = await proxmox.guestState(guest)
-      if (isWorking(state)) return { result: translate('started'), warnings: [whySilent] }
+      if (isWorking(state)) return { result: translate('started'), warnings: [warning] }
       return {
         result: translate('broken'),
         warnings: [translate('copyState', { status: describeStatus(state.status, context.strings) })],
@@ -144,7 +154,7 @@ export default defineWorker({
 
       const addresses = await pollUntil(askAgent, { intervalMs: 2000, timeoutMs: seconds * 1000 })
       if (addresses) return { result: translate('booted'), warnings: [] }
-      return describeSilentCopy(translate('noAnswer', { seconds, reason }))
+      return describeUnconfirmedBoot(translate('noAnswer', { seconds, reason }))
     }
   },
   async cleanUp(context, upids) {

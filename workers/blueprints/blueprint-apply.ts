@@ -1,3 +1,13 @@
+/**
+ * Applies a blueprint, which is a file that describes a cluster: its nodes, storages, VMs and HA settings.
+ *
+ * The command has turned what is missing into a list of ordinary jobs, such as `cluster-join` or `vm-create`. This job
+ * holds the locks of all of them, runs them in order as child jobs, and stops at the first that fails. It skips what
+ * somebody has created since the plan.
+ *
+ * After a crash every child runs again from its own stored steps, so the finished ones change nothing and the
+ * interrupted one continues.
+ */
 import { z } from 'zod'
 import { findVolume } from '../../src/cluster/storage/volumes.ts'
 import { interpolate } from '../../src/core/language.ts'
@@ -32,10 +42,6 @@ type Part = z.output<typeof part>
 
 const toJobRequest = ({ worker, payload }: Part): JobRequest => workers[worker].job(payload)
 
-/**
- * Applies the steps of a blueprint in order, each with its own worker, and stops at the first that fails. What exists
- * in the meantime is not changed.
- */
 export default defineWorker({
   payload: z.object({ name: z.string(), parts: z.array(part).min(1) }),
   permissions: Object.values(workers).flatMap(({ permissions }) => permissions ?? []),
@@ -62,7 +68,7 @@ export default defineWorker({
       const name = numbered(current.title, i)
       await addCardFields([{ name, value: translate('running') }])
 
-      // Checked before the step starts and stored: after a crash, the step's own worker finds what it has created.
+      // The answer is stored, so that after a crash the child's own half-done work does not count as existing.
       const exists = await runStep('parts', () => existsAlready(proxmox, current), i + 1)
       if (exists) {
         readings.push(known({ exists }))

@@ -1,3 +1,12 @@
+/**
+ * Runs the drills of a blueprint (a file that describes a cluster) and compares their results with its expectations.
+ *
+ * A drill breaks a node on purpose and measures how HA recovers its guests. An expectation is, for example, "web1 runs
+ * on pve2 within 180 s". The job stops after the first failed drill, so that a faulty cluster is not disturbed further.
+ *
+ * Each drill is a child job with stored steps of its own. After a crash, finished drills break nothing again and keep
+ * their stored verdict, and the interrupted one continues.
+ */
 import { z } from 'zod'
 import { cleanUpNoout } from '../../src/cluster/ceph/noout.ts'
 import type { Field } from '../../src/core/message.ts'
@@ -17,10 +26,6 @@ const expectedDrill = z.object({
 })
 type ExpectedDrill = z.output<typeof expectedDrill>
 
-/**
- * Runs the drills of a blueprint one after another and compares the results with the expected ones. It stops after a
- * failed drill, so that a faulty cluster is not disturbed further.
- */
 export default defineWorker({
   payload: z.object({ name: z.string(), drills: z.array(expectedDrill).min(1) }),
   permissions: drill.permissions ?? [],

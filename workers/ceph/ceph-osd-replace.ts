@@ -1,3 +1,14 @@
+/**
+ * Replaces the disk of an OSD, the Ceph daemon that stores data on one disk. It ends when all data has all its copies.
+ *
+ * The old OSD is marked out, which makes Ceph move its data elsewhere. Then it is stopped and destroyed, and the new
+ * disk becomes an OSD. The method `add-first` creates the new OSD before all that, and `fewer-copies` does not wait for
+ * the data to move. Without root's password, a person pastes the commands that need it.
+ *
+ * After a crash an unfinished wait starts over, and a new disk that was detected stays chosen. Ceph reuses the id of a
+ * destroyed OSD, so the stored step `destroy` is what tells the old OSD from its successor. If the job fails before
+ * that step, `cleanUp` puts an OSD that was working back into service.
+ */
 import { z } from 'zod'
 import { describeRedundancy } from '../../src/cluster/ceph/redundancy.ts'
 import { Replacement } from '../../src/cluster/ceph/replace/replacement.ts'
@@ -19,7 +30,6 @@ import { known } from '../../src/core/observed.ts'
 import { formatSize } from '../../src/core/values/args.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
-/** Replaces the disk of an OSD, and ends when all data has all its copies again. */
 export default defineWorker({
   payload: Replacement.extend({ hasRoot: z.boolean() }),
   permissions: [
@@ -138,7 +148,7 @@ export default defineWorker({
     // Ceph gives the id of a destroyed OSD to the next new one.
     if (!osd || 'destroy' in results) return [translate('destroyed', { osdId }), redundancy]
 
-    const kept = translate('kept', { osdId, up: osd.isUp ? 'up' : 'down', in: osd.isIn ? 'in' : 'out' })
-    return 'addFirst' in results ? [kept, translate('added'), redundancy] : [kept, redundancy]
+    const oldOsdLine = translate('kept', { osdId, up: osd.isUp ? 'up' : 'down', in: osd.isIn ? 'in' : 'out' })
+    return 'addFirst' in results ? [oldOsdLine, translate('added'), redundancy] : [oldOsdLine, redundancy]
   },
 })

@@ -1,3 +1,13 @@
+/**
+ * The job of `ceph setup`: creates what is missing of Ceph, Proxmox's distributed storage.
+ *
+ * The order is packages, configuration, monitors (which keep Ceph's state), managers, OSDs (one daemon for each disk),
+ * and a pool with its storage. Nothing of Ceph is removed, so a failed setup can be ordered again. Only disks that were
+ * confirmed as holding data are wiped.
+ *
+ * The first step stores the list of what is missing. After a crash the job goes through that same list, where each node
+ * and disk has its own iteration of a step, and continues with the first that is unfinished.
+ */
 import { z } from 'zod'
 import { listCountedChecks } from '../../src/cluster/ceph/problems.ts'
 import { setupCommand } from '../../src/cluster/ceph/setup/arguments.ts'
@@ -24,9 +34,8 @@ import { requestEach } from '../../src/core/parallel.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 const setupEvents = ['ceph.unhealthy', 'ceph.unavailable', 'ceph.degraded', 'ceph.mon-down', 'ceph.osd-down']
-const setupTakesMs = 3600_000
+const setupTimeoutMs = 3600_000
 
-/** Creates what is missing of Ceph, from the packages to the storage. It removes nothing, so a failed setup can be repeated. */
 export default defineWorker({
   payload: z.object({
     request: SetupRequest,
@@ -101,8 +110,9 @@ export default defineWorker({
     const { layout, installOptions } = await runStep('check', async () => {
       const survey = await readSurvey(proxmox, job.cluster, request.nodes, signal)
       const layout = planLayout(survey, request)
-      const other = layout.disks.find((disk) => !isConfirmed(disk, confirmedDisks))
-      if (other) throw new UserError('ceph-disk-changed', { node: other.node, disk: describeDisk(other) })
+      const unconfirmedDisk = layout.disks.find((disk) => !isConfirmed(disk, confirmedDisks))
+      if (unconfirmedDisk)
+        throw new UserError('ceph-disk-changed', { node: unconfirmedDisk.node, disk: describeDisk(unconfirmedDisk) })
 
       const release = await chooseRelease(proxmox, survey, confirmedRelease ?? request.release)
       return { layout, installOptions: await chooseInstallOptions(proxmox, layout.installNodes, release) }
@@ -112,7 +122,7 @@ export default defineWorker({
     await installCeph(context, layout.installNodes, installOptions, setupCommand(request))
 
     // A new Ceph is unhealthy until it has its OSDs.
-    if (layout.monitorNodes.length > 0) await context.expectChanges([{ kinds: setupEvents }], { forMs: setupTakesMs })
+    if (layout.monitorNodes.length > 0) await context.expectChanges([{ kinds: setupEvents }], { forMs: setupTimeoutMs })
     if (layout.needsInit) await initCeph(context, layout)
 
     for (const [index, node] of layout.monitorNodes.entries()) await createMonitor(context, node, index + 1)

@@ -1,3 +1,13 @@
+/**
+ * The job of `cluster create`: turns a standalone Proxmox host into a cluster with one node.
+ *
+ * Proxmox allows this only to root@pam, so the job logs in with root's password. The task restarts corosync (cluster
+ * membership) and pmxcfs (the shared configuration), and the API refuses tokens meanwhile. So the job polls until the
+ * host has quorum, a majority of the votes, and reads the task only to notice a failure.
+ *
+ * After a crash the job logs in again, asking for the password if it is not configured, and finds its `clustercreate`
+ * task by the cluster's name.
+ */
 import { z } from 'zod'
 import { logInAsRoot, readFailure, readRootPassword } from '../../src/cluster/hosts/root-login.ts'
 import { refuseForeignLinks, wrongHostsEntry } from '../../src/cluster/nodes/membership/join-rules.ts'
@@ -12,7 +22,6 @@ import type { ClusterStatus } from '../../src/proxmox/port.ts'
 /** Corosync and pmxcfs restart; until then the API refuses tokens. */
 const quorumTimeoutMs = 120_000
 
-/** Creates a cluster with one host. It has succeeded when the host has quorum. */
 export default defineWorker({
   payload: z.object({
     name: z.string(),

@@ -1,3 +1,13 @@
+/**
+ * The job of `cluster expect`: gives a cluster its quorum back when too many of its nodes are dead.
+ *
+ * A cluster accepts changes only with quorum, a majority of the expected votes. `pvecm expected 1` lowers that number,
+ * but Proxmox has no API for it. So the job posts the line for a person to run, and waits. The line is dangerous if a
+ * missing node is still running, so the job refuses if a BMC (a server's management controller) reports power, and
+ * fails when such a node returns.
+ *
+ * The job sends no change itself. After a crash it shows the line in the same message again, and its wait starts over.
+ */
 import { z } from 'zod'
 import { askToPaste } from '../../src/cluster/hosts/paste.ts'
 import { pasteTimes, refuseIfPowered, warnOfUnreadBmcs } from '../../src/cluster/nodes/membership/dead-nodes.ts'
@@ -11,7 +21,6 @@ import type { ClusterStatus } from '../../src/proxmox/port.ts'
 
 const maxButtonCount = 4
 
-/** Gives a person the line that lowers the expected votes, for which Proxmox has no API, and waits for quorum. */
 export default defineWorker({
   payload: z.object({ node: z.string(), voteCount: z.int(), offline: z.array(z.string()) }),
   permissions: [readPermissions.cluster],

@@ -1,3 +1,14 @@
+/**
+ * Joins a host that quorum.yaml does not list, given its address: asks the host for its name, then continues as
+ * `cluster-join`.
+ *
+ * The requester enters root's password of the host and of the cluster. This worker declares no need for root, so any
+ * process can run it, and it cannot reach the configured passwords. An address that somebody types therefore never
+ * receives one of those.
+ *
+ * After a crash the host's name comes from the stored step `identify`. Passwords are kept in memory only, so those that
+ * are still needed are asked for again.
+ */
 import { z } from 'zod'
 import { logInAsRoot, readRootPassword } from '../../src/cluster/hosts/root-login.ts'
 import { formatAddress, ipOf, isNodeName, NewHost } from '../../src/cluster/nodes/membership/join-address.ts'
@@ -15,10 +26,6 @@ import clusterJoin from './cluster-join.ts'
 
 const { en, es } = clusterJoin.text
 
-/**
- * Joins a host that quorum.yaml does not list: asks it for its name, then goes on as `cluster-join`. The requester enters both
- * passwords. It declares no need for root, so any worker runs it, and the stored passwords are out of its reach.
- */
 export default defineWorker({
   payload: NewHost.extend({
     ...forEachLink(() => z.string().optional()),
@@ -63,10 +70,10 @@ export default defineWorker({
       if (!isProxmox) throw new UserError('join-not-proxmox', { address })
 
       const root = openNewHostAccess(payload, proxmox)
-      const place = { host: address }
-      password = await readRootPassword({ ...context, root }, 'identify', place)
+      const login = { host: address }
+      password = await readRootPassword({ ...context, root }, 'identify', login)
       const member = ipOf(proxmox.webUrl)
-      const client = await logInAsRoot(root, place, password, { member })
+      const client = await logInAsRoot(root, login, password, { member })
       return readNewName(client, proxmox, payload).finally(() => client.close())
     }
   },

@@ -1,3 +1,14 @@
+/**
+ * The job of `cluster join`: joins one host to the cluster.
+ *
+ * The host restarts its cluster services and gets a new certificate while it joins, so its own task is not proof
+ * enough. The join has succeeded when a member sees the host's vote, the task has ended, and the other nodes can use
+ * the host's API. If the certificate is missing, a restart of pveproxy (the API server) creates it. The same checks
+ * repair a host that is a member already.
+ *
+ * After a crash the stored step `cluster` still says that the host had to join. `startJoin` sends no second request if
+ * the cluster lists the host by now or its join task is found, and an unfinished wait starts over.
+ */
 import { z } from 'zod'
 import { isMember, readMembership, readTargetCluster } from '../../src/cluster/nodes/membership/join-facts.ts'
 import {
@@ -11,10 +22,6 @@ import { startJoin } from '../../src/cluster/nodes/membership/start-join.ts'
 import { bestEffort, known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
-/**
- * Joins one host to the cluster. It has succeeded when a member sees its vote, the Proxmox task has ended, and the
- * other nodes can use its API. That needs a certificate; if it is missing, a restart of pveproxy creates it.
- */
 export default defineWorker({
   payload: z.object({
     host: z.string(),

@@ -1,3 +1,13 @@
+/**
+ * The job of `cluster remove`: removes a node from the cluster, after deleting its replication jobs if that was
+ * requested.
+ *
+ * Proxmox allows this only to root@pam and starts no task for it. So the job logs in as root on one remaining member,
+ * and then waits until another one no longer lists the node.
+ *
+ * After a crash the job logs in again, asking for the password if it is not configured. Each deletion is sent only if
+ * the cluster still lists what it would delete.
+ */
 import { z } from 'zod'
 import { logInAsRoot, readRootPassword } from '../../src/cluster/hosts/root-login.ts'
 import { checkRemoval } from '../../src/cluster/nodes/membership/leave-rules.ts'
@@ -8,7 +18,6 @@ import { defineWorker } from '../../src/core/worker.ts'
 
 const goneTimeoutMs = 30_000
 
-/** Removes a node from the cluster. It has succeeded when another member no longer lists it. */
 export default defineWorker({
   payload: z.object({ node: z.string(), replication: z.literal('delete').optional() }),
   permissions: [{ rootOnly: 'DELETE /cluster/config/nodes/{node}' }, { path: '/', privileges: ['Sys.Audit'] }],
@@ -67,9 +76,9 @@ export default defineWorker({
 
     // One member removes the node, and another one confirms the result.
     const [actingNode, confirmingNode] = witnesses
-    const place = { host: actingNode, cluster: job.cluster }
-    const password = await readRootPassword({ root, strings, secret }, 'password', place)
-    const member = await logInAsRoot(root, place, password, { host: node })
+    const login = { host: actingNode, cluster: job.cluster }
+    const password = await readRootPassword({ root, strings, secret }, 'password', login)
+    const member = await logInAsRoot(root, login, password, { host: node })
     const isGone = async (avoid: string[]) => !(await proxmox.votes({ avoid })).some(({ name }) => name === node)
 
     try {

@@ -1,3 +1,12 @@
+/**
+ * The job of `cluster shutdown`: shuts down the guests and then the nodes. Its steps are in `runShutdown`.
+ *
+ * Each change is first written into a shutdown record, from which `cluster start` puts everything back. The job reads
+ * all that it needs when it runs, so the UPS rule can order it without a plan when the battery runs low.
+ *
+ * After a crash it continues from its stored steps, unless they are out of date. It then ends early, and the UPS rule
+ * orders a new shutdown if the power is still ending.
+ */
 import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { listLeftovers, offerNextSteps } from '../../src/features/power/shutdown/outcome.ts'
@@ -5,10 +14,6 @@ import { runShutdown } from '../../src/features/power/shutdown/run-shutdown.ts'
 import { ShutdownOrder } from '../../src/features/power/shutdown/shutdown-job.ts'
 import { shutdownTexts } from '../../src/features/power/shutdown/texts.ts'
 
-/**
- * Shuts down the guests and then the nodes, and keeps a record from which `cluster start` puts everything back. It reads all that it
- * needs when it runs, so the UPS rule can order it without a plan.
- */
 export default defineWorker({
   payload: ShutdownOrder,
   permissions: [
@@ -18,7 +23,7 @@ export default defineWorker({
     { path: '/nodes/{node}', privileges: ['Sys.Modify', 'Sys.PowerMgmt'] },
     { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] },
   ],
-  // A battery cannot wait for another job.
+  // On battery there is no time to wait for the locks of other jobs.
   locks: ({ orderedBy }) => (orderedBy === 'ups' ? ['power'] : ['ceph', 'cluster', 'ha', 'power']),
   text: shutdownTexts,
   run: runShutdown,

@@ -1,3 +1,13 @@
+/**
+ * The job of `cluster start`: puts a cluster back as it was before `cluster shutdown`.
+ *
+ * It begins while no node answers, and works from the record that the shutdown has stored. It brings back the nodes,
+ * then Ceph, then the guests that were running, stops guests that started only because their node booted, and restores
+ * HA. What it cannot put back stays in the record for the next start.
+ *
+ * Each of these phases is one step. After a crash the interrupted phase runs again from its beginning, with the copy of
+ * the record that the first step has stored.
+ */
 import { nooutPermission } from '../../src/cluster/ceph/noout.ts'
 import { disarmedState } from '../../src/cluster/guests/ha-state.ts'
 import { known, observe } from '../../src/core/observed.ts'
@@ -17,10 +27,6 @@ import { startTexts } from '../../src/features/power/start/texts.ts'
 /** The card of a failed start must not wait long for a cluster that is off. */
 const leftoversTimeoutMs = 3000
 
-/**
- * Puts a cluster back as it was before `cluster shutdown`. It begins while no node answers. What it cannot put back stays in the
- * record of the shutdown, for the next start.
- */
 export default defineWorker({
   payload: StartOrder,
   permissions: [
@@ -39,7 +45,7 @@ export default defineWorker({
     const { payload, job, power, runStep, translate } = context
     const { cluster } = job
 
-    // The job keeps a copy, because it takes out of the record what it has put back.
+    // The step stores a copy, because the job removes from the record whatever it has restored.
     const record = await runStep('read', () => power.readShutdown(cluster))
     if (!record || record.phase === 'started')
       return { verified: known(record?.phase), values: { cluster }, isSkipped: true }

@@ -1,10 +1,15 @@
+/**
+ * Saves a schedule of recurring drills, which are tests that break a node on purpose.
+ *
+ * It changes nothing in Proxmox, and is a job only so that it is approved, audited and reported like any other change.
+ * A crash can repeat `addSchedule`, which gets the same job id each time.
+ */
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { nameFaultTarget } from '../../src/features/drills/order.ts'
 import { newSchedule, nextOpenRun } from '../../src/features/drills/schedules/schedule.ts'
 import { formatRunTime } from '../../src/features/drills/schedules/schedule-cards.ts'
 
-/** Adds a drill schedule as it was approved. It is a job so that it is approved, audited and reported like any other change. */
 export default defineWorker({
   payload: newSchedule,
   permissions: [],
@@ -20,10 +25,10 @@ export default defineWorker({
     },
   },
   async run({ payload, job, runStep, drills, strings }) {
-    const added = await runStep('keep', () => drills.addSchedule(job.id, payload))
-    const { id, when, order } = added
-    const at = nextOpenRun(added, Date.now())
-    const next = at === undefined ? strings.ha.drill.schedule.none : formatRunTime(added, at, job)
+    const schedule = await runStep('keep', () => drills.addSchedule(job.id, payload))
+    const { id, when, order } = schedule
+    const nextRunAt = nextOpenRun(schedule, Date.now())
+    const next = nextRunAt === undefined ? strings.ha.drill.schedule.none : formatRunTime(schedule, nextRunAt, job)
     return { verified: known(id), values: { node: nameFaultTarget(order), when, id, next } }
   },
 })

@@ -1,3 +1,15 @@
+/**
+ * Runs an approved drill: breaks a node on purpose, measures how HA recovers its guests, and puts everything back.
+ * docs/guide/drills.md explains the phases.
+ *
+ * A node must not stay broken because a job was interrupted. So this worker declares `restores`: a cancel does not
+ * abort it, but asks it to restore the node early. Ceph's flag `noout`, which keeps Ceph from rebuilding the node's
+ * data elsewhere, is cleared at the end.
+ *
+ * Each phase stores its result. After a crash the job continues with the interrupted phase, and never causes the fault
+ * a second time. If Redis has lost the steps and the preparation refuses, `undoUnrecordedFault` still undoes a fault of
+ * this drill.
+ */
 import { cleanUpNoout, listNooutLeftovers, nooutPermission, releaseNoout } from '../../src/cluster/ceph/noout.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -14,11 +26,6 @@ import { drillOrder } from '../../src/features/drills/order.ts'
 import { type DrillResult, reportDrill } from '../../src/features/drills/report/report.ts'
 import { reportOutcome } from '../../src/features/drills/report/report-card.ts'
 
-/**
- * Runs a drill that people have approved: breaks a node on purpose, at most once, measures how its guests recover, and puts
- * everything back. Each phase stores its result, so after a crash the next worker continues with the phase that was
- * interrupted. docs/guide/drills.md explains the phases.
- */
 export default defineWorker({
   payload: drillOrder,
   permissions: [

@@ -1,3 +1,10 @@
+/**
+ * Deletes a disk that is detached from its guest. Proxmox lists such a disk under a key like `unused0`, and destroys
+ * the volume when that key is removed.
+ *
+ * These keys are reused. So the request carries the digest (a hash of the configuration) from the plan, and Proxmox
+ * refuses it if anything has changed. After a crash the job looks for the volume's id, not for the key.
+ */
 import { z } from 'zod'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
@@ -14,7 +21,6 @@ import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
-/** Deletes an unused disk. Proxmox reuses keys such as `unused0`; the digest makes sure that it still names the same volume. */
 export default defineWorker({
   payload: GuestId.extend({ disk: z.string(), volid: z.string(), digest: z.string().optional() }),
   permissions: [...diskPermissions, readPermissions.storages],

@@ -1,3 +1,10 @@
+/**
+ * Moves one disk of a guest to another storage, optionally in another format.
+ *
+ * Proxmox copies the disk in a task, and deletes the old volume only when the guest uses the new one. It refuses the
+ * request if the configuration no longer has the digest (hash) that the plan saw. After a crash the job waits for the
+ * same task instead of starting a second copy.
+ */
 import { z } from 'zod'
 import { formatOf } from '../../src/cluster/guests/config/drives.ts'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
@@ -16,7 +23,6 @@ import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
-/** Copies a disk to another storage. Proxmox deletes the old volume only when the guest uses the new one. */
 export default defineWorker({
   payload: GuestId.extend({
     disk: z.string(),

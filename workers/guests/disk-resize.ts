@@ -1,3 +1,9 @@
+/**
+ * Grows a disk of a guest. The partition and file system inside a VM are left to its owner.
+ *
+ * The payload has the final size, not the increase, so a run after a crash cannot grow the disk twice. `growDisk` waits
+ * for a task where Proxmox starts one: for containers, and for VMs since Proxmox VE 8.
+ */
 import { z } from 'zod'
 import { growDisk } from '../../src/cluster/guests/disks/disks.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
@@ -13,7 +19,6 @@ import { known } from '../../src/core/observed.ts'
 import { formatSize } from '../../src/core/values/args.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
-/** Grows a disk of a guest. */
 export default defineWorker({
   payload: GuestId.extend({ disk: z.string(), bytes: z.number(), digest: z.string().optional() }),
   permissions: diskPermissions,

@@ -1,3 +1,13 @@
+/**
+ * Runs the same job on many guests, a few at a time, as in `vm stop tag:lab`.
+ *
+ * The worker for a single guest runs as a child job for each of them, under the locks of this job. A child that fails
+ * does not stop the others: the card (the job's chat message) lists its guest with the reason. The job fails only if
+ * every child does.
+ *
+ * The result of each child is stored, including a failure. After a crash only the unfinished children run, each from
+ * its own stored steps.
+ */
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { lockGuest } from '../../src/cluster/guests/guest-job.ts'
 import { BulkOrder, listNames } from '../../src/cluster/guests/selection.ts'
@@ -26,7 +36,7 @@ const listParts = ({ worker, guests, options }: BulkOrder): JobRequest[] =>
 
 const maxListedReasons = 10
 
-/** Each reason is listed once, with its guests. @param errors one for each guest */
+/** Lists each reason once, with the guests that it applies to. `errors` has one entry for each guest. */
 function explainTotalFailure(
   guests: BulkOrder['guests'],
   errors: readonly MessageError[],
@@ -41,7 +51,6 @@ function explainTotalFailure(
   return new UserError('all-failed', { count: guests.length, reasons: lines.join('\n'), nextStep: errors[0]?.hint })
 }
 
-/** Runs the same job on many guests, a few at a time. One that fails does not stop the others: the card lists it with the reason. */
 export default defineWorker({
   payload: BulkOrder,
   // Each command also names the worker for a single guest, with its privileges.

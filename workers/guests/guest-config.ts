@@ -1,3 +1,12 @@
+/**
+ * Changes the configuration of a guest, and says for each change whether it is in effect.
+ *
+ * Proxmox applies some changes to a running guest at once, and keeps others pending until the guest restarts.
+ * Cloud-init settings also need a restart. The request carries the digest (hash) of the configuration that the plan
+ * saw, so Proxmox refuses it if somebody has changed anything since.
+ *
+ * After a crash the job first compares the configuration with the wanted values, and sends nothing if it has them all.
+ */
 import { z } from 'zod'
 import { ConfigChange, hasChange, paramsOfChanges } from '../../src/cluster/guests/config-change.ts'
 import { isCloudInitKey } from '../../src/cluster/guests/create/cloud-init.ts'
@@ -17,10 +26,6 @@ import { defineWorker } from '../../src/core/worker.ts'
 
 const diskKey = /^(?:scsi|virtio|sata|ide|efidisk|tpmstate|mp)\d+$/
 
-/**
- * Changes the configuration of a guest, and says for each change whether it is in effect. The request carries the digest of the
- * configuration that the plan was made from, so Proxmox refuses it if somebody has changed anything since.
- */
 export default defineWorker({
   payload: GuestId.extend({ digest: z.string().optional(), changes: z.array(ConfigChange).min(1) }),
   permissions: [...configPermissions, { path: '/vms/{vmid}', privileges: ['VM.Config.Cloudinit'] }],

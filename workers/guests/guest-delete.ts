@@ -1,3 +1,12 @@
+/**
+ * Deletes a stopped guest, all its disks (also unreferenced ones), and its entries in backup and replication jobs.
+ *
+ * This cannot be undone, so the first step checks that the guest is still what a person confirmed: its configuration
+ * has the same digest (hash), and HA does not manage it. It may have migrated meanwhile.
+ *
+ * After a crash that check is not repeated once it is stored, since the guest may be gone. The job finds its delete
+ * task again and waits for it.
+ */
 import { z } from 'zod'
 import { findSameGuest, guestTitle } from '../../src/cluster/guests/guest.ts'
 import { UserError } from '../../src/core/errors.ts'
@@ -7,10 +16,6 @@ import { defineWorker } from '../../src/core/worker.ts'
 /** How long the cluster may list a guest after it was deleted. */
 const goneTimeoutMs = 20_000
 
-/**
- * Deletes a guest, all its disks (also unreferenced ones), and its entries in backup and replication jobs. Refuses if its
- * configuration has changed since a person confirmed, or if it is running. It may have migrated meanwhile.
- */
 export default defineWorker({
   payload: z.object({
     vmid: z.int().min(100),

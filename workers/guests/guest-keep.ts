@@ -1,3 +1,12 @@
+/**
+ * Sets or removes the expiry date of a temporary guest or snapshot.
+ *
+ * The date is a line in the description on Proxmox. Redis holds only a reminder to ask people when the date comes,
+ * which the last step replaces.
+ *
+ * The lifetime counts from the time of the order, so a run after a crash computes the same date, and writes it only if
+ * the description lacks it.
+ */
 import { z } from 'zod'
 import { expiryChange, expiryIn, expiryOf, scheduleExpiry, withExpiry } from '../../src/cluster/guests/expiry/expiry.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
@@ -8,7 +17,6 @@ import { known } from '../../src/core/observed.ts'
 import { type ChangeEffect, defineWorker } from '../../src/core/worker.ts'
 import type { GuestRef, ProxmoxWriter } from '../../src/proxmox/port.ts'
 
-/** Sets or removes the expiry date in the description of a guest or of one of its snapshots. */
 export default defineWorker({
   payload: GuestId.extend({
     snapshot: z.string().optional(),

@@ -1,3 +1,9 @@
+/**
+ * Migrates a guest to another node, and reads its state there. Guests that HA manages use `ha-move` instead.
+ *
+ * The migration task runs on the node that the guest leaves. The first step stores that node, so after a crash the job
+ * finds the task there, even if the guest has arrived by then.
+ */
 import { z } from 'zod'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { describeGuestNow, GuestId, guestButton, locateGuest, lockGuest } from '../../src/cluster/guests/guest-job.ts'
@@ -6,7 +12,6 @@ import { migrateGuest } from '../../src/cluster/ha/migration.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
-/** Migrates a guest that HA does not manage, and reads its state from the new node. */
 export default defineWorker({
   payload: GuestId.extend({
     target: z.string(),

@@ -1,3 +1,14 @@
+/**
+ * Starts, stops, shuts down, reboots, resets, pauses or resumes a guest, and reads the result back.
+ *
+ * A successful task does not prove that result. For a guest that HA (Proxmox's high-availability manager) controls, the
+ * task only passes on the request. A reboot task ends before the guest runs again, and a VM that was frozen by a disk
+ * error can freeze again right after it is resumed. The step `check` waits for each of these. If HA takes too long, the
+ * job ends with a warning, because HA may still act.
+ *
+ * After a crash the task is found again by its type and VMID, so a guest is not rebooted twice. An unfinished `check`
+ * starts over.
+ */
 import { z } from 'zod'
 import { findSameGuest, guestTitle } from '../../src/cluster/guests/guest.ts'
 import { describeGuestNow, GuestId, lockGuest, taskType } from '../../src/cluster/guests/guest-job.ts'
@@ -33,13 +44,9 @@ const rebootTimeoutMs = 60_000
 /** A resumed VM repeats the write that failed, and freezes again within this time if that still fails. */
 const freezesAgainMs = 4000
 
-/** A guest in one of these has a process that does not work. */
-const unstartable: readonly GuestCondition[] = ['halted', 'frozen', 'start-failed', 'unfamiliar']
+/** A guest in one of these conditions has a process that does not work, so a start cannot help. */
+const unstartableConditions: readonly GuestCondition[] = ['halted', 'frozen', 'start-failed', 'unfamiliar']
 
-/**
- * Changes the power state of a guest and reads it back. For a guest that HA manages, the Proxmox task only passes on the
- * request, so the job waits until HA has done it. If that takes too long the job ends with a warning: HA may still do it.
- */
 export default defineWorker({
   payload: GuestId.extend({
     action: z.enum(actions),
@@ -104,16 +111,16 @@ export default defineWorker({
     const { vmid, kind, name, action, timeoutSeconds, force } = payload
 
     const guest = guestTitle(payload)
-    const wanted = stateAfter[action]
+    const wantedState = stateAfter[action]
 
-    const found = await runStep('find', async () => {
-      const place = await findSameGuest(proxmox, payload, job.cluster)
-      const { node } = place
+    const initial = await runStep('find', async () => {
+      const location = await findSameGuest(proxmox, payload, job.cluster)
+      const { node } = location
       const needsState = payload.maySkip || action === 'resume'
       if (!needsState) return { node }
 
       const before =
-        action === 'start' ? await readCondition(proxmox, place) : judgeState(await proxmox.guestState(place))
+        action === 'start' ? await readCondition(proxmox, location) : judgeState(await proxmox.guestState(location))
       const hasNothingToDo = before.condition === (action === 'start' ? 'works' : 'stopped')
       return {
         node,
@@ -122,11 +129,12 @@ export default defineWorker({
         wasFrozen: before.condition === 'frozen',
       }
     })
-    const { node, before, isSkipped, wasFrozen } = found
-    if (isSkipped) return { verified: known(found), isSkipped }
+    const { node, before, isSkipped, wasFrozen } = initial
+    if (isSkipped) return { verified: known(initial), isSkipped }
 
     // Proxmox would answer that it is already running.
-    if (action === 'start' && before && unstartable.includes(before.condition)) return describeResult(before, node)
+    if (action === 'start' && before && unstartableConditions.includes(before.condition))
+      return describeResult(before, node)
 
     const upid = await startTaskOnce('act', {
       node,
@@ -134,7 +142,7 @@ export default defineWorker({
       id: String(vmid),
       send: () => proxmox.guestPower({ node, kind, vmid }, action, { timeout: timeoutSeconds, forceStop: force }),
     })
-    const end = await waitForTask('act', upid)
+    const taskEnd = await waitForTask('act', upid)
 
     // The task type tells whether HA took it over. The HA configuration may have changed since.
     const isDoneByHa = (upid.split(':')[5] ?? '').startsWith('ha')
@@ -147,7 +155,7 @@ export default defineWorker({
     })
 
     function describeResult(reading: ConditionReading, finalNode: string): Outcome {
-      const warnings = wanted === 'running' ? warnOfCondition({ job, strings }, payload, reading) : []
+      const warnings = wantedState === 'running' ? warnOfCondition({ job, strings }, payload, reading) : []
       const now = warnings.length > 0 ? translate('notWorking') : translate(`did-${action}`, { node: finalNode })
       const fields = finalNode === node ? [] : [{ name: strings.labels.node, value: finalNode }]
       return { verified: known(reading), values: { guest, now }, fields, warnings }
@@ -157,13 +165,15 @@ export default defineWorker({
       let latest: ConditionReading | undefined
       const findResult = async (): Promise<Outcome | undefined> => {
         // HA may start it on another node.
-        const place = (await proxmox.resources()).guests.find((candidate) => candidate.vmid === vmid)
-        if (!place) return undefined
+        const location = (await proxmox.resources()).guests.find((candidate) => candidate.vmid === vmid)
+        if (!location) return undefined
 
         latest =
-          wanted === 'running' ? await readCondition(proxmox, place) : judgeState(await proxmox.guestState(place))
-        const hasEnded = wanted === 'running' ? hasStartEnded(latest) : latest.condition === wanted
-        return hasEnded ? describeResult(latest, place.node) : undefined
+          wantedState === 'running'
+            ? await readCondition(proxmox, location)
+            : judgeState(await proxmox.guestState(location))
+        const hasEnded = wantedState === 'running' ? hasStartEnded(latest) : latest.condition === wantedState
+        return hasEnded ? describeResult(latest, location.node) : undefined
       }
 
       const result = await pollUntil(findResult, {
@@ -182,7 +192,7 @@ export default defineWorker({
     async function waitForReboot(): Promise<ConditionReading> {
       const findRestart = async (): Promise<ConditionReading | undefined> => {
         const { uptime } = await proxmox.guestState({ node, kind, vmid })
-        const isOldProcess = uptime > (await proxmox.nodeTime(node)) - end.starttime
+        const isOldProcess = uptime > (await proxmox.nodeTime(node)) - taskEnd.starttime
         if (isOldProcess) return undefined
 
         const reading = await readCondition(proxmox, { node, kind, vmid })
@@ -204,7 +214,7 @@ export default defineWorker({
     async function checkState(): Promise<ConditionReading> {
       const reading = judgeState(await proxmox.guestState({ node, kind, vmid }))
       if (hasFailed(action, reading))
-        throw new UserError('not-there-after', { what: `${guest}: ${strings.guestStates[wanted]}` })
+        throw new UserError('not-there-after', { what: `${guest}: ${strings.guestStates[wantedState]}` })
       return reading
     }
   },

@@ -1,3 +1,12 @@
+/**
+ * Creates a guest that needs no installation: a VM from a cloud image, or a container from a template.
+ *
+ * It downloads the image if the node lacks it, creates the guest, grows a VM's disk, and optionally starts the guest
+ * and waits for its IP address.
+ *
+ * After a crash the job keeps its VMID and finds each of its tasks again. The guest's description holds the job's id,
+ * so a person's retry of a failed job also continues with that guest instead of creating a second one.
+ */
 import { z } from 'zod'
 import {
   createGuest,
@@ -22,7 +31,6 @@ import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import storageDownload, { describeLeftFile, downloadEffect } from '../storage/storage-download.ts'
 
-/** Creates a guest that needs no installation: a VM from a cloud image, or a container from a template. */
 export default defineWorker({
   payload: z.object({
     kind: z.enum(['qemu', 'lxc']),

@@ -1,3 +1,12 @@
+/**
+ * Replicates a guest now. A replication job is Proxmox's schedule for copying a guest's disks to another node.
+ *
+ * The API can only make such a job due, and starts no task for it. So this worker polls the replication's state until
+ * an attempt that began after the order has ended.
+ *
+ * After a crash, the request is not sent again if the replication is due or such an attempt has begun. The wait starts
+ * over.
+ */
 import { z } from 'zod'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { GuestId, locateGuest } from '../../src/cluster/guests/guest-job.ts'
@@ -8,7 +17,6 @@ import type { ReplicationRun } from '../../src/proxmox/replies/health.ts'
 
 const waitMinutes = 30
 
-/** Makes a replication job due and waits for its run. Proxmox starts no task for it, so only the state of the job tells. */
 export default defineWorker({
   payload: GuestId.extend({ replication: z.string(), mayEnable: z.boolean() }),
   permissions: [
@@ -80,7 +88,7 @@ export default defineWorker({
       call: `POST /nodes/${node}/replication/${id}/schedule_now`,
       async isDone() {
         const run = await readRun()
-        // Proxmox makes a job due by forgetting its last attempt.
+        // Proxmox makes a replication due by resetting the time of its last attempt.
         return run.lastTrySeconds === 0 || hasBegun(run)
       },
       send: () => proxmox.scheduleReplication(node, id),

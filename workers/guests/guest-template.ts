@@ -1,3 +1,10 @@
+/**
+ * Converts a stopped guest to a template, from which new guests are cloned.
+ *
+ * For a VM, Proxmox returns a task, which the job finds again after a crash. For a container it returns none, so
+ * `template: 1` in the configuration is the only sign that the request has arrived. The last step waits for that value
+ * in both cases.
+ */
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import {
   describeGuestNow,
@@ -13,7 +20,6 @@ import { defineWorker } from '../../src/core/worker.ts'
 
 const conversionTimeoutMs = 120_000
 
-/** Converts a stopped guest to a template. Proxmox names no task for containers, so the configuration is watched instead. */
 export default defineWorker({
   payload: GuestId,
   permissions: [{ path: '/vms/{vmid}', privileges: ['VM.Allocate'] }],

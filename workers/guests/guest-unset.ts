@@ -1,3 +1,9 @@
+/**
+ * Removes a key from a guest's configuration that Proxmox lets only root@pam remove: a lock, or a device of the node.
+ *
+ * The job logs in as root for this one request, and reads with its ordinary token. After a crash it logs in again,
+ * asking for the password if it is not configured, and sends the request only if the key is still there.
+ */
 import { z } from 'zod'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { describeGuestNow, GuestId, locateGuest, lockGuest, rebootButtons } from '../../src/cluster/guests/guest-job.ts'
@@ -6,7 +12,6 @@ import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
-/** Removes a key from the configuration of a guest that Proxmox lets only root@pam remove: a lock, or a device of the node. */
 export default defineWorker({
   payload: GuestId.extend({ key: z.string(), digest: z.string().optional() }),
   permissions: [{ rootOnly: 'PUT /nodes/{node}/qemu/{vmid}/config skiplock=1' }],
@@ -39,17 +44,17 @@ export default defineWorker({
     const guest = await locateGuest(context)
     const isDone = async () => (await proxmox.guestConfig(guest))[key] === undefined
 
-    const place = { host: guest.node, cluster: job.cluster }
-    const asRoot = await logInAsRoot(root, place, await readRootPassword(context, 'password', place))
+    const login = { host: guest.node, cluster: job.cluster }
+    const rootClient = await logInAsRoot(root, login, await readRootPassword(context, 'password', login))
     try {
       await applyOnce('remove', {
         call: `PUT /nodes/{node}/${guest.kind}/{vmid}/config`,
         id: String(guest.vmid),
         isDone,
-        send: () => asRoot.updateGuest(guest, { delete: key, digest, skiplock: key === 'lock' || undefined }),
+        send: () => rootClient.updateGuest(guest, { delete: key, digest, skiplock: key === 'lock' || undefined }),
       })
     } finally {
-      await asRoot.close()
+      await rootClient.close()
     }
 
     return runStep('check', async () => {

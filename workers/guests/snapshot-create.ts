@@ -1,3 +1,12 @@
+/**
+ * Takes a snapshot of a guest, for a VM optionally with its memory.
+ *
+ * An interrupted snapshot would leave the guest locked, so a cancelled job lets the task end. A temporary snapshot gets
+ * its expiry date as a line in its description.
+ *
+ * After a crash the job waits for the same task. The expiry date counts from the time of the order, so it stays the
+ * same.
+ */
 import { z } from 'zod'
 import { expiryOf, scheduleExpiry, withExpiry } from '../../src/cluster/guests/expiry/expiry.ts'
 import { findSameGuest, guestTitle } from '../../src/cluster/guests/guest.ts'
@@ -15,7 +24,6 @@ import { commandButton } from '../../src/core/message.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
-/** Takes a snapshot. An interrupted one would leave the guest locked, so a cancelled job lets it end. */
 export default defineWorker({
   payload: GuestId.extend({
     snapshot: z.string(),

@@ -1,3 +1,9 @@
+/**
+ * Deletes a snapshot. The current state of the guest does not change, and a snapshot that does not exist is skipped.
+ *
+ * Whether it existed is stored before the task starts. So after a crash the job waits for its own task and reports a
+ * deletion, not "nothing to do".
+ */
 import { z } from 'zod'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import {
@@ -13,7 +19,6 @@ import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
-/** Deletes a snapshot. The present state of the guest does not change. */
 export default defineWorker({
   payload: GuestId.extend({ snapshot: z.string() }),
   permissions: [{ path: '/vms/{vmid}', privileges: ['VM.Snapshot'] }],

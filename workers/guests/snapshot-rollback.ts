@@ -1,3 +1,10 @@
+/**
+ * Rolls a guest back to a snapshot, and optionally starts it.
+ *
+ * A second rollback would discard what the guest has written since the first. So after a crash the job finds its task
+ * again and repeats only the final check: that the guest's state derives from the snapshot, and that it works if it
+ * should run.
+ */
 import { z } from 'zod'
 import { describeStatus } from '../../src/cluster/guests/describe-guest.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
@@ -19,7 +26,6 @@ import { defineWorker } from '../../src/core/worker.ts'
 /** The task ends before the guest has started, and its configuration can stay locked for 30 s. */
 const startTimeoutMs = 60_000
 
-/** Rolls a guest back to a snapshot. */
 export default defineWorker({
   payload: GuestId.extend({ snapshot: z.string(), start: z.boolean() }),
   permissions: [{ path: '/vms/{vmid}', privileges: ['VM.Snapshot', 'VM.PowerMgmt'] }],

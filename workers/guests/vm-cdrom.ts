@@ -1,3 +1,12 @@
+/**
+ * Inserts or ejects the disc in a CD-ROM drive of a VM, and adds the drive if it is missing.
+ *
+ * A key such as `ide2` can also hold a hard disk, which the request would replace. So the job refuses unless the drive
+ * still holds what the plan showed. A running VM gets a new drive or boot order only with its next start.
+ *
+ * The VM's node is looked up for each request, since the VM may migrate. After a crash nothing is sent if the drive and
+ * the boot order are as wanted.
+ */
 import { z } from 'zod'
 import { bootOrderWith, discIn, isMissingFromBootOrder, noDisc } from '../../src/cluster/guests/cdrom.ts'
 import { findSameGuest, guestTitle } from '../../src/cluster/guests/guest.ts'
@@ -9,10 +18,6 @@ import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import type { GuestConfig } from '../../src/proxmox/port.ts'
 
-/**
- * Changes the disc in a CD-ROM drive of a VM. Refuses if the drive no longer holds what the plan showed. The VM may have
- * migrated meanwhile.
- */
 export default defineWorker({
   payload: z.object({
     vmid: z.int().min(100),

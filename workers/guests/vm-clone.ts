@@ -1,3 +1,10 @@
+/**
+ * Clones a guest or a template. The clone stays stopped.
+ *
+ * Proxmox lists a clone task under the VMID of the source, so two clones of one template look alike. After a crash,
+ * `cloneGuest` therefore also checks that a task creates the VMID that this job has chosen, and only then waits for it.
+ * If Redis has lost the steps, `hasCreatedGuest` recognizes the clone by the job's id in its description.
+ */
 import { CloneOrder, cloneGuest, clonePermissions } from '../../src/cluster/guests/create/clone-guest.ts'
 import { describeLeftGuests, hasCreatedGuest } from '../../src/cluster/guests/create/create-guest.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
@@ -5,7 +12,6 @@ import { guestButton, lockGuest } from '../../src/cluster/guests/guest-job.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
-/** Clones a guest or template. */
 export default defineWorker({
   payload: CloneOrder,
   permissions: clonePermissions,

@@ -1,3 +1,13 @@
+/**
+ * Creates a VM with an empty disk and an ISO image to install from. Windows gets a second disc with the VirtIO drivers,
+ * without which it finds no disk.
+ *
+ * The job also runs as part of a blueprint (a file that describes a whole cluster), whose earlier parts may create the
+ * node or the storage. So some settings can be looked up here instead of in the plan.
+ *
+ * After a crash the parameters are computed again, but `createGuest` keeps the chosen VMID and finds its task. If Redis
+ * has lost the steps, `hasCreatedGuest` recognizes the VM by the job's id in its description.
+ */
 import { z } from 'zod'
 import { createGuest, describeLeftGuests, hasCreatedGuest } from '../../src/cluster/guests/create/create-guest.ts'
 import { describeMissingStart, readStartedState, startNewGuest } from '../../src/cluster/guests/create/first-start.ts'
@@ -12,7 +22,6 @@ import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import type { GuestRef } from '../../src/proxmox/port.ts'
 
-/** Creates a VM with an empty disk, and an ISO image to install from. */
 export default defineWorker({
   payload: z.object({
     name: z.string(),

@@ -1,3 +1,12 @@
+/**
+ * Creates a VM from a template: clones it, applies the VM's own settings, grows its disk and optionally starts it.
+ *
+ * A clone has the settings of its template, so they are changed in a second request, which holds only those that
+ * differ.
+ *
+ * After a crash the job keeps its VMID, finds its tasks again, and sends only settings that are still missing. A
+ * person's retry of a failed job also continues with the existing clone, which has the job's id in its description.
+ */
 import { parseList, parseOptions, printOptions } from '../../src/cluster/guests/config/grammar.ts'
 import { cloneGuest, clonePermissions } from '../../src/cluster/guests/create/clone-guest.ts'
 import {
@@ -23,7 +32,6 @@ import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import type { GuestConfig } from '../../src/proxmox/port.ts'
 
-/** Clones a VM template, gives the clone its own settings and starts it. */
 export default defineWorker({
   payload: TemplateOrder,
   permissions: [

@@ -1,3 +1,12 @@
+/**
+ * Arms or disarms HA (high availability) in the whole cluster. While it is disarmed, failed nodes are not fenced
+ * (forced to reset) and their guests are not recovered.
+ *
+ * Proxmox answers OK before anything has happened, so the job waits until the HA status shows the new state. If that
+ * takes too long, it ends with a warning.
+ *
+ * After a crash the request is not sent again if the status shows that HA has taken it, and the wait starts over.
+ */
 import { z } from 'zod'
 import { armEffect, disarmEffect, isArmed, isDisarmedWith, readArming } from '../../src/cluster/ha/arming.ts'
 import { known, observe } from '../../src/core/observed.ts'
@@ -7,10 +16,6 @@ import { defineWorker } from '../../src/core/worker.ts'
 /** Disarming waits for the HA service of every node, and while a guest is being fenced, recovered or moved. */
 const doneTimeoutMs = 180_000
 
-/**
- * Arms or disarms HA in the whole cluster. Proxmox answers OK before anything has happened, so the job waits until the HA
- * status shows the new state.
- */
 export default defineWorker({
   payload: z.discriminatedUnion('to', [
     z.object({ to: z.literal('armed') }),

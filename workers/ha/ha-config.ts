@@ -1,3 +1,14 @@
+/**
+ * Changes the configuration of HA (high availability), and can wait until HA has applied it to a guest.
+ *
+ * The configuration has sections: resources (managed guests, with an id or `sid` such as `vm:100`), and groups or,
+ * since Proxmox VE 9, rules that say where they run. Each change has the settings that the plan saw (`was`) and the
+ * wanted ones (`to`). A section that matches `to` is skipped, and one that matches neither is refused, because somebody
+ * else has changed it.
+ *
+ * Each change is a stored step, so after a crash the job continues with the first unfinished one. The drafts, which are
+ * Quorum's own records of groups, are saved or deleted again.
+ */
 import { z } from 'zod'
 import { titleOfSid, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { warnUnlessWorking } from '../../src/cluster/guests/read-condition.ts'
@@ -40,10 +51,6 @@ const payloadSchema = z.object({
 })
 export type HaConfigPayload = z.infer<typeof payloadSchema>
 
-/**
- * Changes sections of the HA configuration, in the given order. A section that already is as requested is skipped, and one
- * that somebody else has changed since the plan is refused. Then waits until HA has applied the change.
- */
 export default defineWorker({
   payload: payloadSchema,
   permissions: [readPermissions.cluster, { path: '/', privileges: ['Sys.Console'] }],
@@ -111,12 +118,12 @@ export default defineWorker({
       await applyOnce('change', request, index + 1)
     }
 
-    const missing = new UserError('ha-not-saved', { what: changes.map(({ id }) => id).join(', ') })
+    const notSavedError = new UserError('ha-not-saved', { what: changes.map(({ id }) => id).join(', ') })
     const verified = await confirmChange(
       { runStep, pollUntil },
       'change',
       () => areAllWritten(proxmox, changes),
-      missing,
+      notSavedError,
     )
 
     for (const draft of savedDrafts) await drafts.keep(job.cluster, draft)
@@ -145,7 +152,7 @@ export default defineWorker({
       }
       if (outcome.state === 'error') throw new UserError('in-error', { name, guest: vmidOfSid(sid) })
 
-      // To HA every guest with a process is started.
+      // HA reports `started` for every guest that has a process, even if it does not work.
       const startedGuests = outcome.state === 'started' ? [{ name, vmid: vmidOfSid(sid) }] : []
       const warnings = await warnUnlessWorking({ proxmox, job, pollUntil, strings }, startedGuests)
       return {

@@ -1,3 +1,12 @@
+/**
+ * Migrates guests back to the nodes where they ran before an incident, one after the other.
+ *
+ * When a node fails, HA (high availability) restarts its guests on other nodes, and they may stay there after it is
+ * back. A guest that cannot return becomes a warning, and the job fails only if none returns.
+ *
+ * Each guest has its own iteration of the steps in `moveGuests`. After a crash a migration that has begun is awaited,
+ * not requested again.
+ */
 import { z } from 'zod'
 import { sidOf, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { type MoveFromNode, moveSchema } from '../../src/cluster/ha/planned-move.ts'
@@ -9,7 +18,6 @@ import type { ProxmoxPort } from '../../src/core/ports.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { expectMoves } from '../../src/features/incidents/separate-expected.ts'
 
-/** Migrates guests back to the nodes where they ran before an incident, one after the other. */
 export default defineWorker({
   payload: z.object({ moves: z.array(moveSchema.extend({ source: z.string() })).min(1) }),
   permissions: [
@@ -71,9 +79,9 @@ export default defineWorker({
 
     return runStep('check', async () => {
       const { returned, away } = await readResult(proxmox, moves)
-      const valuesOf = ({ name, sid, target }: MoveFromNode) => ({ name, sid, node: target, guest: vmidOfSid(sid) })
+      const toTextValues = ({ name, sid, target }: MoveFromNode) => ({ name, sid, node: target, guest: vmidOfSid(sid) })
       const warnings = away.map((move) =>
-        translate('away', { ...valuesOf(move), why: failures.get(move.sid) ?? translate('elsewhere') }),
+        translate('away', { ...toTextValues(move), why: failures.get(move.sid) ?? translate('elsewhere') }),
       )
       if (returned.length === 0) throw new UserError('none-returned', { reasons: warnings.join('\n') })
 

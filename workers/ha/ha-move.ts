@@ -1,3 +1,13 @@
+/**
+ * Moves a guest that HA (Proxmox's high-availability manager) controls to another node.
+ *
+ * The API call only queues a request, and HA may drop it without an error. HA may also move the guest straight back, if
+ * its affinity rule prefers another node (failback). So the job watches the HA status until the move begins and until
+ * the guest has settled. If the guest is not on the target then, its migration tasks tell a failure from a failback.
+ *
+ * After a crash the request is not sent again if the guest is on the target or on its way there. An unfinished wait
+ * starts over.
+ */
 import { z } from 'zod'
 import { titleOfSid, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { warnUnlessWorking } from '../../src/cluster/guests/read-condition.ts'
@@ -10,15 +20,11 @@ import type { ProxmoxWriterPort } from '../../src/core/ports.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { expectMoves } from '../../src/features/incidents/separate-expected.ts'
 
-/** HA reads requests in its rounds, every ten seconds; one that it drops leaves no trace. */
+/** HA reads requests every ten seconds. A dropped request can be noticed only by this timeout. */
 const beginTimeoutMs = 60_000
-/** A VM with much memory under load migrates for long. */
+/** A busy VM with much memory can take hours to migrate. */
 const endTimeoutMs = 6 * 3600_000
 
-/**
- * Migrates a guest under HA to another node. The call is only a request, which HA may drop silently; the job ends when HA
- * has the guest in its requested state again, and says on which node that is.
- */
 export default defineWorker({
   payload: z.object({
     sid: z.string(),
@@ -104,7 +110,7 @@ export default defineWorker({
     const { sid, name, how, from, target, along, failsBack } = payload
     const guest = vmidOfSid(sid)
     const values = { name, target, guest }
-    const readPlace = () => readHaPlace(proxmox, sid)
+    const readLocation = () => readHaPlace(proxmox, sid)
 
     await expectChanges(expectMoves([sid, ...along]), { forMs: endTimeoutMs })
     await applyOnce('ask', {
@@ -121,7 +127,7 @@ export default defineWorker({
     })
 
     await runStep('taken', async () => {
-      const hasBegun = async () => ((await readPlace())?.heading === target ? true : undefined)
+      const hasBegun = async () => ((await readLocation())?.heading === target ? true : undefined)
       if (await pollUntil(hasBegun, { intervalMs: 1000, timeoutMs: beginTimeoutMs })) return true
 
       const migrations = await bestEffort(readMigrations(proxmox, guest, job.ordered.at), 'it only adds a quote')
@@ -131,14 +137,14 @@ export default defineWorker({
 
     return runStep('moved', async () => {
       const findEnd = async () => {
-        const place = await readPlace()
-        return place?.settled || place?.state === 'error' ? place : undefined
+        const location = await readLocation()
+        return location?.settled || location?.state === 'error' ? location : undefined
       }
       const waitForEnd = () => pollUntil(findEnd, { intervalMs: 1000, timeoutMs: endTimeoutMs })
 
       let end = await waitForEnd()
       if (end?.node === target && failsBack) {
-        const isLeaving = async () => ((await readPlace())?.heading === target ? undefined : true)
+        const isLeaving = async () => ((await readLocation())?.heading === target ? undefined : true)
         if (await pollUntil(isLeaving, { intervalMs: 1000, timeoutMs: beginTimeoutMs })) end = await waitForEnd()
       }
       if (!end) throw new UserError('still-moving', values)
@@ -155,7 +161,7 @@ export default defineWorker({
       const reachedTarget = node === target || hasLeftSource
       if (!reachedTarget) throw new UserError('move-failed', { ...values, node }, { raw })
 
-      // To HA every guest with a process is started.
+      // HA reports `started` for every guest that has a process, even if it does not work.
       const startedGuests = end.state === 'started' ? [{ name, vmid: guest }] : []
       const warnings = await warnUnlessWorking({ proxmox, job, pollUntil, strings }, startedGuests)
       if (node !== target) warnings.push(translate('failedBack', { ...values, node }))
@@ -169,8 +175,8 @@ export default defineWorker({
     })
   },
   async leftovers({ payload, proxmox, translate }) {
-    const place = await readHaPlace(proxmox, payload.sid)
-    return place ? [translate('left', { name: payload.name, node: place.node, state: place.state })] : []
+    const location = await readHaPlace(proxmox, payload.sid)
+    return location ? [translate('left', { name: payload.name, node: location.node, state: location.state })] : []
   },
 })
 

@@ -1,3 +1,9 @@
+/**
+ * Sets the shutdown policy: what HA (high availability) does with the guests of a node that shuts down or reboots.
+ *
+ * The policy is a datacenter option, and is `conditional` when it is not set. The job refuses if it is no longer what
+ * the plan showed. After a crash the option is read again, and is not written if it has the wanted value.
+ */
 import { z } from 'zod'
 import { UserError } from '../../src/core/errors.ts'
 import { confirmChange } from '../../src/core/evidence/confirm-change.ts'
@@ -6,7 +12,6 @@ import { defineWorker } from '../../src/core/worker.ts'
 
 const policy = z.enum(['conditional', 'freeze', 'failover', 'migrate'])
 
-/** Sets what HA does with guests when their node is shut down or rebooted. */
 export default defineWorker({
   payload: z.object({ was: policy, to: policy }),
   permissions: [readPermissions.cluster, { path: '/', privileges: ['Sys.Modify'] }],

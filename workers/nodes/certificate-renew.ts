@@ -1,3 +1,9 @@
+/**
+ * Renews the certificate of a node's web interface and API by ACME, the protocol of Let's Encrypt.
+ *
+ * The proof of success is an expiry date that differs from the one in the plan. After a crash the job waits for the
+ * same `acmerenew` task, so no second certificate is ordered.
+ */
 import { z } from 'zod'
 import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
@@ -11,7 +17,6 @@ const proxyCertificate = 'pveproxy-ssl.pem'
 export const readProxyCertificateEnd = async (proxmox: Proxmox, node: string): Promise<number | undefined> =>
   (await proxmox.certificateDates(node)).find(({ filename }) => filename === proxyCertificate)?.expiresAtSeconds
 
-/** Renews the ACME certificate of a node and reads its new date. */
 export default defineWorker({
   payload: z.object({ node: z.string(), oldEndSeconds: z.number() }),
   permissions: [{ path: '/nodes/{node}', privileges: ['Sys.Modify'] }],
@@ -29,12 +34,12 @@ export default defineWorker({
     },
   },
   async run({ payload: { node, oldEndSeconds }, proxmox, job, runStep, startTaskOnce, waitForTask, translate }) {
-    const task = await startTaskOnce('renew', {
+    const upid = await startTaskOnce('renew', {
       node,
       types: ['acmerenew'],
       send: () => proxmox.renewCertificate(node),
     })
-    await waitForTask('renew', task)
+    await waitForTask('renew', upid)
 
     return runStep('check', async () => {
       const endSeconds = await readProxyCertificateEnd(proxmox, node)

@@ -1,3 +1,14 @@
+/**
+ * The job of `node drain`: migrates all guests off a node, one by one. A guest that cannot move does not stop the
+ * others.
+ *
+ * HA (high availability) would move a guest straight back to a node that it prefers, which is called failback. So the
+ * job first disables failback for such guests, and leaves a note in the HA comment by which `node undrain` finds them.
+ * It also stores which guests were on the node.
+ *
+ * After a crash, failback settings that have the note are left alone, and a migration that has begun is awaited.
+ * Repeating the step `mark` replaces the stored guests instead of listing them twice.
+ */
 import { z } from 'zod'
 import { sidOf, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { marked } from '../../src/cluster/ha/drain.ts'
@@ -10,10 +21,6 @@ import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { expectMoves } from '../../src/features/incidents/separate-expected.ts'
 
-/**
- * Migrates all guests off a node, one by one. Where HA would migrate a guest back at once, failback is disabled first;
- * a note in its comment lets `node undrain` find it. If a guest cannot be migrated, the others still are.
- */
 export default defineWorker({
   payload: z.object({
     node: z.string(),
@@ -75,14 +82,14 @@ export default defineWorker({
     })
     await expectChanges(expectMoves(moves.map(({ sid }) => sid)), { forMs: moveTimeoutMs })
 
-    for (const [i, place] of failbacks.entries()) {
+    for (const [i, failback] of failbacks.entries()) {
       const disable = {
-        call: `PUT /cluster/ha/${place.what}s/${place.id}`,
-        id: place.id,
-        isDone: () => isDrained(proxmox, place, node),
+        call: `PUT /cluster/ha/${failback.what}s/${failback.id}`,
+        id: failback.id,
+        isDone: () => isDrained(proxmox, failback, node),
         async send() {
-          const { comment } = await readFailback(proxmox, place)
-          await setFailback(proxmox, place, { isOn: false, comment: marked(comment, node) })
+          const { comment } = await readFailback(proxmox, failback)
+          await setFailback(proxmox, failback, { isOn: false, comment: marked(comment, node) })
         },
       }
       await applyOnce('failbacks', disable, i + 1)
@@ -92,20 +99,24 @@ export default defineWorker({
     const failures = await moveGuests(context, movesFromNode)
 
     return runStep('check', async () => {
-      const left = (await proxmox.resources()).guests.filter((guest) => guest.node === node)
-      const leftSids = left.map(sidOf)
+      const remainingGuests = (await proxmox.resources()).guests.filter((guest) => guest.node === node)
+      const leftSids = remainingGuests.map(sidOf)
       const moved = moves.filter(({ sid }) => !leftSids.includes(sid))
-      const warnings = left.map((guest) => {
+      const warnings = remainingGuests.map((guest) => {
         const sid = sidOf(guest)
         return translate('left', { name: guest.name, sid, why: failures.get(sid) ?? translate('still') })
       })
       warnings.push(...(await warnOfMovedGuests(context, moved)))
 
-      return { verified: known(leftSids), values: { node, moved: moved.length, left: left.length }, warnings }
+      return {
+        verified: known(leftSids),
+        values: { node, moved: moved.length, left: remainingGuests.length },
+        warnings,
+      }
     })
   },
   async leftovers({ payload: { node, failbacks }, proxmox, translate, strings, results }) {
-    const areDrained = await Promise.all(failbacks.map((place) => isDrained(proxmox, place, node)))
+    const areDrained = await Promise.all(failbacks.map((failback) => isDrained(proxmox, failback, node)))
     const lines = failbacks.filter((_, i) => areDrained[i]).map(({ id }) => translate('failbackLeft', { id, node }))
     return 'mark' in results ? [interpolate(strings.hosts.drained, { node }), ...lines] : lines
   },

@@ -1,3 +1,12 @@
+/**
+ * The job of `node network`: changes one network interface on several nodes, one node at a time.
+ *
+ * Proxmox first saves a network change as pending, and applies it with a reload that cannot be undone. A wrong change
+ * can cut a node off, so the next node is touched only when the previous one is back in the cluster.
+ *
+ * Each node has its own iteration of the steps. For example, if the process dies while pve2 reloads, the next one
+ * passes through the steps of pve1 without a request, finds the reload task of pve2, and waits for it.
+ */
 import { z } from 'zod'
 import { readNodeState } from '../../src/cluster/hosts/node-state.ts'
 import {
@@ -17,7 +26,7 @@ import type { ProxmoxWriterPort } from '../../src/core/ports.ts'
 import { defineWorker, toStepId } from '../../src/core/worker.ts'
 import { readTaskError } from '../../src/proxmox/tasks/task-error.ts'
 
-const returnTimeoutMs = 180_000
+const rejoinTimeoutMs = 180_000
 
 /** The change of the interface on one node. */
 interface NodeChange {
@@ -28,10 +37,6 @@ interface NodeChange {
   remove: boolean
 }
 
-/**
- * Changes one interface on several nodes. The next node follows only when the previous one is back in the cluster.
- * Proxmox cannot revert an applied change, so the card shows the difference before it is applied.
- */
 export default defineWorker({
   payload: z.object({
     /** `was` describes the interface as it was when the job was planned. */
@@ -101,29 +106,29 @@ export default defineWorker({
       const request = {
         call: `${chooseHttpMethod(nodeChange)} /nodes/${node}/network`,
         id: iface,
-        isDone: () => isChanged(proxmox, nodeChange),
+        isDone: () => isConfigured(proxmox, nodeChange),
         send: () => writePendingChange(proxmox, nodeChange),
       }
       await applyOnce('note', request, iteration)
 
-      const difference = await runStep('show', async () => (await proxmox.hostNetwork(node)).changes ?? '', iteration)
-      if (difference === '') continue
-      await addCardFields([{ name: translate('diff', { node }), value: difference }])
+      const pendingDiff = await runStep('show', async () => (await proxmox.hostNetwork(node)).changes ?? '', iteration)
+      if (pendingDiff === '') continue
+      await addCardFields([{ name: translate('diff', { node }), value: pendingDiff }])
 
-      await expectChanges(membershipChanges(node), { forMs: returnTimeoutMs })
+      await expectChanges(membershipChanges(node), { forMs: rejoinTimeoutMs })
       const upid = await startTaskOnce(
         'apply',
         { node, types: ['srvreload'], send: () => proxmox.applyNetwork(node) },
         iteration,
       )
 
-      // If the node has lost its network, nobody can say how the task ended, so there is one time limit for both.
+      // One timeout covers the reload and the rejoin, because a node without network cannot report its task's end.
       const waitUntilBack = async () => {
         const check = () => checkBackInCluster(proxmox, { node, upid, votesBefore: stateBefore.votes })
-        const isBack = await pollUntil(check, { intervalMs: 2000, timeoutMs: returnTimeoutMs })
+        const isBack = await pollUntil(check, { intervalMs: 2000, timeoutMs: rejoinTimeoutMs })
         if (!isBack) throw new UserError('network-not-back', { node, iface })
 
-        await verifyChange(proxmox, nodeChange)
+        await requireConfigured(proxmox, nodeChange)
         return true
       }
       await runStep('back', waitUntilBack, iteration)
@@ -159,7 +164,7 @@ async function readInterface(proxmox: ProxmoxWriterPort, { node, settings }: Pic
   return { current: interfaces.find(({ iface }) => iface === settings.iface), hasPendingChanges: changes !== undefined }
 }
 
-async function isChanged(proxmox: ProxmoxWriterPort, nodeChange: NodeChange): Promise<boolean> {
+async function isConfigured(proxmox: ProxmoxWriterPort, nodeChange: NodeChange): Promise<boolean> {
   const { current } = await readInterface(proxmox, nodeChange)
   return nodeChange.remove ? current === undefined : hasChange(current, nodeChange.settings)
 }
@@ -198,8 +203,8 @@ async function checkBackInCluster(
   return isBack ? true : undefined
 }
 
-async function verifyChange(proxmox: ProxmoxWriterPort, nodeChange: NodeChange): Promise<void> {
-  if (await isChanged(proxmox, nodeChange)) return
+async function requireConfigured(proxmox: ProxmoxWriterPort, nodeChange: NodeChange): Promise<void> {
+  if (await isConfigured(proxmox, nodeChange)) return
 
   const { node, settings } = nodeChange
   const { current } = await readInterface(proxmox, nodeChange)

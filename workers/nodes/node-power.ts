@@ -1,3 +1,15 @@
+/**
+ * The job of `node shutdown` and `node reboot`.
+ *
+ * Proxmox starts no task for these, and the node stops answering. So another member shows the result: the node is
+ * offline, or back with a later boot time. A shutdown then asks the node's BMC (management controller), if it has one,
+ * and waits until HA has recovered its guests elsewhere. During a reboot, Ceph's flag `noout` keeps Ceph from
+ * rebuilding the data of the node's disks. The events that the job predicts alert nobody.
+ *
+ * After a crash the job must not reboot the node a second time. It stores the time before the command, and a node that
+ * is down or has booted since then counts as done. If the command may have been sent, the job first waits up to five
+ * minutes for the node to go down.
+ */
 import { z } from 'zod'
 import { reducesCopies } from '../../src/cluster/ceph/loss.ts'
 import {
@@ -44,10 +56,6 @@ const slackSeconds = 60
 /** Corosync is among the last services that a node stops. */
 const silentTimeoutMs = 120_000
 
-/**
- * Shuts a node down or reboots it. Proxmox starts no task for this, so another member shows the result: the node is
- * offline, or back with a later boot time.
- */
 export default defineWorker({
   payload: z.object({
     node: z.string(),
@@ -133,14 +141,14 @@ export default defineWorker({
     const { payload, job, proxmox, runStep, applyOnce, pollUntil, translate, expectChanges, signal } = context
     const { node, action } = payload
 
-    const expected = await runStep('predict', () => predictImpact(proxmox, payload, signal))
+    const prediction = await runStep('predict', () => predictImpact(proxmox, payload, signal))
     // After a crash this shows whether the node has rebooted. If Redis has lost it, the signed time of the order counts.
     const readStartTime = async () => (job.mayHaveActed ? job.ordered.at : await proxmox.nodeTime(job.ordered.node))
     const startTime = await runStep('predict', readStartTime, 2)
     const command = { node, action, since: { node: job.ordered.node, at: startTime } }
 
     const readState = async () => {
-      const state = await readNodeState(proxmox, node, { isAlone: payload.lone || expected.isOnlyWayIn })
+      const state = await readNodeState(proxmox, node, { isAlone: payload.lone || prediction.isOnlyWayIn })
       const hasRebooted = state.uptime !== undefined && (await hasBootedSince(proxmox, command, state.uptime))
       if (hasRebooted && action === 'shutdown') throw new UserError('booted-since', { node })
 
@@ -155,9 +163,9 @@ export default defineWorker({
       return pollUntil(checkState, { intervalMs: 2000, timeoutMs })
     }
 
-    const nooutOwner = action === 'reboot' && expected.stopsOsds ? await setNoout(context) : 'nobody'
-    const expectOutage = (forMs: number) => expectChanges(expected.changes, { forMs, afterFailureMs: bootTimeoutMs })
-    const expectWhileRunning = (forMs: number) => expectChanges(expected.changes, { forMs })
+    const nooutOwner = action === 'reboot' && prediction.stopsOsds ? await setNoout(context) : 'nobody'
+    const expectOutage = (forMs: number) => expectChanges(prediction.changes, { forMs, afterFailureMs: bootTimeoutMs })
+    const expectWhileRunning = (forMs: number) => expectChanges(prediction.changes, { forMs })
     await expectWhileRunning(downTimeoutMs)
 
     let isSent = job.mayHaveActed
@@ -178,7 +186,7 @@ export default defineWorker({
       },
       async send() {
         // A job that is resumed, or is a part of another, was planned long before this moment.
-        if (expected.needsCephCheck) await requireCephAllowsStop(proxmox, node, job.language, { signal })
+        if (prediction.needsCephCheck) await requireCephAllowsStop(proxmox, node, job.language, { signal })
 
         isSent = true
         await expectOutage(downTimeoutMs)
@@ -199,7 +207,7 @@ export default defineWorker({
 
     if (action === 'shutdown') {
       const power = await runStep('down', () => waitUntilOff(context, node), 2)
-      const unrecovered = await runStep('recovered', () => waitForRecovery(context, node, expected))
+      const unrecovered = await runStep('recovered', () => waitForRecovery(context, node, prediction))
 
       const warnings = unrecovered.map(({ name, sid, unread }) =>
         unread
@@ -284,7 +292,7 @@ type WaitContext = Pick<RunContext<unknown, WorkerStrings>, 'proxmox' | 'drills'
 
 /** A node that has left the cluster may have lost only its cluster network, so the node and its BMC are asked. */
 async function waitUntilOff(context: WaitContext, node: string): Promise<Liveness | 'has-power'> {
-  // This teaches the client which endpoint is the node's own.
+  // From this request the client learns which endpoint belongs to the node.
   await context.proxmox.otherStatuses([node], { timeoutMs: probeTimeoutMs })
 
   const checkSilence = async () => {
@@ -302,7 +310,7 @@ interface RecoveringGuest {
   unread?: Reason
 }
 
-/** Returns the guests that were not confirmed as working on another node in time. HA calls a guest `started` before it has tried. */
+/** Returns the guests that were not seen working on another node in time. HA's state `started` comes too early. */
 async function waitForRecovery(
   { proxmox, pollUntil }: WaitContext,
   node: string,
@@ -317,10 +325,10 @@ async function waitForRecovery(
     pending = recovering.flatMap((guest) => {
       if (!guests.isKnown) return [{ ...guest, unread: guests.reason }]
 
-      const seen = guests.value.get(vmidOfSid(guest.sid))
-      if (!seen || seen.node === node) return [guest]
-      if (seen.condition === 'unknown') return [{ ...guest, unread: unobserved('no-answer').reason }]
-      return seen.condition === 'works' ? [] : [guest]
+      const reading = guests.value.get(vmidOfSid(guest.sid))
+      if (!reading || reading.node === node) return [guest]
+      if (reading.condition === 'unknown') return [{ ...guest, unread: unobserved('no-answer').reason }]
+      return reading.condition === 'works' ? [] : [guest]
     })
     return pending.length === 0 ? 'recovered' : undefined
   }

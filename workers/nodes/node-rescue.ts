@@ -1,3 +1,13 @@
+/**
+ * The job of `node rescue`: moves guests from a dead node to another one, for cases that HA does not recover.
+ *
+ * A guest belongs to the node in whose folder of the shared /etc/pve its configuration file lies. Proxmox has no API to
+ * move that file, so the job posts the shell lines for a person to run, and waits. Then it checks which guests can
+ * start on the target. It starts none, because Proxmox no longer knows which were running.
+ *
+ * The job sends no change itself. After a crash it shows the lines in the same message again, and counts the guests
+ * that have arrived meanwhile.
+ */
 import { z } from 'zod'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { sidOf } from '../../src/cluster/guests/ha-state.ts'
@@ -23,10 +33,6 @@ const maxButtonCount = 4
 /** The HA manager has a round every 10 s, unless HA is disarmed. */
 const haRoundsTimeoutMs = 30_000
 
-/**
- * Gives a person the lines that move guests off a dead node, for which Proxmox has no API, and checks which of them can start
- * on the target. It starts none: Proxmox no longer knows which were running.
- */
 export default defineWorker({
   payload: z.object({
     node: z.string(),
@@ -168,11 +174,11 @@ export default defineWorker({
 
     const ignoredSids = await readIgnoredSids(proxmox)
     return moved.map((guest) => {
-      const place = translate('moved', { guest: guestTitle(guest), target: guest.node })
-      if (guest.template) return place
+      const movedLine = translate('moved', { guest: guestTitle(guest), target: guest.node })
+      if (guest.template) return movedLine
 
       const { text, line } = chooseStart(guest, ignoredSids)
-      return `${place} ${translate(text, { line })}`
+      return `${movedLine} ${translate(text, { line })}`
     })
   },
 })

@@ -1,9 +1,14 @@
+/**
+ * Discards the pending network changes of a node, which Proxmox has saved but not applied. The active network stays as
+ * it is.
+ *
+ * After a crash the request is sent only if the node still has pending changes.
+ */
 import { z } from 'zod'
 import { UserError } from '../../src/core/errors.ts'
 import { confirmChange } from '../../src/core/evidence/confirm-change.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
-/** Discards the network changes of a node that are not applied yet. */
 export default defineWorker({
   payload: z.object({ node: z.string() }),
   permissions: [{ path: '/nodes/{node}', privileges: ['Sys.Modify'] }],

@@ -1,10 +1,18 @@
+/**
+ * The job of `node set`: sets a node's Wake-on-LAN address, and chooses its package repositories.
+ *
+ * Proxmox's enterprise repositories need a subscription. The job enables the replacement first and disables them
+ * afterwards. A `handle` is Proxmox's name for a standard repository, such as `no-subscription`.
+ *
+ * Each setting is a step of its own, so after a crash only those that the node does not show yet are sent. The last
+ * step reads all of them again.
+ */
 import { z } from 'zod'
 import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
-/** Sets the Wake-on-LAN address and the package repository of a node. */
 export default defineWorker({
   payload: z.object({
     node: z.string(),

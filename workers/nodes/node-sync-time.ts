@@ -1,9 +1,14 @@
+/**
+ * Restarts chrony, the service that sets a node's clock from time servers.
+ *
+ * It is unknown when chrony will reach a server, so the job checks only that the service runs. After a crash it waits
+ * for the same restart task.
+ */
 import { z } from 'zod'
 import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
-/** Restarts chrony. When it reaches a time server is unknown, so the job does not wait for the clock. */
 export default defineWorker({
   payload: z.object({ node: z.string() }),
   permissions: [{ path: '/nodes/{node}', privileges: ['Sys.Modify'] }],

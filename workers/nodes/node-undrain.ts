@@ -1,3 +1,13 @@
+/**
+ * The job of `node undrain`: reverses `node drain`, which has moved all guests off a node.
+ *
+ * The drain has disabled failback, by which HA (high availability) returns a guest to the node that it prefers, and has
+ * left a note in the HA comment. This job enables failback where that note is, and itself migrates the guests that HA
+ * would not bring back.
+ *
+ * After a crash, settings that are restored are left alone, and a migration that has begun is awaited. The record of
+ * the drain is deleted only in the last step, so a job that fails earlier can be ordered again.
+ */
 import { z } from 'zod'
 import { sidOf, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { unmarked } from '../../src/cluster/ha/drain.ts'
@@ -11,7 +21,6 @@ import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { expectMoves } from '../../src/features/incidents/separate-expected.ts'
 
-/** Reverses `node drain`: enables failback again, and migrates back the guests that HA does not bring back by itself. */
 export default defineWorker({
   payload: z.object({
     node: z.string(),
@@ -75,19 +84,19 @@ export default defineWorker({
     const { node, failbacks, moves = [] } = context.payload
     await expectChanges(expectMoves(moves.map(({ sid }) => sid)), { forMs: moveTimeoutMs })
 
-    for (const [i, place] of failbacks.entries()) {
-      const { what, id } = place
+    for (const [i, failback] of failbacks.entries()) {
+      const { what, id } = failback
       const enable = {
         call: `PUT /cluster/ha/${what}s/${id}`,
         id,
         async isDone() {
-          const { comment, isOn } = await readFailback(proxmox, place)
+          const { comment, isOn } = await readFailback(proxmox, failback)
           return isOn && unmarked(comment, node) === undefined
         },
         async send() {
-          const comment = unmarked((await readFailback(proxmox, place)).comment, node)
+          const comment = unmarked((await readFailback(proxmox, failback)).comment, node)
           if (comment === undefined) throw new UserError('comment-gone', { id })
-          await setFailback(proxmox, place, { isOn: true, comment })
+          await setFailback(proxmox, failback, { isOn: true, comment })
         },
       }
       await applyOnce('restore', enable, i + 1)
@@ -112,8 +121,8 @@ export default defineWorker({
           }),
         )
       warnings.push(...(await warnOfMovedGuests(context, returned)))
-      for (const place of failbacks) {
-        if (!(await readFailback(proxmox, place)).isOn) warnings.push(translate('left', { id: place.id }))
+      for (const failback of failbacks) {
+        if (!(await readFailback(proxmox, failback)).isOn) warnings.push(translate('left', { id: failback.id }))
       }
 
       return {
@@ -125,7 +134,7 @@ export default defineWorker({
     })
   },
   async leftovers({ payload: { node, failbacks }, proxmox, translate }) {
-    const areDrained = await Promise.all(failbacks.map((place) => isDrained(proxmox, place, node)))
+    const areDrained = await Promise.all(failbacks.map((failback) => isDrained(proxmox, failback, node)))
     return failbacks.filter((_, i) => areDrained[i]).map(({ id }) => translate('left', { id }))
   },
 })

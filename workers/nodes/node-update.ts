@@ -1,3 +1,15 @@
+/**
+ * The job of `node update`: installs package updates on one node after the other, and fails at the first unexpected
+ * result.
+ *
+ * `NodeUpdate` does the work on a node. Where it drains (moves the guests off), reboots and undrains, it runs those
+ * workers as child jobs. This job locks no guests, since that would block all of them for hours: each drain is planned
+ * right before it runs.
+ *
+ * The whole update of a node is one iteration of the step `verify`. After a crash, finished nodes return their stored
+ * result, and the interrupted node continues from the steps inside it. After a failure, a new job reads from the
+ * cluster what is left to do.
+ */
 import { cleanUpNoout, listNooutLeftovers } from '../../src/cluster/ceph/noout.ts'
 import { sidOf } from '../../src/cluster/guests/ha-state.ts'
 import { describePresence, findOpenCommand, listWorkersForAbsentNode } from '../../src/cluster/hosts/node-presence.ts'
@@ -19,10 +31,6 @@ import undrain from './node-undrain.ts'
 
 const maxTableRows = 20
 
-/**
- * Updates nodes one after the other, and fails at the first unexpected result. The next job finds in the cluster what is left to do.
- * It locks no guests, since that would block all of them for hours: each drain is planned right before it runs.
- */
 const update: Worker<typeof updateOrder, typeof updateTexts.en> = defineWorker({
   payload: updateOrder,
   permissions: [
@@ -51,7 +59,7 @@ const update: Worker<typeof updateOrder, typeof updateTexts.en> = defineWorker({
     }
 
     const results: NodeResult[] = []
-    // This takes the place of the plan's list of steps: each node's own line now says where it stands.
+    // This field replaces the plan's list of steps, because each node has its own line on the card by now.
     const showProgress = (): Promise<void> => {
       const value =
         pending.length === 0

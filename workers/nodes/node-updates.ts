@@ -1,11 +1,19 @@
+/**
+ * The job of `node updates`: refreshes the package lists of the nodes and lists the available updates. It installs
+ * nothing.
+ *
+ * A node whose refresh has failed may have more updates than it lists, so its count is shown as "at least" or
+ * "unknown", never as "up to date".
+ *
+ * After a crash each node's refresh task is found again, and its log is read again for errors of apt.
+ */
 import { z } from 'zod'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { refreshPackageLists } from '../../src/features/updates/refresh-lists.ts'
 
-const shownAtMost = 6
+const maxListedPackages = 6
 
-/** Refreshes the package lists of the nodes and lists the available updates. Nothing is installed. */
 export default defineWorker({
   payload: z.object({
     nodes: z.array(z.string()).min(1),
@@ -74,11 +82,11 @@ export default defineWorker({
         ...skipped.map((node) => translate('skipped', { node })),
       ]
       for (const [i, node] of nodes.entries()) {
-        const kernel = lists[i]?.some(({ name }) => /^(?:proxmox|pve)-kernel-\d/.test(name))
-        if (kernel) warnings.push(translate('kernel', { node }))
+        const hasNewKernel = lists[i]?.some(({ name }) => /^(?:proxmox|pve)-kernel-\d/.test(name))
+        if (hasNewKernel) warnings.push(translate('kernel', { node }))
       }
-      const managers = new Set(lists.map((list) => list.find(({ name }) => name === 'pve-manager')?.to ?? ''))
-      if (managers.size > 1 && failures.size === 0) warnings.push(translate('unequal'))
+      const managerVersions = new Set(lists.map((list) => list.find(({ name }) => name === 'pve-manager')?.to ?? ''))
+      if (managerVersions.size > 1 && failures.size === 0) warnings.push(translate('unequal'))
 
       const count = lists.reduce((sum, { length }) => sum + length, 0)
       if (failures.size + skipped.length === 0) return { verified: known(count), values: { count }, fields, warnings }
@@ -99,7 +107,7 @@ function describeUpdates(
 ): string {
   if (list.length === 0) return translate('none')
   const sorted = [...list].sort((a, b) => Number(b.origin === 'Proxmox') - Number(a.origin === 'Proxmox'))
-  const names = sorted.slice(0, shownAtMost).map(({ name, from, to }) => `${name} ${from ?? ''} → ${to}`)
+  const names = sorted.slice(0, maxListedPackages).map(({ name, from, to }) => `${name} ${from ?? ''} → ${to}`)
 
   const hiddenCount = list.length - names.length
   if (hiddenCount > 0) names.push(translate('more', { count: hiddenCount }))

@@ -1,3 +1,12 @@
+/**
+ * The job of `node wake`: powers a node on, and waits until it is back in the cluster.
+ *
+ * It uses the node's power device if one is configured, such as a BMC (the server's management controller). Otherwise
+ * another node sends a Wake-on-LAN packet.
+ *
+ * A node shows no sign of the command until it has booted, so a crash right after sending can lead to a second command.
+ * That does no harm.
+ */
 import { z } from 'zod'
 import { lacksApi, readNodeState } from '../../src/cluster/hosts/node-state.ts'
 import { hasPowerDevice, switchOnByDevice } from '../../src/cluster/nodes/power-device.ts'
@@ -9,10 +18,6 @@ import { defineWorker } from '../../src/core/worker.ts'
 /** Servers need minutes to boot. */
 const returnTimeoutMs = 900_000
 
-/**
- * Powers on a node by its power device or by Wake-on-LAN, and waits until it is back in the cluster. Sending the
- * command twice does no harm.
- */
 export default defineWorker({
   payload: z.object({
     node: z.string(),

@@ -1,3 +1,13 @@
+/**
+ * The job of `storage add`: adds a storage to the cluster, then checks on every node whether it is available. Proxmox
+ * itself checks only one node.
+ *
+ * A password or Ceph key is entered outside of the chat. Creating an LVM storage on a LUN (a disk of an iSCSI server)
+ * can wipe that LUN, so it is inspected again right before the request.
+ *
+ * Whether the storage exists is read on every run. So after a crash the job asks for the secret and sends the request
+ * only if the storage is still missing.
+ */
 import { z } from 'zod'
 import { isStorageThere } from '../../src/cluster/storage/find-storage.ts'
 import { inspectLun } from '../../src/cluster/storage/lun.ts'
@@ -12,7 +22,6 @@ import type { Secret } from '../../src/core/secret.ts'
 import { formatSize } from '../../src/core/values/args.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
-/** Adds a storage, then checks on every node whether it is available: Proxmox itself checks only one node. */
 export default defineWorker({
   payload: z.object({
     id: z.string(),
@@ -75,20 +84,20 @@ export default defineWorker({
   },
   async run({ payload, proxmox, runStep, secret, applyOnce, pollUntil, strings, translate }) {
     const { id, params, lun, node, secret: purpose } = payload
-    const isThere = () => isStorageThere(proxmox, payload)
-    const wasThere = await isThere()
-    if (!wasThere) await runStep('look', () => refuseMissing(proxmox, payload))
+    const exists = () => isStorageThere(proxmox, payload)
+    const alreadyExists = await exists()
+    if (!alreadyExists) await runStep('look', () => refuseMissing(proxmox, payload))
 
     const user = String(params.username ?? params['fs-name'] ?? 'admin')
     const secretValue =
-      purpose === undefined || wasThere
+      purpose === undefined || alreadyExists
         ? undefined
         : await secret('secret', { purpose: `storage-${purpose}`, label: translate(purpose, { who: user, id }) })
 
     await applyOnce('add', {
       call: 'POST /storage',
       id,
-      isDone: isThere,
+      isDone: exists,
       send: async () => {
         if (lun) await refuseChangedLun(proxmox, { id, lun, vg: String(params.vgname), node })
         const request = { storage: id, type: payload.type, ...params, ...secretParams(payload, user, secretValue) }

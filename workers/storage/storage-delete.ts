@@ -1,3 +1,10 @@
+/**
+ * Deletes one volume from a storage, such as a disk, a backup or an ISO image, after checking again that no guest uses
+ * it.
+ *
+ * After a crash the job finds its `imgdel` task again. That task names only the storage and the guest (`100@local`), so
+ * the lock allows one deletion for each storage at a time.
+ */
 import { z } from 'zod'
 import { lockGuest } from '../../src/cluster/guests/guest-job.ts'
 import { refuseUsedVolume } from '../../src/cluster/guests/storage-users.ts'
@@ -7,7 +14,6 @@ import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
-/** Deletes one volume, after checking again that no guest uses it. */
 export default defineWorker({
   payload: z.object({
     node: z.string(),
@@ -19,7 +25,6 @@ export default defineWorker({
     unprotect: z.boolean().optional(),
   }),
   permissions: [readPermissions.storages, { path: '/storage/{storage}', privileges: ['Datastore.Allocate'] }],
-  // One at a time: the Proxmox task names only the storage and the guest, not the volume.
   locks: ({ storage, vmid }) => [`volumes:${storage}`, ...lockGuest({ vmid })],
   text: {
     en: {

@@ -1,3 +1,11 @@
+/**
+ * Lets a node download an ISO image, a container template or a disk image to a storage.
+ *
+ * The source is a URL or an entry in Proxmox's list of templates. A URL is checked first, because Proxmox would save a
+ * web page as an ISO image, and so that a file that does not fit is refused early.
+ *
+ * After a crash the download task is found again by the name of the file.
+ */
 import { z } from 'zod'
 import { findVolume } from '../../src/cluster/storage/volumes.ts'
 import { UserError } from '../../src/core/errors.ts'
@@ -43,11 +51,10 @@ export async function describeLeftFile(
   step: string,
 ): Promise<Leftover[]> {
   const volid = `${storage}:${content}/${name}`
-  const found = await findVolume(proxmox, node, volid)
-  return [found ? `${volid} (${formatSize(found.size)})` : { undone: step }]
+  const volume = await findVolume(proxmox, node, volid)
+  return [volume ? `${volid} (${formatSize(volume.size)})` : { undone: step }]
 }
 
-/** Lets a node download a file. The URL is checked first, since Proxmox would save a web page as an ISO image. */
 export default defineWorker({
   payload: Download,
   permissions: [
@@ -117,10 +124,10 @@ export default defineWorker({
     await waitForTask('fetch', upid)
 
     return runStep('check', async () => {
-      const found = await findVolume(proxmox, node, volid)
-      if (!found) throw new UserError('not-there-after', { what: volid })
+      const volume = await findVolume(proxmox, node, volid)
+      if (!volume) throw new UserError('not-there-after', { what: volid })
 
-      const outcome: Outcome = { verified: known(found.size), values: { volid, size: formatSize(found.size) } }
+      const outcome: Outcome = { verified: known(volume.size), values: { volid, size: formatSize(volume.size) } }
       if (checksum) outcome.fields = [{ name: translate('verified'), value: checksum.algorithm }]
       // Proxmox verifies a template by the checksum in its own list.
       const isVerified = checksum !== undefined || 'template' in from

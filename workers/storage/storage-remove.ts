@@ -1,3 +1,9 @@
+/**
+ * Removes a storage from the cluster's configuration. The data on it is kept.
+ *
+ * The job refuses if a guest uses the storage, or if its name belongs to a storage with other settings than the plan
+ * saw. After a crash both are checked again, and nothing is sent if the storage is gone.
+ */
 import { z } from 'zod'
 import { refuseUsedStorage } from '../../src/cluster/guests/storage-users.ts'
 import { isStorageThere } from '../../src/cluster/storage/find-storage.ts'
@@ -6,7 +12,6 @@ import { confirmChange } from '../../src/core/evidence/confirm-change.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
-/** Removes a storage, if it is still as it was when the job was planned and no guest uses it. */
 export default defineWorker({
   payload: z.object({
     id: z.string(),
@@ -44,9 +49,9 @@ export default defineWorker({
     const { id, type, params } = payload
     const isRemoved = async (): Promise<boolean> => {
       if (params) return !(await isStorageThere(proxmox, { id, type, params }))
-      const found = (await proxmox.storageConfig()).find(({ storage }) => storage === id)
-      if (found && found.type !== type) throw new UserError('storage-other', { id, type: found.type })
-      return found === undefined
+      const existing = (await proxmox.storageConfig()).find(({ storage }) => storage === id)
+      if (existing && existing.type !== type) throw new UserError('storage-other', { id, type: existing.type })
+      return existing === undefined
     }
 
     // This is not a step, so that it is checked again after a crash.
@@ -68,7 +73,7 @@ export default defineWorker({
     return { verified, values: { id } }
   },
   async leftovers({ payload: { id }, proxmox, translate }) {
-    const isThere = (await proxmox.storageConfig()).some(({ storage }) => storage === id)
-    return isThere ? [translate('left', { id }), { undone: 'remove' }] : []
+    const exists = (await proxmox.storageConfig()).some(({ storage }) => storage === id)
+    return exists ? [translate('left', { id }), { undone: 'remove' }] : []
   },
 })

@@ -1,3 +1,11 @@
+/**
+ * Changes the settings of a storage, then checks on every node whether it is available.
+ *
+ * The job refuses if a guest needs what the storage would lose, such as a node or a content type. The request carries
+ * the digest (hash) of storage.cfg from the plan, so Proxmox refuses it if that file has changed since.
+ *
+ * After a crash nothing is sent if the storage has the wanted settings.
+ */
 import { z } from 'zod'
 import { refuseUsedStorage } from '../../src/cluster/guests/storage-users.ts'
 import { readStorage } from '../../src/cluster/storage/find-storage.ts'
@@ -8,10 +16,6 @@ import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
-/**
- * Changes the settings of a storage, unless storage.cfg has changed since the job was planned, or a guest needs what the
- * storage would lose.
- */
 export default defineWorker({
   payload: z.object({
     storage: z.string(),
@@ -63,19 +67,20 @@ export default defineWorker({
       disable: set.disabled,
       digest,
     }
-    const isChanged = async () => Object.keys(changedSettings(await readStorage(proxmox, storage), set)).length === 0
+    const hasWantedSettings = async () =>
+      Object.keys(changedSettings(await readStorage(proxmox, storage), set)).length === 0
 
     // This is not a step, so that it is checked again after a crash.
-    if (!(await isChanged())) await refuseUsedStorage(proxmox, storage, { changes: set })
+    if (!(await hasWantedSettings())) await refuseUsedStorage(proxmox, storage, { changes: set })
 
     await applyOnce('update', {
       call: 'PUT /storage/{storage}',
       id: storage,
-      isDone: isChanged,
+      isDone: hasWantedSettings,
       send: () => proxmox.updateStorage(storage, params, { prefer: node }),
     })
     return runStep('reach', async () => {
-      if (!(await isChanged())) throw new UserError('storage-not-saved', { storage })
+      if (!(await hasWantedSettings())) throw new UserError('storage-not-saved', { storage })
 
       const { summary, fields, warnings } = await checkEveryNode(storage, { proxmox, strings, pollUntil })
       return { verified: known(summary), values: { storage, nodes: summary }, fields, warnings }
