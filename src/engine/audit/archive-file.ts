@@ -1,3 +1,9 @@
+/**
+ * The file format of the audit archive: gzipped text, with one line `ID PREV MAC JSON` for each entry.
+ *
+ * MAC is the entry's signature, and PREV that of the entry before it. Entries are handled as bytes and never parsed
+ * here, so one that somebody has modified is archived as it is and can be reported later.
+ */
 import { createWriteStream } from 'node:fs'
 import type { FileHandle } from 'node:fs/promises'
 import { pipeline as connect } from 'node:stream'

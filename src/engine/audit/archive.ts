@@ -1,3 +1,13 @@
+/**
+ * Keeps the audit trail in files on this host, one for each month (UTC), so that Redis can delete old entries.
+ *
+ * The files have every entry that was in Redis while this host was running, so each host has its own copy. When months
+ * are deleted for their age, the signed file `floor` names the last deleted entry. That tells an expiry from tampering.
+ *
+ * Several processes share the folder without a lock, and any of them can be killed. So a file is never changed:
+ * `2026-09.4.gz` is written as a draft with all entries of `2026-09.3.gz` and newer ones, and gets its name by a hard
+ * link. The link fails if another process was first, and the slower one then starts again from that version 4.
+ */
 import { randomUUID } from 'node:crypto'
 import { type FileHandle, link, mkdir, open, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
@@ -18,13 +28,6 @@ const floorFile = 'floor'
 const maxDraftAgeMs = 3600_000
 const maxOpenAttempts = 5
 
-/**
- * The audit trail in files on this host, one for each month (UTC). They have every entry that was in Redis while this host
- * was running, also the recent ones. So each host has a copy of its own, and Redis can delete what is old.
- *
- * A file is replaced and never changed: `2026-09.4.gz` has all entries of `2026-09.3.gz` and newer ones. If two processes
- * write version 4 at the same time, the slower one starts again from the version 4 of the other.
- */
 export class Archive {
   /** The name of its folder. */
   readonly name: string
@@ -119,11 +122,11 @@ export class Archive {
       await writeEntries(draft, this.#merge(archived, recent, onChange))
       if (!isChanged) return 'up-to-date'
 
-      // Somebody may still want to repair it by hand.
+      // A damaged version is kept under another name, because somebody may want to repair it by hand.
       if (isDamaged) await link(join(this.#folder, name), join(this.#folder, `${name}.damaged`)).catch(() => {})
       return await this.#publish(draft, month, version + 1)
     } finally {
-      // Nobody has closed it if Redis failed before it was read.
+      // `readEntries` closes the file, but never starts if Redis fails first.
       await file?.close()
       await rm(draft, { force: true })
     }
@@ -189,7 +192,7 @@ export class Archive {
       try {
         return { ...newest, file: await open(join(this.#folder, newest.name)) }
       } catch (error) {
-        // It was replaced in this moment, or is a link to a file that does not exist.
+        // The file may have been replaced since it was listed. A broken link fails the same way, hence the limit.
         if ((error as NodeJS.ErrnoException).code !== 'ENOENT' || attempt === maxOpenAttempts) throw error
       }
     }

@@ -1,3 +1,11 @@
+/**
+ * Signs and checks the entries of the audit trail, which records who asked for what and what was sent to Proxmox.
+ *
+ * Entries form a chain: the MAC (signature) of each covers its text and the MAC of the entry before it. The key is not
+ * in Redis, so somebody with write access to Redis can delete entries, but cannot change or insert one unnoticed.
+ *
+ * Because an entry cannot be edited later, anything that looks like a secret is removed before it is signed.
+ */
 import { createHmac, hkdfSync } from 'node:crypto'
 import type { AuditEntry, AuditRecord, Head, Who } from '../../core/audit.ts'
 import { canonical } from '../../core/canonical.ts'
@@ -21,18 +29,14 @@ export interface SignedEntry {
 /** A head names the end of a chain, as `NUMBER.MAC` of its newest entry. This is the head of an empty one. */
 export const emptyHead: Head = '0.start'
 
-const longestText = 4000
+const maxTextLength = 4000
 
-/**
- * The signed chain of audit entries. The MAC of each entry covers the entry and the previous MAC, with a key that is
- * not in Redis. Somebody with write access to Redis can delete entries, but cannot forge them.
- */
 export class Chain {
   readonly #key: Buffer
 
   /**
    * @param key 32 bytes, `QUORUM_KEY`
-   * @param name which chain this is (the prefix in Redis): an entry of another one does not hold here
+   * @param name which chain this is (the prefix in Redis): an entry of another chain fails the check
    */
   constructor(key: Buffer, name: string) {
     if (key.length !== 32) throw new RangeError('the key must have 32 bytes')
@@ -122,6 +126,6 @@ function cleanPlan({ title, hash, fields }: Plan): Plan {
 
 function cleanText(text: string): string {
   // Twice the length is searched, so that a secret which the cut would split is still recognized.
-  const redacted = redact(timestampsAsText(text.slice(0, 2 * longestText)))
-  return redacted.length > longestText ? `${redacted.slice(0, longestText)}…` : redacted
+  const redacted = redact(timestampsAsText(text.slice(0, 2 * maxTextLength)))
+  return redacted.length > maxTextLength ? `${redacted.slice(0, maxTextLength)}…` : redacted
 }

@@ -1,3 +1,10 @@
+/**
+ * The two daily tasks of the audit trail: saving its head, and moving old entries from Redis to files.
+ *
+ * Each entry is signed together with the one before it, so a gap shows. But a trail whose newest entries were deleted
+ * still looks intact. That is why the head (the number and signature of the newest entry) is saved on the host and
+ * posted to the chat, where somebody with access to Redis cannot change it.
+ */
 import type { Head, WriteAudit } from '../../core/audit.ts'
 import { repeat } from '../../core/repeat.ts'
 import type { Archive } from './archive.ts'
@@ -68,7 +75,7 @@ export function keepArchive({ trail, archive, append, ...ports }: ArchivePorts):
     if (archivedOn === day && (await ports.length()) <= maxRecentEntries) return
     const { head, modified } = await trail.moveToFiles({ before: ports.now() - recentMs, limit: maxRecentEntries })
     archivedOn = day
-    // Proves later that this host has had these entries.
+    // The saved head proves later that this host has had these entries.
     if (head !== undefined) ports.save(at, head)
     if (modified > 0) await append({ kind: 'forged', result: 'trail-broken' })
     const deleted = await archive.deleteBefore(ports.now() - ports.keepMs)

@@ -1,10 +1,11 @@
+/** Formats one entry of the audit trail, for a table or as JSON. */
 import type { AuditRecord, ReadEntry } from '../../core/audit.ts'
 
-const longestDetails = 120
+const maxDetailsLength = 120
 
 /** The details that identify an entry: its job, and the task, the call or the typed line. */
 export function describeEntry({ job, upids = [], effect, line, path, plan, kind, card, result }: AuditRecord): string {
-  // A forger has chosen these ids.
+  // The ids in these entries were chosen by a forger, so they are not shown.
   if (result === 'forged-job' || result === 'forged-event') return ''
   const details = () => {
     if (kind === 'upid' || kind === 'ended') return upids
@@ -12,7 +13,7 @@ export function describeEntry({ job, upids = [], effect, line, path, plan, kind,
     return [plan?.title ?? line ?? path ?? card]
   }
   const text = [job, ...details()].filter(Boolean).join(' ')
-  return text.length > longestDetails ? `${text.slice(0, longestDetails - 1)}…` : text
+  return text.length > maxDetailsLength ? `${text.slice(0, maxDetailsLength - 1)}…` : text
 }
 
 /** One line of JSON, with the signature. */

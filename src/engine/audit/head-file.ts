@@ -1,11 +1,13 @@
+/**
+ * Saves heads of the audit trail in a local file. A head is the number and signature of the trail's newest entry.
+ *
+ * Each line is `TIME CHAIN HEAD`. Somebody who shortens or rewrites the trail in Redis would also have to change this
+ * file, or the verification finds a head that the trail lacks.
+ */
 import { appendFileSync, chmodSync, mkdirSync, readFileSync } from 'node:fs'
 import { dirname } from 'node:path'
 import type { Head } from '../../core/audit.ts'
 
-/**
- * A local file with one head of the audit trail per line: time, chain, head. Somebody who rewrites the trail in Redis
- * would also have to change this file.
- */
 export class HeadFile {
   readonly #path: string
   readonly #name: string

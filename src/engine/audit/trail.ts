@@ -1,3 +1,14 @@
+/**
+ * Reads the audit trail as one sequence, although recent entries are in a Redis stream and older ones in this host's
+ * files.
+ *
+ * The two parts overlap, because the files also have copies of recent entries. They are joined by the stream id, which
+ * begins with the time in milliseconds. An entry whose signature (MAC) is wrong is returned without a `record`, never
+ * left out.
+ *
+ * A head names an entry by its number and signature. The floor is the signed head of the newest entry that was deleted
+ * from Redis, which shows that the entries before it were removed by Quorum.
+ */
 import type {
   AuditFault,
   AuditRecord,
@@ -29,12 +40,8 @@ interface RecentPart {
 type LoggedEntry = ReadEntry & { id: string }
 
 /** If Redis has too many entries, a tenth is deleted, so that this is not necessary again at once. */
-const keptShare = 0.9
+const shareKeptAfterTrim = 0.9
 
-/**
- * The audit trail: recent entries in Redis, older ones in the files of this host. Entries whose MAC is wrong are returned
- * without a record.
- */
 export class Trail implements AuditTrail {
   readonly #chain: Chain
   readonly #log: RecentPart
@@ -52,21 +59,21 @@ export class Trail implements AuditTrail {
     this.#archive = archive
   }
 
-  async list(fits: (record: AuditRecord) => boolean, limit: number): Promise<ReadEntry[]> {
+  async list(isWanted: (record: AuditRecord) => boolean, limit: number): Promise<ReadEntry[]> {
     // A modified entry matches every filter, so that nobody can hide it.
-    const matches = ({ record }: ReadEntry) => !record || fits(record)
+    const matches = ({ record }: ReadEntry) => !record || isWanted(record)
 
-    let found: ReadEntry[] = []
+    let matching: ReadEntry[] = []
     let oldestIdInRedis: string | undefined
     for await (const stored of this.#log.newest()) {
       oldestIdInRedis = stored.id
       const entry = this.#read(stored)
-      if (matches(entry)) found.unshift(entry)
-      if (found.length >= limit) return found
+      if (matches(entry)) matching.unshift(entry)
+      if (matching.length >= limit) return matching
     }
 
     const archive = this.#archive
-    if (!archive) return found
+    if (!archive) return matching
 
     for (const month of (await archive.months()).reverse()) {
       const older: ReadEntry[] = []
@@ -75,13 +82,13 @@ export class Trail implements AuditTrail {
 
         const entry = this.#read(stored)
         if (matches(entry)) older.push(entry)
-        if (older.length > limit - found.length) older.shift()
+        if (older.length > limit - matching.length) older.shift()
       }
 
-      found = [...older, ...found]
-      if (found.length >= limit) break
+      matching = [...older, ...matching]
+      if (matching.length >= limit) break
     }
-    return found
+    return matching
   }
 
   async since(sinceMs: number, limit: number): Promise<RecentRecords> {
@@ -125,7 +132,7 @@ export class Trail implements AuditTrail {
   async verify(heads: readonly Head[] = []): Promise<AuditVerdict> {
     for (const head of heads) requireHead(head)
     const savedHeads = this.#savedHeads()
-    const all = [...heads, ...savedHeads]
+    const allHeads = [...heads, ...savedHeads]
 
     // The files are read first, so that what is moved to them in the meantime is missing in neither part.
     const archived =
@@ -133,10 +140,10 @@ export class Trail implements AuditTrail {
       (await verifyArchive(this.#chain, this.#archive, {
         floor: await this.#floor(),
         oldestId: (await first(this.#log.recent()))?.id,
-        heads: all,
+        heads: allHeads,
         savedHeads,
       }))
-    const recent = await verify(this.#chain, this.#log.recent(), { floor: await this.#floor(), heads: all })
+    const recent = await verify(this.#chain, this.#log.recent(), { floor: await this.#floor(), heads: allHeads })
     if (!archived) return recent
 
     const isAlsoRecent = (fault: AuditFault) =>
@@ -163,7 +170,7 @@ export class Trail implements AuditTrail {
     const length = await this.#log.length()
     await this.#archive.update(this.#log)
 
-    const surplus = length > limit ? length - limit * keptShare : 0
+    const surplus = length > limit ? length - limit * shareKeptAfterTrim : 0
     let last: { id: string; head: Head; modified: number } | undefined
     let count = 0
     let modified = 0
@@ -194,7 +201,7 @@ export class Trail implements AuditTrail {
     const record = this.#chain.open(stored)
     const entry: LoggedEntry = {
       id: stored.id,
-      seq: record?.seq ?? claimedSeq(text(stored.entry)),
+      seq: record?.seq ?? readClaimedSeq(text(stored.entry)),
       mac: text(stored.mac),
       prev: text(stored.prev),
     }
@@ -215,7 +222,7 @@ function requireHead(head: string): void {
 }
 
 /** The number that a modified entry claims to have. */
-function claimedSeq(text: string): number {
+function readClaimedSeq(text: string): number {
   const seq = Number(/"seq":(\d{1,15})/.exec(text)?.[1])
   return Number.isFinite(seq) ? seq : 0
 }

@@ -1,5 +1,10 @@
-/** Verifies the archived audit trail. Its entries form a signed chain, and a head names one by its number and signature. */
-
+/**
+ * Verifies the part of the audit trail that is in this host's files.
+ *
+ * Entries form a signed chain, and a head names one by its number and signature. A gap in the files is not always
+ * tampering: a host that was off for weeks never saw those entries. A gap counts as a fault only if a file is damaged,
+ * or if this host has saved a head inside it, which proves that it was running then.
+ */
 import type { AuditFault, AuditRange, AuditVerdict, Head } from '../../core/audit.ts'
 import { type Archive, isBefore } from './archive.ts'
 import { type Chain, emptyHead, splitHead } from './chain.ts'

@@ -1,3 +1,13 @@
+/**
+ * Verifies the audit trail in one pass, and names what was done to it.
+ *
+ * Entries are numbered without gaps, and each is signed together with the signature (MAC) of the one before it. A wrong
+ * MAC means `changed`, a skipped number `missing`, and a number out of order `moved` or `inserted`. For example, 1 2 4
+ * 3 reports entry 3 as moved, and 1 2 4 reports it as missing.
+ *
+ * A head is the number and MAC of an entry that was once the newest. Heads that were saved elsewhere show what the
+ * chain cannot: that its end was `cut`, or that it was `rewritten` by somebody who has the key.
+ */
 import type { AuditFault, AuditRange, AuditRecord, AuditVerdict, Head } from '../../core/audit.ts'
 import { type Chain, emptyHead, headOf, type StoredEntry, splitHead } from './chain.ts'
 
@@ -23,38 +33,38 @@ export async function verify(
   const savedHeads = new Map<number, Set<string>>()
   for (const { seq, mac } of heads) savedHeads.set(seq, (savedHeads.get(seq) ?? new Set()).add(mac))
 
-  const check = new Check(floor, savedHeads)
-  for await (const stored of entries) check.add(stored, chain.open(stored))
-  return check.verdict(heads.length)
+  const verifier = new ChainVerifier(floor, savedHeads)
+  for await (const stored of entries) verifier.add(stored, chain.open(stored))
+  return verifier.verdict(heads.length)
 }
 
 /** The state of one check: the entries so far, and the faults found. */
-class Check {
+class ChainVerifier {
   readonly #savedHeads: ReadonlyMap<number, ReadonlySet<string>>
   readonly #changed = new Set<number>()
   readonly #missing: AuditRange[] = []
   readonly #faults: AuditFault[] = []
-  /** Entries that differ from a saved head, and the newest one that is the same. */
+  /** The numbers of the entries that differ from a saved head. */
   readonly #differing: number[] = []
-  #lastSame: number
-  #entries = 0
-  #first: number | undefined
+  #lastMatchingSeq: number
+  #entryCount = 0
+  #firstSeq: number | undefined
   /** The newest entry in its correct position. Its MAC is absent when the entry was modified. */
   #last: { seq: number; mac: string | undefined }
 
   constructor(floor: { seq: number; mac: string }, savedHeads: ReadonlyMap<number, ReadonlySet<string>>) {
     this.#savedHeads = savedHeads
     this.#last = floor
-    this.#lastSame = floor.seq
+    this.#lastMatchingSeq = floor.seq
     this.#compareWithSaved(floor)
   }
 
   /** @param record undefined if the entry was modified */
   add(stored: StoredEntry, record: AuditRecord | undefined): void {
-    this.#entries += 1
+    this.#entryCount += 1
     const next = this.#last.seq + 1
     const seq = record?.seq ?? next
-    this.#first ??= seq
+    this.#firstSeq ??= seq
 
     if (!record) {
       // It may have replaced the next entry or been inserted before it. The next valid entry shows which.
@@ -65,7 +75,7 @@ class Check {
 
     const entry = { seq, mac: Buffer.from(stored.mac).toString() }
     if (seq < next) {
-      this.#addPassed(entry)
+      this.#addOutOfOrder(entry)
       return
     }
 
@@ -79,7 +89,7 @@ class Check {
   }
 
   /** A valid entry with a number that was already passed: it was moved here, or inserted. */
-  #addPassed(entry: { seq: number; mac: string }): void {
+  #addOutOfOrder(entry: { seq: number; mac: string }): void {
     const { seq } = entry
     // The modified entry before this one was inserted, and was counted in its place.
     if (this.#last.mac === undefined && this.#changed.has(seq)) {
@@ -119,7 +129,7 @@ class Check {
   #compareWithSaved({ seq, mac }: { seq: number; mac: string }): void {
     const heads = this.#savedHeads.get(seq)
     if (!heads) return
-    if (heads.size === 1 && heads.has(mac)) this.#lastSame = Math.max(this.#lastSame, seq)
+    if (heads.size === 1 && heads.has(mac)) this.#lastMatchingSeq = Math.max(this.#lastMatchingSeq, seq)
     else this.#differing.push(seq)
   }
 
@@ -129,16 +139,16 @@ class Check {
     faults.sort((a, b) => a.from - b.from)
 
     const { seq, mac } = this.#last
-    const extent: Pick<AuditVerdict, 'entries' | 'first' | 'head'> = { entries: this.#entries }
-    if (this.#first !== undefined) extent.first = this.#first
-    if (this.#entries > 0 && mac !== undefined) extent.head = headOf({ seq, mac })
+    const extent: Pick<AuditVerdict, 'entries' | 'first' | 'head'> = { entries: this.#entryCount }
+    if (this.#firstSeq !== undefined) extent.first = this.#firstSeq
+    if (this.#entryCount > 0 && mac !== undefined) extent.head = headOf({ seq, mac })
     return { ...extent, heads, faults }
   }
 
   /** If no MAC at all is right, the chain was most likely written with another key. */
   #listChanges(): AuditFault[] {
-    const areAllChanged = this.#entries > 1 && this.#changed.size === this.#entries
-    if (areAllChanged) return [{ code: 'other-key', from: this.#first ?? 1, to: this.#last.seq }]
+    const areAllChanged = this.#entryCount > 1 && this.#changed.size === this.#entryCount
+    if (areAllChanged) return [{ code: 'other-key', from: this.#firstSeq ?? 1, to: this.#last.seq }]
     return groupIntoRanges(this.#changed).map((range) => ({ code: 'changed', ...range }))
   }
 
@@ -151,7 +161,7 @@ class Check {
 
     if (this.#differing.length > 0) {
       const to = Math.min(...this.#differing)
-      faults.push({ code: 'rewritten', from: Math.min(this.#lastSame + 1, to), to })
+      faults.push({ code: 'rewritten', from: Math.min(this.#lastMatchingSeq + 1, to), to })
     }
     return faults
   }

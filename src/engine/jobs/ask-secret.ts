@@ -1,3 +1,10 @@
+/**
+ * Lets a running job wait for a secret, such as root's password, that a person types outside of the chat.
+ *
+ * The job stores only the handle (id) of its request, never the secret. After a crash it waits on the same request if
+ * that is still open. A secret is deleted when it is taken, so one that the crashed process had received is asked for
+ * again.
+ */
 import { UserError } from '../../core/errors.ts'
 import { pause } from '../../core/pause.ts'
 import type { Secret } from '../../core/secret.ts'

@@ -1,3 +1,14 @@
+/**
+ * Learns from the audit trail which jobs have ended on any host, so that none is run a second time.
+ *
+ * Somebody who can write to Redis could put an old signed job back into the queue. The audit trail records each end,
+ * and nobody can write an entry without the key. Every worker process reads new entries each second and copies the ends
+ * into local files. So deleting an entry helps an attacker only within that second, and not on the host where the job
+ * has ended.
+ *
+ * Each entry has a number (`seq`), a signature (`mac`) and the signature of the entry before it (`prev`). The same
+ * reading therefore notices gaps, and entries that Redis has lost.
+ */
 import type { AuditRecord, Head, ReadEntry } from '../../core/audit.ts'
 import { eventLivesMs } from '../messaging/inbox.ts'
 import type { AuditLog } from '../store/audit-log.ts'
@@ -12,7 +23,7 @@ interface Trail {
   entriesAfter(id: string): AsyncIterable<ReadEntry & { id: string }>
 }
 
-interface Parts {
+interface Options {
   trail: Trail
   log: Pick<AuditLog, 'hasLost' | 'unread'>
   /** Where this host remembers what it has read: how jobs have ended, and which have sent something to Proxmox. */
@@ -30,49 +41,44 @@ interface Parts {
 const readIntervalMs = 1000
 const readBackMs = begunOrderLivesMs + eventLivesMs
 
-/**
- * Ended jobs of all hosts, according to the audit trail, which nobody can write without the key. Every worker process reads
- * new entries each second and remembers them in a file. So deleting an entry from Redis helps an attacker only within that
- * second, and not on the host where the job has ended.
- */
 export class AuditedJobEnds {
-  readonly #o: Parts
-  #last: { id: string; seq: number; mac: string; isLost?: true } | undefined
+  readonly #options: Options
+  #lastEntry: { id: string; seq: number; mac: string; isLost?: true } | undefined
   #hasReadFiles = false
-  #running: Promise<void> = Promise.resolve()
-  #next: Promise<void> | undefined
-  #writing: Promise<void> = Promise.resolve()
+  #currentRead: Promise<void> = Promise.resolve()
+  #nextRead: Promise<void> | undefined
+  #currentWrite: Promise<void> = Promise.resolve()
   readonly #timer: NodeJS.Timeout
   readonly #closing = new AbortController()
 
-  constructor(parts: Parts) {
-    this.#o = parts
-    this.#timer = setInterval(() => void this.catchUp().catch(() => {}), parts.intervalMs ?? readIntervalMs)
+  constructor(options: Options) {
+    this.#options = options
+    this.#timer = setInterval(() => void this.catchUp().catch(() => {}), options.intervalMs ?? readIntervalMs)
     this.#timer.unref()
   }
 
   /** How a job has ended. `cancelled` also for a job that was cancelled and has not stopped yet. */
   async of(job: string): Promise<string | undefined> {
-    return this.#o.ended.of(job)
+    return this.#options.ended.of(job)
   }
 
   /** Resolves when every entry that was written before this call is read. Rejects if `close` comes first. */
   catchUp(): Promise<void> {
     // Calls that come while the trail is being read share the next reading.
-    this.#next ??= this.#running
+    this.#nextRead ??= this.#currentRead
       .catch(() => {})
       .then(() => {
-        this.#next = undefined
-        this.#running = this.#read()
-        return this.#running
+        this.#nextRead = undefined
+        this.#currentRead = this.#read()
+        return this.#currentRead
       })
-    return this.#next
+    return this.#nextRead
   }
 
   async #read(): Promise<void> {
-    const { log, broken, lost } = this.#o
+    const { log, broken, lost } = this.#options
     const { signal } = this.#closing
-    const written = [...log.unread]
+    const unreadHeads = [...log.unread]
 
     // Every job waits for this reading, so the check and the first entries share one round trip.
     const lossChecked = this.#reportLostLastEntry()
@@ -83,55 +89,55 @@ export class AuditedJobEnds {
       await lossChecked
       signal.throwIfAborted()
       if (!record) {
-        broken((this.#last?.seq ?? 0) + 1)
+        broken((this.#lastEntry?.seq ?? 0) + 1)
         continue
       }
-      const isNext = this.#last === undefined || (seq === this.#last.seq + 1 && prev === this.#last.mac)
+      const isNext = this.#lastEntry === undefined || (seq === this.#lastEntry.seq + 1 && prev === this.#lastEntry.mac)
       if (!isNext) broken(seq)
       log.unread.delete(`${seq}.${mac}`)
-      this.#writing = this.#remember(record)
-      await this.#writing
-      this.#last = { id, seq, mac }
+      this.#currentWrite = this.#remember(record)
+      await this.#currentWrite
+      this.#lastEntry = { id, seq, mac }
     }
 
     await lossChecked
     signal.throwIfAborted()
     this.#hasReadFiles = true
-    const [unread] = written.filter((head) => log.unread.delete(head))
+    const [unread] = unreadHeads.filter((head) => log.unread.delete(head))
     if (unread !== undefined) lost(unread)
   }
 
   async #reportLostLastEntry(): Promise<void> {
-    const last = this.#last
+    const last = this.#lastEntry
     if (!last || last.isLost) return
-    // The second look at `isLost` is for a check that has outlived a failed reading.
-    if (!(await this.#o.log.hasLost(last)) || last.isLost) return
+    // `isLost` is tested again because the check of an earlier, failed reading may have set it meanwhile.
+    if (!(await this.#options.log.hasLost(last)) || last.isLost) return
 
     this.#closing.signal.throwIfAborted()
     last.isLost = true
-    this.#o.lost(`${last.seq}.${last.mac}`)
+    this.#options.lost(`${last.seq}.${last.mac}`)
   }
 
   /** New entries arrive in Redis, so the files are read only once, also while the trail is empty. */
   #newEntries(): ReturnType<Trail['entries']> {
-    const { trail, now } = this.#o
-    if (this.#last) return trail.entriesAfter(this.#last.id)
+    const { trail, now } = this.#options
+    if (this.#lastEntry) return trail.entriesAfter(this.#lastEntry.id)
     const sinceMs = now() - readBackMs
     return this.#hasReadFiles ? trail.entriesAfter(String(sinceMs)) : trail.entries(sinceMs)
   }
 
   async #remember({ kind, job, card, result, revoked }: AuditRecord): Promise<void> {
-    if (revoked && (await this.#o.ended.of(revoked)) === undefined) await this.#o.ended.add(revoked, kind)
-    // A change that was made at once has no job; its card stands for it.
+    if (revoked && (await this.#options.ended.of(revoked)) === undefined) await this.#options.ended.add(revoked, kind)
+    // A change that was made at once has no job, so the key of its card is used instead.
     const id = job ?? card
-    if (kind === 'effect' && job !== undefined && (await this.#o.acted.of(job)) === undefined) {
-      await this.#o.acted.add(job, 'acted')
+    if (kind === 'effect' && job !== undefined && (await this.#options.acted.of(job)) === undefined) {
+      await this.#options.acted.add(job, 'acted')
     }
     const dropped = droppedOrderOf({ kind, job })
-    if (dropped && (await this.#o.ended.of(dropped)) === undefined) await this.#o.ended.add(dropped, kind)
+    if (dropped && (await this.#options.ended.of(dropped)) === undefined) await this.#options.ended.add(dropped, kind)
     if (id === undefined || (kind !== 'ended' && kind !== 'cancelled')) return
     const state = kind === 'cancelled' ? kind : (result ?? kind)
-    if ((await this.#o.ended.of(id)) !== state) await this.#o.ended.add(id, state)
+    if ((await this.#options.ended.of(id)) !== state) await this.#options.ended.add(id, state)
   }
 
   /**
@@ -141,6 +147,6 @@ export class AuditedJobEnds {
   async close(): Promise<void> {
     clearInterval(this.#timer)
     this.#closing.abort()
-    await this.#writing.catch(() => {})
+    await this.#currentWrite.catch(() => {})
   }
 }

@@ -1,12 +1,19 @@
+/**
+ * Decides whether a job may run, each time a process takes it: at first, on a retry, and after a crash.
+ *
+ * A job can wait for a long time. Meanwhile it may have been cancelled or become too old, or its requester may have
+ * lost a role. The exception is a job that must restore something, such as a drill that has switched off a node:
+ * refusing it would leave the node off.
+ */
 import { Cancelled, UserError } from '../../core/errors.ts'
 import { begunOrderLivesMs, orderLivesMs } from './ended-jobs.ts'
 import type { Run } from './run.ts'
 import { type JobRecord, type Runs, readyAtOf } from './runs.ts'
 
-/** A job that was started five times in a row without any progress crashes its worker; it is ended. */
-const startsAllowed = 5
+/** A job that was started five times in a row without any progress probably crashes its process, so it fails. */
+const maxStartsWithoutProgress = 5
 
-interface Parts {
+interface Dependencies {
   runs: Runs
   /** Why the requester may no longer run this job; undefined if they still may. */
   whyNotAllowed(record: JobRecord): Promise<UserError | undefined>
@@ -19,27 +26,27 @@ interface Parts {
  * @throws Cancelled
  * @throws UserError `keeps-crashing`, `order-too-old`, or what `whyNotAllowed` says
  */
-export async function checkStart(run: Run, parts: Parts): Promise<void> {
+export async function checkStart(run: Run, dependencies: Dependencies): Promise<void> {
   const { record } = run
   run.signal.throwIfAborted()
 
-  const { starts, cancelledBy } = await parts.runs.started(record.id)
+  const { starts, cancelledBy } = await dependencies.runs.started(record.id)
   const mustRestore = await run.mustRestore()
   if (cancelledBy !== undefined && !mustRestore) throw new Cancelled(record.id)
-  if (starts > startsAllowed) {
+  if (starts > maxStartsWithoutProgress) {
     // The refusal's own sentence ends with a full stop.
     const left = (await run.leftovers()).replace(/\.$/, '')
-    throw new UserError('keeps-crashing', { starts: startsAllowed, left, job: record.id })
+    throw new UserError('keeps-crashing', { starts: maxStartsWithoutProgress, left, job: record.id })
   }
 
-  const refusal = (await checkAge(record, parts)) ?? (await checkRights(record, parts, { mustRestore }))
+  const refusal = (await checkAge(record, dependencies)) ?? (await checkRights(record, dependencies, { mustRestore }))
   if (!refusal) return
   if (!mustRestore) throw refusal
   run.askToStop(refusal.code)
 }
 
 /** An order is valid for a day, or for a week once it has caused a task. */
-async function checkAge(record: JobRecord, { runs, now }: Parts): Promise<UserError | undefined> {
+async function checkAge(record: JobRecord, { runs, now }: Dependencies): Promise<UserError | undefined> {
   const { id, dueAtMs, startBy = Infinity } = record
   const hasMissedStart = now() > startBy && !(await runs.hasBegun(id))
   if (hasMissedStart) return new UserError('too-late', { job: id })
@@ -57,7 +64,7 @@ async function checkAge(record: JobRecord, { runs, now }: Parts): Promise<UserEr
 
 async function checkRights(
   record: JobRecord,
-  { whyNotAllowed }: Parts,
+  { whyNotAllowed }: Dependencies,
   { mustRestore }: { mustRestore: boolean },
 ): Promise<UserError | undefined> {
   try {

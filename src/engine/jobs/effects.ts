@@ -1,4 +1,17 @@
-// An effect is one request by which a job changes Proxmox. Its intent is the stored note that it is about to be sent.
+/**
+ * Sends the requests by which a job changes Proxmox ("effects"), each at most once.
+ *
+ * Proxmox cannot recognize a repeated request, and a process can die between sending one and storing the answer. So an
+ * intent, a note that the request is about to be sent, is stored first. A later run that finds an intent without a
+ * result searches the cluster: for the task (its id is a UPID), or for the changed state if the request starts no task.
+ *
+ * If the search finds nothing for as long as Proxmox could still be working on the request, the intent's state decides.
+ * After `sent` (a crash) or `failed` (an error), the request is sent. After `unanswered` (its answer was lost), it is
+ * never sent again, and the outcome is reported as unknown.
+ *
+ * For example, a process dies right after it has requested the start of VM 100. The next one finds the intent, finds a
+ * `qmstart` task of Quorum's token for VMID 100, and returns its UPID.
+ */
 import type { AuditEntry } from '../../core/audit.ts'
 import { LostJob, Unavailable, UserError } from '../../core/errors.ts'
 import { bestEffort } from '../../core/observed.ts'
@@ -17,7 +30,7 @@ const checkIntervalMs = 500
  * How long Proxmox may still work on a request whose answer nobody waits for any more. Until then the request is not sent
  * again, since its task may only be about to begin.
  */
-const requestLivesMs = 30_000
+const requestLifetimeMs = 30_000
 /** How long a change without a task may take to show: Proxmox waits this long for its own locks. */
 const appearTimeoutMs = 10_000
 /** With a smaller share of its lock's time left, another process may take the job before Proxmox has the request. */
@@ -40,10 +53,6 @@ export class AlreadyEnded extends Error {
   }
 }
 
-/**
- * Everything that a job changes in Proxmox. Each effect is sent at most once: its intent is stored and written into the
- * audit trail first, and after a crash or a lost answer the cluster is searched for it. It is never sent again blindly.
- */
 export class Effects {
   readonly #options: Options
 
@@ -102,7 +111,9 @@ export class Effects {
       })
     } catch (error) {
       intent.mayBePartlyDone ||=
-        hasUnrefusedRequest(requestCount, error) || mayHaveReachedDevice(error) || (await mayShowDespite(error, effect))
+        hasUnrefusedRequest(requestCount, error) ||
+        mayHaveReachedDevice(error) ||
+        (await mayHaveAppliedDespite(error, effect))
       await this.#throwUnlessAnswerWasLost(field, intent, error)
 
       const hasShown = await this.#waitForChange(effect)
@@ -111,7 +122,7 @@ export class Effects {
     return 'made'
   }
 
-  /** Enters a write into the journal that a person is about to be asked to make. */
+  /** Records in the journal that a person is about to be asked to make a change, such as by pasting a command. */
   async note(field: string, label: string): Promise<void> {
     const { ports, record, token } = this.#options
     await ports.runs.write(record.id, token, `noted:${field}`, {
@@ -148,7 +159,7 @@ export class Effects {
     if (stored.lossAt === undefined) return undefined
 
     const sinceLossMs = Math.max(0, ports.now() - stored.lossAt)
-    return this.#waitFor(find, Math.max(requestLivesMs, takesMs) - sinceLossMs)
+    return this.#waitFor(find, Math.max(requestLifetimeMs, takesMs) - sinceLossMs)
   }
 
   async #startTask(field: string, effect: TaskEffect): Promise<string> {
@@ -177,7 +188,7 @@ export class Effects {
    * @throws LostJob when another process owns the job by now
    * @throws Cancelled, AlreadyEnded
    */
-  async #send<T>({ request, entry, prepare, onRequest }: Sending<T>): Promise<T> {
+  async #send<T>({ request, entry, prepare, onRequest }: SendOptions<T>): Promise<T> {
     const { endedInAudit, ports, record, signal } = this.#options
     const isStop = entry.effect?.step === 'stop'
     if (!isStop) {
@@ -218,7 +229,7 @@ export class Effects {
     if (!isAnswerLost) throw explain(error) ?? error
   }
 
-  /** It replaces the intent of an earlier attempt, and so carries on what that may have changed. */
+  /** A new intent replaces that of an earlier attempt, so it must remember whether that one changed anything. */
   #newIntent(field: string, subject: string | undefined): Intent {
     const { ports, stored, labelOf } = this.#options
     const mayBePartlyDone = mayHaveChanged(stored.read<Intent>(`intent:${field}`))
@@ -259,7 +270,7 @@ export class Effects {
     }
 
     const neverAborted = new AbortController().signal
-    return this.#waitFor(findTask, requestLivesMs, neverAborted)
+    return this.#waitFor(findTask, requestLifetimeMs, neverAborted)
   }
 
   #waitFor<T>(find: () => Promise<T | undefined>, timeoutMs: number, signal = this.#options.signal) {
@@ -272,7 +283,7 @@ export class Effects {
   }
 }
 
-interface Sending<T> {
+interface SendOptions<T> {
   request(): Promise<T>
   /** What the audit trail says about the request. */
   entry: Partial<AuditEntry>
@@ -288,16 +299,16 @@ function hasUnrefusedRequest(requestCount: number, error: unknown): boolean {
   return requestCount > refusedCount
 }
 
-/** Requests to a power device are not counted, so its error tells, also as the cause of a refusal. */
+/** Requests to a power device are not counted. Its error, which a UserError may wrap, says whether one arrived. */
 function mayHaveReachedDevice(error: unknown): boolean {
   const original = error instanceof UserError ? error.cause : error
   return original instanceof Error && 'mayHaveTakenEffect' in original && original.mayHaveTakenEffect === true
 }
 
 /** Proxmox answers 500 wherever its code dies, which can be after it has saved the change. */
-async function mayShowDespite(error: unknown, effect: ChangeEffect): Promise<boolean> {
-  const hasDied = error instanceof PveError && error.method !== 'GET' && error.status === 500
-  if (!hasDied) return false
+async function mayHaveAppliedDespite(error: unknown, effect: ChangeEffect): Promise<boolean> {
+  const isServerError = error instanceof PveError && error.method !== 'GET' && error.status === 500
+  if (!isServerError) return false
 
   return (await bestEffort(effect.isDone(), 'an unread change counts as perhaps made')) ?? true
 }
@@ -317,6 +328,6 @@ function remainingRequestMs({ sentAt, state }: Intent, nowMs: number): number {
   if (state === 'failed') return 0
 
   // The host that has sent it may have another clock.
-  const remainingMs = sentAt + requestLivesMs + hostSlackSeconds * 1000 - nowMs
-  return Math.min(requestLivesMs, Math.max(0, remainingMs))
+  const remainingMs = sentAt + requestLifetimeMs + hostSlackSeconds * 1000 - nowMs
+  return Math.min(requestLifetimeMs, Math.max(0, remainingMs))
 }

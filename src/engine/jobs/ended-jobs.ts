@@ -1,3 +1,13 @@
+/**
+ * Remembers in local files which jobs have ended, so that nobody who can write to Redis can run one again.
+ *
+ * There is one file for each day, with lines of the form `JOB-ID ok`. All processes of a host share the files, and each
+ * reads only what was appended since it last looked. A file is kept for as long as a signed order could still start its
+ * jobs.
+ *
+ * Lines are read and appended synchronously. Each job waits for several of them before its first request, and a line
+ * takes less time than the three or four turns in Node's thread pool that an asynchronous call needs.
+ */
 import { appendFileSync, closeSync, openSync, readSync, statSync } from 'node:fs'
 import { mkdir, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
@@ -11,13 +21,6 @@ export const begunOrderLivesMs = 7 * dayMs
 /** As long as a signed message or order could start the job again, and two days more for clocks that differ. */
 const keepDays = (begunOrderLivesMs + eventLivesMs) / dayMs + 2
 
-/**
- * Remembers in files which jobs have ended, so that nobody who can write to Redis can run one again. There is one file for
- * each day. All processes of a host share them.
- *
- * Lines are read and appended synchronously. Each job waits for several of them before its first request, and a line takes
- * less time than the three or four turns in Node's thread pool that an asynchronous call needs.
- */
 export class EndedJobs {
   readonly #folder: string
   readonly #now: () => number
@@ -32,18 +35,18 @@ export class EndedJobs {
 
   /** @param state one word: `ok`, `failed`, `cancelled` */
   async add(id: string, state: string): Promise<void> {
-    const day = dayOf(this.#now())
+    const day = formatDay(this.#now())
     if (day !== this.#openDay) await this.#startDay(day)
-    // A line break also before it: after a crash or on a full disk, the file may end with an incomplete line.
+    // The leading line break ends an incomplete line that a crash or a full disk may have left.
     appendFileSync(join(this.#folder, day), `\n${id} ${state}\n`, { mode: 0o600 })
   }
 
   /** How a job has ended. Undefined if its end is not known here. */
   async of(id: string): Promise<string | undefined> {
     const now = this.#now()
-    // From tomorrow on, since the clock of another process may be a little ahead.
+    // The search begins with tomorrow, since the clock of another process may be a little ahead.
     for (let daysAgo = -1; daysAgo < keepDays; daysAgo++) {
-      const day = dayOf(now - daysAgo * dayMs)
+      const day = formatDay(now - daysAgo * dayMs)
       const mayStillGrow = daysAgo < 2
       if (mayStillGrow || !this.#days.has(day)) this.#readNewLines(day)
 
@@ -56,9 +59,9 @@ export class EndedJobs {
   /** Deletes the files that are too old. */
   async #startDay(day: string): Promise<void> {
     await mkdir(this.#folder, { recursive: true, mode: 0o700 })
-    const oldest = dayOf(this.#now() - keepDays * dayMs)
-    const old = (await readdir(this.#folder)).filter((file) => /^\d{4}-\d\d-\d\d$/.test(file) && file < oldest)
-    for (const file of old) {
+    const oldest = formatDay(this.#now() - keepDays * dayMs)
+    const expiredFiles = (await readdir(this.#folder)).filter((file) => /^\d{4}-\d\d-\d\d$/.test(file) && file < oldest)
+    for (const file of expiredFiles) {
       await rm(join(this.#folder, file), { force: true })
       this.#days.delete(file)
     }
@@ -78,10 +81,10 @@ export class EndedJobs {
   }
 }
 
-/** Every request of the web chat asks for the names of a dozen days. */
+/** A cache, because every request of the web chat needs the names of about a dozen days. */
 const dayNames = new Map<number, string>()
 
-function dayOf(ms: number): string {
+function formatDay(ms: number): string {
   const dayNumber = Math.floor(ms / dayMs)
   const name = dayNames.get(dayNumber) ?? new Date(ms).toISOString().slice(0, 10)
   dayNames.set(dayNumber, name)

@@ -1,3 +1,14 @@
+/**
+ * Stores the problems that running jobs cause on purpose, so that they alert nobody. For example, `node reboot pve2`
+ * expects pve2 to go offline.
+ *
+ * An expectation covers events between `from` and `until`, and the problems that they begin must have ended by
+ * `overBy`. Anything else becomes an incident. The records are signed, so that nobody who can write to Redis can hide a
+ * failure.
+ *
+ * Each job has one record. Shutdowns and starts of the whole cluster share one instead: it outlasts the shutdown job,
+ * because the cluster stays down on purpose until it is started.
+ */
 import { type Expectation, type ExpectedChange, findCourse } from '../../core/expected.ts'
 import type { RecordCrypto } from '../store/record-crypto.ts'
 import type { Redis } from '../store/redis.ts'
@@ -6,19 +17,20 @@ import { SealedHash } from '../store/sealed-hash.ts'
 /** How long a problem that a job has caused and ended may still be reported: Proxmox checks storages every 10 s. */
 const settleTimeoutMs = 60_000
 /** For so long, a node that was shut down by a job counts as off on purpose. */
-const rememberMs = 30 * 24 * 3600_000
+const retentionMs = 30 * 24 * 3600_000
 
 /** The shutdowns and starts of a cluster share one record, so that each replaces the one before in a single write. */
 const wholeClusterField = 'whole-cluster'
-/** A cluster may stay off for a whole summer. JSON has no infinity. */
+/** Stands for infinity, which JSON lacks. A cluster may stay off for any length of time. */
 const never = Number.MAX_SAFE_INTEGER
 
 type NewExpectation = Omit<Expectation, 'from' | 'until' | 'overBy'>
 
-const fieldOf = (expectation: Expectation): string => (findCourse(expectation) ? wholeClusterField : expectation.job)
+const getHashField = (expectation: Expectation): string =>
+  findCourse(expectation) ? wholeClusterField : expectation.job
 
 /** A shutdown of a cluster that is still coming up goes on expecting what the start did. */
-function takeOver(before: Expectation | undefined, next: Expectation): Expectation {
+function replaceWholeCluster(before: Expectation | undefined, next: Expectation): Expectation {
   const inherited = before && before.until > next.from ? before : undefined
   const running = { ...next, from: inherited?.from ?? next.from, jobEndsAt: next.until }
   if (findCourse(next) === 'comes-up') return running
@@ -40,10 +52,6 @@ function findMigrations(expectation: Expectation | undefined): ExpectedChange[] 
   return guests.size === 0 ? [] : [{ kinds: ['guest.moved'], guests: [...guests] }]
 }
 
-/**
- * The problems that running jobs cause on purpose, such as a node that reboots. They alert nobody. Signed, so that nobody
- * who can write to Redis can hide a failure.
- */
 export class Expectations {
   readonly #options: { redis: Redis; prefix: string; recordCrypto: RecordCrypto; now(): number }
   #lastBegin: Promise<void> = Promise.resolve()
@@ -58,28 +66,28 @@ export class Expectations {
     return new SealedHash({ redis, recordCrypto, key, cluster, kind: 'expectation', purpose: 'expected' })
   }
 
-  #save = (expectation: Expectation) => this.#hash(expectation.cluster).set(fieldOf(expectation), expectation)
+  #save = (expectation: Expectation) => this.#hash(expectation.cluster).set(getHashField(expectation), expectation)
 
   /** Replaces what the same job expected before, except migrations. Ends by itself after `forMs`, in case the job never does. */
-  begin(about: NewExpectation, forMs: number): Promise<void> {
+  begin(expectation: NewExpectation, forMs: number): Promise<void> {
     // The parallel parts of a job would otherwise overwrite each other's migrations.
-    const begun = this.#lastBegin.then(() => this.#begin(about, forMs))
+    const begun = this.#lastBegin.then(() => this.#begin(expectation, forMs))
     this.#lastBegin = begun.catch(() => {})
     return begun
   }
 
-  async #begin(about: NewExpectation, forMs: number): Promise<void> {
+  async #begin(expectation: NewExpectation, forMs: number): Promise<void> {
     const now = this.#options.now()
-    if (findCourse(about)) {
-      const next = { ...about, from: now, until: now + forMs, overBy: now + forMs }
-      await this.#hash(about.cluster).update(wholeClusterField, (before) => takeOver(before, next))
+    if (findCourse(expectation)) {
+      const next = { ...expectation, from: now, until: now + forMs, overBy: now + forMs }
+      await this.#hash(expectation.cluster).update(wholeClusterField, (before) => replaceWholeCluster(before, next))
       return
     }
 
     // After a crash, or in the next part of a job, what was caused before still belongs to the job.
-    const before = (await this.list(about.cluster)).find(({ job }) => job === about.job)
-    const changes = [...about.changes, ...findMigrations(before)]
-    await this.#save({ ...about, changes, from: before?.from ?? now, until: now + forMs, overBy: now + forMs })
+    const before = (await this.list(expectation.cluster)).find(({ job }) => job === expectation.job)
+    const changes = [...expectation.changes, ...findMigrations(before)]
+    await this.#save({ ...expectation, changes, from: before?.from ?? now, until: now + forMs, overBy: now + forMs })
   }
 
   /** From now on new problems are incidents. After a success, those that the job has caused get a minute to disappear. */
@@ -116,8 +124,8 @@ export class Expectations {
   async list(cluster: string): Promise<Expectation[]> {
     const hash = this.#hash(cluster)
     const all = await hash.values()
-    const outdated = all.filter(({ overBy }) => overBy < this.#options.now() - rememberMs)
-    await hash.delete(...outdated.map(fieldOf))
+    const outdated = all.filter(({ overBy }) => overBy < this.#options.now() - retentionMs)
+    await hash.delete(...outdated.map(getHashField))
     return all.filter((expectation) => !outdated.includes(expectation))
   }
 }

@@ -1,9 +1,20 @@
-/** After a crash or a lost answer, a job has no UPID for a request that it may have sent. The node's list of tasks tells. */
+/**
+ * Finds the Proxmox task that a job may have started before a crash, or whose answer was lost.
+ *
+ * The job then lacks the task's id (UPID), so it searches the node's task list. A task is its own if it began after the
+ * order, was started by the same user and token, has the expected type and subject, and is not claimed by another job
+ * or step.
+ *
+ * Tasks are dated by the clock of their node, and clocks differ. So the time of the order is converted to that node's
+ * clock first.
+ */
 import { bestEffort } from '../../core/observed.ts'
 import { noNode } from '../../core/order.ts'
 import type { ProxmoxWriterPort } from '../../core/ports.ts'
 import type { TaskEffect } from '../../core/worker.ts'
 import type { RunOptions } from './run-options.ts'
+
+const maxListedTasks = 500
 
 /** How far the clocks of two nodes may seem to differ because they are read one after the other. */
 const clockSlackSeconds = 2
@@ -22,7 +33,7 @@ export async function findOwnTask(effect: TaskEffect, options: RunOptions): Prom
   const tasks = await listTasks(client, effect, sinceSeconds)
   if (tasks.length === 0) return undefined
 
-  // These belong to other steps, or to earlier rounds of this step.
+  // These belong to other steps, or to earlier iterations of this step.
   const knownUpids = await ports.runs.upids(record.id)
   const { user, tokenid } = client.identity
 
@@ -50,12 +61,12 @@ async function readOrderTime(
   // The order was dated by the clock of `record.node`.
   if (node === record.node) return record.since
 
-  const readDatingNodeTime = async () => (record.node === noNode ? undefined : proxmox().nodeTime(record.node))
-  const [datingNodeTime, nodeTime] = await Promise.all([
-    bestEffort(readDatingNodeTime(), 'the clock of this host stands in'),
+  const readOrderNodeTime = async () => (record.node === noNode ? undefined : proxmox().nodeTime(record.node))
+  const [orderNodeTime, nodeTime] = await Promise.all([
+    bestEffort(readOrderNodeTime(), 'the clock of this host stands in'),
     client.nodeTime(node),
   ])
-  if (datingNodeTime !== undefined) return record.since + nodeTime - datingNodeTime - clockSlackSeconds
+  if (orderNodeTime !== undefined) return record.since + nodeTime - orderNodeTime - clockSlackSeconds
 
   // That node is offline, or there is none, so the age of the order is taken from the clock of this host.
   const ageSeconds = (ports.now() - record.askedAt) / 1000
@@ -67,7 +78,7 @@ async function listTasks(client: Pick<ProxmoxWriterPort, 'tasks'>, effect: TaskE
   const isVmid = /^\d+$/.test(effect.id ?? '')
 
   const lists = effect.types.map((type) => {
-    const filter = { source: 'all', since: Math.floor(sinceSeconds), typefilter: type, limit: 500 } as const
+    const filter = { source: 'all', since: Math.floor(sinceSeconds), typefilter: type, limit: maxListedTasks } as const
     return client.tasks(effect.node, isVmid ? { ...filter, vmid: Number(effect.id) } : filter)
   })
   return (await Promise.all(lists)).flat()

@@ -1,3 +1,10 @@
+/**
+ * Builds what people see of a job that waits or has ended: its card, and its entry in lists of jobs.
+ *
+ * A card is one chat message that is edited as the job goes on. Each version has a `CardStage`, and a lower stage never
+ * replaces a higher one, so a late update cannot hide the result. The texts come from the job's worker and command, in
+ * the requester's language.
+ */
 import { type Card, CardStage } from '../../core/cards/outbox.ts'
 import { type Unavailable, UserError } from '../../core/errors.ts'
 import { interpolate } from '../../core/language.ts'
@@ -13,7 +20,7 @@ import { type JobRecord, jobCard, type View } from './runs.ts'
 /** While a job runs, RunCard shows it. One whose plan has changed leaves the card to another job, or to a question. */
 type ShownState = Exclude<JobState, { name: 'running' | 'plan-changed' }>
 
-interface About {
+interface CardContext {
   record: JobRecord
   /** The card of the run, for its fields and its progress. */
   card: RunCard
@@ -27,15 +34,15 @@ interface About {
 }
 
 /** The card of a job in each state. */
-export function buildJobCard(state: ShownState, about: About): Card {
-  const { record, card, strings } = about
+export function buildJobCard(state: ShownState, context: CardContext): Card {
+  const { record, card, strings } = context
   const { common, actions } = strings
-  const left = { name: common.left, value: about.left }
-  const taskWarnings = about.taskWarnings.map((value) => ({ name: common.warning, value }))
+  const left = { name: common.left, value: context.left }
+  const taskWarnings = context.taskWarnings.map((value) => ({ name: common.warning, value }))
   const cancel = { id: 'cancel' as const, label: actions.cancel }
   const log = { id: 'log' as const, label: actions.log }
-  const show = (order: number, shown: State, more: Partial<Message>) =>
-    jobCard(record, order, { title: record.title, state: shown, fields: card.fields(), ...more })
+  const show = (order: number, cardState: State, more: Partial<Message>) =>
+    jobCard(record, order, { title: record.title, state: cardState, fields: card.fields(), ...more })
 
   switch (state.name) {
     case 'waiting-for-root':
@@ -46,7 +53,7 @@ export function buildJobCard(state: ShownState, about: About): Card {
       return show(CardStage.queued, 'queued', { text, actions: [cancel] })
     }
     case 'retrying': {
-      const reason = explainError(state.error, about).says
+      const reason = explainError(state.error, context).says
       const text = interpolate(common.retrying, { attempt: state.attempt, attempts: attemptsAllowed, reason })
       const progress = card.progress && { progress: card.progress }
       return show(CardStage.running, 'running', { text, actions: [cancel], ...progress })
@@ -56,8 +63,8 @@ export function buildJobCard(state: ShownState, about: About): Card {
       if ('answer' in state) return jobCard(record, CardStage.final, state.answer)
 
       const { values, fields, warnings = [], table, actions: nextActions = [] } = state.outcome
-      const { done } = about.catalogue.worker(record.worker)!.text[record.language] as WorkerStrings
-      // The warnings of the plan are about what has ended now.
+      const { done } = context.catalogue.worker(record.worker)!.text[record.language] as WorkerStrings
+      // The plan's warnings were about running the job, so they are dropped once it has ended.
       const planFields = card.fields(fields).filter(({ name }) => name !== common.warning)
       const warningFields = warnings.map((value) => ({ name: common.warning, value }))
 
@@ -70,9 +77,9 @@ export function buildJobCard(state: ShownState, about: About): Card {
       return show(CardStage.final, state.name, result)
     }
     case 'failed': {
-      const error = explainError(state.error, about)
+      const error = explainError(state.error, context)
       // Retry and Log are on the card already.
-      const fix = fixButtons(strings, refusalsOf(about), error).filter(
+      const fix = fixButtons(strings, collectErrorTexts(context), error).filter(
         ({ line = '' }) => !/^job (?:retry|log) /.test(line),
       )
       return show(CardStage.final, 'failed', {
@@ -84,12 +91,12 @@ export function buildJobCard(state: ShownState, about: About): Card {
     case 'cancelled':
       return show(CardStage.final, 'warning', {
         title: interpolate(common.droppedTitle, { title: record.title }),
-        text: interpolate(common.stopped, { who: about.cancelledBy }),
+        text: interpolate(common.stopped, { who: context.cancelledBy }),
         fields: [...card.fields(), ...taskWarnings, left],
         actions: [log],
       })
     case 'ended-before':
-      // Its order is lower: a card that still shows how the job ended is not replaced.
+      // The lower stage keeps this from replacing a card that still shows how the job ended.
       return show(CardStage.final - 1, state.as === 'cancelled' ? 'warning' : state.as, { text: common.endedBefore })
   }
 }
@@ -104,14 +111,14 @@ export const waitingForVersionCard = (record: JobRecord, { common, actions }: St
     actions: [{ id: 'cancel', label: actions.cancel }],
   })
 
-function explainError(error: UserError | Unavailable, about: About) {
-  const { record, catalogue, strings } = about
-  const context = { job: record.id, command: record.path, line: record.path }
-  return withCommands(toMessageError(strings, refusalsOf(about), error, context), catalogue)
+function explainError(error: UserError | Unavailable, context: CardContext) {
+  const { record, catalogue, strings } = context
+  const origin = { job: record.id, command: record.path, line: record.path }
+  return withCommands(toMessageError(strings, collectErrorTexts(context), error, origin), catalogue)
 }
 
-/** Also those of the command, which may refuse the job when it plans it again. */
-const refusalsOf = ({ record, card, catalogue }: About) => ({
+/** Includes the texts of the command, because it may refuse the job when it plans it again. */
+const collectErrorTexts = ({ record, card, catalogue }: CardContext) => ({
   ...catalogue.get(record.path)?.command.text[record.language].errors,
   ...card.errors,
 })

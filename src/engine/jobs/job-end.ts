@@ -1,3 +1,10 @@
+/**
+ * Ends a job: stops and cleans up what a failed or cancelled job has left, reports the result, and releases its locks.
+ *
+ * The order of the writes matters, because the process can die between any two. The job is marked as ended only after
+ * its card (its chat message) is in the outbox. A crash before that makes the next process run the job again from its
+ * stored steps and show the card, so no job ends without a result in the chat.
+ */
 import { LostJob } from '../../core/errors.ts'
 import type { Identity } from '../../core/roles.ts'
 import { notifyOfResult } from '../../orders/notify.ts'
@@ -8,56 +15,56 @@ import type { EndState, JobState } from './job-state.ts'
 import type { Run } from './run.ts'
 import type { JobRecord } from './runs.ts'
 
-type Parts = Pick<JobRunnerOptions, 'catalogue' | 'endedJobs' | 'jobs' | 'log' | 'ports' | 'report'>
+type Dependencies = Pick<JobRunnerOptions, 'catalogue' | 'endedJobs' | 'jobs' | 'log' | 'ports' | 'report'>
 
 /** Says how a job has ended: on its card, in the audit trail and on this host. Then its locks are free. */
-export async function endJob(state: EndState, run: Run, parts: Parts): Promise<void> {
-  const { ports, log } = parts
+export async function endJob(state: EndState, run: Run, dependencies: Dependencies): Promise<void> {
+  const { ports, log } = dependencies
   const { id } = run.record
   switch (state.name) {
     case 'ok':
     case 'warning':
       await run.endExpectation({ succeeded: true })
-      await auditEnd(run, { result: state.name }, parts)
-      await showState(state, run, parts)
+      await auditEnd(run, { result: state.name }, dependencies)
+      await showState(state, run, dependencies)
       break
     case 'failed': {
       await run.endExpectation({ succeeded: false })
-      await cleanUp(run, parts)
+      await cleanUp(run, dependencies)
       const left = await run.leftovers()
-      await auditEnd(run, { result: state.error.code }, parts)
-      await showState(state, run, parts, { left })
+      await auditEnd(run, { result: state.error.code }, dependencies)
+      await showState(state, run, dependencies, { left })
       break
     }
     case 'cancelled': {
       const by = await ports.runs.read<Identity>(id, 'cancel')
       const problems = await run.stopTasks()
-      await cleanUp(run, parts)
+      await cleanUp(run, dependencies)
       const left = [...problems, await run.leftovers()].join('\n')
       await run.requireOwner()
       await run.endExpectation({ succeeded: false })
-      await auditEnd(run, { result: 'cancelled', who: by }, parts)
-      await showState(state, run, parts, { left, by })
+      await auditEnd(run, { result: 'cancelled', who: by }, dependencies)
+      await showState(state, run, dependencies, { left, by })
       break
     }
     case 'plan-changed':
       // The order's card belongs to its next job now, or to the question to the people who decide.
-      await auditEnd(run, { result: 'plan-changed' }, parts)
+      await auditEnd(run, { result: 'plan-changed' }, dependencies)
       await run.setView({ state: 'cancelled', endedAt: ports.now() })
       break
     case 'ended-before':
       log.error({ job: id, state: state.as }, 'an ended job was queued again; it was not run')
       await ports.audit({ kind: 'forged', job: id, result: 'ended-before' })
-      await showState(state, run, parts)
+      await showState(state, run, dependencies)
       break
   }
 
-  await rememberEnd(state, run.record, parts)
-  await parts.jobs.releaseLocks(run.record)
+  await rememberEnd(state, run.record, dependencies)
+  await dependencies.jobs.releaseLocks(run.record)
 }
 
 /** The job ends also if this fails: its card then names what is left on the cluster. */
-async function cleanUp(run: Run, { log }: Parts): Promise<void> {
+async function cleanUp(run: Run, { log }: Dependencies): Promise<void> {
   try {
     await run.cleanUp()
   } catch (error) {
@@ -67,7 +74,7 @@ async function cleanUp(run: Run, { log }: Parts): Promise<void> {
 }
 
 /** Writes the end into a file on this host, where nobody who can write to Redis can change it. */
-async function rememberEnd(state: EndState, { id }: JobRecord, { endedJobs, report }: Parts): Promise<void> {
+async function rememberEnd(state: EndState, { id }: JobRecord, { endedJobs, report }: Dependencies): Promise<void> {
   await endedJobs?.add(id, nameEnd(state)).catch((error) => report(error, { job: id }))
 }
 
@@ -80,7 +87,7 @@ function nameEnd(state: EndState): string {
 async function auditEnd(
   run: Run,
   { result, who = run.record.requester }: { result: string; who?: Identity | undefined },
-  { ports, report }: Parts,
+  { ports, report }: Dependencies,
 ): Promise<void> {
   const { id } = run.record
   const upids = await ports.runs.upids(id)
@@ -91,7 +98,7 @@ async function auditEnd(
 export async function showState(
   state: Parameters<typeof buildJobCard>[0],
   run: Run,
-  { catalogue, ports }: Pick<Parts, 'catalogue' | 'ports'>,
+  { catalogue, ports }: Pick<Dependencies, 'catalogue' | 'ports'>,
   { left = '', by }: { left?: string; by?: Identity | undefined } = {},
 ): Promise<void> {
   const { record, card } = run
@@ -99,7 +106,7 @@ export async function showState(
   const cancelledBy = by === undefined ? strings.common.unknown : ports.nameOf(by)
 
   card.end()
-  const shown = buildJobCard(state, {
+  const builtCard = buildJobCard(state, {
     record,
     card,
     catalogue,
@@ -108,11 +115,11 @@ export async function showState(
     cancelledBy,
     taskWarnings: run.takeUnreportedWarnings(),
   })
-  shown.seenAtSeconds = await run.dateButtons(shown.message)
+  builtCard.seenAtSeconds = await run.dateButtons(builtCard.message)
 
-  const put = async (): Promise<void> => {
-    await ports.outbox.put(shown)
-    if (isWorthNotifying(state, record, ports.now(), by)) await notifyOfResult(record, shown.message, ports.outbox)
+  const publishCard = async (): Promise<void> => {
+    await ports.outbox.put(builtCard)
+    if (isWorthNotifying(state, record, ports.now(), by)) await notifyOfResult(record, builtCard.message, ports.outbox)
   }
 
   const progress = card.progress && { progress: card.progress }
@@ -122,11 +129,11 @@ export async function showState(
 
   // People react to the card at once, so the outcome is stored before it. The end comes last: until then a crash shows the card again.
   if (endedAt !== undefined) await run.setView(outcome)
-  await put()
+  await publishCard()
   await run.setView(view)
 
   // Redis may have lost the card and stored the end, after which nobody shows the job again.
-  if (hasReconnected()) await put()
+  if (hasReconnected()) await publishCard()
 }
 
 /** After this time the requester has probably stopped looking at the card. */

@@ -1,3 +1,14 @@
+/**
+ * Takes jobs from the BullMQ queue and runs them. What each kind of job does is in workers/.
+ *
+ * For each job, the runner verifies its signature, acquires its locks, plans it again and calls its worker.
+ * `transition` turns the result into the next state. A job that has to wait goes back to the queue with a delay. The
+ * diagram is in docs/develop/architecture.md, "The life of a job".
+ *
+ * BullMQ gives a job to one process at a time, and to another one if the first stops renewing its claim. The first may
+ * only have been frozen, so any write can throw `LostJob`. That is no failure: this process drops the job, and the next
+ * owner continues from the stored steps.
+ */
 import { type Job, UnrecoverableError, WaitingError, type Worker } from 'bullmq'
 import { Cancelled, LostJob, Unavailable, UserError } from '../../core/errors.ts'
 import { isForRoot } from '../../core/permissions.ts'
@@ -48,13 +59,10 @@ export interface JobRunnerOptions extends Planning {
 }
 
 /** How soon a job that waits for a lock or for another worker process is looked at again. */
-const waitMs = 1000
+const recheckDelayMs = 1000
 const extendLocksIntervalMs = 10_000
+const defaultConcurrency = 400
 
-/**
- * Takes jobs from the queue and runs them. Each job is in one state at a time: `transition` (job-state.ts) says which one
- * comes next. The diagram is in docs/develop/architecture.md, "The life of a job". What a kind of job does is in workers/.
- */
 export class JobRunner {
   /** BullMQ's own worker, which hands the jobs to this process. */
   readonly bull: Worker
@@ -68,7 +76,7 @@ export class JobRunner {
     this.#options = options
     const installation = { ...options, takeoverMs: options.ports.takeoverMs }
     this.bull = startQueueWorker(jobsQueue, installation, (job, token) => this.#process(job, token!), {
-      concurrency: options.concurrency ?? 400,
+      concurrency: options.concurrency ?? defaultConcurrency,
       settings: { backoffStrategy: (attemptsMade, _type, error) => backoffMs(attemptsMade, error) },
       onError: (error) => options.log.error({ error: error.message }, 'job runner'),
     })
@@ -104,7 +112,7 @@ export class JobRunner {
       let state = transition(attempt, await this.#prepare(run))
       if (state.name === 'running') {
         this.#register(job.id!, run)
-        state = transition(attempt, await this.#work(run, attempt))
+        state = transition(attempt, await this.#runWorker(run, attempt))
       }
 
       switch (state.name) {
@@ -113,8 +121,8 @@ export class JobRunner {
         case 'waiting-for-root':
         case 'waiting-for-lock':
           await showState(state, run, this.#options)
-          // It always throws: that is how BullMQ is told.
-          return await postpone(job, token, waitMs)
+          // `postpone` always throws, which is how BullMQ learns that the job is delayed.
+          return await postpone(job, token, recheckDelayMs)
         case 'retrying':
           await showState(state, run, this.#options)
           // BullMQ runs the job again after `backoffMs`.
@@ -186,14 +194,14 @@ export class JobRunner {
     } catch (error) {
       // Redis did not answer. That is no failure of the job, so it costs no attempt.
       log.error({ job: job.id, error: String(error) }, 'a job could not be read; it is tried again')
-      return postpone(job, token, waitMs)
+      return postpone(job, token, recheckDelayMs)
     }
   }
 
   /** While an installation is being updated, older processes meet jobs of kinds that only newer ones know. */
   async #leaveToNewerVersion(record: JobRecord, job: Job, token: string): Promise<never> {
     await this.#options.ports.outbox.put(waitingForVersionCard(record, this.#options.ports.strings[record.language]))
-    return postpone(job, token, waitMs)
+    return postpone(job, token, recheckDelayMs)
   }
 
   /** Finds out whether a job can run now, and acquires its locks. */
@@ -222,13 +230,13 @@ export class JobRunner {
       return { type: 'locks-acquired' }
     }
 
-    // It was cancelled in a moment in which a process had it, so it could not be removed from the queue.
+    // A job that is cancelled while a process has it cannot be removed from the queue, so it ends here.
     if (await ports.runs.read(id, 'cancel')) return { type: 'cancelled' }
     return { type: 'lock-held', ...blocker }
   }
 
   /** Runs the worker's code. Any error becomes an event, except LostJob. */
-  async #work(run: Run, attempt: number): Promise<JobEvent> {
+  async #runWorker(run: Run, attempt: number): Promise<JobEvent> {
     const { record } = run
     try {
       await checkStart(run, {
@@ -326,10 +334,10 @@ export class JobRunner {
 }
 
 /** A job that waits longer than this would lose its locks. */
-const longestBackoffMs = 20_000
+const maxBackoffMs = 20_000
 
 /** 2, 4, 8, 16 s, or what the service has asked for. */
 function backoffMs(attemptsMade: number, error: Error | undefined): number {
-  const asked = error instanceof Unavailable ? error.retryAfterMs : undefined
-  return Math.min(asked ?? 1000 * 2 ** attemptsMade, longestBackoffMs)
+  const requestedMs = error instanceof Unavailable ? error.retryAfterMs : undefined
+  return Math.min(requestedMs ?? 1000 * 2 ** attemptsMade, maxBackoffMs)
 }

@@ -1,3 +1,12 @@
+/**
+ * Puts jobs into the queue, and does what people ask of them: list, show, cancel and retry. `JobRunner` runs them.
+ *
+ * The BullMQ entry holds only the job's id and worker name. The job itself is a signed record in `Runs`. Its id is
+ * derived from the order (what a person asked for), so a chat event that is delivered twice queues one job.
+ *
+ * A retry is a new job, with an id such as `ID-r1`, that takes over the card (the chat message) of the failed one. It
+ * is refused if the first run needed a confirmation or an approval.
+ */
 import type { WriteAudit } from '../../core/audit.ts'
 import { CardStage, type Outbox } from '../../core/cards/outbox.ts'
 import { approvalClasses } from '../../core/command.ts'
@@ -24,6 +33,12 @@ import { firstJobOf, isUrgent, type JobRecord, jobCard, lockRankOf, type Runs, r
 
 export const jobsQueue = 'jobs'
 
+/** How long BullMQ keeps the entry of a job that has ended (in seconds), and how many of them. */
+const queueRetention = { age: 24 * 3600, count: 5000 }
+/** A list filters the newest jobs, so it reads more of them than it shows. */
+const scannedPerListedJob = 4
+const maxScannedForLiveJobs = 500
+
 interface Options {
   redis: Redis
   prefix: string
@@ -41,7 +56,6 @@ interface Options {
   taskLog: (cluster: string, upid: string, limit: number) => Promise<string[]>
 }
 
-/** Puts jobs into the queue, and does what people ask of them: list, show, cancel, retry. JobRunner runs them. */
 export class JobService implements Jobs {
   readonly queue: Queue
   readonly #options: Options
@@ -53,8 +67,8 @@ export class JobService implements Jobs {
     this.queue = openQueue(jobsQueue, options, {
       attempts: attemptsAllowed,
       backoff: { type: 'unavailable' },
-      removeOnComplete: { age: 24 * 3600, count: 5000 },
-      removeOnFail: { age: 24 * 3600, count: 5000 },
+      removeOnComplete: queueRetention,
+      removeOnFail: queueRetention,
     })
   }
 
@@ -119,7 +133,8 @@ export class JobService implements Jobs {
     if (filter.scheduled) return this.#listScheduled(filter)
 
     const views: JobView[] = []
-    for (const id of await this.#options.runs.ids(filter.live ? 500 : filter.limit * 4)) {
+    const scanCount = filter.live ? maxScannedForLiveJobs : filter.limit * scannedPerListedJob
+    for (const id of await this.#options.runs.ids(scanCount)) {
       const view = await this.get(id)
       if (!view || (filter.cluster !== undefined && view.cluster !== filter.cluster)) continue
       if (filter.live && view.endedAt !== undefined) continue
@@ -275,7 +290,7 @@ export class JobService implements Jobs {
 
     const { state } = await runs.view(record.id)
     if (state !== 'failed' && state !== 'cancelled') return undefined
-    // A person who retries a scheduled job that was called off may mean its time as well as now.
+    // A retry of a cancelled scheduled job is ambiguous: the person may mean now, or its original time.
     const wasCalledOff = record.dueAtMs !== undefined && state === 'cancelled'
     if (wasCalledOff || this.#needsNewDecision(record)) throw new UserError('decide-again', { line: record.line })
 

@@ -1,3 +1,9 @@
+/**
+ * The states of a job, and the event that leads to each.
+ *
+ * Only an unavailable service causes a retry. A `UserError` is a refusal that waiting would not change, so it fails the
+ * job at once. A job that finishes with warnings, or could not read its result back, ends as `warning` instead of `ok`.
+ */
 import type { Answer } from '../../core/command.ts'
 import { Unavailable, type UserError } from '../../core/errors.ts'
 import type { Message } from '../../core/message.ts'

@@ -1,11 +1,14 @@
 /**
- * The journal of a job is the list of its writes. It is put together from what the job stores anyway: an intent before each
- * request, then the UPID of its task or the result of its step. So a worker cannot forget to report a write.
+ * Lists the changes that a job has sent to Proxmox (its journal), for the card of a failed or cancelled job.
+ *
+ * The list is put together from what the job stores anyway, so a worker cannot forget to report a write. Before each
+ * request it stores an intent (`intent:apply`). Afterwards it stores the id of the Proxmox task (`upid:apply`) or the
+ * result of the step (`step:apply`). An intent without either may or may not have taken effect.
  */
 import type { Intent, StoredRun } from './runs.ts'
 
 export interface Write extends Pick<Intent, 'label' | 'subject'> {
-  /** The name under which it is stored: `2/apply#3` is round 3 of the step `apply` in part 2. */
+  /** The name under which it is stored: `2/apply#3` is iteration 3 of the step `apply` in part 2. */
   step: string
   /**
    * `open`: no answer is stored, or the end of its task is unknown, so it may still take effect. `failed`: it has ended with an

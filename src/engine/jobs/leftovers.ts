@@ -67,11 +67,11 @@ async function findLeftovers(
   // Tasks are read first: what the worker then sees can no longer be changed by one that has ended.
   const writes = await withTaskEnds(listWrites(stored), run)
   const isWorthAsking = record?.worker === run.record.worker && (isCurrent || writes.length > 0)
-  const found = isWorthAsking ? await askWorker(record, run) : []
+  const reported = isWorthAsking ? await askWorker(record, run) : []
 
   return {
-    details: found.filter((entry) => typeof entry === 'string'),
-    writes: writes.filter((write) => !found.some((entry) => provesUndone(entry, write))),
+    details: reported.filter((entry) => typeof entry === 'string'),
+    writes: writes.filter((write) => !reported.some((entry) => provesUndone(entry, write))),
     isComplete: isJournalComplete(stored),
   }
 }

@@ -1,9 +1,13 @@
+/**
+ * Named locks in Redis with a fair queue. Each has two keys: a string with the id of the job that holds it, and a
+ * sorted set of the jobs that wait (its "line"). Lua scripts make each check and change atomic.
+ */
 import type { Redis } from '../store/redis.ts'
 
 /** A lock that nobody extends ends after this time, so that a job that is never run again holds up nobody for long. */
-const holdMs = 30_000
+const lockTtlMs = 30_000
 
-/** KEYS: lock, line. ARGV: jobId, holdMs. */
+/** KEYS: lock, line. ARGV: jobId, lockTtlMs. */
 const acquireScript = `
 local holder = redis.call('GET', KEYS[1])
 if holder and holder ~= ARGV[1] then return 0 end
@@ -12,7 +16,7 @@ redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2])
 redis.call('ZREM', KEYS[2], ARGV[1])
 return 1`
 
-/** KEYS: lock. ARGV: jobId, holdMs. */
+/** KEYS: lock. ARGV: jobId, lockTtlMs. */
 const extendScript = `
 if redis.call('GET', KEYS[1]) ~= ARGV[1] then return 0 end
 return redis.call('PEXPIRE', KEYS[1], ARGV[2])`
@@ -51,8 +55,8 @@ export class Locks {
 
   /** True if the job now holds the lock. False while another job holds it or is in front of this one. */
   async acquire(name: string, jobId: string): Promise<boolean> {
-    const done = await this.#redis.eval(acquireScript, 2, this.#lockKey(name), this.#lineKey(name), jobId, holdMs)
-    return done === 1
+    const result = await this.#redis.eval(acquireScript, 2, this.#lockKey(name), this.#lineKey(name), jobId, lockTtlMs)
+    return result === 1
   }
 
   /** The job that holds the lock. */
@@ -62,7 +66,7 @@ export class Locks {
 
   /** Holds the lock for another 30 seconds. False if the job no longer holds it. */
   async extend(name: string, jobId: string): Promise<boolean> {
-    return (await this.#redis.eval(extendScript, 1, this.#lockKey(name), jobId, holdMs)) === 1
+    return (await this.#redis.eval(extendScript, 1, this.#lockKey(name), jobId, lockTtlMs)) === 1
   }
 
   /** Gives the lock back, or leaves the line for it. Does nothing to a lock of another job. */

@@ -1,5 +1,13 @@
-/** Stores orders, which are commands that a person has typed, while they wait for a confirmation or an approval. */
-
+/**
+ * Stores orders (commands that a person has typed) while they wait for a confirmation or an approval.
+ *
+ * An order is stored under the key of its card, the chat message with the buttons. Two people can click at once, so
+ * each write names the version that it replaces, and only the first succeeds.
+ *
+ * Entries are signed, but somebody with access to Redis could still delete one or put an old one back. So the record
+ * monitor watches each open question, and a regular removal leaves a signed tombstone by which the monitor tells the
+ * two apart.
+ */
 import type { AuditEntry } from '../../core/audit.ts'
 import { type Decision, jobIdOf, type PendingOrder, type PendingOrders } from '../../core/order.ts'
 import type { RecordCrypto } from '../store/record-crypto.ts'

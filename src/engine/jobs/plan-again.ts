@@ -1,4 +1,11 @@
-/** Plans a job again before its first change. One that is continued after a crash keeps the plan that it has. */
+/**
+ * Plans a job again before its first change, because the cluster may have changed while the job waited.
+ *
+ * The new plan can let the job run, replace it, or show that there is nothing left to do. A job that may have changed
+ * something keeps its plan: after a crash, a new plan for `vm create` would take the job's own VM for somebody else's.
+ *
+ * A plan is cumulative if running it twice would add its change twice.
+ */
 import type { RunHistory } from '../../orders/due.ts'
 import type { Replanned } from '../../orders/replan.ts'
 import { isLate } from '../../orders/schedule.ts'
@@ -10,17 +17,17 @@ import type { JobRecord } from './runs.ts'
 export interface Planning {
   ports: RunPorts
   /** Absent: a job runs as it was ordered. */
-  replan?(record: JobRecord, mayGoOn: () => Promise<void>, history: RunHistory): Promise<Replanned>
+  replan?(record: JobRecord, requireStillRunning: () => Promise<void>, history: RunHistory): Promise<Replanned>
 }
 
 export async function planAgain(run: Run, planning: Planning): Promise<JobEvent | { type: 'may-run' }> {
   if (await keepsPlan(run, planning.ports)) return { type: 'may-run' }
 
-  const mayGoOn = async () => {
+  const requireStillRunning = async () => {
     run.signal.throwIfAborted()
     await run.requireOwner()
   }
-  const planned = await planning.replan?.(run.record, mayGoOn, run.mayHaveLostSteps ? 'lossy' : 'complete')
+  const planned = await planning.replan?.(run.record, requireStillRunning, run.mayHaveLostSteps ? 'lossy' : 'complete')
 
   if (planned?.kind === 'go') {
     // Storing the plan checks that this process still owns the job.
@@ -29,7 +36,7 @@ export async function planAgain(run: Run, planning: Planning): Promise<JobEvent 
     return { type: 'may-run' }
   }
 
-  await mayGoOn()
+  await requireStillRunning()
   if (planned?.kind === 'replaced') return { type: 'plan-changed' }
   if (planned?.kind === 'answered') return { type: 'answered', answer: planned.answer }
   return { type: 'may-run' }

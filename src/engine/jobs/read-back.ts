@@ -1,4 +1,10 @@
-/** A job ends by reading its result back from the cluster. This decides what becomes of the job when that read fails. */
+/**
+ * Decides what becomes of a job that has changed the cluster and then cannot read it.
+ *
+ * Most jobs end by reading their result back. If `vm start` was accepted and that read fails, "failed" would be as
+ * unfounded as "started". So the job is tried again, which repeats only its unfinished steps. If the final check keeps
+ * failing, the job ends with a warning that its result is unknown.
+ */
 import { Unavailable } from '../../core/errors.ts'
 import { interpolate, type Language } from '../../core/language.ts'
 import { describeReason, unobservedAfter } from '../../core/observed.ts'

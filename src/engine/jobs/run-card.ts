@@ -1,3 +1,13 @@
+/**
+ * The card of a running job: the chat message that shows its current step, its percentage, the fields that the worker
+ * adds, and the last lines of its Proxmox task.
+ *
+ * Callers change the state here as often as they like, and a timer sends the newest state to the outbox. None of this
+ * state is stored: after a crash, the worker rebuilds it as it passes through its steps again.
+ *
+ * A job can consist of parts (child jobs). The card shows the steps of the current part, or a count while parts run in
+ * parallel.
+ */
 import { type Card, CardStage } from '../../core/cards/outbox.ts'
 import type { Field, Message, Progress } from '../../core/message.ts'
 import { steadyNow } from '../../core/time.ts'
@@ -8,10 +18,10 @@ import { type JobRecord, jobCard, type View } from './runs.ts'
 
 /** The card of a running job changes at most this often. Chat platforms have limits of their own. */
 const updateIntervalMs = 400
+const shownLogLines = 5
 /** A state replaces one of the same order. Earlier releases stored the time as the order, and this is above any time. */
 const lastCallWins = Number.MAX_SAFE_INTEGER
 
-/** The card of a running job: its current step and percent, the fields that the run adds, the last lines of its task. */
 export class RunCard {
   /** The texts of the parts that have begun, by their numbers. */
   readonly wordsByPart = new Map<number, WorkerStrings>()
@@ -19,14 +29,14 @@ export class RunCard {
   readonly #strings: WorkerStrings
   readonly #ports: RunPorts
   readonly #stepNames: string[]
-  readonly #extra = new Map<string, Field>()
+  readonly #addedFields = new Map<string, Field>()
   #part: { n: number; of: number; strings: WorkerStrings; steps: string[] } | undefined
   #progress: Progress | undefined
   #log: string[] = []
   #note: string | undefined
   #updatedAt = 0
   #timer: NodeJS.Timeout | undefined
-  #ended = false
+  #hasEnded = false
   #isCounting = false
 
   constructor(record: JobRecord, strings: WorkerStrings, ports: RunPorts) {
@@ -88,27 +98,27 @@ export class RunCard {
     const before = this.#progress?.percent
     this.#progress = this.#progressAt(step, percent ?? 0)
     if (percent !== undefined && percent < 100) this.#progress.stepPercent = percent
-    this.#log = log.slice(-5)
+    this.#log = log.slice(-shownLogLines)
     if (this.#progress.percent !== before) this.#ports.runs.resetStarts(this.#record.id).catch(() => {})
     this.#update()
   }
 
   /** Adds fields, or changes those of the same name. */
   addFields(fields: Field[]): void {
-    for (const field of fields) this.#extra.set(field.name, field)
+    for (const field of fields) this.#addedFields.set(field.name, field)
     this.#update()
   }
 
   /** Changes only fields that the run has added before. */
   updateFields(fields: Field[]): void {
-    this.addFields(fields.filter(({ name }) => this.#extra.has(name)))
+    this.addFields(fields.filter(({ name }) => this.#addedFields.has(name)))
   }
 
   /** All fields: those of the plan, then those of the run. A field of the same name is changed in its place. */
   fields(more: Field[] = []): Field[] {
     // A list, since a plan may have several fields of one name: its warnings.
     const fields = [...this.#record.shows]
-    for (const field of [...this.#extra.values(), ...more]) {
+    for (const field of [...this.#addedFields.values(), ...more]) {
       const index = fields.findIndex(({ name }) => name === field.name)
       if (index < 0) fields.push(field)
       else fields[index] = field
@@ -116,7 +126,7 @@ export class RunCard {
     return fields
   }
 
-  /** See `says` in `RunContext`. */
+  /** See `RunContext.postInThread`. */
   async postInThread(name: string, message: Message, { isReminder = false } = {}): Promise<void> {
     const { id, card, target, thread = card, language, requester } = this.#record
     const line: Card = {
@@ -134,7 +144,7 @@ export class RunCard {
 
   /** Ends all updates, also one that is still waiting. */
   end(): void {
-    this.#ended = true
+    this.#hasEnded = true
     clearTimeout(this.#timer)
   }
 
@@ -152,14 +162,14 @@ export class RunCard {
 
   /** Updates the card now, or as soon as `updateIntervalMs` have passed since the last update. */
   #update(): void {
-    if (this.#ended || this.#timer) return
-    const wait = Math.max(0, this.#updatedAt + updateIntervalMs - steadyNow())
+    if (this.#hasEnded || this.#timer) return
+    const delayMs = Math.max(0, this.#updatedAt + updateIntervalMs - steadyNow())
     this.#timer = setTimeout(() => {
       this.#timer = undefined
-      if (this.#ended) return
+      if (this.#hasEnded) return
       this.#updatedAt = steadyNow()
       this.#putRunning().catch(() => {})
-    }, wait)
+    }, delayMs)
   }
 
   async #putRunning(): Promise<void> {

@@ -1,3 +1,4 @@
+/** What a run of a job is given: `RunPorts` by its process, and `RunOptions` for this one job. */
 import type { WriteAudit } from '../../core/audit.ts'
 import type { Outbox } from '../../core/cards/outbox.ts'
 import type { Unavailable, UserError } from '../../core/errors.ts'

@@ -1,3 +1,12 @@
+/**
+ * Runs other workers as parts (child jobs) of one job, such as one `guest-power` for each guest of `vm stop tag:lab`.
+ *
+ * A part is not queued and takes no locks. It gets the parent's context, with its number before every step name: the
+ * step `act` of part 2 is stored as `2/act`. So the same worker can run many times in one job.
+ *
+ * After a crash, a sequential part runs again from the top and gets its stored steps. A parallel part is itself a step,
+ * so one that has ended, even with an error, is not entered again.
+ */
 import { type Unavailable, UserError } from '../../core/errors.ts'
 import { interpolate } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
@@ -34,13 +43,17 @@ interface Parent {
 }
 
 /** Runs another kind of job as part `n` of this one. The card shows its steps. */
-export async function runPart(parent: Parent, place: { n: number; of: number }, request: JobRequest): Promise<Outcome> {
+export async function runPart(
+  parent: Parent,
+  position: { n: number; of: number },
+  request: JobRequest,
+): Promise<Outcome> {
   const { card, record } = parent
-  card.part = { ...place, strings: request.worker.text[record.language] as WorkerStrings }
-  const context = contextOfPart(parent, place.n, request)
+  card.part = { ...position, strings: request.worker.text[record.language] as WorkerStrings }
+  const context = createPartContext(parent, position.n, request)
   const outcome = await request.worker.run(context)
   await context.endExpectation({ succeeded: true })
-  card.updateFields(numbered(place.n, outcome.fields ?? []))
+  card.updateFields(numberFields(position.n, outcome.fields ?? []))
   card.part = undefined
 
   if (outcome.verified?.isKnown === false) parent.unverifiedParts.push(outcome.verified)
@@ -55,13 +68,13 @@ export async function runParallelParts(
   atOnce: number,
 ): Promise<PartResult[]> {
   const { runStep, proxmox } = parent.contextFor(parent.request)
-  const shared = withSharedResources(proxmox)
-  let ended = 0
-  parent.card.showCount(stepName, ended, requests.length)
+  const sharedProxmox = withSharedResources(proxmox)
+  let endedCount = 0
+  parent.card.showCount(stepName, endedCount, requests.length)
   return mapParallel(requests, atOnce, async (request, i) => {
-    const context = { ...contextOfPart(parent, i + 1, request), proxmox: shared }
+    const context = { ...createPartContext(parent, i + 1, request), proxmox: sharedProxmox }
     const result = await runStep(stepName, () => tryPart(parent, request, context, i + 1), i + 1)
-    parent.card.showCount(stepName, ++ended, requests.length)
+    parent.card.showCount(stepName, ++endedCount, requests.length)
     return result
   })
 }
@@ -89,7 +102,7 @@ const concernsOnePart = (error: UserError | Unavailable): boolean =>
   error instanceof UserError || ['node-unreachable', 'outcome-unknown'].includes(error.code)
 
 /** The steps of part 2 are stored under names that begin with `2/`. */
-function contextOfPart({ record, card, contextFor }: Parent, n: number, request: JobRequest): Context {
+function createPartContext({ record, card, contextFor }: Parent, n: number, request: JobRequest): Context {
   const context = contextFor(request)
   const texts = request.worker.text[record.language] as WorkerStrings
   card.wordsByPart.set(n, texts)
@@ -99,14 +112,14 @@ function contextOfPart({ record, card, contextFor }: Parent, n: number, request:
     ...context,
     job: { ...context.job, id: partJobId(record.id, n) },
     runStep: (name, work, iteration) => context.runStep(inPart(name), work, iteration),
-    startTaskOnce: (name, look, iteration) => context.startTaskOnce(inPart(name), look, iteration),
-    applyOnce: (name, look, iteration) => context.applyOnce(inPart(name), look, iteration),
+    startTaskOnce: (name, effect, iteration) => context.startTaskOnce(inPart(name), effect, iteration),
+    applyOnce: (name, effect, iteration) => context.applyOnce(inPart(name), effect, iteration),
     secret: (name, ask) => context.secret(inPart(name), ask),
     waitForTask: (name, upid) => context.waitForTask(inPart(name), upid),
-    addCardFields: (fields) => context.addCardFields(numbered(n, fields)),
+    addCardFields: (fields) => context.addCardFields(numberFields(n, fields)),
     postInThread: (name, message, options) => context.postInThread(inPart(name), message, options),
     translate: (key, values) => interpolate(texts.strings?.[key] ?? `{${key}}`, values),
   }
 }
 
-const numbered = (n: number, fields: Field[]) => fields.map((field) => ({ ...field, name: `${n}. ${field.name}` }))
+const numberFields = (n: number, fields: Field[]) => fields.map((field) => ({ ...field, name: `${n}. ${field.name}` }))

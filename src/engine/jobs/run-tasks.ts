@@ -1,3 +1,11 @@
+/**
+ * Follows the Proxmox tasks of one run of a job: shows their progress, collects their warnings, and stops them on a
+ * cancel.
+ *
+ * A task is Proxmox's background operation, named by a UPID. It ends with an exit text: `OK`, `WARNINGS: n` or an
+ * error. Its state comes from the task board, so that one process polls Proxmox for all jobs. After a crash the job
+ * follows its tasks again, and one that has ended returns at once.
+ */
 import { LostJob, UserError } from '../../core/errors.ts'
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import { requestEach } from '../../core/parallel.ts'
@@ -17,7 +25,6 @@ interface Options extends RunOptions {
 /** How long a stopped task may take to end. */
 const stopTimeoutMs = 60_000
 
-/** The Proxmox tasks of one run: follows them on the card, keeps their warnings, and stops them. */
 export class RunTasks {
   readonly exitsByUpid = new Map<string, string>()
   readonly #options: Options

@@ -1,3 +1,13 @@
+/**
+ * One run of a job in this process. It builds the context that the worker's `run` function gets.
+ *
+ * A job can have several runs: after a crash or a temporary failure, its worker starts again from the top. `runStep`
+ * then returns the stored result of each finished step, and runs an unfinished one again. Changes to Proxmox go through
+ * `Effects`, which finds an earlier request instead of repeating it. See docs/develop/architecture.md, "Replay".
+ *
+ * A run is aborted when its job is cancelled or another process takes it over. The worker notices that at its next
+ * step, which throws.
+ */
 import type { AuditEntry } from '../../core/audit.ts'
 import { Cancelled, type LostJob, UserError } from '../../core/errors.ts'
 import type { ExpectationLimit, ExpectedChange } from '../../core/expected.ts'
@@ -39,10 +49,6 @@ const maxSavedLogLines = 1000
 /** For this long after the job was planned again, its guests are taken to be the same. */
 const planFreshMs = 30_000
 
-/**
- * One run of a job in this process. It gives the worker's `run` function its context: steps that are stored, effects
- * that happen at most once, a card that follows. After a crash, the next run returns what this one has stored.
- */
 export class Run {
   readonly record: JobRecord
   readonly card: RunCard
@@ -129,7 +135,7 @@ export class Run {
     if (!hasActed) return false
 
     const find = async () =>
-      (await hasActed({ payload: this.record.payload, job: this.#job(0), proxmox: proxmox() })) || undefined
+      (await hasActed({ payload: this.record.payload, job: this.#describeJob(0), proxmox: proxmox() })) || undefined
     return (await this.#effects.findAfterLoss(find, appearTimeoutMs)) === true
   }
 
@@ -137,27 +143,29 @@ export class Run {
   async canResume(): Promise<boolean> {
     const { worker, proxmox } = this.#options
     if (!this.record.run || !worker.canResume) return false
-    return worker.canResume({ payload: this.record.payload, job: this.#job(0), proxmox: proxmox() })
+    return worker.canResume({ payload: this.record.payload, job: this.#describeJob(0), proxmox: proxmox() })
   }
 
   /** Goes on with a newer plan, also after a crash. */
   async usePlan(plan: PlannedJob): Promise<void> {
     await this.#options.ports.runs.write(this.record.id, this.#options.token, 'plan', plan)
-    // The card and the effects have the same record.
+    // The record is changed in place, because the card and the effects share it.
     Object.assign(this.record, plan)
   }
 
   /** Runs the worker's own code. @param attempt counts from 1 */
   async work(attempt: number): Promise<Outcome> {
-    const outcome = await this.#options.worker.run(this.#context(attempt, this.#request)).catch((error: unknown) => {
-      if (this.signal.aborted) throw error
-      return recoverFromFailedRead(error, { attempt, step: this.#currentStep }, this.#options)
-    })
+    const outcome = await this.#options.worker
+      .run(this.#createContext(attempt, this.#request))
+      .catch((error: unknown) => {
+        if (this.signal.aborted) throw error
+        return recoverFromFailedRead(error, { attempt, step: this.#currentStep }, this.#options)
+      })
 
     const warnings = [...new Set([...(outcome.warnings ?? []), ...this.#tasks.takeWarnings('')])]
-    const whole = { ...outcome, warnings }
-    if (this.#unverifiedParts[0]) whole.verified = this.#unverifiedParts[0]
-    return markUnverified(whole, this.record, this.#options.ports.strings[this.record.language])
+    const combined = { ...outcome, warnings }
+    if (this.#unverifiedParts[0]) combined.verified = this.#unverifiedParts[0]
+    return markUnverified(combined, this.record, this.#options.ports.strings[this.record.language])
   }
 
   /** The warnings of tasks that no outcome has reported, since the job has failed or was cancelled. */
@@ -199,14 +207,18 @@ export class Run {
     const { worker, ports } = this.#options
     if (!worker.cleanUp) return
 
-    // A cancelled run sends nothing any more, so this takes a new one.
+    // An aborted run cannot send requests, so the clean-up gets a new run.
     const run = new Run({ ...this.#options, endedInAudit: undefined })
     run.card.end()
 
     const timer = setTimeout(() => run.abort(new Cancelled(this.record.id)), cleanUpTimeoutMs)
     try {
       const { id } = this.record
-      await worker.cleanUp(run.#context(1, this.#request), await ports.runs.upids(id), await ports.runs.results(id))
+      await worker.cleanUp(
+        run.#createContext(1, this.#request),
+        await ports.runs.upids(id),
+        await ports.runs.results(id),
+      )
     } finally {
       clearTimeout(timer)
     }
@@ -215,23 +227,23 @@ export class Run {
   /** Says what exists on the cluster because of this job. */
   leftovers(): Promise<string> {
     const seen = { exitsByUpid: this.#tasks.exitsByUpid, labelOf: this.card.labelOf }
-    return describeLeftovers({ ...this.#options, ...seen, job: this.#job(0), translate: this.#say })
+    return describeLeftovers({ ...this.#options, ...seen, job: this.#describeJob(0), translate: this.#translate })
   }
 
   get #request(): JobRequest {
     return { worker: this.#options.worker, payload: this.record.payload }
   }
 
-  #job(attempt: number): RunContext<unknown, WorkerStrings>['job'] {
+  #describeJob(attempt: number): RunContext<unknown, WorkerStrings>['job'] {
     const { id, cluster, requester, language, tz, card, target, node, since, run = 0 } = this.record
     // What an earlier job of the same order has made may belong to this one.
     const mayHaveActed = this.hasBegun || run > 0 || this.#options.stored.lossAt !== undefined
     return { id, cluster, requester, language, tz, card, target, attempt, ordered: { node, at: since }, mayHaveActed }
   }
 
-  #say = (key: string, values?: Values): string => interpolate(this.#strings.strings?.[key] ?? `{${key}}`, values)
+  #translate = (key: string, values?: Values): string => interpolate(this.#strings.strings?.[key] ?? `{${key}}`, values)
 
-  #context(attempt: number, request: JobRequest): RunContext<unknown, WorkerStrings> {
+  #createContext(attempt: number, request: JobRequest): RunContext<unknown, WorkerStrings> {
     const { record, signal } = this
     const { ports, proxmox } = this.#options
     const clusterPorts = { ...ports, ...ports.forCluster?.(record.cluster) }
@@ -242,32 +254,32 @@ export class Run {
       ports,
       unverifiedParts: this.#unverifiedParts,
       takeTaskWarnings: (part: number) => this.#tasks.takeWarnings(`${part}/`),
-      contextFor: (job: JobRequest) => this.#context(attempt, job),
+      contextFor: (job: JobRequest) => this.#createContext(attempt, job),
     }
 
     return {
       payload: request.payload,
-      job: this.#job(attempt),
+      job: this.#describeJob(attempt),
       proxmox: proxmox(),
       root: grantRoot(request, { ...this.#options, ports: clusterPorts }),
       access: grantAccess(request, this.#options),
-      runStep: (name, work, iteration) => this.#step(name, work, iteration),
-      startTaskOnce: (name, effect, iteration) => this.#effect(name, effect, iteration),
+      runStep: (name, work, iteration) => this.#runStep(name, work, iteration),
+      startTaskOnce: (name, effect, iteration) => this.#startTaskOnce(name, effect, iteration),
       applyOnce: (name, effect, iteration) =>
-        this.#step(
+        this.#runStep(
           name,
           () => this.#effects.applyOnce(toStepId(name, iteration), this.#withGuestCheck(effect)),
           iteration,
         ),
-      secret: (name, ask) => this.#secret(name, ask),
+      secret: (name, ask) => this.#askForSecret(name, ask),
       expectChanges: (changes, limit) => this.#expectChanges(changes, limit),
       endExpectation: (how) => this.endExpectation(how),
-      readStopRequest: () => this.#stopAsked(),
+      readStopRequest: () => this.#readStopRequest(),
       // A retry runs under another id and may use what the failed run has claimed.
       claim: (name) => ports.runs.claim(record.cluster, name, firstJobOf(record.id)),
       pollUntil: (read, { intervalMs, timeoutMs }) =>
         waitFor(read, { intervalMs: intervalMs / (ports.tempo ?? 1), timeoutMs }, { signal, now: ports.steadyNow }),
-      waitForTask: (name, upid) => this.#follow(name, upid),
+      waitForTask: (name, upid) => this.#waitForTask(name, upid),
       saveTaskLog: (upid, lines) => this.#saveTaskLog(upid, lines),
       runChild: (place, job) => runPart(parent, place, job),
       runChildren: (name, jobs, atOnce) => runParallelParts(parent, name, jobs, atOnce),
@@ -279,7 +291,7 @@ export class Run {
       },
       strings: ports.strings[record.language],
       ...clusterPorts.services,
-      translate: this.#say,
+      translate: this.#translate,
       signal,
     }
   }
@@ -290,7 +302,7 @@ export class Run {
     this.card.showStep(step)
   }
 
-  async #step<T>(name: string, work: () => Promise<T>, iteration?: number): Promise<T> {
+  async #runStep<T>(name: string, work: () => Promise<T>, iteration?: number): Promise<T> {
     this.#beginStep(name)
     const field = `step:${toStepId(name, iteration)}` as const
     const stored = this.#options.stored.read<{ result: T }>(field)
@@ -302,14 +314,14 @@ export class Run {
     return result
   }
 
-  async #effect(name: string, effect: TaskEffect, iteration?: number): Promise<string> {
+  async #startTaskOnce(name: string, effect: TaskEffect, iteration?: number): Promise<string> {
     this.#beginStep(name)
     const { upid, adopted } = await this.#effects.cause(toStepId(name, iteration), this.#withGuestCheck(effect))
     if (adopted) this.card.note = this.#options.ports.strings[this.record.language].common.adopted
     return upid
   }
 
-  async #secret(step: string, ask: { purpose: string; label: string }): Promise<Secret> {
+  async #askForSecret(step: string, ask: { purpose: string; label: string }): Promise<Secret> {
     this.#beginStep(step)
     const { stored, token, endedInAudit, ports } = this.#options
     const { runs, secrets, strings } = ports
@@ -324,7 +336,7 @@ export class Run {
     return secret
   }
 
-  async #follow(step: string, upid: string): Promise<TaskEnd> {
+  async #waitForTask(step: string, upid: string): Promise<TaskEnd> {
     this.#beginStep(step)
     return this.#tasks.waitForTask(step, upid)
   }
@@ -340,7 +352,7 @@ export class Run {
     await this.#options.ports.expectations.begin({ job, cluster, changes, shown, afterFailureMs }, forMs)
   }
 
-  async #stopAsked(): Promise<StopRequest | undefined> {
+  async #readStopRequest(): Promise<StopRequest | undefined> {
     if (this.#stopCode !== undefined) return { code: this.#stopCode }
     const by = await this.#options.ports.runs.read<Identity>(this.record.id, 'cancel')
     return by === undefined ? undefined : { by }

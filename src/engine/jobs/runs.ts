@@ -1,3 +1,14 @@
+/**
+ * Stores what each job has done so far, so that another process can continue it after a crash.
+ *
+ * A job has one hash in Redis. `record` is the job as it was ordered, `plan` a newer plan, `view` what lists show, and
+ * `cancel` who wants to stop it. For each step there can be `step:NAME` (its result), `intent:NAME` (a request is about
+ * to be sent) and `upid:NAME` (the id of its Proxmox task). These values are signed, and one with a wrong signature
+ * counts as absent.
+ *
+ * A process that was frozen may continue after another one has taken its job. So results are written by Lua scripts
+ * that first compare the caller's `token` with BullMQ's lock of the job.
+ */
 import { type Card, stageOf } from '../../core/cards/outbox.ts'
 import { LostJob } from '../../core/errors.ts'
 import type { Message } from '../../core/message.ts'
@@ -20,7 +31,7 @@ export interface JobRecord extends OrderedJob {
 /** From when on a job may run, in milliseconds. */
 export const readyAtOf = ({ createdAt, dueAtMs = 0 }: JobRecord): number => Math.max(createdAt, dueAtMs)
 
-/** A battery does not wait, so the jobs of the UPS rule go to the front of the queue and of the line for each lock. */
+/** Battery time is short, so jobs of the UPS rule go to the front of the queue and of the line for each lock. */
 export const isUrgent = ({ requester }: JobRecord): boolean => requester === upsRule.identity
 
 /** Of the jobs that wait for a lock, the one with the lowest rank gets it. */
@@ -64,11 +75,11 @@ const keepForSeconds = 30 * 24 * 3600
 /** As long as a job could take the task for its own: `begunOrderLivesMs`, and a day more. */
 const keepTaskForSeconds = 8 * 24 * 3600
 /** Of more jobs than these, the oldest that have ended are forgotten. */
-const keepJobs = 5000
+const maxStoredJobs = 5000
 
 /**
  * Does nothing if the job exists.
- * KEYS run index cardJob; ARGV record readyAt id keepJobs keepForSeconds runPrefix
+ * KEYS run index cardJob; ARGV record readyAt id maxStoredJobs keepForSeconds runPrefix
  */
 const createScript = `
 if redis.call('HSETNX', KEYS[1], 'record', ARGV[1]) == 0 then return 0 end
@@ -126,15 +137,11 @@ if owner and owner ~= ARGV[3] then return owner end
 redis.call('SET', KEYS[1], ARGV[1], 'EX', ARGV[2])
 return ARGV[1]`
 
-function ownedFor(id: string, ms: number): number {
+function requireTimeLeft(id: string, ms: number): number {
   if (ms <= 0) throw new LostJob(`job ${id} is run by another process`)
   return ms
 }
 
-/**
- * What jobs have done so far: results of steps, intents, UPIDs, who wants to cancel, and what lists show. Each job has a
- * hash in Redis. Only the process that holds BullMQ's lock of a job can write results; `token` proves that it does.
- */
 export class Runs {
   readonly redis: Redis
   readonly prefix: string
@@ -148,16 +155,16 @@ export class Runs {
     this.monitor = recordCrypto.monitor
     this.#recordCrypto = recordCrypto
     this.#track = recordCrypto.monitor.register('job', async (id) =>
-      this.#revisionOf(id, await redis.hgetall(this.#run(id))),
+      this.#countRevision(id, await redis.hgetall(this.#runKey(id))),
     )
   }
 
-  #run = (id: string) => `${this.prefix}:run:${id}`
-  #bullLock = (id: string) => `${this.prefix}:jobs:${id}:lock`
-  #index = () => `${this.prefix}:runs`
+  #runKey = (id: string) => `${this.prefix}:run:${id}`
+  #bullLockKey = (id: string) => `${this.prefix}:jobs:${id}:lock`
+  #indexKey = () => `${this.prefix}:runs`
   /** Jobs that wait for their time have an index of their own, so that a thousand of them hide no job that runs. */
-  #scheduled = () => `${this.prefix}:runs-scheduled`
-  #cardJob = (card: string) => `${this.prefix}:card-job:${card}`
+  #scheduledKey = () => `${this.prefix}:runs-scheduled`
+  #cardJobKey = (card: string) => `${this.prefix}:card-job:${card}`
 
   /** False if the job exists already; then nothing changes. */
   async create(record: JobRecord): Promise<boolean> {
@@ -165,22 +172,22 @@ export class Runs {
     const created = await this.redis.eval(
       createScript,
       3,
-      this.#run(record.id),
-      record.dueAtMs === undefined ? this.#index() : this.#scheduled(),
-      this.#cardJob(record.card),
+      this.#runKey(record.id),
+      record.dueAtMs === undefined ? this.#indexKey() : this.#scheduledKey(),
+      this.#cardJobKey(record.card),
       this.#recordCrypto.wrap('record', record.id, record),
       readyAtOf(record),
       record.id,
-      keepJobs,
+      maxStoredJobs,
       keepForSeconds + waitSeconds,
-      this.#run(''),
+      this.#runKey(''),
     )
     this.#track(record.id, { revision: 0 })
     return created === 1
   }
 
   /** Counts the signed values that a job only gains: its steps, the request to cancel it, and its end. */
-  #revisionOf(id: string, fields: Record<string, string>): RecordState | undefined {
+  #countRevision(id: string, fields: Record<string, string>): RecordState | undefined {
     if (!this.#recordCrypto.unwrap('record', id, fields.record)) return undefined
     const signed = Object.entries(fields).filter(
       ([field, raw]) => (isProgress(field) || field === 'cancel') && this.#recordCrypto.unwrap(`run ${field}`, id, raw),
@@ -191,7 +198,7 @@ export class Runs {
 
   /** The job with its newest plan. Undefined if it is absent, or not signed by this installation. */
   async record(id: string): Promise<JobRecord | undefined> {
-    const [record, plan] = await this.redis.hmget(this.#run(id), 'record', 'plan')
+    const [record, plan] = await this.redis.hmget(this.#runKey(id), 'record', 'plan')
     return this.#readRecord(id, record, plan)
   }
 
@@ -203,7 +210,7 @@ export class Runs {
   /** Reads everything that is stored of a job, in one round trip. */
   async open(id: string): Promise<StoredRun> {
     const [fields, lossAt] = await Promise.all([
-      this.redis.hgetall(this.#run(id)),
+      this.redis.hgetall(this.#runKey(id)),
       readLossTime(this.redis, this.prefix),
     ])
     const record = this.#readRecord(id, fields.record, fields.plan)
@@ -225,30 +232,31 @@ export class Runs {
 
   /** The newest job of this card. The signed record of the job must name the card too. */
   async ofCard(card: string): Promise<string | undefined> {
-    const id = await this.redis.get(this.#cardJob(card))
+    const id = await this.redis.get(this.#cardJobKey(card))
     return id !== null && (await this.record(id))?.card === card ? id : undefined
   }
 
   /** The jobs that wait for their time, soonest first. */
   async scheduled(): Promise<JobRecord[]> {
-    const ids = await this.redis.zrange(this.#scheduled(), '0', '-1')
+    const ids = await this.redis.zrange(this.#scheduledKey(), '0', '-1')
     const records = await Promise.all(ids.map((id) => this.record(id)))
     return records.filter((record) => record !== undefined)
   }
 
   /** Lists a job that is due or cancelled with the others, as the newest. */
   async unschedule({ id, dueAtMs }: JobRecord, nowMs: number): Promise<void> {
-    if (dueAtMs !== undefined) await this.redis.eval(unscheduleScript, 2, this.#scheduled(), this.#index(), id, nowMs)
+    if (dueAtMs !== undefined)
+      await this.redis.eval(unscheduleScript, 2, this.#scheduledKey(), this.#indexKey(), id, nowMs)
   }
 
   /** Newest first, without the jobs that wait for their time. */
   async ids(limit: number): Promise<string[]> {
-    return this.redis.zrevrange(this.#index(), 0, limit - 1)
+    return this.redis.zrevrange(this.#indexKey(), 0, limit - 1)
   }
 
   async view(id: string): Promise<View> {
     return (
-      this.#recordCrypto.unwrap<View>('run view', id, await this.redis.hget(this.#run(id), 'view')) ?? {
+      this.#recordCrypto.unwrap<View>('run view', id, await this.redis.hget(this.#runKey(id), 'view')) ?? {
         state: 'queued',
       }
     )
@@ -262,30 +270,30 @@ export class Runs {
   async setView(id: string, view: View, token = ''): Promise<void> {
     const sealed = this.#recordCrypto.wrap('run view', id, view)
     const hasEnded = view.endedAt === undefined ? 0 : 1
-    const done = await this.redis.eval(viewScript, 2, this.#run(id), this.#bullLock(id), sealed, hasEnded, token)
+    const done = await this.redis.eval(viewScript, 2, this.#runKey(id), this.#bullLockKey(id), sealed, hasEnded, token)
     if (done === 0) throw new LostJob(`job ${id} is run by another process`)
   }
 
   /** Counts one more start without progress. Returns their number, and who wants to cancel the job. */
   async started(id: string): Promise<{ starts: number; cancelledBy: Identity | undefined }> {
     const script = `return {redis.call('HINCRBY', KEYS[1], 'starts', 1), redis.call('HGET', KEYS[1], 'cancel') or ''}`
-    const [starts, cancel] = (await this.redis.eval(script, 1, this.#run(id))) as [number, string]
+    const [starts, cancel] = (await this.redis.eval(script, 1, this.#runKey(id))) as [number, string]
     return { starts, cancelledBy: this.#recordCrypto.unwrap<{ value: Identity }>('run cancel', id, cancel)?.value }
   }
 
   /** Progress was made: starts are counted from 0 again. */
   async resetStarts(id: string): Promise<void> {
-    await this.redis.hset(this.#run(id), 'starts', '0')
+    await this.redis.hset(this.#runKey(id), 'starts', '0')
   }
 
   /** True once a step has stored something. */
   async hasBegun(id: string): Promise<boolean> {
-    return (await this.redis.hkeys(this.#run(id))).some(isProgress)
+    return (await this.redis.hkeys(this.#runKey(id))).some(isProgress)
   }
 
   /** One stored value. Undefined if it is absent, or not signed by this installation. */
   async read<T>(id: string, field: RunField | 'cancel'): Promise<T | undefined> {
-    const raw = await this.redis.hget(this.#run(id), field)
+    const raw = await this.redis.hget(this.#runKey(id), field)
     return raw === null ? undefined : this.#recordCrypto.unwrap<{ value: T }>(`run ${field}`, id, raw)?.value
   }
 
@@ -295,8 +303,16 @@ export class Runs {
    */
   async write(id: string, token: string, field: RunField, value: unknown): Promise<number> {
     const sealed = this.#recordCrypto.wrap(`run ${field}`, id, { value })
-    const left = await this.redis.eval(writeScript, 2, this.#bullLock(id), this.#run(id), token, field, sealed)
-    return ownedFor(id, Number(left))
+    const remainingMs = await this.redis.eval(
+      writeScript,
+      2,
+      this.#bullLockKey(id),
+      this.#runKey(id),
+      token,
+      field,
+      sealed,
+    )
+    return requireTimeLeft(id, Number(remainingMs))
   }
 
   /**
@@ -305,14 +321,16 @@ export class Runs {
    */
   async requireOwner(id: string, token: string): Promise<number> {
     const script = `return redis.call('GET', KEYS[1]) == ARGV[1] and redis.call('PTTL', KEYS[1]) or 0`
-    return ownedFor(id, Number(await this.redis.eval(script, 1, this.#bullLock(id), token)))
+    return requireTimeLeft(id, Number(await this.redis.eval(script, 1, this.#bullLockKey(id), token)))
   }
 
   /** The results of all steps, by the name of the step. */
   async results(id: string): Promise<Record<string, unknown>> {
-    const fields = (await this.redis.hkeys(this.#run(id))).filter((field) => field.startsWith('step:'))
+    const fields = (await this.redis.hkeys(this.#runKey(id))).filter((field) => field.startsWith('step:'))
     const entries = await Promise.all(
-      fields.map(async (field) => [field.slice(5), await this.read(id, field as `step:${string}`)] as const),
+      fields.map(
+        async (field) => [field.slice('step:'.length), await this.read(id, field as `step:${string}`)] as const,
+      ),
     )
     return Object.fromEntries(entries)
   }
@@ -323,17 +341,17 @@ export class Runs {
 
   /** The Proxmox tasks that this job has caused, each with its step. */
   async tasks(id: string): Promise<{ step: string; upid: string }[]> {
-    const fields = (await this.redis.hkeys(this.#run(id))).filter((field) => field.startsWith('upid:'))
-    const found = fields.map(async (field) => {
+    const fields = (await this.redis.hkeys(this.#runKey(id))).filter((field) => field.startsWith('upid:'))
+    const tasks = fields.map(async (field) => {
       const upid = await this.read<string>(id, field as `upid:${string}`)
       return upid === undefined ? [] : [{ step: field.slice('upid:'.length), upid }]
     })
-    return (await Promise.all(found)).flat()
+    return (await Promise.all(tasks)).flat()
   }
 
-  /** Stores the signed wish and notifies the process that runs the job. */
+  /** Stores the signed request to cancel, and notifies the process that runs the job. */
   async askToCancel(id: string, by: Identity): Promise<void> {
-    await this.redis.hset(this.#run(id), 'cancel', this.#recordCrypto.wrap('run cancel', id, { value: by }))
+    await this.redis.hset(this.#runKey(id), 'cancel', this.#recordCrypto.wrap('run cancel', id, { value: by }))
     await this.redis.publish(`${this.prefix}:cancel`, id)
   }
 

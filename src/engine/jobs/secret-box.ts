@@ -1,3 +1,13 @@
+/**
+ * Brings a secret, such as root's password, from a person to a job without passing through the chat.
+ *
+ * The job makes a request, and the person gets a private message with a link and a six-digit code. They type the code
+ * and the secret on that page, or run `quorum secret set` on the bot's machine. A request is valid for ten minutes and
+ * five tries.
+ *
+ * In Redis the secret is encrypted for one job, step and person, and it is deleted when the job takes it. The Lua
+ * scripts keep simultaneous submissions from getting extra tries or replacing the first secret.
+ */
 import { CardStage, type Outbox } from '../../core/cards/outbox.ts'
 import { interpolate } from '../../core/language.ts'
 import type { Field, Message } from '../../core/message.ts'
@@ -8,13 +18,13 @@ import type { RecordCrypto } from '../store/record-crypto.ts'
 import type { Redis } from '../store/redis.ts'
 
 /** How long the link, the code and `quorum secret set` are valid. */
-const askedForMs = 10 * 60_000
+const requestTtlMs = 10 * 60_000
 /** How long a secret is stored for its job, which may have to wait for a lock. */
-const keptForMs = 60 * 60_000
-const triesAllowed = 5
+const secretTtlMs = 60 * 60_000
+const maxTries = 5
 export const maxSecretLength = 4096
 
-/** KEYS entry; ARGV triesAllowed. Counts a try before its code is checked. Deletes the entry after too many. */
+/** KEYS entry; ARGV maxTries. Counts a try before its code is checked. Deletes the entry after too many. */
 const tryScript = `
 if redis.call('HEXISTS', KEYS[1], 'request') == 0 or redis.call('HEXISTS', KEYS[1], 'secret') == 1 then return 0 end
 local tries = redis.call('HINCRBY', KEYS[1], 'tries', 1)
@@ -24,7 +34,7 @@ return tries`
 /** KEYS entry. Deletes a request after its last try, unless the secret was given meanwhile. */
 const endScript = `if redis.call('HEXISTS', KEYS[1], 'secret') == 0 then return redis.call('DEL', KEYS[1]) end return 0`
 
-/** KEYS entry; ARGV secret keptForMs. Only the first secret is stored. */
+/** KEYS entry; ARGV secret secretTtlMs. Only the first secret is stored. */
 const giveScript = `
 if redis.call('HEXISTS', KEYS[1], 'request') == 0 or redis.call('HSETNX', KEYS[1], 'secret', ARGV[1]) == 0 then return 0 end
 redis.call('PEXPIRE', KEYS[1], ARGV[2])
@@ -58,10 +68,6 @@ interface Options {
 export type SecretPrompt = Pick<SecretAsk, 'label' | 'job' | 'step' | 'language'>
 export type SecretSubmitResult = 'given' | 'gone' | 'unfit' | { triesLeft: number }
 
-/**
- * Brings secrets, such as root's password, from a person to a job without the chat. The person types them on a web page or
- * on the bot's machine. In Redis a secret is encrypted for one job, step and person, and deleted when the job takes it.
- */
 export class SecretBox implements Secrets {
   readonly #options: Options
 
@@ -76,24 +82,24 @@ export class SecretBox implements Secrets {
     const handle = `s-${this.#options.random(16).toString('hex')}`
     const code = String(this.#options.random(6).readUIntBE(0, 6) % 1_000_000).padStart(6, '0')
 
-    const request: Request = { ...ask, until: now() + askedForMs }
+    const request: Request = { ...ask, until: now() + requestTtlMs }
     if (publicUrl !== undefined) request.code = this.#hashCode(handle, code)
 
     const key = this.#key(handle)
     await redis
       .multi()
       .hset(key, 'request', recordCrypto.wrap('secret request', handle, request))
-      .pexpire(key, askedForMs)
+      .pexpire(key, requestTtlMs)
       .exec()
 
-    const ways: { handle: string; cli: string; url?: string } = { handle, cli: `quorum secret set ${handle}` }
-    if (publicUrl !== undefined) ways.url = `${publicUrl}/secret/${handle}`
+    const access: { handle: string; cli: string; url?: string } = { handle, cli: `quorum secret set ${handle}` }
+    if (publicUrl !== undefined) access.url = `${publicUrl}/secret/${handle}`
 
     const { cardByLink, cardByHand } = this.#options.strings[ask.language].pages
     const template = publicUrl === undefined ? cardByHand : cardByLink
-    const text = interpolate(template, { ...ways, code, minutes: askedForMs / 60_000 })
+    const text = interpolate(template, { ...access, code, minutes: requestTtlMs / 60_000 })
     await this.#show(handle, request, CardStage.waiting, 'waiting', text)
-    return ways
+    return access
   }
 
   #hashCode = (handle: string, code: string) => this.#options.recordCrypto.name(['secret code', handle, code])
@@ -106,15 +112,15 @@ export class SecretBox implements Secrets {
   }
 
   async #findOpenRequest(handle: string): Promise<Request | undefined> {
-    const found = await this.#read(handle)
-    if (!found || found.given) return undefined
-    return found.request.until > this.#options.now() ? found.request : undefined
+    const entry = await this.#read(handle)
+    if (!entry || entry.given) return undefined
+    return entry.request.until > this.#options.now() ? entry.request : undefined
   }
 
   async state(handle: string): Promise<'asked' | 'given' | 'gone'> {
-    const found = await this.#read(handle)
-    if (found?.given) return 'given'
-    return found && found.request.until > this.#options.now() ? 'asked' : 'gone'
+    const entry = await this.#read(handle)
+    if (entry?.given) return 'given'
+    return entry && entry.request.until > this.#options.now() ? 'asked' : 'gone'
   }
 
   /** What a request asks for. Undefined if it was answered or has expired. */
@@ -128,16 +134,16 @@ export class SecretBox implements Secrets {
     if (request?.code === undefined) return 'gone'
     if (!isAcceptable(text)) return 'unfit'
 
-    const tries = (await this.#options.redis.eval(tryScript, 1, this.#key(handle), triesAllowed)) as number
+    const tries = (await this.#options.redis.eval(tryScript, 1, this.#key(handle), maxTries)) as number
     if (tries === 0) return 'gone'
     if (request.code === this.#hashCode(handle, code)) return this.#storeSecret(handle, request, text)
-    if (tries < triesAllowed) return { triesLeft: triesAllowed - tries }
+    if (tries < maxTries) return { triesLeft: maxTries - tries }
 
     await this.#options.redis.eval(endScript, 1, this.#key(handle))
     return 'gone'
   }
 
-  /** Stores a secret that was typed on the bot's machine. No code is needed there: who can do that has the key. */
+  /** Stores a secret that was typed on the bot's machine. No code is needed there: whoever can do that has the key. */
   async put(handle: string, text: string): Promise<Exclude<SecretSubmitResult, object>> {
     const request = await this.#findOpenRequest(handle)
     if (!request) return 'gone'
@@ -146,10 +152,10 @@ export class SecretBox implements Secrets {
 
   async #storeSecret(handle: string, request: Request, text: string): Promise<'given' | 'gone'> {
     const { redis, recordCrypto, now, strings } = this.#options
-    const plainText = JSON.stringify({ text, until: now() + keptForMs })
-    const encrypted = recordCrypto.encrypt('secret', boundTo(handle, request), plainText)
+    const plainText = JSON.stringify({ text, until: now() + secretTtlMs })
+    const encrypted = recordCrypto.encrypt('secret', toEncryptionContext(handle, request), plainText)
 
-    const isFirst = (await redis.eval(giveScript, 1, this.#key(handle), encrypted, keptForMs)) === 1
+    const isFirst = (await redis.eval(giveScript, 1, this.#key(handle), encrypted, secretTtlMs)) === 1
     if (!isFirst) return 'gone'
 
     await this.#show(handle, request, CardStage.final, 'ok', strings[request.language].pages.cardGiven)
@@ -157,16 +163,16 @@ export class SecretBox implements Secrets {
   }
 
   async take(handle: string, by: { job?: string; step?: string }): Promise<Secret | undefined> {
-    const found = await this.#read(handle)
-    if (!found?.given) return undefined
+    const entry = await this.#read(handle)
+    if (!entry?.given) return undefined
 
-    const isForThisStep = found.request.job === by.job && found.request.step === by.step
+    const isForThisStep = entry.request.job === by.job && entry.request.step === by.step
     if (!isForThisStep) return undefined
 
     const encrypted = await this.#options.redis.eval(takeScript, 1, this.#key(handle))
     const plainText = this.#options.recordCrypto.decrypt(
       'secret',
-      boundTo(handle, { ...found.request, ...by }),
+      toEncryptionContext(handle, { ...entry.request, ...by }),
       encrypted,
     )
     if (plainText === undefined) return undefined
@@ -196,6 +202,12 @@ function addressPrivately({ person, target, thread }: Request, message: Message)
   return { target, thread, onlyTo: person, message: { ...message, thread } }
 }
 
-const boundTo = (handle: string, { purpose, job, step, person }: SecretAsk) => ({ handle, purpose, job, step, person })
+const toEncryptionContext = (handle: string, { purpose, job, step, person }: SecretAsk) => ({
+  handle,
+  purpose,
+  job,
+  step,
+  person,
+})
 
 const isAcceptable = (text: string) => text !== '' && text.length <= maxSecretLength && !/\p{Cc}/u.test(text)

@@ -1,3 +1,10 @@
+/**
+ * Shares the states of one cluster's Proxmox tasks between processes, so that many waiting jobs need only one poller.
+ *
+ * A job adds the id of its task (UPID) to the hash `tracked`. The process that holds the lease (`TaskPoller`) reads
+ * those tasks from Proxmox, writes their signed states into the hash `states`, and publishes a notice that wakes the
+ * job. If that process dies, its lease expires and another one takes over.
+ */
 import { pause } from '../../core/pause.ts'
 import { redact } from '../../core/redact.ts'
 import type { TaskBoard, TaskState } from '../../proxmox/tasks/task-poller.ts'
@@ -27,10 +34,6 @@ return redis.call('PUBLISH', KEYS[3], ARGV[1])`
 /** How often to check without a notice, as notices are lost while the connection is down. */
 const checkIntervalMs = 2000
 
-/**
- * The Proxmox tasks of one cluster that jobs wait for, with their states. The process that holds the lease reads the
- * states from the cluster (TaskPoller); all other processes read them here.
- */
 export class RedisTaskBoard implements TaskBoard {
   readonly #redis: Redis
   readonly #base: string
@@ -39,7 +42,7 @@ export class RedisTaskBoard implements TaskBoard {
   readonly #waiters = new Map<string, Set<() => void>>()
   readonly #onTracked = new Set<() => void>()
 
-  /** @param holder names this process; @param subscriber a connection of its own */
+  /** `holder` names this process. `subscriber` must be a separate connection, because it listens for notices. */
   constructor(options: {
     redis: Redis
     subscriber: Redis
@@ -89,9 +92,9 @@ export class RedisTaskBoard implements TaskBoard {
 
   /**
    * Waits for the end of a task and returns its last state, without `exit` if the node no longer knows the task.
-   * Calls `seen` for every change. Rejects with the reason of the signal when that aborts.
+   * Calls `onChange` for every change. Rejects with the reason of the signal when that aborts.
    */
-  async follow(upid: string, signal: AbortSignal, seen: (state: TaskState) => void): Promise<TaskState> {
+  async follow(upid: string, signal: AbortSignal, onChange: (state: TaskState) => void): Promise<TaskState> {
     await this.#track(upid)
 
     // A notice about the task ends the pause between two reads early.
@@ -110,7 +113,7 @@ export class RedisTaskBoard implements TaskBoard {
         const state = raw === lastRaw ? undefined : this.#recordCrypto.unwrap<TaskState>('task', upid, raw)
         if (state) {
           lastRaw = raw
-          seen(state)
+          onChange(state)
           if (!state.running) return state
         }
 

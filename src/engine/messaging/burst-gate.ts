@@ -1,14 +1,17 @@
+/**
+ * Lets a burst of messages and clicks be stored and acknowledged before any of them is answered.
+ *
+ * Slack and Discord show an error if an acknowledgement takes more than three seconds. An answer has no such limit, but
+ * takes much more of the event loop's time. So the inbox counts each event here, and the code that answers waits while
+ * the gate is closed. It closes at the fifth event in 50 ms, and opens after the first calmer window.
+ */
+
 /** So many events within one window are a burst: 100 a second, of which one process cannot answer many more. */
 const eventsPerBurstWindow = 5
 const windowMs = 50
-/** A burst holds other work for at most this many windows, 1.5 s. After that the work goes on beside it. */
+/** A burst holds other work for at most this many windows, 1.5 s. After that, both run at the same time. */
 const maxHeldWindows = 30
 
-/**
- * Lets a burst of messages and clicks be stored and acknowledged before any of them is answered. Slack and Discord show an
- * error if an acknowledgement takes more than three seconds. An answer has no such limit, but takes much more of the event
- * loop's time.
- */
 export class BurstGate {
   #eventsInWindow = 0
   #windowsInBurst = 0

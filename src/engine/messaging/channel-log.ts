@@ -1,3 +1,13 @@
+/**
+ * Stores the messages of the web chat in Redis. Each channel keeps its newest 2,000, signed.
+ *
+ * Every message and every edit gets the next number (`seq`) of its channel. A page remembers the highest number that it
+ * has seen and asks for what came after it, so an edited message arrives again in its newest state. A number must
+ * therefore never go back, even when Redis loses data.
+ *
+ * While Redis takes no writes, messages about that failure are held in memory (`HeldMessages`) and listed with the
+ * stored ones.
+ */
 import type { ListedMessage, Message } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import { lossKey, lossTimeLua } from '../store/data-loss.ts'
@@ -36,7 +46,7 @@ end
 for i = 1, 5 do redis.call('EXPIRE', KEYS[i], ARGV[7]) end
 return seq`
 
-/** KEYS order bodies revisions times; ARGV after most. Flat: id seq revision body time … */
+/** KEYS order bodies revisions times; ARGV after limit. Returns one flat list: id seq revision body time id … */
 const readScript = `
 local rows = redis.call('ZRANGEBYSCORE', KEYS[1], '(' .. ARGV[1], '+inf', 'WITHSCORES', 'LIMIT', 0, ARGV[2])
 local out = {}
@@ -54,12 +64,11 @@ const revisionScript = `
 if redis.call('HEXISTS', KEYS[4], ARGV[1]) == 1 and redis.call('EXISTS', KEYS[2], KEYS[3]) < 2 then return nil end
 return redis.call('GET', KEYS[1])`
 
+/** How many values `readScript` returns for each message. */
+const valuesPerMessage = 5
+
 type Body = Pick<ListedMessage, 'author' | 'threadId' | 'onlyTo' | 'message'>
 
-/**
- * The messages of the web chat, signed. Every message and every edit gets the next number (`seq`) of its channel. Each
- * channel keeps its newest 2,000 messages.
- */
 export class ChannelLog {
   readonly #redis: Redis
   readonly #subscriber: Redis
@@ -192,9 +201,9 @@ export class ChannelLog {
     const flat = (await this.#redis.eval(readScript, 4, order, bodies, revisions, times, seq, limit)) as string[]
 
     const messages: ListedMessage[] = []
-    for (let i = 0; i < flat.length; i += 5) {
+    for (let i = 0; i < flat.length; i += valuesPerMessage) {
       const id = flat[i]!
-      const [messageSeq, revision, signedBody, timeMs] = flat.slice(i + 1, i + 5)
+      const [messageSeq, revision, signedBody, timeMs] = flat.slice(i + 1, i + valuesPerMessage)
       const body = this.#recordCrypto.unwrap<Body>('message', `${channel}/${id}`, signedBody)
       // A message without a valid signature was not written by Quorum.
       if (!body) continue

@@ -44,7 +44,7 @@ export class DeliveryMonitor {
   async check(): Promise<void> {
     const stillWaiting = new Map<string, Waiting>()
     for (const lane of await this.#cards.lanes(this.platform)) {
-      const card = await this.#findOwedCard(lane)
+      const card = await this.#findRequiredCard(lane)
       if (!card) continue
 
       // A card that changes often is always in its lane, but the version that was sent rises.
@@ -58,7 +58,7 @@ export class DeliveryMonitor {
   }
 
   /** Edits that only show progress are held back on purpose while the platform is busy. */
-  async #findOwedCard(lane: string): Promise<StoredCard | undefined> {
+  async #findRequiredCard(lane: string): Promise<StoredCard | undefined> {
     for (const key of await this.#cards.waiting(lane)) {
       const card = await this.#cards.get(key)
       if (card && (card.posted === undefined || mustArrive(card))) return card

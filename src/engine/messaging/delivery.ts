@@ -1,3 +1,13 @@
+/**
+ * Delivers the cards in the outbox to one chat platform. A card is a message that is edited as its state changes.
+ *
+ * Cards that must appear in order, such as those of one thread, form a lane. Each lane is one BullMQ job, so lanes are
+ * delivered at the same time, and only the newest state of a card is sent. Under a rate limit, edits that only show
+ * progress ("passing" states) are skipped for a while, so that they do not hold up results.
+ *
+ * A process can die after the platform has accepted a post and before its id is stored. So a card is marked as
+ * `posting` first, and the next attempt asks the sender to search for the message before it posts another.
+ */
 import { DelayedError } from 'bullmq'
 import { backoffMs } from '../../core/backoff.ts'
 import type { Message } from '../../core/message.ts'
@@ -46,7 +56,7 @@ export class Gone extends Error {
   override readonly name = 'Gone'
 }
 
-/** For carriers, which import nothing from here. */
+/** Passed to the chat adapters, which may not import this layer. */
 export const deliveryErrors = {
   throttled: (retryAfterMs: number) => new Throttled(retryAfterMs),
   gone: (reason: string) => new Gone(reason),
@@ -66,14 +76,12 @@ export interface DeliveryOptions {
 }
 
 const sweepIntervalMs = 5_000
+const maxParallelDeliveries = 50
 
 /** A lane whose cards have new states, or a card whose files are to be shown. */
 type Delivery = { lane: string } | { filesOf: string }
 
-/**
- * Delivers the cards of one platform, each in its newest state. A lane is a line of cards that must appear in order, such as
- * those of one thread. Different lanes are delivered at the same time.
- */
+/** Starts the queue worker that delivers the cards of one platform. */
 export function startDelivery(options: DeliveryOptions): Worker<Delivery> {
   const { cards, sender, log, outbox, tempo = 1 } = options
   const worker = startQueueWorker<Delivery>(
@@ -83,14 +91,14 @@ export function startDelivery(options: DeliveryOptions): Worker<Delivery> {
       try {
         if ('filesOf' in job.data) return await deliverFiles(job.data.filesOf, job.attemptsStarted > 1, options)
         const heldBack = await deliverLane(job.data.lane, options)
-        if (heldBack) await holdPassing(job.data.lane, job, token!, heldBack.retryAfterMs, options)
+        if (heldBack) await delayProgressEdits(job.data.lane, job, token!, heldBack.retryAfterMs, options)
       } catch (error) {
         if (!(error instanceof Throttled)) throw error
         await postpone(job, token, error.retryAfterMs / tempo)
       }
     },
     {
-      concurrency: 50,
+      concurrency: maxParallelDeliveries,
       settings: { backoffStrategy: (attempts) => backoffMs(attempts) / tempo },
       onError: (error) => log.error({ error: error.message }, 'delivery worker'),
     },
@@ -111,7 +119,7 @@ export function startDelivery(options: DeliveryOptions): Worker<Delivery> {
 }
 
 /** Delays a lane in which only passing states are left. A final state that is stored meanwhile ends the wait. */
-async function holdPassing(
+async function delayProgressEdits(
   lane: string,
   job: Job,
   token: string,
@@ -198,15 +206,15 @@ async function deliverCard(stored: StoredCard, { cards, sender, outbox, present 
 
   let posted: string
   if (card.posted === undefined) {
-    const mayBeShown = card.posting && !card.wasThrottled
-    if (!mayBeShown) await cards.posting(card.key)
+    const mayBePosted = card.posting && !card.wasThrottled
+    if (!mayBePosted) await cards.posting(card.key)
     posted = await sender.post(card, card.posting, root).catch(async (error) => {
-      if (error instanceof Throttled && !mayBeShown) await cards.posting(card.key, 'throttled')
+      if (error instanceof Throttled && !mayBePosted) await cards.posting(card.key, 'throttled')
       throw error
     })
     // The message of an earlier try may show the first state: the card stays in its lane and is edited next.
     const firstVersion = card.replaced?.version ?? 1
-    if (mayBeShown && card.version > firstVersion) return cards.sent({ ...card, version: firstVersion }, posted)
+    if (mayBePosted && card.version > firstVersion) return cards.sent({ ...card, version: firstVersion }, posted)
   } else {
     posted = (await sender.edit(card, card.posted, root)) ?? card.posted
   }

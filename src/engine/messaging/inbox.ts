@@ -1,3 +1,13 @@
+/**
+ * The inbox: a BullMQ queue of the messages and clicks of people, between the chat platforms and the code that answers.
+ *
+ * An event is stored before the platform is told that it has arrived, so a crash loses none. Its job id is derived from
+ * the platform's event id, so an event that is delivered twice is stored once. After a crash an event is handled again
+ * from the start, which the dispatcher must tolerate.
+ *
+ * Events are signed with their time, so that somebody who can write to Redis can neither forge a command nor bring back
+ * an old one.
+ */
 import type { WriteAudit } from '../../core/audit.ts'
 import { replaceTimestampMarks } from '../../core/time.ts'
 import type { Click, TypedLine } from '../../orders/events.ts'
@@ -10,17 +20,13 @@ import { burstGate } from './burst-gate.ts'
 export const eventLivesMs = 24 * 3600_000
 
 type Event = { kind: 'said'; event: TypedLine } | { kind: 'clicked'; event: Click }
-/** With its time, so that nobody can put an old event back into Redis later. */
+/** The time is signed too, so that nobody can put an old event back into Redis later. */
 type Entry = Event & { at: number }
 
 const queueName = 'inbox'
 /** An event that has crashed so many processes is ignored: one message must not stop every bot, one after the other. */
-const crashesAllowed = 5
+const maxCrashes = 5
 
-/**
- * The messages and clicks of people. They are stored before the chat platform is told that they have arrived, so a crash
- * loses none. An event that the platform delivers twice is stored once.
- */
 export class Inbox {
   readonly #queue: Queue<{ sealed: string }>
   readonly #recordCrypto: RecordCrypto
@@ -97,7 +103,7 @@ export function startInbox(options: {
         options.log.error({ job: job.id }, 'an event waited in the inbox for more than a day; ignored')
         return
       }
-      if (job.stalledCounter >= crashesAllowed) {
+      if (job.stalledCounter >= maxCrashes) {
         options.log.error({ job: job.id }, 'an event killed every process that took it up; ignored')
         return
       }

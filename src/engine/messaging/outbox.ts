@@ -1,3 +1,14 @@
+/**
+ * The outbox: stores cards in Redis until they are delivered. A card is a chat message that is edited as its state
+ * changes.
+ *
+ * Any process can store a card, but only the one that is connected to the chat platform sends it (delivery.ts). Only
+ * the newest state is kept. For example, a job that reports 10 %, 20 % and 30 % during a rate limit causes one edit.
+ *
+ * Each card is a hash. Its `order` rejects a state that arrives after a later one, and `version` and `sent` tell
+ * whether people see the newest. Cards that wait are in a lane, a sorted set for each thread, so that they appear in
+ * order. The Lua scripts keep a state that is stored during a delivery from being lost.
+ */
 import type { Card, Outbox } from '../../core/cards/outbox.ts'
 import type { State } from '../../core/message.ts'
 import { openQueue, type Queue } from '../store/queues.ts'
@@ -23,7 +34,7 @@ export interface StoredCard extends Card {
   attached: boolean
 }
 
-/** Since its last change, or since its `neededAtMs`. Buttons of older cards do nothing. */
+/** How long a card is kept after its last change, or after its `neededAtMs`. Buttons of older cards do nothing. */
 const keepForSeconds = 14 * 24 * 3600
 
 /**
@@ -69,18 +80,18 @@ return redis.call('ZREM', KEYS[2], ARGV[1])`
 const filesDelayMs = 250
 
 /** States that are soon replaced by another one. */
-const passing: readonly State[] = ['queued', 'running', 'stale']
+const passingStates: readonly State[] = ['queued', 'running', 'stale']
 
 /** Whether the card shows a result or a question, and not progress. */
-export const mustArrive = ({ message }: Card): boolean => !passing.includes(message.state)
+export const mustArrive = ({ message }: Card): boolean => !passingStates.includes(message.state)
 
 export const laneOf = (card: Pick<Card, 'key' | 'target' | 'thread'>) => `${card.target}|${card.thread ?? card.key}`
 export const platformOf = (target: string) => target.slice(0, target.indexOf(':'))
 export const deliveryQueue = (platform: string) => `deliver-${platform}`
 
 /**
- * Cards in Redis. Every process stores them; the process that has the connection to the chat platform delivers them. They are
- * signed, so that nobody who can write to Redis can show people another text above a button.
+ * Cards in Redis. They are signed, so
+ * that nobody who can write to Redis can show people another text above a button.
  */
 export class CardStore {
   readonly #redis: Redis
@@ -96,35 +107,35 @@ export class CardStore {
     this.#track = recordCrypto.monitor.register('card', (key) => this.#readRevision(key))
   }
 
-  #card = (key: string) => `${this.#prefix}:card:${key}`
-  #lane = (lane: string) => `${this.#prefix}:lane:${lane}`
-  get #held(): string {
+  #cardKey = (key: string) => `${this.#prefix}:card:${key}`
+  #laneKey = (lane: string) => `${this.#prefix}:lane:${lane}`
+  get #heldLanesKey(): string {
     return `${this.#prefix}:lanes-held`
   }
 
-  #lanes = (platform: string) => `${this.#prefix}:lanes:${platform}`
+  #lanesKey = (platform: string) => `${this.#prefix}:lanes:${platform}`
 
   /** `stored` is false when a newer state is stored already. `lane` is there when it has something new to deliver. */
   async put(card: Card): Promise<{ stored: boolean; lane?: string }> {
     const lane = laneOf(card)
     const platform = platformOf(card.target)
-    const { key, order, neededAtMs = 0, ...shown } = card
+    const { key, order, neededAtMs = 0, ...content } = card
 
     const waitSeconds = Math.max(0, Math.ceil((neededAtMs - Date.now()) / 1000))
     const keepSeconds = keepForSeconds + waitSeconds
     if (waitSeconds > 0 && card.thread !== undefined) {
-      await this.#redis.eval(keepScript, 1, this.#card(card.thread), keepSeconds)
+      await this.#redis.eval(keepScript, 1, this.#cardKey(card.thread), keepSeconds)
     }
 
     const reply = await this.#redis.eval(
       putScript,
       4,
-      this.#card(key),
-      this.#lane(lane),
-      this.#lanes(platform),
+      this.#cardKey(key),
+      this.#laneKey(lane),
+      this.#lanesKey(platform),
       `${this.#prefix}:lane-counter`,
       key,
-      this.#recordCrypto.wrap('card', key, shown),
+      this.#recordCrypto.wrap('card', key, content),
       order,
       lane,
       keepSeconds,
@@ -136,7 +147,7 @@ export class CardStore {
   }
 
   async #readRevision(key: string): Promise<RecordState | undefined> {
-    const card = this.#card(key)
+    const card = this.#cardKey(key)
     const [version, hasText] = await Promise.all([
       this.#redis.hget(card, 'version'),
       this.#redis.hexists(card, 'sealed'),
@@ -146,13 +157,13 @@ export class CardStore {
 
   /** Undefined for a card that is not stored, or that this installation has not signed. */
   async get(key: string): Promise<StoredCard | undefined> {
-    const hash = await this.#redis.hgetall(this.#card(key))
-    const shown = this.#recordCrypto.unwrap<Omit<Card, 'key' | 'order'>>('card', key, hash.sealed)
-    if (!shown) return undefined
+    const hash = await this.#redis.hgetall(this.#cardKey(key))
+    const content = this.#recordCrypto.unwrap<Omit<Card, 'key' | 'order'>>('card', key, hash.sealed)
+    if (!content) return undefined
 
     const posted = this.#recordCrypto.unwrap<string>('posted', key, hash.posted)
     const card: StoredCard = {
-      ...shown,
+      ...content,
       key,
       order: Number(hash.order),
       version: Number(hash.version),
@@ -168,48 +179,48 @@ export class CardStore {
 
   /** The card that has waited longest in this lane, after the first `skipped` ones. */
   async first(lane: string, skipped = 0): Promise<string | undefined> {
-    return (await this.#redis.zrange(this.#lane(lane), String(skipped), String(skipped)))[0]
+    return (await this.#redis.zrange(this.#laneKey(lane), String(skipped), String(skipped)))[0]
   }
 
   async waiting(lane: string): Promise<string[]> {
-    return this.#redis.zrange(this.#lane(lane), '0', '-1')
+    return this.#redis.zrange(this.#laneKey(lane), '0', '-1')
   }
 
   /** Marks a lane in which only passing states wait, so that a final state may end the wait. */
   async hold(lane: string): Promise<void> {
-    await this.#redis.sadd(this.#held, lane)
+    await this.#redis.sadd(this.#heldLanesKey, lane)
   }
 
   /** Removes that mark. True for the process that has removed it. */
   async letGo(lane: string): Promise<boolean> {
-    return (await this.#redis.srem(this.#held, lane)) === 1
+    return (await this.#redis.srem(this.#heldLanesKey, lane)) === 1
   }
 
   async lanes(platform: string): Promise<string[]> {
-    return this.#redis.smembers(this.#lanes(platform))
+    return this.#redis.smembers(this.#lanesKey(platform))
   }
 
   /** Removes an empty lane. */
   async close(lane: string): Promise<void> {
     const script = `if redis.call('EXISTS', KEYS[1]) == 0 then redis.call('SREM', KEYS[2], ARGV[1]) end`
     const platform = platformOf(lane)
-    await this.#redis.eval(script, 2, this.#lane(lane), this.#lanes(platform), lane)
+    await this.#redis.eval(script, 2, this.#laneKey(lane), this.#lanesKey(platform), lane)
   }
 
   async posting(key: string, state: '1' | 'throttled' = '1'): Promise<void> {
-    await this.#redis.hset(this.#card(key), 'posting', state)
+    await this.#redis.hset(this.#cardKey(key), 'posting', state)
   }
 
   async attached(key: string): Promise<void> {
-    await this.#redis.hset(this.#card(key), 'attached', '1')
+    await this.#redis.hset(this.#cardKey(key), 'attached', '1')
   }
 
   /** Gives up the message of a card, so that the card is posted again with its files. */
   async replaceMessage({ key, version }: StoredCard, posted: string): Promise<void> {
     await this.#redis
       .multi()
-      .hset(this.#card(key), 'replaced', this.#recordCrypto.wrap('replaced', key, { posted, version }))
-      .hdel(this.#card(key), 'posted', 'posting', 'attached')
+      .hset(this.#cardKey(key), 'replaced', this.#recordCrypto.wrap('replaced', key, { posted, version }))
+      .hdel(this.#cardKey(key), 'posted', 'posting', 'attached')
       .exec()
   }
 
@@ -225,8 +236,8 @@ export class CardStore {
     await this.#redis.eval(
       sentScript,
       2,
-      this.#card(card.key),
-      this.#lane(laneOf(card)),
+      this.#cardKey(card.key),
+      this.#laneKey(laneOf(card)),
       card.key,
       String(card.version),
       this.#recordCrypto.wrap('posted', card.key, posted),
@@ -237,21 +248,21 @@ export class CardStore {
   async requeue(lane: string, key: string): Promise<void> {
     await this.#redis
       .multi()
-      .zadd(this.#lane(lane), 0, key)
-      .sadd(this.#lanes(platformOf(lane)), lane)
+      .zadd(this.#laneKey(lane), 0, key)
+      .sadd(this.#lanesKey(platformOf(lane)), lane)
       .exec()
   }
 
   /** Removes a card that `get` cannot read. `forged`: it was there, but this installation had not signed it. */
   async drop(lane: string, key: string): Promise<'forged' | 'absent' | 'readable'> {
-    const sealed = (await this.#redis.hget(this.#card(key), 'sealed')) ?? ''
+    const sealed = (await this.#redis.hget(this.#cardKey(key), 'sealed')) ?? ''
     if (this.#recordCrypto.unwrap('card', key, sealed)) return 'readable'
-    await this.#redis.eval(dropScript, 2, this.#card(key), this.#lane(lane), key, sealed)
+    await this.#redis.eval(dropScript, 2, this.#cardKey(key), this.#laneKey(lane), key, sealed)
     return sealed === '' ? 'absent' : 'forged'
   }
 
   async removeFromLane(lane: string, key: string): Promise<void> {
-    await this.#redis.zrem(this.#lane(lane), key)
+    await this.#redis.zrem(this.#laneKey(lane), key)
   }
 
   /** Removes a card that nobody can see any more: its message was deleted, or its channel archived. */
@@ -308,8 +319,8 @@ export class BullOutbox implements Outbox {
   #queue(platform: string): Queue {
     let queue = this.#queues.get(platform)
     if (!queue) {
-      const place = { redis: this.#redis, prefix: this.#prefix }
-      queue = openQueue(deliveryQueue(platform), place, {
+      const installation = { redis: this.#redis, prefix: this.#prefix }
+      queue = openQueue(deliveryQueue(platform), installation, {
         removeOnComplete: true,
         removeOnFail: true,
         // After an outage of hours, the newest state of each card is still sent.

@@ -1,3 +1,11 @@
+/**
+ * Lets one process ask another a question through Redis, when only the other one holds the secret that the answer
+ * takes.
+ *
+ * For example, the bot does not have root's password, so it asks a worker whether root can log in on a node. The
+ * question goes into a BullMQ queue. The answer is signed and stored under a key that follows from the question, where
+ * the asking process polls for it, and where it is reused until it expires.
+ */
 import { pause } from '../../core/pause.ts'
 import { openQueue, type Queue, startQueueWorker } from '../store/queues.ts'
 import type { RecordCrypto } from '../store/record-crypto.ts'
@@ -21,11 +29,11 @@ export interface Installation {
   now: () => number
 }
 
-interface Asked<Q> {
+interface QueuedQuestion<Q> {
   question: Q
 }
 
-interface Sealed<A> {
+interface DatedAnswer<A> {
   answer: A
   at: number
 }
@@ -45,15 +53,15 @@ export function answerQuestions<Q, A>(
   options: { concurrency: number; onError(error: Error): void },
 ): { close(): Promise<void> } {
   const { redis, recordCrypto, now } = installation
-  const worker = startQueueWorker<Asked<Q>>(
+  const worker = startQueueWorker<QueuedQuestion<Q>>(
     topic.queue,
     installation,
     async ({ data: { question }, timestamp }) => {
-      // Nobody waits for it any more.
+      // The process that asked has stopped waiting.
       if (now() - timestamp > topic.waitMs) return
       const key = answerKey(topic, installation, question)
-      const sealed: Sealed<A> = { at: now(), answer: await answer(question) }
-      await redis.set(key, recordCrypto.wrap(topic.queue, key, sealed), 'PX', topic.freshMs)
+      const dated: DatedAnswer<A> = { at: now(), answer: await answer(question) }
+      await redis.set(key, recordCrypto.wrap(topic.queue, key, dated), 'PX', topic.freshMs)
     },
     options,
   )
@@ -69,7 +77,7 @@ const questionOptions = { removeOnComplete: true, removeOnFail: true, attempts: 
 export class RemoteAnswers<Q, A> {
   readonly #topic: Topic
   readonly #installation: Installation
-  #queue: Queue<Asked<Q>> | undefined
+  #queue: Queue<QueuedQuestion<Q>> | undefined
 
   constructor(topic: Topic, installation: Installation) {
     this.#topic = topic
@@ -79,8 +87,8 @@ export class RemoteAnswers<Q, A> {
   /** Undefined when no process has answered in time. */
   async ask(question: Q, signal?: AbortSignal): Promise<A | undefined> {
     const key = answerKey(this.#topic, this.#installation, question)
-    const known = await this.#read(key)
-    if (known) return known.answer
+    const cached = await this.#read(key)
+    if (cached) return cached.answer
 
     // Many processes never ask, so the queue is opened with the first question.
     this.#queue ??= openQueue(this.#topic.queue, this.#installation, questionOptions)
@@ -100,14 +108,14 @@ export class RemoteAnswers<Q, A> {
     return undefined
   }
 
-  async #read(key: string): Promise<Sealed<A> | undefined> {
+  async #read(key: string): Promise<DatedAnswer<A> | undefined> {
     const { redis, recordCrypto, now } = this.#installation
-    const found = recordCrypto.unwrap<Sealed<A>>(this.#topic.queue, key, await redis.get(key))
-    if (!found) return undefined
+    const stored = recordCrypto.unwrap<DatedAnswer<A>>(this.#topic.queue, key, await redis.get(key))
+    if (!stored) return undefined
 
-    const ageMs = now() - found.at
+    const ageMs = now() - stored.at
     const isFromFuture = ageMs < -maxHostSkewMs
-    return ageMs < this.#topic.freshMs && !isFromFuture ? found : undefined
+    return ageMs < this.#topic.freshMs && !isFromFuture ? stored : undefined
   }
 
   close = async (): Promise<void> => this.#queue?.close()
