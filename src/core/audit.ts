@@ -1,3 +1,9 @@
+/**
+ * The types of the audit trail, and what `audit` commands need to read it. src/engine/audit stores it.
+ *
+ * The trail records who asked for what, who agreed, and each request to Proxmox before it is sent. Its entries are
+ * numbered, and each is signed together with the signature (MAC) of the one before it, so that changes and gaps show.
+ */
 import type { Caller } from './command.ts'
 import { isJobId } from './job-id.ts'
 import { interpolate } from './language.ts'
@@ -171,11 +177,11 @@ export async function readTrail(
       return isRoleAtLeast(role, 'admin') ? [cluster] : []
     }),
   )
-  const mine = new Set(roles.flat())
-  const isOverAll = mine.size === services.clusterNames.length
+  const adminClusters = new Set(roles.flat())
+  const isAdminOfAll = adminClusters.size === services.clusterNames.length
   return services.trail.list((record) => {
     const { cluster } = record
-    if (!isOverAll && !(cluster !== undefined && mine.has(cluster))) return false
+    if (!isAdminOfAll && !(cluster !== undefined && adminClusters.has(cluster))) return false
     if (filter.cluster !== '' && cluster !== undefined && cluster !== filter.cluster) return false
     return matchesEntry(record, filter)
   }, filter.limit)

@@ -1,4 +1,4 @@
-/** JSON with sorted keys: the same value gives the same text, byte by byte; what is signed or hashed is written so. */
+/** Writes JSON with sorted keys, so that equal values give the same bytes to sign or hash. */
 export function canonical(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(canonical).join(',')}]`
   if (value === null || typeof value !== 'object') return JSON.stringify(value) ?? 'null'

@@ -1,3 +1,5 @@
+/** Finds suggestions for a mistyped word, such as `web1` for `wbe1`. Longer words may have more mistakes. */
+
 /** Edits (insert, delete, replace, swap of neighbours) that turn `a` into `b`: optimal string alignment. */
 export function editDistance(a: string, b: string): number {
   // rows[i][j] is the distance between the first i characters of `a` and the first j of `b`.

@@ -1,8 +1,17 @@
+/**
+ * The chat-neutral form of everything that Quorum shows. Slack, Discord and the web chat each render it in their own
+ * way.
+ *
+ * A message has two kinds of reader. Programs read its JSON through the web chat's API, so keys and values are a
+ * contract. People may see less: `abridged` and the marks on fields and cells change what is shown, never the values.
+ *
+ * A message that is edited as its state changes is called a card.
+ */
 import type { TimestampStyle } from './time.ts'
 
 /**
- * The one neutral message that Slack, Discord and the web chat render. Its JSON is a contract. A time in any of its texts
- * is written by `timestampMarkup` (time.ts), so that each reader sees it in their own zone.
+ * A time in any text of a message is written by `timestampMarkup` (time.ts), so that each reader sees it in their own
+ * zone.
  */
 export interface Message {
   title: string
@@ -213,7 +222,7 @@ export const lineOfAction = (action: ActionId): string | undefined =>
 /** A button that runs a command. It gives no rights: the role of the person who clicks is checked as if they had typed it. */
 export function commandButton(line: string, label: string): Action {
   const readable = runAction(line)
-  if (isActionId(readable) && readable.length <= longestActionId) return { id: readable, label, line }
+  if (isActionId(readable) && readable.length <= maxActionIdLength) return { id: readable, label, line }
 
   // The line does not fit into an id, so its first two words and a checksum stand for it.
   const checksum = [...line].reduce((sum, letter) => (sum * 31 + letter.charCodeAt(0)) >>> 0, 0)
@@ -222,7 +231,7 @@ export function commandButton(line: string, label: string): Action {
 }
 
 /** Leaves room for the key of the card in `buttonId`. */
-const longestActionId = 60
+const maxActionIdLength = 60
 
 export interface Action {
   id: ActionId

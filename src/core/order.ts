@@ -1,3 +1,12 @@
+/**
+ * The data that a command becomes on its way from the chat to a worker.
+ *
+ * A typed line is read into an `Order`. While it waits for a form, a confirmation or an approval, it is part of a
+ * `PendingOrder`. Once agreed, it is queued as an `OrderedJob`, which adds what the command's plan has decided. Its
+ * card is the one chat message that shows all of this.
+ *
+ * Pending orders and jobs are stored in Redis, so renaming a key needs a migration.
+ */
 import type { Language } from './language.ts'
 import type { Field, Target } from './message.ts'
 import type { Identity, PoolScope, Role } from './roles.ts'

@@ -1,3 +1,10 @@
+/**
+ * How commands and workers declare the Proxmox privileges that they need.
+ *
+ * Proxmox grants privileges, such as `VM.Audit`, on paths, such as `/vms/100`. Some calls are refused to every API
+ * token and need root@pam. `quorum doctor` checks the declarations against the real tokens, and they decide whether a
+ * job gets root's connection.
+ */
 import type { JobRequest, Worker } from './worker.ts'
 
 /**

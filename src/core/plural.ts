@@ -14,7 +14,7 @@ const regularPlurals = `
   minutos nodos núcleos ocupados omitidas pasos plantillas posibles problemas puntos recientes recuperados reglas respaldos
   segundos semanas simulacros tareas trabajos votos`
 
-const singularOf = new Map<string, string>([
+const singularByPlural = new Map<string, string>([
   ...regularPlurals
     .trim()
     .split(/\s+/)
@@ -52,8 +52,8 @@ const invariableWords = new Set(['more', 'open', 'other', 'recent', 'HA', 'Ceph'
 
 /** The template with the singular after each place whose value is 1. Values themselves are never changed. */
 export function agreeWithCounts(template: string, values: Readonly<Record<string, unknown>>): string {
-  return template.replace(/\{(\w+)\}((?: \p{L}+)+)/gu, (whole, key: string, following: string) =>
-    values[key] === 1 ? `{${key}} ${toSingular(following.trimStart())}` : whole,
+  return template.replace(/\{(\w+)\}((?: \p{L}+)+)/gu, (match, key: string, following: string) =>
+    values[key] === 1 ? `{${key}} ${toSingular(following.trimStart())}` : match,
   )
 }
 
@@ -61,7 +61,7 @@ export function agreeWithCounts(template: string, values: Readonly<Record<string
 function toSingular(phrase: string): string {
   const words = phrase.split(' ')
   for (const [index, word] of words.entries()) {
-    const singular = singularOf.get(word)
+    const singular = singularByPlural.get(word)
     if (singular !== undefined) words[index] = singular
     else if (!invariableWords.has(word)) break
   }

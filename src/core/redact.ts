@@ -1,3 +1,13 @@
+/**
+ * Removes secrets from text before it is shown or stored: typed lines, task logs, errors and system logs.
+ *
+ * People paste passwords and tokens into the chat by mistake, and logs quote command lines. Known formats and names are
+ * matched first, so `password:hunter2` becomes `password:[secret]`. Then any long string that looks random is hidden,
+ * unless it is a checksum, a fingerprint or a path.
+ *
+ * The input comes from outside, so no pattern may backtrack without a limit.
+ */
+
 /** What stands in the place of a secret. */
 export const hidden = '[secret]'
 
@@ -98,11 +108,11 @@ export function redact(text: string): string {
   let clean = text.normalize('NFC')
   for (const [pattern, replacement] of patterns) clean = clean.replace(pattern, replacement)
 
-  return clean.replace(longStringPattern, (whole, publicName: string | undefined, word: string, offset: number) => {
+  return clean.replace(longStringPattern, (match, publicName: string | undefined, word: string, offset: number) => {
     const isPublic = publicName !== undefined || word.includes('/vzdump-')
-    if (isPublic || !looksRandom(word)) return whole
+    if (isPublic || !looksRandom(word)) return match
 
-    const end = offset + whole.length
+    const end = offset + match.length
     return hideUnlessPath(word, clean.slice(end, end + 8))
   })
 }

@@ -1,3 +1,12 @@
+/**
+ * Who may do what: the three roles, the grants that give them, and `Access`, which answers all questions about them.
+ *
+ * A grant gives a role to accounts, groups or named people, and may be limited to clusters, channels or resource pools
+ * (Proxmox's groups of guests). For example, ana may be an admin everywhere, and a Slack group may be operator for the
+ * pool `lab` only. The highest matching role counts. Grants come from quorum.yaml and from `team add` in the chat.
+ *
+ * One person can have an account on each chat platform. That matters for approvals, which need a second human.
+ */
 import { isDirectMessage } from './direct-messages.ts'
 import type { Target } from './message.ts'
 
@@ -157,7 +166,7 @@ export class Access {
     return person !== undefined && !person.isUnverified
   }
 
-  async #namesOf(identity: Identity): Promise<ReadonlySet<string>> {
+  async #readNames(identity: Identity): Promise<ReadonlySet<string>> {
     await this.#team?.refresh()
     const names = new Set<string>([identity, ...(await this.#membership.groupsOf(identity))])
     const person = this.person(identity)
@@ -188,15 +197,15 @@ export class Access {
 
   /** Every grant that reaches `identity`, wherever it holds. */
   async grantsOf(identity: Identity): Promise<Grant[]> {
-    const names = await this.#namesOf(identity)
+    const names = await this.#readNames(identity)
     return this.grants.filter((grant) => grant.who.some((who) => names.has(who)))
   }
 
-  /** The highest role that `identity` holds at `place`. */
-  async roleOf(identity: Identity, place: RoleScope): Promise<Role | undefined> {
-    const names = await this.#namesOf(identity)
-    const heldRoles = this.#grantsAt({ ...place, caller: identity })
-      .filter((grant) => grant.who.some((who) => names.has(who)) && covers(grant, place))
+  /** The highest role that `identity` holds in `scope`. */
+  async roleOf(identity: Identity, scope: RoleScope): Promise<Role | undefined> {
+    const names = await this.#readNames(identity)
+    const heldRoles = this.#grantsAt({ ...scope, caller: identity })
+      .filter((grant) => grant.who.some((who) => names.has(who)) && covers(grant, scope))
       .map(({ role }) => role)
     return roles.findLast((role) => heldRoles.includes(role))
   }
@@ -211,21 +220,21 @@ export class Access {
     return this.#grants.some(({ pools }) => pools !== undefined)
   }
 
-  /** The pools in which `identity` holds at least `role` at `place` by grants that are limited to them. */
-  async poolsOf(identity: Identity, place: RoleScope, role: RequiredRole): Promise<string[]> {
+  /** The pools in which `identity` holds at least `role` in `scope` by grants that are limited to them. */
+  async poolsOf(identity: Identity, scope: RoleScope, role: RequiredRole): Promise<string[]> {
     if (!this.knowsPools) return []
-    const names = await this.#namesOf(identity)
-    const pools = this.#grantsAt({ ...place, caller: identity }).flatMap((grant) => {
-      const reaches = isRoleAtLeast(grant.role, role) && covers({ ...grant, pools: undefined }, place)
+    const names = await this.#readNames(identity)
+    const pools = this.#grantsAt({ ...scope, caller: identity }).flatMap((grant) => {
+      const reaches = isRoleAtLeast(grant.role, role) && covers({ ...grant, pools: undefined }, scope)
       return reaches && grant.who.some((who) => names.has(who)) ? (grant.pools ?? []) : []
     })
     return [...new Set(pools)]
   }
 
-  /** Who holds at least `role` at `place`, as the configuration names them; all of them, or all but one human. */
-  whoMay(role: RequiredRole, place: RoleScope, except?: Identity): string[] {
-    const names = this.#grantsAt(place)
-      .filter((grant) => isRoleAtLeast(grant.role, role) && covers(grant, place))
+  /** Who holds at least `role` in `scope`, as the configuration names them; all of them, or all but one human. */
+  whoMay(role: RequiredRole, scope: RoleScope, except?: Identity): string[] {
+    const names = this.#grantsAt(scope)
+      .filter((grant) => isRoleAtLeast(grant.role, role) && covers(grant, scope))
       .flatMap((grant) => grant.who)
 
     const person = except === undefined ? undefined : this.person(except)
@@ -234,13 +243,13 @@ export class Access {
   }
 }
 
-function covers(grant: Grant, place: RoleScope): boolean {
-  if (place.everything) return isUnlimited(grant)
+function covers(grant: Grant, scope: RoleScope): boolean {
+  if (scope.everything) return isUnlimited(grant)
 
   // A grant that is limited to clusters still lets its holder ask what concerns no cluster, such as `help`.
-  const coversCluster = place.cluster === undefined || isWithinLimit(place.cluster, grant.clusters)
-  const coversChannel = isWithinLimit(place.channel, grant.channels)
-  const coversPools = grant.pools === undefined || includesAllPools(grant.pools, place.pools)
+  const coversCluster = scope.cluster === undefined || isWithinLimit(scope.cluster, grant.clusters)
+  const coversChannel = isWithinLimit(scope.channel, grant.channels)
+  const coversPools = grant.pools === undefined || includesAllPools(grant.pools, scope.pools)
   return coversCluster && coversChannel && coversPools
 }
 

@@ -1,3 +1,9 @@
+/**
+ * Writes the shell lines that Quorum suggests to people, who paste them into a root shell on a node.
+ *
+ * Their values, such as the name of a volume, come from the chat or from Proxmox. So each is quoted, and cannot add a
+ * command of its own.
+ */
 import { interpolate, type Values } from './language.ts'
 
 /** One word of a shell line that people paste. Single quotes also prevent the history expansion of `!`. */
@@ -19,8 +25,8 @@ export const isShellLine = (text: string): boolean => shellProgram.test(text)
 
 /** `interpolate` for a next step. Values are quoted in its shell lines: the step itself up to `   # `, or parts in backticks. */
 export function interpolateHint(template: string, values: Values): string {
-  const given = Object.entries(values).filter(([, value]) => value !== undefined)
-  const quoted = Object.fromEntries(given.map(([key, value]) => [key, quoteForShell(String(value))]))
+  const definedValues = Object.entries(values).filter(([, value]) => value !== undefined)
+  const quoted = Object.fromEntries(definedValues.map(([key, value]) => [key, quoteForShell(String(value))]))
   return template
     .split(/(`|(?<! ) {2,}# )/)
     .map((part) => interpolate(part, isShellLine(part) ? quoted : values))

@@ -1,3 +1,10 @@
+/**
+ * Clocks, and the formatting of times and durations.
+ *
+ * The readers of one channel can be in different time zones, and each chat has its own markup for a local time. So a
+ * time in a message is written as a neutral mark (`timestampMarkup`) that holds the Unix time and a fixed text. The
+ * chat's renderer finds the marks with `splitTimestamps`, and uses the fixed text where it cannot do better.
+ */
 import type { Language } from './language.ts'
 
 /**
@@ -10,12 +17,12 @@ export const steadyNow = (): number => Math.floor(performance.timeOrigin + perfo
 export const clockSlackMs = 5000
 
 /** A smaller difference between the two clocks may come from a pause between reading them. */
-const smallestStepMs = 500
+const minClockStepMs = 500
 
 /** Returns a function that says whether the wall clock has been set back since this call. */
 export function watchClockSetBack(): () => boolean {
   const offsetMs = Date.now() - steadyNow()
-  return () => Date.now() - steadyNow() < offsetMs - smallestStepMs
+  return () => Date.now() - steadyNow() < offsetMs - minClockStepMs
 }
 
 const units = [
@@ -79,7 +86,7 @@ export interface TimestampPart {
  * A moment in a text stands between U+FDD0 and U+FDD1. Unicode reserves both for use inside programs, so no text needs
  * them; `replaceTimestampMarks` takes them out of everything that comes from outside.
  */
-const momentPattern = /\uFDD0(\d+) (time|minute|second) ([^\uFDD0\uFDD1]*)\uFDD1/g
+const timestampPattern = /\uFDD0(\d+) (time|minute|second) ([^\uFDD0\uFDD1]*)\uFDD1/g
 /** A moment that was cut in the middle, or a mark alone. */
 const brokenMarkPattern = /\uFDD0[^\uFDD1]*$|[\uFDD0\uFDD1]/g
 
@@ -96,11 +103,11 @@ export function splitTimestamps(text: string): (string | TimestampPart)[] {
   const parts: (string | TimestampPart)[] = []
   let from = 0
 
-  for (const found of text.matchAll(momentPattern)) {
-    const [whole, seconds, style, fixed] = found
-    parts.push(text.slice(from, found.index).replace(brokenMarkPattern, ''))
+  for (const match of text.matchAll(timestampPattern)) {
+    const [markup, seconds, style, fixed] = match
+    parts.push(text.slice(from, match.index).replace(brokenMarkPattern, ''))
     parts.push({ seconds: Number(seconds), style: style as TimestampStyle, text: fixed! })
-    from = found.index + whole.length
+    from = match.index + markup.length
   }
 
   parts.push(text.slice(from).replace(brokenMarkPattern, ''))
@@ -111,12 +118,12 @@ export const hasTimestamps = (text: string): boolean => /[\uFDD0\uFDD1]/.test(te
 
 /** The text with its moments as fixed text, for places that take nothing else. */
 export const timestampsAsText = (text: string): string =>
-  text.replace(momentPattern, '$3').replace(brokenMarkPattern, '')
+  text.replace(timestampPattern, '$3').replace(brokenMarkPattern, '')
 
 /** JSON from outside with U+FFFD for the marks of a moment: nobody can write one into a card. */
 export const replaceTimestampMarks = (json: string): string =>
   // Every escape is matched, so that `\\\\ufdd0`, a backslash and five letters, stays what it is.
-  json.replace(/\\(?:ufdd[01]|[\s\S])|[\uFDD0\uFDD1]/gi, (found) => (found.length === 2 ? found : '\uFFFD'))
+  json.replace(/\\(?:ufdd[01]|[\s\S])|[\uFDD0\uFDD1]/gi, (match) => (match.length === 2 ? match : '\uFFFD'))
 
 export function isTimeZone(name: string): boolean {
   try {

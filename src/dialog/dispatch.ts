@@ -1,3 +1,14 @@
+/**
+ * The entry point for everything that people type and click. Every event is answered, if only by a card (a chat
+ * message) that says why nothing was done.
+ *
+ * A typed line is tried as a "yes" or "no" to the last question, as a shortcut, and as an exact command, which becomes
+ * an order for src/orders. A line that may be a sentence instead goes to the resolver, which answers it or offers
+ * commands. A click is taken by whatever owns its card: a waiting order, a feature, a command button or a job.
+ *
+ * Events come from the inbox, which delivers them again after a crash. The key of each answer follows from the event's
+ * id, so a repeat edits the same card, and a click that is not safe to repeat goes through `once`.
+ */
 import { type Card, CardStage } from '../core/cards/outbox.ts'
 import { Unavailable, UserError } from '../core/errors.ts'
 import { dateButtons } from '../core/guests/guest-identity.ts'
@@ -42,7 +53,6 @@ interface Attempt {
 
 type Answer = Pick<Card, 'message' | 'cluster' | 'seenAtSeconds' | 'onlyTo'>
 
-/** Takes what people type and click. Every event is answered, if only by a card that says why nothing was done. */
 export class Dispatch {
   readonly #services: DispatchServices
 
@@ -61,7 +71,7 @@ export class Dispatch {
     let order: Order | undefined
     try {
       const answered = await findAnsweredButton(typed, services)
-      if (answered) return await this.#clickFor(typed, answered, attempt)
+      if (answered) return await this.#handleTypedReply(typed, answered, attempt)
 
       rememberCard(typed, card, services)
       attempt.line = (await expandShortcut(typed, services)) ?? line
@@ -77,7 +87,11 @@ export class Dispatch {
   }
 
   /** Takes a typed "yes" or "no" as a click. */
-  async #clickFor(typed: TypedLine, { card, button }: { card: Card; button: Action }, attempt: Attempt): Promise<void> {
+  async #handleTypedReply(
+    typed: TypedLine,
+    { card, button }: { card: Card; button: Action },
+    attempt: Attempt,
+  ): Promise<void> {
     const clicked: Click = { ...typed, card: card.key, action: button.id }
     if (button.plan !== undefined) clicked.plan = button.plan
 
@@ -128,7 +142,7 @@ export class Dispatch {
 
       // The button of an offer is removed by its click, which may be delivered again.
       if (!click && (await this.#services.outbox.find(answerKey))) return
-      if (!click) throw await this.#tooLate(originalCard(clicked.card), locale)
+      if (!click) throw await this.#explainLateClick(originalCard(clicked.card), locale)
 
       if (action.startsWith('run.')) rememberCard(clicked, answerKey, this.#services)
       attempt.line = click.line
@@ -166,7 +180,7 @@ export class Dispatch {
     return jobClicks(onOriginal, locale, services)
   }
 
-  async #tooLate(card: string, locale: Locale): Promise<UserError> {
+  async #explainLateClick(card: string, locale: Locale): Promise<UserError> {
     const decision = await this.#services.pendingOrders.decisionOf(card)
     if (!decision) return new UserError('nothing-waits')
     const who = this.#services.access.nameOf(decision.by)
@@ -179,17 +193,17 @@ export class Dispatch {
     attempt: Attempt,
     { says, remark, buttons = [] }: Partial<Unresolved> = {},
   ): Promise<void> {
-    const { catalogue, strings: allWords } = this.#services
+    const { catalogue, strings: stringsByLanguage } = this.#services
     const { identity, target, thread, line, action, locale } = attempt
-    const error = this.#expectedError(thrown, attempt)
-    // Without Redis there is no answer either. The inbox hands the event in again when Redis is back, and nothing is done twice.
+    const error = this.#toExpectedError(thrown, attempt)
+    // Without Redis there is no answer either. The inbox delivers the event again when Redis is back.
     if (error.code === 'redis-gone' || error.code === 'audit-gone') throw error
 
     const read = tryReadLine(line, catalogue)
     const path = read?.entry.path
     await this.#auditRefusal(attempt, path, error.code)
 
-    const strings = allWords[locale.language]
+    const strings = stringsByLanguage[locale.language]
     const buttonLabel = line === action ? (strings.actions as Record<string, string>)[action] : undefined
     const errors = path === undefined ? undefined : catalogue.commandAt(path).text[locale.language].errors
     const own = { ...errors, ...(await this.#services.explainOutage(error, locale)) }
@@ -224,7 +238,7 @@ export class Dispatch {
   }
 
   /** An error that has a text for people. Any other is a bug: it is logged, and the card has the id to find it in the log. */
-  #expectedError(thrown: unknown, { card, line }: Attempt): UserError | Unavailable {
+  #toExpectedError(thrown: unknown, { card, line }: Attempt): UserError | Unavailable {
     if (thrown instanceof UserError || thrown instanceof Unavailable) return thrown
 
     const explained = this.#services.explain(thrown)

@@ -1,3 +1,11 @@
+/**
+ * Serves the pop-up dialogs in which Slack and Discord ask for a command's missing arguments.
+ *
+ * These platforms open a dialog only within seconds of the command or click, which is too soon to wait for the inbox.
+ * So the chat adapters call this class directly, while the event is still queued. It changes nothing, except that
+ * `prepare` stores the waiting form just as the event will. The submitted values then arrive through the inbox as an
+ * ordinary click.
+ */
 import type { z } from 'zod'
 import type { Command } from '../core/command.ts'
 import { UserError } from '../core/errors.ts'
@@ -42,10 +50,6 @@ interface Caller {
 /** Kinds of argument that the live cluster completes. */
 const completedKinds = ['guest', 'node', 'storage', 'iso']
 
-/**
- * Forms in dialogs, which Slack and Discord open only within seconds of a click. So they are made while the event itself
- * still waits in the inbox. Nothing is changed here except that `prepare` stores the form, as the event would.
- */
 export class Forms {
   readonly #services: DispatchServices
   readonly #live: (cluster: string) => ProxmoxPort
@@ -81,12 +85,12 @@ export class Forms {
   }
 
   /** What is wrong with these values, by field; empty if nothing is, or if the form no longer waits. */
-  async check(card: string, sent: Record<string, string>): Promise<Record<string, string>> {
+  async check(card: string, submitted: Record<string, string>): Promise<Record<string, string>> {
     const order = await this.#findWaitingOrder(card)
     if (!order) return {}
 
     const command = this.#services.catalogue.commandAt(order.path)
-    const filled = Object.entries({ ...order.values, ...sent }).filter(([, value]) => value.trim() !== '')
+    const filled = Object.entries({ ...order.values, ...submitted }).filter(([, value]) => value.trim() !== '')
     const [first, ...others] = argumentFaults({ values: Object.fromEntries(filled) }, command)
     if (!first) return {}
 

@@ -1,5 +1,13 @@
-/** Asks people to agree to a plan: the requester confirms it, and others approve it. */
-
+/**
+ * Asks people to agree to a risky plan: the requester confirms it, and then others approve it if the configuration says
+ * so.
+ *
+ * The question is shown on the card (chat message) of the order, which is the command that the requester typed. A
+ * request for approval is also copied to the cluster's other channels, each in its language. If nobody else could
+ * approve, the configuration may let the requester decide alone ("solo") by confirming again after an announced wait.
+ *
+ * Each button carries the hash of the plan on its card. decisions.ts takes the clicks.
+ */
 import { CardStage } from '../core/cards/outbox.ts'
 import { approvalClasses, type ChangePlan } from '../core/command.ts'
 import { interpolate } from '../core/language.ts'
@@ -134,30 +142,31 @@ function agreeButton(id: 'confirm' | 'approve', label: string, { plan }: Pending
   return button
 }
 
-/** @param shown the order itself, or its copy for another channel */
-function approvalQuestion(pending: PendingOrder, shown: Order, plan: ChangePlan, services: DispatchServices) {
-  const strings = services.strings[shown.language]
+/** @param shownOrder the order itself, or its copy for another channel */
+function approvalQuestion(pending: PendingOrder, shownOrder: Order, plan: ChangePlan, services: DispatchServices) {
+  const strings = services.strings[shownOrder.language]
   const { actions } = strings
 
   return {
     title: plan.title,
     state: 'waiting',
-    text: approvalText(pending, shown, plan, services),
-    fields: [...dueFields(shown), ...planFields(plan, strings)],
+    text: approvalText(pending, shownOrder, plan, services),
+    fields: [...dueFields(shownOrder), ...planFields(plan, strings)],
     actions: [agreeButton('approve', actions.approve, pending), { id: 'reject', label: actions.reject }],
   } satisfies Message
 }
 
 function approvalText(
   { order, solo, approvedBy }: PendingOrder,
-  shown: Order,
+  shownOrder: Order,
   plan: ChangePlan,
   services: DispatchServices,
 ): string {
-  const { common } = services.strings[shown.language]
+  const { common } = services.strings[shownOrder.language]
   const caller = describeRequest(order).by
   const minutes = minutesToDecide(services)
-  if (solo) return interpolate(common.soloText, { asker: caller, time: timestampMarkup(solo.from, shown), minutes })
+  if (solo)
+    return interpolate(common.soloText, { asker: caller, time: timestampMarkup(solo.from, shownOrder), minutes })
 
   const count = approvalsNeeded(order, plan, services) - approvedBy.length
   const who = [...new Set(nameApprovers(order, services))].join(', ') || common.none

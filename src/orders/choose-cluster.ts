@@ -1,5 +1,10 @@
-/** Decides whether a channel takes commands, and which cluster a line means. */
-
+/**
+ * Decides whether a channel takes commands, and which cluster a line means.
+ *
+ * One installation can manage several clusters, but people rarely type `cluster:NAME`. So the cluster is inferred from
+ * where they write, and they are asked if that leaves a doubt. Anybody can send the bot a direct message, so there an
+ * answer names only the clusters in which the person has a role.
+ */
 import { isDirectMessage, type Speaker } from '../core/direct-messages.ts'
 import { UserError } from '../core/errors.ts'
 import type { Target } from '../core/message.ts'
@@ -44,9 +49,9 @@ export async function knownClusters(
 
   const known: string[] = []
   for (const cluster of clusterNames) {
-    const place = { cluster, channel: speaker.target }
-    const role = await access.roleOf(speaker.identity, place)
-    const pools = await access.poolsOf(speaker.identity, place, 'viewer')
+    const scope = { cluster, channel: speaker.target }
+    const role = await access.roleOf(speaker.identity, scope)
+    const pools = await access.poolsOf(speaker.identity, scope, 'viewer')
     if (role !== undefined || pools.length > 0) known.push(cluster)
   }
   return known
@@ -70,8 +75,8 @@ export async function chooseCluster(
   if (named !== undefined) return clusterNames.includes(named) ? named : findClusterInAnyCase(named, known)
   if (clusterNames.length === 1) return clusterNames[0]
 
-  const placeCluster = (await alerts?.clusterOfThread(conversation)) ?? channels.clusterOf(conversation.target)
-  if (placeCluster !== undefined || !isDirectMessage(conversation)) return placeCluster
+  const inferredCluster = (await alerts?.clusterOfThread(conversation)) ?? channels.clusterOf(conversation.target)
+  if (inferredCluster !== undefined || !isDirectMessage(conversation)) return inferredCluster
   if (known.length === 1) return known[0]
 
   const alerting = (await alerts?.clustersAlerting(conversation)) ?? []

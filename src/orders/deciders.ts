@@ -1,4 +1,11 @@
-/** Checks who may press the buttons of an order that waits. */
+/**
+ * Checks who may press the buttons of an order (a typed command) that waits for its form, a confirmation or an
+ * approval.
+ *
+ * Everybody in the channel sees the same buttons, so each click is checked here, with the role that the person holds
+ * now. An approval must come from a second human: two accounts on different chat platforms count as two people only if
+ * Quorum knows whose they are.
+ */
 import { UserError } from '../core/errors.ts'
 import type { Language } from '../core/language.ts'
 import type { ActionId } from '../core/message.ts'

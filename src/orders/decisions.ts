@@ -1,5 +1,13 @@
-/** Takes the clicks on an order that waits: its form, its confirmation and its approvals. */
-
+/**
+ * Takes the clicks on an order (a typed command) that waits: for its form, a confirmation or approvals.
+ *
+ * The cluster can change while people decide. So each confirmation or approval plans the order again, and counts only
+ * if the plan is still the one on the card. Otherwise the card shows the new plan and asks again.
+ *
+ * Two people can click at once, and a click is delivered again after a crash. So the waiting order has a version, of
+ * which only the next can be stored, and it is removed only after its job is queued. A repeated click then queues the
+ * same job id, which is still one job.
+ */
 import { CardStage } from '../core/cards/outbox.ts'
 import type { ChangePlan } from '../core/command.ts'
 import { refuseAll, UserError } from '../core/errors.ts'
@@ -87,8 +95,10 @@ async function drop(click: Click, pending: PendingOrder, services: DispatchServi
 
 /** Goes on with the values of a form. Wrong ones are shown at their fields, and the form can be sent again. */
 async function submitForm(click: Click, pending: PendingOrder, services: DispatchServices): Promise<void> {
-  const sent = Object.entries({ ...pending.order.values, ...click.values }).filter(([, value]) => value.trim() !== '')
-  const filled = { ...pending.order, values: Object.fromEntries(sent) }
+  const submitted = Object.entries({ ...pending.order.values, ...click.values }).filter(
+    ([, value]) => value.trim() !== '',
+  )
+  const filled = { ...pending.order, values: Object.fromEntries(submitted) }
 
   const faults = argumentFaults(filled, services.catalogue.commandAt(filled.path))
   if (faults.length > 0) {
@@ -99,7 +109,8 @@ async function submitForm(click: Click, pending: PendingOrder, services: Dispatc
   const order = await locateOrder({ ...filled, formLine: formatFormLine(filled) }, services)
   await followPlan(await planForReaders(order, services), services, pending)
 
-  // The form is removed last, so that a click that is delivered again after a crash finds it. A confirmation has replaced it already.
+  // The form is removed last, so that a click that is delivered again after a crash finds it. If a confirmation
+  // has replaced it by now, this does nothing.
   await services.pendingOrders.remove(pending, toDecision(click, services))
 }
 

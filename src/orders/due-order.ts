@@ -1,4 +1,9 @@
-/** Gives an order the time that its `at:` names, and refuses an order that cannot wait for one. */
+/**
+ * Reads the `at:` of an order (a typed command), as in `vm stop web1 at:22:00`, and refuses orders that cannot wait.
+ *
+ * Only a job can be scheduled, and only if it will need nobody: at its time, no one may be there to type a password or
+ * paste a command.
+ */
 import type { Plan } from '../core/command.ts'
 import { UserError } from '../core/errors.ts'
 import type { Order } from '../core/order.ts'

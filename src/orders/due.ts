@@ -1,5 +1,13 @@
-/** Decides whether a scheduled job that is due runs as it was agreed, and asks its requester if it does not. */
-
+/**
+ * Decides whether a scheduled job, such as `vm stop web1 at:22:00`, still runs when its time has come.
+ *
+ * People agreed to its plan hours or days ago. It runs unless it is late, its plan has changed, or it needs more
+ * approvals by now. In those cases the job ends without a change, and a new card (chat message) asks the requester
+ * whether to run it now.
+ *
+ * The key of that card follows from the job's own. So a job that is started again after a crash finds its question, and
+ * neither asks twice nor runs without an answer.
+ */
 import { CardStage } from '../core/cards/outbox.ts'
 import type { RunPlan } from '../core/command.ts'
 import { UserError } from '../core/errors.ts'
@@ -64,11 +72,11 @@ export async function planOnAgreedNode(job: DueJob, services: DispatchServices):
 }
 
 /** The question gets a card of its own, because nobody looks at one from days ago. */
-const questionCardOf = ({ card }: Order, { hash }: DispatchServices): string => `c-${hash([card, 'due'])}`
+const getQuestionCardKey = ({ card }: Order, { hash }: DispatchServices): string => `c-${hash([card, 'due'])}`
 
 /** Whether the job has asked before a crash. Then only the answer may run it, whatever the plan is by now. */
 export const hasAsked = async (job: DueJob, services: DispatchServices): Promise<boolean> =>
-  (await services.outbox.find(questionCardOf(job, services))) !== undefined
+  (await services.outbox.find(getQuestionCardKey(job, services))) !== undefined
 
 /**
  * Asks the requester whether to do now what was scheduled.
@@ -81,7 +89,7 @@ export async function askWhenDue(
 ): Promise<void> {
   const texts = scheduleTexts[job.language]
   const nowMs = services.now()
-  const asked: Order = { ...order, card: questionCardOf(job, services), run: 0, askedAt: nowMs }
+  const questionOrder: Order = { ...order, card: getQuestionCardKey(job, services), run: 0, askedAt: nowMs }
   const expiresAt = nowMs + answerTimeoutMs
 
   let reason = interpolate(texts.obstacles[obstacle], {
@@ -95,8 +103,8 @@ export async function askWhenDue(
     until: timestampMarkup(expiresAt, job),
   })
 
-  await auditOrder('asked', asked, services, { changePlan: plan })
-  await askToConfirm(asked, plan, services, { question: { text: `${reason}\n${offer}`, expiresAt } })
+  await auditOrder('asked', questionOrder, services, { changePlan: plan })
+  await askToConfirm(questionOrder, plan, services, { question: { text: `${reason}\n${offer}`, expiresAt } })
   await pointToQuestion(job, services)
 }
 
@@ -115,5 +123,5 @@ export async function pointToQuestion(job: DueJob, services: DispatchServices): 
   const { notRunTitle, askedAgain } = scheduleTexts[job.language]
   const title = interpolate(notRunTitle, { title: job.title })
   await showChange(job, { title, state: 'warning', text: askedAgain, job: job.id }, CardStage.final, services)
-  await notifyOfDueQuestion({ ...job, card: questionCardOf(job, services) }, job.title, services.outbox)
+  await notifyOfDueQuestion({ ...job, card: getQuestionCardKey(job, services) }, job.title, services.outbox)
 }

@@ -1,3 +1,4 @@
+/** The events that arrive from a chat (typed lines and clicks), and the services that are needed to answer them. */
 import type { AuditEntry, WriteAudit } from '../core/audit.ts'
 import type { Card, Outbox } from '../core/cards/outbox.ts'
 import type { ApprovalClass, ChangePlan } from '../core/command.ts'

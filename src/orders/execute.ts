@@ -1,3 +1,13 @@
+/**
+ * Takes an order (a command that a person has typed) as far as it can go without further input.
+ *
+ * Missing arguments open a form. Otherwise the command makes a plan, which only reads the cluster. A plan is one of
+ * three kinds: `answer` is shown on the order's card (its chat message), `act` is a change that is made at once, and
+ * `run` becomes a job for a worker. A risky change first waits for a confirmation; decisions.ts continues from there.
+ *
+ * After a crash the same line is handled again. The key of the card and the id of the job follow from the chat's event
+ * id, so that gives the same card and the same job.
+ */
 import type { AuditEntry } from '../core/audit.ts'
 import { type Card, CardStage } from '../core/cards/outbox.ts'
 import { type ActPlan, approvalClasses, type ChangePlan, type Plan, type RunPlan } from '../core/command.ts'
@@ -113,7 +123,7 @@ async function requestConfirmation(
   if (isPrivate) await refuseUnseenApproval(order.card, services)
 }
 
-/** People decide about the guests of this plan, whichever guests have their VMIDs by the time they click. */
+/** Records which guests the plan is about, because Proxmox may give their VMIDs to others before people click. */
 async function withSeenGuests(order: Order, plan: ChangePlan, services: DispatchServices): Promise<Order> {
   if (plan.kind === 'act') return order
 

@@ -1,3 +1,10 @@
+/**
+ * Builds the form that asks for a command's missing arguments, as when somebody types only `vm create`.
+ *
+ * Each argument of the command becomes a field. Where the cluster can list its values, such as nodes, storages or ISO
+ * images, the field is a selection; if that read fails, it is a text field instead. What was typed already is filled
+ * in, and wrong values are shown at their fields.
+ */
 import type { z } from 'zod'
 import type { Command } from '../core/command.ts'
 import { UserError } from '../core/errors.ts'
@@ -89,17 +96,21 @@ const mainFieldCount = 5
  */
 export async function buildFormFields(
   command: Command,
-  given: Record<string, string>,
+  typedValues: Record<string, string>,
   language: Language,
   proxmox: ProxmoxPort | undefined,
 ): Promise<FormField[]> {
   const labels = command.text[language].args as Record<string, string>
-  const dependent = command.dependentArguments?.(given)
-  const shown = Object.entries(command.args.shape).filter(([name]) => !dependent?.hidden.includes(name))
+  const dependent = command.dependentArguments?.(typedValues)
+  const visibleArguments = Object.entries(command.args.shape).filter(([name]) => !dependent?.hidden.includes(name))
 
   const fields = await Promise.all(
-    shown.map(async ([name, schema]): Promise<FormField> => {
-      const facts = await narrowToGuest(describeArg(schema as z.ZodType), given.guest ?? given.source, proxmox)
+    visibleArguments.map(async ([name, schema]): Promise<FormField> => {
+      const facts = await narrowToGuest(
+        describeArg(schema as z.ZodType),
+        typedValues.guest ?? typedValues.source,
+        proxmox,
+      )
       const offered = await listOptions(facts, language, proxmox)
       const field: FormField = {
         name,
@@ -109,17 +120,17 @@ export async function buildFormFields(
       }
       if (offered.length > 0) field.options = offered.map(({ value, label }) => ({ value, label }))
 
-      const written = given[name] ?? facts.default
-      return written === undefined ? field : withValue(field, written, offered, facts)
+      const initialValue = typedValues[name] ?? facts.default
+      return initialValue === undefined ? field : withValue(field, initialValue, offered, facts)
     }),
   )
 
-  return arrangeFields(fields, command, given)
+  return arrangeFields(fields, command, typedValues)
 }
 
 /** What was typed stays selected, also if the cluster lists it under another name or not at all. */
-function withValue(field: FormField, written: string, offered: readonly Choice[], facts: ArgFacts): FormField {
-  const value = offered.find(({ typed }) => typed === written)?.value ?? written
+function withValue(field: FormField, initialValue: string, offered: readonly Choice[], facts: ArgFacts): FormField {
+  const value = offered.find(({ typed }) => typed === initialValue)?.value ?? initialValue
   if (!field.options) return { ...field, value }
 
   const hasFixedOptions = facts.options !== undefined
@@ -130,16 +141,20 @@ function withValue(field: FormField, written: string, offered: readonly Choice[]
 }
 
 /** A field with a fault is required or has a typed value, so it is never advanced. */
-function arrangeFields(fields: readonly FormField[], command: Command, given: Record<string, string>): FormField[] {
+function arrangeFields(
+  fields: readonly FormField[],
+  command: Command,
+  typedValues: Record<string, string>,
+): FormField[] {
   const preferred = command.mainArguments ?? command.positionals ?? []
-  const rankOf = ({ name, required }: FormField): number => {
+  const rankField = ({ name, required }: FormField): number => {
     if (required) return -1
     return preferred.includes(name) ? preferred.indexOf(name) : preferred.length
   }
-  const ordered = fields.toSorted((a, b) => rankOf(a) - rankOf(b))
+  const ordered = fields.toSorted((a, b) => rankField(a) - rankField(b))
 
   const isMain = ({ name, required }: FormField, index: number): boolean =>
-    index < mainFieldCount || required || Object.hasOwn(given, name)
+    index < mainFieldCount || required || Object.hasOwn(typedValues, name)
   const advanced = ordered.filter((field, index) => !isMain(field, index))
   return [...ordered.filter(isMain), ...advanced.map((field) => ({ ...field, isAdvanced: true }))]
 }

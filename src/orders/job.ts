@@ -1,4 +1,10 @@
-/** Finds jobs for the people who may see them, and takes the clicks on a job's card. */
+/**
+ * Finds jobs for the people who may see them, and takes the clicks on a job's card (its chat message): Cancel, Retry,
+ * Log.
+ *
+ * Roles are given per cluster and resource pool, and one list holds the jobs of all clusters. So each job is checked by
+ * itself, and one that a person may not see is reported as unknown.
+ */
 import { CardStage } from '../core/cards/outbox.ts'
 import type { Caller } from '../core/command.ts'
 import { UserError } from '../core/errors.ts'
@@ -17,7 +23,7 @@ interface Lookup {
   channel: Target
 }
 
-/** The jobs that the asker may look at: a role is held per cluster and pool, and jobs run in several. */
+/** The jobs that the caller may look at: a role is held per cluster and pool, and jobs run in several. */
 export async function visibleJobs({ services, caller, channel }: Lookup, jobs: readonly JobView[]): Promise<JobView[]> {
   const roles = await Promise.all(jobs.map((job) => services.access.roleOf(caller.identity, placeOf(job, channel))))
   return jobs.filter((_, i) => isRoleAtLeast(roles[i], 'viewer'))
@@ -29,6 +35,7 @@ export const listScheduledJobs = (jobs: Services['jobs']): Promise<JobView[]> =>
 
 const maxSearchedJobs = 100
 const maxNamedIds = 5
+const maxLogLines = 200
 
 /**
  * Finds a job by its id, in full or as cards show it, or by the beginning of its id; without any, the newest.
@@ -77,7 +84,7 @@ export function chooseById<T extends { id: string }>(
   throw new UserError('ambiguous-id', { given, ids: ids.join(', '), list })
 }
 
-/** @throws UserError `not-allowed` unless the asker is an operator where the job runs */
+/** @throws UserError `not-allowed` unless the caller is an operator where the job runs */
 export async function mayChange({ services, caller, channel }: Lookup, job: JobView, command: string): Promise<void> {
   const place = placeOf(job, channel)
   const { identity, language } = caller
@@ -118,7 +125,7 @@ async function cancelJob({ id }: JobView, { identity }: Click, { jobs }: Service
   if (result === 'ended') throw new UserError('already-ended', { job: id })
 }
 
-/** Shows the newest 200 lines of the job's tasks in the thread of its card. */
+/** Shows the newest lines of the job's tasks in the thread of its card. */
 async function showLog(
   { id, title }: JobView,
   { event, card: thread, target }: Click,
@@ -126,7 +133,7 @@ async function showLog(
   { jobs, strings, hash, outbox }: DispatchServices,
 ): Promise<void> {
   const { common } = strings[language]
-  const log = await jobs.log(id, 200)
+  const log = await jobs.log(id, maxLogLines)
 
   const message: Message = { title: interpolate(common.logTitle, { title }), state: 'info', job: id, thread }
   if (log.length > 0) message.log = log

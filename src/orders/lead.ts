@@ -1,8 +1,9 @@
 /**
- * Puts what matters more than a command's own answer, such as a power cut, at the top of its card.
+ * Puts a lead at the top of a command's card (its chat message): something that matters more than the answer itself,
+ * such as a power cut.
  *
- * A lead does not come from Proxmox. So it is also on the card that waits for a slow cluster, on the one that says that the
- * cluster does not answer, and on the question which of several clusters is meant.
+ * A lead does not come from Proxmox. So it is also on the card that waits for a slow cluster, on the one that says that
+ * the cluster does not answer, and on the question which of several clusters is meant.
  */
 import type { Card } from '../core/cards/outbox.ts'
 import { UserError } from '../core/errors.ts'

@@ -1,4 +1,6 @@
-/** Clusters often have the same node names and VMIDs. With several, whatever people decide on or are woken by names its own. */
+/**
+ * Adds the cluster's name to plans and alerts when there are several, since clusters often share node names and VMIDs.
+ */
 import type { Plan } from '../core/command.ts'
 import type { Field } from '../core/message.ts'
 import type { Order } from '../core/order.ts'

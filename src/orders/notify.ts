@@ -1,3 +1,10 @@
+/**
+ * Mentions the people who must notice something: approvers of a request, and the requester of a job that has ended.
+ *
+ * An order (a typed command) has one card, a chat message that is edited as it goes on. Chat platforms notify nobody of
+ * an edit, so each notification is a new message in the card's thread. Its key is made of the card and the reason, so
+ * repeating a call after a crash notifies nobody twice.
+ */
 import { type Card, CardStage, type Outbox } from '../core/cards/outbox.ts'
 import { type Bilingual, interpolate } from '../core/language.ts'
 import { commandButton, type Message, type Target } from '../core/message.ts'
@@ -97,7 +104,7 @@ export function notifyOfDueQuestion(order: Order, title: string, outbox: Outbox)
   return notify(order, { reason: 'due', people: [order.requester], message }, outbox)
 }
 
-const dueNoteOf = ({ card }: Order): string => `n-${card}.due`
+const getDueNoteKey = ({ card }: Order): string => `n-${card}.due`
 
 /** The card of a scheduled job may be days old and far up in the channel, so a new message says what has become of it. */
 async function showDueNote(job: OrderedJob, message: Message, stage: number, outbox: Outbox): Promise<void> {
@@ -113,7 +120,7 @@ async function showDueNote(job: OrderedJob, message: Message, stage: number, out
     actions: [commandButton(`job show ${id}`, showJob)],
   }
 
-  const card: Card = { key: dueNoteOf(job), target, language, message: note, order: stage }
+  const card: Card = { key: getDueNoteKey(job), target, language, message: note, order: stage }
   if (thread !== undefined) {
     card.thread = thread
     note.thread = thread
@@ -136,7 +143,7 @@ export async function notifyOfResult(job: OrderedJob, result: Message, outbox: O
 
   await showDueNote(job, { ...message, text: message.text ?? result.text ?? '' }, CardStage.final, outbox)
 
-  const newestCard = job.dueAtMs === undefined ? job.card : dueNoteOf(job)
+  const newestCard = job.dueAtMs === undefined ? job.card : getDueNoteKey(job)
   const notification = { reason: `ended-${job.run ?? 0}`, people: [job.requester], message }
   await notify({ ...job, thread: job.thread ?? newestCard }, notification, outbox)
 }

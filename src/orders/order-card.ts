@@ -1,3 +1,11 @@
+/**
+ * Shows an order (a command that a person has typed) on its card: the one chat message that is edited as the order goes
+ * on.
+ *
+ * A line can be handled again after a crash, when people have already answered its question. So every state has a
+ * stage, and an earlier stage never replaces a later one. The result `outdated` tells the caller that this has
+ * happened.
+ */
 import { type Card, CardStage, stageOf } from '../core/cards/outbox.ts'
 import type { ChangePlan } from '../core/command.ts'
 import { dateButtons } from '../core/guests/guest-identity.ts'
@@ -47,10 +55,12 @@ export async function showOnCard(
 export const showChange: typeof showOnCard = (order, message, stage, services) =>
   showOnCard(order, { ...message, request: describeRequest(order) }, stage, services)
 
-/** A line as a title: without line breaks, at most 150 characters. */
+const maxTitleLength = 150
+
+/** Turns a typed line into a title of one line and limited length. */
 export const shortTitle = (text: string): string => {
   const line = text.replace(/\s+/g, ' ').trim()
-  return line.length > 150 ? `${line.slice(0, 149)}…` : line
+  return line.length > maxTitleLength ? `${line.slice(0, maxTitleLength - 1)}…` : line
 }
 
 /** The plan's values, then its warnings. */

@@ -1,4 +1,11 @@
-/** Finds the guests and the snapshot that an order is about, so that no command has to name them. */
+/**
+ * Keeps an order (a typed command) on the guests and the snapshot that people meant when they saw it.
+ *
+ * Proxmox reuses VMIDs and allows renames. So `vm delete web1` may wait for an approval while VM 100 is deleted and
+ * another guest gets its number or name. The order therefore records its VMIDs and a time (`seen`), which are checked
+ * before it goes on. They are found here from the kinds of the arguments or from the job's payload, so commands need no
+ * code for it.
+ */
 import { z } from 'zod'
 import { guestsCalled, readResources } from '../core/guests/find.ts'
 import { findReplacedGuests, requireSameGuests } from '../core/guests/guest-identity.ts'

@@ -1,3 +1,12 @@
+/**
+ * Asks a command for its plan: what an order (a typed command line) would do. Planning only reads the cluster.
+ *
+ * An order is planned several times: when it is typed, at each confirmation or approval, and before its job runs.
+ * `planHash` tells whether the result is still the same.
+ *
+ * Proxmox's list of guests lags by some seconds, and silently omits what the token may not see. The command gets a
+ * client that makes up for both, so that no command has to.
+ */
 import type { AuditEntry } from '../core/audit.ts'
 import { CardStage } from '../core/cards/outbox.ts'
 import type { Answer, ChangePlan, Plan, RunPlan } from '../core/command.ts'
@@ -56,10 +65,10 @@ export async function planOrder(order: Order, services: DispatchServices): Promi
   const beganAtMs = steadyNow()
   const client = cluster === '' ? undefined : services.clusters.get(cluster)
   let reader = client && withCurrentGuests(client)
-  let hidden: HiddenList[] = []
+  let hiddenLists: HiddenList[] = []
   if (reader && judgesWholeLists(command)) {
-    reader = withHiddenLists(reader, (found) => {
-      hidden = found
+    reader = withHiddenLists(reader, (lists) => {
+      hiddenLists = lists
     })
   }
 
@@ -69,7 +78,7 @@ export async function planOrder(order: Order, services: DispatchServices): Promi
     throw hasTimedOut ? new Unavailable('proxmox-slow', { service: `Proxmox ${cluster}`, cause: error }) : error
   })
 
-  const plan = noteHiddenLists(commandPlan, hidden, { command, cluster, language })
+  const plan = noteHiddenLists(commandPlan, hiddenLists, { command, cluster, language })
   if (plan.kind === 'run' && plan.role) await requireRequesterRole(order, services, plan.role)
   await refuseUnlessItCanWait(order, plan, services)
 
@@ -78,7 +87,7 @@ export async function planOrder(order: Order, services: DispatchServices): Promi
   return { ...plan, answer: withViewpoint(plan.answer, viewpoint, services.strings[language]) }
 }
 
-/** A node without quorum calls every node that it does not reach offline, so the card says whose word that is. */
+/** A node without quorum calls every node that it does not reach offline, so the card names the node that answered. */
 function withViewpoint(card: Answer, node: string, { common }: Strings): Answer {
   const field: Field = {
     name: common.viewpoint,

@@ -1,3 +1,10 @@
+/**
+ * Turns a line from the chat into an order: its command, arguments, cluster and requester, as plain JSON.
+ *
+ * For example, `vm stop web1` gives the path `vm stop` and the values `{ guest: 'web1' }`. The values stay text, and
+ * Proxmox is not asked whether they exist; that happens when the order is planned. Only an exact command is accepted
+ * here.
+ */
 import { UserError } from '../core/errors.ts'
 import { type Language, type Locale, pickLanguage } from '../core/language.ts'
 import type { Target } from '../core/message.ts'
@@ -13,6 +20,9 @@ import { readDueAtMs } from './due-order.ts'
 import type { DispatchServices, TypedLine } from './events.ts'
 import { shortTitle } from './order-card.ts'
 import { placeOf, requireRole, rightsFor } from './rights.ts'
+
+/** An error quotes at most this much of an unknown command. */
+const maxQuotedLength = 80
 
 /**
  * Turns a typed line into an order: finds its command, its arguments and its cluster, and checks the person's role.
@@ -31,10 +41,14 @@ export async function readOrder(typed: TypedLine, locale: Locale, services: Disp
   if (command.everything) scope.everything = true
 
   // A role that is limited to pools is checked later, when the guests of the order are known.
-  const place = placeOf(scope, target)
-  const { role, pools } = await rightsFor(services.access, command, identity, place)
+  const roleScope = placeOf(scope, target)
+  const { role, pools } = await rightsFor(services.access, command, identity, roleScope)
   if (pools === undefined) {
-    requireRole(role, { command: path, needs: command.role, identity, place, language: locale.language }, services)
+    requireRole(
+      role,
+      { command: path, needs: command.role, identity, place: roleScope, language: locale.language },
+      services,
+    )
   }
 
   const needsCluster = command.cluster !== false
@@ -97,16 +111,16 @@ export function readLine(text: string, catalogue: Catalogue): ReadLine {
   const [first, second] = tokens
   if (!first) throw new UserError('empty')
 
-  const found = catalogue.findExact(tokens)
-  if (found) return found
+  const exactMatch = catalogue.findExact(tokens)
+  if (exactMatch) return exactMatch
 
   const group = catalogue.groupNamed(first.text)
-  if (!group) throw new UserError('unknown-command', { given: first.text.slice(0, 80) })
+  if (!group) throw new UserError('unknown-command', { given: first.text.slice(0, maxQuotedLength) })
 
   const help = catalogue.get('help')
   if (help && !second) return { entry: help, rest: tokens, language: group.language, isGroupAlone: true }
 
-  const given = `${first.text} ${second?.text ?? ''}`.trim().slice(0, 80)
+  const given = `${first.text} ${second?.text ?? ''}`.trim().slice(0, maxQuotedLength)
   throw new UserError('unknown-command-in-group', { given, group: group.name })
 }
 

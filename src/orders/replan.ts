@@ -1,3 +1,13 @@
+/**
+ * Plans a job once more, when it holds its locks and right before its first change.
+ *
+ * The cluster may have changed while the job waited. For example, another job may have started the VM that this one was
+ * to start; the job then ends with that answer. A changed plan that needs a confirmation is shown to people again, and
+ * one that needs other locks is queued as a new job. Any other job runs as it is planned now.
+ *
+ * This can run again after a crash, as long as the job has stored no step. The id of a replacing job follows from the
+ * order, so there is still only one.
+ */
 import { type Answer, approvalClasses, type RunPlan } from '../core/command.ts'
 import { requireSameGuests } from '../core/guests/guest-identity.ts'
 import type { Order, OrderedJob } from '../core/order.ts'
@@ -32,16 +42,15 @@ export type PlannedJob = Pick<OrderedJob, 'payload' | 'title' | 'shows'> & Parti
 export type Replanned = { kind: 'go'; job: PlannedJob } | { kind: 'replaced' } | { kind: 'answered'; answer: Answer }
 
 /**
- * Plans a job again when it holds its locks, right before its first change: others may have changed the cluster since. What
- * somebody has confirmed or approved is done only as they saw it; if the plan differs by now, they are asked again.
- * A job with a time asks then even if it needed no confirmation, and also if it is late.
- * @param mayGoOn throws if the job was cancelled or lost meanwhile; called before people are asked or another job starts
+ * A scheduled job whose plan has changed asks even if it needed no confirmation. It also asks if it is late.
+ * @param requireStillRunning throws if the job was cancelled or lost meanwhile. It is called before people are asked
+ * or another job starts.
  * @throws UserError as the command does
  */
 export async function replan(
   job: OrderedJob,
   allServices: DispatchServices,
-  mayGoOn: () => Promise<void>,
+  requireStillRunning: () => Promise<void>,
   history: RunHistory = 'complete',
 ): Promise<Replanned> {
   const services = { ...allServices, jobs: withoutJob(allServices.jobs, job.id) }
@@ -60,7 +69,7 @@ export async function replan(
   if (plan.kind === 'answer') return { kind: 'answered', answer: plan.answer }
   if (plan.kind === 'act') throw new Error(`${job.path} plans no job any more`)
 
-  const nextOrder = orderAgain(job)
+  const nextOrder = toNextOrder(job)
   if (hasDueTime(job)) {
     const obstacle = findObstacle(job, plan, history, services)
     if (!obstacle) return { kind: 'go', job: await dateDueJob(job, plan, services) }
@@ -70,7 +79,7 @@ export async function replan(
       return { kind: 'go', job: await dateDueJob(job, onAgreedNode, services) }
     }
 
-    await mayGoOn()
+    await requireStillRunning()
     await askWhenDue(job, { order: nextOrder, plan, obstacle }, services)
     return { kind: 'replaced' }
   }
@@ -78,14 +87,14 @@ export async function replan(
   const hasChanged = !isAgreedPlan(plan, job.plan, job, services)
   const needsConfirmation = approvalClasses(entry.command, plan).length > 0
   if (hasChanged && needsConfirmation) {
-    await mayGoOn()
+    await requireStillRunning()
     await askAgain(nextOrder, plan, services)
     await notifyOfChangedPlan(nextOrder, plan.title, services.outbox)
     return { kind: 'replaced' }
   }
 
   if (!hasSameLocks(job, plan, services)) {
-    await mayGoOn()
+    await requireStillRunning()
     await startJob(nextOrder, plan, services)
     return { kind: 'replaced' }
   }
@@ -133,7 +142,7 @@ const withoutJob = (jobs: Jobs, hiddenId: string): Jobs => ({
 })
 
 /** The order of a job, for its next job, which does not wait for a time. */
-function orderAgain({ id: _id, worker: _worker, payload: _payload, plan: _plan, ...job }: OrderedJob): Order {
+function toNextOrder({ id: _id, worker: _worker, payload: _payload, plan: _plan, ...job }: OrderedJob): Order {
   const {
     dueAtMs: _dueAtMs,
     essentials: _essentials,

@@ -1,3 +1,4 @@
+/** Writes the line of an order as its cards quote it: shortened, without secrets, and with the values from its form. */
 import type { Requested } from '../core/message.ts'
 import type { Order } from '../core/order.ts'
 import { redact } from '../core/redact.ts'

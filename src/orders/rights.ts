@@ -1,4 +1,13 @@
-/** Checks people's roles for an order. A role may be limited to clusters, channels and Proxmox's resource pools. */
+/**
+ * Checks people's roles (viewer, operator, admin) for an order, which is a command that somebody has typed.
+ *
+ * A role may be limited to clusters, channels and resource pools, which are Proxmox's groups of guests. A limit to
+ * pools can be checked only once the order's guests are known, so `locateOrder` finds them and stores them as `within`.
+ * To a person with such a role, guests outside of their pools do not exist.
+ *
+ * An order holds no rights. They are checked again at each click and before its job runs, because people can lose a
+ * role and guests can move to another pool.
+ */
 import type { z } from 'zod'
 import { UserError } from '../core/errors.ts'
 import { findGuest, readResources } from '../core/guests/find.ts'
@@ -30,7 +39,7 @@ export const planTimeoutMs = 20_000
 export const placeOf = (
   { cluster, everything, within }: Pick<Order, 'cluster' | 'everything' | 'within'>,
   channel: Target,
-): RoleScope => ({ cluster: cluster || undefined, everything, channel, pools: within && poolsIn(within) })
+): RoleScope => ({ cluster: cluster || undefined, everything, channel, pools: within && listPools(within) })
 
 /** The same place without the pools of its guests, so that only a role without a limit to pools holds there. */
 export const placeIgnoringPools = ({ within: _within, ...order }: Order, channel: Target): RoleScope =>
@@ -94,8 +103,8 @@ export async function requireRequesterRole(order: Order, services: Services, nee
  * @throws UserError `unknown-guest`, `outside-pools`, `which-pool`, `not-allowed`
  */
 export async function locateOrder(order: Order, services: DispatchServices): Promise<Order> {
-  const { pools: placeArguments, args, dependentArguments } = services.catalogue.commandAt(order.path)
-  if (!services.access.knowsPools || !Array.isArray(placeArguments)) return order
+  const { pools: poolArguments, args, dependentArguments } = services.catalogue.commandAt(order.path)
+  if (!services.access.knowsPools || !Array.isArray(poolArguments)) return order
 
   // For somebody who is limited to pools, guests outside of them do not exist.
   const { pools: allowedPools } = await requesterRights(order, services)
@@ -107,7 +116,7 @@ export async function locateOrder(order: Order, services: DispatchServices): Pro
   const values = { ...order.values }
   const hiddenArguments = dependentArguments?.(values).hidden ?? []
 
-  for (const arg of placeArguments as string[]) {
+  for (const arg of poolArguments as string[]) {
     const given = values[arg]?.trim()
     if (given === undefined) {
       if (hiddenArguments.includes(arg)) continue
@@ -161,7 +170,7 @@ export async function roleNow(
   const role = await access.roleOf(identity, place)
   if (isRoleAtLeast(role, needs) || within === undefined || !place.cluster) return role
 
-  return access.roleOf(identity, { ...place, pools: await poolsNow(within, clusters.get(place.cluster)) })
+  return access.roleOf(identity, { ...place, pools: await readCurrentPools(within, clusters.get(place.cluster)) })
 }
 
 /**
@@ -190,15 +199,18 @@ export async function stillAllowed(
 }
 
 /** The pools that a limited role must include, all of them; `undefined` (a guest in no pool) is in no limited role. */
-const poolsIn = ({ guests, pools }: PoolScope): (string | undefined)[] => [...guests.map(({ pool }) => pool), ...pools]
+const listPools = ({ guests, pools }: PoolScope): (string | undefined)[] => [
+  ...guests.map(({ pool }) => pool),
+  ...pools,
+]
 
 /** The same with the pools that the guests are in now. A guest that no longer exists counts with its last pool. */
-async function poolsNow(within: PoolScope, proxmox: ProxmoxPort): Promise<(string | undefined)[]> {
-  if (within.guests.length === 0) return poolsIn(within)
+async function readCurrentPools(within: PoolScope, proxmox: ProxmoxPort): Promise<(string | undefined)[]> {
+  if (within.guests.length === 0) return listPools(within)
 
   const { guests: current } = await proxmox.resources()
   const guests = within.guests.map((guest) => current.find(({ vmid }) => vmid === guest.vmid) ?? guest)
-  return poolsIn({ ...within, guests })
+  return listPools({ ...within, guests })
 }
 
 /** The cluster as somebody sees it whose role is limited to pools: without the guests outside of them. */

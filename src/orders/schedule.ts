@@ -1,4 +1,9 @@
-/** An order with a time is confirmed and approved at once, and its job waits in the queue. due.ts decides about it when it is due. */
+/**
+ * Helpers for scheduled orders, such as `vm stop web1 at:22:00`.
+ *
+ * Such an order is confirmed and approved at once, and its job waits in the queue. due.ts decides whether it still runs
+ * when its time has come.
+ */
 import { interpolate, type Locale } from '../core/language.ts'
 import type { Field, Message } from '../core/message.ts'
 import type { Order, OrderedJob } from '../core/order.ts'

@@ -10,15 +10,15 @@ import { unwrapLine } from '../syntax/pasted.ts'
 import { chooseCluster } from './choose-cluster.ts'
 import type { DispatchServices, TypedLine } from './events.ts'
 
-const longestShortcut = 100
+const maxShortcutLength = 100
 
 /** The exact line that these words stand for now, if there is one. */
 export async function expandShortcut(typed: TypedLine, services: DispatchServices): Promise<string | undefined> {
-  if (typed.text.length > longestShortcut) return undefined
+  if (typed.text.length > maxShortcutLength) return undefined
 
   const text = unwrapLine(typed.text)
   const entry = services.catalogue.entries.find(({ command }) => command.shortcut?.matches(text))
-  if (!entry?.command.shortcut || (await isUnderChange(typed, services))) return undefined
+  if (!entry?.command.shortcut || (await isInThreadOfOpenChange(typed, services))) return undefined
 
   // Where it fits several clusters, the bare command asks which one is meant.
   const lines = await listLines(entry.command.shortcut, typed, services)
@@ -26,18 +26,18 @@ export async function expandShortcut(typed: TypedLine, services: DispatchService
 }
 
 /** In the thread of a job or of a question, "cancel" is about that one. */
-async function isUnderChange({ thread }: TypedLine, { outbox }: DispatchServices): Promise<boolean> {
+async function isInThreadOfOpenChange({ thread }: TypedLine, { outbox }: DispatchServices): Promise<boolean> {
   const card = thread === undefined ? undefined : await outbox.find(thread)
   return card?.message.request !== undefined && ['waiting', 'queued', 'running'].includes(card.message.state)
 }
 
 async function listLines(shortcut: Shortcut, typed: TypedLine, services: DispatchServices): Promise<string[]> {
   const { access, alerts, clusterNames } = services
-  const chosen = await chooseCluster(undefined, typed, services)
+  const chosenCluster = await chooseCluster(undefined, typed, services)
   const incidentOfThread = await alerts?.incidentOfThread(typed)
 
   const lines: string[] = []
-  for (const cluster of chosen === undefined ? clusterNames : [chosen]) {
+  for (const cluster of chosenCluster === undefined ? clusterNames : [chosenCluster]) {
     const role = await access.roleOf(typed.identity, { cluster, channel: typed.target })
     const line = isRoleAtLeast(role, 'viewer')
       ? await shortcut.findLine({ cluster, incidentOfThread, services })

@@ -1,3 +1,9 @@
+/**
+ * Refuses a request whose approval nobody could give, because only its requester can see it.
+ *
+ * This happens, for example, in a direct message when the cluster has no channel to which the request would be copied.
+ * Without the refusal, the request would wait unseen until it expires.
+ */
 import { CardStage } from '../core/cards/outbox.ts'
 import type { Bilingual } from '../core/language.ts'
 import { bestEffort } from '../core/observed.ts'

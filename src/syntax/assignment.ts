@@ -1,4 +1,13 @@
-/** Decides for each token of a line which argument of its command it belongs to. */
+/**
+ * Decides for each token of a line which argument of its command it belongs to.
+ *
+ * People write an argument as `memory:4G`, `memory=4G`, `--memory 4G`, with a Spanish key, or by position. The hard
+ * part is that values have colons too (`vm:100`, `local:iso/a.iso`, a URL), and that a value can span tokens (`4 GB`).
+ * So a token counts as `key:value` only if its key is an argument of this command, or a likely typo of one.
+ *
+ * For example, `vm set web1 memory: 4 GB` gives `{ guest: 'web1', memory: '4 GB' }`. Values stay text; parse.ts
+ * converts them.
+ */
 import type { z } from 'zod'
 import { closestMatches } from '../core/closest-matches.ts'
 import type { Command } from '../core/command.ts'
@@ -10,6 +19,9 @@ import { withoutPunctuation } from './pasted.ts'
 import { readSpanishKey, readSpanishValue, spellKey } from './spanish-arguments.ts'
 import type { Token } from './tokenize.ts'
 import { type Argument, cleanValue, isFreeText, join, readValue } from './typed-value.ts'
+
+/** An error quotes at most this much of what was typed. */
+const maxQuotedLength = 80
 
 /** Arguments that every command takes. */
 const commonArguments = { cluster: arg.word(), explain: arg.boolean() }
@@ -50,7 +62,7 @@ export class Assignment {
   readonly #schemas: ReadonlyMap<string, z.ZodType>
   readonly #positionals: readonly string[]
   /** The last positional argument, if it is text or a command, takes all remaining words, as in `help vm create`. */
-  readonly #greedy: string | undefined
+  readonly #greedyName: string | undefined
   readonly #greedyWords: Token[] = []
   readonly #values: Record<string, string> = {}
   readonly #faults: UserError[] = []
@@ -67,7 +79,7 @@ export class Assignment {
     this.#unread = [...tokens]
 
     const last = this.#positionals.at(-1)
-    this.#greedy = last !== undefined && ['text', 'command'].includes(this.#kindOf(last)) ? last : undefined
+    this.#greedyName = last !== undefined && ['text', 'command'].includes(this.#getKind(last)) ? last : undefined
   }
 
   read(): ReadArguments {
@@ -78,7 +90,7 @@ export class Assignment {
     }
 
     if (this.#isInGreedy()) {
-      const argument = this.#argument(this.#greedy!)
+      const argument = this.#getArgument(this.#greedyName!)
       this.#values[argument.name] = readSpanishValue(argument, cleanValue(argument, join(this.#greedyWords, ' ')))
     }
 
@@ -93,12 +105,12 @@ export class Assignment {
   }
 
   /** The key that a word of this token stands for, in English. An unknown word is returned in lower case. */
-  #keyOf(word: string, token: Token): string {
+  #resolveKey(word: string, token: Token): string {
     const typed = word.toLowerCase()
     if (this.#schemas.has(typed) || volumePattern.test(token.text)) return typed
 
     // In a note, `motivo: falló el disco` and `motivo:calor` are parts of the sentence.
-    const hasFreeText = this.#greedy !== undefined && isFreeText(this.#greedy)
+    const hasFreeText = this.#greedyName !== undefined && isFreeText(this.#greedyName)
     const isSentence = hasFreeText && (this.#isInGreedy() || !/[:=]./.test(token.text))
     if (isSentence && !isOption(token)) return typed
 
@@ -108,7 +120,7 @@ export class Assignment {
   /** `memory = 4G` is read like `memory= 4G`. */
   #takeToken(): Token {
     const token = this.#unread.shift()!
-    const isName = !token.quoted && this.#schemas.has(this.#keyOf(token.text, token)) && !this.#isInFreeText()
+    const isName = !token.quoted && this.#schemas.has(this.#resolveKey(token.text, token)) && !this.#isInFreeText()
     if (!isName || !/^[:=]/.test(this.#unread[0]?.text ?? '')) return token
 
     return join([token, this.#unread.shift()!], '')
@@ -117,19 +129,19 @@ export class Assignment {
   /** Reads `--key=value`, `--key value` or `--flag`. */
   #readOption(token: Token): void {
     const [, name = '', inlineValue] = optionPattern.exec(token.text)!
-    const key = this.#keyOf(name, token)
+    const key = this.#resolveKey(name, token)
     if (!this.#schemas.has(key)) {
       this.#skipUnknownOption(key, inlineValue)
       return
     }
 
-    this.#uses.set(token, { argument: this.#argument(key), hasKey: true })
+    this.#uses.set(token, { argument: this.#getArgument(key), hasKey: true })
 
     const [next] = this.#unread
-    const isFlag = this.#kindOf(key) === 'boolean' && !isBooleanWord(next?.text ?? '')
-    if (inlineValue !== undefined) this.#put(key, { ...token, text: inlineValue })
-    else if (isFlag) this.#put(key, { ...token, text: 'true' })
-    else if (next && !isOption(next)) this.#put(key, this.#unread.shift()!)
+    const isFlag = this.#getKind(key) === 'boolean' && !isBooleanWord(next?.text ?? '')
+    if (inlineValue !== undefined) this.#setValue(key, { ...token, text: inlineValue })
+    else if (isFlag) this.#setValue(key, { ...token, text: 'true' })
+    else if (next && !isOption(next)) this.#setValue(key, this.#unread.shift()!)
     else this.#faults.push(new UserError('no-value', { arg: key }))
   }
 
@@ -138,7 +150,7 @@ export class Assignment {
     this.#faults.push(fault)
 
     const { near } = fault.values
-    const isMistypedFlag = near !== undefined && this.#kindOf(String(near)) === 'boolean'
+    const isMistypedFlag = near !== undefined && this.#getKind(String(near)) === 'boolean'
     if (inlineValue !== undefined || isMistypedFlag) return
 
     // The next word is the value of the unknown argument, unless it is clearly something else.
@@ -151,16 +163,16 @@ export class Assignment {
     const pair = token.quoted ? undefined : pairPattern.exec(token.text)
     if (!pair || this.#onlyLooksLikeAt(token)) return 'no-pair'
 
-    const key = this.#keyOf(pair[1]!, token)
+    const key = this.#resolveKey(pair[1]!, token)
     const endsAtSeparator = pair[2] === '' && !token.endsQuoted
 
     // In a note, `cluster: it is back` is a part of the sentence.
     if (endsAtSeparator && this.#isInFreeText()) return 'no-pair'
 
     if (this.#schemas.has(key)) {
-      this.#uses.set(token, { argument: this.#argument(key), hasKey: true })
+      this.#uses.set(token, { argument: this.#getArgument(key), hasKey: true })
       const isValueNext = endsAtSeparator && this.#isValueNext(key)
-      this.#put(key, isValueNext ? this.#unread.shift()! : { ...token, text: pair[2]! })
+      this.#setValue(key, isValueNext ? this.#unread.shift()! : { ...token, text: pair[2]! })
       return 'read'
     }
 
@@ -190,9 +202,9 @@ export class Assignment {
       (positional) => !(positional in this.#values) && this.#accepts(positional, token),
     )
     if (name === undefined) {
-      this.#faults.push(new UserError('left-over', { given: token.text.slice(0, 80) }))
-    } else if (name === this.#greedy) {
-      this.#uses.set(token, { argument: this.#argument(name), hasKey: false })
+      this.#faults.push(new UserError('left-over', { given: token.text.slice(0, maxQuotedLength) }))
+    } else if (name === this.#greedyName) {
+      this.#uses.set(token, { argument: this.#getArgument(name), hasKey: false })
       this.#values[name] = token.text
       this.#greedyWords.push(token)
     } else {
@@ -202,7 +214,7 @@ export class Assignment {
 
   /** A required argument takes any word, so that people read what is wrong with it. */
   #accepts(positional: string, token: Token): boolean {
-    const argument = this.#argument(positional)
+    const argument = this.#getArgument(positional)
     const { required, looks } = describeArg(argument.schema)
     return required || looks === undefined || looks.test(cleanValue(argument, token))
   }
@@ -210,7 +222,7 @@ export class Assignment {
   /** Whether a token names an argument. `memry:4G` does, with a typing error; `vm:100`, `node1:2` and `https://…` are values. */
   #isNamed(token: Token): boolean {
     if (token.quoted || this.#onlyLooksLikeAt(token)) return false
-    const key = this.#keyOf(pairPattern.exec(token.text)?.[1] ?? '', token)
+    const key = this.#resolveKey(pairPattern.exec(token.text)?.[1] ?? '', token)
     if (isOption(token) || this.#schemas.has(key)) return true
 
     const isLongEnough = /^[\w-]{4,}$/.test(key)
@@ -247,14 +259,14 @@ export class Assignment {
   }
 
   #takeValue(name: string, first: Token): string {
-    const argument = this.#argument(name)
+    const argument = this.#getArgument(name)
     const { value, extraCount } = readValue(argument, first, this.#followingWords())
     this.#unread.splice(0, extraCount)
     this.#uses.set(first, { argument, hasKey: false })
     return readSpanishValue(argument, value)
   }
 
-  #put(key: string, first: Token): void {
+  #setValue(key: string, first: Token): void {
     if (first.text === '') this.#faults.push(new UserError('no-value', { arg: key }))
     else if (key in this.#values) this.#faults.push(new UserError('twice', { arg: key }))
     else this.#values[key] = this.#takeValue(key, first)
@@ -265,19 +277,19 @@ export class Assignment {
   }
 
   #isInFreeText(): boolean {
-    return this.#isInGreedy() && isFreeText(this.#greedy!)
+    return this.#isInGreedy() && isFreeText(this.#greedyName!)
   }
 
   #hasFreePositional(): boolean {
     return this.#isInGreedy() || this.#positionals.some((positional) => !(positional in this.#values))
   }
 
-  #argument(name: string): Argument {
+  #getArgument(name: string): Argument {
     return { name, schema: this.#schemas.get(name)! }
   }
 
-  #kindOf(name: string): string {
-    return describeArg(this.#argument(name).schema).kind
+  #getKind(name: string): string {
+    return describeArg(this.#getArgument(name).schema).kind
   }
 }
 
@@ -285,8 +297,8 @@ const isBooleanWord = (text: string): boolean => parseBoolean(withoutPunctuation
 
 export function unknownArgument(given: string, known: readonly string[]): UserError {
   const [word] = closestMatches(given, [...known, ...known.map((key) => spellKey(key, 'es'))], 1)
-  const close = word === undefined || known.includes(word) ? word : readSpanishKey(word, known)
-  return close === undefined
-    ? new UserError('unknown-argument', { given: given.slice(0, 80), known: known.join(', ') })
-    : new UserError('unknown-argument-near', { given: given.slice(0, 80), near: close })
+  const nearestKey = word === undefined || known.includes(word) ? word : readSpanishKey(word, known)
+  return nearestKey === undefined
+    ? new UserError('unknown-argument', { given: given.slice(0, maxQuotedLength), known: known.join(', ') })
+    : new UserError('unknown-argument-near', { given: given.slice(0, maxQuotedLength), near: nearestKey })
 }

@@ -1,4 +1,10 @@
-/** `at:` orders a job for later. Like `cluster:`, it is an argument that no command declares. */
+/**
+ * The argument `at:`, which schedules a job for later, as in `vm stop web1 at:22:00`.
+ *
+ * No command declares it, so whether a command takes it is derived here from its definition. Most commands that cannot
+ * be scheduled still read it, so that they can refuse with a reason. A storage or node can also be called `at`, which
+ * makes `at:32G` a disk and not a time.
+ */
 import type { z } from 'zod'
 import type { Command } from '../core/command.ts'
 import { arg, describeArg } from '../core/values/args.ts'

@@ -1,3 +1,12 @@
+/**
+ * The catalogue of all commands and workers, with every way in which a command can be typed.
+ *
+ * A command's name is the path of its file: commands/vm/start.ts is `vm start`. Its group (`vm`) and its verb can each
+ * have English and Spanish aliases, and all their combinations are indexed without accents. The spelling that somebody
+ * uses also shows the language in which to answer.
+ *
+ * Only exact spellings are found here. Typos and sentences are left to src/dialog/resolver.
+ */
 import type { Aliases, Command, Group } from '../core/command.ts'
 import type { Language } from '../core/language.ts'
 import { normalizeWord } from '../core/normalize-word.ts'
@@ -38,7 +47,6 @@ interface GroupName {
   language?: Language
 }
 
-/** All commands and workers by name, which is the path of their file. */
 export class Catalogue {
   readonly entries: readonly Entry[]
   readonly groups: ReadonlyMap<string, Group>
@@ -215,9 +223,9 @@ function listSpellings(entry: Entry, groups: ReadonlyMap<string, Group>): Spelli
   const verbs = listWords(pathWords.at(-1)!, command.aliases)
   if (group === undefined) return verbs.map((verb) => joinWords(entry, [verb]))
 
-  const groupStrings = listWords(group, groups.get(group)?.aliases)
+  const groupWords = listWords(group, groups.get(group)?.aliases)
   const folders = pathWords.slice(1, -1).map((word) => ({ word }))
-  return groupStrings.flatMap((groupWord) => verbs.map((verb) => joinWords(entry, [groupWord, ...folders, verb])))
+  return groupWords.flatMap((groupWord) => verbs.map((verb) => joinWords(entry, [groupWord, ...folders, verb])))
 }
 
 function joinWords(entry: Entry, words: readonly Word[]): Spelling {

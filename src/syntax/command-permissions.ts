@@ -1,5 +1,8 @@
-/** What the commands of a catalogue need of each token. */
-
+/**
+ * Works out which Proxmox privileges each of Quorum's three API tokens needs, from what commands and workers declare.
+ *
+ * The `read` token makes plans, the `act` token runs jobs, and the `access` token changes users and permissions.
+ */
 import type { Permission } from '../core/permissions.ts'
 import { baseJobPermissions, needsAccessToken, privilegesByPath } from '../core/permissions.ts'
 import type { Worker } from '../core/worker.ts'

@@ -1,3 +1,10 @@
+/**
+ * Completes a command line while it is being typed, in the person's language.
+ *
+ * Until the words name a command, it offers commands. After that it offers the values of the next positional argument
+ * and the names of the other arguments, and after `key:` the values of that key. For example, `vm start w` offers
+ * `vm start web1`. Values come from the live cluster; if that read fails, there are simply none.
+ */
 import type { Language } from '../core/language.ts'
 import { normalizeWord } from '../core/normalize-word.ts'
 import { bestEffort } from '../core/observed.ts'
@@ -20,36 +27,40 @@ export interface Completion {
   note?: string
 }
 
-interface Ask extends ValueSources {
+interface CompletionOptions extends ValueSources {
   language: Language
-  /** Whether the asker can run a command. The others are not offered. */
+  /** Whether the caller can run a command. The others are not offered. */
   may: (entry: Entry) => boolean
   limit: number
 }
 
 /**
- * What could come next in a line that is being typed, in the asker's language: groups and commands, then argument names, then
- * values from the live cluster.
+ * Lists what could come next in `line`, at most `limit` entries.
  */
-export async function complete(line: string, catalogue: Catalogue, ask: Ask): Promise<Completion[]> {
+export async function complete(line: string, catalogue: Catalogue, settings: CompletionOptions): Promise<Completion[]> {
   // A slash alone asks for everything; `/vm list` is the same as `/pve vm list`.
-  const lead = /^\s*(?:\/?pve\s+|\/pve$|\/)/.exec(line)?.[0] ?? ''
-  const words = line.slice(lead.length).split(/\s+/)
+  const prefix = /^\s*(?:\/?pve\s+|\/pve$|\/)/.exec(line)?.[0] ?? ''
+  const words = line.slice(prefix.length).split(/\s+/)
   const found = catalogue.findExact(words.slice(0, -1).map((text) => ({ text, quoted: false, endsQuoted: false })))
-  if (!found) return commands(lead.replace(/pve$/, 'pve '), words, catalogue, ask).slice(0, ask.limit)
+  if (!found)
+    return completeCommand(prefix.replace(/pve$/, 'pve '), words, catalogue, settings).slice(0, settings.limit)
 
   const typed = words.at(-1) ?? ''
   const before = line.slice(0, line.length - typed.length)
-  const lists = ask.may(found.entry) ? ask.lists : undefined
-  const offered = await completeArgument(found, typed, { ...ask, lists, language: found.language ?? ask.language })
-  return offered.slice(0, ask.limit).map((completion) => ({ ...completion, value: before + completion.value }))
+  const lists = settings.may(found.entry) ? settings.lists : undefined
+  const offered = await completeArgument(found, typed, {
+    ...settings,
+    lists,
+    language: found.language ?? settings.language,
+  })
+  return offered.slice(0, settings.limit).map((completion) => ({ ...completion, value: before + completion.value }))
 }
 
 /** Completions of the last word alone. */
 async function completeArgument(
   { entry, rest }: { entry: Entry; rest: readonly Token[] },
   typed: string,
-  ask: Ask,
+  settings: CompletionOptions,
 ): Promise<Completion[]> {
   const { args, positionals = [], text } = entry.command
   const keys = Object.keys(args.shape)
@@ -58,68 +69,78 @@ async function completeArgument(
   const [, typedKey = '', typedValue = ''] = /^([^:=]+)[:=](.*)$/.exec(typed) ?? []
   const key = keys.includes(typedKey) ? typedKey : readSpanishKey(typedKey, keys)
   if (key !== undefined) {
-    const values = await valuesFor(entry, key, typedValue, ask)
+    const values = await completeValues(entry, key, typedValue, settings)
     return values.map(({ value, label }) => ({ value: `${typedKey}:${value}`, label }))
   }
 
   const { values: given, at } = readArguments(rest, entry.command).given
   if (at !== undefined) given.at = at
 
-  const open = positionals.find((name) => !(name in given))
-  const values = open === undefined ? [] : await valuesFor(entry, open, typed, ask)
+  const nextPositional = positionals.find((name) => !(name in given))
+  const values = nextPositional === undefined ? [] : await completeValues(entry, nextPositional, typed, settings)
   const names = keys
     .filter((name) => !(name in given))
     .filter((name) =>
-      [name, spellKey(name, ask.language)].some((word) => normalizeWord(word).startsWith(normalizeWord(typed))),
+      [name, spellKey(name, settings.language)].some((word) => normalizeWord(word).startsWith(normalizeWord(typed))),
     )
     .map((name) => {
-      const label = `${spellKey(name, ask.language)}:`
-      if (!findArg(args, name)) return { value: label, label, note: atStrings[ask.language].description }
+      const label = `${spellKey(name, settings.language)}:`
+      if (!findArg(args, name)) return { value: label, label, note: atStrings[settings.language].description }
 
-      const description = text[ask.language].args[name] ?? ''
+      const description = text[settings.language].args[name] ?? ''
       return {
         value: label,
         label,
-        note: spellDescription({ name, schema: args.shape[name] }, description, ask.language),
+        note: spellDescription({ name, schema: args.shape[name] }, description, settings.language),
       }
     })
   return [...values, ...names]
 }
 
-async function valuesFor(entry: Entry, key: string, typed: string, ask: Ask): Promise<Completion[]> {
+async function completeValues(
+  entry: Entry,
+  key: string,
+  typed: string,
+  settings: CompletionOptions,
+): Promise<Completion[]> {
   const schema = findArg(entry.command.args, key)
-  if (!schema) return completeTime(typed, ask.language).map(({ value, label }) => ({ value: `${value} `, label }))
+  if (!schema) return completeTime(typed, settings.language).map(({ value, label }) => ({ value: `${value} `, label }))
 
   const { options } = describeArg(schema)
   if (options) {
     return options
       .filter((option) =>
-        normalizeWord(`${option} ${spellOption(option, ask.language)}`).includes(normalizeWord(typed)),
+        normalizeWord(`${option} ${spellOption(option, settings.language)}`).includes(normalizeWord(typed)),
       )
-      .map((option) => spellOption(option, ask.language))
+      .map((option) => spellOption(option, settings.language))
       .map((word) => ({ value: `${word} `, label: word }))
   }
 
-  const values = await bestEffort(completeValue(entry, key, typed, ask), 'these are only suggestions', [])
+  const values = await bestEffort(completeValue(entry, key, typed, settings), 'these are only suggestions', [])
   return values.map(({ value, label, typed: word = value }) => ({ value: `${quote(word)} `, label }))
 }
 
 const quote = (value: string) => (/\s/.test(value) ? `"${value}"` : value)
 
-function commands(lead: string, words: string[], catalogue: Catalogue, ask: Ask): Completion[] {
+function completeCommand(
+  prefix: string,
+  words: string[],
+  catalogue: Catalogue,
+  settings: CompletionOptions,
+): Completion[] {
   const start = normalizeWord(words.join(' '))
   return catalogue.entries
-    .filter(ask.may)
+    .filter(settings.may)
     .sort((a, b) => byFrequencyOfUse(a.path, b.path))
     .flatMap((entry) => {
-      // Its name in the asker's language, or the first other one that begins like this: `est` completes to `estado`.
-      const names = [spellPath(entry, ask.language, catalogue), ...catalogue.namesOf(entry)]
+      // Its name in the caller's language, or the first other one that begins like this: `est` completes to `estado`.
+      const names = [spellPath(entry, settings.language, catalogue), ...catalogue.namesOf(entry)]
       const name = names.find((one) => normalizeWord(one).startsWith(start))
       return name === undefined ? [] : { entry, name }
     })
     .map(({ entry, name }) => ({
-      value: `${lead}${name} `,
+      value: `${prefix}${name} `,
       label: name,
-      note: entry.command.text[ask.language].summary,
+      note: entry.command.text[settings.language].summary,
     }))
 }

@@ -1,3 +1,9 @@
+/**
+ * Looks up the values that complete one argument: guests, nodes and storages from the cluster, and jobs, incidents and
+ * configured hosts from Quorum itself.
+ *
+ * A chat shows only the first few choices, so the order of each list matters.
+ */
 import { type Choice, choices } from '../core/cards/choices.ts'
 import type { Language } from '../core/language.ts'
 import { normalizeWord } from '../core/normalize-word.ts'
@@ -53,33 +59,33 @@ export async function completeValue(
   const facts = describeArg(schema)
 
   const kind = itemKinds.get(name)
-  if (kind === undefined) return containing(typed, await valuesOf(entry, name, facts, sources))
+  if (kind === undefined) return filterByText(typed, await listValues(entry, name, facts, sources))
 
   const items = typed.trimStart().split(/[,\s]+/)
   const last = items.pop()!
   const listed = items.map((item) => item.replace(/:\d+$/, ''))
   const before = items.map((item) => `${item},`).join('')
-  return containing(last, await choices({ ...facts, kind, only: 'no-templates' }, sources.proxmox))
+  return filterByText(last, await choices({ ...facts, kind, only: 'no-templates' }, sources.proxmox))
     .filter(({ value, typed = value }) => !listed.includes(value) && !listed.includes(typed))
     .map(({ value, label, typed = value }) => ({ value: before + value, label: before + label, typed: before + typed }))
 }
 
 /** Examples for `at:`. What is typed comes first once it is a time, since a chat may select the first choice by itself. */
 export function completeTime(typed: string, language: Language): Choice[] {
-  const own = parseLaterTime(typed) ? [typed.trim()] : []
-  const times = new Set([...own, ...atStrings[language].examples])
-  return containing(
+  const typedTime = parseLaterTime(typed) ? [typed.trim()] : []
+  const times = new Set([...typedTime, ...atStrings[language].examples])
+  return filterByText(
     typed,
     [...times].map((value) => ({ value, label: value })),
   )
 }
 
-function containing(typed: string, all: readonly Choice[]): Choice[] {
+function filterByText(typed: string, all: readonly Choice[]): Choice[] {
   const part = normalizeWord(typed.trim())
   return all.filter(({ value, label }) => normalizeWord(`${value} ${label}`).includes(part))
 }
 
-async function valuesOf(entry: Entry, name: string, facts: ArgFacts, sources: ValueSources): Promise<Choice[]> {
+async function listValues(entry: Entry, name: string, facts: ArgFacts, sources: ValueSources): Promise<Choice[]> {
   if (name === 'host') return listHosts(sources)
   if (facts.kind === 'job') return listJobs(sources)
   if (facts.kind === 'incident') return listIncidents(entry, sources)
@@ -100,7 +106,7 @@ async function listHosts({ lists, proxmox, cluster }: ValueSources): Promise<Cho
 async function listJobs({ lists, cluster }: ValueSources): Promise<Choice[]> {
   if (!lists) return []
 
-  const filter = filterFor(cluster)
+  const filter = toListFilter(cluster)
   const [recent, scheduled] = await Promise.all([
     lists.jobs.list(filter),
     lists.jobs.list({ ...filter, scheduled: true }),
@@ -113,9 +119,9 @@ async function listJobs({ lists, cluster }: ValueSources): Promise<Choice[]> {
 
 /** Resolved incidents are offered only to commands that read. */
 async function listIncidents({ command }: Entry, { lists, cluster }: ValueSources): Promise<Choice[]> {
-  const incidents = (await lists?.incidents.list({ ...filterFor(cluster), live: command.risk !== 'reads' })) ?? []
+  const incidents = (await lists?.incidents.list({ ...toListFilter(cluster), live: command.risk !== 'reads' })) ?? []
   return incidents.map(({ id, subject }) => ({ value: id, label: `${id} ${subject}` }))
 }
 
-const filterFor = (cluster: string | undefined): { cluster?: string; limit: number } =>
+const toListFilter = (cluster: string | undefined): { cluster?: string; limit: number } =>
   cluster === undefined ? { limit: maxListed } : { cluster, limit: maxListed }

@@ -27,10 +27,10 @@ const everyday = [
 
 /** Sorts paths of commands and names of groups so that a list begins with what people do most. */
 export function byFrequencyOfUse(a: string, b: string): number {
-  return rankOf(a) - rankOf(b) || verbRankOf(a) - verbRankOf(b) || a.localeCompare(b)
+  return rankPath(a) - rankPath(b) || rankVerb(a) - rankVerb(b) || a.localeCompare(b)
 }
 
-function rankOf(path: string): number {
+function rankPath(path: string): number {
   const group = path.split(' ')[0]!
   const rank = everyday.indexOf(everyday.includes(path) ? path : group)
   return rank === -1 ? everyday.length : rank
@@ -40,7 +40,7 @@ function rankOf(path: string): number {
 const everydayVerbs =
   'status list who next create start shutdown show run plan ack restore add drain reboot join apply'.split(' ')
 
-function verbRankOf(path: string): number {
+function rankVerb(path: string): number {
   const rank = everydayVerbs.indexOf(path.slice(path.indexOf(' ') + 1))
   return rank === -1 ? everydayVerbs.length : rank
 }

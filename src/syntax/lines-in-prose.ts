@@ -1,3 +1,10 @@
+/**
+ * Finds commands in ordinary text, such as `node wake pve2` in "To power it on: node wake pve2."
+ *
+ * Quorum's texts name commands without any markup, but these must be recognized to be translated or offered as buttons.
+ * Many command words are also plain words (`node`, `status`), so a candidate counts only if the parser accepts it and
+ * its clause does not read like a report.
+ */
 import type { Catalogue } from './catalogue.ts'
 import { readArguments, type Token } from './parse.ts'
 
@@ -33,7 +40,7 @@ export function findLinesInProse(row: string, kind: ProseKind, catalogue: Catalo
 
     const rest = row.slice(start)
     const clause = rest.slice(0, rest.search(clauseEnd))
-    const line = reportWords.test(clause) ? undefined : longestCommandIn(clause, catalogue)
+    const line = reportWords.test(clause) ? undefined : findLongestCommand(clause, catalogue)
     if (line === undefined) continue
     if (isSingleWordCommand && !isAnnounced(line, before, kind)) continue
 
@@ -51,7 +58,7 @@ function isAnnounced(line: string, before: string, kind: ProseKind): boolean {
 }
 
 /** The most words from the beginning of a clause that are a command with its arguments. */
-function longestCommandIn(clause: string, catalogue: Catalogue): string | undefined {
+function findLongestCommand(clause: string, catalogue: Catalogue): string | undefined {
   const tokens = clause.split(' ', maxWords).map((text): Token => ({ text, quoted: false, endsQuoted: false }))
   const found = catalogue.findExact(tokens)
   if (!found) return undefined

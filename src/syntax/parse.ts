@@ -1,4 +1,10 @@
-/** Reads the arguments of a command from the tokens of a line, and converts them to values. */
+/**
+ * Reads the arguments of a command from the tokens of a line, in two stages.
+ *
+ * `assignArguments` gives each argument its text, which is what an order stores. `convertArguments` turns those texts
+ * into values, such as `4G` into bytes, each time the order is planned. Between the two, a form can ask for what is
+ * missing. Both report all faults of a line at once, so that a person has to correct it only once.
+ */
 import { z } from 'zod'
 import type { Command } from '../core/command.ts'
 import { refuseAll, UserError } from '../core/errors.ts'
@@ -25,8 +31,8 @@ export function assignArguments(tokens: readonly Token[], command: Command): Giv
 
   // An argument with a mistyped name was given, so it is not reported as missing too.
   const mistypedNames = faults.map(({ values }) => values.near)
-  const stillMissing = missingFaults(given, command).filter(({ values }) => !mistypedNames.includes(values.arg))
-  refuseAll([...faults, ...valueFaults(given, command), ...stillMissing])
+  const stillMissing = listMissingFaults(given, command).filter(({ values }) => !mistypedNames.includes(values.arg))
+  refuseAll([...faults, ...listValueFaults(given, command), ...stillMissing])
   return given
 }
 
@@ -46,10 +52,10 @@ export function listMissingArguments(given: WithValues, command: Command): strin
     .map(([name]) => name)
 }
 
-const missingFaults = (given: WithValues, command: Command): UserError[] =>
+const listMissingFaults = (given: WithValues, command: Command): UserError[] =>
   listMissingArguments(given, command).map((arg) => new UserError('missing-argument', { arg }))
 
-function valueFaults({ values }: WithValues, command: Command): UserError[] {
+function listValueFaults({ values }: WithValues, command: Command): UserError[] {
   return Object.entries(values).flatMap(([arg, given]) => {
     const schema = findArg(command.args, arg)
     if (!schema) return unknownArgument(arg, Object.keys(command.args.shape))
@@ -77,8 +83,8 @@ function explainBadValue(arg: string, typed: string, schema: z.ZodType): UserErr
 
 /** Everything that is wrong with the arguments, each fault with its argument: what a form shows at its fields. */
 export const argumentFaults = (given: WithValues, command: Command): UserError[] => [
-  ...valueFaults(given, command),
-  ...missingFaults(given, command),
+  ...listValueFaults(given, command),
+  ...listMissingFaults(given, command),
 ]
 
 /**

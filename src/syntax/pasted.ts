@@ -1,4 +1,7 @@
-/** Chat clients, word processors and sentences add characters to a command that are no part of it. */
+/**
+ * Removes what chat clients, word processors and sentences add to a command: code marks, bold, quotes, bullets,
+ * invisible characters, and dashes in place of hyphens. For example, `> **vm start web1**` becomes `vm start web1`.
+ */
 
 const prefix = /^(?:[\s\p{Cf}]+|\/pve(?=\s|$)|[>•-](?=\s))/iu
 const codeBlock = /^```(?:(?:sh|bash|shell|text|console)\n)?([\s\S]+)```$/

@@ -1,3 +1,9 @@
+/**
+ * Translates a command line for a Spanish reader: `vm set web memory:8G` becomes `vm cambiar web memoria:8G`.
+ *
+ * People copy such lines, so a translation must not change the meaning. Each result is parsed again and compared with
+ * the original. If they differ, only the command's name is translated, or nothing at all.
+ */
 import type { Command } from '../core/command.ts'
 import { UserError } from '../core/errors.ts'
 import type { Language } from '../core/language.ts'
@@ -30,8 +36,8 @@ export function spellPath({ path, group, command }: Entry, language: Language, c
 }
 
 /**
- * Writes a line as a reader of this language would type it: `vm set web memory:8G` becomes `vm cambiar web memoria:8G`. Names,
- * free text, quotes and a leading `/pve` stay. The result is read as the same order. A text that is no command is returned as it is.
+ * Writes a line as a reader of this language would type it. Names, free text, quotes and a leading `/pve` stay.
+ * A text that is no command is returned as it is.
  */
 export function spellLine(line: string, language: Language, catalogue: Catalogue): string {
   if (language === 'en') return line
@@ -92,11 +98,11 @@ function isSameOrder(line: string, original: { entry: Entry; rest: readonly Toke
   const found = catalogue.findExact(tokenize(line))
   if (found?.entry !== original.entry) return false
   const { command } = found.entry
-  return meaningOf(found.rest, command) === meaningOf(original.rest, command)
+  return serializeArguments(found.rest, command) === serializeArguments(original.rest, command)
 }
 
 /** Values are compared after their conversion, since `sí` and `true` are the same. */
-function meaningOf(tokens: readonly Token[], command: Command): string {
+function serializeArguments(tokens: readonly Token[], command: Command): string {
   const { given, faults } = readArguments(tokens, command)
   const values = Object.entries(given.values).map(([name, value]) => [
     name,

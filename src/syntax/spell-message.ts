@@ -1,3 +1,10 @@
+/**
+ * Translates the commands that a Spanish message mentions, such as `vm start web1` in a hint or on a button.
+ *
+ * Messages are written and stored with English commands, so that each text names a command in one way only. This last
+ * pass finds commands and argument keys in code marks and in plain sentences. It must leave alone whatever only looks
+ * like them: shell lines, YAML, volume ids, and records of what somebody has typed.
+ */
 import type { Language } from '../core/language.ts'
 import type { Abridged, Action, Field, Message, MessageError } from '../core/message.ts'
 import { isShellLine } from '../core/shell.ts'
@@ -22,8 +29,7 @@ const placeholders: Readonly<Record<string, string>> = {
 }
 
 /**
- * Writes the commands and keys that a card offers in its reader's language. Cards are made and stored with English commands, so
- * that each text names them in one way. Titles, logs, shell lines, action ids and error codes stay as they are.
+ * Titles, logs, action ids and error codes stay as they are, and so does a whole English message.
  */
 export function spellMessage(message: Message, language: Language, catalogue: Catalogue): Message {
   return language === 'en' ? message : new Speller(language, catalogue).spellMessage(message)

@@ -1,3 +1,9 @@
+/**
+ * Splits a command line into tokens: `vm set web1 tags:"a b"` has four, and the last is `tags:a b`.
+ *
+ * Lines come from chat clients and phones, which replace straight quotes by the curly ones of the user's language, so
+ * all of these count. There are no escapes.
+ */
 import { UserError } from '../core/errors.ts'
 
 export interface Token {

@@ -1,3 +1,10 @@
+/**
+ * Decides how many words of a line make up one argument's value, and cleans that value.
+ *
+ * People do not quote `memory:4 GB`, `guests:web1, db1` or `at:sat 22:00`. So a list goes on after a comma, and a
+ * quantity or a time takes the longest run of words that its schema accepts. Punctuation of the surrounding sentence is
+ * removed, except from free text.
+ */
 import type { z } from 'zod'
 import { type ArgKind, describeArg } from '../core/values/args.ts'
 import { parseDurationMs } from '../core/values/duration.ts'

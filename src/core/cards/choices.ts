@@ -1,3 +1,9 @@
+/**
+ * Lists the values that forms and completion offer for an argument, such as the guests, nodes or ISO images of a
+ * cluster.
+ *
+ * The argument's kind selects the list. These are only suggestions: a command's plan checks whatever value it gets.
+ */
 import { listUpNodes } from '../evidence/node-liveness.ts'
 import { bestEffort } from '../observed.ts'
 import type { ProxmoxPort } from '../ports.ts'

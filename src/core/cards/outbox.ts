@@ -1,3 +1,10 @@
+/**
+ * The contract for showing something in a chat. Code never posts a message: it puts the newest state of a card into the
+ * outbox.
+ *
+ * A card is one message with a key. Putting the same key again edits that message, for example from "queued" to
+ * "running" to the result. src/engine/messaging stores and delivers the cards.
+ */
 import type { Language } from '../language.ts'
 import type { Message, Target } from '../message.ts'
 import type { Order } from '../order.ts'
@@ -46,8 +53,10 @@ export const CardStage = {
   final: 40,
 } as const
 
+const stagesPerJob = 100
+
 /** The place of a state in the life of an order's card. What a later job of the order shows replaces all of an earlier one. */
-export const stageOf = ({ run = 0 }: Pick<Order, 'run'>, stage: number): number => run * 100 + stage
+export const stageOf = ({ run = 0 }: Pick<Order, 'run'>, stage: number): number => run * stagesPerJob + stage
 
 /**
  * Sends cards to the chats: in order per thread, only the newest state of each card, within the platform's rate limits. A

@@ -10,7 +10,7 @@ import type { RunContext } from '../worker.ts'
 const appearTimeoutMs = 3000
 
 /**
- * The reading is stored as round 0 of the step, because a later part of the job may change the same setting again.
+ * The reading is stored as iteration 0 of the step, because a later part of the job may change the same setting again.
  * @throws the refusal if the cluster answers and does not show the change
  */
 export function confirmChange<Step extends string>(

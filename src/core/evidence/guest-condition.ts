@@ -1,5 +1,5 @@
 /**
- * The one answer to "does this guest work?".
+ * Decides whether a guest (a VM or container) works.
  *
  * Proxmox calls every VM with a QEMU process `running`. QEMU may have halted it, which shows as another word such as
  * `internal-error`. Or QEMU hangs while it opens a disk: then every list says `running`, and only the start task or the storage

@@ -1,9 +1,13 @@
 /**
- * The one answer to "does HA protect this guest?", from the entries of `/cluster/ha/status/current`.
+ * Decides whether HA, Proxmox's high availability, would restart a guest whose node fails. It reads the entries of
+ * `/cluster/ha/status/current`.
  *
- * An entry in HA's configuration protects nothing by itself. One node's manager (CRM) must decide, the local resource manager
- * (LRM) of each node must carry that out, and HA must be armed. When they end, Proxmox goes on listing their last states, and
- * only a word in a text tells: `pve2 (old timestamp - dead?, Sun Nov 22 21:18:12 2026)`.
+ * An entry in HA's configuration protects nothing by itself. The cluster needs quorum (a majority of its votes), one
+ * node's manager (CRM) must decide, the local resource manager (LRM) of each node must carry that out, and HA must be
+ * armed. When these services end, Proxmox goes on listing their last states, and only a word in a text shows it:
+ * `pve2 (old timestamp - dead?, Sun Nov 22 21:18:12 2026)`.
+ *
+ * A state that is not listed here gives the verdict `unknown`, never `protected`.
  */
 import { type Reason, unobserved } from '../observed.ts'
 
@@ -95,10 +99,10 @@ export function judgeHa(entries: readonly Entry[], absentNodes: readonly string[
     lrmEntries.filter(({ node }) => !absentNodes.includes(node)).map((entry) => [entry.node, judgeLrm(entry)]),
   )
 
-  const ofCluster = judgeCluster(entries, manager)
+  const clusterProtection = judgeCluster(entries, manager)
   const guests = new Map<string, Protection>()
   for (const entry of entries) {
-    if (entry.sid !== undefined) guests.set(entry.sid, judgeService(entry, ofCluster, lrms.get(entry.node)))
+    if (entry.sid !== undefined) guests.set(entry.sid, judgeService(entry, clusterProtection, lrms.get(entry.node)))
   }
   return { manager, lrms, guests }
 }
@@ -162,7 +166,7 @@ function judgeCluster(entries: readonly Entry[], manager: ManagerVerdict): Prote
   return armedState === 'armed' || armedState === 'standby' ? { verdict: 'protected' } : unknownWord(armedState)
 }
 
-function judgeService(entry: Entry, ofCluster: Protection, lrm: LrmVerdict | undefined): Protection {
+function judgeService(entry: Entry, clusterProtection: Protection, lrm: LrmVerdict | undefined): Protection {
   if (!isManaged(entry)) return { verdict: 'unmanaged' }
 
   const { state = '', crmState = state, requestState = 'started' } = entry
@@ -171,7 +175,7 @@ function judgeService(entry: Entry, ofCluster: Protection, lrm: LrmVerdict | und
   if (!requestedStates.includes(requestState)) return unknownWord(requestState)
 
   if (crmState === 'error') return unprotected('error')
-  if (ofCluster.verdict !== 'protected') return ofCluster
+  if (clusterProtection.verdict !== 'protected') return clusterProtection
 
   const gap = gapByState.get(state)
   if (gap !== undefined) return unprotected(gap)

@@ -1,7 +1,8 @@
 /**
- * The one answer to "is this node up?".
+ * Decides whether a node is up.
  *
- * Proxmox calls a node `offline` when it has left corosync. Such a node may still run its guests behind a broken cable, so only
+ * Proxmox calls a node `offline` when it has left corosync, the cluster's membership service.
+ * Such a node may still run its guests behind a broken cable, so only
  * a power device can show that it is off. A node is `unknown` while it sends no statistics, which is neither up nor gone:
  * `!isUp(node)` and `hasLeftCluster(node)` are different questions.
  */

@@ -1,5 +1,5 @@
 /**
- * The one answer to "has this task succeeded?". A task that has ended has the exit status `OK`, `WARNINGS: n` or its error.
+ * Decides whether a Proxmox task has succeeded. An ended task has the exit status `OK`, `WARNINGS: n` or its error.
  * One that still runs has none, so it has neither succeeded nor failed.
  */
 

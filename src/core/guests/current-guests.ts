@@ -1,3 +1,10 @@
+/**
+ * Corrects the power states in Proxmox's list of guests, which lags behind.
+ *
+ * Each node reports its guests to `/cluster/resources` every 10 s, but tasks are listed at once. So right after
+ * `vm stop web1`, the list still says `running` although a stop task has ended. Where the two disagree, the guest's
+ * node is asked. That usually costs one more request, for the tasks.
+ */
 import { markOpenStarts } from '../evidence/guest-condition.ts'
 import { listUpNodes } from '../evidence/node-liveness.ts'
 import { hasFailed } from '../evidence/task-exit.ts'
@@ -16,23 +23,20 @@ const stoppingTask = /^(?:qm|vz)(?:stop|shutdown|suspend|rollback)$/
 const maxPauseReads = 5
 const pauseReadTimeoutMs = 2000
 
-/**
- * A client whose list has the current power state of guests. `/cluster/resources` shows a start or stop up to 10 s late, and
- * the task list at once. Where the two disagree, the guest's node is asked. Guests whose start has not succeeded get `openStart`.
- */
+/** Wraps a client so that `resources` has current states. Guests whose start has not succeeded get `openStart`. */
 export function withCurrentGuests<P extends ProxmoxPort>(proxmox: P): P {
   const resources: ProxmoxPort['resources'] = async (options) => {
     const [listed, tasks] = await Promise.all([proxmox.resources(options), observe(proxmox.clusterTasks(options))])
     // `status`, `down` and `why` read the tasks too, and say so if that fails.
     if (!tasks.isKnown) return listed
 
-    const [currentByVmid, wordByVmid] = await Promise.all([
+    const [currentByVmid, qemuStatusByVmid] = await Promise.all([
       readFromNodes(proxmox, findDoubtfulGuests(listed, tasks.value)),
-      readQemuWords(proxmox, findDoubtfulPauses(listed, tasks.value)),
+      readQemuStatuses(proxmox, findDoubtfulPauses(listed, tasks.value)),
     ])
     const guests = markOpenStarts(listed.guests, tasks.value).map((guest) => {
-      const word = wordByVmid.get(guest.vmid)
-      if (word !== undefined) return { ...guest, status: word }
+      const qemuStatus = qemuStatusByVmid.get(guest.vmid)
+      if (qemuStatus !== undefined) return { ...guest, status: qemuStatus }
 
       const current = currentByVmid.get(guest.vmid)
       // The list of a node calls a paused VM running, so it only tells whether a guest is stopped.
@@ -87,10 +91,10 @@ function findDoubtfulPauses({ guests, nodes }: Resources, tasks: readonly Task[]
   })
 }
 
-async function readQemuWords(proxmox: ProxmoxPort, guests: readonly Guest[]): Promise<Map<number, Guest['status']>> {
-  const words = guests.slice(0, maxPauseReads).map(async (guest): Promise<[number, Guest['status']]> => {
+async function readQemuStatuses(proxmox: ProxmoxPort, guests: readonly Guest[]): Promise<Map<number, Guest['status']>> {
+  const statuses = guests.slice(0, maxPauseReads).map(async (guest): Promise<[number, Guest['status']]> => {
     const state = await observe(proxmox.guestState(guest, { timeoutMs: pauseReadTimeoutMs }))
     return [guest.vmid, state.isKnown ? state.value.status : 'unknown']
   })
-  return new Map(await Promise.all(words))
+  return new Map(await Promise.all(statuses))
 }

@@ -1,3 +1,10 @@
+/**
+ * Finds the guest (VM or container) or the node that a person has named, or explains why there is none.
+ *
+ * A guest is named by its VMID, as `vm:100`, or by its name, which Proxmox does not keep unique. Proxmox's list can
+ * also lack names: for a guest that is seconds old, and for the guests of a node that has been offline for minutes. So
+ * new guests are looked up on their node, and a name that may be among the missing ones is not called unknown.
+ */
 import { closestMatches } from '../closest-matches.ts'
 import { UserError } from '../errors.ts'
 import { isUp, listUpNodes } from '../evidence/node-liveness.ts'
@@ -94,17 +101,17 @@ function refuseUnknownNames(guests: readonly Named[], given: string, similarName
  */
 export function findGuest<G extends Named>(guests: readonly G[], given: string, cluster: string): G {
   const typedVmid = /^(?:(?:vm|ct):)?(\d+)$/i.exec(given.trim())?.[1]
-  const found =
+  const matches =
     typedVmid === undefined
       ? guests.filter(({ name }) => name.toLowerCase() === given.trim().toLowerCase())
       : guests.filter(({ vmid }) => vmid === Number(typedVmid))
 
-  if (found.length === 1) return found[0]!
-  if (found.length > 1) {
+  if (matches.length === 1) return matches[0]!
+  if (matches.length > 1) {
     throw new UserError('ambiguous-guest', {
       given,
-      vmids: found.map(({ vmid }) => vmid).join(', '),
-      first: found[0]!.vmid,
+      vmids: matches.map(({ vmid }) => vmid).join(', '),
+      first: matches[0]!.vmid,
     })
   }
 

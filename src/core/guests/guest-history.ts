@@ -49,10 +49,10 @@ async function readSucceededTasks(
   const filter: Parameters<ProxmoxPort['tasks']>[1] = { source: 'all', limit: taskLimit }
   if (vmids.length === 1) filter.vmid = vmids[0]!
 
-  const guestsNode = guests.find(({ vmid }) => vmid === filter.vmid)?.node
+  const nodeOfGuest = guests.find(({ vmid }) => vmid === filter.vmid)?.node
   const online = nodes.filter((node) => !hasLeftCluster(node))
   const lists = await requestEach(online, ({ name, status }) => {
-    if (name === guestsNode && isUp({ status })) return proxmox.tasks(name, filter)
+    if (name === nodeOfGuest && isUp({ status })) return proxmox.tasks(name, filter)
     return bestEffort(
       proxmox.tasks(name, filter, { timeoutMs: otherNodeTimeoutMs }),
       'as for an offline node, the creation time of the guest then decides',
@@ -96,13 +96,13 @@ async function readRestore(proxmox: ProxmoxPort, { upid, id, node, starttime: at
 }
 
 /** Numbers the guests that have had a VMID. A restored guest has the number of the one that was backed up. */
-function generationAt(events: readonly VmidEvent[], atSeconds: number): number {
+function findGeneration(events: readonly VmidEvent[], atSeconds: number): number {
   // A guest that is seen in the second of its deletion was seen before it.
   const past = events.filter((event) => event.atSeconds + (event.kind === 'deleted' ? 1 : 0) <= atSeconds)
   const last = past.at(-1)
-  return last?.kind === 'restored' ? generationAt(past.slice(0, -1), last.backupAtSeconds) : past.length
+  return last?.kind === 'restored' ? findGeneration(past.slice(0, -1), last.backupAtSeconds) : past.length
 }
 
 /** Whether the guest that had the VMID at this time is the one that has it now. */
 export const isSameGuestSince = (events: readonly VmidEvent[], atSeconds: number): boolean =>
-  generationAt(events, atSeconds) === generationAt(events, Number.POSITIVE_INFINITY)
+  findGeneration(events, atSeconds) === findGeneration(events, Number.POSITIVE_INFINITY)

@@ -1,4 +1,10 @@
-/** Keeps buttons, orders and jobs on the guests and snapshots that people saw. See docs/guide/backups.md, "Reused VMIDs". */
+/**
+ * Checks that a VMID or a snapshot name still means what people saw, before a button, an order or a job acts on it.
+ *
+ * Proxmox gives a free VMID to the next guest. So a Delete button from last week could hit a VM that was created
+ * yesterday. Whatever waits therefore stores a time on the cluster's clock, and this file searches the tasks since then
+ * for a deletion or creation. See docs/guide/backups.md, "Reused VMIDs".
+ */
 import { UserError } from '../errors.ts'
 import { hasLeftCluster } from '../evidence/node-liveness.ts'
 import type { Message } from '../message.ts'
@@ -27,7 +33,7 @@ async function mayBeReplaced(proxmox: ProxmoxPort, { vmids, atSeconds, snapshot 
   return [...recentCountByNode.values()].some((count) => count >= completeListLength)
 }
 
-const creationTimeIn = ({ meta = '' }: Record<string, string>): number => Number(/\bctime=(\d+)/.exec(meta)?.[1] ?? 0)
+const readCreationTime = ({ meta = '' }: Record<string, string>): number => Number(/\bctime=(\d+)/.exec(meta)?.[1] ?? 0)
 
 /** A refusal for each VMID whose guest or snapshot is another one now. */
 async function findReplacements(proxmox: ProxmoxPort, seen: SeenGuests): Promise<UserError[]> {
@@ -45,14 +51,14 @@ async function findReplacements(proxmox: ProxmoxPort, seen: SeenGuests): Promise
 
     // A busy node drops old tasks from its list, but a VM also records its creation itself.
     const needsConfig = events.length === 0 && guests.length === 1 && !isOffline
-    const createdAtSeconds = needsConfig ? creationTimeIn(await proxmox.guestConfig(guest)) : 0
+    const createdAtSeconds = needsConfig ? readCreationTime(await proxmox.guestConfig(guest)) : 0
     if (!isSameGuestSince(events, atSeconds) || createdAtSeconds > atSeconds) {
       return [new UserError('another-guest', { vmid, now: name })]
     }
 
     if (snapshot === undefined || isOffline) return []
     const isNewer = (await proxmox.snapshots(guest)).some(
-      (taken) => taken.name === snapshot && taken.takenAt > atSeconds,
+      (candidate) => candidate.name === snapshot && candidate.takenAt > atSeconds,
     )
     return isNewer ? [new UserError('another-snapshot', { vmid, snapshot })] : []
   })

@@ -1,3 +1,4 @@
+/** Finds guests by name although Proxmox's list keeps the old name of a renamed guest for up to 10 s. */
 import { UserError } from '../errors.ts'
 import { listUpNodes } from '../evidence/node-liveness.ts'
 import type { ProxmoxPort } from '../ports.ts'
@@ -12,8 +13,8 @@ const nameRefusals = [
 ]
 
 /**
- * Runs `read`, which looks for guests by name. For up to 10 s the cluster's list has the old name of a renamed guest, so if a name
- * is refused, the nodes are asked and `read` runs again with their names.
+ * Runs `read`, which looks for guests by name. If it refuses a name, the nodes are asked for their current names and
+ * `read` runs again.
  */
 export async function retryWithCurrentNames<T>(
   proxmox: ProxmoxPort,

@@ -1,4 +1,10 @@
-/** The kinds of argument that commands declare. Each is a zod schema that turns typed text into a value. */
+/**
+ * The kinds of argument that commands declare, such as `arg.guest()` or `arg.size({ bare: 'G' })`.
+ *
+ * Each is a zod schema that turns typed text into a value: `4G` into bytes, `7d` into seconds. It only checks the form;
+ * whether a guest exists is for the command's plan to find out. Each schema is also registered with its kind and
+ * limits, from which `describeArg` serves forms, completion, help and error messages.
+ */
 import { z } from 'zod'
 import { parseBoolean } from './boolean.ts'
 import { parseChoice } from './choice.ts'
@@ -7,7 +13,7 @@ import { parseLaterTime } from './later-time.ts'
 import { parseSize } from './size.ts'
 
 /**
- * The kinds of argument. A kind knows how its text becomes a value, how to say what it wants (`words.kinds`),
+ * The kinds of argument. A kind knows how its text becomes a value, how to say what it wants (`strings.kinds`),
  * which form field asks for it, and what completes it (`complete.ts`).
  */
 export type ArgKind =
@@ -43,7 +49,7 @@ interface ArgMeta {
   options?: readonly string[]
   min?: number
   max?: number
-  /** The greatest length in characters. The default is `longestWord`. */
+  /** The greatest length in characters. The default is `maxWordLength`. */
   longest?: number
   /** How its values look. A typed word that looks otherwise is left to the next argument when this one may be left out. */
   looks?: RegExp
@@ -53,10 +59,10 @@ interface ArgMeta {
   only?: 'vm-templates' | 'no-templates'
 }
 
-const longestText = 2000
-const longestWord = 255
+const maxTextLength = 2000
+const maxWordLength = 255
 /** DNS allows no longer label. */
-const longestName = 63
+const maxNameLength = 63
 
 const registry = z.registry<ArgMeta>()
 
@@ -83,8 +89,8 @@ export function formatSize(bytes: number): string {
   return `${Number(value.toFixed(value < 10 ? 2 : 1))} ${units[unitIndex]}`
 }
 
-const text = (longest = longestText) => z.string().trim().min(1).max(longest)
-const token = () => z.string().trim().min(1).max(longestWord)
+const text = (longest = maxTextLength) => z.string().trim().min(1).max(longest)
+const token = () => z.string().trim().min(1).max(maxWordLength)
 
 /** People read a text for the kind of the argument, so zod's own message is never shown. */
 const refuse = (context: z.core.$RefinementCtx<unknown>) => {
@@ -147,13 +153,13 @@ const vmid = () => {
 }
 
 const dnsNamePattern = /^[a-z0-9](?:[a-z0-9-]*[a-z0-9])?(?:\.[a-z0-9](?:[a-z0-9-]*[a-z0-9])?)*$/i
-const isDnsName = (value: string): boolean => value.length <= longestName && dnsNamePattern.test(value)
+const isDnsName = (value: string): boolean => value.length <= maxNameLength && dnsNamePattern.test(value)
 
 /** Proxmox wants the name of a guest to be a DNS name. */
 const name = () =>
   withMeta(
     token().transform((value, context) => (isDnsName(value) ? value : refuse(context))),
-    { kind: 'name', longest: longestName },
+    { kind: 'name', longest: maxNameLength },
   )
 
 const anyToken = (kind: ArgKind) => () =>
@@ -180,7 +186,7 @@ const seconds = ({ min, max }: { min: number; max: number }): z.ZodType<number, 
     { kind: 'integer', min, max },
   )
 
-const longestLifetimeSeconds = 999 * 7 * 86_400
+const maxLifetimeSeconds = 999 * 7 * 86_400
 
 /** Seconds of `30min`, `12h`, `7d`, `2w`. */
 const lifetime = () =>
@@ -189,7 +195,7 @@ const lifetime = () =>
       // For the life of a guest, `3M` can be months as well as minutes.
       if (/^\d+\s*M$/.test(value)) return refuse(context)
       const lifetimeSeconds = Math.round((parseDurationMs(value) ?? 0) / 1000)
-      return lifetimeSeconds >= 60 && lifetimeSeconds <= longestLifetimeSeconds ? lifetimeSeconds : refuse(context)
+      return lifetimeSeconds >= 60 && lifetimeSeconds <= maxLifetimeSeconds ? lifetimeSeconds : refuse(context)
     }),
     { kind: 'lifetime' },
   )
@@ -210,7 +216,7 @@ export const arg = {
    * Any text; what is left of the line when it is the last positional. `longest`: characters, where Proxmox takes fewer
    * than 2000.
    */
-  text: ({ longest = longestText }: { longest?: number } = {}) =>
+  text: ({ longest = maxTextLength }: { longest?: number } = {}) =>
     withMeta(
       text(longest).transform((value) => value),
       { kind: 'text', longest },
@@ -247,7 +253,7 @@ export const arg = {
   command: () =>
     withMeta(
       text().transform((value) => value),
-      { kind: 'command', longest: longestText },
+      { kind: 'command', longest: maxTextLength },
     ),
   /** Without the separators of Proxmox's option lists, so that it cannot add an option. */
   word: matching('word', (value) => /^\w[\w.+-]*$/.test(value)),
@@ -304,7 +310,7 @@ export function describeArg(schema: z.ZodType): ArgFacts {
   for (;;) {
     const meta = registry.get(inner as never) as ArgMeta | undefined
     if (meta) {
-      const facts: ArgFacts = { longest: longestWord, ...meta, required }
+      const facts: ArgFacts = { longest: maxWordLength, ...meta, required }
       if (defaultValue !== undefined) facts.default = String(defaultValue)
       return facts
     }

@@ -7,7 +7,9 @@ import { parseDurationMs } from './duration.ts'
 export function parseChoice<Option extends string>(options: readonly Option[], text: string): Option | undefined {
   const typed = text.trim().toLowerCase()
   const exact = options.find((option) => option.toLowerCase() === typed)
-  return exact ?? findBySpanishWord(options, typed) ?? options.find((option) => meaningOf(option) === meaningOf(typed))
+  return (
+    exact ?? findBySpanishWord(options, typed) ?? options.find((option) => parseMeaning(option) === parseMeaning(typed))
+  )
 }
 
 /** The option that a Spanish word stands for: `bridge` for `puente`. */
@@ -16,4 +18,4 @@ export function findBySpanishWord<Option extends string>(options: readonly Optio
   return options.find((option) => spanishValues.get(option)?.some((spanish) => normalizeWord(spanish) === typed))
 }
 
-const meaningOf = (text: string): number | boolean | string => parseDurationMs(text) ?? parseBoolean(text) ?? text
+const parseMeaning = (text: string): number | boolean | string => parseDurationMs(text) ?? parseBoolean(text) ?? text

@@ -1,3 +1,10 @@
+/**
+ * Turns a recurring schedule in English or Spanish words into a cron pattern.
+ *
+ * For example, `every month on the first tuesday at 10:00` becomes `0 10 * * 2#1`. The time is taken out, filler words
+ * are dropped, and every remaining word must be understood. Otherwise there is no result, because a guessed schedule
+ * would run at the wrong time.
+ */
 import { normalizeTimes, weekdays } from './times.ts'
 
 /** These words add nothing to `every month on the first tuesday at 10:00`. */
@@ -21,21 +28,21 @@ const daily = new Set(['day', 'days', 'daily', 'dia', 'dias', 'diario', 'diariam
 const quarterly = new Set(['quarter', 'quarterly', 'trimestre', 'trimestral'])
 
 /**
- * Reads a schedule as a cron pattern. It may be written in plain words of either language (`every month first tuesday 10:00`,
- * `cada lunes 10:00`) or as the five fields of cron. Anything else gives no pattern, because nothing is guessed.
+ * Accepts plain words (`cada lunes 10:00`) or the five fields of cron.
+ * @returns undefined for anything else
  */
 export function parseSchedule(text: string): string | undefined {
-  const plain = normalizeTimes(text)
+  const normalized = normalizeTimes(text)
 
-  const fields = plain.split(/\s+/)
+  const fields = normalized.split(/\s+/)
   const isCronAlready = fields.length === 5 && fields.every((field) => cronFieldPattern.test(field))
   if (isCronAlready) return fields.join(' ').toUpperCase()
 
-  const [time, ...otherTimes] = plain.matchAll(timeOfDayPattern)
+  const [time, ...otherTimes] = normalized.matchAll(timeOfDayPattern)
   if (!time || otherTimes.length > 0) return undefined
   const [timeText, hour, minute] = time
 
-  const words = expandDayRanges(plain.replace(timeText, ' '))
+  const words = expandDayRanges(normalized.replace(timeText, ' '))
     .split(/[\s,]+/)
     .filter((word) => word !== '' && !fillers.has(word))
   const dateFields = readDateFields(words)

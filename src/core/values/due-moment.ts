@@ -1,4 +1,10 @@
-/** Finds the moment that a time to come means for a person. Times that are called local are those of `wall-clock.ts`. */
+/**
+ * Turns a future time as a person typed it, such as `sat 22:00`, into a moment in that person's time zone.
+ *
+ * Days are added in local time, which is written as milliseconds as if the zone were UTC (see wall-clock.ts). Only the
+ * result is converted back. Daylight saving time can skip that local time or repeat it: a skipped one is reported, and
+ * of a repeated one the first that is still to come is taken.
+ */
 import type { Locale } from '../language.ts'
 import { dateInYear, splitDate } from './dates.ts'
 import { type ClockTime, parseLaterTime } from './later-time.ts'
@@ -13,7 +19,7 @@ export type DueMoment =
 const minuteMs = 60_000
 const dayMs = 86_400_000
 /** A year, also one with a leap day. */
-const furthestMs = 366 * dayMs
+const maxAheadMs = 366 * dayMs
 
 /** What `tonight` means. */
 export const nightTime = '02:00'
@@ -43,7 +49,7 @@ export const writeDueMoment = (atMs: number, tz: string): string =>
   new Date(toWallClock(atMs, tz)).toISOString().slice(0, 16).replace('T', ' ')
 
 function judgeMoment(atMs: number, askedAtMs: number): DueMoment {
-  if (atMs - askedAtMs > furthestMs) return { kind: 'too-far' }
+  if (atMs - askedAtMs > maxAheadMs) return { kind: 'too-far' }
   return { kind: atMs > askedAtMs ? 'due' : 'past', atMs }
 }
 
@@ -51,7 +57,7 @@ function findClockMoment(time: ClockTime, askedAtMs: number, locale: Locale): Du
   const localNowMs = toWallClock(askedAtMs, locale.tz)
   const localMs = findLocalTime(time, localNowMs, locale)
   if (localMs === undefined) return { kind: 'unreadable' }
-  if (localMs - localNowMs > furthestMs) return { kind: 'too-far' }
+  if (localMs - localNowMs > maxAheadMs) return { kind: 'too-far' }
 
   // Of a time that occurs twice, the first one that is still to come is meant.
   const moments = listMoments(localMs, locale.tz)

@@ -1,4 +1,12 @@
-/** Reads a time to come as people type it. Which moment that is, `due-moment.ts` decides. */
+/**
+ * Parses a future time as people type it in English or Spanish, such as `in 2h`, `sat 10pm` or `mañana a las 6`.
+ *
+ * The result is a delay, or a day and a time of day. It does not depend on the clock or the time zone; due-moment.ts
+ * turns it into a moment. A time is parsed by taking out the part of the day ("evening"), then the clock time, and
+ * reading the rest as the day.
+ *
+ * Jobs are scheduled by this, so ambiguous input such as a bare `2h` has no result.
+ */
 import { normalizeWord } from '../normalize-word.ts'
 import { splitDate } from './dates.ts'
 import { parseDurationMs } from './duration.ts'
@@ -45,11 +53,11 @@ const daysAheadPatterns: readonly RegExp[] = [
 ]
 
 /** Reads `02:00`, `sáb 10pm`, `in 2h`, `mañana a las 6`, `tonight` or `2027-01-03 02:00`. Other text has no result. */
-export function parseLaterTime(given: string): LaterTime | undefined {
+export function parseLaterTime(input: string): LaterTime | undefined {
   // `3M` can be months or megabytes as well as minutes.
-  if (given.length > maxTimeLength || /\d ?M\b/.test(given)) return undefined
+  if (input.length > maxTimeLength || /\d ?M\b/.test(input)) return undefined
 
-  const text = normalizeWord(given.trim()).replace(/\s+/g, ' ')
+  const text = normalizeWord(input.trim()).replace(/\s+/g, ' ')
   const delayMs = parseDelayMs(text)
   if (delayMs !== undefined) return { kind: 'delay', ms: delayMs }
 
@@ -144,8 +152,8 @@ function inferHalfOfDay(minutes: number, part: DayPart | undefined): number {
 const placeInDay = (minutes: number, part: DayPart | undefined): number =>
   part === 'night' && minutes < minutesOfHalfDay ? minutes + 2 * minutesOfHalfDay : minutes
 
-function parseDay(given: string): LaterDay | undefined {
-  const words = given.replace(/[, ]+/g, ' ').trim()
+function parseDay(input: string): LaterDay | undefined {
+  const words = input.replace(/[, ]+/g, ' ').trim()
   if (words === '') return { kind: 'next' }
 
   const text = words.replace(/^(?:(?:on|the|this|el|este) )+/, '')

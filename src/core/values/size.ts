@@ -1,12 +1,12 @@
 import { parseDecimal } from './number.ts'
 
 const sizePattern = /^([\d.,]+)\s*([KMGTP](?:i?B|i)?|(?:kilo|mega|giga?|tera|peta)(?:byte)?s?)?$/i
-const largestBytes = 1000 * 1024 ** 5
+const maxBytes = 1000 * 1024 ** 5
 
 /** Bytes of `12G`, `1,5T`, `4 GiB` or `4 gigas`; a number alone counts in `bare`. Powers of 1024, as in Proxmox. */
 export function parseSize(text: string, bare: 'M' | 'G'): number | undefined {
   const [, number = '', unit = bare] = sizePattern.exec(text.trim()) ?? []
   const exponent = 'KMGTP'.indexOf(unit[0]!.toUpperCase()) + 1
   const bytes = parseDecimal(number) * 1024 ** exponent
-  return bytes > 0 && bytes < largestBytes ? Math.round(bytes) : undefined
+  return bytes > 0 && bytes < maxBytes ? Math.round(bytes) : undefined
 }

@@ -1,3 +1,7 @@
+/**
+ * Normalizes the ways in which people write weekdays and times of day in English and Spanish, for the parsers of
+ * schedules.
+ */
 import { normalizeWord } from '../normalize-word.ts'
 
 /** In the order of cron. Spanish `mar` is left out, since it is March there. */
@@ -18,21 +22,21 @@ const hoursAndMinutes = /(?<![\w:./,])([01]?\d|2[0-3])[:h.]([0-5]\d)(?: ?(?:hr?s
 /** `every 2h` is an interval, not two o'clock. */
 const hoursAlone = /(?<![\w:./,]|(?:every|each|cada) )([01]?\d|2[0-3]) ?hr?s?\b/g
 
-const clock = (hour: number, minute = '00'): string => `${String(hour).padStart(2, '0')}:${minute}`
+const formatClock = (hour: number, minute = '00'): string => `${String(hour).padStart(2, '0')}:${minute}`
 
 /**
  * Writes the weekdays and times of day in a text in one form: `Sábado 10 p. m.` and `Saturday 22h00` become `sat 22:00`.
  * All other words stay, in lower case, so that the caller refuses those that it does not know.
  */
 export function normalizeTimes(text: string): string {
-  let normal = normalizeWord(text.trim())
+  let normalized = normalizeWord(text.trim())
     .replace(/\s+/g, ' ')
     .replace(/ ?\p{Dash} ?/gu, '-')
-  for (const [weekday, names] of Object.entries(weekdayNames)) normal = normal.replace(names, weekday)
-  return normal
-    .replace(twelveHours, (_, hour, minute, half) => clock((Number(hour) % 12) + (half === 'p' ? 12 : 0), minute))
-    .replace(hoursAndMinutes, (_, hour, minute) => clock(Number(hour), minute))
-    .replace(hoursAlone, (_, hour) => clock(Number(hour)))
+  for (const [weekday, names] of Object.entries(weekdayNames)) normalized = normalized.replace(names, weekday)
+  return normalized
+    .replace(twelveHours, (_, hour, minute, half) => formatClock((Number(hour) % 12) + (half === 'p' ? 12 : 0), minute))
+    .replace(hoursAndMinutes, (_, hour, minute) => formatClock(Number(hour), minute))
+    .replace(hoursAlone, (_, hour) => formatClock(Number(hour)))
     .replace(/\b(?:noon|mediodia)\b/g, '12:00')
 }
 

@@ -1,3 +1,12 @@
+/**
+ * Takes the clicks on buttons that run a command, such as Start on the card (chat message) of a stopped VM.
+ *
+ * The command runs as if the person who clicked had typed it, so their own role is checked. Its line comes from the
+ * stored, signed card, never from the click.
+ *
+ * A button can be days old, and Proxmox gives the VMID of a deleted guest to a new one. So the command is bound to the
+ * guests as they were when the card was shown (`seenAtSeconds`).
+ */
 import { readVmidEvents } from '../../core/guests/guest-history.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { Order } from '../../core/order.ts'
@@ -8,7 +17,6 @@ import { bindToSeenGuests, readNamedVmids } from '../../orders/order-guests.ts'
 import { readOrder } from '../../orders/read-order.ts'
 import { spellLine } from '../../syntax/spell-line.ts'
 
-/** Runs the command of a button as if the person who clicked had typed it. The line is taken from the signed card. */
 export const commandClicks: CardClicks = async (clicked, locale, services) => {
   const card = await services.outbox.find(clicked.card)
   const buttonLine = card?.message.actions?.find(({ id }) => id === clicked.action)?.line

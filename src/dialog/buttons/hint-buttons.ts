@@ -1,3 +1,10 @@
+/**
+ * Turns the commands in the hint of a refusal into buttons. For example, a refusal with the hint `vm stop web1` gets a
+ * button that runs it.
+ *
+ * A button must do what the person wanted. So none is offered that their role forbids, it acts in the cluster of the
+ * refused line, and a correction of a scheduled line keeps its `at:`.
+ */
 import type { Card } from '../../core/cards/outbox.ts'
 import { dateButtons } from '../../core/guests/guest-identity.ts'
 import type { Message, MessageError } from '../../core/message.ts'
@@ -39,11 +46,11 @@ export async function withHintButtons(
 
   const namedCluster = read && readGivenArguments(read).cluster
 
-  const timed = read ? keepTime(message.error, read, services) : message.error
+  const errorWithTime = read ? keepTime(message.error, read, services) : message.error
 
   const commands: string[] = []
   const offers: CommandLine[] = []
-  for (const line of withCommands(timed, services.catalogue).commands ?? []) {
+  for (const line of withCommands(errorWithTime, services.catalogue).commands ?? []) {
     const offer = services.catalogue.findExact(tokenize(line.replace(/^\/?pve /, '')))!
     const cluster = await findCluster(readGivenArguments(offer).cluster ?? namedCluster, conversation, services)
     if (!(await canRun(offer.entry, cluster, conversation, services))) continue
@@ -52,7 +59,7 @@ export async function withHintButtons(
     offers.push(offer)
   }
 
-  const error = { ...timed, commands }
+  const error = { ...errorWithTime, commands }
   const [first] = offers
   if (!first) return { message: { ...message, error } }
 

@@ -1,3 +1,9 @@
+/**
+ * Writes the help card of one command from its definition: usage, risk, role, arguments and examples.
+ *
+ * The card is written for its reader. It spells the command in their language and their chat's syntax, and names who
+ * has the role if they lack it. The short form fits a phone and has a button for the whole one.
+ */
 import type { z } from 'zod'
 import type { Answer } from '../../core/command.ts'
 import { commandButton, type Field, type Table } from '../../core/message.ts'
@@ -31,18 +37,21 @@ export function aboutCommand(entry: Entry, extent: HelpLength, context: HelpCont
   const { command, path } = entry
   const strings = services.strings[language]
 
-  const isWhole = extent !== 'short'
-  const all = listArguments(entry)
+  const isFull = extent !== 'short'
+  const allArguments = listArguments(entry)
   const isMain = ({ name, required }: Argument): boolean => required || command.positionals?.includes(name) === true
-  const mainFirst = all.toSorted((a, b) => Number(isMain(b)) - Number(isMain(a)))
-  const described = isWhole ? all : mainFirst.slice(0, shortArgumentCount)
-  const others = all.filter((argument) => !described.includes(argument))
+  const mainFirst = allArguments.toSorted((a, b) => Number(isMain(b)) - Number(isMain(a)))
+  const described = isFull ? allArguments : mainFirst.slice(0, shortArgumentCount)
+  const others = allArguments.filter((argument) => !described.includes(argument))
 
-  const examples = listExamples(entry, context).slice(0, isWhole ? undefined : shortExampleCount)
+  const examples = listExamples(entry, context).slice(0, isFull ? undefined : shortExampleCount)
 
   const fields: Field[] = [
-    { name: strings.common.usage, value: writeUsage(entry, isWhole ? all : all.filter(isMain), context) },
-    ...rightsFields(entry, context),
+    {
+      name: strings.common.usage,
+      value: writeUsage(entry, isFull ? allArguments : allArguments.filter(isMain), context),
+    },
+    ...buildRightsFields(entry, context),
   ]
   if (takesAt(command)) fields.push({ name: translate('later'), value: writeTimes(context), weight: 'detail' })
 
@@ -52,11 +61,11 @@ export function aboutCommand(entry: Entry, extent: HelpLength, context: HelpCont
   fields.push({ name: strings.common.examples, value: examples.join('\n') })
 
   const card: Answer = { title: command.text[language].summary, fields }
-  if (described.length > 0) card.table = argumentTable(entry, described, context)
+  if (described.length > 0) card.table = buildArgumentTable(entry, described, context)
   if (others.length > 0) {
     const keys = others.map(({ name }) => spellKeyFor(name, context))
     fields.push({ name: translate('moreArguments'), value: keys.join(', '), weight: 'detail' })
-    card.actions = [commandButton(`help ${path} all`, translate('allArguments', { count: all.length }))]
+    card.actions = [commandButton(`help ${path} all`, translate('allArguments', { count: allArguments.length }))]
   }
   return card
 }
@@ -82,8 +91,8 @@ const listArguments = ({ command }: Entry): Argument[] =>
 
 const spellKeyFor = (name: string, context: HelpContext): string => spellKey(name, typingLanguage(context))
 
-function writeUsage({ path, command }: Entry, shown: readonly Argument[], context: HelpContext): string {
-  const parts = shown.map(({ name, required, kind }) => {
+function writeUsage({ path, command }: Entry, listed: readonly Argument[], context: HelpContext): string {
+  const parts = listed.map(({ name, required, kind }) => {
     const isPositional = !isDiscord(context) && command.positionals?.includes(name)
     const value = kind === 'boolean' ? spellOption('true', typingLanguage(context)) : writePlaceholder(kind, context)
     const part = isPositional ? spellKeyFor(name, context).toUpperCase() : `${spellKeyFor(name, context)}:${value}`
@@ -96,9 +105,9 @@ function writeUsage({ path, command }: Entry, shown: readonly Argument[], contex
 const writePlaceholder = (kind: string, context: HelpContext): string =>
   typingLanguage(context) === 'en' ? kind.toUpperCase() : '…'
 
-function argumentTable({ command }: Entry, shown: readonly Argument[], context: HelpContext): Table {
+function buildArgumentTable({ command }: Entry, listed: readonly Argument[], context: HelpContext): Table {
   const { translate, language, services } = context
-  const rows = shown.map(({ name, kind, min, max, options, required, default: fallback }) => {
+  const rows = listed.map(({ name, kind, min, max, options, required, default: fallback }) => {
     const argument = { name, schema: command.args.shape[name] }
     const spelledDefault =
       fallback === undefined ? translate('optional') : spellOption(fallback, typingLanguage(context))
@@ -115,9 +124,9 @@ function argumentTable({ command }: Entry, shown: readonly Argument[], context: 
 function listExamples({ command, file, path }: Entry, context: HelpContext): string[] {
   // Refused examples are useful as tests only.
   const working = command.examples.filter(({ refuses }) => refuses === undefined)
-  const shown = working.length > 0 ? working : command.examples
-  const inEnglish = shown.filter(({ input: line }) => line.startsWith(file))
-  const lines = (inEnglish.length > 0 ? inEnglish : shown).map(({ input: line }) =>
+  const listed = working.length > 0 ? working : command.examples
+  const inEnglish = listed.filter(({ input: line }) => line.startsWith(file))
+  const lines = (inEnglish.length > 0 ? inEnglish : listed).map(({ input: line }) =>
     typed(line.replace(file, path), context),
   )
 
@@ -135,30 +144,30 @@ function listOtherNames({ command, file, path }: Entry, context: HelpContext): s
   return [...aliases, ...inOtherGroups.map((other) => typed(other.path, context))]
 }
 
-function rightsFields(entry: Entry, context: HelpContext): Field[] {
+function buildRightsFields(entry: Entry, context: HelpContext): Field[] {
   const { translate, language, services } = context
   const fields: Field[] = [
-    { name: translate('risk'), value: riskLine(entry, context), weight: 'detail' },
-    { name: services.strings[language].labels.role, value: roleLine(entry, context), weight: 'detail' },
+    { name: translate('risk'), value: describeRisk(entry, context), weight: 'detail' },
+    { name: services.strings[language].labels.role, value: describeRole(entry, context), weight: 'detail' },
   ]
   if (services.access.knowsPools && entry.command.role !== 'anyone') {
-    fields.push({ name: translate('pools'), value: poolsLine(entry, context), weight: 'detail' })
+    fields.push({ name: translate('pools'), value: describePools(entry, context), weight: 'detail' })
   }
   return fields
 }
 
-function riskLine({ command: { risk, approval } }: Entry, { translate }: HelpContext): string {
+function describeRisk({ command: { risk, approval } }: Entry, { translate }: HelpContext): string {
   if (approval === undefined) return translate(risk)
   return `${translate(risk)}; ${approval === 'drill' ? translate('drill') : translate('access')}`
 }
 
-function poolsLine({ command: { pools } }: Entry, context: HelpContext): string {
+function describePools({ command: { pools } }: Entry, context: HelpContext): string {
   if (pools === undefined) return context.translate('poolsNone')
   if (pools === 'shown') return context.translate('poolsShown')
   return context.translate('poolsWhere', { args: pools.map((name) => `${spellKeyFor(name, context)}:`).join(', ') })
 }
 
-function roleLine(entry: Entry, context: HelpContext): string {
+function describeRole(entry: Entry, context: HelpContext): string {
   const { translate, language, services } = context
   const { role } = entry.command
   if (role === 'anyone') return translate('anyone')

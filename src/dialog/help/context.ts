@@ -1,3 +1,4 @@
+/** What the help cards know about their reader: language, chat platform, and the commands that their role allows. */
 import type { Aliases } from '../../core/command.ts'
 import type { Language, Values } from '../../core/language.ts'
 import { isRoleAtLeast, type Role, type RoleScope } from '../../core/roles.ts'

@@ -1,5 +1,9 @@
-/** Writes the cards of `help` that list commands: the first page, all commands, and one group. */
-
+/**
+ * Writes the cards of `help` that list commands: the first page, all commands, and one group such as `vm`.
+ *
+ * There are more commands than fit a phone's screen, so each list begins with the most used ones that its reader may
+ * run, and the short ones have a button for the rest.
+ */
 import type { Answer } from '../../core/command.ts'
 import { commandButton, type Field } from '../../core/message.ts'
 import { isRoleAtLeast, roles } from '../../core/roles.ts'

@@ -1,3 +1,4 @@
+/** Generates the command reference in docs/ from the commands' own definitions, for `npm run docs`. */
 import type { z } from 'zod'
 import type { Language } from '../../core/language.ts'
 import { interpolate } from '../../core/language.ts'

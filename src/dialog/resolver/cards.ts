@@ -1,5 +1,9 @@
-/** The cards that answer an inexact line. */
-
+/**
+ * Builds the cards (chat messages) that answer a line which is no exact command.
+ *
+ * A question is answered at once, with the exact command below the answer so that people learn it. A change is only
+ * offered: the card shows its command and a button, and nothing runs until that is clicked.
+ */
 import type { Answer } from '../../core/command.ts'
 import { interpolate, type Language } from '../../core/language.ts'
 import { type Abridged, type Action, commandButton, type Message, offerCode } from '../../core/message.ts'
@@ -39,7 +43,7 @@ export function offerCard(offers: readonly Offer[], clusterArgument: string, lan
 
   const isSingleChange = offers.length === 1 && only !== undefined && only.kind !== 'answer' && only.reading.isChange
   if (isSingleChange) {
-    const { question, says, label } = wordOffer(only, language)
+    const { question, says, label } = phraseOffer(only, language)
     const button = commandButton(only.reading.line, only.kind === 'form' ? texts.openForm : label)
     // The title of some plans is a question already.
     const title = shortTitle(only.title).replace(/^¿|\?$/g, '')
@@ -63,7 +67,7 @@ export function offerCard(offers: readonly Offer[], clusterArgument: string, lan
 }
 
 /** The offer of a change for later says when that is. */
-function wordOffer({ order }: Offer, language: Language): { question: string; says: string; label: string } {
+function phraseOffer({ order }: Offer, language: Language): { question: string; says: string; label: string } {
   const texts = resolverTexts[language]
   if (order.dueAtMs === undefined) return { question: texts.question, says: texts.notRun, label: texts.run }
 

@@ -1,4 +1,10 @@
-/** Recognizes the values in a sentence: the names of the cluster, sizes, times and IDs. */
+/**
+ * Recognizes the values ("entities") in a sentence: names in the cluster, sizes, times and ids.
+ *
+ * In "give web1 8 gigs", `web1` is a guest because the cluster has one of that name, and "8 gigs" is the size `8G`.
+ * Other values, such as a URL or `scsi0`, are recognized by their shape. Each value is written as an exact command
+ * would have it.
+ */
 import { editDistance } from '../../core/closest-matches.ts'
 import { parseDurationMs } from '../../core/values/duration.ts'
 import { parseSize } from '../../core/values/size.ts'
@@ -66,40 +72,40 @@ export function findNamed(word: string, { guests, nodes, storages }: Inventory):
 
   const number = Number(word)
   const guest = guests.find(({ name, vmid }) => vmid === number || isCalled(name))
-  if (guest) return guestThing(guest, isCalled(guest.name) ? guest.name : word)
+  if (guest) return toGuestEntity(guest, isCalled(guest.name) ? guest.name : word)
 
   const storage = storages.find((one) => isCalled(one.storage))
   return storage && { kind: 'storage', value: storage.storage }
 }
 
-const guestThing = (guest: NamedGuest, value: string): Entity => ({
+const toGuestEntity = (guest: NamedGuest, value: string): Entity => ({
   kind: guest.template ? 'template' : 'guest',
   value,
   guest,
 })
 
-/** In a shorter name, only swapped letters count as a slip: `file` is a word, not a mistyped `files`. */
-const shortestNameWithAnySlip = 5
+/** In a shorter name, only swapped letters count as a typo: `file` is a word, not a mistyped `files`. */
+const minNameLengthForAnyTypo = 5
 
-/** The only guest or node whose name is one slip away. Digits must be right, because `web1` and `web2` are different guests. */
+/** The only guest or node whose name is one typo away. Digits must be right, since `web1` is not `web2`. */
 export function findMistypedName(word: string, inventory: Inventory): Entity | undefined {
-  const digitsOf = (text: string): string => text.replace(/\D/g, '')
+  const extractDigits = (text: string): string => text.replace(/\D/g, '')
   const sorted = (text: string): string => [...text].sort().join('')
 
-  const digits = digitsOf(word)
+  const digits = extractDigits(word)
 
-  const isOneSlipAway = ({ name }: { name: string }): boolean => {
+  const isOneTypoAway = ({ name }: { name: string }): boolean => {
     if (Math.abs(name.length - word.length) > 1) return false
 
-    // One slip leaves the start or the end of a name as it is, which rules out most of 10,000 names quickly.
+    // One typo leaves the start or the end of a name as it is, which rules out most of 10,000 names quickly.
     const known = name.toLowerCase()
     const isSimilar = known[1] === word[1] || known.at(-1) === word.at(-1) || word.length === 3
-    if (known[0] !== word[0] || !isSimilar || digitsOf(known) !== digits) return false
+    if (known[0] !== word[0] || !isSimilar || extractDigits(known) !== digits) return false
 
-    return editDistance(known, word) === 1 && (word.length >= shortestNameWithAnySlip || sorted(known) === sorted(word))
+    return editDistance(known, word) === 1 && (word.length >= minNameLengthForAnyTypo || sorted(known) === sorted(word))
   }
 
-  const [only, second] = [...inventory.nodes.filter(isOneSlipAway), ...inventory.guests.filter(isOneSlipAway)]
+  const [only, second] = [...inventory.nodes.filter(isOneTypoAway), ...inventory.guests.filter(isOneTypoAway)]
   return only && !second ? findNamed(only.name.toLowerCase(), inventory) : undefined
 }
 
@@ -149,11 +155,11 @@ export function findQuantity(words: readonly string[]): { thing: Entity; length:
   // In "a second disk", the second word is no unit.
   const withUnit =
     !/^se[cg]/.test(second) && /^\+?[\d.,]+$/.test(amount) && /^[a-z]+$/.test(second)
-      ? measure(`${amount} ${second}`)
+      ? parseQuantity(`${amount} ${second}`)
       : undefined
   if (withUnit) return { thing: withUnit, length: 2 }
 
-  const alone = articles.includes(first) ? undefined : measure(amount)
+  const alone = articles.includes(first) ? undefined : parseQuantity(amount)
   return alone && { thing: alone, length: 1 }
 }
 
@@ -168,7 +174,7 @@ function findFullHour(words: readonly string[]): { thing: Entity; length: number
 /** Weekdays and noon. Other words skip the many patterns for times. */
 const timeWordStart = /^(?:mon|tue|wed|thu|fri|sat|sun|noon|lun|mar|mie|jue|vie|sab|dom|medio)/
 
-function measure(text: string): Entity | undefined {
+function parseQuantity(text: string): Entity | undefined {
   if (/^\d{1,9}$/.test(text)) return { kind: 'number', value: text }
 
   const cores = /^(\d{1,3})(?:v?cpus?|cores?|c)$/.exec(text)

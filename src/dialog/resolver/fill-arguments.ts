@@ -1,4 +1,13 @@
-/** Takes the arguments of a command out of a sentence. */
+/**
+ * Takes the arguments of one command out of a sentence. For `vm migrate`, "move web to pve2" gives the guest `web` and
+ * the target node `pve2`.
+ *
+ * Words that name a value have a `thing`, such as a guest, a size or a time. Each argument takes the first unused word
+ * of a kind that fits its name or type, so word order matters little. The `WordPool` records which words are taken,
+ * from which match.ts computes the score.
+ *
+ * A "place" is a slot in one of the command's phrases, such as `{guest}`.
+ */
 import type { z } from 'zod'
 import type { Command } from '../../core/command.ts'
 import { type ArgKind, describeArg } from '../../core/values/args.ts'
@@ -16,7 +25,7 @@ import type { WordPool } from './word-pool.ts'
 import type { Word } from './words.ts'
 
 /** An argument has the same name in every command, so its name says what it takes. Its kind decides for the other names. */
-const thingsByName: Readonly<Record<string, readonly EntityKind[]>> = {
+const entityKindsByName: Readonly<Record<string, readonly EntityKind[]>> = {
   host: ['address'],
   volume: ['iso'],
   url: ['url'],
@@ -37,7 +46,7 @@ const thingsByName: Readonly<Record<string, readonly EntityKind[]>> = {
   speed: ['number'],
 }
 
-const thingsByKind: Partial<Record<ArgKind, readonly EntityKind[]>> = {
+const entityKindsByArgKind: Partial<Record<ArgKind, readonly EntityKind[]>> = {
   guest: ['guest', 'template'],
   node: ['node'],
   storage: ['storage'],
@@ -124,7 +133,8 @@ export class ArgumentFiller {
     if (kind === 'node') return this.#findNode()
     if (name === 'vmids') return this.#findMoreGuests()
 
-    const kinds = name === 'disk' && kind === 'word' ? ['device'] : (thingsByName[name] ?? thingsByKind[kind])
+    const kinds =
+      name === 'disk' && kind === 'word' ? ['device'] : (entityKindsByName[name] ?? entityKindsByArgKind[kind])
     const words = kinds ? this.#pool.listThings(kinds) : this.#pool.listUnused((word) => this.#isValueOf(name, word))
     const separator = listSeparators[name]
     if (separator && words.length > 0) return this.#pool.takeList(words, separator)

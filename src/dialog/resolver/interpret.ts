@@ -1,5 +1,14 @@
-/** Finds the commands that a sentence may mean. It reads no cluster and changes nothing. See docs/develop/architecture.md. */
-
+/**
+ * Finds the commands that a sentence may mean, such as `vm reboot web1` for "please bounce web1". It reads no cluster
+ * and changes nothing.
+ *
+ * Each command lists phrases, such as `restart {guest}`. The index finds the phrases that share terms with the
+ * sentence, and each is scored from 0 to 1 by how much of the sentence it accounts for. The best become readings, which
+ * are exact command lines.
+ *
+ * A wrong answer to a question costs little, but a wrong change can do harm. So a change must really be requested, and
+ * needs a higher score the more it risks. See docs/develop/architecture.md, "From a sentence to a command".
+ */
 import type { Risk } from '../../core/command.ts'
 import type { Language } from '../../core/language.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
@@ -82,18 +91,18 @@ export function interpret(
   const context = { sentence, lexicon, inventory: names, catalogue, index, areNamesKnown }
 
   const isUnexplained = (word: Word): boolean => isUnknown(word) || ['number', 'pair'].includes(word.thing?.kind ?? '')
-  const whole = { ...decide(context), hasUnknownWords: sentence.words.some(isUnexplained) }
+  const result = { ...decide(context), hasUnknownWords: sentence.words.some(isUnexplained) }
 
   const time = findTimeOfChange(sentence)
-  if (!time || isTimeTaken(whole)) return whole
+  if (!time || isTimeTaken(result)) return result
 
   const rest = readSentence(time.rest, lexicon, names, teamNames)
   const readings = listReadingsAt(decide({ ...context, sentence: rest }), time)
   if (readings.length > 0) return { verdict: 'sure', readings, hasUnknownWords: rest.words.some(isUnexplained) }
 
   // A change that was asked for with a time is never offered for now.
-  const reads = whole.readings.filter(({ isChange }) => !isChange)
-  return reads.length === whole.readings.length ? whole : { ...whole, verdict: 'refrain', readings: reads }
+  const reads = result.readings.filter(({ isChange }) => !isChange)
+  return reads.length === result.readings.length ? result : { ...result, verdict: 'refrain', readings: reads }
 }
 
 /** Whether the time is an argument of the likeliest change, as in "back up db at 3am", or a part of its note. */

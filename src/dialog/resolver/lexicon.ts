@@ -1,4 +1,11 @@
-/** Maps the words of both languages to terms. A term is one meaning with many spellings, such as `shutdown` for "halt" and "apagar". */
+/**
+ * Maps the words of English and Spanish to terms. A term is one meaning with many spellings, such as `shutdown` for
+ * "halt" and "apagar".
+ *
+ * Sentences and the commands' phrases are both reduced to terms, so one phrase serves every synonym in both languages.
+ * A verb also keeps its form, because "stop web" is an order and "web stopped" is not. The words come from the two
+ * vocabularies and from the commands, and an unknown word can be corrected to a similar known one.
+ */
 import SearchableMap from 'minisearch/SearchableMap'
 import { editDistance } from '../../core/closest-matches.ts'
 import type { Language } from '../../core/language.ts'
@@ -21,8 +28,8 @@ const sharedWords: Readonly<Record<string, string>> = { a: 'to', me: 'filler', n
 /** These English words are no part of a command, so a line with them is English. */
 const englishSmallTalk = ['hello', 'thanks', 'abilities', 'newcomer']
 
-const shortestCorrectedWord = 4
-const shortestWordWithTwoTypos = 8
+const minLengthToCorrect = 4
+const minLengthForTwoTypos = 8
 
 const splitList = (text: string): string[] => text.split(',').map((entry) => entry.trim())
 
@@ -63,9 +70,9 @@ export class Lexicon {
 
   /** The meaning of the word that was probably meant. The first letter must be right, so that `top` never becomes `stop`. */
   correct(typed: string): Meaning | undefined {
-    if (typed.length < shortestCorrectedWord || !/^[a-z-]{1,24}$/.test(typed)) return undefined
+    if (typed.length < minLengthToCorrect || !/^[a-z-]{1,24}$/.test(typed)) return undefined
 
-    const maxTypos = typed.length < shortestWordWithTwoTypos ? 1 : 2
+    const maxTypos = typed.length < minLengthForTwoTypos ? 1 : 2
     // The library counts two swapped letters as two edits, and `editDistance` as one.
     const candidates = [...this.#spellings.fuzzyGet(typed, 2)]
       .map(([word, [meaning]]) => ({ word, meaning, typos: editDistance(typed, word) }))

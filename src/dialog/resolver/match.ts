@@ -1,5 +1,13 @@
-/** Compares a sentence with one phrase. */
-
+/**
+ * Scores how well a sentence fits one phrase of a command, and fills that command's arguments.
+ *
+ * A phrase such as `restart {guest}` has terms (meanings of words) and places for values. The score is the weight of
+ * the words that the phrase and its arguments use, divided by that plus the weight of the words left over. It is then
+ * reduced for what the sentence lacks, such as an empty place.
+ *
+ * So "restart web" scores 1, and "restart the backup of web" scores less, because "backup" is left over. Word order
+ * does not count.
+ */
 import { UserError } from '../../core/errors.ts'
 import type { Catalogue, Entry } from '../../syntax/catalogue.ts'
 import { assignArguments, listMissingArguments, tokenize } from '../../syntax/parse.ts'
@@ -83,9 +91,9 @@ export function matchPattern(pattern: Pattern, context: MatchContext): Match | u
 
   const used = new Set(keywords)
   const asides = findAsides(sentence, keywords)
-  const hasOwnTarget = sentence.words.some((word) => isTarget(word) && !asides.has(word) && !used.has(word))
+  const hasTargetOutsideAsides = sentence.words.some((word) => isTarget(word) && !asides.has(word) && !used.has(word))
   const available = sentence.words.filter(
-    (word) => !asides.has(word) || (word.thing && !(hasOwnTarget && isTarget(word))),
+    (word) => !asides.has(word) || (word.thing && !(hasTargetOutsideAsides && isTarget(word))),
   )
 
   const pool = new WordPool(available, used, pattern.places)
@@ -173,11 +181,11 @@ function guessName(filler: ArgumentFiller, { words, used, emptyPlaces }: WordPoo
   if (place === undefined || !only || second || !/^[\w.-]+$/.test(only.text)) return false
 
   const before = words[words.indexOf(only) - 1]
-  const isSaidToBeOne = before !== undefined && kindTerms[place]!.includes(before.term) && before.term !== 'server'
-  const looksLikeOne = place === 'guest' && (/\d/.test(only.text) || !context.areNamesKnown)
-  if (!isSaidToBeOne && !looksLikeOne) return false
+  const followsKindWord = before !== undefined && kindTerms[place]!.includes(before.term) && before.term !== 'server'
+  const looksLikeName = place === 'guest' && (/\d/.test(only.text) || !context.areNamesKnown)
+  if (!followsKindWord && !looksLikeName) return false
 
-  if (isSaidToBeOne) used.add(before)
+  if (followsKindWord) used.add(before)
   filler.fillPlace(place, only)
   return true
 }

@@ -1,3 +1,7 @@
+/**
+ * Guesses which word of a sentence is the name of something new, such as `web3` in "create a vm called web3". The
+ * cluster does not know that name yet, so only its position and shape can show it.
+ */
 import { isGrammar } from './lexicon.ts'
 import { isVague } from './weights.ts'
 import { isUnknown, type Word } from './words.ts'

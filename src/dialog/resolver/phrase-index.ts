@@ -1,4 +1,10 @@
-/** The phrases of all commands, indexed for search. */
+/**
+ * A full-text index of the phrases with which people ask for each command, such as `(restart|bounce) {guest}`.
+ *
+ * Each alternative is written out and reduced to a pattern: its terms (the meanings of its words) and its places for
+ * values. Comparing a sentence with every pattern would be slow, so MiniSearch first picks candidates by BM25, its
+ * ranking by shared rare words. match.ts then scores those.
+ */
 import MiniSearch from 'minisearch'
 import type { Phrase } from '../../core/command.ts'
 import { type Language, languages } from '../../core/language.ts'
@@ -52,7 +58,7 @@ export class PhraseIndex {
     for (const wording of wordings) this.#learnWords(wording)
 
     const patterns = [...wordings, ...names].map((wording) => this.#compile(wording))
-    this.#patterns = [...new Map(patterns.map((pattern) => [keyOf(pattern), pattern])).values()]
+    this.#patterns = [...new Map(patterns.map((pattern) => [toPatternKey(pattern), pattern])).values()]
 
     for (const [id, { entry, terms, places }] of this.#patterns.entries()) {
       this.#search.add({ id, text: [...terms, ...places.map((place) => `{${place}}`)].join(' ') })
@@ -115,7 +121,7 @@ export class PhraseIndex {
 }
 
 /** Most Spanish phrases have the same terms as an English one. */
-const keyOf = ({ entry, terms, places, args, text }: Pattern): string =>
+const toPatternKey = ({ entry, terms, places, args, text }: Pattern): string =>
   [entry.path, ...terms.toSorted(), `{${places}}`, args, text.endsWith('?')].join(' ')
 
 /** Every wording of a command's phrases, with each `(a|b)` written out. */

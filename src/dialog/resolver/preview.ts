@@ -1,4 +1,10 @@
-/** Finds out what a line would do, without doing it. */
+/**
+ * Finds out what a guessed command would do, without doing it.
+ *
+ * The resolver turns a sentence into readings, which are exact command lines. Each is planned with the person's own
+ * role and cluster, as if they had typed it. The plan gives the title for its button, or shows that the command would
+ * be refused.
+ */
 import type { Answer } from '../../core/command.ts'
 import { UserError } from '../../core/errors.ts'
 import { readResources } from '../../core/guests/find.ts'
@@ -28,10 +34,10 @@ export const orderOf = (line: string, { said, locale, clusterArgument, services 
 const inventoryTimeoutMs = 2000
 
 /** The names that the person could list themselves. Undefined without a role, and while the cluster does not answer. */
-export async function readInventory(asking: InexactLine): Promise<Inventory | undefined> {
-  const { services } = asking
+export async function readInventory(inexactLine: InexactLine): Promise<Inventory | undefined> {
+  const { services } = inexactLine
   try {
-    const order = await orderOf('vm list', asking)
+    const order = await orderOf('vm list', inexactLine)
     const { pools } = await requesterRights(order, services)
     const proxmox = limitToPools(services.clusters.get(order.cluster), pools)
     return await readResources(proxmox, AbortSignal.timeout(inventoryTimeoutMs))
@@ -49,13 +55,13 @@ export type Preview = { reading: Reading } & (
 )
 
 /** Plans a reading, so that no button is offered whose command would be refused. */
-export async function preview(reading: Reading, asking: InexactLine): Promise<Preview> {
-  const { services, locale } = asking
+export async function preview(reading: Reading, inexactLine: InexactLine): Promise<Preview> {
+  const { services, locale } = inexactLine
   const { command } = reading.entry
   const { summary } = command.text[locale.language]
 
   try {
-    const order = await orderOf(reading.line, asking)
+    const order = await orderOf(reading.line, inexactLine)
     if (listMissingArguments(order, command).length > 0) return { reading, kind: 'form', order, title: summary }
 
     convertArguments(order, command)

@@ -1,17 +1,23 @@
-/** Finds what the sizes and numbers of a sentence measure: "4G ram 40G disk", "la memoria de db a 16gb". */
+/**
+ * Finds what the sizes and numbers of a sentence measure, and whether they are totals or additions.
+ *
+ * In "4G ram 40G disk", the first size becomes memory and the second a disk. In "add 4G to web", the size is added to
+ * the memory that the guest has, because the command takes the total. The functions that label words change them in
+ * place.
+ */
 import { parseSize } from '../../core/values/size.ts'
 import { type Entity, type NamedGuest, writeSize } from './entities.ts'
 import type { Word } from './words.ts'
 
 /** Without a unit, a number up to this one counts gigabytes of memory, and a larger one megabytes. */
-const largestMemoryInGigabytes = 255
+const maxBareGigabytes = 255
 
 /** Gives each size and number the kind of the word that belongs to it. */
 export function labelQuantities(words: readonly Word[]): void {
   const isKind = (word: Word, kind: Entity['kind']): boolean => word.thing?.kind === kind
 
   for (const label of words.filter(({ term }) => term === 'cores')) {
-    const count = nearest(words, label, (word) => isKind(word, 'number'))
+    const count = findNearest(words, label, (word) => isKind(word, 'number'))
     if (count?.thing) count.thing = { kind: 'cores', value: count.thing.value }
   }
 
@@ -26,8 +32,9 @@ export function labelQuantities(words: readonly Word[]): void {
 
   for (const [index, label] of labels.entries()) {
     // With a word for each size, their order decides, whether the words stand before the sizes or after them.
-    const size = labels.length === sizes.length ? sizes[index] : nearest(words, label, (word) => isKind(word, 'size'))
-    const amount = size ?? nearest(words, label, (word) => isKind(word, 'number') && label.term === 'memory')
+    const size =
+      labels.length === sizes.length ? sizes[index] : findNearest(words, label, (word) => isKind(word, 'size'))
+    const amount = size ?? findNearest(words, label, (word) => isKind(word, 'number') && label.term === 'memory')
     if (!amount?.thing) continue
 
     // "Add 10G to the disk" asks for more space, and "add a 10G disk" for another disk.
@@ -35,7 +42,7 @@ export function labelQuantities(words: readonly Word[]): void {
     const kind = label.term === 'memory' ? 'memory' : 'disk'
     if (kind === 'disk' && between.some(({ term }) => term === 'to')) label.term = 'space'
 
-    amount.thing = { kind, value: size ? amount.thing.value : memoryOfNumber(Number(amount.thing.value)) }
+    amount.thing = { kind, value: size ? amount.thing.value : toMemorySize(Number(amount.thing.value)) }
   }
 
   labelLargeAddition(words)
@@ -53,13 +60,12 @@ function labelLargeAddition(words: readonly Word[]): void {
   }
 }
 
-const memoryOfNumber = (count: number): string =>
-  writeSize(count * (count <= largestMemoryInGigabytes ? 1024 ** 3 : 1024 ** 2))
+const toMemorySize = (count: number): string => writeSize(count * (count <= maxBareGigabytes ? 1024 ** 3 : 1024 ** 2))
 
 /** Of two words at the same distance, the one before the label: "4 cores 8". */
-function nearest(words: readonly Word[], label: Word, fits: (word: Word) => boolean): Word | undefined {
-  const distanceOf = (word: Word): number => Math.abs(words.indexOf(word) - words.indexOf(label))
-  return words.filter(fits).sort((a, b) => distanceOf(a) - distanceOf(b))[0]
+function findNearest(words: readonly Word[], label: Word, fits: (word: Word) => boolean): Word | undefined {
+  const measureDistance = (word: Word): number => Math.abs(words.indexOf(word) - words.indexOf(label))
+  return words.filter(fits).sort((a, b) => measureDistance(a) - measureDistance(b))[0]
 }
 
 /** Whether a quantity is to be added: "4 more cores", "grow it by 10G", but not "add memory up to 8G". */

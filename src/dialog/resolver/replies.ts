@@ -1,5 +1,9 @@
-/** Takes a typed "yes" or "no" as a click on the card that has just asked this person. */
-
+/**
+ * Takes a typed "yes" or "no" as a click on the card (chat message) that has just asked this person something.
+ *
+ * That card is either the offer of a single guessed command or the confirmation of the person's own change. Which card
+ * came last is kept in memory only, so after a restart people must use the button.
+ */
 import { type Card, CardStage } from '../../core/cards/outbox.ts'
 import { type Action, offerCode } from '../../core/message.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
@@ -22,34 +26,34 @@ const lastCards = new WeakMap<object, Map<string, string>>()
 
 type Speaker = Pick<TypedLine, 'identity' | 'target'>
 
-const conversationOf = ({ identity, target }: Speaker): string => `${identity} ${target}`
+const toConversationKey = ({ identity, target }: Speaker): string => `${identity} ${target}`
 
 export function rememberCard(speaker: Speaker, card: string, { pendingOrders }: DispatchServices): void {
   const cards = lastCards.get(pendingOrders) ?? new Map<string, string>()
   lastCards.set(pendingOrders, cards)
 
   // A map keeps its order, so the conversation that has been silent longest comes first.
-  cards.delete(conversationOf(speaker))
-  cards.set(conversationOf(speaker), card)
+  cards.delete(toConversationKey(speaker))
+  cards.set(toConversationKey(speaker), card)
   if (cards.size > maxConversations) cards.delete(cards.keys().next().value!)
 }
 
 /** The button that a line stands for. Only a person's own question counts, so an approval is never typed. */
 export async function findAnsweredButton(
-  said: TypedLine,
+  typed: TypedLine,
   services: DispatchServices,
 ): Promise<{ card: Card; button: Action } | undefined> {
-  const reply = normalizeWord(unwrapLine(said.text)).replace(/[¡!.,]/g, '')
+  const reply = normalizeWord(unwrapLine(typed.text)).replace(/[¡!.,]/g, '')
   const isYes = yesPattern.test(reply)
   if (!isYes && !noPattern.test(reply)) return undefined
 
-  const key = lastCards.get(services.pendingOrders)?.get(conversationOf(said))
+  const key = lastCards.get(services.pendingOrders)?.get(toConversationKey(typed))
   const card = key === undefined ? undefined : await services.outbox.find(key)
   if (!card) return undefined
 
   // In the thread of another card, the word is about that one.
-  const isElsewhere = said.thread !== undefined && said.thread !== card.key && said.thread !== card.thread
-  if (isElsewhere && (await services.outbox.find(said.thread!))) return undefined
+  const isElsewhere = typed.thread !== undefined && typed.thread !== card.key && typed.thread !== card.thread
+  if (isElsewhere && (await services.outbox.find(typed.thread!))) return undefined
 
   if (card.message.error?.code === offerCode) {
     // Only the offer of a single change is a question that "yes" answers.
@@ -58,7 +62,7 @@ export async function findAnsweredButton(
   }
 
   const pending = await services.pendingOrders.find(card.key)
-  if (pending?.kind !== 'confirm' || pending.order.requester !== said.identity) return undefined
+  if (pending?.kind !== 'confirm' || pending.order.requester !== typed.identity) return undefined
 
   const button = card.message.actions?.find(({ id }) => id === (isYes ? 'confirm' : 'cancel'))
   return button && { card, button }

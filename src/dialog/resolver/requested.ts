@@ -1,4 +1,10 @@
-/** Decides whether a sentence really asks for the change that it matches. In doubt it does not. */
+/**
+ * Decides whether a sentence really asks for the change whose phrase it matches. In doubt it does not.
+ *
+ * "Do not stop db", "why did db stop" and "stop the backup of db" all contain the phrase `stop {guest}`, and none asks
+ * for `vm stop db`. So the verb must stand in a request, there must be no negation or condition, and every word that
+ * the match leaves over must be harmless.
+ */
 import { isGrammar } from './lexicon.ts'
 import { leftOver, type Match, type MatchContext } from './match.ts'
 import type { Sentence } from './sentence.ts'

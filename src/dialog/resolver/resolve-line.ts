@@ -1,5 +1,12 @@
-/** Answers a line that is no exact command: a read at once, and a change with a button. See docs/develop/architecture.md. */
-
+/**
+ * Answers a line that is no exact command, such as "which vms are down" or "bounce web1".
+ *
+ * `interpret` gives the readings, the exact commands that the line may mean. If the best one only reads and is certain
+ * enough, it runs at once. A change never runs from a guess: it is offered as a button, after its plan has shown that
+ * it would not be refused. Without a good reading, the parser's own refusal stands.
+ *
+ * See docs/develop/architecture.md, "From a sentence to a command".
+ */
 import type { Answer } from '../../core/command.ts'
 import { UserError } from '../../core/errors.ts'
 import { interpolate, type Locale } from '../../core/language.ts'
@@ -60,30 +67,30 @@ export async function resolveLine(
   const typed = unwrapLine(said.text).replace(/^\/(?=\S)/, '')
   const [, pairedCluster, optionCluster] = clusterPattern.exec(typed) ?? []
   const cluster = pairedCluster ?? optionCluster
-  const asking = { said, locale, services, clusterArgument: cluster === undefined ? '' : ` cluster:${cluster}` }
+  const inexactLine = { said, locale, services, clusterArgument: cluster === undefined ? '' : ` cluster:${cluster}` }
 
   const sentence = typed.replace(explainPattern, ' ').replace(clusterPattern, ' ')
   const teamNames = services.access.people.map(({ name }) => name)
-  const interpretation = interpret(sentence, services.catalogue, await readInventory(asking), teamNames)
+  const interpretation = interpret(sentence, services.catalogue, await readInventory(inexactLine), teamNames)
   const typedCommand = tryReadLine(said.text, services.catalogue)?.entry
   const readings = selectReadings(interpretation, typedCommand, refusal)
 
   const [first] = readings
-  if (!first) return typedCommand ? { kind: 'unresolved' } : explainUnresolved(interpretation, asking)
+  if (!first) return typedCommand ? { kind: 'unresolved' } : explainUnresolved(interpretation, inexactLine)
 
   try {
     const isSure = interpretation.verdict === 'sure'
     // Explaining changes nothing, except for the commands that do their work while they plan.
     const isExplained = explainPattern.test(typed) && !first.entry.command.phrases?.isChange
-    if (isSure && first.isChange && isExplained) return await explain(first, asking)
-    if (isSure && !first.isChange) return await answerRead(first, readings.slice(1), asking)
+    if (isSure && first.isChange && isExplained) return await explain(first, inexactLine)
+    if (isSure && !first.isChange) return await answerRead(first, readings.slice(1), inexactLine)
 
-    const previews = await Promise.all(readings.map((reading) => preview(reading, asking)))
-    return await offer(previews, interpretation, asking)
+    const previews = await Promise.all(readings.map((reading) => preview(reading, inexactLine)))
+    return await offer(previews, interpretation, inexactLine)
   } catch (error) {
     // The typed command knows best what is wrong with its own arguments.
     if (first.entry === typedCommand && mayBeSentence(error)) return { kind: 'unresolved' }
-    return { kind: 'failed', line: first.line + asking.clusterArgument, error }
+    return { kind: 'failed', line: first.line + inexactLine.clusterArgument, error }
   }
 }
 
@@ -110,18 +117,18 @@ function selectReadings(
   return verdict === 'sure' && !dropsWords ? harmless : []
 }
 
-async function explain({ line }: Reading, asking: InexactLine): Promise<Resolution> {
-  const order = await orderOf(`${line} --explain`, asking)
-  await executeOrder(order, asking.services)
+async function explain({ line }: Reading, inexactLine: InexactLine): Promise<Resolution> {
+  const order = await orderOf(`${line} --explain`, inexactLine)
+  await executeOrder(order, inexactLine.services)
   return { kind: 'answered' }
 }
 
-async function answerRead(reading: Reading, others: readonly Reading[], asking: InexactLine): Promise<Resolution> {
-  const { services } = asking
-  const order = await locateOrder(await orderOf(reading.line, asking), services)
+async function answerRead(reading: Reading, others: readonly Reading[], inexactLine: InexactLine): Promise<Resolution> {
+  const { services } = inexactLine
+  const order = await locateOrder(await orderOf(reading.line, inexactLine), services)
 
   const [plan, offers] = await withProgress(order, services, () =>
-    Promise.all([planOrder(order, services), previewOthers(others, asking)]),
+    Promise.all([planOrder(order, services), previewOthers(others, inexactLine)]),
   )
 
   // `language` stores the person's own choice.
@@ -132,13 +139,17 @@ async function answerRead(reading: Reading, others: readonly Reading[], asking: 
 
   // Nobody needs to learn the command for a greeting.
   const isSmallTalk = reading.entry.path === 'hello'
-  return show(order, isSmallTalk ? plan.answer : withExactLine(plan.answer, order.line, offers, order.language), asking)
+  return show(
+    order,
+    isSmallTalk ? plan.answer : withExactLine(plan.answer, order.line, offers, order.language),
+    inexactLine,
+  )
 }
 
 /** The answer is shown also if the other readings cannot be checked. */
-async function previewOthers(readings: readonly Reading[], asking: InexactLine): Promise<Offer[]> {
+async function previewOthers(readings: readonly Reading[], inexactLine: InexactLine): Promise<Offer[]> {
   const previews = await Promise.all(
-    readings.map((reading) => bestEffort(preview(reading, asking), 'only an offer is lost')),
+    readings.map((reading) => bestEffort(preview(reading, inexactLine), 'only an offer is lost')),
   )
   return previews.filter(isOffer)
 }
@@ -153,7 +164,7 @@ async function show(order: Order, answer: Answer, { services }: InexactLine): Pr
 async function offer(
   previews: readonly Preview[],
   interpretation: Interpretation,
-  asking: InexactLine,
+  inexactLine: InexactLine,
 ): Promise<Resolution> {
   const [first] = previews
   const isSure = interpretation.verdict === 'sure'
@@ -166,27 +177,27 @@ async function offer(
     return show(
       first.order,
       withExactLine(first.answer, first.order.line, offers.slice(1), first.order.language),
-      asking,
+      inexactLine,
     )
   }
 
-  if (offers.length === 0) return explainUnresolved(interpretation, asking)
-  const message = offerCard(offers, asking.clusterArgument, asking.locale.language)
+  if (offers.length === 0) return explainUnresolved(interpretation, inexactLine)
+  const message = offerCard(offers, inexactLine.clusterArgument, inexactLine.locale.language)
   return { kind: 'offer', message, cluster: offers.find(({ order }) => order.cluster !== '')?.order.cluster }
 }
 
 /** An unknown line during an outage is most likely about it. */
-async function explainUnresolved({ verdict, readings }: Interpretation, asking: InexactLine): Promise<Resolution> {
-  const texts = resolverTexts[asking.locale.language]
-  const buttons = verdict === 'refrain' ? (await previewOthers(readings.slice(0, 1), asking)).map(buttonOf) : []
+async function explainUnresolved({ verdict, readings }: Interpretation, inexactLine: InexactLine): Promise<Resolution> {
+  const texts = resolverTexts[inexactLine.locale.language]
+  const buttons = verdict === 'refrain' ? (await previewOthers(readings.slice(0, 1), inexactLine)).map(buttonOf) : []
   const resolution: Unresolved = { kind: 'unresolved', buttons }
 
   // "Unknown command: dont" would be no answer to a sentence.
-  const wordCount = unwrapLine(asking.said.text).split(/\s+/).length
+  const wordCount = unwrapLine(inexactLine.said.text).split(/\s+/).length
   if (verdict === 'refrain') resolution.says = texts.noRequest
   else if (wordCount > maxWordsOfCommand) resolution.says = texts.noCommand
 
-  const [id, title] = await readOpenIncident(asking)
+  const [id, title] = await readOpenIncident(inexactLine)
   if (id !== undefined && title !== undefined) {
     resolution.remark = interpolate(texts.openIncident, { title })
     buttons.push(commandButton(`incident show ${id}`, texts.showIncident))
@@ -196,9 +207,9 @@ async function explainUnresolved({ verdict, readings }: Interpretation, asking: 
 }
 
 /** The first row of `incident list`, which begins with the ID and the title. Empty if the person may see none. */
-async function readOpenIncident(asking: InexactLine): Promise<string[]> {
+async function readOpenIncident(inexactLine: InexactLine): Promise<string[]> {
   try {
-    const plan = await planOrder(await orderOf('incident list', asking), asking.services)
+    const plan = await planOrder(await orderOf('incident list', inexactLine), inexactLine.services)
     return (plan.kind === 'answer' && plan.answer.table?.rows[0]) || []
   } catch {
     return []
@@ -207,10 +218,10 @@ async function readOpenIncident(asking: InexactLine): Promise<string[]> {
 
 /** A group alone is answered with its help. What the word may mean besides, such as `storage list`, gets a button there. */
 export async function answerGroup(order: Order, said: TypedLine, services: DispatchServices): Promise<void> {
-  const asking = { said, locale: { language: order.language, tz: order.tz }, services, clusterArgument: '' }
+  const inexactLine = { said, locale: { language: order.language, tz: order.tz }, services, clusterArgument: '' }
   const { readings } = interpret(unwrapLine(said.text), services.catalogue)
   const others = readings.filter(({ entry, isChange }) => entry.path !== 'help' && !isChange)
 
-  const [plan, offers] = await Promise.all([planOrder(order, services), previewOthers(others, asking)])
-  if (plan.kind === 'answer') await show(order, withButtons(plan.answer, offers), asking)
+  const [plan, offers] = await Promise.all([planOrder(order, services), previewOthers(others, inexactLine)])
+  if (plan.kind === 'answer') await show(order, withButtons(plan.answer, offers), inexactLine)
 }

@@ -1,5 +1,10 @@
-/** Finds out what kind of sentence a line is, so that only a request can lead to a change. */
-
+/**
+ * Finds out what kind of sentence a line is, so that only a request can lead to a change.
+ *
+ * "Restart web" and "web needs restarting" are requests, while "web is restarting" is a statement and "did web restart"
+ * a question. A small state machine follows each clause word by word (its `Stance`), and collects the words that stand
+ * where a request can be. There is no full grammar.
+ */
 import type { Language } from '../../core/language.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
 import type { Inventory } from './entities.ts'
@@ -108,10 +113,10 @@ function nextStance(stance: Stance, { term, form }: Word): Stance {
 
 /** The language with more words in the sentence. Undefined if no word belongs to only one, as in `restart web`. */
 export function detectSentenceLanguage({ words }: Sentence): Language | undefined {
-  const countOf = (language: Language): number =>
+  const countWords = (language: Language): number =>
     words.filter((word) => word.language === language && !word.thing && !word.isCorrected).length
 
-  const lead = countOf('es') - countOf('en')
+  const lead = countWords('es') - countWords('en')
   if (lead === 0) return words.find(({ isCorrected }) => isCorrected)?.language
   return lead > 0 ? 'es' : 'en'
 }

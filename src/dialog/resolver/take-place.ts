@@ -1,4 +1,9 @@
-/** Finds what a sentence has in a place of a phrase, such as the person in `wake {person} up`. */
+/**
+ * Finds the words of a sentence that fill one place of a command's phrase, such as the person in `wake {person} up`.
+ *
+ * Most places take a value of their own kind. New names, people and free text cannot be looked up in the cluster, so
+ * they are found by their position.
+ */
 import { isGrammar } from './lexicon.ts'
 import type { Pattern } from './phrase-index.ts'
 import type { Sentence } from './sentence.ts'

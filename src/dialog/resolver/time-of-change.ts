@@ -1,4 +1,10 @@
-/** Finds the time for which a sentence asks for its change: "reboot web tonight", "apaga db en 2 horas". */
+/**
+ * Finds the time for which a sentence asks for its change: "reboot web tonight", "apaga db en 2 horas".
+ *
+ * The longest run of words that parses as a future time becomes the value of `at:`, and the rest is interpreted without
+ * it. Not every time is such a time: "the backup of monday" names a backup, and "restart web, it crashed at 2am" gives
+ * a reason. The words before the time and the tense of its clause tell these apart.
+ */
 import { normalizeWord } from '../../core/normalize-word.ts'
 import { parseDurationMs } from '../../core/values/duration.ts'
 import { parseLaterTime } from '../../core/values/later-time.ts'
@@ -53,7 +59,7 @@ const futureVerbPattern = /^(?:will|i'?ll|go|plan|about|voy|van?|pienso)/
 /** Whether a word outside the clause of the order puts the order off: "restart web, but only after midnight". */
 export function postpones(word: Word, { words, requested }: Sentence): boolean {
   const namesTime = speaksOfTime(word) && !futureVerbPattern.test(normalizeWord(word.text))
-  return namesTime && requested.has(word) && !isToldAsPast(word.endIndex, words)
+  return namesTime && requested.has(word) && !isInPastClause(word.endIndex, words)
 }
 
 /** The longest run of words that is a time to come. */
@@ -72,7 +78,7 @@ export function findTimeOfChange({ text, words }: Sentence): TimeOfChange | unde
       const before = text.slice(0, pieces[first]!.index).trimEnd()
       const last = pieces[first + length - 1]!
       const endIndex = last.index + last[0].length
-      if (otherUsePattern.test(normalizeWord(before)) || isToldAsPast(endIndex, words)) return undefined
+      if (otherUsePattern.test(normalizeWord(before)) || isInPastClause(endIndex, words)) return undefined
 
       // The punctuation stays, since it separates the clauses around the time.
       const punctuation = finalPunctuationPattern.exec(last[0])![0]
@@ -114,7 +120,7 @@ function isInOtherClause(startIndex: number, endIndex: number, words: readonly W
 }
 
 /** In "restart web, it crashed at 2am" the time belongs to the reason. */
-function isToldAsPast(endIndex: number, words: readonly Word[]): boolean {
+function isInPastClause(endIndex: number, words: readonly Word[]): boolean {
   const clause = findClauseAt(endIndex, words)
   return words.some((word) => word.clause === clause && tellsOfPast(word))
 }

@@ -1,4 +1,9 @@
-/** How much each word says about the command that a sentence means. */
+/**
+ * How much each word counts when a sentence is scored against a command's phrase (match.ts).
+ *
+ * Words are given as terms, their meanings. Fillers count nothing and vague words little. A name or an imperative verb
+ * that the phrase leaves over counts most, because the sentence then probably asks for something else.
+ */
 import type { Word } from './words.ts'
 
 const silentTerms = new Set(['filler', 'please', 'be', 'subject', 'because', 'called', 'to', 'and', 'howto'])

@@ -1,5 +1,10 @@
-/** Splits a sentence into words, and finds what each of them means. */
-
+/**
+ * Splits a sentence into words, and finds what each of them means.
+ *
+ * A word gets a term from the lexicon (`reboot` for "bounce"), a thing if it names a value (the guest `web1`, the size
+ * `4G`), or both. The longest known expression wins, and its parts may be apart, as in "turn web off". A word that is
+ * still unknown is corrected if a name or a known word is a typo away.
+ */
 import { normalizeWord } from '../../core/normalize-word.ts'
 import { cleanName } from '../../syntax/pasted.ts'
 import { type Entity, findByShape, findMistypedName, findNamed, findQuantity, type Inventory } from './entities.ts'
@@ -102,10 +107,10 @@ function splitJoinedCommand(piece: Piece, lexicon: Lexicon, inventory: Inventory
   ]
 }
 
-type Found = Omit<Word, 'text' | 'clause' | 'endIndex'> & { length: number }
+type WordReading = Omit<Word, 'text' | 'clause' | 'endIndex'> & { length: number }
 
 /** Reads the word or expression that begins with the first unread piece. A verb's particle is taken out of `unread`, wherever it stands. */
-function readNext(unread: Piece[], lexicon: Lexicon, inventory: Inventory): Found {
+function readNext(unread: Piece[], lexicon: Lexicon, inventory: Inventory): WordReading {
   const clauseEnd = unread.findIndex(({ endsClause }) => endsClause)
   const keys = unread.slice(0, clauseEnd === -1 ? undefined : clauseEnd + 1).map(({ key }) => key)
   const first = unread[0]!
@@ -156,7 +161,7 @@ function takeParticle(unread: Piece[], keys: readonly string[], lexicon: Lexicon
 }
 
 /** Reads `--memory 4096` as `memory:4096`. An option without a value is a word like any other. */
-function readOption([first, second]: readonly Piece[], inventory: Inventory): Found | undefined {
+function readOption([first, second]: readonly Piece[], inventory: Inventory): WordReading | undefined {
   const [, key, attached] = /^--?([a-z][\w-]+)(?:=(.+))?$/i.exec(first?.text ?? '') ?? []
   if (key === undefined) return undefined
   if (attached !== undefined) return { term: 'value', thing: { kind: 'pair', value: `${key}:${attached}` }, length: 1 }
@@ -167,7 +172,7 @@ function readOption([first, second]: readonly Piece[], inventory: Inventory): Fo
   return { term: 'value', thing: { kind: 'pair', value: `${key}:${second.text}` }, length: 2 }
 }
 
-function readSingle(piece: Piece, named: Entity | undefined, lexicon: Lexicon): Omit<Found, 'length'> {
+function readSingle(piece: Piece, named: Entity | undefined, lexicon: Lexicon): Omit<WordReading, 'length'> {
   const isOption = piece.key.startsWith('-')
   const meaning = lexicon.find(piece.key.replace(/^-+/, ''))
   // `--online` and `-a` say how, not what.
@@ -183,7 +188,7 @@ function readSingle(piece: Piece, named: Entity | undefined, lexicon: Lexicon): 
 }
 
 /** Finds the name or the word that is one typo away, if there is one. */
-function correctTypo(key: string, lexicon: Lexicon, inventory: Inventory): Omit<Found, 'length'> {
+function correctTypo(key: string, lexicon: Lexicon, inventory: Inventory): Omit<WordReading, 'length'> {
   const mistypedName = findMistypedName(key, inventory)
   if (mistypedName) return { term: 'value', thing: mistypedName, isCorrected: true }
 
