@@ -1,6 +1,8 @@
 import { join, relative } from 'node:path'
 import { defineConfig, type Plugin } from 'vitest/config'
-import { BaseSequencer, type Reporter, type TestSpecification } from 'vitest/node'
+import { BaseSequencer, type TestSpecification } from 'vitest/node'
+import { costReporter } from './runner/cost-reporter.ts'
+import { sharedProcesses } from './runner/shared-processes.ts'
 
 const root = new URL('..', import.meta.url).pathname
 
@@ -36,12 +38,6 @@ class EarlyFilesFirst extends BaseSequencer {
   }
 }
 
-/** Shows that the run goes on, with one character for each file. The reporter `minimal` prints only failures and the summary. */
-const progress: Reporter = {
-  onTestModuleEnd: (file) => void process.stdout.write(file.ok() ? '.' : 'x'),
-  onTestRunEnd: () => void process.stdout.write('\n'),
-}
-
 export default defineConfig({
   root,
   plugins: [built],
@@ -52,8 +48,11 @@ export default defineConfig({
     expect: { poll: { timeout: 120_000 } },
     server: { deps: { external: [/\/dist\/(?:src|commands|workers)\//] } },
     setupFiles: ['test/fixtures/local-network.ts'],
-    reporters: [progress, 'minimal'],
+    // `minimal` prints only failures and the summary.
+    reporters: [costReporter, 'minimal'],
     pool: 'forks',
+    // Loading Quorum and the SDKs again for each file would take longer than most tests.
+    isolate: false,
     // One more than the two cores of a small machine: most files wait for other processes more than they compute.
     maxWorkers: 3,
     sequence: { sequencer: EarlyFilesFirst },
@@ -64,16 +63,19 @@ export default defineConfig({
           name: 'quick',
           include: ['test/**/*.test.ts'],
           exclude: ['**/node_modules/**', '**/dist/**', long],
-          // Loading the SDKs again for each file took longer than the tests.
-          isolate: false,
         },
       },
-      // Each has a process of its own: the SDKs keep state in it, and some tests count what is left unhandled there.
       {
         extends: true,
         test: {
           name: 'long',
           include: [long],
+          pool: sharedProcesses,
+          // More than three files run at once only while the processor has time left, see runner/admission.ts.
+          maxWorkers: 6,
+          // Projects with different numbers of workers must run one after the other.
+          sequence: { groupOrder: 1 },
+          setupFiles: ['test/runner/file-usage.ts'],
           globalSetup: 'test/fixtures/build-program.ts',
           // A test that tries hundreds of combinations takes minutes when it shares the processor.
           testTimeout: 600_000,

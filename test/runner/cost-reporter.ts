@@ -1,0 +1,37 @@
+/** Prints what each long test file has cost, as file-usage.ts has measured it, and the costliest files again at the end. */
+import type { Reporter, TestModule } from 'vitest/node'
+
+const costliestCount = 15
+
+const cpuSecondsOf = (file: TestModule): number => file.meta().cpuSeconds ?? 0
+const formatSeconds = (seconds: number): string => `${seconds.toFixed(0).padStart(4)} s`
+
+function describeCost(file: TestModule): string {
+  const { collectDuration, duration } = file.diagnostic()
+  const wallSeconds = (collectDuration + duration) / 1000
+  const line = `${formatSeconds(cpuSecondsOf(file))} CPU ${formatSeconds(wallSeconds)} wall  ${file.relativeModuleId}`
+  if (!file.ok()) return `${line} (failed)`
+
+  const leftovers = new Set(file.meta().leftovers)
+  return leftovers.size > 0 ? `${line} (left behind: ${[...leftovers].join(', ')})` : line
+}
+
+const isLong = (file: TestModule): boolean => file.project.name === 'long'
+
+/** A quick file gets one character, which shows that the run goes on. */
+export const costReporter: Reporter = {
+  onTestModuleEnd(file) {
+    if (isLong(file)) console.log(describeCost(file))
+    else process.stdout.write(file.ok() ? '.' : 'x')
+  },
+
+  onTestRunEnd(files) {
+    process.stdout.write('\n')
+    const longFiles = files.filter(isLong).toSorted((a, b) => cpuSecondsOf(b) - cpuSecondsOf(a))
+    if (longFiles.length <= costliestCount) return
+
+    const totalSeconds = longFiles.reduce((sum, file) => sum + cpuSecondsOf(file), 0)
+    console.log(`${longFiles.length} long files took ${totalSeconds.toFixed(0)} s of CPU. The costliest:`)
+    for (const file of longFiles.slice(0, costliestCount)) console.log(describeCost(file))
+  },
+}
