@@ -4,7 +4,7 @@ import { answer, defineCommand } from '../src/core/command.ts'
 import type { State } from '../src/core/message.ts'
 import { tableOf } from '../src/core/table.ts'
 import { arg } from '../src/core/values/args.ts'
-import { type Check, problemsFirst, type Verdict, worstOf } from '../src/features/doctor/port.ts'
+import { type Check, findWorstVerdict, problemsFirst, type Verdict } from '../src/features/doctor/port.ts'
 
 /** More do not fit into a card; `quorum doctor --all` in a shell prints all of them. */
 const maxNextSteps = 8
@@ -66,7 +66,7 @@ export default defineCommand({
     const checks = args.show === 'all' ? all : groupQuietCommands(all, (count) => translate('commands', { count }))
 
     const count = (verdict: Verdict) => all.filter((check) => check.verdict === verdict).length
-    const worst = worstOf(all)
+    const worst = findWorstVerdict(all)
 
     const nextSteps = groupByNextStep(checks).filter(({ next }) => next.length > 0)
     const fields = nextSteps

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { asksAgent } from '../src/cluster/guests/network.ts'
+import { guestAgentPermission } from '../src/cluster/guests/network.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
 import { readPermissions } from '../src/core/permissions.ts'
 import { arg } from '../src/core/values/args.ts'
@@ -18,7 +18,7 @@ export default defineCommand({
     readPermissions.guests,
     readPermissions.nodes,
     readPermissions.storages,
-    asksAgent,
+    guestAgentPermission,
   ],
   args: z.object({ check: arg.choice(checkIds).optional() }),
   positionals: ['check'],

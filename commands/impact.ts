@@ -114,7 +114,7 @@ export default defineCommand({
     const readFacts = async (placement: PlacementFacts, name: string): Promise<NodeFacts> => {
       const ip = placement.status.members.find((member) => member.name === name)?.ip
       const ownParts = ip === undefined ? [] : await services.doctor.ownServicesAt([ip])
-      return { look: placement, ownParts, isHaDisarmed: disarmedState(placement.ha) !== undefined }
+      return { placement, ownParts, isHaDisarmed: disarmedState(placement.ha) !== undefined }
     }
 
     const { kind } = args

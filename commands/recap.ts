@@ -6,7 +6,7 @@ import { readPermissions } from '../src/core/permissions.ts'
 import { arg } from '../src/core/values/args.ts'
 import { createRenderContext } from '../src/features/incidents/cards/incident-lines.ts'
 import { buildRecap } from '../src/features/recap/build-recap.ts'
-import { type Present, readPresent, readSources } from '../src/features/recap/read-sources.ts'
+import { type ClusterNow, readClusterNow, readSources } from '../src/features/recap/read-sources.ts'
 import { recapCard } from '../src/features/recap/recap-card.ts'
 import { maxDays, parseSince } from '../src/features/recap/since.ts'
 
@@ -104,7 +104,7 @@ export default defineCommand({
   ],
   async plan({ args, proxmox, cluster, caller, services }) {
     const context = { proxmox, services, cluster }
-    const present = await readPresent(context)
+    const present = await readClusterNow(context)
     const request = readRequest(args, present, caller)
     const sinceMs = requireSince(request, present.nowMs, caller)
 
@@ -123,7 +123,7 @@ interface Request {
 }
 
 /** In `recap yesterday` and `recap last night`, the word in the place of the guest belongs to the time. */
-function readRequest(request: Request, { resources, nowMs }: Present, locale: Locale): Request {
+function readRequest(request: Request, { resources, nowMs }: ClusterNow, locale: Locale): Request {
   const { guest, since = '' } = request
   if (guest === undefined) return request
 

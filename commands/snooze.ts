@@ -11,13 +11,13 @@ import { readPermissions } from '../src/core/permissions.ts'
 import { timestampMarkup } from '../src/core/time.ts'
 import { arg } from '../src/core/values/args.ts'
 import { listSubjects } from '../src/features/health/cards.ts'
-import { type Finding, ownerOf } from '../src/features/health/check.ts'
+import { type Finding, getSubjectOwner } from '../src/features/health/check.ts'
 import { checkIds } from '../src/features/health/checks.ts'
 import { listFindings } from '../src/features/health/report.ts'
 import { checkNow } from '../src/features/health/run-checks.ts'
 
 const isAbout = (finding: Finding, names: readonly string[]): boolean =>
-  [finding.subject, ownerOf(finding), finding.values.name ?? ''].some((name) =>
+  [finding.subject, getSubjectOwner(finding), finding.values.name ?? ''].some((name) =>
     names.includes(String(name).toLowerCase()),
   )
 

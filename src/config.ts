@@ -15,9 +15,9 @@ import { assemble } from './config/assemble.ts'
 import { crossChecks } from './config/cross-checks.ts'
 import { readEnvFile } from './config/env-file.ts'
 import { examineEnvironment, readEnvironment as read } from './config/environment.ts'
-import { ConfigFaults, type Fault, type Finding, outside, pathText } from './config/faults.ts'
-import { faultsOf } from './config/issues.ts'
-import { loadKey as load, lookAtKey as look } from './config/key.ts'
+import { ConfigFaults, createExternalFault, type Fault, type Finding, pathText } from './config/faults.ts'
+import { issueToFaults } from './config/issues.ts'
+import { loadKey as load, locateKey as look } from './config/key.ts'
 import { type Env, fillReferences } from './config/references.ts'
 import { fileSchema } from './config/schema.ts'
 import type { ProcessRole } from './config/secret-places.ts'
@@ -79,7 +79,7 @@ function readConfigFile(file: string, faults: Fault[]): string | undefined {
   const read = readTextFile(file, maxConfigBytes)
   if ('text' in read) return read.text
 
-  faults.push(outside(file, describeFileProblem(read, maxConfigBytes), hintsByFileProblem[read.cause]))
+  faults.push(createExternalFault(file, describeFileProblem(read, maxConfigBytes), hintsByFileProblem[read.cause]))
   return undefined
 }
 
@@ -92,7 +92,7 @@ function parseConfig(text: string, role: ProcessRole, env: Env, folder: string) 
   const unfilledPaths = new Set(findings.map(({ path }) => pathText(path)))
 
   const result = fileSchema(role, folder).safeParse(data, { reportInput: true })
-  const issues = (result.error?.issues ?? []).flatMap((issue) => faultsOf(issue, source))
+  const issues = (result.error?.issues ?? []).flatMap((issue) => issueToFaults(issue, source))
   const crossFaults = [...findings, ...crossChecks(data, unfilledData, role)].map((finding) => toFault(finding, source))
 
   // If a reference could not be replaced, the schema's complaint about the value is left out.

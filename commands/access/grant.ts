@@ -11,13 +11,13 @@
 import { z } from 'zod'
 import { accessArgs, changeFields, describeRoles, tokenWarnings } from '../../src/cluster/access/describe.ts'
 import {
-  accessPath,
-  difference,
+  affectsQuorumItself,
+  computeAccessDifference,
   findRole,
   findSubject,
   givesRights,
   isApplied,
-  isOurs,
+  parseAccessPath,
   readAccess,
   refuseAbsent,
   refuseUnconfirmed,
@@ -146,7 +146,7 @@ export default defineCommand({
 
     const subject = findSubject(args.who, facts)
     const { type, who } = subject
-    const path = accessPath(args.path)
+    const path = parseAccessPath(args.path)
     refuseAbsent(path, { ...resources, storages: resources.storages.map(({ storage }) => storage) })
 
     const { may: activity, propagate, ours, everything } = args
@@ -162,7 +162,7 @@ export default defineCommand({
     refuseUnconfirmed(facts, change, { own: quorumTokens.all, ours, everything, line })
     if (isApplied(facts.acl, change)) return answer({ title: translate('so', values), state: 'ok' })
 
-    const effect = difference(facts, change)
+    const effect = computeAccessDifference(facts, change)
     const fields = changeFields(change, effect, language)
     if (choice)
       fields.push({
@@ -171,7 +171,7 @@ export default defineCommand({
       })
 
     const warnings: string[] = []
-    if (isOurs(subject, quorumTokens.all, facts.groups)) warnings.push(translate('ours'))
+    if (affectsQuorumItself(subject, quorumTokens.all, facts.groups)) warnings.push(translate('ours'))
     if (effect.shadowed.length > 0)
       warnings.push(translate('shadows', { roles: describeRoles(effect.shadowed, language), path }))
     if (givesRights(role)) warnings.push(translate('gives', values))

@@ -1,6 +1,12 @@
 import { z } from 'zod'
 import { describeRoles } from '../../src/cluster/access/describe.ts'
-import { accessPath, findSubject, isOurs, readAccess, rolesOn } from '../../src/cluster/access/granting.ts'
+import {
+  affectsQuorumItself,
+  findSubject,
+  parseAccessPath,
+  readAccess,
+  rolesOn,
+} from '../../src/cluster/access/granting.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import type { Field } from '../../src/core/message.ts'
 import { arg } from '../../src/core/values/args.ts'
@@ -66,7 +72,7 @@ export default defineCommand({
     const [facts, quorumTokens] = await Promise.all([readAccess(proxmox, signal), services.ownTokens(cluster)])
 
     const subject = args.who === undefined ? undefined : findSubject(args.who, facts)
-    const path = args.path === undefined ? undefined : accessPath(args.path)
+    const path = args.path === undefined ? undefined : parseAccessPath(args.path)
     const entries = selectEntries(facts.acl, subject, path)
     const count = entries.length
 
@@ -88,7 +94,7 @@ export default defineCommand({
     const columns = [translate('path'), translate('who'), strings.labels.role, translate('below')]
     const rows = entries.slice(0, maxRowCount).map((entry) => {
       const { type, who } = entry
-      const name = isOurs({ type, who }, quorumTokens.all, facts.groups) ? translate('ours', { who }) : who
+      const name = affectsQuorumItself({ type, who }, quorumTokens.all, facts.groups) ? translate('ours', { who }) : who
       return [entry.path, name, entry.role, entry.propagate ? strings.common.yes : strings.common.no]
     })
     return answer({ title, table: { columns, rows }, fields })

@@ -9,10 +9,10 @@
 import { z } from 'zod'
 import { accessArgs, changeFields, describeRoles, tokenWarnings } from '../../src/cluster/access/describe.ts'
 import {
-  accessPath,
-  difference,
+  affectsQuorumItself,
+  computeAccessDifference,
   findSubject,
-  isOurs,
+  parseAccessPath,
   readAccess,
   refuseUnconfirmed,
 } from '../../src/cluster/access/granting.ts'
@@ -95,7 +95,7 @@ export default defineCommand({
 
     const subject = findSubject(args.who, facts)
     const { type, who } = subject
-    const path = accessPath(args.path)
+    const path = parseAccessPath(args.path)
     const subjectEntries = facts.acl.filter((entry) => entry.type === type && entry.who === who)
     const roles = selectRoles(subjectEntries, { who, path, typedRole: args.role })
 
@@ -104,13 +104,13 @@ export default defineCommand({
     if (args.role !== undefined) line += ` role:${args.role}`
     refuseUnconfirmed(facts, change, { own: quorumTokens.all, ours: args.ours, everything: false, line })
 
-    const effect = difference(facts, change)
+    const effect = computeAccessDifference(facts, change)
     const { before, after, loses } = effect
     const inheritedRoles = after.filter(({ from, group }) => from !== path || group !== undefined)
     const keepsAllPrivileges = loses.length === 0 && after.length > 0
 
     const warnings: string[] = []
-    if (isOurs(subject, quorumTokens.all, facts.groups)) warnings.push(translate('ours'))
+    if (affectsQuorumItself(subject, quorumTokens.all, facts.groups)) warnings.push(translate('ours'))
     if (inheritedRoles.length > 0) warnings.push(translate('above', { roles: describeRoles(inheritedRoles, language) }))
     if (keepsAllPrivileges) warnings.push(translate('nothingLost', { who, roles: describeRoles(after, language) }))
     warnings.push(...tokenWarnings(quorumTokens.access, language))

@@ -6,7 +6,7 @@
  * shows whether the trail still contains what it contained then.
  */
 import { z } from 'zod'
-import { postVerdict } from '../../src/core/audit.ts'
+import { describeAuditVerdict } from '../../src/core/audit.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { arg } from '../../src/core/values/args.ts'
 
@@ -35,7 +35,7 @@ export default defineCommand({
   async plan({ args, caller, services }) {
     const strings = services.strings[caller.language]
     const verdict = await services.trail.verify(args.head === undefined ? [] : [args.head])
-    const { title, lines } = postVerdict(verdict, strings)
+    const { title, lines } = describeAuditVerdict(verdict, strings)
     const { head, faults, heads: comparedHeadCount, absent = [] } = verdict
 
     // The head is the hash of the newest entry. Without an earlier one to compare, a trail that was rewritten from its start

@@ -26,8 +26,8 @@ import { chooseStorage } from '../../src/cluster/guests/create/choose-storage.ts
 import { refuseTakenVmid } from '../../src/cluster/guests/create/create-guest.ts'
 import { type GuestFacts, guestTitle, refuseRunning } from '../../src/cluster/guests/guest.ts'
 import {
+  planGuestJob,
   readUnlockedGuest,
-  runOnGuest,
   type WithStrings,
   warnOfNamesakes,
 } from '../../src/cluster/guests/guest-command.ts'
@@ -198,7 +198,7 @@ async function planOverwrite(
   const hasMountPoints = parseConfig(facts.config).disks.some(({ key }) => key.startsWith('mp'))
   if (hasMountPoints) warnings.push(translate('mounts'))
 
-  return runOnGuest(context, facts, backupOverwrite.job(payload), {
+  return planGuestJob(context, facts, backupOverwrite.job(payload), {
     fields: [...plan.fields, ...storageField(payload, plan, strings)],
     warnings: [...warnings, ...warnOfEmptyMounts(plan, strings), ...plan.warnings, ...method.warnings],
     risk: 'destroys',

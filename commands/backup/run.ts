@@ -10,11 +10,11 @@
 import { z } from 'zod'
 import { chooseBackupStorage } from '../../src/cluster/backups/backups.ts'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
-import { type GuestPlan, readUnlockedGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
+import { type GuestPlan, planGuestJob, readUnlockedGuest } from '../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
 import {
-  changesOneOrMany,
-  runOnSelection,
+  bulkCommandDefaults,
+  planBulkJob,
   selectGuests,
   selectionArgs,
   singleGuest,
@@ -30,7 +30,7 @@ import backupRun from '../../workers/backups/backup-run.ts'
 import guestBulk from '../../workers/guests/guest-bulk.ts'
 
 export default defineCommand({
-  ...changesOneOrMany,
+  ...bulkCommandDefaults,
   also: [],
   aliases: { es: ['crear', 'ejecutar'] },
   args: z.object({
@@ -114,14 +114,14 @@ export default defineCommand({
     const options = { storage, mode }
     const shell = ({ vmid }: Guest) => `vzdump ${vmid} ${shellOptions({ ...options, compress: 'zstd', remove: false })}`
     if (!facts)
-      return runOnSelection(context, selected, guestBulk, { ...plan, worker: 'backup-run', options, fields, shell })
+      return planBulkJob(context, selected, guestBulk, { ...plan, worker: 'backup-run', options, fields, shell })
 
     const { guest, config } = facts
     const { disks, hostPaths } = parseConfig(config)
     const excludedKeys = [...disks, ...hostPaths].filter(({ isBackedUp }) => !isBackedUp).map(({ key }) => key)
     if (excludedKeys.length > 0) fields.push({ name: translate('excluded'), value: excludedKeys.join(', ') })
 
-    return runOnGuest(context, facts, backupRun.job({ ...toGuestId(guest), ...options }), {
+    return planGuestJob(context, facts, backupRun.job({ ...toGuestId(guest), ...options }), {
       ...plan,
       fields,
       shell: shell(guest),

@@ -13,7 +13,7 @@ import { chooseBackupStorage } from '../../src/cluster/backups/backups.ts'
 import { findLoneMinute, looksLikeCalendarEvent } from '../../src/cluster/backups/calendar-event.ts'
 import { readAllBackups } from '../../src/cluster/backups/ownership.ts'
 import type { PlanDetails, WithStrings } from '../../src/cluster/guests/guest-command.ts'
-import { guestsNamed } from '../../src/cluster/guests/ha-state.ts'
+import { findNamedGuests } from '../../src/cluster/guests/ha-state.ts'
 import { filterText, listNames } from '../../src/cluster/guests/selection.ts'
 import { type Answer, answer, defineCommand, type Plan, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
@@ -150,7 +150,7 @@ export default defineCommand({
 
     const node = pickClockNode(resources)
     const coversAll = ['all', 'todos'].includes(args.guests?.toLowerCase() ?? '')
-    const namedGuests = coversAll ? [] : guestsNamed(resources, args.guests ?? '', cluster)
+    const namedGuests = coversAll ? [] : findNamedGuests(resources, args.guests ?? '', cluster)
     const { storage } = chooseBackupStorage(resources.storages, namedGuests[0]?.node ?? node, args.storage)
 
     const params = {

@@ -7,7 +7,7 @@
  * needs an admin if one of its steps does.
  */
 import { z } from 'zod'
-import { haDecidedOn, refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
+import { getConfirmedHaState, refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
 import type { HaChange } from '../../src/cluster/ha/changes.ts'
 import { stopWarnings } from '../../src/cluster/ha/config-plan.ts'
 import { answer, defineCommand, planJob } from '../../src/core/command.ts'
@@ -105,7 +105,7 @@ export default defineCommand({
         shell: jobs.map(({ shell }) => shell),
         clicks: parts.map(({ title }) => translate('click', { step: title })),
       },
-      state: { ha: haDecidedOn(current.ha), todo: parts },
+      state: { ha: getConfirmedHaState(current.ha), todo: parts },
     }
     if (jobs.some((job) => needsAdmin(job, services))) details.role = 'admin'
     if (wipedLuns.length > 0) details.risk = 'destroys'

@@ -19,7 +19,7 @@ import { numbered } from '../../src/features/blueprints/describe.ts'
 import { planBlueprint } from '../../src/features/blueprints/plan.ts'
 import { type Blueprint, parseSeconds } from '../../src/features/blueprints/schema.ts'
 import { describeChecks } from '../../src/features/drills/plan-card.ts'
-import { approvedPart, planDrill, readDrillFacts } from '../../src/features/drills/predict.ts'
+import { planDrill, readDrillFacts, selectApprovedPart } from '../../src/features/drills/predict.ts'
 import blueprintValidate from '../../workers/blueprints/blueprint-validate.ts'
 
 export default defineCommand({
@@ -149,7 +149,7 @@ export default defineCommand({
 
       const title = translate('drill', { node, kind: strings.ha.impact.kinds[kind] })
       const drill = { title, drill: order, within: parseSeconds(within), expect }
-      return { node, within, drill, warnings, approved: approvedPart(plan) }
+      return { node, within, drill, warnings, approved: selectApprovedPart(plan) }
     }
   },
 })

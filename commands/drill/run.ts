@@ -18,7 +18,7 @@ import {
 } from '../../src/features/drills/arguments.ts'
 import { nameFaultTarget, shellCommands } from '../../src/features/drills/order.ts'
 import { describeChecks, describeFailure, planFields } from '../../src/features/drills/plan-card.ts'
-import { approvedPart } from '../../src/features/drills/predict.ts'
+import { selectApprovedPart } from '../../src/features/drills/predict.ts'
 import { listRiskierStates } from '../../src/features/drills/riskier-plans.ts'
 import drillWorker from '../../workers/drills/drill.ts'
 
@@ -119,7 +119,7 @@ export default defineCommand({
         shell: shellCommands(order, storages),
         clicks: [translate(`click-${webAction}`, { node })],
       },
-      state: approvedPart(plan),
+      state: selectApprovedPart(plan),
       riskierStates: listRiskierStates(plan),
     })
   },

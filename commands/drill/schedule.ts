@@ -21,7 +21,7 @@ import type { CheckCode } from '../../src/features/drills/check.ts'
 import { nameFaultTarget, shellCommands } from '../../src/features/drills/order.ts'
 import { describeChecks, describeFailure, planFields } from '../../src/features/drills/plan-card.ts'
 import { nextRunAfter } from '../../src/features/drills/schedules/schedule.ts'
-import { effectsOf } from '../../src/features/drills/schedules/schedule-approval.ts'
+import { extractApprovedEffects } from '../../src/features/drills/schedules/schedule-approval.ts'
 import { formatRunTime, schedulesCard } from '../../src/features/drills/schedules/schedule-cards.ts'
 import drillSchedule from '../../workers/drills/drill-schedule.ts'
 
@@ -175,7 +175,7 @@ export default defineCommand({
     const failure = describeFailure(lastingChecks, order, strings)
     if (failure) throw new UserError('checks-failed', failure)
 
-    const approved = effectsOf(plan)
+    const approved = extractApprovedEffects(plan)
     const texts = strings.ha.drill.schedule
     return planJob(drillSchedule.job({ order, when, pattern, tz, noticeMs, withinMs, approved }), {
       title: translate('title', { node: nameFaultTarget(order), when }),

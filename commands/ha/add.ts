@@ -26,7 +26,12 @@ import { applyChanges, type HaChange, type ResourceSettings } from '../../src/cl
 import { planChanges, refuseConflicts } from '../../src/cluster/ha/config-plan.ts'
 import { draftsAfter, type Group, listGroups, readGroupArgument } from '../../src/cluster/ha/groups.ts'
 import { joinNodeAffinity } from '../../src/cluster/ha/rule-members.ts'
-import { describeRisk, redundancyRisks, type StorageRisk, unreachedOn } from '../../src/cluster/ha/storage-risks.ts'
+import {
+  describeRisk,
+  listNodesLackingStorage,
+  redundancyRisks,
+  type StorageRisk,
+} from '../../src/cluster/ha/storage-risks.ts'
 import { survivesOneFailure } from '../../src/cluster/hosts/quorum.ts'
 import { readVoters } from '../../src/cluster/hosts/voters.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
@@ -258,7 +263,7 @@ async function readStorageRisks(
 
   const risks: StorageRisk[] = []
   for (const storage of usedNames) {
-    const nodes = unreachedOn(storage, targets, facts)
+    const nodes = listNodesLackingStorage(storage, targets, facts)
     if (nodes.length === 0) continue
 
     const values = { storage, nodes: nodes.join(', '), guests: `${guest.name} (${guest.vmid})` }

@@ -10,15 +10,15 @@
  */
 import { z } from 'zod'
 import {
-  guestsNamed,
+  findNamedGuests,
   type HaSnapshot,
+  parseRuleName,
   readHa,
   refuseWithoutQuorum,
-  ruleName,
   sidOf,
   vmidOfSid,
 } from '../../src/cluster/guests/ha-state.ts'
-import { nodesText, parseNodes } from '../../src/cluster/ha/affinity.ts'
+import { formatRankedNodes, parseNodes } from '../../src/cluster/ha/affinity.ts'
 import {
   groupSettings,
   type HaChange,
@@ -114,7 +114,7 @@ export default defineCommand({
   ],
   async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
     const strings = services.strings[caller.language]
-    const rule = ruleName(args.name)
+    const rule = parseRuleName(args.name)
     const typedNodes = parseNodes(args.order)
     if (!typedNodes) throw new UserError('ha-bad-nodes', { given: args.order, rule })
 
@@ -130,7 +130,7 @@ export default defineCommand({
     if (snapshot.rules && failback !== undefined)
       throw new UserError('failback-of-guest', { failback: String(failback) })
 
-    const sids = args.guests === undefined ? [] : guestsNamed(snapshot, args.guests, cluster).map(sidOf)
+    const sids = args.guests === undefined ? [] : findNamedGuests(snapshot, args.guests, cluster).map(sidOf)
     const request = { rule, nodes, strict, failback, sids }
     const changes = withoutUnchanged(
       snapshot.rules ? [computeRuleChange(snapshot, request)] : computeGroupChanges(snapshot, request),
@@ -143,7 +143,7 @@ export default defineCommand({
 
     const groups = listGroups(snapshot, await services.drafts.list(cluster))
     const savedDrafts = draftsAfter(groups, changes)
-    const values = { rule, nodes: nodesText(nodes, ' ') }
+    const values = { rule, nodes: formatRankedNodes(nodes, ' ') }
 
     if (isDraft) {
       const exampleChange = computeRuleChange(snapshot, { ...request, sids: ['vm:ID'] })

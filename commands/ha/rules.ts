@@ -7,7 +7,7 @@
  */
 import { z } from 'zod'
 import { readHa, sidOf } from '../../src/cluster/guests/ha-state.ts'
-import { type NodeAffinity, nodesText, toAffinities } from '../../src/cluster/ha/affinity.ts'
+import { formatRankedNodes, type NodeAffinity, toAffinities } from '../../src/cluster/ha/affinity.ts'
 import { findConflicts } from '../../src/cluster/ha/conflicts.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
 import { interpolate } from '../../src/core/language.ts'
@@ -66,7 +66,7 @@ export default defineCommand({
     const ignored = (snapshot.rules ?? []).filter(({ errors: ruleErrors }) => Object.keys(ruleErrors).length > 0)
 
     const describeNodes = ({ nodes, strict }: Pick<NodeAffinity, 'nodes' | 'strict'>) =>
-      translate(strict ? 'strictly' : 'prefers', { nodes: nodesText(nodes, ' ') })
+      translate(strict ? 'strictly' : 'prefers', { nodes: formatRankedNodes(nodes, ' ') })
     const { nodeAffinities, resourceAffinities } = affinities
     const rules = [
       ...nodeAffinities.map((rule) => ({ ...rule, effect: describeNodes(rule) })),

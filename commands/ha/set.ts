@@ -16,7 +16,7 @@ import {
   readHa,
   refuseWithoutQuorum,
 } from '../../src/cluster/guests/ha-state.ts'
-import { nodesText } from '../../src/cluster/ha/affinity.ts'
+import { formatRankedNodes } from '../../src/cluster/ha/affinity.ts'
 import { type ResourceSettings, toResourceSettings, withoutUnchanged } from '../../src/cluster/ha/changes.ts'
 import { planChanges, refuseConflicts } from '../../src/cluster/ha/config-plan.ts'
 import { draftsAfter, failbackAfterJoining, listGroups, readGroupArgument } from '../../src/cluster/ha/groups.ts'
@@ -163,7 +163,7 @@ function refuseFailback(
   const group = snapshot.groups?.find((candidate) => candidate.group === groupName)
   throw new UserError('ha-no-failback', {
     group: group?.group ?? 'GROUP',
-    nodes: group ? nodesText(group.nodes, ' ') : 'NODES',
+    nodes: group ? formatRankedNodes(group.nodes, ' ') : 'NODES',
     failback: String(failback),
   })
 }

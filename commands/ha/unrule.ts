@@ -5,7 +5,7 @@
  * guests together or apart, and is deleted here. workers/ha/ha-config.ts does both.
  */
 import { z } from 'zod'
-import { refuseWithoutQuorum, ruleName } from '../../src/cluster/guests/ha-state.ts'
+import { parseRuleName, refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
 import { type HaChange, ruleSettings } from '../../src/cluster/ha/changes.ts'
 import { planChanges } from '../../src/cluster/ha/config-plan.ts'
 import { planDeletingGroup, readGroupFacts } from '../../src/cluster/ha/group-plans.ts'
@@ -48,7 +48,7 @@ export default defineCommand({
   ],
   async plan(context) {
     const { args, cluster, translate } = context
-    const rule = ruleName(args.rule)
+    const rule = parseRuleName(args.rule)
     const facts = await readGroupFacts(context)
     const { snapshot, groups, strings } = facts
 

@@ -10,7 +10,7 @@ import { UserError } from '../../src/core/errors.ts'
 import { shortJobId } from '../../src/core/job-id.ts'
 import { shellLine } from '../../src/core/shell.ts'
 import { arg } from '../../src/core/values/args.ts'
-import { findJob, mayChange } from '../../src/orders/job.ts'
+import { findJob, requireJobOperator } from '../../src/orders/job.ts'
 
 export default defineCommand({
   aliases: { es: ['cancelar'] },
@@ -58,7 +58,7 @@ export default defineCommand({
   async plan({ args, channel, caller, translate, services, path }) {
     const lookup = { services, caller, channel }
     const job = await findJob(lookup, args.job)
-    await mayChange(lookup, job, path)
+    await requireJobOperator(lookup, job, path)
     if (job.endedAt !== undefined) throw new UserError('already-ended', { job: job.id })
 
     const title = translate('title', { title: job.title })

@@ -3,7 +3,7 @@ import { defineCommand, planAction } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { shortJobId } from '../../src/core/job-id.ts'
 import { arg } from '../../src/core/values/args.ts'
-import { findJob, mayChange } from '../../src/orders/job.ts'
+import { findJob, requireJobOperator } from '../../src/orders/job.ts'
 
 /** Runs a failed or cancelled job again and shows its progress on the same card. */
 export default defineCommand({
@@ -49,7 +49,7 @@ export default defineCommand({
   async plan({ args, channel, caller, translate, services, path }) {
     const lookup = { services, caller, channel }
     const job = await findJob(lookup, args.job)
-    await mayChange(lookup, job, path)
+    await requireJobOperator(lookup, job, path)
 
     if (job.endedAt === undefined) throw new UserError('not-ended', { job: job.id })
     if (job.state === 'ok') throw new UserError('went-well', { job: job.id })

@@ -19,7 +19,7 @@ import {
   maxDiagnoses,
   subjectKinds,
 } from '../../src/features/course/exam/diagnosis.ts'
-import { drawNight } from '../../src/features/course/exam/scenario.ts'
+import { drawExamScenario } from '../../src/features/course/exam/scenario.ts'
 import { examTexts } from '../../src/features/course/exam/texts.ts'
 import { changeLab } from '../../src/features/course/plans.ts'
 import { requireStudent } from '../../src/features/course/progress.ts'
@@ -78,7 +78,7 @@ export default defineCommand({
     const attempt = findRunningAttempt(student.progress())
     if (!attempt) throw new UserError('no-exam')
 
-    const allSubjects = listSubjects(drawNight(attempt.seed))
+    const allSubjects = listSubjects(drawExamScenario(attempt.seed))
     const subjects = allSubjects.filter(({ kind }) => cause === 'none' || subjectKinds[cause].includes(kind))
     const subject = findSubject(subjects, name)?.name
     if (subject === undefined) {

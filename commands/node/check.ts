@@ -9,11 +9,11 @@ import { z } from 'zod'
 import {
   checkNodes,
   type Finding,
+  findWorstVerdict,
   type NodeFacts,
   notMeasured,
   topics,
   type Verdict,
-  worstOf,
 } from '../../src/cluster/nodes/node-check.ts'
 import { clockOffsets, readClocks, readNodes } from '../../src/cluster/nodes/node-facts.ts'
 import { verdictTones } from '../../src/core/cards/marks.ts'
@@ -146,7 +146,7 @@ function tabulateTopics(findings: readonly Finding[], standaloneNames: readonly 
   const checkedTopics = topics.filter((topic) => findings.some((finding) => finding.topic === topic))
   const rows = checkedTopics.map((topic) => {
     const topicFindings = findings.filter((finding) => finding.topic === topic)
-    const worstVerdict = worstOf(topicFindings.map(({ verdict }) => verdict))
+    const worstVerdict = findWorstVerdict(topicFindings.map(({ verdict }) => verdict))
     const { name, minimum, optimal } = texts.topics[topic]
     return [
       name,

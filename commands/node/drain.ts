@@ -8,7 +8,7 @@
  * job first disables that "failback" for those guests. `node undrain` reverts both.
  */
 import { z } from 'zod'
-import { type HaSnapshot, haDecidedOn, refuseWithoutQuorum, sidOf } from '../../src/cluster/guests/ha-state.ts'
+import { getConfirmedHaState, type HaSnapshot, refuseWithoutQuorum, sidOf } from '../../src/cluster/guests/ha-state.ts'
 import type { PlacementFacts } from '../../src/cluster/guests/prediction.ts'
 import { judgeIntake } from '../../src/cluster/guests/receiving-nodes.ts'
 import { planDrain, type StayingGuest } from '../../src/cluster/ha/drain.ts'
@@ -158,7 +158,7 @@ export default defineCommand({
       fields,
       warnings,
       explain: { shell, clicks: [translate('click', { node })] },
-      state: { ha: haDecidedOn(ha), moves, stays },
+      state: { ha: getConfirmedHaState(ha), moves, stays },
     })
   },
 })

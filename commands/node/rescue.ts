@@ -18,7 +18,7 @@ import {
 } from '../../src/cluster/guests/create/closed-nodes.ts'
 import { freeMemoryOf, readNodesWithoutCaches } from '../../src/cluster/guests/free-memory.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
-import { guestsNamed, type HaSnapshot, readHa } from '../../src/cluster/guests/ha-state.ts'
+import { findNamedGuests, type HaSnapshot, readHa } from '../../src/cluster/guests/ha-state.ts'
 import {
   describeHeldGuests,
   findHeldGuests,
@@ -138,7 +138,7 @@ export default defineCommand({
     if (!status.cluster?.quorate) throw new UserError('rescue-no-quorum', { node })
 
     const heldGuests = findHeldGuests(snapshot, node)
-    const namedGuests = args.guests === undefined ? undefined : guestsNamed(snapshot, args.guests, cluster)
+    const namedGuests = args.guests === undefined ? undefined : findNamedGuests(snapshot, args.guests, cluster)
     const wanted = namedGuests ?? findStrandedGuests(snapshot, node)
     const blockingGuests = wanted.length === 0 ? heldGuests : heldGuests.filter(({ guest }) => wanted.includes(guest))
     refuseHeldGuests(blockingGuests, node)

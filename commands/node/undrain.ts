@@ -6,7 +6,7 @@
  * stored. A container cannot migrate live, so a plan that restarts one needs a confirmation.
  */
 import { z } from 'zod'
-import { haDecidedOn, refuseWithoutQuorum, sidOf } from '../../src/cluster/guests/ha-state.ts'
+import { getConfirmedHaState, refuseWithoutQuorum, sidOf } from '../../src/cluster/guests/ha-state.ts'
 import { findUnreplacedGuests, planReturn } from '../../src/cluster/ha/drain-return.ts'
 import { readMigrationFacts } from '../../src/cluster/ha/migration.ts'
 import { failbackLine, findDisabledFailbacks } from '../../src/cluster/nodes/maintenance/failback.ts'
@@ -125,7 +125,7 @@ export default defineCommand({
           ...moves.map(({ name }) => translate('migrateClick', { name, node })),
         ],
       },
-      state: haDecidedOn(snapshot),
+      state: getConfirmedHaState(snapshot),
     })
   },
 })

@@ -6,14 +6,14 @@
  * suggests.
  */
 import { z } from 'zod'
-import type { Turns } from '../../src/cluster/access/oncall-plan.ts'
+import type { WeeklyRotation } from '../../src/cluster/access/oncall-plan.ts'
 import { personErrors } from '../../src/cluster/access/team-errors.ts'
 import { answer, defineCommand, planAction } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import type { Field } from '../../src/core/message.ts'
 import { timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
-import { chainAt, turnAt } from '../../src/features/incidents/oncall/rotation.ts'
+import { listEscalationOrder, turnAt } from '../../src/features/incidents/oncall/rotation.ts'
 import { describeHandoff, readRotation } from '../../src/features/incidents/oncall/typed-rotation.ts'
 
 export default defineCommand({
@@ -118,13 +118,13 @@ export default defineCommand({
     const now = oncall.now()
     const swaps = await oncall.swaps()
 
-    const listPeople = (rotation: Turns): string => chainAt(now, { rotation, tz }, []).join(' → ')
-    const describeTitle = (rotation: Turns | undefined): string =>
+    const listPeople = (rotation: WeeklyRotation): string => listEscalationOrder(now, { rotation, tz }, []).join(' → ')
+    const describeTitle = (rotation: WeeklyRotation | undefined): string =>
       rotation ? translate('shown', { people: listPeople(rotation) }) : translate('none')
-    const describe = (rotation: Turns | undefined): Field[] => {
+    const describe = (rotation: WeeklyRotation | undefined): Field[] => {
       if (!rotation) return []
       const applicableSwaps = swaps.filter(({ person }) => rotation.everyone.includes(person))
-      const onCallAt = (at: number): string => chainAt(at, { rotation, tz }, applicableSwaps)[0]!
+      const onCallAt = (at: number): string => listEscalationOrder(at, { rotation, tz }, applicableSwaps)[0]!
       const { until } = turnAt(now, rotation, tz)
       return [
         { name: translate('onCall'), value: onCallAt(now) },

@@ -3,7 +3,7 @@ import { defineCommand, planAction } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
-import { chainAt } from '../../src/features/incidents/oncall/rotation.ts'
+import { listEscalationOrder } from '../../src/features/incidents/oncall/rotation.ts'
 import { findInRotation } from '../../src/features/incidents/oncall/typed-rotation.ts'
 
 const hoursByChoice = { '1h': 1, '4h': 4, '8h': 8, '12h': 12, '24h': 24, '7d': 168 }
@@ -75,7 +75,7 @@ export default defineCommand({
     const from = oncall.now()
     const until = from + hoursByChoice[args.for] * 3_600_000
     const swaps = await oncall.swaps()
-    const currentPerson = chainAt(from, plan, swaps)[0] ?? translate('none')
+    const currentPerson = listEscalationOrder(from, plan, swaps)[0] ?? translate('none')
     const untilField = { name: translate('until'), value: timestampMarkup(until, caller) }
 
     return planAction({

@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import type { Turns } from '../../src/cluster/access/oncall-plan.ts'
+import type { WeeklyRotation } from '../../src/cluster/access/oncall-plan.ts'
 import { defineCommand, planAction } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { timestampMarkup } from '../../src/core/time.ts'
@@ -83,7 +83,7 @@ export default defineCommand({
 })
 
 /** Of a turn that has already begun, only the rest counts. */
-function findNextTurn(person: string, now: number, turns: Turns, tz: string): { from: number; until: number } {
+function findNextTurn(person: string, now: number, turns: WeeklyRotation, tz: string): { from: number; until: number } {
   let turn = turnAt(now, turns, tz)
   while (turn.person !== person) turn = turnAt(turn.until, turns, tz)
   return { from: Math.max(now, turn.from), until: turn.until }

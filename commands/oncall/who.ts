@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { timestampMarkup } from '../../src/core/time.ts'
-import { chainAt, quietUntil, turnAt } from '../../src/features/incidents/oncall/rotation.ts'
+import { listEscalationOrder, quietUntil, turnAt } from '../../src/features/incidents/oncall/rotation.ts'
 
 /** Shows who is alerted in which order, swapped turns, maintenance windows and quiet hours. */
 export default defineCommand({
@@ -61,7 +61,7 @@ export default defineCommand({
 
     const swaps = (await oncall.swaps()).filter(({ until }) => until > now)
     const windows = (await oncall.windows()).filter(({ until }) => until > now)
-    const chain = chainAt(now, plan, swaps)
+    const chain = listEscalationOrder(now, plan, swaps)
     const quiet = quietUntil(now, plan)
     const turn = plan.rotation && turnAt(now, plan.rotation, plan.tz)
 

@@ -3,7 +3,7 @@ import { findStorage } from '../../src/cluster/storage/find-storage.ts'
 import { volumeTypes } from '../../src/cluster/storage/storage-params.ts'
 import { readVolumes } from '../../src/cluster/storage/volumes.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
-import { findNode, seenNow } from '../../src/core/guests/find.ts'
+import { findNode, markOfflineStorages } from '../../src/core/guests/find.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg, formatSize } from '../../src/core/values/args.ts'
 import type { Volume } from '../../src/proxmox/port.ts'
@@ -76,7 +76,9 @@ export default defineCommand({
     const { content } = args
 
     const nodeName = args.node === undefined ? undefined : findNode(nodes, args.node, cluster).name
-    let selected = seenNow(storages, nodes).filter(({ node }) => nodeName === undefined || node === nodeName)
+    let selected = markOfflineStorages(storages, nodes).filter(
+      ({ node }) => nodeName === undefined || node === nodeName,
+    )
     const storageName = args.storage === undefined ? undefined : findStorage(selected, args.storage, cluster).storage
     if (storageName !== undefined) selected = selected.filter(({ storage }) => storage === storageName)
     if (content !== undefined) selected = selected.filter((storage) => storage.content.includes(content))

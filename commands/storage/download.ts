@@ -10,9 +10,9 @@ import { z } from 'zod'
 import type { WithStrings } from '../../src/cluster/guests/guest-command.ts'
 import {
   type Checksum,
+  chooseFileName,
   detectContentType,
   downloadLine,
-  nameIn,
   parseAddress,
   parseChecksum,
 } from '../../src/cluster/storage/download.ts'
@@ -21,7 +21,7 @@ import { closestMatches } from '../../src/core/closest-matches.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { isUp } from '../../src/core/evidence/node-liveness.ts'
-import { findNode, seenNow } from '../../src/core/guests/find.ts'
+import { findNode, markOfflineStorages } from '../../src/core/guests/find.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { shellLine } from '../../src/core/shell.ts'
 import { arg, formatSize } from '../../src/core/values/args.ts'
@@ -162,12 +162,14 @@ export default defineCommand({
     // What is not a URL is taken as the name of a container template.
     const url = args.url.trim()
     const address = parseAddress(url)
-    const name = address ? nameIn(address, args.name) : await requireTemplate(context, url, namedNode ?? onlineNode)
+    const name = address
+      ? chooseFileName(address, args.name)
+      : await requireTemplate(context, url, namedNode ?? onlineNode)
     const content = address ? detectContentType(name) : 'vztmpl'
     if (!content) throw new UserError('what-content', { name, url })
     const checksum = args.checksum === undefined ? undefined : requireChecksum(args.checksum, url)
 
-    const candidates = seenNow(storages, nodes)
+    const candidates = markOfflineStorages(storages, nodes)
       .filter((storage) => storage.status === 'available' && storage.content.includes(content))
       .filter(({ node }) => namedNode === undefined || node === namedNode)
       .sort(compareSharedFirst)

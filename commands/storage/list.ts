@@ -5,7 +5,7 @@ import { describeRisk, storageRisks } from '../../src/cluster/ha/storage-risks.t
 import { storageLabel } from '../../src/cluster/storage/volumes.ts'
 import { nearlyFullPercent, usageCell } from '../../src/core/cards/marks.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
-import { findAnyNode, seenNow } from '../../src/core/guests/find.ts'
+import { findAnyNode, markOfflineStorages } from '../../src/core/guests/find.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
 import { arg } from '../../src/core/values/args.ts'
@@ -64,7 +64,7 @@ export default defineCommand({
     const [snapshot, sections] = await Promise.all([readHa(proxmox, signal), proxmox.storageConfig({ signal })])
 
     const nodeName = args.node === undefined ? undefined : findAnyNode(snapshot.nodes, args.node, cluster).name
-    const entries = seenNow(snapshot.storages, snapshot.nodes)
+    const entries = markOfflineStorages(snapshot.storages, snapshot.nodes)
       .filter(({ node }) => nodeName === undefined || node === nodeName)
       .sort((a, b) => a.storage.localeCompare(b.storage) || a.node.localeCompare(b.node))
     const groups = groupSharedStorages(entries)

@@ -10,12 +10,12 @@ import type { TaskFilter } from '../../src/proxmox/calls/task.ts'
 import {
   findTaskVmid,
   readTasks,
-  shortIdOf,
   shownTaskId,
   taskResult,
   taskTitle,
   taskTone,
   taskUser,
+  toShortTaskId,
 } from '../../src/proxmox/tasks/task-history.ts'
 import { describeTask, guestsAtTimeOf } from '../../src/proxmox/tasks/task-titles.ts'
 
@@ -150,7 +150,7 @@ export default defineCommand({
       caller,
     )
     const rows = listed.map((task, index) => [
-      { text: shortIdOf(task.upid), short: shownTaskId(task.upid) },
+      { text: toShortTaskId(task.upid), short: shownTaskId(task.upid) },
       times[index]!,
       { text: taskTitle(task), short: describeTask(task, guestsAtTimeOf(task, tasks, resources.guests), strings) },
       taskUser(task),

@@ -8,7 +8,7 @@ import { z } from 'zod'
 import { asDetail } from '../../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
-import { findNode, guestsCalled, readResources } from '../../src/core/guests/find.ts'
+import { findNode, findVmidsByName, readResources } from '../../src/core/guests/find.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { redact } from '../../src/core/redact.ts'
@@ -21,11 +21,11 @@ import {
   findTaskVmid,
   isTaskId,
   readTasks,
-  shortIdOf,
   shownTaskId,
   taskResult,
   taskTone,
   taskUser,
+  toShortTaskId,
 } from '../../src/proxmox/tasks/task-history.ts'
 import { describeTask } from '../../src/proxmox/tasks/task-titles.ts'
 
@@ -129,7 +129,7 @@ export default defineCommand({
         { name: translate('started'), value: timestampMarkup(task.starttime * 1000, caller, 'second') },
         ...optionalField(translate('duration'), task.endtime && formatDuration(task.endtime - task.starttime)),
         asDetail({ name: translate('user'), value: taskUser(task) }),
-        asDetail({ name: 'ID', value: shortIdOf(task.upid), short: shownTaskId(task.upid) }),
+        asDetail({ name: 'ID', value: toShortTaskId(task.upid), short: shownTaskId(task.upid) }),
         ...optionalField(
           translate('lines'),
           total > lines.length && translate('lastLines', { count: lines.length, total }),
@@ -144,7 +144,7 @@ async function chooseTask(proxmox: Proxmox, resources: Resources, typed: string 
   const { cluster } = proxmox
   if (typed === undefined) return findNewestTask(proxmox, resources, {})
 
-  const isGuestName = guestsCalled(resources.guests, typed).length > 0
+  const isGuestName = findVmidsByName(resources.guests, typed).length > 0
   if (isTaskId(typed) && !isGuestName) return findTask(proxmox, resources.nodes, typed)
 
   const vmid = findTaskVmid(resources, typed, cluster)

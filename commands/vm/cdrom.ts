@@ -8,14 +8,14 @@
  * workers/guests/vm-cdrom.ts refuses if the drive no longer holds what the plan showed.
  */
 import { z } from 'zod'
-import { bootOrderWith, freePlace, isMissingFromBootOrder, noDisc } from '../../src/cluster/guests/cdrom.ts'
+import { bootOrderWith, findFreeCdromSlot, isMissingFromBootOrder, noDisc } from '../../src/cluster/guests/cdrom.ts'
 import type { CdromDrive } from '../../src/cluster/guests/config/drives.ts'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { describeStatus } from '../../src/cluster/guests/describe-guest.ts'
 import {
-  decidedOn,
-  essentialsOf,
   type GuestFacts,
+  getConfirmedState,
+  getPlanEssentials,
   guestTitle,
   readGuest,
   refuseLocked,
@@ -180,7 +180,7 @@ export default defineCommand({
     }
 
     refuseLocked(facts)
-    const drive = existing?.key ?? args.drive?.trim().toLowerCase() ?? freePlace(config)
+    const drive = existing?.key ?? args.drive?.trim().toLowerCase() ?? findFreeCdromSlot(config)
     if (drive === undefined) throw new UserError('no-place', { name, vmid })
     const addsToBootOrder = isMissingFromBootOrder(config, drive, newDisc)
     const boot = addsToBootOrder ? bootOrderWith(config, drive) : undefined
@@ -216,8 +216,8 @@ export default defineCommand({
         shell: [`qm set ${vmid} ${shellOptions({ [drive]: `${newDisc},media=cdrom`, boot })}   # ${node}`],
         clicks,
       },
-      state: decidedOn(facts),
-      essentials: essentialsOf(facts, job),
+      state: getConfirmedState(facts),
+      essentials: getPlanEssentials(facts, job),
     })
   },
 })
@@ -277,7 +277,7 @@ function findTypedDrive(config: GuestConfig, request: DiscRequest, typedDrive: s
   const isFreeSlot = /^(?:ide[0-3]|sata[0-5])$/.test(key) && config[key] === undefined
   if (isFreeSlot && request.disc !== 'eject') return 'new-drive'
 
-  const first = drives[0]?.key ?? freePlace(config) ?? ''
+  const first = drives[0]?.key ?? findFreeCdromSlot(config) ?? ''
   throw new UserError('unknown-drive', { ...request, first, given: typedDrive, drives: listDrives(drives) || '-' })
 }
 

@@ -10,7 +10,13 @@ import type { Drive } from '../../src/cluster/guests/config/drives.ts'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { readOwnership } from '../../src/cluster/guests/disks/disk-facts.ts'
 import { describeDrive } from '../../src/cluster/guests/disks/disks.ts'
-import { decidedOn, type GuestFacts, guestTitle, readGuest, refuseLocked } from '../../src/cluster/guests/guest.ts'
+import {
+  type GuestFacts,
+  getConfirmedState,
+  guestTitle,
+  readGuest,
+  refuseLocked,
+} from '../../src/cluster/guests/guest.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { optionalField } from '../../src/core/message.ts'
@@ -140,9 +146,9 @@ export default defineCommand({
           translate('clickConfirm', { vmid }),
         ],
       },
-      state: decidedOn(facts),
+      state: getConfirmedState(facts),
       // A new note or snapshot may be a reason to keep the guest, so here every edit counts.
-      essentials: { ...decidedOn(facts), digest: null, settings: { ...config, digest: null }, vmid },
+      essentials: { ...getConfirmedState(facts), digest: null, settings: { ...config, digest: null }, vmid },
     })
   },
 })

@@ -1,10 +1,10 @@
 import { z } from 'zod'
 import { guestCliName } from '../../src/cluster/guests/guest.ts'
-import { readUnlockedGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
+import { planGuestJob, readUnlockedGuest } from '../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
 import {
-  changesOneOrMany,
-  runOnSelection,
+  bulkCommandDefaults,
+  planBulkJob,
   selectGuests,
   selectionArgs,
   singleGuest,
@@ -19,7 +19,7 @@ import snapshotDelete from '../../workers/guests/snapshot-delete.ts'
 
 /** Deletes a snapshot of one guest or of many. The name is that of `qm delsnapshot`. */
 export default defineCommand({
-  ...changesOneOrMany,
+  ...bulkCommandDefaults,
   aliases: { es: ['borrar-snapshot'] },
   risk: 'endangers',
   args: z.object({ ...selectionArgs, name: arg.snapshot() }),
@@ -62,7 +62,7 @@ export default defineCommand({
 
     const typedGuest = singleGuest(args)
     if (typedGuest === undefined) {
-      return runOnSelection(context, await selectGuests(context), guestBulk, {
+      return planBulkJob(context, await selectGuests(context), guestBulk, {
         ...plan,
         worker: 'snapshot-delete',
         options,
@@ -77,6 +77,6 @@ export default defineCommand({
     findSnapshot(snapshots, args.name, guest.vmid)
 
     const job = snapshotDelete.job({ ...toGuestId(guest), ...options })
-    return runOnGuest(context, facts, job, { ...plan, shell: shell(guest) })
+    return planGuestJob(context, facts, job, { ...plan, shell: shell(guest) })
   },
 })

@@ -6,12 +6,12 @@
  * whether to delete it.
  */
 import { z } from 'zod'
-import { expiryIn, lifetimeField } from '../../src/cluster/guests/expiry/expiry.ts'
-import { readUnlockedGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
+import { lifetimeField, parseExpiry } from '../../src/cluster/guests/expiry/expiry.ts'
+import { planGuestJob, readUnlockedGuest } from '../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
 import {
-  changesOneOrMany,
-  runOnSelection,
+  bulkCommandDefaults,
+  planBulkJob,
   selectGuests,
   selectionArgs,
   singleGuest,
@@ -25,7 +25,7 @@ import guestBulk from '../../workers/guests/guest-bulk.ts'
 import guestKeep from '../../workers/guests/guest-keep.ts'
 
 export default defineCommand({
-  ...changesOneOrMany,
+  ...bulkCommandDefaults,
   aliases: { es: ['conservar'] },
   args: z.object({ ...selectionArgs, snapshot: arg.snapshot().optional(), for: arg.lifetime().optional() }),
   positionals: ['guest', 'snapshot'],
@@ -88,7 +88,7 @@ export default defineCommand({
 
     const typedGuest = singleGuest(args)
     if (typedGuest === undefined) {
-      return runOnSelection(context, await selectGuests(context), guestBulk, {
+      return planBulkJob(context, await selectGuests(context), guestBulk, {
         worker: 'guest-keep',
         options,
         values,
@@ -104,10 +104,10 @@ export default defineCommand({
     if (snapshot !== undefined) findSnapshot(await proxmox.snapshots(guest, { signal }), snapshot, guest.vmid)
 
     const nowSeconds = await proxmox.nodeTime(guest.node, { signal })
-    const currentExpiry = expiryIn(config.description) ?? Infinity
+    const currentExpiry = parseExpiry(config.description) ?? Infinity
     const expiresEarlier = setsGuestExpiry && nowSeconds + lifetime < currentExpiry
 
-    return runOnGuest(context, facts, guestKeep.job({ ...toGuestId(guest), ...options }), {
+    return planGuestJob(context, facts, guestKeep.job({ ...toGuestId(guest), ...options }), {
       values,
       fields,
       warnings: expiresEarlier ? [translate('shutsDown')] : [],

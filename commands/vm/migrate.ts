@@ -18,16 +18,16 @@ import {
 } from '../../src/cluster/guests/create/closed-nodes.ts'
 import { freeMemoryOf, withoutZfsCaches } from '../../src/cluster/guests/free-memory.ts'
 import { type GuestFacts, guestTitle } from '../../src/cluster/guests/guest.ts'
-import { readUnlockedGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
+import { planGuestJob, readUnlockedGuest } from '../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
 import { refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
 import { modelGuest } from '../../src/cluster/ha/cluster-model.ts'
 import { planDrain } from '../../src/cluster/ha/drain.ts'
 import {
   findObstacles,
+  formatMigrationCommand,
   localDisksOf,
   type MigrationFacts,
-  migrationLine,
   readMigrationFacts,
 } from '../../src/cluster/ha/migration.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
@@ -284,7 +284,7 @@ export default defineCommand({
       warnings.push(translate('tight', { node, free: formatSize(freeBytes), memory: formatSize(guest.maxMemory) }))
     warnings.push(...warnOfClosedNode(node, closed, services.strings[caller.language]))
 
-    return runOnGuest(context, facts, guestMigrate.job({ ...toGuestId(guest), ...migration }), {
+    return planGuestJob(context, facts, guestMigrate.job({ ...toGuestId(guest), ...migration }), {
       values: { node },
       fields: [
         { name: services.strings[caller.language].labels.node, value: `${guest.node} → ${node}` },
@@ -296,7 +296,7 @@ export default defineCommand({
       ],
       warnings,
       risk: mode === 'restart' || warnings.length > 0 ? 'endangers' : undefined,
-      shell: migrationLine(guest, migration),
+      shell: formatMigrationCommand(guest, migration),
     })
   },
 })

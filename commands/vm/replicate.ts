@@ -6,7 +6,7 @@
  * watches the job's state.
  */
 import { z } from 'zod'
-import { changesGuest, readUnlockedGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
+import { guestCommandDefaults, planGuestJob, readUnlockedGuest } from '../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
 import { defineCommand } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
@@ -15,7 +15,7 @@ import { arg } from '../../src/core/values/args.ts'
 import guestReplicate from '../../workers/guests/guest-replicate.ts'
 
 export default defineCommand({
-  ...changesGuest,
+  ...guestCommandDefaults,
   aliases: { es: ['replicar'] },
   args: z.object({ guest: arg.guest(), to: arg.node().optional(), enable: arg.boolean().prefault('false') }),
   positionals: ['guest', 'to'],
@@ -90,7 +90,7 @@ export default defineCommand({
 
     const shellPrefix = args.enable ? shellLine`pvesr enable ${oldest.id} && ` : ''
     const job = guestReplicate.job({ ...toGuestId(facts.guest), replication: oldest.id, mayEnable: args.enable })
-    return runOnGuest(context, facts, job, {
+    return planGuestJob(context, facts, job, {
       values: { target: oldest.target },
       shell: shellPrefix + shellLine`pvesr schedule-now ${oldest.id}`,
     })

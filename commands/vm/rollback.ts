@@ -6,7 +6,7 @@
  * default if it was running. workers/guests/snapshot-rollback.ts runs the rollback.
  */
 import { z } from 'zod'
-import { changesGuest, readUnlockedGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
+import { guestCommandDefaults, planGuestJob, readUnlockedGuest } from '../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
 import { findSnapshot } from '../../src/cluster/guests/snapshots/snapshots.ts'
 import { defineCommand } from '../../src/core/command.ts'
@@ -19,7 +19,7 @@ import snapshotRollback from '../../workers/guests/snapshot-rollback.ts'
 const ignoredKeys = /^(?:digest|description|parent|snaptime|vmstate|vmgenid|running.*|unused\d+)$/
 
 export default defineCommand({
-  ...changesGuest,
+  ...guestCommandDefaults,
   aliases: { es: ['revertir'] },
   risk: 'destroys',
   args: z.object({ guest: arg.guest(), name: arg.snapshot().optional(), start: arg.boolean().optional() }),
@@ -103,7 +103,7 @@ export default defineCommand({
       time: timestampMarkup(takenAt * 1000, caller),
       age: formatDuration(nowSeconds - takenAt),
     })
-    return runOnGuest(context, facts, snapshotRollback.job({ ...toGuestId(guest), snapshot, start }), {
+    return planGuestJob(context, facts, snapshotRollback.job({ ...toGuestId(guest), snapshot, start }), {
       values: { snapshot },
       fields: [
         { name: translate('lost'), value: lost },

@@ -11,7 +11,7 @@ import { planConfigChanges } from '../../src/cluster/guests/config-change.ts'
 import { limitToKeys } from '../../src/cluster/guests/config-permissions.ts'
 import type { GuestFacts } from '../../src/cluster/guests/guest.ts'
 import {
-  changesGuest,
+  guestCommandDefaults,
   readUnlockedGuest,
   type WithStrings,
   warnOfNamesakes,
@@ -36,7 +36,7 @@ const vmPages: Pages = {
 const containerPages: Pages = { cores: 'Resources', memory: 'Resources', name: 'DNS → Hostname' }
 
 export default defineCommand({
-  ...changesGuest,
+  ...guestCommandDefaults,
   aliases: { es: ['cambiar', 'configurar'] },
   workers: [limitToKeys(guestConfig, settingKeys)],
   args: z.object({ guest: arg.guest(), ...settingArgs }),

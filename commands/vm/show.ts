@@ -11,11 +11,11 @@ import { readGuestBackups } from '../../src/cluster/backups/ownership.ts'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { describeConfig } from '../../src/cluster/guests/config-fields.ts'
 import { describeLoad, guestStateCell, haTone } from '../../src/cluster/guests/describe-guest.ts'
-import { expiryIn } from '../../src/cluster/guests/expiry/expiry.ts'
+import { parseExpiry } from '../../src/cluster/guests/expiry/expiry.ts'
 import { type GuestFacts, guestTitle, hasAgent, readGuest } from '../../src/cluster/guests/guest.ts'
 import type { WithStrings } from '../../src/cluster/guests/guest-command.ts'
 import { guestButton } from '../../src/cluster/guests/guest-job.ts'
-import { asksAgent } from '../../src/cluster/guests/network.ts'
+import { guestAgentPermission } from '../../src/cluster/guests/network.ts'
 import { listNames } from '../../src/cluster/guests/selection.ts'
 import { isTroubled } from '../../src/cluster/guests/troubles.ts'
 import { findUnreachableDisks } from '../../src/cluster/ha/why/why-facts.ts'
@@ -52,7 +52,7 @@ export default defineCommand({
     readPermissions.guests,
     readPermissions.nodes,
     readPermissions.storages,
-    asksAgent,
+    guestAgentPermission,
   ],
   args: z.object({ guest: arg.guest() }),
   positionals: ['guest'],
@@ -280,7 +280,7 @@ function describeState(context: Context, facts: GuestFacts, details: Details): F
   const statusText = isRunning ? `${status.text}, ${formatDuration(state.uptime)}` : status.text
   const snapshotNames = snapshots ? listNames(snapshots.toReversed(), strings) || none : unknown
   const pendingLines = pending?.map(({ key, next }) => `${key}: ${next ?? none}`)
-  const expiresAt = expiryIn(config.description)
+  const expiresAt = parseExpiry(config.description)
 
   const fields = [
     cellToField(strings.labels.status, { ...status, text: statusText }),

@@ -9,16 +9,16 @@ import { z } from 'zod'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { lifetimeField } from '../../src/cluster/guests/expiry/expiry.ts'
 import { type GuestFacts, guestCliName } from '../../src/cluster/guests/guest.ts'
-import { readUnlockedGuest, runOnGuest, type WithStrings } from '../../src/cluster/guests/guest-command.ts'
+import { planGuestJob, readUnlockedGuest, type WithStrings } from '../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
 import {
-  changesOneOrMany,
-  runOnSelection,
+  bulkCommandDefaults,
+  planBulkJob,
   selectGuests,
   selectionArgs,
   singleGuest,
 } from '../../src/cluster/guests/selection.ts'
-import { whyNoSnapshots } from '../../src/cluster/guests/snapshots/snapshot-advice.ts'
+import { explainNoSnapshots } from '../../src/cluster/guests/snapshots/snapshot-advice.ts'
 import { readGuestSnapshot } from '../../src/cluster/guests/snapshots/snapshots.ts'
 import { guestsEn, guestsEs } from '../../src/cluster/guests/texts.ts'
 import { defineCommand } from '../../src/core/command.ts'
@@ -30,7 +30,7 @@ import guestBulk from '../../workers/guests/guest-bulk.ts'
 import snapshotCreate from '../../workers/guests/snapshot-create.ts'
 
 export default defineCommand({
-  ...changesOneOrMany,
+  ...bulkCommandDefaults,
   aliases: { es: ['instantánea'] },
   args: z.object({
     ...selectionArgs,
@@ -111,7 +111,7 @@ export default defineCommand({
 
     const typedGuest = singleGuest(args)
     if (typedGuest === undefined) {
-      return runOnSelection(context, await selectGuests(context), guestBulk, {
+      return planBulkJob(context, await selectGuests(context), guestBulk, {
         worker: 'snapshot-create',
         options,
         values,
@@ -126,7 +126,7 @@ export default defineCommand({
     const { guest, config, state } = facts
     const withMemory = args.memory && guest.kind === 'qemu' && state.status !== 'stopped'
     const storages = [...new Set(parseConfig(config).disks.map(({ storage }) => storage))].join(', ')
-    return runOnGuest(context, facts, snapshotCreate.job({ ...toGuestId(guest), ...options, withMemory }), {
+    return planGuestJob(context, facts, snapshotCreate.job({ ...toGuestId(guest), ...options, withMemory }), {
       values,
       fields: [
         ...optionalField(strings.labels.storage, storages && translate('able', { storages })),
@@ -150,5 +150,5 @@ async function refuseImpossibleSnapshot(
     readGuestSnapshot(proxmox, guest, snapshot),
   ])
   if (existing) throw new UserError('snapshot-exists', { snapshot, vmid: guest.vmid })
-  if (!isSupported) throw whyNoSnapshots(facts, (await proxmox.capabilities()).version)
+  if (!isSupported) throw explainNoSnapshots(facts, (await proxmox.capabilities()).version)
 }

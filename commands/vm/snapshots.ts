@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { expiryIn, withExpiry } from '../../src/cluster/guests/expiry/expiry.ts'
+import { parseExpiry, withExpiry } from '../../src/cluster/guests/expiry/expiry.ts'
 import { guestTitle, readGuest } from '../../src/cluster/guests/guest.ts'
 import { guestButton } from '../../src/cluster/guests/guest-job.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
@@ -71,7 +71,7 @@ export default defineCommand({
           name,
           formatTime(takenAt),
           hasMemory ? strings.common.yes : strings.common.no,
-          formatTime(expiryIn(description)),
+          formatTime(parseExpiry(description)),
           redact(withExpiry(description, undefined).slice(0, 255)),
         ]),
       },

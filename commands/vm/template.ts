@@ -6,7 +6,7 @@
  */
 import { z } from 'zod'
 import { guestTitle, refuseRunning } from '../../src/cluster/guests/guest.ts'
-import { changesGuest, readUnlockedGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
+import { guestCommandDefaults, planGuestJob, readUnlockedGuest } from '../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
@@ -14,7 +14,7 @@ import { arg } from '../../src/core/values/args.ts'
 import guestTemplate from '../../workers/guests/guest-template.ts'
 
 export default defineCommand({
-  ...changesGuest,
+  ...guestCommandDefaults,
   aliases: { es: ['plantilla'] },
   risk: 'endangers',
   args: z.object({ guest: arg.guest() }),
@@ -71,7 +71,7 @@ export default defineCommand({
     if (state.haManaged) throw new UserError('template-under-ha', { vmid })
     if ((await proxmox.snapshots(guest, { signal })).length > 0) throw new UserError('has-snapshots', { vmid })
 
-    return runOnGuest(context, facts, guestTemplate.job(toGuestId(guest)), {
+    return planGuestJob(context, facts, guestTemplate.job(toGuestId(guest)), {
       warnings: [translate('final')],
       shell: `${tool} template ${vmid}`,
     })

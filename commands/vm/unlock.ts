@@ -7,7 +7,7 @@
  */
 import { z } from 'zod'
 import { guestTitle, readGuest } from '../../src/cluster/guests/guest.ts'
-import { changesGuest, runOnGuest } from '../../src/cluster/guests/guest-command.ts'
+import { guestCommandDefaults, planGuestJob } from '../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
 import { findLockTask } from '../../src/cluster/guests/lock-task.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
@@ -16,7 +16,7 @@ import { arg } from '../../src/core/values/args.ts'
 import guestUnset from '../../workers/guests/guest-unset.ts'
 
 export default defineCommand({
-  ...changesGuest,
+  ...guestCommandDefaults,
   aliases: { es: ['desbloquear'] },
   role: 'admin',
   risk: 'endangers',
@@ -92,7 +92,7 @@ export default defineCommand({
     if (task) throw new UserError('lock-in-use', { type: task.type, node: task.node, vmid })
     if (guest.kind === 'lxc') throw new UserError('container-lock', { vmid, node })
 
-    return runOnGuest(context, facts, guestUnset.job({ ...toGuestId(guest), key: 'lock', digest }), {
+    return planGuestJob(context, facts, guestUnset.job({ ...toGuestId(guest), key: 'lock', digest }), {
       warnings: [translate('unfinished', { lock })],
       shell: `qm unlock ${vmid}`,
     })

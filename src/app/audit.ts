@@ -17,7 +17,7 @@ import type { Access } from '../core/roles.ts'
 import { steadyNow } from '../core/time.ts'
 import { Archive } from '../engine/audit/archive.ts'
 import { Chain } from '../engine/audit/chain.ts'
-import { keepArchive, keepHeads } from '../engine/audit/daily.ts'
+import { startArchiving, startSavingHeads } from '../engine/audit/daily.ts'
 import { HeadFile } from '../engine/audit/head-file.ts'
 import { Trail } from '../engine/audit/trail.ts'
 import { AuditedJobEnds } from '../engine/jobs/audited-job-ends.ts'
@@ -86,7 +86,7 @@ export function reportBadSignatures({ audit, log }: Pick<Runtime, 'audit' | 'log
 }
 
 /** Ended jobs of all hosts, according to the audit trail. An entry that was changed is logged and recorded. */
-export function readEnds(runtime: Runtime, dataDir: string, intervalMs?: number): AuditedJobEnds {
+export function openAuditedJobEnds(runtime: Runtime, dataDir: string, intervalMs?: number): AuditedJobEnds {
   const { audit, log, report, actedJobs } = runtime
   return new AuditedJobEnds({
     trail: audit.trail,
@@ -113,7 +113,7 @@ async function reportLoss(runtime: Runtime, head: Head): Promise<void> {
   audit.file.add(new Date().toISOString(), head)
   await recordLoss(queueRedis, prefix)
 
-  if (!(await audit.log.first('loss', lossNoticeSeconds))) return
+  if (!(await audit.log.claimOnce('loss', lossNoticeSeconds))) return
   await postWarning(runtime, `data-loss-${head}`, (language) => ({
     title: texts[language].lossTitle,
     text: texts[language].lossText,
@@ -124,12 +124,12 @@ async function reportLoss(runtime: Runtime, head: Head): Promise<void> {
  * At each start and each day, saves the head of the trail on this host and copies the trail to files. One process a day
  * also posts the head to the channels.
  */
-export function keepAudit({ audit, config, outbox, log, labTime }: Runtime): () => void {
+export function startAuditUpkeep({ audit, config, outbox, log, labTime }: Runtime): () => void {
   const save = (at: string, head: Head) => audit.file.add(at, head)
-  const stopHeads = keepHeads({
+  const stopHeads = startSavingHeads({
     head: () => audit.log.head(),
     save,
-    claim: (day) => audit.log.first(day),
+    claim: (day) => audit.log.claimOnce(day),
     now: Date.now,
     report: (error) => log.error({ err: error }, 'the head of the audit trail could not be saved'),
     async post(day, head) {
@@ -153,7 +153,7 @@ export function keepAudit({ audit, config, outbox, log, labTime }: Runtime): () 
   // Each lab has a new trail, which nobody can read after it has ended.
   if (labTime) return stopHeads
 
-  const stopArchive = keepArchive({
+  const stopArchive = startArchiving({
     ...audit,
     length: () => audit.log.length(),
     append: audit.log.append,

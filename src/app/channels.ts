@@ -9,10 +9,10 @@ import type { Config } from '../config.ts'
 import { steadyNow } from '../core/time.ts'
 import { withCache } from '../proxmox/cache.ts'
 import { listClusterChannels } from './cluster-channels.ts'
-import type { openViews } from './clusters.ts'
+import type { openQuorumCheckedReaders } from './clusters.ts'
 import { strings } from './runtime.ts'
 
-export type Readers = ReturnType<typeof openViews>
+export type Readers = ReturnType<typeof openQuorumCheckedReaders>
 
 /** A completion must answer within 3 s, so it reuses recent lists and waits only briefly for a slow cluster. */
 const completionCaching = { maxAgeMs: 3000, staleAfterMs: 800, now: steadyNow }
@@ -29,7 +29,7 @@ export function describeChannels(config: Config) {
 }
 
 /** The language of a card, or else of its channel. Cards of the lab and of students are marked as simulated. */
-export function cardStyleOf(config: Config, lab: boolean): GetCardStyle {
+export function createCardStyleGetter(config: Config, lab: boolean): GetCardStyle {
   const { languageOf } = describeChannels(config)
   return (card) => {
     const language = card.language ?? languageOf(card.target) ?? 'en'

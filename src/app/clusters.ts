@@ -54,7 +54,7 @@ const openClients = <P extends Proxmox>(
 /**
  * For commands: reads with the read token, and rejects answers of a node without quorum, since they are out of date.
  */
-export const openViews = (settings: Settings) =>
+export const openQuorumCheckedReaders = (settings: Settings) =>
   openClients(settings, 'read', (options) => {
     const proxmox = withMemberTracking(createProxmox(options), options.nodes)
     return withSharedResources(withQuorumCheck(proxmox, steadyNow))

@@ -10,7 +10,7 @@ import { findWriteRefusal } from '../engine/store/write-probe.ts'
 import { explain } from '../proxmox/errors/explain.ts'
 
 /** Turns an error of Proxmox or Redis into one that says what to do. Undefined means a bug in Quorum. */
-export function explainer(config: Config) {
+export function createErrorExplainer(config: Config) {
   return (error: unknown, cluster?: string): UserError | Unavailable | undefined => {
     if (error instanceof UserError) return error
     const configured = config.clusters.find(({ name }) => name === cluster) ?? config.clusters[0]

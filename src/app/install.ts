@@ -12,7 +12,7 @@
 import { X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { serveHttp } from '../chat/http/serve.ts'
-import { answerFile } from '../cluster/nodes/install/answer-file.ts'
+import { buildAnswerFile } from '../cluster/nodes/install/answer-file.ts'
 import type { Installs } from '../cluster/nodes/install/install.ts'
 import { installListener, type Machine, type Refusal } from '../cluster/nodes/install/install-listener.ts'
 import { InstallWindows, installToken, type State } from '../cluster/nodes/install/install-windows.ts'
@@ -174,7 +174,7 @@ class AnswerFileService {
     const { passwordHash, filesystem, disk } = host.install
     try {
       const machine = { passwordHash: passwordHash!, filesystem, disk, mac: host.mac }
-      return answerFile({ ...window.settings, ...machine }, webhook, release)
+      return buildAnswerFile({ ...window.settings, ...machine }, webhook, release)
     } catch (error) {
       if (error instanceof UserError) return error
       throw error
@@ -193,7 +193,7 @@ class AnswerFileService {
   /** All refusals of a window share one card, so that nobody fills the channel by asking. */
   async #postRefusal(host: InstallableHost, state: State, why: Refusal, machine: Machine, from: string): Promise<void> {
     const strings = texts[state.window.language]
-    const count = await this.#windows.refused(host.name)
+    const count = await this.#windows.countRefusal(host.name)
     const values: Values = { host: host.name, count, from, serial: machine.serial, macs: machine.macs.join(', ') }
     const text = `${interpolate(strings.why[why as Exclude<Refusal, 'misfit'>], values)}\n${interpolate(strings.again, values)}`
     await this.#post(

@@ -40,7 +40,7 @@ export class UnreadableRecords {
 
 async function announce(kind: string, runtime: Runtime): Promise<void> {
   const result = `${kind.replaceAll(' ', '-')}-unreadable`
-  if (!(await runtime.audit.log.first(result, noticeIntervalSeconds))) return
+  if (!(await runtime.audit.log.claimOnce(result, noticeIntervalSeconds))) return
 
   await runtime.audit.log.append({ kind: 'lost', result })
   await postWarning(runtime, `${result}-${Date.now()}`, (language) => ({

@@ -49,7 +49,7 @@ export type GetCardStyle = (card: Pick<ShownCard, 'target' | 'language' | 'stude
 const transientStates: readonly State[] = ['queued', 'running', 'stale']
 
 /** Whether another state follows soon: its edit may wait while final states are sent. */
-export const isPassing = ({ message }: { message: Message }): boolean => transientStates.includes(message.state)
+export const isTransientState = ({ message }: { message: Message }): boolean => transientStates.includes(message.state)
 
 const strings = {
   en: { more: (count: number) => `and ${count} more`, earlier: (count: number) => `(${count} earlier lines)` },
@@ -90,7 +90,7 @@ export function firstLines(lines: readonly string[], maxLength: number, language
 }
 
 /** Which lines a card shows of a long log: the end of a task's log, but the beginning of an export, whose file has the rest. */
-export function excerptFor({ log = [], files = [] }: Message): typeof firstLines {
+export function chooseLogExcerpt({ log = [], files = [] }: Message): typeof firstLines {
   const isExport = files.some(({ text }) => text === `${log.join('\n')}\n`)
   return isExport ? firstLines : takeNewestLines
 }

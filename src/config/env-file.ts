@@ -4,7 +4,7 @@
  */
 import { dirname, resolve } from 'node:path'
 import { parseEnv } from 'node:util'
-import { ConfigFaults, outside } from './faults.ts'
+import { ConfigFaults, createExternalFault } from './faults.ts'
 import type { Env } from './references.ts'
 import { describeFileProblem, readTextFile } from './text-file.ts'
 
@@ -21,12 +21,14 @@ export function readEnvFile(env: Env): Env {
     // The file is optional, and under systemd only root may read it and passes its variables on.
     if (result.cause === 'unreadable') return {}
     const hint = "Write one NAME='value' on each line."
-    throw new ConfigFaults([outside(path, describeFileProblem(result, limitBytes), hint)])
+    throw new ConfigFaults([createExternalFault(path, describeFileProblem(result, limitBytes), hint)])
   }
   const isUnset = (name: string): boolean => env[name] === undefined
   const faults = findTruncatedVariables(result.text)
     .filter(isUnset)
-    .map((name) => outside(name, `has a # in ${path}, which would end its value`, `Use single quotes: ${name}='…'`))
+    .map((name) =>
+      createExternalFault(name, `has a # in ${path}, which would end its value`, `Use single quotes: ${name}='…'`),
+    )
   if (faults.length > 0) throw new ConfigFaults(faults)
   return Object.fromEntries(Object.entries(parseEnv(result.text)).filter(([name]) => isUnset(name)))
 }

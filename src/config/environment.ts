@@ -7,8 +7,8 @@ import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { closestMatches } from '../core/closest-matches.ts'
 import { hostOf, isLoopback } from './address.ts'
-import { ConfigFaults, type Fault, outside } from './faults.ts'
-import { keyBytes, keyFault } from './key.ts'
+import { ConfigFaults, createExternalFault, type Fault } from './faults.ts'
+import { keyFault, parseKeyBytes } from './key.ts'
 import { type RedisAddress, redisAddress } from './redis-url.ts'
 import type { Env } from './references.ts'
 
@@ -75,7 +75,7 @@ export function examineEnvironment(env: Env): { environment: Environment; faults
   if (environment.redis && ca) environment.redis.ca = ca
 
   // The key is only checked here, so that its fault is listed with the others.
-  readVariable('QUORUM_KEY', (text) => keyBytes(text) ?? keyFault)
+  readVariable('QUORUM_KEY', (text) => parseKeyBytes(text) ?? keyFault)
   return { environment, faults }
 }
 
@@ -85,25 +85,37 @@ function parseLogLevel(text: string): LogLevel | Fault {
 
   const similarLevel = closestMatches(text, logLevels, 1)[0]
   const hint = similarLevel ? `Did you mean ${similarLevel}?` : `Write one of ${logLevels.join(', ')}.`
-  return outside('LOG_LEVEL', `must be one of ${logLevels.join(', ')}`, hint)
+  return createExternalFault('LOG_LEVEL', `must be one of ${logLevels.join(', ')}`, hint)
 }
 
 function parsePort(text: string): number | Fault {
   const number = /^\d{1,5}$/.test(text) ? Number(text) : Number.NaN
   if (number <= maxPort) return number
-  return outside('PORT', 'must be a port from 0 to 65535', 'Set PORT=8485, or unset it and write http.listen.')
+  return createExternalFault(
+    'PORT',
+    'must be a port from 0 to 65535',
+    'Set PORT=8485, or unset it and write http.listen.',
+  )
 }
 
 function parseTakeoverMs(text: string): number | Fault {
   const ms = /^\d{4,5}$/.test(text) ? Number(text) : 0
   if (ms >= 1000 && ms <= 10_000) return ms
-  return outside('QUORUM_TAKEOVER_MS', 'must be from 1000 to 10000 milliseconds', 'Unset it: only tests need it.')
+  return createExternalFault(
+    'QUORUM_TAKEOVER_MS',
+    'must be from 1000 to 10000 milliseconds',
+    'Unset it: only tests need it.',
+  )
 }
 
 /** Takes the certificates themselves too, because some hosts have variables but no files. */
 function readRedisCa(pemOrPath: string, redis: RedisAddress | undefined): string | Fault {
   if (redis && !redis.tls) {
-    return outside('REDIS_CA', 'is set, but REDIS_URL has no TLS', 'Begin REDIS_URL with rediss://, or unset REDIS_CA.')
+    return createExternalFault(
+      'REDIS_CA',
+      'is set, but REDIS_URL has no TLS',
+      'Begin REDIS_URL with rediss://, or unset REDIS_CA.',
+    )
   }
 
   try {
@@ -112,14 +124,14 @@ function readRedisCa(pemOrPath: string, redis: RedisAddress | undefined): string
     return pem
   } catch {
     const hint = "Give the path of the PEM file with the CA of Redis, or that file's text."
-    return outside('REDIS_CA', 'is neither a certificate nor a readable file with one', hint)
+    return createExternalFault('REDIS_CA', 'is neither a certificate nor a readable file with one', hint)
   }
 }
 
 function parseLabControl(text: string): string | Fault {
   const isLocalUrl = /^https?:\/\//.test(text) && URL.canParse(text) && isLoopback(hostOf(new URL(text)))
   if (isLocalUrl) return text
-  return outside(
+  return createExternalFault(
     'QUORUM_LAB_CONTROL',
     "must be a URL of this machine's loopback",
     'Unset it: quorum lab sets it itself.',

@@ -45,7 +45,7 @@ function describeFault({ line, column, path, says, hint }: Fault, file: string):
 }
 
 /** Makes a fault that is not in the file. Its `name` is that of an environment variable, or a path. */
-export const outside = (name: string, says: string, hint: string): Fault => ({
+export const createExternalFault = (name: string, says: string, hint: string): Fault => ({
   line: 0,
   column: 0,
   path: name,

@@ -2,7 +2,7 @@
 import { isIP } from 'node:net'
 import type { z } from 'zod'
 import { Secret } from '../core/secret.ts'
-import { leaf, map, matching, oneOf, wrong } from './kinds.ts'
+import { leaf, map, matching, oneOf, rejectValue } from './kinds.ts'
 import { timeZone } from './people-kinds.ts'
 
 /** Keyboard layouts of Proxmox's installer. */
@@ -16,8 +16,10 @@ export const passwordHash = leaf(
   'the hash of a password',
   'Make it with: mkpasswd -m yescrypt, or openssl passwd -6, and take it from the environment or a file.',
   (text) => {
-    if (!text.startsWith('$')) wrong('is no hash: a password itself is never handed to an installer')
-    return /^\$(?:6|y|gy|7)\$[\x21-\x7e]{20,400}$/.test(text) ? new Secret(text) : wrong('must be a hash of crypt(3)')
+    if (!text.startsWith('$')) rejectValue('is no hash: a password itself is never handed to an installer')
+    return /^\$(?:6|y|gy|7)\$[\x21-\x7e]{20,400}$/.test(text)
+      ? new Secret(text)
+      : rejectValue('must be a hash of crypt(3)')
   },
 )
 

@@ -15,7 +15,7 @@ import type { Source } from './source.ts'
 type Issue = z.core.$ZodIssue
 
 /** Translates an issue of zod (see kinds.ts) to faults. One issue can name several unknown keys. */
-export function faultsOf(issue: Issue, source: Source): Fault[] {
+export function issueToFaults(issue: Issue, source: Source): Fault[] {
   const path = issue.path as Path
   if (issue.code === 'unrecognized_keys')
     return issue.keys.map((key) => describeUnknownKey(key, path, issue.message, source))

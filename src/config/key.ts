@@ -8,20 +8,20 @@ import { randomBytes } from 'node:crypto'
 import { linkSync, mkdirSync, readFileSync, statSync, unlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { shellLine } from '../core/shell.ts'
-import { ConfigFaults, type Fault, outside } from './faults.ts'
+import { ConfigFaults, createExternalFault, type Fault } from './faults.ts'
 import type { Env } from './references.ts'
-import { unreadable } from './text-file.ts'
+import { describeReadError } from './text-file.ts'
 
 const keyLengthBytes = 32
 
-export const keyFault: Fault = outside(
+export const keyFault: Fault = createExternalFault(
   'QUORUM_KEY',
   'must be 32 bytes: 64 hexadecimal digits, or base64',
   'Make one with: openssl rand -hex 32',
 )
 
 /** Reads 32 bytes from 64 hexadecimal digits or base64 (either alphabet, with or without padding). */
-export function keyBytes(text: string): Buffer | undefined {
+export function parseKeyBytes(text: string): Buffer | undefined {
   const trimmed = text.trim()
   if (/^[\da-f]{64}$/i.test(trimmed)) return Buffer.from(trimmed, 'hex')
   if (!/^[\w+/-]{43}=?$/.test(trimmed)) return undefined
@@ -37,7 +37,7 @@ export function keyBytes(text: string): Buffer | undefined {
  */
 export function loadKey({ env, dataDir }: { env: Env; dataDir: string }): Buffer {
   if (env.QUORUM_KEY) {
-    const envKey = keyBytes(env.QUORUM_KEY)
+    const envKey = parseKeyBytes(env.QUORUM_KEY)
     if (!envKey) throw new ConfigFaults([keyFault])
     return envKey
   }
@@ -48,12 +48,14 @@ export function loadKey({ env, dataDir }: { env: Env; dataDir: string }): Buffer
   } catch (error) {
     if (error instanceof ConfigFaults) throw error
     const hint = 'Set QUORUM_DATA to a folder that this user may write, or give the key in QUORUM_KEY.'
-    throw new ConfigFaults([outside(file, `cannot be used: the file or its folder ${unreadable(error)}`, hint)])
+    throw new ConfigFaults([
+      createExternalFault(file, `cannot be used: the file or its folder ${describeReadError(error)}`, hint),
+    ])
   }
 }
 
 /** Says where the key is, without reading or creating it. The `mode` of its file is in octal. */
-export function lookAtKey({ env, dataDir }: { env: Env; dataDir: string }) {
+export function locateKey({ env, dataDir }: { env: Env; dataDir: string }) {
   if (env.QUORUM_KEY) return { kind: 'given' as const }
 
   const file = join(dataDir, 'key')
@@ -68,9 +70,11 @@ function readKey(file: string): Buffer | undefined {
   try {
     const isReadableByOthers = (statSync(file).mode & 0o077) !== 0
     if (isReadableByOthers)
-      throw new ConfigFaults([outside(file, 'may be read by other users', shellLine`Run: chmod 600 ${file}`)])
+      throw new ConfigFaults([
+        createExternalFault(file, 'may be read by other users', shellLine`Run: chmod 600 ${file}`),
+      ])
 
-    const key = keyBytes(readFileSync(file, 'utf8'))
+    const key = parseKeyBytes(readFileSync(file, 'utf8'))
     if (key) return key
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
@@ -78,7 +82,7 @@ function readKey(file: string): Buffer | undefined {
   }
 
   const hint = 'Put the old file back from a backup; with a new key nothing sealed or signed before can be read.'
-  throw new ConfigFaults([outside(file, 'does not hold a key of 32 bytes', hint)])
+  throw new ConfigFaults([createExternalFault(file, 'does not hold a key of 32 bytes', hint)])
 }
 
 /** Writes the key under another name, then links it: so nobody reads half a key, and of several processes the first wins. */
@@ -100,6 +104,6 @@ function createKey(dataDir: string, file: string): Buffer {
   }
 
   const key = readKey(file)
-  if (!key) throw new ConfigFaults([outside(file, 'vanished while it was being made', 'Start again.')])
+  if (!key) throw new ConfigFaults([createExternalFault(file, 'vanished while it was being made', 'Start again.')])
   return key
 }

@@ -33,7 +33,7 @@ class InvalidValueError extends Error {
 }
 
 /** Refuses a value in the `parse` of a `leaf` with a sentence of its own. */
-export function wrong(says: string, hint?: string): never {
+export function rejectValue(says: string, hint?: string): never {
   throw new InvalidValueError(says, hint)
 }
 
@@ -111,8 +111,8 @@ export const days = (min: number, max: number) =>
 const secretHint = `Write \${NAME} to take it from the environment, or \${file:PATH} to take it from a file.`
 
 function readSecret(text: string): Secret {
-  if (text === '') wrong('is empty')
-  if (/\p{Cc}/u.test(text)) wrong('has a line break or another control character, which no request can carry')
+  if (text === '') rejectValue('is empty')
+  if (/\p{Cc}/u.test(text)) rejectValue('has a line break or another control character, which no request can carry')
   return new Secret(text)
 }
 
@@ -124,9 +124,10 @@ export const tokenSecret = leaf('text', secretHint, (text) => {
   const token = withoutInvisible(text)
     .trim()
     .replace(/^["'“‘](.*)["'”’]$/, '$1')
-  if (/^[^\s!]+![\w.-]+=/.test(token)) wrong('holds the id of the token too', 'Write only what comes after the =.')
+  if (/^[^\s!]+![\w.-]+=/.test(token))
+    rejectValue('holds the id of the token too', 'Write only what comes after the =.')
   if (/[^\p{ASCII}]/u.test(token))
-    wrong('has a character that no token has, such as a long dash', 'Copy it again from where it was created.')
+    rejectValue('has a character that no token has, such as a long dash', 'Copy it again from where it was created.')
   return readSecret(token)
 })
 
@@ -135,5 +136,7 @@ export const secretUrl = leaf(
   'a URL',
   `Write the whole address, https://…, or \${NAME} for one in the environment.`,
   (text) =>
-    /^https?:\/\//.test(text) && URL.canParse(text) ? new Secret(text) : wrong('must be a URL with http or https'),
+    /^https?:\/\//.test(text) && URL.canParse(text)
+      ? new Secret(text)
+      : rejectValue('must be a URL with http or https'),
 )

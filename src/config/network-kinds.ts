@@ -8,8 +8,8 @@
 import { accessSync, constants, statSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { hostAndPort, hostOf, isLoopback } from './address.ts'
-import { leaf, wrong } from './kinds.ts'
-import { unreadable } from './references.ts'
+import { leaf, rejectValue } from './kinds.ts'
+import { describeReadError } from './references.ts'
 
 export const listen = leaf(
   'an address and a port',
@@ -23,11 +23,11 @@ export const tcpAddress = leaf('an address and a port', 'Write ADDRESS:PORT, for
 })
 
 function parseUrl(text: string): URL {
-  if (!/^https?:\/\//i.test(text) || !URL.canParse(text)) wrong('must be a URL that begins with https://')
+  if (!/^https?:\/\//i.test(text) || !URL.canParse(text)) rejectValue('must be a URL that begins with https://')
 
   const url = new URL(text)
   if (url.username !== '' || url.password !== '') {
-    wrong('holds a user name or password', 'Take them out of the URL: it is shown in logs and messages.')
+    rejectValue('holds a user name or password', 'Take them out of the URL: it is shown in logs and messages.')
   }
   return url
 }
@@ -36,7 +36,7 @@ function parseUrl(text: string): URL {
 export const endpoint = leaf('an address of a node', 'Write https://ADDRESS:8006.', (text) => {
   const url = parseUrl(text.includes('//') ? text.trim() : `https://${text.trim()}`)
   if (url.protocol !== 'https:') {
-    wrong(
+    rejectValue(
       'is not https: Proxmox answers its API only over TLS, and over http the token would travel in clear',
       'Write https://; a self-signed certificate is trusted by tls.fingerprints or tls.ca.',
     )
@@ -44,7 +44,7 @@ export const endpoint = leaf('an address of a node', 'Write https://ADDRESS:8006
 
   // The web interface keeps its state after a #, and other programs take the address with the path of the API.
   if (!/^\/(?:api2\/json\/?)?$/.test(url.pathname) || url.search !== '') {
-    wrong('has something after the port', 'Write https://ADDRESS:8006 alone; the path /api2/json is added.')
+    rejectValue('has something after the port', 'Write https://ADDRESS:8006 alone; the path /api2/json is added.')
   }
 
   // The URL parser drops 443, the default port of https.
@@ -67,7 +67,7 @@ export const safeUrl = leaf('a URL', 'Write the whole address: https://…', (te
 export function parseSafeUrl(text: string): URL {
   const parsedUrl = parseUrl(text)
   if (parsedUrl.protocol !== 'https:' && !isLoopback(hostOf(parsedUrl))) {
-    wrong('is http to another machine, and secrets go there', 'Write https://; http is taken for 127.0.0.1 only.')
+    rejectValue('is http to another machine, and secrets go there', 'Write https://; http is taken for 127.0.0.1 only.')
   }
   return parsedUrl
 }
@@ -76,7 +76,7 @@ export function parseSafeUrl(text: string): URL {
 export const publicUrl = leaf('a URL', 'Write https://NAME, as people open it.', (text) => {
   const parsedUrl = parseSafeUrl(text)
   if (parsedUrl.search !== '' || parsedUrl.hash !== '')
-    wrong('has a ? or # part', 'Write https://NAME alone, or with a path.')
+    rejectValue('has a ? or # part', 'Write https://NAME alone, or with a path.')
   return parsedUrl.href.replace(/\/+$/, '')
 })
 
@@ -84,7 +84,7 @@ export const publicUrl = leaf('a URL', 'Write https://NAME, as people open it.',
 export const apiUrl = (ending: '/api/' | '/api') =>
   leaf('a URL', `Write https://NAME${ending}.`, (text) => {
     const base = parseSafeUrl(text).href.replace(/\/+$/, '')
-    if (!base.endsWith('/api')) wrong(`does not end in ${ending}`)
+    if (!base.endsWith('/api')) rejectValue(`does not end in ${ending}`)
     return ending === '/api/' ? `${base}/` : base
   })
 
@@ -109,9 +109,12 @@ function requireReadable(path: string): void {
     accessSync(path, constants.R_OK)
     if (statSync(path).isFile()) return
   } catch (error) {
-    wrong(`names the file ${path}, which ${unreadable(error)}`, `Check the path, and who may read it: ls -l ${path}`)
+    rejectValue(
+      `names the file ${path}, which ${describeReadError(error)}`,
+      `Check the path, and who may read it: ls -l ${path}`,
+    )
   }
-  wrong(`names ${path}, which is not a file`, 'Name the PEM file itself.')
+  rejectValue(`names ${path}, which is not a file`, 'Name the PEM file itself.')
 }
 
 /** A SHA-256 fingerprint, in the form that Proxmox shows: upper case with colons. */
@@ -125,7 +128,7 @@ export const fingerprint = leaf(
       .replace(/[\s:-]/g, '')
       .toUpperCase()
 
-    if (/^[\dA-F]{40}$/.test(hex)) wrong('is a SHA-1 fingerprint, which can be forged')
+    if (/^[\dA-F]{40}$/.test(hex)) rejectValue('is a SHA-1 fingerprint, which can be forged')
     return /^[\dA-F]{64}$/.test(hex) ? joinBytesWithColons(hex) : undefined
   },
 )

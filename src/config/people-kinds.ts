@@ -7,7 +7,7 @@
 import { closestMatches } from '../core/closest-matches.ts'
 import { languages } from '../core/language.ts'
 import { normalizeTimes } from '../core/values/times.ts'
-import { leaf, oneOf, wrong } from './kinds.ts'
+import { leaf, oneOf, rejectValue } from './kinds.ts'
 
 const accountPattern = /^(?:slack:[UW][A-Z0-9]+|discord:\d{1,20}|web:[\p{L}\p{N}._@-]{1,64})$/u
 const groupPattern = /^(?:slack:group:S[A-Z0-9]+|discord:role:\d{1,20}|(?:slack|discord|web):\*)$/
@@ -26,12 +26,12 @@ const whereToFindIdsHint =
 /** One account: `slack:U1`, `discord:42`, `web:ana`. */
 export const identity = nameLeaf('an identity: slack:U…, discord:NUMBER or web:NAME', whereToFindIdsHint, (text) => {
   if (groupPattern.test(text))
-    wrong('is a whole group', 'Name the account of one person here; groups belong in roles[].who.')
+    rejectValue('is a whole group', 'Name the account of one person here; groups belong in roles[].who.')
   return accountPattern.test(text) ? text : undefined
 })
 
 /** Somebody in `roles`: an account, a group, everyone of a platform, or a name from `people`. */
-export const somebody = nameLeaf(
+export const roleHolder = nameLeaf(
   'a name from people or an identity: slack:U…, slack:group:S…, slack:*, discord:NUMBER, discord:role:NUMBER, web:NAME',
   whereToFindIdsHint,
   (text) => (accountPattern.test(text) || groupPattern.test(text) || personNamePattern.test(text) ? text : undefined),
@@ -57,7 +57,7 @@ export const timeZone = leaf('a time zone', 'Write its IANA name, for example Am
     return text
   } catch {
     const similarZone = closestMatches(text, Intl.supportedValuesOf('timeZone'), 1)[0]
-    return wrong('is not a time zone that Intl knows', similarZone ? `Did you mean ${similarZone}?` : undefined)
+    return rejectValue('is not a time zone that Intl knows', similarZone ? `Did you mean ${similarZone}?` : undefined)
   }
 })
 
@@ -71,7 +71,7 @@ export const quietHours = leaf('two times of the day', 'Write FROM-TO in 24 hour
 
   const hours = { fromMinute: minuteOfDay(match[1], match[2]), toMinute: minuteOfDay(match[3], match[4]) }
   if (hours.fromMinute === hours.toMinute)
-    wrong('begins and ends at the same time', 'Leave quiet out for no quiet hours.')
+    rejectValue('begins and ends at the same time', 'Leave quiet out for no quiet hours.')
   return hours
 })
 

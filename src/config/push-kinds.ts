@@ -1,6 +1,6 @@
 /** The kinds of value in quorum.yaml for push notifications. No fault quotes a value, since most of them are secrets. */
 import { Secret } from '../core/secret.ts'
-import { expectations, leaf, tokenSecret, wrong } from './kinds.ts'
+import { expectations, leaf, rejectValue, tokenSecret } from './kinds.ts'
 import { parseSafeUrl } from './network-kinds.ts'
 
 /** The server's own rule for the name of a topic. */
@@ -13,12 +13,12 @@ export const ntfyTopicUrl = leaf(
   (text) => {
     const url = parseSafeUrl(text.trim())
     if (url.search !== '' || url.hash !== '') {
-      wrong('has a ? or # part', 'Write https://SERVER/TOPIC alone; an access token stands in token.')
+      rejectValue('has a ? or # part', 'Write https://SERVER/TOPIC alone; an access token stands in token.')
     }
 
     const path = url.pathname.replace(/\/+$/, '')
     const topic = path.split('/').at(-1) ?? ''
-    if (!topicPattern.test(topic)) wrong('does not end in a topic of at most 64 letters, digits, - or _')
+    if (!topicPattern.test(topic)) rejectValue('does not end in a topic of at most 64 letters, digits, - or _')
     return new Secret(url.origin + path)
   },
 )

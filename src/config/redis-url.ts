@@ -4,7 +4,7 @@
  */
 import { Secret } from '../core/secret.ts'
 import { hostAndPort } from './address.ts'
-import { ConfigFaults, type Fault, outside } from './faults.ts'
+import { ConfigFaults, createExternalFault, type Fault } from './faults.ts'
 
 /** The address of Redis. */
 export type RedisAddress = RedisLogin &
@@ -48,7 +48,7 @@ export function parseRedisUrl(url: string): RedisAddress {
  * @param name the environment variable that holds the URL
  */
 export function redisAddress(url: string, name = 'REDIS_URL'): RedisAddress | Fault {
-  const refuse = (says: string, hint = formsHint) => outside(name, says, hint)
+  const refuse = (says: string, hint = formsHint) => createExternalFault(name, says, hint)
 
   const [, typedScheme = '', rest = ''] = /^([a-z+]+):\/\/(.*)$/is.exec(url.trim()) ?? []
   const readAddress = readersByScheme[typedScheme.toLowerCase()]

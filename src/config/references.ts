@@ -10,7 +10,7 @@ import { resolve } from 'node:path'
 import { closestMatches } from '../core/closest-matches.ts'
 import type { Finding, Path, Problem } from './faults.ts'
 import { findSecretUse, type ProcessRole } from './secret-places.ts'
-import { describeFileProblem, hasUndecodedBytes, readTextFile, unreadable } from './text-file.ts'
+import { describeFileProblem, describeReadError, hasUndecodedBytes, readTextFile } from './text-file.ts'
 
 export type Env = Readonly<Record<string, string | undefined>>
 
@@ -115,8 +115,8 @@ function readReferencedFile(name: string, folder: string): string | Problem {
     const text = result.text.replace(/\n+$/, '')
     return text === '' ? refuse('is empty') : text
   } catch (error) {
-    return refuse(unreadable(error))
+    return refuse(describeReadError(error))
   }
 }
 
-export { unreadable }
+export { describeReadError }

@@ -20,11 +20,11 @@ import {
   matching,
   named,
   oneOf,
+  rejectValue,
   secret,
   secretUrl,
   tokenSecret,
   wholeNumber,
-  wrong,
 } from './kinds.ts'
 import {
   apiUrl,
@@ -40,7 +40,7 @@ import {
   tcpAddress,
   url,
 } from './network-kinds.ts'
-import { handoff, identity, language, name, quietHours, somebody, target, timeZone } from './people-kinds.ts'
+import { handoff, identity, language, name, quietHours, roleHolder, target, timeZone } from './people-kinds.ts'
 import { ntfyTopicUrl, pushoverKey, pushoverUrl } from './push-kinds.ts'
 import { findSecretUse, type ProcessRole } from './secret-places.ts'
 import { ups } from './ups-kinds.ts'
@@ -64,8 +64,9 @@ const discordId = matching(/^\d{1,20}$/, 'an id of digits', 'In Discord: Develop
 const redisPrefix = matching(/^[\w{}.:-]{1,64}$/, 'letters, digits or - _ . : { }', 'Leave it out for quorum.')
 
 const tokenId = leaf('the id of an API token', 'Write USER@REALM!NAME, for example quorum@pve!bot.', (text) => {
-  if (text.includes('=')) wrong('holds the secret too', 'Write only USER@REALM!NAME; the secret stands in secret.')
-  return /^[^\s:/!]+@[A-Za-z][\w.-]*![A-Za-z][\w.-]+$/.test(text) ? text : wrong('must be the id of an API token')
+  if (text.includes('='))
+    rejectValue('holds the secret too', 'Write only USER@REALM!NAME; the secret stands in secret.')
+  return /^[^\s:/!]+@[A-Za-z][\w.-]*![A-Za-z][\w.-]+$/.test(text) ? text : rejectValue('must be the id of an API token')
 })
 
 const soloDelay = duration('1s', '24h')
@@ -117,7 +118,7 @@ const channel = map({
 
 const roleGrant = map({
   role: oneOf(...roles),
-  who: list(somebody, '[ana, "slack:group:S1"]'),
+  who: list(roleHolder, '[ana, "slack:group:S1"]'),
   clusters: list(clusterName, '[main]').optional(),
   channels: list(target, '["slack:C0123"]').optional(),
   pools: list(pool, '[web]').optional(),
@@ -251,8 +252,8 @@ export function fileSchema(role: ProcessRole, folder: string) {
     }).prefault({}),
     audit: map({ keep: days(60, 3650).prefault('400d') }).prefault({}),
     classroom: map({
-      students: list(somebody, '[ana, "slack:group:S1"]'),
-      teachers: list(somebody, '[luis]', 0).prefault([]),
+      students: list(roleHolder, '[ana, "slack:group:S1"]'),
+      teachers: list(roleHolder, '[luis]', 0).prefault([]),
       size: wholeNumber(1, classSizes.largest).prefault(classSizes.usual),
       lessons: folderPath(folder).optional(),
     }).optional(),

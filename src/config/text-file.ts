@@ -57,11 +57,11 @@ function detectEncoding([first, second]: Buffer): string {
 export function describeFileProblem(problem: FileProblem, limitBytes: number): string {
   if (problem.cause === 'too-large') return `is too large: the limit is ${limitBytes / 1024} KiB`
   if (problem.cause === 'not-text') return 'is not text in UTF-8 or UTF-16'
-  return unreadable(problem.error)
+  return describeReadError(problem.error)
 }
 
 /** Why a file could not be read, in words. */
-export function unreadable(error: unknown): string {
+export function describeReadError(error: unknown): string {
   const code = (error as NodeJS.ErrnoException).code
   if (code === 'ENOENT' || code === 'ENOTDIR') return 'does not exist'
   if (code === 'EACCES' || code === 'EPERM') return 'this user may not read'

@@ -201,7 +201,7 @@ export function matchesEntry({ who, approvals = [], job }: AuditRecord, filter: 
 const maxFaults = 20
 
 /** The result of a check of the whole trail, as sentences. */
-export function postVerdict(
+export function describeAuditVerdict(
   { entries, heads, absent = [], faults }: AuditVerdict,
   strings: Strings,
 ): { title: string; lines: string[] } {

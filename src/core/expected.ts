@@ -51,7 +51,7 @@ export interface Expectation {
 }
 
 /** What a job does with the whole cluster. Other jobs have no such course. */
-export const findCourse = ({ changes }: Pick<Expectation, 'changes'>): ExpectedChange['wholeCluster'] =>
+export const findWholeClusterChange = ({ changes }: Pick<Expectation, 'changes'>): ExpectedChange['wholeCluster'] =>
   changes.find(({ wholeCluster }) => wholeCluster)?.wholeCluster
 
 /** The node itself, its LRM and storages, and the votes and copies on Ceph that are lost with it. */

@@ -10,7 +10,7 @@ import { type JobRequest, partJobId, type Results, type Worker, type WorkerStrin
 type LeftoversContext = Parameters<NonNullable<Worker['leftovers']>>[0]
 
 /** Parts that have stored no step are not asked. */
-export async function leftOfParts(
+export async function listLeftoversOfParts(
   parts: readonly JobRequest[],
   { job, results, ...rest }: Omit<LeftoversContext, 'payload'>,
 ) {

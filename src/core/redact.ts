@@ -9,7 +9,7 @@
  */
 
 /** What stands in the place of a secret. */
-export const hidden = '[secret]'
+export const redactedPlaceholder = '[secret]'
 
 /**
  * Matches the names of secrets, also with a prefix, as in `root-password` or `cipassword`. The prefix has a limited length, or a
@@ -29,40 +29,43 @@ const value = String.raw`(?:(?:${quoted})\S*|\S+)`
  * or reads a limited number of characters, so that the time grows with the length of the text and not with its square.
  */
 const patterns: readonly [RegExp, string][] = [
-  [/-----BEGIN [A-Z ]{1,40}-----[\s\S]*?(?:-----END [A-Z ]{1,40}-----|$)/g, hidden],
+  [/-----BEGIN [A-Z ]{1,40}-----[\s\S]*?(?:-----END [A-Z ]{1,40}-----|$)/g, redactedPlaceholder],
   // Proxmox: USER@REALM!NAME=UUID
-  [/(@[\w.-]{1,64}![\w.-]{1,128}[=:])\S+/g, `$1${hidden}`],
-  [/\b(PVEAPIToken|PVEAuthCookie|CSRFPreventionToken)([=:]\s*)\S+/gi, `$1$2${hidden}`],
+  [/(@[\w.-]{1,64}![\w.-]{1,128}[=:])\S+/g, `$1${redactedPlaceholder}`],
+  [/\b(PVEAPIToken|PVEAuthCookie|CSRFPreventionToken)([=:]\s*)\S+/gi, `$1$2${redactedPlaceholder}`],
   // A ticket of Proxmox: PVE:USER@REALM:TIME::SIGNATURE, also as PVEVNC, PVETUNNEL or PBS, and encoded for a URL.
-  [/\b(?:PVE|PBS|PMG)[A-Z]{0,10}(?::|%3A)\S{0,200}?[\dA-F]{8}(?:::|%3A%3A)\S+/g, hidden],
-  [/\b(Bearer|Basic)\s+[\w+/=.~-]{8,}/gi, `$1 ${hidden}`],
+  [/\b(?:PVE|PBS|PMG)[A-Z]{0,10}(?::|%3A)\S{0,200}?[\dA-F]{8}(?:::|%3A%3A)\S+/g, redactedPlaceholder],
+  [/\b(Bearer|Basic)\s+[\w+/=.~-]{8,}/gi, `$1 ${redactedPlaceholder}`],
   // https://USER:PASSWORD@HOST; the password may contain @ and /.
-  [/(:\/\/[^\s/:@]{0,128}):\S{1,256}@/g, `$1:${hidden}@`],
+  [/(:\/\/[^\s/:@]{0,128}):\S{1,256}@/g, `$1:${redactedPlaceholder}@`],
   // root:PASSWORD@HOST, the same without a scheme.
-  [/(\broot(?:@pam)?):\S{1,256}@/g, `$1:${hidden}@`],
-  [/\bhttps:\/\/(hooks\.slack\.com\/\S+|discord(?:app)?\.com\/api\/webhooks\/\S+)/gi, hidden],
+  [/(\broot(?:@pam)?):\S{1,256}@/g, `$1:${redactedPlaceholder}@`],
+  [/\bhttps:\/\/(hooks\.slack\.com\/\S+|discord(?:app)?\.com\/api\/webhooks\/\S+)/gi, redactedPlaceholder],
   // ntfy: anybody who knows a topic can read it, and access tokens begin with tk_.
-  [/(\bhttps?:\/\/ntfy\.[\w.-]{1,64}(?::\d{1,5})?\/)\S+/gi, `$1${hidden}`],
-  [/\btk_[a-z0-9]{29}\b/g, hidden],
+  [/(\bhttps?:\/\/ntfy\.[\w.-]{1,64}(?::\d{1,5})?\/)\S+/gi, `$1${redactedPlaceholder}`],
+  [/\btk_[a-z0-9]{29}\b/g, redactedPlaceholder],
   // The keys and tokens of Pushover have 30 characters, which is too few for `longStringPattern`.
-  [/\b(?=[a-z]{0,29}\d)[aug][a-z0-9]{29}\b/gi, hidden],
-  [/\b(?:xox[a-z]|xapp|gh[pousr]|github_pat|glpat|[spr]k(?=[-_])|AKIA|ASIA)[-_]?[A-Za-z0-9_-]{14,}/g, hidden],
-  [/(?<![\w-])eyJ[\w-]{8,}\.[\w-]+\.[\w-]*/g, hidden],
-  [/\b[\w-]{23,28}\.[\w-]{6,7}\.[\w-]{27,}/g, hidden],
-  [/\$(?:[156]|2[abxy]|y|7|argon2\w*)\$\S+/g, hidden],
+  [/\b(?=[a-z]{0,29}\d)[aug][a-z0-9]{29}\b/gi, redactedPlaceholder],
+  [
+    /\b(?:xox[a-z]|xapp|gh[pousr]|github_pat|glpat|[spr]k(?=[-_])|AKIA|ASIA)[-_]?[A-Za-z0-9_-]{14,}/g,
+    redactedPlaceholder,
+  ],
+  [/(?<![\w-])eyJ[\w-]{8,}\.[\w-]+\.[\w-]*/g, redactedPlaceholder],
+  [/\b[\w-]{23,28}\.[\w-]{6,7}\.[\w-]{27,}/g, redactedPlaceholder],
+  [/\$(?:[156]|2[abxy]|y|7|argon2\w*)\$\S+/g, redactedPlaceholder],
   // The secret of a Proxmox token is a UUID. One in the path of a device is not.
-  [/\b[\da-f]{8}-(?:[\da-f]{4}-){3}[\da-f]{12}\b(?<!\/dev\/[\w/-]{1,200})/gi, hidden],
+  [/\b[\da-f]{8}-(?:[\da-f]{4}-){3}[\da-f]{12}\b(?<!\/dev\/[\w/-]{1,200})/gi, redactedPlaceholder],
   // password:VALUE, "token": "VALUE", root-password = VALUE
-  [new RegExp(String.raw`((?:^|[^\p{L}\d])${secretName}["']?\s*[:=]\s*)${value}`, 'giu'), `$1${hidden}`],
+  [new RegExp(String.raw`((?:^|[^\p{L}\d])${secretName}["']?\s*[:=]\s*)${value}`, 'giu'), `$1${redactedPlaceholder}`],
   // --password VALUE
-  [new RegExp(String.raw`((?:--|—|–)${secretName}\s+)${value}`, 'giu'), `$1${hidden}`],
+  [new RegExp(String.raw`((?:--|—|–)${secretName}\s+)${value}`, 'giu'), `$1${redactedPlaceholder}`],
   // "password VALUE" and "the password is VALUE", if it does not look like a plain word: "password authentication failed"
   [
     new RegExp(
       String.raw`((?:^|\s)(?:password|passwd|passphrase|contraseña|clave)\s+(?:(?:is|es)\s+)?)(?=\S*(?:\d|[^\p{L}\s]\p{L}))${value}`,
       'giu',
     ),
-    `$1${hidden}`,
+    `$1${redactedPlaceholder}`,
   ],
 ]
 
@@ -85,19 +88,19 @@ const knownRoot =
  */
 function hideUnlessPath(text: string, following: string): string {
   const hasExtension = /^\.[a-z]{2,5}\d?\b/.test(following)
-  if (!text.includes('/') && !hasExtension) return hidden
+  if (!text.includes('/') && !hasExtension) return redactedPlaceholder
 
   // The names of devices contain serial numbers, which look random.
   if (text.startsWith('/dev/')) return text
 
   const isWords = (part: string): boolean => part.split(/[/_-]/).every((word) => pathWord.test(word))
   if (isWords(text)) return text
-  if (!knownRoot.test(text)) return hidden
+  if (!knownRoot.test(text)) return redactedPlaceholder
 
   const names = text.split('/')
   const firstRandom = names.findIndex((name) => !isWords(name) && looksRandom(name))
   const rest = firstRandom < 0 ? '' : names.slice(firstRandom).join('/')
-  return rest.length < 32 ? text : [...names.slice(0, firstRandom), hidden].join('/')
+  return rest.length < 32 ? text : [...names.slice(0, firstRandom), redactedPlaceholder].join('/')
 }
 
 /**
@@ -133,19 +136,22 @@ const passwordOptions: readonly [programs: string, option: string][] = [
 const logPatterns: readonly [RegExp, string][] = [
   ...passwordOptions.map(([programs, option]): [RegExp, string] => [
     new RegExp(String.raw`(\b(?:${programs})(?=\s)[^|;]{0,200}?\s${option})${value}`, 'g'),
-    `$1${hidden}`,
+    `$1${redactedPlaceholder}`,
   ]),
   // Proxmox's own tools take options with one dash: qm set 100 -cipassword VALUE
-  [new RegExp(String.raw`(\s-${secretName}\s+)${value}`, 'giu'), `$1${hidden}`],
+  [new RegExp(String.raw`(\s-${secretName}\s+)${value}`, 'giu'), `$1${redactedPlaceholder}`],
   // echo USER:PASSWORD | chpasswd
-  [/\b((?:echo|printf)\s)[^|]{1,200}(\|\s*(?:sudo\s+)?(?:chpasswd|passwd|cryptsetup|sudo -S)\b)/g, `$1${hidden} $2`],
+  [
+    /\b((?:echo|printf)\s)[^|]{1,200}(\|\s*(?:sudo\s+)?(?:chpasswd|passwd|cryptsetup|sudo -S)\b)/g,
+    `$1${redactedPlaceholder} $2`,
+  ],
   // Variables and parameters of URLs: AWS_SECRET_KEY=VALUE, SSHPASS=VALUE, ?vncticket=VALUE, &sig=VALUE
-  [new RegExp(`((?:key|ticket|sshpass|psk|[?&](?:sig|signature|auth))=)${value}`, 'gi'), `$1${hidden}`],
-  [/\b((?:Authorization|Cookie):\s*)[^"']+/gi, `$1${hidden}`],
+  [new RegExp(`((?:key|ticket|sshpass|psk|[?&](?:sig|signature|auth))=)${value}`, 'gi'), `$1${redactedPlaceholder}`],
+  [/\b((?:Authorization|Cookie):\s*)[^"']+/gi, `$1${redactedPlaceholder}`],
   // https://TOKEN@HOST
-  [/(\bhttps?:\/\/)[^\s/:@]{1,256}@/g, `$1${hidden}@`],
+  [/(\bhttps?:\/\/)[^\s/:@]{1,256}@/g, `$1${redactedPlaceholder}@`],
   // A key of Ceph. With a slash in it, it can pass for a path.
-  [/\bAQ[A-Za-z0-9+/]{36}==/g, hidden],
+  [/\bAQ[A-Za-z0-9+/]{36}==/g, redactedPlaceholder],
 ]
 
 /** `redact` for a line of a system log, which also quotes command lines and requests. */

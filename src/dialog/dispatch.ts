@@ -11,7 +11,7 @@
  */
 import { type Card, CardStage } from '../core/cards/outbox.ts'
 import { Unavailable, UserError } from '../core/errors.ts'
-import { dateButtons } from '../core/guests/guest-identity.ts'
+import { readButtonTimestamp } from '../core/guests/guest-identity.ts'
 import { interpolate, type Locale } from '../core/language.ts'
 import { type Action, type ActionId, offerCode, type Target } from '../core/message.ts'
 import { bestEffort } from '../core/observed.ts'
@@ -125,7 +125,7 @@ export class Dispatch {
     const { message, cluster } = resolution
     await this.#auditRefusal(attempt, undefined, offerCode)
     const seenAtSeconds =
-      cluster === undefined ? undefined : await dateButtons(message, () => services.clusters.get(cluster))
+      cluster === undefined ? undefined : await readButtonTimestamp(message, () => services.clusters.get(cluster))
     await this.#answer(attempt, { message, cluster, seenAtSeconds, onlyTo: typed.identity })
   }
 

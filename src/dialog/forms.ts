@@ -17,7 +17,7 @@ import { type Identity, isRoleAtLeast } from '../core/roles.ts'
 import { describeArg, findArg } from '../core/values/args.ts'
 import type { DispatchServices, TypedLine } from '../orders/events.ts'
 import { buildFormFields, describeMissing, formTitle } from '../orders/form.ts'
-import { savePending, waitingFor } from '../orders/order-card.ts'
+import { createPendingOrder, savePending } from '../orders/order-card.ts'
 import { readOrder } from '../orders/read-order.ts'
 import { limitToPools, requesterRights, rightsFor } from '../orders/rights.ts'
 import { type Choice, choices } from '../syntax/complete.ts'
@@ -69,7 +69,7 @@ export class Forms {
       const order = await readOrder(typed, locale, services)
       if (listMissingArguments(order, services.catalogue.commandAt(order.path)).length === 0) return undefined
 
-      await savePending(waitingFor('form', order, services), services)
+      await savePending(createPendingOrder('form', order, services), services)
       return await this.#open(order)
     } catch (error) {
       if (error instanceof UserError) return undefined

@@ -19,10 +19,10 @@ import { timestampMarkup } from '../core/time.ts'
 import { describeCountdown, startCountdown } from './countdown.ts'
 import type { DispatchServices } from './events.ts'
 import { type ApprovalCard, notifyApprovers } from './notify.ts'
-import { askOnCard, planFields, showChange, waitingFor } from './order-card.ts'
+import { askOnCard, createPendingOrder, planFields, showChange } from './order-card.ts'
 import { planHash, planOrder } from './planning.ts'
 import { describeRequest } from './request.ts'
-import { placeOf } from './rights.ts'
+import { toRoleScope } from './rights.ts'
 import { dueFields } from './schedule.ts'
 
 /**
@@ -52,7 +52,7 @@ export async function askToConfirm(
   const strings = services.strings[order.language]
   const { actions, common } = strings
   const hash = planHash(order, plan, services)
-  const pending = { ...waitingFor('confirm', order, services, after), plan: hash }
+  const pending = { ...createPendingOrder('confirm', order, services, after), plan: hash }
   if (question) pending.expiresAt = question.expiresAt
 
   const classes = approvalClasses(services.catalogue.commandAt(order.path), plan)
@@ -90,7 +90,7 @@ export function possibleApprovers(order: Order, services: DispatchServices): str
   const { role } = services.catalogue.commandAt(order.path)
   const channels = [order.target, ...otherChannels(order, services)]
   const approvers = channels.flatMap((channel) =>
-    services.access.whoMay(role, placeOf(order, channel), order.requester),
+    services.access.whoMay(role, toRoleScope(order, channel), order.requester),
   )
   return [...new Set(approvers)]
 }

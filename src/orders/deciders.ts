@@ -13,7 +13,7 @@ import type { Order, PendingOrder } from '../core/order.ts'
 import { type Identity, isRoleAtLeast, type Role } from '../core/roles.ts'
 import { nameApprovers } from './approvals.ts'
 import type { Click, DispatchServices } from './events.ts'
-import { placeIgnoringPools, requireRole, rightsFor, roleNow } from './rights.ts'
+import { readCurrentRole, requireRole, rightsFor, toRoleScopeWithoutPools } from './rights.ts'
 
 type Decider = 'requester' | 'requester or admin' | 'anybody' | 'anybody else'
 
@@ -48,7 +48,7 @@ export async function checkDecider(
   }
 
   const { role: needs } = catalogue.commandAt(order.path)
-  const place = placeIgnoringPools(order, click.target)
+  const place = toRoleScopeWithoutPools(order, click.target)
   requireRole(role, { command: order.path, needs, identity: click.identity, place, language }, services)
 
   if (decider === 'anybody else') requireAnotherPerson(click.identity, order, services)
@@ -75,13 +75,13 @@ async function findClickersRole(
   { access, catalogue, clusters }: DispatchServices,
 ): Promise<Role | undefined> {
   const command = catalogue.commandAt(order.path)
-  const place = placeIgnoringPools(order, target)
+  const place = toRoleScopeWithoutPools(order, target)
 
   // A form does not say yet where it will act, so any pool of the requester is enough until it is submitted.
   const isOwnForm = kind === 'form' && access.samePerson(identity, order.requester)
   if (isOwnForm) return (await rightsFor(access, command, identity, place)).role
 
-  return roleNow({ identity, needs: command.role, place, within: order.within }, access, clusters)
+  return readCurrentRole({ identity, needs: command.role, place, within: order.within }, access, clusters)
 }
 
 /** Lists the earlier approvers who still hold the role, and who have not turned out to be the requester. */
@@ -93,8 +93,8 @@ export async function validApprovals(
   const valid: Identity[] = []
 
   for (const identity of approvedBy) {
-    const place = placeIgnoringPools(order, approvedIn?.[identity] ?? order.target)
-    const role = await roleNow({ identity, needs, place, within: order.within }, access, clusters)
+    const place = toRoleScopeWithoutPools(order, approvedIn?.[identity] ?? order.target)
+    const role = await readCurrentRole({ identity, needs, place, within: order.within }, access, clusters)
     if (isRoleAtLeast(role, needs) && access.areTwoPeople(identity, order.requester)) valid.push(identity)
   }
   return valid

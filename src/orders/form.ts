@@ -21,7 +21,7 @@ import { argumentFaults } from '../syntax/parse.ts'
 import { spellKey, spellOption } from '../syntax/spanish-arguments.ts'
 import { spellLine } from '../syntax/spell-line.ts'
 import type { DispatchServices } from './events.ts'
-import { askOnCard, waitingFor } from './order-card.ts'
+import { askOnCard, createPendingOrder } from './order-card.ts'
 import { limitToPools, requesterRights } from './rights.ts'
 
 /** Asks for the missing arguments with a form on the card, filled with what was typed and the defaults. */
@@ -32,7 +32,11 @@ export async function askForArguments(order: Order, missing: string[], services:
   // What is missing was not asked for yet, so it is no fault.
   const faults = argumentFaults(order, command).filter(({ code }) => code !== 'missing-argument')
 
-  await askOnCard(waitingFor('form', order, services), await formCard(order, services, { text, faults }), services)
+  await askOnCard(
+    createPendingOrder('form', order, services),
+    await formCard(order, services, { text, faults }),
+    services,
+  )
 }
 
 /** The title of a form, with the command in the reader's language. */

@@ -15,7 +15,7 @@ import { isRoleAtLeast, type Role } from '../core/roles.ts'
 import type { Services } from '../core/services.ts'
 import type { JobView } from '../core/worker.ts'
 import type { CardClicks, Click, DispatchServices } from './events.ts'
-import { placeOf, requireRole } from './rights.ts'
+import { requireRole, toRoleScope } from './rights.ts'
 
 interface Lookup {
   services: Services
@@ -25,7 +25,7 @@ interface Lookup {
 
 /** The jobs that the caller may look at: a role is held per cluster and pool, and jobs run in several. */
 export async function visibleJobs({ services, caller, channel }: Lookup, jobs: readonly JobView[]): Promise<JobView[]> {
-  const roles = await Promise.all(jobs.map((job) => services.access.roleOf(caller.identity, placeOf(job, channel))))
+  const roles = await Promise.all(jobs.map((job) => services.access.roleOf(caller.identity, toRoleScope(job, channel))))
   return jobs.filter((_, i) => isRoleAtLeast(roles[i], 'viewer'))
 }
 
@@ -85,8 +85,12 @@ export function chooseById<T extends { id: string }>(
 }
 
 /** @throws UserError `not-allowed` unless the caller is an operator where the job runs */
-export async function mayChange({ services, caller, channel }: Lookup, job: JobView, command: string): Promise<void> {
-  const place = placeOf(job, channel)
+export async function requireJobOperator(
+  { services, caller, channel }: Lookup,
+  job: JobView,
+  command: string,
+): Promise<void> {
+  const place = toRoleScope(job, channel)
   const { identity, language } = caller
   const role = await services.access.roleOf(identity, place)
   requireRole(role, { command, needs: 'operator', identity, place, language }, services)
@@ -104,7 +108,7 @@ export const jobClicks: CardClicks = async (clicked, { language }, services) => 
   if (!job) return undefined
 
   const take = async (): Promise<void> => {
-    const place = placeOf(job, target)
+    const place = toRoleScope(job, target)
     const role = await services.access.roleOf(identity, place)
     requireRole(role, { command: `job ${action}`, needs, identity, place, language }, services)
 

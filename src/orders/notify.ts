@@ -13,7 +13,7 @@ import type { Identity } from '../core/roles.ts'
 import type { DispatchServices } from './events.ts'
 import { nameClusterInTitle } from './name-cluster.ts'
 import { describeRequest } from './request.ts'
-import { placeOf } from './rights.ts'
+import { toRoleScope } from './rights.ts'
 import { formatDueTime } from './schedule.ts'
 import { scheduleTexts } from './schedule-texts.ts'
 
@@ -75,7 +75,7 @@ export async function notifyApprovers(
 
   for (const { order, title } of ranked) {
     const { role } = catalogue.commandAt(order.path)
-    const approvers = access.whoMay(role, placeOf(order, order.target), order.requester)
+    const approvers = access.whoMay(role, toRoleScope(order, order.target), order.requester)
     const people: Identity[] = []
     for (const account of approvers.flatMap((who) => access.accountsOf(who))) {
       if (!canMention(account, order.target) || notified.some((other) => access.samePerson(other, account))) continue

@@ -8,7 +8,7 @@
  */
 import { type Card, CardStage, stageOf } from '../core/cards/outbox.ts'
 import type { ChangePlan } from '../core/command.ts'
-import { dateButtons } from '../core/guests/guest-identity.ts'
+import { readButtonTimestamp } from '../core/guests/guest-identity.ts'
 import { interpolate, type Language } from '../core/language.ts'
 import type { Field, Message } from '../core/message.ts'
 import type { Approved, Order, PendingOrder } from '../core/order.ts'
@@ -29,7 +29,7 @@ export async function showOnCard(
   { outbox, clusters }: Pick<DispatchServices, 'outbox' | 'clusters'>,
 ): Promise<'shown' | 'outdated'> {
   const { card: key, target, thread, language, cluster } = order
-  const seenAtSeconds = await dateButtons(message, () => clusters.get(cluster))
+  const seenAtSeconds = await readButtonTimestamp(message, () => clusters.get(cluster))
 
   const card: Card = {
     key,
@@ -107,7 +107,7 @@ export function agreementField(
 }
 
 /** An order that now waits for a click. `before`: the question that this one replaces. */
-export const waitingFor = (
+export const createPendingOrder = (
   kind: PendingOrder['kind'],
   order: Order,
   { now, decisionTimeoutMs }: DispatchServices,

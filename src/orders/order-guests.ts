@@ -7,7 +7,7 @@
  * code for it.
  */
 import { z } from 'zod'
-import { guestsCalled, readResources } from '../core/guests/find.ts'
+import { findVmidsByName, readResources } from '../core/guests/find.ts'
 import { findReplacedGuests, requireSameGuests } from '../core/guests/guest-identity.ts'
 import type { Order, OrderedJob, SeenGuests } from '../core/order.ts'
 import { describeArg } from '../core/values/args.ts'
@@ -42,7 +42,7 @@ export async function readNamedVmids(order: Order, services: DispatchServices): 
   const { guests } = await readResources(limitToPools(services.clusters.get(order.cluster), pools))
   return references.flatMap((reference) => {
     const numbered = guests.find(({ vmid }) => String(vmid) === reference.replace(/^(?:vm|ct):/i, ''))
-    return numbered?.vmid ?? guestsCalled(guests, reference)
+    return numbered?.vmid ?? findVmidsByName(guests, reference)
   })
 }
 

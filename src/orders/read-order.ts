@@ -19,7 +19,7 @@ import { askForCluster, chooseCluster, requireOpenChannel } from './choose-clust
 import { readDueAtMs } from './due-order.ts'
 import type { DispatchServices, TypedLine } from './events.ts'
 import { shortTitle } from './order-card.ts'
-import { placeOf, requireRole, rightsFor } from './rights.ts'
+import { requireRole, rightsFor, toRoleScope } from './rights.ts'
 
 /** An error quotes at most this much of an unknown command. */
 const maxQuotedLength = 80
@@ -41,7 +41,7 @@ export async function readOrder(typed: TypedLine, locale: Locale, services: Disp
   if (command.everything) scope.everything = true
 
   // A role that is limited to pools is checked later, when the guests of the order are known.
-  const roleScope = placeOf(scope, target)
+  const roleScope = toRoleScope(scope, target)
   const { role, pools } = await rightsFor(services.access, command, identity, roleScope)
   if (pools === undefined) {
     requireRole(

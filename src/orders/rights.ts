@@ -36,14 +36,14 @@ type Clusters = Pick<DispatchServices['clusters'], 'get'>
 export const planTimeoutMs = 20_000
 
 /** Where an order or a job acts, for somebody who asks about it in this channel. */
-export const placeOf = (
+export const toRoleScope = (
   { cluster, everything, within }: Pick<Order, 'cluster' | 'everything' | 'within'>,
   channel: Target,
 ): RoleScope => ({ cluster: cluster || undefined, everything, channel, pools: within && listPools(within) })
 
 /** The same place without the pools of its guests, so that only a role without a limit to pools holds there. */
-export const placeIgnoringPools = ({ within: _within, ...order }: Order, channel: Target): RoleScope =>
-  placeOf(order, channel)
+export const toRoleScopeWithoutPools = ({ within: _within, ...order }: Order, channel: Target): RoleScope =>
+  toRoleScope(order, channel)
 
 interface RoleRequirement {
   /** The command's path, for the answer. */
@@ -77,11 +77,11 @@ export async function requesterRights(
   order: Order,
   { access, catalogue }: Pick<Services, 'access' | 'catalogue'>,
 ): Promise<Rights> {
-  const place = placeIgnoringPools(order, order.target)
+  const place = toRoleScopeWithoutPools(order, order.target)
   const rights = await rightsFor(access, catalogue.commandAt(order.path), order.requester, place)
   if (rights.pools === undefined || order.within === undefined) return rights
 
-  return { ...rights, role: await access.roleOf(order.requester, placeOf(order, order.target)) }
+  return { ...rights, role: await access.roleOf(order.requester, toRoleScope(order, order.target)) }
 }
 
 /** @throws UserError unless the requester holds the command's role, or the one given, where the order acts */
@@ -91,7 +91,7 @@ export async function requireRequesterRole(order: Order, services: Services, nee
     command: order.path,
     needs: needs ?? services.catalogue.commandAt(order.path).role,
     identity: order.requester,
-    place: placeOf(order, order.target),
+    place: toRoleScope(order, order.target),
     language: order.language,
   }
   requireRole(role, requirement, services)
@@ -157,7 +157,7 @@ async function findPooledGuest(
 }
 
 /** The role of somebody at a place; for roles limited to pools, with the pools that the guests are in now. */
-export async function roleNow(
+export async function readCurrentRole(
   {
     identity,
     needs,
@@ -177,7 +177,7 @@ export async function roleNow(
  * Checks a job again before it runs: its requester and everybody who approved it must still hold their role, each in the
  * channel where they decided. Returns why it may not run.
  */
-export async function stillAllowed(
+export async function findJobRefusal(
   { catalogue, access, proxmox }: Pick<Services, 'catalogue' | 'access'> & { proxmox: Clusters },
   job: OrderedJob,
 ): Promise<UserError | undefined> {
@@ -188,8 +188,8 @@ export async function stillAllowed(
   const approvers = job.approvedBy.map((identity) => ({ identity, needs: commandRole }))
 
   for (const { identity, needs } of [requester, ...approvers]) {
-    const place = placeIgnoringPools(job, job.approvedIn?.[identity] ?? job.target)
-    const role = await roleNow({ identity, needs, place, within: job.within }, access, proxmox)
+    const place = toRoleScopeWithoutPools(job, job.approvedIn?.[identity] ?? job.target)
+    const role = await readCurrentRole({ identity, needs, place, within: job.within }, access, proxmox)
     if (isRoleAtLeast(role, needs)) continue
 
     const who = access.whoMay(needs, place).join(', ')

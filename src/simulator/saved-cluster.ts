@@ -12,7 +12,7 @@ import { createRandom } from './base/random.ts'
 import { isBootTask, startGuestsAtBoot } from './endpoints/guests/node-guests.ts'
 import { emit, isQuorate, isRunning, type SimCluster, type SimNode } from './model/model.ts'
 import type { TaskRecord } from './model/task-record.ts'
-import { sideBySide } from './side-by-side.ts'
+import { createSharedSimOptions } from './side-by-side.ts'
 import { type RunningSim, startSim } from './sim.ts'
 import { isTaskRunning } from './system/tasks.ts'
 
@@ -65,7 +65,7 @@ export async function restoreCluster(bytes: Buffer): Promise<RunningSim> {
   }
 
   const scenario = { name: data.scenario, hosts: data.nodes, fill }
-  const sim = await startSim({ ...(await sideBySide()), seed, pve: data.pve.version, scenario })
+  const sim = await startSim({ ...(await createSharedSimOptions()), seed, pve: data.pve.version, scenario })
   sim.ca = ca
 
   // Every server listens at first. This event closes those of the nodes that are off.

@@ -12,7 +12,7 @@ import type { Directory } from './model/access.ts'
 import type { ClusterConfig, NodeCertificate, SimCluster, SimNode } from './model/model.ts'
 import type { Backing, StorageEntry, Volume } from './model/storages.ts'
 import { addOddStates } from './odd/odd-states.ts'
-import { formCluster, introduceHosts, makeHost } from './system/hosts.ts'
+import { formCluster, makeHost, writeHostsFiles } from './system/hosts.ts'
 
 export const SCENARIOS = ['cluster', 'empty', 'azuay', 'odd', 'ceph'] as const
 export type Scenario = (typeof SCENARIOS)[number]
@@ -47,7 +47,7 @@ const HOSTS: HostAddress[] = [
 ]
 
 /** @param ips addresses of the nodes, instead of the default ones */
-export function setupOf(scenario: Scenario, ips: readonly string[] = []): ScenarioSetup {
+export function createScenarioSetup(scenario: Scenario, ips: readonly string[] = []): ScenarioSetup {
   const hosts = HOSTS.map((host, i) => ({ ...host, ip: ips[i] ?? host.ip }))
   return {
     name: scenario,
@@ -82,7 +82,7 @@ function populate(
     const uptime = (40 - 7 * i) * HOUR_SECONDS + sim.random.int(HOUR_SECONDS)
     return makeHost(sim, { ...host, ...identities[i]!, uptime, rootPassword: secrets.rootPassword })
   })
-  introduceHosts(sim.nodes)
+  writeHostsFiles(sim.nodes)
   for (const node of sim.nodes) fillLocal(sim, node)
 
   if (isClustered(scenario)) formCluster(sim.nodes, 'pvecluster')

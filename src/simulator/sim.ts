@@ -17,15 +17,15 @@ import { type ControlServer, serveControl } from './control.ts'
 import { runHa } from './daemons/daemons.ts'
 import { GuestListeners } from './guest-listeners.ts'
 import { type NodeCertificate, RELEASES, type SimCluster } from './model/model.ts'
-import { awaitStatisticsAfterBoot } from './model/stats.ts'
+import { delayStatisticsAfterBoot } from './model/stats.ts'
 import type { Api } from './requests/dispatch.ts'
 import {
+  createScenarioSetup,
   type HostAddress,
   type HostIdentity,
   type Scenario,
   type ScenarioSetup,
   type Secrets,
-  setupOf,
 } from './scenarios.ts'
 import { loadSchema, type SchemaVersion } from './schema/load.ts'
 import { type NodeServer, startNodeServer } from './server.ts'
@@ -94,7 +94,8 @@ export async function startSim(options: SimOptions = {}): Promise<RunningSim> {
   }
 
   const { scenario = 'cluster', ips } = options
-  const toSetup = (given: Scenario | ScenarioSetup) => (typeof given === 'object' ? given : setupOf(given, ips))
+  const toSetup = (given: Scenario | ScenarioSetup) =>
+    typeof given === 'object' ? given : createScenarioSetup(given, ips)
   const setup = toSetup(scenario)
 
   const nowMs = Date.now()
@@ -180,7 +181,7 @@ function loadScenario(cluster: SimCluster, setup: ScenarioSetup, identities: Hos
   cluster.directories.clear()
   setup.fill(cluster, identities, secrets)
 
-  awaitStatisticsAfterBoot(cluster)
+  delayStatisticsAfterBoot(cluster)
   runCeph(cluster)
   if (setup.ha !== 'stopped') cluster.ha = runHa(cluster)
 }

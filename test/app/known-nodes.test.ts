@@ -1,5 +1,5 @@
 import { expect, onTestFinished, test } from 'vitest'
-import { openNodes, openReaders, openViews } from '../../src/app/clusters.ts'
+import { openNodes, openQuorumCheckedReaders, openReaders } from '../../src/app/clusters.ts'
 import { loadConfig } from '../../src/config.ts'
 import type { Unreachable } from '../../src/proxmox/errors/errors.ts'
 import { cutPower } from '../../src/simulator/endpoints/nodes/node-power.ts'
@@ -11,7 +11,7 @@ test('the bot learns the address of a node as soon as the status shows that it h
   onTestFinished(() => installation.close())
   const config = loadConfig({ role: 'bot', env: await installation.environment('nodes') })
   const nodes = openNodes(config, installation.folder)
-  const proxmox = openViews({ config, nodes }).get('main')
+  const proxmox = openQuorumCheckedReaders({ config, nodes }).get('main')
   const knownNames = () => nodes.get('main')!.members.map(({ name }) => name)
 
   const corosync = installation.sim.cluster.nodes[0]!.config.corosync!

@@ -335,7 +335,7 @@ describe('the box', () => {
     await redis.persist(key(first.handle))
     await redis.persist(key(second.handle))
     clock.now += 10 * 60_000
-    expect(await made.look(first.handle)).toBeUndefined()
+    expect(await made.findPrompt(first.handle)).toBeUndefined()
     expect(await made.give(first.handle, first.code, 'x')).toBe('gone')
     clock.now += 50 * 60_000
     expect(await made.take(second.handle, { job: 'j-1', step: 'join' })).toBeUndefined()
@@ -368,7 +368,7 @@ describe('the box', () => {
         const other =
           typeof change === 'string' ? change : handle.slice(0, change.at) + change.put + handle.slice(change.at + 1)
         fc.pre(other !== handle)
-        expect(await made.look(other)).toBeUndefined()
+        expect(await made.findPrompt(other)).toBeUndefined()
         expect(await made.give(other, code, 'x')).toBe('gone')
         expect(await made.take(other, { job: 'j-1', step: 'join' })).toBeUndefined()
       }),

@@ -5,7 +5,7 @@ import { launch } from '../../src/simulator/endpoints/qemu/qemu-process.ts'
 import { fillFileSystem } from '../../src/simulator/model/file-systems.ts'
 import type { ConfigKeys, GuestConfig } from '../../src/simulator/model/guests.ts'
 import type { SimCluster } from '../../src/simulator/model/model.ts'
-import { type ScenarioSetup, setupOf } from '../../src/simulator/scenarios.ts'
+import { createScenarioSetup, type ScenarioSetup } from '../../src/simulator/scenarios.ts'
 import { formCluster, makeHost } from '../../src/simulator/system/hosts.ts'
 import { addBackup, configOf, day, makeHealthy } from '../features/health/healthy-cluster.ts'
 import type { TestInstallation } from '../fixtures/test-installation.ts'
@@ -20,7 +20,7 @@ export const size = `${nodeCount} nodes and ${guestCount} guests`
 export const vmids = Array.from({ length: guestCount }, (_, i) => 10_000 + i)
 
 export function largeCluster(): ScenarioSetup {
-  const small = setupOf('cluster')
+  const small = createScenarioSetup('cluster')
   const hosts = Array.from({ length: nodeCount }, (_, i) => ({
     name: `pve${i + 1}`,
     ip: `172.16.1.${103 + i}`,

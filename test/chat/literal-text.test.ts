@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { drawingsOf } from '../../src/chat/discord/drawings.ts'
+import { buildDrawings } from '../../src/chat/discord/drawings.ts'
 import { escaped } from '../../src/chat/discord/texts.ts'
 import { render } from '../../src/chat/slack/render.ts'
 import { cutEscaped, plainText, readTyped } from '../../src/chat/slack/texts.ts'
@@ -38,7 +38,7 @@ test('shell lines are code, and none is shown in part', () => {
     .split('\n')
   expect(inSlack.pop()).toBe(`and ${100 - inSlack.length} more`)
   expect(new Set(inSlack)).toEqual(new Set([line.replace('&', '&amp;')]))
-  const [inDiscord] = drawingsOf(message, 'c-1', { language: 'en' })
+  const [inDiscord] = buildDrawings(message, 'c-1', { language: 'en' })
   expect(JSON.stringify(inDiscord!.body)).toContain(`${line}\\nand `)
   expect(String(inDiscord!.files![0]!.data)).toBe(value)
 })

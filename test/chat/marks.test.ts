@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { drawingsOf } from '../../src/chat/discord/drawings.ts'
+import { buildDrawings } from '../../src/chat/discord/drawings.ts'
 import { modal } from '../../src/chat/discord/modal.ts'
 import { render as forDiscord, renderShort } from '../../src/chat/discord/render.ts'
 import { render as forSlack, renderPlain } from '../../src/chat/slack/render.ts'
@@ -102,7 +102,7 @@ describe('in Discord', () => {
     const lines = inDiscord({ table: long })[0]!.split('\n').slice(1)
 
     expect(lines.pop()).toBe(`and ${500 - lines.length} more`)
-    expect(String(drawingsOf(card({ table: long }), 'c-1', english)[0]!.files![0]!.data)).toContain('j-499-full')
+    expect(String(buildDrawings(card({ table: long }), 'c-1', english)[0]!.files![0]!.data)).toContain('j-499-full')
   })
 
   test('the person and the command are text, also on a full card', () => {

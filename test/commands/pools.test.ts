@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
-import { stillAllowed } from '../../src/orders/rights.ts'
+import { findJobRefusal } from '../../src/orders/rights.ts'
 import { CommandHarness, catalogue } from './fixtures/harness.ts'
 
 let harness: CommandHarness
@@ -116,15 +116,15 @@ test('and once more when the job runs', async () => {
   await harness.say('vm start web1', 'pat')
   const [job] = harness.enqueued
   const parts = { catalogue, access: harness.access, proxmox: { get: () => harness.proxmox } }
-  expect(await stillAllowed(parts, job!)).toBeUndefined()
+  expect(await findJobRefusal(parts, job!)).toBeUndefined()
   pools().get('web')!.vmids.clear()
-  expect((await stillAllowed(parts, job!))?.code).toBe('not-allowed')
+  expect((await findJobRefusal(parts, job!))?.code).toBe('not-allowed')
   // A guest that is gone, as after its deletion: where it lay counts.
   expect(
-    await stillAllowed(parts, { ...job!, within: { guests: [{ vmid: 999, pool: 'web' }], pools: [] } }),
+    await findJobRefusal(parts, { ...job!, within: { guests: [{ vmid: 999, pool: 'web' }], pools: [] } }),
   ).toBeUndefined()
-  expect((await stillAllowed(parts, { ...job!, within: { guests: [], pools: [] } }))?.code).toBe('not-allowed')
-  expect((await stillAllowed(parts, { ...job!, approvedBy: ['web:dan'] }))?.code).toBe('not-allowed')
+  expect((await findJobRefusal(parts, { ...job!, within: { guests: [], pools: [] } }))?.code).toBe('not-allowed')
+  expect((await findJobRefusal(parts, { ...job!, approvedBy: ['web:dan'] }))?.code).toBe('not-allowed')
 })
 
 test('jobs are seen and changed by the pools in which they work', async () => {

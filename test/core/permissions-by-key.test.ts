@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { type ConfigKey, needsByKey } from '../../src/cluster/guests/config-permissions.ts'
+import { type ConfigKey, permissionsByConfigKey } from '../../src/cluster/guests/config-permissions.ts'
 import { baseJobPermissions, type Permission, privilegesByPath } from '../../src/core/permissions.ts'
 import { checkKeys } from '../../src/simulator/endpoints/qemu/qemu-rights.ts'
 import type { Context } from '../../src/simulator/requests/router.ts'
@@ -37,7 +37,7 @@ test('the role still has every privilege of the worker', () => {
 
 const containerKeys = ['hostname', 'mp']
 const numberedKeys = ['ipconfig', 'net', 'scsi', 'virtio', 'sata', 'ide', 'efidisk', 'tpmstate']
-const vmKeys = (Object.keys(needsByKey) as ConfigKey[]).filter((key) => !containerKeys.includes(key))
+const vmKeys = (Object.keys(permissionsByConfigKey) as ConfigKey[]).filter((key) => !containerKeys.includes(key))
 
 test.each(vmKeys)('the simulator lets a token with the listed privileges set %s', (key) => {
   const setKeyWith = (granted: string[]) => () => {
@@ -48,7 +48,7 @@ test.each(vmKeys)('the simulator lets a token with the listed privileges set %s'
     checkKeys({ isRoot: false, checkAny } as unknown as Context, 100, { [fullKey]: 'local:1' })
   }
 
-  expect(setKeyWith(listPrivileges(needsByKey[key]))).not.toThrow()
+  expect(setKeyWith(listPrivileges(permissionsByConfigKey[key]))).not.toThrow()
   expect(setKeyWith([])).toThrow('forbidden')
 })
 
@@ -73,7 +73,7 @@ describe('a command declares the privileges of the keys that it sends', () => {
 
     const { changes } = guestConfig.payload.parse(harness.enqueued[jobCount]!.payload)
     const permissions = changes.flatMap(
-      ({ key }): readonly Permission[] => needsByKey[key.replace(/\d+$/, '') as ConfigKey],
+      ({ key }): readonly Permission[] => permissionsByConfigKey[key.replace(/\d+$/, '') as ConfigKey],
     )
     expect(listJobPrivileges(path)).toEqual(expect.arrayContaining(listPrivileges(permissions)))
   })

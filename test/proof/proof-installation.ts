@@ -8,7 +8,7 @@ import { Runs } from '../../src/engine/jobs/runs.ts'
 import { takeover } from '../../src/engine/store/queues.ts'
 import { connect, type Redis } from '../../src/engine/store/redis.ts'
 import { labBlueprints } from '../../src/features/blueprints/blueprint-files.ts'
-import { RightsBoard } from '../../src/features/doctor/rights-board.ts'
+import { RightsReportStore } from '../../src/features/doctor/rights-board.ts'
 import { createProxmox } from '../../src/proxmox/client.ts'
 import type { Reply } from '../../src/simulator/base/reply.ts'
 import type { InterceptedCall } from '../../src/simulator/model/intercept.ts'
@@ -99,7 +99,7 @@ export class ProofInstallation {
     installation.sim.cluster.intercept = (call, carryOut) => proof.#intercept(call, carryOut)
     proof.bot = await installation.bot(prefix, proof.#settings)
     // Orders are planned before the first worker starts, which has root's password.
-    await new RightsBoard(proof.redis, prefix, installation.recordCrypto).post('main', 'root', true)
+    await new RightsReportStore(proof.redis, prefix, installation.recordCrypto).post('main', 'root', true)
     return proof
   }
 

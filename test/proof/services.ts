@@ -1,5 +1,5 @@
-import { readEnds } from '../../src/app/audit.ts'
-import { openViews } from '../../src/app/clusters.ts'
+import { openAuditedJobEnds } from '../../src/app/audit.ts'
+import { openQuorumCheckedReaders } from '../../src/app/clusters.ts'
 import { openJobService, openRuntime } from '../../src/app/runtime.ts'
 import { openPlanning } from '../../src/app/worker/planning.ts'
 import { createProxmoxWriter } from '../../src/proxmox/client.ts'
@@ -18,8 +18,8 @@ export async function openServices(settings: object) {
   cluster.clock.setSpeed(0)
   const parts = await partsOf(installation, 'bot', prefix, settings)
   const runtime = await openRuntime({ ...parts, name: 'proof' })
-  const jobs = openJobService(runtime, openViews(runtime))
-  const ends = readEnds(runtime, installation.folder)
+  const jobs = openJobService(runtime, openQuorumCheckedReaders(runtime))
+  const ends = openAuditedJobEnds(runtime, installation.folder)
   const planning = openPlanning(runtime, {
     ...parts,
     jobs,

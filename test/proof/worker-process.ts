@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto'
-import { readEnds } from '../../src/app/audit.ts'
+import { openAuditedJobEnds } from '../../src/app/audit.ts'
 import { openWriters } from '../../src/app/clusters.ts'
-import { explainer } from '../../src/app/explain-error.ts'
+import { createErrorExplainer } from '../../src/app/explain-error.ts'
 import { openDrillSchedules, openDrills } from '../../src/app/features/drills/drills.ts'
 import { startUpsMonitors } from '../../src/app/features/power/ups.ts'
 import { openJobService, openRuntime, openSecrets, type Runtime, strings } from '../../src/app/runtime.ts'
@@ -18,7 +18,7 @@ import { RedisTaskBoard } from '../../src/engine/jobs/task-board.ts'
 import type { ShutdownRecord } from '../../src/features/power/shutdown-record.ts'
 import type { UpsState } from '../../src/features/power/ups/outage.ts'
 import { replan } from '../../src/orders/replan.ts'
-import { stillAllowed } from '../../src/orders/rights.ts'
+import { findJobRefusal } from '../../src/orders/rights.ts'
 import { OutcomeUnknown, PveError } from '../../src/proxmox/errors/errors.ts'
 import { explainLine } from '../../src/proxmox/errors/explain.ts'
 import { type PollerClock, TaskPoller } from '../../src/proxmox/tasks/task-poller.ts'
@@ -73,7 +73,7 @@ export async function startWorkerProcess(options: {
     (cluster) => new TaskPoller({ proxmox: writers.get(cluster), board: boards.get(cluster)!, clock }),
   )
   for (const poller of pollers) poller.start()
-  const auditedEnds = readEnds(runtime, environment.dataDir)
+  const auditedEnds = openAuditedJobEnds(runtime, environment.dataDir)
   await auditedEnds.catchUp()
   const schedules = openDrillSchedules(runtime)
   const drills = openDrills(runtime, schedules, environment)
@@ -104,7 +104,7 @@ export async function startWorkerProcess(options: {
       nameOf: (identity) => runtime.access.nameOf(identity),
       isOutcomeUnknown: (error) =>
         error instanceof OutcomeUnknown || (error instanceof PveError && error.mayHaveTakenEffect),
-      explain: explainer(config),
+      explain: createErrorExplainer(config),
       explainLine,
       now: clock.now,
       steadyNow: clock.now,
@@ -112,7 +112,7 @@ export async function startWorkerProcess(options: {
     proxmox: (cluster) => writers.get(cluster),
     board: (cluster) => boards.get(cluster)!,
     replan: (record, mayGoOn) => replan(record, planning.services, mayGoOn),
-    whyNotAllowed: (record) => stillAllowed({ ...runtime, proxmox: writers }, record),
+    whyNotAllowed: (record) => findJobRefusal({ ...runtime, proxmox: writers }, record),
     report,
     endedJobs: runtime.ended,
     auditedEnds,

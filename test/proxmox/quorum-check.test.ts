@@ -123,7 +123,7 @@ test('nodes that are known to be dead are not waited for again', async () => {
 test('a client that has been idle does not begin with a node that another one found dead', () => {
   const nodes = new KnownNodes()
   const [watcher, job] = [0, 1].map(() => new Endpoints(['pve1', 'pve2'], Date.now, { nodes }))
-  job!.answered('https://pve1:8006')
-  watcher!.failed('https://pve1:8006')
+  job!.recordAnswer('https://pve1:8006')
+  watcher!.recordFailure('https://pve1:8006')
   expect(job!.order()).toEqual(['https://pve2:8006', 'https://pve1:8006'])
 })

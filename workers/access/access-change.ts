@@ -9,7 +9,13 @@
  */
 import { z } from 'zod'
 import { describeRoles } from '../../src/cluster/access/describe.ts'
-import { accessClient, isApplied, isOurs, privilegesOf, rolesOn } from '../../src/cluster/access/granting.ts'
+import {
+  accessClient,
+  affectsQuorumItself,
+  isApplied,
+  privilegesOf,
+  rolesOn,
+} from '../../src/cluster/access/granting.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
@@ -45,7 +51,7 @@ export default defineWorker({
 
     await runStep('look', async () => {
       const ownTokens = access.own(job.cluster)
-      const concernsQuorum = isOurs(payload, ownTokens, await client.accessGroups())
+      const concernsQuorum = affectsQuorumItself(payload, ownTokens, await client.accessGroups())
       // The command only knew the tokens that workers had reported; here all are known.
       const line = `access ${remove ? 'revoke' : 'grant'} ${who} path:${path} role:${roles[0]}`
       if (concernsQuorum && !payload.ours) throw new UserError('access-ours', { who, own: ownTokens.join(', '), line })

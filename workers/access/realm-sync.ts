@@ -10,11 +10,11 @@
  * it is not repeated.
  */
 import { z } from 'zod'
-import { type AccessClient, accessClient, isOurs } from '../../src/cluster/access/granting.ts'
+import { type AccessClient, accessClient, affectsQuorumItself } from '../../src/cluster/access/granting.ts'
 import {
   changesId,
-  changesIn,
   directoryErrorCode,
+  parseRealmChanges,
   type RealmChanges,
   syncArgs,
   syncParams,
@@ -129,7 +129,7 @@ export default defineWorker({
 
     const dryRunUpid = await runTask('test')
     const changes = await runStep('judge', async () => {
-      const dryRunChanges = changesIn((await proxmox.taskLog(dryRunUpid, { start: 0, limit: 0 })).lines)
+      const dryRunChanges = parseRealmChanges((await proxmox.taskLog(dryRunUpid, { start: 0, limit: 0 })).lines)
       await refuseOwnAccount(dryRunChanges)
       if (seen !== undefined && seen !== changesId(dryRunChanges)) {
         throw new UserError('realm-changed', { realm, more, ...countChanges(dryRunChanges) })
@@ -189,7 +189,7 @@ export default defineWorker({
       const ownTokens = access.own(job.cluster)
       const lost = [...removes, ...purges].map((account) => account.split(' ')[1]!)
       const who = lost.find((name) =>
-        isOurs({ type: name.includes('@') ? 'user' : 'group', who: name }, ownTokens, groups),
+        affectsQuorumItself({ type: name.includes('@') ? 'user' : 'group', who: name }, ownTokens, groups),
       )
       if (who !== undefined) throw new UserError('realm-ours', { realm, who })
     }

@@ -19,9 +19,9 @@ import {
 } from '../../src/cluster/backups/restore.ts'
 import { describeStatus } from '../../src/cluster/guests/describe-guest.ts'
 import { describeLeftCopies } from '../../src/cluster/guests/disks/left-disks.ts'
-import { expiryChange, expiryIn } from '../../src/cluster/guests/expiry/expiry.ts'
+import { expiryChange, parseExpiry } from '../../src/cluster/guests/expiry/expiry.ts'
 import { findSameGuest, guestTitle } from '../../src/cluster/guests/guest.ts'
-import { describeGuestNow, guestButton, lockGuest, runTask, taskType } from '../../src/cluster/guests/guest-job.ts'
+import { describeGuestNow, guestButton, listGuestLocks, runTask, taskType } from '../../src/cluster/guests/guest-job.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
@@ -31,7 +31,7 @@ export default defineWorker({
   permissions: restorePermissions,
   unstoppable: true,
   needsRoot,
-  locks: lockGuest,
+  locks: listGuestLocks,
   text: {
     en: {
       steps: {
@@ -65,7 +65,7 @@ export default defineWorker({
     const { node, kind, vmid } = payload
     const guest = { node, kind, vmid }
     const before = await runStep('read', async () => ({
-      expiresAt: expiryIn((await proxmox.guestConfig(guest)).description),
+      expiresAt: parseExpiry((await proxmox.guestConfig(guest)).description),
     }))
 
     await withRestoreRights(context, 'restore', async (authorized) => {

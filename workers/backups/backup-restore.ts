@@ -17,7 +17,7 @@ import {
 } from '../../src/cluster/backups/restore.ts'
 import { describeLeftGuests, hasCreatedGuest } from '../../src/cluster/guests/create/create-guest.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
-import { guestButton, lockGuest } from '../../src/cluster/guests/guest-job.ts'
+import { guestButton, listGuestLocks } from '../../src/cluster/guests/guest-job.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
@@ -25,7 +25,7 @@ export default defineWorker({
   payload: RestoreOrder.extend({ vmid: z.int().min(100).optional(), keepsMacs: z.boolean().optional() }),
   permissions: restorePermissions,
   needsRoot,
-  locks: lockGuest,
+  locks: listGuestLocks,
   hasActed: hasCreatedGuest,
   text: {
     en: {

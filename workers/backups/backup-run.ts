@@ -14,8 +14,8 @@ import {
   describeGuestNow,
   GuestId,
   guestButton,
+  listGuestLocks,
   locateGuest,
-  lockGuest,
   runTask,
 } from '../../src/cluster/guests/guest-job.ts'
 import { warnUnlessWorking } from '../../src/cluster/guests/read-condition.ts'
@@ -28,7 +28,7 @@ import { defineWorker } from '../../src/core/worker.ts'
 export default defineWorker({
   payload: GuestId.extend({ storage: z.string(), mode: z.enum(['snapshot', 'suspend', 'stop']) }),
   permissions: backupPermissions,
-  locks: lockGuest,
+  locks: listGuestLocks,
   text: {
     en: {
       steps: { find: 'Find its node', backup: 'Write the backup', check: 'Find it on the storage' },

@@ -16,7 +16,7 @@ import { describeLeftGuests, isCreatedBy } from '../../src/cluster/guests/create
 import { describeStatus } from '../../src/cluster/guests/describe-guest.ts'
 import { hasAgent } from '../../src/cluster/guests/guest.ts'
 import { runTask, taskType, type WithSteps } from '../../src/cluster/guests/guest-job.ts'
-import { asksAgent } from '../../src/cluster/guests/network.ts'
+import { guestAgentPermission } from '../../src/cluster/guests/network.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { isWorking } from '../../src/core/evidence/guest-condition.ts'
 import { known } from '../../src/core/observed.ts'
@@ -32,7 +32,7 @@ export default defineWorker({
     /** How long the guest agent may take to answer. */
     timeoutSeconds: z.int(),
   }),
-  permissions: [...restorePermissions, asksAgent, { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] }],
+  permissions: [...restorePermissions, guestAgentPermission, { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] }],
   needsRoot,
   locks: () => [],
   text: {

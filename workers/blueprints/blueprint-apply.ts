@@ -12,7 +12,7 @@ import { z } from 'zod'
 import { findVolume } from '../../src/cluster/storage/volumes.ts'
 import { interpolate } from '../../src/core/language.ts'
 import { known } from '../../src/core/observed.ts'
-import { leftOfParts } from '../../src/core/parts.ts'
+import { listLeftoversOfParts } from '../../src/core/parts.ts'
 import { defineWorker, type JobRequest, type Outcome, type Worker } from '../../src/core/worker.ts'
 import { numbered } from '../../src/features/blueprints/describe.ts'
 import type { Job } from '../../src/features/blueprints/step.ts'
@@ -86,7 +86,7 @@ export default defineWorker({
     }
     return { verified: known(readings), values: { name: payload.name, count: payload.parts.length }, warnings }
   },
-  leftovers: ({ payload, ...rest }) => leftOfParts(payload.parts.map(toJobRequest), rest),
+  leftovers: ({ payload, ...rest }) => listLeftoversOfParts(payload.parts.map(toJobRequest), rest),
 })
 
 /** Whether somebody has created the same in the meantime. Other workers check this on their own. */

@@ -11,7 +11,7 @@ import { z } from 'zod'
 import { cleanUpNoout } from '../../src/cluster/ceph/noout.ts'
 import type { Field } from '../../src/core/message.ts'
 import { known } from '../../src/core/observed.ts'
-import { leftOfParts } from '../../src/core/parts.ts'
+import { listLeftoversOfParts } from '../../src/core/parts.ts'
 import { defineWorker, partJobId } from '../../src/core/worker.ts'
 import { numbered } from '../../src/features/blueprints/describe.ts'
 import type { DrillReport } from '../../src/features/drills/report/report.ts'
@@ -124,7 +124,7 @@ export default defineWorker({
   },
   cleanUp: cleanUpNoout,
   leftovers: ({ payload, ...rest }) =>
-    leftOfParts(
+    listLeftoversOfParts(
       payload.drills.map((expected) => drill.job(expected.drill)),
       rest,
     ),

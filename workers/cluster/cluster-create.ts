@@ -10,7 +10,7 @@
  */
 import { z } from 'zod'
 import { logInAsRoot, readFailure, readRootPassword } from '../../src/cluster/hosts/root-login.ts'
-import { refuseForeignLinks, wrongHostsEntry } from '../../src/cluster/nodes/membership/join-rules.ts'
+import { findWrongHostsEntry, refuseForeignLinks } from '../../src/cluster/nodes/membership/join-rules.ts'
 import { completeLinks } from '../../src/cluster/nodes/membership/links.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { membershipChanges, membershipTimeoutMs } from '../../src/core/expected.ts'
@@ -166,7 +166,7 @@ async function checkHost(
   const [addresses, hosts] = await Promise.all([proxmox.addresses(first), proxmox.hostsFile(first)])
   refuseForeignLinks({ name: first, addresses }, { link0, link1 })
 
-  const wrongAddress = wrongHostsEntry({ name: first, hosts, addresses })
+  const wrongAddress = findWrongHostsEntry({ name: first, hosts, addresses })
   if (wrongAddress !== undefined) throw new UserError('join-hosts-file', { host: first, address: wrongAddress })
 
   return { links: completeLinks(payload, { name: first, ip: localNode?.ip }) }

@@ -10,7 +10,7 @@
  */
 import { z } from 'zod'
 import { askToPaste } from '../../src/cluster/hosts/paste.ts'
-import { pasteTimes, refuseIfPowered, warnOfUnreadBmcs } from '../../src/cluster/nodes/membership/dead-nodes.ts'
+import { pastePolling, refuseIfPowered, warnOfUnreadBmcs } from '../../src/cluster/nodes/membership/dead-nodes.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { isUp, listUpNodes } from '../../src/core/evidence/node-liveness.ts'
 import { commandButton } from '../../src/core/message.ts'
@@ -75,7 +75,7 @@ export default defineWorker({
         context,
         node,
         [`pvecm expected ${voteCount}`],
-        () => pollUntil(findQuorum, pasteTimes),
+        () => pollUntil(findQuorum, pastePolling),
         warnOfUnreadBmcs(unreadNodes, context.job.language),
       )
       if (!status) throw new UserError('still-no-quorum')

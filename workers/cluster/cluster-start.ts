@@ -20,7 +20,7 @@ import { stopGuestsStartedAtBoot } from '../../src/features/power/start/guest-po
 import { startGuests } from '../../src/features/power/start/guests.ts'
 import { restoreHa } from '../../src/features/power/start/ha.ts'
 import { bringNodesBack } from '../../src/features/power/start/nodes.ts'
-import { findOwed, readReport } from '../../src/features/power/start/report.ts'
+import { findRemainingWork, readReport } from '../../src/features/power/start/report.ts'
 import { describeReport } from '../../src/features/power/start/result-card.ts'
 import { startTexts } from '../../src/features/power/start/texts.ts'
 
@@ -64,7 +64,7 @@ export default defineWorker({
 
     return runStep('check', async () => {
       const report = await readReport(context, record, { missingNodes, ceph, obstacles, unwanted, ha })
-      await updateRecord(context, () => findOwed(record, report))
+      await updateRecord(context, () => findRemainingWork(record, report))
       return describeReport(report, context)
     })
   },

@@ -12,8 +12,8 @@ import {
   describeGuestNow,
   diskPermissions,
   GuestId,
+  listGuestLocks,
   locateGuest,
-  lockGuest,
 } from '../../src/cluster/guests/guest-job.ts'
 import { findVolume } from '../../src/cluster/storage/volumes.ts'
 import { UserError } from '../../src/core/errors.ts'
@@ -24,7 +24,7 @@ import { defineWorker } from '../../src/core/worker.ts'
 export default defineWorker({
   payload: GuestId.extend({ disk: z.string(), volid: z.string(), digest: z.string().optional() }),
   permissions: [...diskPermissions, readPermissions.storages],
-  locks: lockGuest,
+  locks: listGuestLocks,
   text: {
     en: {
       steps: { find: 'Find its node', delete: 'Delete the disk', check: 'Check the storage' },

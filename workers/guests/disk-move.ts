@@ -14,8 +14,8 @@ import {
   describeGuestNow,
   diskPermissions,
   GuestId,
+  listGuestLocks,
   locateGuest,
-  lockGuest,
   runTask,
 } from '../../src/cluster/guests/guest-job.ts'
 import { UserError } from '../../src/core/errors.ts'
@@ -31,7 +31,7 @@ export default defineWorker({
     digest: z.string().optional(),
   }),
   permissions: [...diskPermissions, readPermissions.storages],
-  locks: lockGuest,
+  locks: listGuestLocks,
   text: {
     en: {
       steps: { find: 'Find its node', move: 'Copy the disk', check: 'Check the configuration' },

@@ -11,8 +11,8 @@ import {
   describeGuestNow,
   diskPermissions,
   GuestId,
+  listGuestLocks,
   locateGuest,
-  lockGuest,
 } from '../../src/cluster/guests/guest-job.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { known } from '../../src/core/observed.ts'
@@ -23,7 +23,7 @@ export default defineWorker({
   payload: GuestId.extend({ disk: z.string(), bytes: z.number(), digest: z.string().optional() }),
   permissions: diskPermissions,
   unstoppable: true,
-  locks: lockGuest,
+  locks: listGuestLocks,
   text: {
     en: {
       steps: { find: 'Find its node', resize: 'Grow the disk' },

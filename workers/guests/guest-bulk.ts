@@ -9,7 +9,7 @@
  * its own stored steps.
  */
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
-import { lockGuest } from '../../src/cluster/guests/guest-job.ts'
+import { listGuestLocks } from '../../src/cluster/guests/guest-job.ts'
 import { BulkOrder, listNames } from '../../src/cluster/guests/selection.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { type MessageError, optionalField } from '../../src/core/message.ts'
@@ -56,7 +56,7 @@ export default defineWorker({
   // Each command also names the worker for a single guest, with its privileges.
   permissions: [readPermissions.guests],
   parts: listParts,
-  locks: ({ guests }) => guests.flatMap(lockGuest),
+  locks: ({ guests }) => guests.flatMap(listGuestLocks),
   text: {
     en: {
       steps: { each: 'Guests' },

@@ -15,8 +15,8 @@ import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import {
   configPermissions,
   GuestId,
+  listGuestLocks,
   locateGuest,
-  lockGuest,
   rebootButtons,
 } from '../../src/cluster/guests/guest-job.ts'
 import { UserError } from '../../src/core/errors.ts'
@@ -29,7 +29,7 @@ const diskKey = /^(?:scsi|virtio|sata|ide|efidisk|tpmstate|mp)\d+$/
 export default defineWorker({
   payload: GuestId.extend({ digest: z.string().optional(), changes: z.array(ConfigChange).min(1) }),
   permissions: [...configPermissions, { path: '/vms/{vmid}', privileges: ['VM.Config.Cloudinit'] }],
-  locks: lockGuest,
+  locks: listGuestLocks,
   text: {
     en: {
       steps: { find: 'Find its node', change: 'Change the configuration', check: 'Check what is in effect' },

@@ -8,9 +8,15 @@
  * the description lacks it.
  */
 import { z } from 'zod'
-import { expiryChange, expiryIn, expiryOf, scheduleExpiry, withExpiry } from '../../src/cluster/guests/expiry/expiry.ts'
+import {
+  computeExpiry,
+  expiryChange,
+  parseExpiry,
+  scheduleExpiry,
+  withExpiry,
+} from '../../src/cluster/guests/expiry/expiry.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
-import { GuestId, locateGuest, lockGuest } from '../../src/cluster/guests/guest-job.ts'
+import { GuestId, listGuestLocks, locateGuest } from '../../src/cluster/guests/guest-job.ts'
 import { findSnapshot } from '../../src/cluster/guests/snapshots/snapshots.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
@@ -24,7 +30,7 @@ export default defineWorker({
     lifetime: z.int().optional(),
   }),
   permissions: [{ path: '/vms/{vmid}', privileges: ['VM.Config.Options', 'VM.Snapshot'] }],
-  locks: lockGuest,
+  locks: listGuestLocks,
   text: {
     en: {
       steps: { find: 'Find its node', change: 'Change the expiry date', check: 'Check the date' },
@@ -38,7 +44,7 @@ export default defineWorker({
   async run(context) {
     const { payload, proxmox, job, expiries, runStep, applyOnce, strings } = context
     const { snapshot, vmid } = payload
-    const expiresAt = expiryOf(context)
+    const expiresAt = computeExpiry(context)
     const guest = await locateGuest(context)
 
     const effect =
@@ -73,7 +79,7 @@ function snapshotExpiryChange(
   return {
     call: `PUT /nodes/{node}/${guest.kind}/{vmid}/snapshot/{snapname}/config`,
     id: String(guest.vmid),
-    isDone: async () => expiryIn(await readDescription()) === expiresAt,
+    isDone: async () => parseExpiry(await readDescription()) === expiresAt,
     send: async () => proxmox.describeSnapshot(guest, snapshot, withExpiry(await readDescription(), expiresAt)),
   }
 }

@@ -6,7 +6,13 @@
  */
 import { z } from 'zod'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
-import { describeGuestNow, GuestId, guestButton, locateGuest, lockGuest } from '../../src/cluster/guests/guest-job.ts'
+import {
+  describeGuestNow,
+  GuestId,
+  guestButton,
+  listGuestLocks,
+  locateGuest,
+} from '../../src/cluster/guests/guest-job.ts'
 import { warnUnlessWorking } from '../../src/cluster/guests/read-condition.ts'
 import { migrateGuest } from '../../src/cluster/ha/migration.ts'
 import { known } from '../../src/core/observed.ts'
@@ -23,7 +29,7 @@ export default defineWorker({
     { path: '/vms/{vmid}', privileges: ['VM.Migrate'] },
     { path: '/storage/{storage}', privileges: ['Datastore.AllocateSpace'] },
   ],
-  locks: lockGuest,
+  locks: listGuestLocks,
   text: {
     en: {
       steps: { find: 'Find its node', move: 'Migrate it', check: 'Check it on the new node' },

@@ -11,7 +11,7 @@
  */
 import { z } from 'zod'
 import { findSameGuest, guestTitle } from '../../src/cluster/guests/guest.ts'
-import { describeGuestNow, GuestId, lockGuest, taskType } from '../../src/cluster/guests/guest-job.ts'
+import { describeGuestNow, GuestId, listGuestLocks, taskType } from '../../src/cluster/guests/guest-job.ts'
 import { type PowerAction, stateAfter } from '../../src/cluster/guests/power-command.ts'
 import {
   type ConditionReading,
@@ -58,7 +58,7 @@ export default defineWorker({
     maySkip: z.boolean().optional(),
   }),
   permissions: [{ path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] }],
-  locks: lockGuest,
+  locks: listGuestLocks,
   text: {
     en: {
       steps: { find: 'Find its node', act: 'Send the request to Proxmox', check: 'Check its state' },

@@ -24,8 +24,8 @@ import {
 import { growDisk } from '../../src/cluster/guests/disks/disks.ts'
 import { scheduleExpiry } from '../../src/cluster/guests/expiry/expiry.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
-import { createPermissions, guestButton, lockGuest } from '../../src/cluster/guests/guest-job.ts'
-import { asksAgent } from '../../src/cluster/guests/network.ts'
+import { createPermissions, guestButton, listGuestLocks } from '../../src/cluster/guests/guest-job.ts'
+import { guestAgentPermission } from '../../src/cluster/guests/network.ts'
 import { interpolate } from '../../src/core/language.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
@@ -54,11 +54,11 @@ export default defineWorker({
   permissions: [
     ...createPermissions,
     ...storageDownload.permissions!,
-    asksAgent,
+    guestAgentPermission,
     { path: '/vms/{vmid}', privileges: ['VM.Config.Cloudinit', 'VM.PowerMgmt'] },
   ],
   locks(payload) {
-    const locks = lockGuest(payload)
+    const locks = listGuestLocks(payload)
     if (payload.download) locks.push(...storageDownload.locks(payload.download))
     return locks
   },

@@ -10,8 +10,8 @@ import {
   describeGuestNow,
   GuestId,
   guestButton,
+  listGuestLocks,
   locateGuest,
-  lockGuest,
   runTask,
 } from '../../src/cluster/guests/guest-job.ts'
 import { UserError } from '../../src/core/errors.ts'
@@ -24,7 +24,7 @@ export default defineWorker({
   payload: GuestId,
   permissions: [{ path: '/vms/{vmid}', privileges: ['VM.Allocate'] }],
   unstoppable: true,
-  locks: lockGuest,
+  locks: listGuestLocks,
   text: {
     en: {
       steps: { find: 'Find its node', convert: 'Convert it', check: 'Check the template' },

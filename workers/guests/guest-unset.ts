@@ -6,7 +6,13 @@
  */
 import { z } from 'zod'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
-import { describeGuestNow, GuestId, locateGuest, lockGuest, rebootButtons } from '../../src/cluster/guests/guest-job.ts'
+import {
+  describeGuestNow,
+  GuestId,
+  listGuestLocks,
+  locateGuest,
+  rebootButtons,
+} from '../../src/cluster/guests/guest-job.ts'
 import { logInAsRoot, readRootPassword } from '../../src/cluster/hosts/root-login.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
@@ -15,7 +21,7 @@ import { defineWorker } from '../../src/core/worker.ts'
 export default defineWorker({
   payload: GuestId.extend({ key: z.string(), digest: z.string().optional() }),
   permissions: [{ rootOnly: 'PUT /nodes/{node}/qemu/{vmid}/config skiplock=1' }],
-  locks: lockGuest,
+  locks: listGuestLocks,
   text: {
     en: {
       steps: {

@@ -8,13 +8,13 @@
  * same.
  */
 import { z } from 'zod'
-import { expiryOf, scheduleExpiry, withExpiry } from '../../src/cluster/guests/expiry/expiry.ts'
+import { computeExpiry, scheduleExpiry, withExpiry } from '../../src/cluster/guests/expiry/expiry.ts'
 import { findSameGuest, guestTitle } from '../../src/cluster/guests/guest.ts'
 import {
   describeGuestNow,
   GuestId,
+  listGuestLocks,
   locateGuest,
-  lockGuest,
   runTask,
   taskType,
 } from '../../src/cluster/guests/guest-job.ts'
@@ -34,7 +34,7 @@ export default defineWorker({
   }),
   permissions: [{ path: '/vms/{vmid}', privileges: ['VM.Snapshot'] }],
   unstoppable: true,
-  locks: lockGuest,
+  locks: listGuestLocks,
   text: {
     en: {
       steps: { find: 'Find its node', take: 'Take the snapshot', check: 'Check the snapshot' },
@@ -52,7 +52,7 @@ export default defineWorker({
 
     const params = {
       snapname: snapshot,
-      description: withExpiry(payload.description, expiryOf(context)) || undefined,
+      description: withExpiry(payload.description, computeExpiry(context)) || undefined,
       vmstate: (payload.withMemory && guest.kind === 'qemu') || undefined,
     }
     await runTask(context, 'take', {

@@ -9,8 +9,8 @@ import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import {
   describeGuestNow,
   GuestId,
+  listGuestLocks,
   locateGuest,
-  lockGuest,
   runTask,
   taskType,
 } from '../../src/cluster/guests/guest-job.ts'
@@ -23,7 +23,7 @@ export default defineWorker({
   payload: GuestId.extend({ snapshot: z.string() }),
   permissions: [{ path: '/vms/{vmid}', privileges: ['VM.Snapshot'] }],
   unstoppable: true,
-  locks: lockGuest,
+  locks: listGuestLocks,
   text: {
     en: {
       steps: { find: 'Find its node', delete: 'Delete the snapshot', check: 'Check the snapshots' },

@@ -12,8 +12,8 @@ import {
   describeGuestNow,
   GuestId,
   guestButton,
+  listGuestLocks,
   locateGuest,
-  lockGuest,
   runTask,
   taskType,
 } from '../../src/cluster/guests/guest-job.ts'
@@ -30,7 +30,7 @@ export default defineWorker({
   payload: GuestId.extend({ snapshot: z.string(), start: z.boolean() }),
   permissions: [{ path: '/vms/{vmid}', privileges: ['VM.Snapshot', 'VM.PowerMgmt'] }],
   unstoppable: true,
-  locks: lockGuest,
+  locks: listGuestLocks,
   text: {
     en: {
       steps: { find: 'Find its node', rollback: 'Roll back', check: 'Check its state' },

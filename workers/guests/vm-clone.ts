@@ -8,14 +8,14 @@
 import { CloneOrder, cloneGuest, clonePermissions } from '../../src/cluster/guests/create/clone-guest.ts'
 import { describeLeftGuests, hasCreatedGuest } from '../../src/cluster/guests/create/create-guest.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
-import { guestButton, lockGuest } from '../../src/cluster/guests/guest-job.ts'
+import { guestButton, listGuestLocks } from '../../src/cluster/guests/guest-job.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
 export default defineWorker({
   payload: CloneOrder,
   permissions: clonePermissions,
-  locks: lockGuest,
+  locks: listGuestLocks,
   hasActed: hasCreatedGuest,
   text: {
     en: {

@@ -13,7 +13,7 @@ import { createGuest, describeLeftGuests, hasCreatedGuest } from '../../src/clus
 import { describeMissingStart, readStartedState, startNewGuest } from '../../src/cluster/guests/create/first-start.ts'
 import { driversUrl, presets, vmOptions, wantsDrivers } from '../../src/cluster/guests/create/presets.ts'
 import { scheduleExpiry } from '../../src/cluster/guests/expiry/expiry.ts'
-import { createPermissions, guestButton, lockGuest } from '../../src/cluster/guests/guest-job.ts'
+import { createPermissions, guestButton, listGuestLocks } from '../../src/cluster/guests/guest-job.ts'
 import { chooseBridge } from '../../src/cluster/guests/network.ts'
 import { findStorage } from '../../src/cluster/storage/find-storage.ts'
 import { findDrivers } from '../../src/cluster/storage/iso.ts'
@@ -50,7 +50,7 @@ export default defineWorker({
     start: z.boolean().optional(),
   }),
   permissions: [...createPermissions, { path: '/vms/{vmid}', privileges: ['VM.PowerMgmt'] }],
-  locks: lockGuest,
+  locks: listGuestLocks,
   hasActed: hasCreatedGuest,
   text: {
     en: {

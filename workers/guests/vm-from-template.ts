@@ -25,8 +25,8 @@ import { TemplateOrder } from '../../src/cluster/guests/create/from-template.ts'
 import { growDisk } from '../../src/cluster/guests/disks/disks.ts'
 import { scheduleExpiry } from '../../src/cluster/guests/expiry/expiry.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
-import { configPermissions, guestButton, lockGuest } from '../../src/cluster/guests/guest-job.ts'
-import { asksAgent } from '../../src/cluster/guests/network.ts'
+import { configPermissions, guestButton, listGuestLocks } from '../../src/cluster/guests/guest-job.ts'
+import { guestAgentPermission } from '../../src/cluster/guests/network.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
@@ -37,10 +37,10 @@ export default defineWorker({
   permissions: [
     ...clonePermissions,
     ...configPermissions,
-    asksAgent,
+    guestAgentPermission,
     { path: '/vms/{vmid}', privileges: ['VM.Config.Cloudinit', 'VM.PowerMgmt'] },
   ],
-  locks: lockGuest,
+  locks: listGuestLocks,
   hasActed: hasCreatedGuest,
   canResume: hasGuestOfEarlierRun,
   text: {

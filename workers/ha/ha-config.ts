@@ -12,7 +12,7 @@
 import { z } from 'zod'
 import { titleOfSid, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { warnUnlessWorking } from '../../src/cluster/guests/read-condition.ts'
-import { nodesText } from '../../src/cluster/ha/affinity.ts'
+import { formatRankedNodes } from '../../src/cluster/ha/affinity.ts'
 import {
   areEqual,
   type GroupChange,
@@ -256,7 +256,7 @@ function writeRule(proxmox: ProxmoxWriterPort, change: RuleChange, digest: strin
   const affinity = after.kind === 'apart' ? 'negative' : 'positive'
   const params =
     after.kind === 'prefer'
-      ? { type: 'node-affinity', nodes: nodesText(after.nodes), strict: after.strict, resources }
+      ? { type: 'node-affinity', nodes: formatRankedNodes(after.nodes), strict: after.strict, resources }
       : { type: 'resource-affinity', affinity, resources }
 
   if (!before) return proxmox.createHaRule({ rule: id, ...params })
@@ -267,7 +267,7 @@ function writeGroup(proxmox: ProxmoxWriterPort, change: GroupChange, digest: str
   const { id, was: before, to: after } = change
   if (!after) return proxmox.deleteHaGroup(id)
 
-  const params = { nodes: nodesText(after.nodes), restricted: after.strict, nofailback: after.nofailback }
+  const params = { nodes: formatRankedNodes(after.nodes), restricted: after.strict, nofailback: after.nofailback }
   if (!before) return proxmox.createHaGroup({ group: id, ...params })
   return proxmox.updateHaGroup(id, { ...params, digest })
 }

@@ -11,9 +11,14 @@
  */
 import { z } from 'zod'
 import { sidOf, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
-import { marked } from '../../src/cluster/ha/drain.ts'
+import { addDrainMark } from '../../src/cluster/ha/drain.ts'
 import { moveSchema } from '../../src/cluster/ha/planned-move.ts'
-import { failbackPlace, isDrained, readFailback, setFailback } from '../../src/cluster/nodes/maintenance/failback.ts'
+import {
+  failbackPlace,
+  isFailbackDisabledByDrain,
+  readFailback,
+  setFailback,
+} from '../../src/cluster/nodes/maintenance/failback.ts'
 import { moveGuests, moveTimeoutMs, warnOfMovedGuests } from '../../src/cluster/nodes/maintenance/move-guests.ts'
 import { interpolate } from '../../src/core/language.ts'
 import { known } from '../../src/core/observed.ts'
@@ -86,10 +91,10 @@ export default defineWorker({
       const disable = {
         call: `PUT /cluster/ha/${failback.what}s/${failback.id}`,
         id: failback.id,
-        isDone: () => isDrained(proxmox, failback, node),
+        isDone: () => isFailbackDisabledByDrain(proxmox, failback, node),
         async send() {
           const { comment } = await readFailback(proxmox, failback)
-          await setFailback(proxmox, failback, { isOn: false, comment: marked(comment, node) })
+          await setFailback(proxmox, failback, { isOn: false, comment: addDrainMark(comment, node) })
         },
       }
       await applyOnce('failbacks', disable, i + 1)
@@ -116,7 +121,9 @@ export default defineWorker({
     })
   },
   async leftovers({ payload: { node, failbacks }, proxmox, translate, strings, results }) {
-    const areDrained = await Promise.all(failbacks.map((failback) => isDrained(proxmox, failback, node)))
+    const areDrained = await Promise.all(
+      failbacks.map((failback) => isFailbackDisabledByDrain(proxmox, failback, node)),
+    )
     const lines = failbacks.filter((_, i) => areDrained[i]).map(({ id }) => translate('failbackLeft', { id, node }))
     return 'mark' in results ? [interpolate(strings.hosts.drained, { node }), ...lines] : lines
   },

@@ -16,7 +16,7 @@ import { readStartFacts } from '../../src/cluster/guests/start-facts.ts'
 import { askToPaste } from '../../src/cluster/hosts/paste.ts'
 import {
   moveConfigLine,
-  pasteTimes,
+  pastePolling,
   refuseIfPowered,
   warnOfUnreadBmcs,
 } from '../../src/cluster/nodes/membership/dead-nodes.ts'
@@ -118,7 +118,7 @@ export default defineWorker({
         context,
         target,
         lines,
-        () => pollUntil(haveAllMoved, pasteTimes),
+        () => pollUntil(haveAllMoved, pastePolling),
         warnOfUnreadBmcs(unreadNodes, context.job.language),
       )
       return moved

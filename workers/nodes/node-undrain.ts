@@ -10,9 +10,14 @@
  */
 import { z } from 'zod'
 import { sidOf, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
-import { unmarked } from '../../src/cluster/ha/drain.ts'
+import { removeDrainMark } from '../../src/cluster/ha/drain.ts'
 import { moveSchema } from '../../src/cluster/ha/planned-move.ts'
-import { failbackPlace, isDrained, readFailback, setFailback } from '../../src/cluster/nodes/maintenance/failback.ts'
+import {
+  failbackPlace,
+  isFailbackDisabledByDrain,
+  readFailback,
+  setFailback,
+} from '../../src/cluster/nodes/maintenance/failback.ts'
 import { moveGuests, moveTimeoutMs, warnOfMovedGuests } from '../../src/cluster/nodes/maintenance/move-guests.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { optionalField } from '../../src/core/message.ts'
@@ -91,10 +96,10 @@ export default defineWorker({
         id,
         async isDone() {
           const { comment, isOn } = await readFailback(proxmox, failback)
-          return isOn && unmarked(comment, node) === undefined
+          return isOn && removeDrainMark(comment, node) === undefined
         },
         async send() {
-          const comment = unmarked((await readFailback(proxmox, failback)).comment, node)
+          const comment = removeDrainMark((await readFailback(proxmox, failback)).comment, node)
           if (comment === undefined) throw new UserError('comment-gone', { id })
           await setFailback(proxmox, failback, { isOn: true, comment })
         },
@@ -134,7 +139,9 @@ export default defineWorker({
     })
   },
   async leftovers({ payload: { node, failbacks }, proxmox, translate }) {
-    const areDrained = await Promise.all(failbacks.map((failback) => isDrained(proxmox, failback, node)))
+    const areDrained = await Promise.all(
+      failbacks.map((failback) => isFailbackDisabledByDrain(proxmox, failback, node)),
+    )
     return failbacks.filter((_, i) => areDrained[i]).map(({ id }) => translate('left', { id }))
   },
 })

@@ -6,7 +6,7 @@
  * the lock allows one deletion for each storage at a time.
  */
 import { z } from 'zod'
-import { lockGuest } from '../../src/cluster/guests/guest-job.ts'
+import { listGuestLocks } from '../../src/cluster/guests/guest-job.ts'
 import { refuseUsedVolume } from '../../src/cluster/guests/storage-users.ts'
 import { findVolume } from '../../src/cluster/storage/volumes.ts'
 import { UserError } from '../../src/core/errors.ts'
@@ -25,7 +25,7 @@ export default defineWorker({
     unprotect: z.boolean().optional(),
   }),
   permissions: [readPermissions.storages, { path: '/storage/{storage}', privileges: ['Datastore.Allocate'] }],
-  locks: ({ storage, vmid }) => [`volumes:${storage}`, ...lockGuest({ vmid })],
+  locks: ({ storage, vmid }) => [`volumes:${storage}`, ...listGuestLocks({ vmid })],
   text: {
     en: {
       steps: {

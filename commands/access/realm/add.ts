@@ -13,7 +13,7 @@ import { pickClockNode } from '../../../src/core/evidence/node-liveness.ts'
 import { readPermissions } from '../../../src/core/permissions.ts'
 import { shellOptions } from '../../../src/core/shell.ts'
 import { arg } from '../../../src/core/values/args.ts'
-import { present } from '../../../src/proxmox/replies/parse.ts'
+import { omitUndefined } from '../../../src/proxmox/replies/parse.ts'
 import realmAdd from '../../../workers/access/realm-add.ts'
 
 const builtInRealms = ['pam', 'pve']
@@ -162,7 +162,7 @@ export default defineCommand({
     const isEncrypted = args.mode !== 'ldap'
     const needsPassword = args.bind !== undefined
     const canTestConnection = version.major >= 8
-    const params = present({
+    const params = omitUndefined({
       server1: server,
       server2: args.server2,
       domain: args.domain,

@@ -6,7 +6,7 @@
  * one. workers/ha/ha-config.ts writes the changes.
  */
 import { z } from 'zod'
-import { ruleName } from '../../../src/cluster/guests/ha-state.ts'
+import { parseRuleName } from '../../../src/cluster/guests/ha-state.ts'
 import { planSavingGroup, readGroupFacts } from '../../../src/cluster/ha/group-plans.ts'
 import { findGroup } from '../../../src/cluster/ha/groups.ts'
 import { defineCommand } from '../../../src/core/command.ts'
@@ -81,7 +81,7 @@ export default defineCommand({
     { input: 'ha group create web pve9', refuses: 'unknown-node' },
   ],
   async plan(context) {
-    const name = ruleName(context.args.name)
+    const name = parseRuleName(context.args.name)
     if (name.toLowerCase() === 'none') throw new UserError('ha-group-reserved')
 
     const facts = await readGroupFacts(context)

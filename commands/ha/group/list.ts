@@ -1,5 +1,5 @@
 import { z } from 'zod'
-import { nodesText } from '../../../src/cluster/ha/affinity.ts'
+import { formatRankedNodes } from '../../../src/cluster/ha/affinity.ts'
 import { type GroupFacts, nameGuests, readGroupFacts } from '../../../src/cluster/ha/group-plans.ts'
 import type { Group } from '../../../src/cluster/ha/groups.ts'
 import { answer, defineCommand } from '../../../src/core/command.ts'
@@ -60,7 +60,7 @@ export default defineCommand({
         columns: [translate('group'), strings.ha.labels.nodes, 'restricted', 'nofailback', strings.ha.labels.guests],
         rows: groups.map((group) => [
           group.name,
-          nodesText(group.nodes, ' '),
+          formatRankedNodes(group.nodes, ' '),
           group.strict ? strings.common.yes : strings.common.no,
           describeNofailback(facts, group),
           nameGuests(snapshot, group.sids) || strings.common.none,

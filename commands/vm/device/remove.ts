@@ -5,7 +5,7 @@
  */
 import { z } from 'zod'
 import { parseConfig } from '../../../src/cluster/guests/config/parse.ts'
-import { changesGuest, readUnlockedGuest, runOnGuest } from '../../../src/cluster/guests/guest-command.ts'
+import { guestCommandDefaults, planGuestJob, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../../src/cluster/guests/guest-job.ts'
 import { defineCommand } from '../../../src/core/command.ts'
 import { UserError } from '../../../src/core/errors.ts'
@@ -13,7 +13,7 @@ import { arg } from '../../../src/core/values/args.ts'
 import guestUnset from '../../../workers/guests/guest-unset.ts'
 
 export default defineCommand({
-  ...changesGuest,
+  ...guestCommandDefaults,
   aliases: { es: ['quitar'] },
   role: 'admin',
   risk: 'endangers',
@@ -53,7 +53,7 @@ export default defineCommand({
     const key = context.args.device
     if (!parseConfig(config).devices.some((device) => device.key === key))
       throw new UserError('unknown-device', { key, vmid: guest.vmid })
-    return runOnGuest(context, facts, guestUnset.job({ ...toGuestId(guest), key, digest: config.digest }), {
+    return planGuestJob(context, facts, guestUnset.job({ ...toGuestId(guest), key, digest: config.digest }), {
       values: { key },
       fields: [{ name: key, value: `${config[key]} → -` }],
       shell: `${tool} set ${guest.vmid} --delete ${key}`,

@@ -13,14 +13,14 @@ import { dataDiskKeys, limitToKeys } from '../../../src/cluster/guests/config-pe
 import { chooseStorage } from '../../../src/cluster/guests/create/choose-storage.ts'
 import { chooseDiskSlot } from '../../../src/cluster/guests/disks/disk-slot.ts'
 import { readFailoverRisk } from '../../../src/cluster/guests/disks/disks.ts'
-import { changesGuest, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
+import { guestCommandDefaults, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
 import { prefersQcow2 } from '../../../src/cluster/storage/storage-features.ts'
 import { defineCommand } from '../../../src/core/command.ts'
 import { arg, formatSize, GiB } from '../../../src/core/values/args.ts'
 import guestConfig from '../../../workers/guests/guest-config.ts'
 
 export default defineCommand({
-  ...changesGuest,
+  ...guestCommandDefaults,
   aliases: { es: ['agregar'] },
   workers: [limitToKeys(guestConfig, dataDiskKeys)],
   args: z.object({

@@ -13,13 +13,13 @@ import { dataDiskKeys, limitToKeys } from '../../../src/cluster/guests/config-pe
 import { chooseDiskSlot, diskBuses } from '../../../src/cluster/guests/disks/disk-slot.ts'
 import { findUnusedDisk, readFailoverRisk } from '../../../src/cluster/guests/disks/disks.ts'
 import type { GuestFacts } from '../../../src/cluster/guests/guest.ts'
-import { changesGuest, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
+import { guestCommandDefaults, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
 import { defineCommand } from '../../../src/core/command.ts'
 import { arg } from '../../../src/core/values/args.ts'
 import guestConfig from '../../../workers/guests/guest-config.ts'
 
 export default defineCommand({
-  ...changesGuest,
+  ...guestCommandDefaults,
   aliases: { es: ['conectar'] },
   workers: [limitToKeys(guestConfig, [...dataDiskKeys, 'boot'])],
   args: z.object({

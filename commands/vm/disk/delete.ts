@@ -10,7 +10,7 @@ import { sourceOf } from '../../../src/cluster/guests/config/drives.ts'
 import { parseConfig } from '../../../src/cluster/guests/config/parse.ts'
 import { refuseDiskInSnapshot } from '../../../src/cluster/guests/disks/disk-facts.ts'
 import { findUnusedDisk } from '../../../src/cluster/guests/disks/disks.ts'
-import { changesGuest, readUnlockedGuest, runOnGuest } from '../../../src/cluster/guests/guest-command.ts'
+import { guestCommandDefaults, planGuestJob, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../../src/cluster/guests/guest-job.ts'
 import { readConfigs, withoutOfflineNodes } from '../../../src/cluster/guests/storage-users.ts'
 import { defineCommand } from '../../../src/core/command.ts'
@@ -19,7 +19,7 @@ import { arg } from '../../../src/core/values/args.ts'
 import diskDelete from '../../../workers/guests/disk-delete.ts'
 
 export default defineCommand({
-  ...changesGuest,
+  ...guestCommandDefaults,
   aliases: { es: ['eliminar', 'borrar'] },
   risk: 'destroys',
   args: z.object({ guest: arg.guest(), disk: arg.device() }),
@@ -102,7 +102,7 @@ export default defineCommand({
     if (unreadCount > 0) warnings.push(translate('unread', { count: unreadCount }))
 
     const job = diskDelete.job({ ...toGuestId(guest), disk: key, volid, digest: config.digest })
-    return runOnGuest(context, facts, job, {
+    return planGuestJob(context, facts, job, {
       values: { disk: key },
       fields: [{ name: key, value: volid }],
       warnings,

@@ -12,7 +12,7 @@ import { planConfigChanges } from '../../../src/cluster/guests/config-change.ts'
 import { dataDiskKeys, limitToKeys } from '../../../src/cluster/guests/config-permissions.ts'
 import { readOwnership } from '../../../src/cluster/guests/disks/disk-facts.ts'
 import { findDisk } from '../../../src/cluster/guests/disks/disks.ts'
-import { changesGuest, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
+import { guestCommandDefaults, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
 import { defineCommand } from '../../../src/core/command.ts'
 import { UserError } from '../../../src/core/errors.ts'
 import { shellOptions } from '../../../src/core/shell.ts'
@@ -20,7 +20,7 @@ import { arg } from '../../../src/core/values/args.ts'
 import guestConfig from '../../../workers/guests/guest-config.ts'
 
 export default defineCommand({
-  ...changesGuest,
+  ...guestCommandDefaults,
   aliases: { es: ['desconectar'] },
   risk: 'endangers',
   workers: [limitToKeys(guestConfig, [...dataDiskKeys, 'efidisk', 'tpmstate'])],

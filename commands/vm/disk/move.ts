@@ -14,9 +14,9 @@ import { ownerInName, readDiskBytes, refuseDiskInSnapshot } from '../../../src/c
 import { findVolumeDrive, readFailoverRisk } from '../../../src/cluster/guests/disks/disks.ts'
 import { type GuestFacts, refuseRunning } from '../../../src/cluster/guests/guest.ts'
 import {
-  changesGuest,
+  guestCommandDefaults,
+  planGuestJob,
   readUnlockedGuest,
-  runOnGuest,
   type WithStrings,
 } from '../../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../../src/cluster/guests/guest-job.ts'
@@ -30,7 +30,7 @@ import type { StorageOnNode } from '../../../src/proxmox/port.ts'
 import diskMove from '../../../workers/guests/disk-move.ts'
 
 export default defineCommand({
-  ...changesGuest,
+  ...guestCommandDefaults,
   aliases: { es: ['mover'] },
   args: z.object({
     guest: arg.guest(),
@@ -141,7 +141,7 @@ export default defineCommand({
 
     const changesFormat = format !== undefined && format !== oldFormat
     const shellCommand = kind === 'qemu' ? 'qm disk move' : 'pct move-volume'
-    return runOnGuest(
+    return planGuestJob(
       context,
       facts,
       diskMove.job({ ...toGuestId(guest), disk, storage, format, digest: config.digest }),

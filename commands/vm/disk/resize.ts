@@ -9,7 +9,7 @@ import { z } from 'zod'
 import { findStorage, refuseUnfitStorage } from '../../../src/cluster/guests/create/choose-storage.ts'
 import { readDiskBytes } from '../../../src/cluster/guests/disks/disk-facts.ts'
 import { findVolumeDrive } from '../../../src/cluster/guests/disks/disks.ts'
-import { changesGuest, readUnlockedGuest, runOnGuest } from '../../../src/cluster/guests/guest-command.ts'
+import { guestCommandDefaults, planGuestJob, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../../src/cluster/guests/guest-job.ts'
 import { defineCommand } from '../../../src/core/command.ts'
 import { UserError } from '../../../src/core/errors.ts'
@@ -17,7 +17,7 @@ import { arg, formatSize, MiB } from '../../../src/core/values/args.ts'
 import diskResize from '../../../workers/guests/disk-resize.ts'
 
 export default defineCommand({
-  ...changesGuest,
+  ...guestCommandDefaults,
   aliases: { es: ['ampliar'] },
   args: z.object({ guest: arg.guest(), disk: arg.device().optional(), size: arg.newSize() }),
   positionals: ['guest', 'disk', 'size'],
@@ -107,7 +107,7 @@ export default defineCommand({
     const onNode = findStorage(storages, guest.node, storage)
     if (onNode) refuseUnfitStorage(onNode, bytes - oldBytes, guest.kind)
 
-    return runOnGuest(context, facts, diskResize.job({ ...toGuestId(guest), disk, bytes, digest: config.digest }), {
+    return planGuestJob(context, facts, diskResize.job({ ...toGuestId(guest), disk, bytes, digest: config.digest }), {
       values: { disk },
       isCumulative: args.size.isRelative,
       fields: [{ name: disk, value: `${formatSize(oldBytes)} → ${formatSize(bytes)}` }],

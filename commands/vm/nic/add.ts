@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { freeSlot, planConfigChanges } from '../../../src/cluster/guests/config-change.ts'
 import { limitToKeys } from '../../../src/cluster/guests/config-permissions.ts'
-import { changesGuest, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
+import { guestCommandDefaults, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
 import { defaultBridge, nicArgs, nicChanges, requireBridge } from '../../../src/cluster/guests/network.ts'
 import { guestsEn, guestsEs } from '../../../src/cluster/guests/texts.ts'
 import { defineCommand } from '../../../src/core/command.ts'
@@ -10,7 +10,7 @@ import guestConfig from '../../../workers/guests/guest-config.ts'
 
 /** Adds a network card: VirtIO for a VM, with DHCP by default for a container. */
 export default defineCommand({
-  ...changesGuest,
+  ...guestCommandDefaults,
   aliases: { es: ['agregar'] },
   workers: [limitToKeys(guestConfig, ['net', 'ipconfig'])],
   args: z.object({ guest: arg.guest(), ...nicArgs }),

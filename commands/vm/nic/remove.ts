@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { planConfigChanges } from '../../../src/cluster/guests/config-change.ts'
 import { limitToKeys } from '../../../src/cluster/guests/config-permissions.ts'
-import { changesGuest, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
+import { guestCommandDefaults, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
 import { describeNic, findNic, nicsOf } from '../../../src/cluster/guests/network.ts'
 import { defineCommand } from '../../../src/core/command.ts'
 import { arg } from '../../../src/core/values/args.ts'
@@ -9,7 +9,7 @@ import guestConfig from '../../../workers/guests/guest-config.ts'
 
 /** Removes a network card. */
 export default defineCommand({
-  ...changesGuest,
+  ...guestCommandDefaults,
   aliases: { es: ['quitar'] },
   risk: 'endangers',
   workers: [limitToKeys(guestConfig, ['net'])],

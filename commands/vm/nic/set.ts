@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { planConfigChanges } from '../../../src/cluster/guests/config-change.ts'
 import { limitToKeys } from '../../../src/cluster/guests/config-permissions.ts'
-import { changesGuest, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
+import { guestCommandDefaults, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
 import { findNic, nicArgs, nicChanges, requireBridge } from '../../../src/cluster/guests/network.ts'
 import { guestsEn, guestsEs } from '../../../src/cluster/guests/texts.ts'
 import { defineCommand } from '../../../src/core/command.ts'
@@ -11,7 +11,7 @@ import guestConfig from '../../../workers/guests/guest-config.ts'
 
 /** Changes a network card. For a running guest this needs a confirmation, because it can become unreachable. */
 export default defineCommand({
-  ...changesGuest,
+  ...guestCommandDefaults,
   aliases: { es: ['cambiar'] },
   workers: [limitToKeys(guestConfig, ['net', 'ipconfig'])],
   args: z.object({ guest: arg.guest(), nic: arg.device().optional(), ...nicArgs, connected: arg.boolean().optional() }),

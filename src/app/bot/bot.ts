@@ -23,7 +23,7 @@ import type { StoredCard } from '../../engine/messaging/outbox.ts'
 import { RedisPreferences } from '../../engine/messaging/preferences.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { spellMessage } from '../../syntax/spell-message.ts'
-import { keepAudit, readEnds } from '../audit.ts'
+import { openAuditedJobEnds, startAuditUpkeep } from '../audit.ts'
 import { withCompletionCache } from '../channels.ts'
 import type { ClassKeys } from '../classroom/admission.ts'
 import { routeForms, routeNoteForm } from '../classroom/dialogs.ts'
@@ -31,13 +31,13 @@ import type { Host } from '../classroom/installation.ts'
 import { loadConfiguredLessons } from '../classroom/load-lessons.ts'
 import type { Registry } from '../classroom/registry.ts'
 import { openRouter } from '../classroom/router.ts'
-import { keepNodesKnown, openViews } from '../clusters.ts'
+import { keepNodesKnown, openQuorumCheckedReaders } from '../clusters.ts'
 import { openInstallListener } from '../install.ts'
 import { watchForLostRecords } from '../lost-records.ts'
 import { createMembership } from '../membership.ts'
 import { connectRuntime, openJobService } from '../runtime.ts'
 import { StoreAlarm } from '../store-alarm/store-alarm.ts'
-import { dispatchServices } from '../wiring/dispatch-services.ts'
+import { createDispatchServices } from '../wiring/dispatch-services.ts'
 import { cleanUpAfterLabReset, extendBot, openFeatureServices, startFeaturesInBot } from '../wiring/feature-hooks.ts'
 import { discordPermissions, openDiscord, openDiscordMembership } from './discord.ts'
 import { openHttpServer } from './http-server.ts'
@@ -101,7 +101,7 @@ export async function startBot(options: BotOptions): Promise<Running> {
   const slackClients = await openSlackClients(config, runtime)
   if (slackClients) membership.add(slackClients.membership)
 
-  const readers = openViews(runtime)
+  const readers = openQuorumCheckedReaders(runtime)
   const jobs = openJobService(runtime, readers)
   const preferences = new RedisPreferences(queueRedis, prefix, access)
 
@@ -129,16 +129,16 @@ export async function startBot(options: BotOptions): Promise<Running> {
     () => jobs.close(),
     () => featureServices.close(),
     keepNodesKnown(readers),
-    keepAudit(runtime),
+    startAuditUpkeep(runtime),
     watchForLostRecords(runtime),
   )
 
-  const ends = readEnds(runtime, environment.dataDir)
+  const ends = openAuditedJobEnds(runtime, environment.dataDir)
   closers.push(() => ends.close())
   // No line is handled before the ended orders are known, or a change that another host has made could be made again.
   await ends.catchUp()
 
-  const services = dispatchServices({
+  const services = createDispatchServices({
     runtime,
     environment,
     readers,

@@ -15,11 +15,11 @@ import { type ChatSender, deliveryErrors } from '../../engine/messaging/delivery
 import type { Inbox } from '../../engine/messaging/inbox.ts'
 import type { RedisPreferences } from '../../engine/messaging/preferences.ts'
 import type { DispatchServices } from '../../orders/events.ts'
-import { cardStyleOf, type Readers, withCompletionCache } from '../channels.ts'
+import { createCardStyleGetter, type Readers, withCompletionCache } from '../channels.ts'
 import { type DialogNoteForm, routeArgumentHelp } from '../classroom/dialogs.ts'
 import type { Router } from '../classroom/router.ts'
 import type { Runtime } from '../runtime.ts'
-import { reportingUndelivered } from './undelivered.ts'
+import { withUndeliveredReports } from './undelivered.ts'
 
 type Discord = NonNullable<Awaited<ReturnType<typeof openDiscordMembership>>>
 
@@ -37,7 +37,7 @@ export async function openDiscordMembership({ chat }: Config, { log }: Runtime) 
 }
 
 export const discordPermissions = async (access: Discord['access']) =>
-  (await import('../../chat/discord/permissions.ts')).lookAtPermissions(access)
+  (await import('../../chat/discord/permissions.ts')).inspectPermissions(access)
 
 const minRetryDelayMs = 1000
 const maxRetryDelayMs = 300_000
@@ -82,7 +82,9 @@ export async function openDiscord(
         discord = await connect(parts)
         if (closing.signal.aborted) return discord.close()
 
-        parts.deliver(reportingUndelivered(discord.sender(deliveryErrors, cardStyleOf(config, lab)), runtime))
+        parts.deliver(
+          withUndeliveredReports(discord.sender(deliveryErrors, createCardStyleGetter(config, lab)), runtime),
+        )
         // Registration comes second, since Discord can refuse or delay it for hours and alerts must not wait.
         return await keepRegistering(discord, onFirstTry)
       } catch (error) {

@@ -10,11 +10,11 @@ import { type ChatSender, deliveryErrors } from '../../engine/messaging/delivery
 import type { Inbox } from '../../engine/messaging/inbox.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { refuseUnseenApproval } from '../../orders/unseen-approval.ts'
-import { cardStyleOf } from '../channels.ts'
+import { createCardStyleGetter } from '../channels.ts'
 import type { DialogForms, DialogNoteForm } from '../classroom/dialogs.ts'
 import type { Runtime } from '../runtime.ts'
 import { HomeReader } from '../slack-home/home-reader.ts'
-import { reportingUndelivered } from './undelivered.ts'
+import { withUndeliveredReports } from './undelivered.ts'
 
 /** Opens the clients if Slack has a token. Its SDK is loaded only here, because it takes longer to load than the rest of the bot. */
 export async function openSlackClients({ chat, roles, classroom }: Config, { log }: Runtime) {
@@ -57,7 +57,7 @@ export async function openSlack(parts: {
     said: (event: string) => `c-${recordCrypto.name(event)}`,
     clicked: (event: string) => `r-${recordCrypto.name(event)}`,
   }
-  const lookOf = cardStyleOf(config, lab)
+  const lookOf = createCardStyleGetter(config, lab)
   const readHome = new HomeReader(parts.services, runtime, lookOf).read
 
   const slack = await connectSlack({
@@ -81,6 +81,6 @@ export async function openSlack(parts: {
     findRequester: async (job) => (await runtime.runs.record(job))?.requester,
     refuseUnseenApproval: (card) => refuseUnseenApproval(card, parts.services),
   })
-  parts.deliver(reportingUndelivered(sender, runtime))
+  parts.deliver(withUndeliveredReports(sender, runtime))
   return slack
 }

@@ -11,7 +11,7 @@ import { steadyNow } from '../../core/time.ts'
 import { deliveryErrors, Gone } from '../../engine/messaging/delivery.ts'
 import type { HeldMessages } from '../../engine/messaging/held-messages.ts'
 import { platformOf } from '../../engine/messaging/outbox.ts'
-import { cardStyleOf, describeChannels } from '../channels.ts'
+import { createCardStyleGetter, describeChannels } from '../channels.ts'
 import { listClusterChannels } from '../cluster-channels.ts'
 import type { Runtime } from '../runtime.ts'
 import type { Announcement, Delivery, ListDeliveries } from '../store-alarm/announcer.ts'
@@ -67,7 +67,7 @@ function listRecipients({ config }: Runtime, { cluster, contacts }: Announcement
 /** The SDKs take long to load, so each is imported only where its platform is configured. */
 async function openPoster(platform: string, runtime: Runtime): Promise<Poster> {
   const { config, catalogue, labTime } = runtime
-  const shared = { errors: deliveryErrors, lookOf: cardStyleOf(config, labTime !== undefined) }
+  const shared = { errors: deliveryErrors, lookOf: createCardStyleGetter(config, labTime !== undefined) }
 
   const { token, apiUrl } = config.chat.discord ?? {}
   if (platform === 'discord' && token) {

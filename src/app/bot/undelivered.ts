@@ -44,7 +44,7 @@ const strings: Bilingual<typeof en> = {
 }
 
 /** Makes a sender report the alerts that their channel or recipient refuses. */
-export const reportingUndelivered = (sender: ChatSender, runtime: Runtime): ChatSender =>
+export const withUndeliveredReports = (sender: ChatSender, runtime: Runtime): ChatSender =>
   Object.assign(sender, { onRefused: (card: Card, reason: string) => reportUndelivered(card, reason, runtime) })
 
 /** Admins get the title of each alert. Other channels get one warning a day without it, since they have other readers. */

@@ -29,7 +29,7 @@ import { describeChannels, type Readers, withCompletionCache } from '../channels
 import type { ClassKeys } from '../classroom/admission.ts'
 import type { Registry } from '../classroom/registry.ts'
 import { withCourse, withJoining } from '../classroom/web-ports.ts'
-import { explainer } from '../explain-error.ts'
+import { createErrorExplainer } from '../explain-error.ts'
 import type { Runtime } from '../runtime.ts'
 import { ClusterOverviews } from './cluster-overviews.ts'
 
@@ -151,7 +151,7 @@ function createPorts({
     sessions: openSignIn(runtime, ends),
     publicUrl: config.http.publicUrl,
     newId: () => randomUUID().replaceAll('-', '').slice(0, 20),
-    explain: explainer(config),
+    explain: createErrorExplainer(config),
     report: runtime.report,
   }
 }

@@ -8,7 +8,7 @@ import type { Click, DispatchServices, TypedLine } from '../../orders/events.ts'
 import { answerCardKey, readLocale } from '../../orders/read-order.ts'
 
 /** The first word of the command that a line orders, in English. Empty if it orders none. */
-export const groupOf = (line: string, { catalogue }: DispatchServices): string =>
+export const findCommandGroup = (line: string, { catalogue }: DispatchServices): string =>
   guessCommand(line, catalogue)?.path.split(' ')[0] ?? ''
 
 /** Answers a line where it was typed, to its author alone. */

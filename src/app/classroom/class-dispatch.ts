@@ -16,7 +16,7 @@ import { expandReply } from '../../features/course/student-replies.ts'
 import { isOutdatedCountdown } from '../../orders/countdown.ts'
 import type { Click, DispatchServices, TypedLine } from '../../orders/events.ts'
 import { answerCardKey, readLocale } from '../../orders/read-order.ts'
-import { answerLine, groupOf, refuse } from './answers.ts'
+import { answerLine, findCommandGroup, refuse } from './answers.ts'
 import type { Host } from './installation.ts'
 import type { Registry } from './registry.ts'
 import type { Seat } from './seat.ts'
@@ -44,7 +44,7 @@ export class ClassDispatch {
     const { identity } = typed
     const services = this.#services
 
-    const group = groupOf(typed.text, services)
+    const group = findCommandGroup(typed.text, services)
     if (group === 'class') return this.#teachers.handleLine(typed)
 
     if (!(await this.#registry.mayStudy(identity))) return refuse(typed, services, 'not-a-student', { identity })
@@ -83,7 +83,7 @@ export class ClassDispatch {
     if (!(await this.#registry.mayStudy(identity))) return refuse(clicked, services, 'not-a-student', { identity })
 
     const line = card.message.actions?.find(({ id }) => id === clicked.action)?.line ?? ''
-    if (groupOf(line, services) === 'doctor') return refuse(clicked, services, 'no-doctor')
+    if (findCommandGroup(line, services) === 'doctor') return refuse(clicked, services, 'no-doctor')
 
     const seat = this.#registry.seatOf(identity)
     if (!seat) return refuse(clicked, services, 'not-started')

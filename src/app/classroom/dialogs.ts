@@ -10,7 +10,7 @@ import { Forms } from '../../dialog/forms.ts'
 import { conversationOf, type Speaker } from '../../features/course/classroom/conversation.ts'
 import { type NoteForm, noteForm } from '../../features/incidents/cards/incident-clicks.ts'
 import type { DispatchServices } from '../../orders/events.ts'
-import { groupOf } from './answers.ts'
+import { findCommandGroup } from './answers.ts'
 import type { Router } from './router.ts'
 
 export type DialogForms = Pick<Forms, keyof Forms>
@@ -31,7 +31,7 @@ export function routeForms(forms: Forms, services: DispatchServices, router: Rou
 
   return {
     async prepare(typedLine) {
-      const group = groupOf(typedLine.text, services)
+      const group = findCommandGroup(typedLine.text, services)
       // The card of such a line has a button that opens the dialog.
       if (group === 'learn' || group === 'class') return undefined
 

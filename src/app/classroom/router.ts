@@ -20,7 +20,7 @@ import type { Student } from '../../features/course/classroom/student.ts'
 import type { Teaching } from '../../features/course/classroom/teaching.ts'
 import { originalCard } from '../../orders/approvals.ts'
 import type { Click, DispatchServices, TypedLine } from '../../orders/events.ts'
-import { groupOf, refuse } from './answers.ts'
+import { findCommandGroup, refuse } from './answers.ts'
 import { classPrefixOf, hostClass } from './hosting.ts'
 import type { Host } from './installation.ts'
 import { Registry } from './registry.ts'
@@ -75,7 +75,7 @@ export async function openRouter(host: Host, membership: Membership): Promise<Ro
   }
 
   const isClassLine = (line: string): boolean =>
-    courseGroups.includes(groupOf(line, services)) || needsMissingCluster(line)
+    courseGroups.includes(findCommandGroup(line, services)) || needsMissingCluster(line)
 
   async function isClassQuestion(card: string): Promise<boolean> {
     const pending = await services.pendingOrders.find(originalCard(card))

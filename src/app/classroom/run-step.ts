@@ -16,7 +16,7 @@ import { allRoutes } from '../../simulator/api.ts'
 import { pullDisk, reinsertDisk } from '../../simulator/ceph/controls.ts'
 import { addCeph } from '../../simulator/ceph-scenario.ts'
 import { cutNetwork, cutPower, healNetwork, powerOn } from '../../simulator/endpoints/nodes/node-power.ts'
-import { freeOn } from '../../simulator/endpoints/storage/storage-volumes.ts'
+import { getFreeBytes } from '../../simulator/endpoints/storage/storage-volumes.ts'
 import { crashGuest, freezeVm } from '../../simulator/faults/guest-faults.ts'
 import { fillStorage } from '../../simulator/faults/storage-faults.ts'
 import { logTime } from '../../simulator/logs/local-time.ts'
@@ -27,7 +27,7 @@ import { settle } from '../../simulator/saved-cluster.ts'
 import { loadSchema } from '../../simulator/schema/load.ts'
 import { hasFailed } from '../../simulator/system/tasks.ts'
 
-export async function runStep(cluster: SimCluster, step: StartingStep): Promise<void> {
+export async function runStartingStep(cluster: SimCluster, step: StartingStep): Promise<void> {
   switch (step.kind) {
     case 'call':
       return callAsRoot(cluster, step)
@@ -64,7 +64,7 @@ function fillWithBackup(cluster: SimCluster, { node: nodeName, storage, vmid, no
   const ctime = Math.floor(cluster.clock.now())
   const time = logTime(node, ctime).replace(/[-:]/g, '_').replace(' ', '-')
   const name = `backup/vzdump-qemu-${vmid}-${time}.vma`
-  backing.volumes.push({ name, content: 'backup', format: 'vma', size: freeOn(backing), vmid, notes, ctime })
+  backing.volumes.push({ name, content: 'backup', format: 'vma', size: getFreeBytes(backing), vmid, notes, ctime })
 }
 
 async function callAsRoot(cluster: SimCluster, { method, path, params }: ApiCall): Promise<void> {

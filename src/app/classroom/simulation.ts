@@ -1,7 +1,7 @@
 import type { StartingState } from '../../features/course/classroom/starting-state.ts'
-import { sideBySide } from '../../simulator/side-by-side.ts'
+import { createSharedSimOptions } from '../../simulator/side-by-side.ts'
 import { type RunningSim, startSim } from '../../simulator/sim.ts'
-import { runStep } from './run-step.ts'
+import { runStartingStep } from './run-step.ts'
 
 /** A step of a starting state could not be carried out. The message is that of `cause`, such as the refusal of Proxmox. */
 export class StepFailed extends Error {
@@ -16,11 +16,11 @@ export class StepFailed extends Error {
 
 /** Starts a simulated cluster on free ports, in the state with which a lesson begins. @throws StepFailed */
 export async function startSimulation({ scenario, steps }: StartingState): Promise<RunningSim> {
-  const sim = await startSim({ ...(await sideBySide()), scenario })
+  const sim = await startSim({ ...(await createSharedSimOptions()), scenario })
 
   for (const [stepIndex, step] of steps.entries()) {
     try {
-      await runStep(sim.cluster, step)
+      await runStartingStep(sim.cluster, step)
     } catch (error) {
       await sim.close()
       throw new StepFailed(stepIndex, error)

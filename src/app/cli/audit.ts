@@ -4,7 +4,7 @@
  * It needs no running bot. Anyone who can read the installation's key may read the whole trail here, without a role.
  */
 import type { Command } from 'commander'
-import { type EntryFilter, matchesEntry, postVerdict, type ReadEntry } from '../../core/audit.ts'
+import { describeAuditVerdict, type EntryFilter, matchesEntry, type ReadEntry } from '../../core/audit.ts'
 import { UserError } from '../../core/errors.ts'
 import { interpolate } from '../../core/language.ts'
 import { describeEntry, toJson } from '../../engine/audit/entry-text.ts'
@@ -59,7 +59,7 @@ async function verify({ trail }: Audit, heads: string[]): Promise<void> {
   const verdict = await trail.verify(heads).catch((error) => {
     throw error instanceof UserError ? new CliError(interpolate(en.errors['bad-head'].says, error.values)) : error
   })
-  const { title, lines } = postVerdict(verdict, en)
+  const { title, lines } = describeAuditVerdict(verdict, en)
   console.log([title, ...lines].join('\n'))
   if (verdict.head !== undefined) console.log(`Head: ${verdict.head}`)
   if (verdict.faults.length > 0) process.exitCode = 1

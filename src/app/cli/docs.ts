@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Command } from 'commander'
-import { leastPrivilege } from '../../cluster/access/least-privilege.ts'
+import { renderLeastPrivilegePage } from '../../cluster/access/least-privilege.ts'
 import { configurationReference } from '../../config/reference.ts'
 import type { Language } from '../../core/language.ts'
 import type { Strings } from '../../core/ports.ts'
@@ -25,5 +25,5 @@ export const generatedDocs = (catalogue: Catalogue, strings: Record<Language, St
     ['reference/configuration.md', configurationReference()],
     ['reference/errors.md', errorReference('en', strings.en)],
     ['es/errors.md', errorReference('es', strings.es)],
-    ['reference/least-privilege.md', leastPrivilege(catalogue)],
+    ['reference/least-privilege.md', renderLeastPrivilegePage(catalogue)],
   ])

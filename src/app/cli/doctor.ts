@@ -16,17 +16,17 @@ import { connect, type Redis } from '../../engine/store/redis.ts'
 import { inspectRedis } from '../../engine/store/redis-info.ts'
 import type { ChatInspectors } from '../../features/doctor/chat-checks.ts'
 import { createDoctor } from '../../features/doctor/doctor.ts'
-import { type Check, type Doctor, problemsFirst, worstOf } from '../../features/doctor/port.ts'
+import { type Check, type Doctor, findWorstVerdict, problemsFirst } from '../../features/doctor/port.ts'
 import { countLines, marks, nameOf, problemLines, summaryLines } from '../../features/doctor/report.ts'
-import { RightsBoard } from '../../features/doctor/rights-board.ts'
+import { RightsReportStore } from '../../features/doctor/rights-board.ts'
 import { ShutdownStore } from '../../features/power/shutdown-store.ts'
 import { discordPermissions } from '../bot/discord.ts'
 import {
   connectTimeoutMs,
   inspectInstallation,
   network,
+  openClusterInspector,
   slackCardValidator,
-  watchCluster,
 } from '../features/doctor/doctor.ts'
 import { loadCatalogue, strings } from '../runtime.ts'
 import { openTeamStore, withTeam } from '../team.ts'
@@ -49,7 +49,7 @@ export function configure(command: Command): void {
     try {
       const checks = await examine({ language, signal: AbortSignal.timeout(examineTimeoutMs) })
       console.log(formatReport(checks, { language, all }).join('\n'))
-      process.exitCode = worstOf(checks) === 'fail' ? 1 : 0
+      process.exitCode = findWorstVerdict(checks) === 'fail' ? 1 : 0
     } finally {
       await close()
     }
@@ -80,7 +80,7 @@ export async function openToolDoctor(env?: Env): Promise<Doctor & { close(): Pro
   const key = settings && findKey(settings.environment.dataDir, env)
   const stored = redis && key && settings && (await openStoredData(redis, key, settings.config))
   const clusters =
-    settings?.config.clusters.map((cluster) => watchCluster(cluster, settings.config, stored?.board)) ?? []
+    settings?.config.clusters.map((cluster) => openClusterInspector(cluster, settings.config, stored?.board)) ?? []
 
   const doctor = createDoctor({
     catalogue: await loadCatalogue(),
@@ -121,14 +121,14 @@ async function openStoredData(
   redis: Redis,
   key: Buffer,
   config: Config,
-): Promise<{ board: RightsBoard; shutdowns: ShutdownStore; team: Team }> {
+): Promise<{ board: RightsReportStore; shutdowns: ShutdownStore; team: Team }> {
   const { prefix } = config.redis
   const recordCrypto = new RecordCrypto(key)
   const team = new Team(config, openTeamStore({ redis, prefix, recordCrypto }))
   await team.refresh()
 
   return {
-    board: new RightsBoard(redis, prefix, recordCrypto),
+    board: new RightsReportStore(redis, prefix, recordCrypto),
     shutdowns: new ShutdownStore(redis, prefix, recordCrypto),
     team,
   }

@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises'
 import { loadConfig, loadKey, readEnvironment } from '../../config.ts'
 import { refuseNewerFormat } from '../../engine/store/format.ts'
 import { RecordCrypto } from '../../engine/store/record-crypto.ts'
-import { connect, ready } from '../../engine/store/redis.ts'
+import { connect, waitUntilConnected } from '../../engine/store/redis.ts'
 import { CliError } from '../cli-error.ts'
 
 const answerTimeoutMs = 3000
@@ -20,7 +20,7 @@ export async function openRedis() {
   const redis = connect(address, 'request', () => {})
 
   const timeout = delay(answerTimeoutMs, 'timed-out', { ref: false })
-  if ((await Promise.race([ready(redis), timeout])) === 'timed-out') {
+  if ((await Promise.race([waitUntilConnected(redis), timeout])) === 'timed-out') {
     redis.disconnect()
     throw new CliError('Redis does not answer at REDIS_URL. Nothing was changed.')
   }

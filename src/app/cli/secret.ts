@@ -43,7 +43,7 @@ async function setSecret(handle: string): Promise<void> {
       random: randomBytes,
     })
 
-    const request = await box.look(handle)
+    const request = await box.findPrompt(handle)
     if (!request) throw new CliError(expiredText)
 
     console.error(`Quorum needs: ${request.label}${request.job === undefined ? '' : ` (job ${request.job})`}`)

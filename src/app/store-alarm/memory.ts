@@ -6,11 +6,11 @@ import { randomUUID } from 'node:crypto'
 import { readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { z } from 'zod'
-import type { Turns } from '../../cluster/access/oncall-plan.ts'
+import type { WeeklyRotation } from '../../cluster/access/oncall-plan.ts'
 import { languages } from '../../core/language.ts'
 import type { Swap } from '../../features/incidents/oncall/oncall.ts'
-import { chainAt } from '../../features/incidents/oncall/rotation.ts'
-import { openRecipients, reachOf } from '../features/oncall/contacts.ts'
+import { listEscalationOrder } from '../../features/incidents/oncall/rotation.ts'
+import { findReach, openRecipients } from '../features/oncall/contacts.ts'
 import { openOncall } from '../features/oncall/oncall.ts'
 import type { Runtime } from '../runtime.ts'
 
@@ -19,7 +19,7 @@ export type Contact = z.output<typeof contactSchema>
 
 const factsSchema = z.object({
   outageId: z.string(),
-  rotation: z.custom<Turns>().optional(),
+  rotation: z.custom<WeeklyRotation>().optional(),
   swaps: z.array(z.custom<Swap>()),
   contacts: z.array(contactSchema),
   /** The alerts that were raised and have not ended. */
@@ -117,8 +117,8 @@ export class AlarmMemory {
     const { config, now } = this.#runtime
     const { rotation, swaps, contacts } = this.#facts
 
-    for (const person of chainAt(now(), { rotation, tz: config.oncall.tz }, swaps)) {
-      const { accounts, services } = reachOf(config, person)
+    for (const person of listEscalationOrder(now(), { rotation, tz: config.oncall.tz }, swaps)) {
+      const { accounts, services } = findReach(config, person)
       const language = config.people.find(({ name }) => name === person)?.language ?? 'en'
       const contact = contacts.find((known) => known.person === person) ?? { person, accounts: [...accounts], language }
       if (contact.accounts.length > 0 || services.length > 0) return contact

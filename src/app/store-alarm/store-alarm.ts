@@ -8,7 +8,7 @@ import { bestEffort } from '../../core/observed.ts'
 import { pause } from '../../core/pause.ts'
 import { repeat } from '../../core/repeat.ts'
 import { steadyNow } from '../../core/time.ts'
-import { ready } from '../../engine/store/redis.ts'
+import { waitUntilConnected } from '../../engine/store/redis.ts'
 import { findWriteRefusal, probeWrite } from '../../engine/store/write-probe.ts'
 import type { Power } from '../../features/power/power.ts'
 import { openPower } from '../features/power/power.ts'
@@ -79,7 +79,7 @@ export class StoreAlarm {
       }
     }
 
-    await ready(this.#runtime.requestRedis)
+    await waitUntilConnected(this.#runtime.requestRedis)
     await this.#remember()
   }
 

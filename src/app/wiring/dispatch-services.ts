@@ -17,7 +17,7 @@ import type { DispatchServices } from '../../orders/events.ts'
 import { explainLine } from '../../proxmox/errors/explain.ts'
 import { describeChannels, type Readers } from '../channels.ts'
 import { limitHostsTo } from '../cluster-entries.ts'
-import { explainer } from '../explain-error.ts'
+import { createErrorExplainer } from '../explain-error.ts'
 import { openInstalls } from '../install.ts'
 import { type Runtime, strings } from '../runtime.ts'
 import { createAccountSearch } from '../team.ts'
@@ -27,7 +27,7 @@ import { type FeatureServices, limitToCluster, listCardClicks } from './feature-
 const decisionTimeoutMs = 15 * 60_000
 
 /** Puts together everything that commands and card buttons may use. */
-export function dispatchServices(parts: {
+export function createDispatchServices(parts: {
   runtime: Runtime
   environment: Environment
   readers: Readers
@@ -92,7 +92,7 @@ export function dispatchServices(parts: {
     pendingOrders: new RedisPendingOrders(queueRedis, prefix, recordCrypto, hasEnded),
     approvals: (approvalClass) => config.approvals[approvalClass],
     soloMs: config.approvals.soloMs,
-    explain: explainer(config),
+    explain: createErrorExplainer(config),
     report: runtime.report,
     hash: (value) => recordCrypto.name(value),
     now: Date.now,

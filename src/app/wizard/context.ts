@@ -1,5 +1,5 @@
 import type { Language } from '../../core/language.ts'
-import { reason } from '../../features/doctor/say.ts'
+import { summarizeError } from '../../features/doctor/say.ts'
 import { CliError } from '../cli-error.ts'
 import type { Dialog } from './dialog.ts'
 import type { Installation } from './installation.ts'
@@ -44,7 +44,7 @@ export interface SetupContext {
 export const refuseWith =
   (translate: Translate, text: TextName) =>
   (error: unknown): never => {
-    throw new CliError(translate(text, { why: reason(error) }))
+    throw new CliError(translate(text, { why: summarizeError(error) }))
   }
 
 /** A pasted token without the spaces and quotes around it. @throws CliError if no request could carry it */

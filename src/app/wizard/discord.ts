@@ -1,5 +1,5 @@
 /** The step of `quorum setup` that connects Discord: the bot's token, its server, the people and the channel. */
-import { type Access, inviteLink, lookAtPermissions } from '../../chat/discord/permissions.ts'
+import { type Access, inspectPermissions, inviteLink } from '../../chat/discord/permissions.ts'
 import { listServers, listTextChannels, postText, searchMembers } from '../../chat/discord/setup.ts'
 import { Secret } from '../../core/secret.ts'
 import {
@@ -76,7 +76,7 @@ async function askForServer(access: Access, { flags, dialog, translate, installa
   return dialog.ask({ message, flag: '--discord-server', answer: flags.discordServer, suggestion }, async (typed) => {
     const server = findByNameOrId(typed, await listServers(access), translate)
     requireAllGranted(
-      await lookAtPermissions({ ...access, guilds: [server.id] }),
+      await inspectPermissions({ ...access, guilds: [server.id] }),
       'discordPermissionsMissing',
       translate,
     )

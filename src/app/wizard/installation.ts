@@ -7,7 +7,7 @@ import { readEnvFile } from '../../config/env-file.ts'
 import { readSource } from '../../config/source.ts'
 import { describeFileProblem, readTextFile } from '../../config/text-file.ts'
 import { type Config, type Env, loadConfig } from '../../config.ts'
-import { reason } from '../../features/doctor/say.ts'
+import { summarizeError } from '../../features/doctor/say.ts'
 import { CliError } from '../cli-error.ts'
 import type { Translate } from './texts.ts'
 
@@ -36,7 +36,7 @@ export function readInstallation(shellEnv: Env, translate: Translate): Installat
   try {
     accessSync(folder, constants.W_OK)
   } catch (error) {
-    throw new CliError(translate('folderUnwritable', { folder, why: reason(error) }))
+    throw new CliError(translate('folderUnwritable', { folder, why: summarizeError(error) }))
   }
 
   const envPath = join(folder, 'quorum.env')

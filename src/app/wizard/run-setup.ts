@@ -8,7 +8,7 @@
  * It can be run again, to add a cluster or replace a token, and keeps the rest of the files.
  */
 import { listLogGrantLines, logPrivilege } from '../../cluster/access/log-access.ts'
-import { held } from '../../cluster/access/rights.ts'
+import { getPrivilegeCoverage } from '../../cluster/access/rights.ts'
 import type { Env } from '../../config.ts'
 import { isOld } from '../../features/doctor/cluster-checks.ts'
 import type { Auth } from '../../proxmox/http/credentials.ts'
@@ -133,7 +133,7 @@ async function warnOfUnreadableLogs(
   const [permissions, roles] = await withSetupClient(node, { token }, (client) =>
     Promise.all([client.permissions(), client.accessRoles()]),
   )
-  if (held(permissions, '/nodes/{node}', logPrivilege) === 'everywhere') return
+  if (getPrivilegeCoverage(permissions, '/nodes/{node}', logPrivilege) === 'everywhere') return
 
   dialog.warn(translate('logsMissing', { token: token.id, lines: listLogGrantLines(token.id, roles).join('\n') }))
 }

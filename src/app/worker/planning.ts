@@ -13,9 +13,9 @@ import type { JobService } from '../../engine/jobs/job-service.ts'
 import { RedisPreferences } from '../../engine/messaging/preferences.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import type { Clusters } from '../../proxmox/port.ts'
-import { openViews } from '../clusters.ts'
+import { openQuorumCheckedReaders } from '../clusters.ts'
 import type { Runtime } from '../runtime.ts'
-import { dispatchServices } from '../wiring/dispatch-services.ts'
+import { createDispatchServices } from '../wiring/dispatch-services.ts'
 import { openFeatureServices } from '../wiring/feature-hooks.ts'
 
 export function openPlanning(
@@ -38,10 +38,10 @@ export function openPlanning(
   const chat = { slack: 'off', discord: 'off' } as const
   const features = openFeatureServices({ runtime, config, environment, lab, commandRedis: queueRedis, chat })
 
-  const services = dispatchServices({
+  const services = createDispatchServices({
     runtime,
     environment,
-    readers: openViews(runtime),
+    readers: openQuorumCheckedReaders(runtime),
     jobs,
     featureServices: features.services,
     preferences: new RedisPreferences(queueRedis, prefix, access),

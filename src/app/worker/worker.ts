@@ -8,7 +8,7 @@
  * `runWorker` is the part that each student of a class also gets, inside the bot's process. `startWorker` adds what
  * only a real process does, such as the alarm about Redis and calls to people.
  */
-import { MembershipFacts } from '../../cluster/nodes/membership/membership-facts.ts'
+import { RemoteGroupMembership } from '../../cluster/nodes/membership/membership-facts.ts'
 import { answerVolumeLists } from '../../cluster/storage/volume-lists.ts'
 import type { Config, Environment } from '../../config.ts'
 import { pause } from '../../core/pause.ts'
@@ -20,14 +20,14 @@ import { JobRunner } from '../../engine/jobs/job-runner.ts'
 import { RedisTaskBoard } from '../../engine/jobs/task-board.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { replan } from '../../orders/replan.ts'
-import { stillAllowed } from '../../orders/rights.ts'
+import { findJobRefusal } from '../../orders/rights.ts'
 import { OutcomeUnknown, PveError } from '../../proxmox/errors/errors.ts'
 import { explainLine } from '../../proxmox/errors/explain.ts'
 import { TaskPoller, type TaskPollerOptions } from '../../proxmox/tasks/task-poller.ts'
-import { keepAudit, readEnds } from '../audit.ts'
+import { openAuditedJobEnds, startAuditUpkeep } from '../audit.ts'
 import { nameOnlyCluster } from '../cluster-entries.ts'
 import { keepNodesKnown, openReaders, openWriters } from '../clusters.ts'
-import { explainer } from '../explain-error.ts'
+import { createErrorExplainer } from '../explain-error.ts'
 import { watchForLostRecords } from '../lost-records.ts'
 import { createMembership } from '../membership.ts'
 import { connectRuntime, openJobService, openSecrets, type Runtime, strings } from '../runtime.ts'
@@ -71,7 +71,7 @@ export async function startWorker(
   const queues = toQueueOptions(runtime)
 
   // Only the bot has the chat tokens, so workers ask it who is in which group.
-  const facts = new MembershipFacts(queues, ['slack', 'discord'])
+  const facts = new RemoteGroupMembership(queues, ['slack', 'discord'])
   membership.add(facts)
 
   const writers = openWriters(runtime)
@@ -87,7 +87,7 @@ export async function startWorker(
   )
 
   const stopLearning = keepNodesKnown(writers)
-  const stopAudit = keepAudit(runtime)
+  const stopAudit = startAuditUpkeep(runtime)
   const stopMonitor = watchForLostRecords(runtime)
 
   const closeAll = async (): Promise<void> => {
@@ -136,7 +136,7 @@ export async function runWorker(runtime: Runtime, options: WorkerOptions & Worke
   const rootAnswers = rootAccessTo && new RootAnswers(runtime, rootAccessTo, writers)
   if (!isAlone) rootAnswers?.start()
 
-  const auditedEnds = readEnds(runtime, environment.dataDir, restMs)
+  const auditedEnds = openAuditedJobEnds(runtime, environment.dataDir, restMs)
   // No job may start before the ended ones are known, or it could run twice.
   await auditedEnds.catchUp()
 
@@ -182,14 +182,14 @@ export async function runWorker(runtime: Runtime, options: WorkerOptions & Worke
       nameOf: (identity) => runtime.access.nameOf(identity),
       isOutcomeUnknown: (error) =>
         error instanceof OutcomeUnknown || (error instanceof PveError && error.mayHaveTakenEffect),
-      explain: explainer(config),
+      explain: createErrorExplainer(config),
       explainLine,
       now: Date.now,
     },
     proxmox: (cluster) => writers.get(cluster),
     board: (cluster) => tasks.boards.get(cluster)!,
     replan: (record, mayGoOn, history) => replan(record, services, mayGoOn, history),
-    whyNotAllowed: (record) => stillAllowed({ ...runtime, proxmox: writers }, record),
+    whyNotAllowed: (record) => findJobRefusal({ ...runtime, proxmox: writers }, record),
     report: runtime.report,
     log: runtime.log,
     endedJobs: runtime.ended,

@@ -13,14 +13,14 @@ import type { Click } from '../../orders/events.ts'
 import { translate } from '../texts.ts'
 import { withTimeLimit } from '../time-limit.ts'
 import { lineForm } from './commands.ts'
-import { acknowledgeAndStore, callerOf, eventOf, localesOf, lookUpMs, typedLineOf } from './interaction.ts'
+import { acknowledgeAndStore, callerOf, eventOf, localesOf, lookupTimeoutMs, typedLineOf } from './interaction.ts'
 import { completedLine } from './line.ts'
 import type { ListenPorts } from './listen.ts'
 import { modal, submittedValues } from './modal.ts'
 import { render, revealButton } from './render.ts'
 
 /** Takes the click on a button of a card. Its `custom_id` is written by `buttonId`, and so is that of the form that it opens. */
-export async function takeButton(interaction: ButtonInteraction, ports: ListenPorts): Promise<void> {
+export async function handleButton(interaction: ButtonInteraction, ports: ListenPorts): Promise<void> {
   if (interaction.customId.startsWith(revealButton)) return revealDirectMessage(interaction, ports)
 
   const button = readButtonId(interaction.customId)
@@ -30,7 +30,7 @@ export async function takeButton(interaction: ButtonInteraction, ports: ListenPo
   }
 
   const form = await bestEffort(
-    withTimeLimit(lookUpMs, findForm(interaction, ports, button)),
+    withTimeLimit(lookupTimeoutMs, findForm(interaction, ports, button)),
     'the click is then answered by a card',
   )
   if (form) await interaction.showModal(modal(form.title, interaction.customId, form.fields))
@@ -42,7 +42,7 @@ async function revealDirectMessage(interaction: ButtonInteraction, ports: Listen
   const key = interaction.customId.slice(revealButton.length)
   const locales = localesOf(interaction)
 
-  const card = await withTimeLimit(lookUpMs, ports.card(key))
+  const card = await withTimeLimit(lookupTimeoutMs, ports.card(key))
   if (!card || card.target !== callerOf(interaction).identity) {
     await interaction.reply({ content: `⛔ ${translate('notYours', locales)}`, flags: MessageFlags.Ephemeral })
     return
@@ -64,7 +64,7 @@ async function findForm(
   return message?.form && { title: message.title, fields: message.form.fields }
 }
 
-export async function takeModal(interaction: ModalSubmitInteraction, ports: ListenPorts): Promise<void> {
+export async function handleModalSubmit(interaction: ModalSubmitInteraction, ports: ListenPorts): Promise<void> {
   const { customId } = interaction
   const values = submittedValues(interaction)
 

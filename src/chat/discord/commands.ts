@@ -9,7 +9,7 @@ import type { AutocompleteInteraction, ChatInputCommandInteraction } from 'disco
 import { bestEffort } from '../../core/observed.ts'
 import { listMissingArguments } from '../../syntax/parse.ts'
 import { withTimeLimit } from '../time-limit.ts'
-import { acknowledgeAndStore, callerOf, eventOf, isAnswered, lookUpMs, typedLineOf } from './interaction.ts'
+import { acknowledgeAndStore, callerOf, eventOf, isAnswered, lookupTimeoutMs, typedLineOf } from './interaction.ts'
 import { formatLine, freeText, pathOf } from './line.ts'
 import type { ListenPorts } from './listen.ts'
 import { modal } from './modal.ts'
@@ -52,7 +52,7 @@ export async function completeOption(interaction: AutocompleteInteraction, ports
 }
 
 /** A slash command becomes the line that one would type elsewhere. */
-export async function takeCommand(interaction: ChatInputCommandInteraction, ports: ListenPorts): Promise<void> {
+export async function handleSlashCommand(interaction: ChatInputCommandInteraction, ports: ListenPorts): Promise<void> {
   const path = readCommandPath(interaction)
   const values = readOptionValues(interaction)
 
@@ -79,7 +79,7 @@ async function openForm(
   if (customId.length > maxCustomIdLength) return 'no-form'
 
   const lookup = argumentHelp.missingFields({ ...callerOf(interaction), path, values })
-  const fields = await bestEffort(withTimeLimit(lookUpMs, lookup), 'the card then asks for what is missing')
+  const fields = await bestEffort(withTimeLimit(lookupTimeoutMs, lookup), 'the card then asks for what is missing')
   if (!fields?.some(({ required, type }) => required && type !== 'secret')) return 'no-form'
 
   try {

@@ -63,7 +63,7 @@ type Strings = Readonly<Record<Language, string>>
  * required options itself; options that only some values require are asked for in a form. Everybody in a channel sees the
  * commands, and Quorum's roles decide who may run them.
  */
-export function definitions(catalogue: Catalogue, clusters: readonly string[] = []): Definition[] {
+export function buildSlashDefinitions(catalogue: Catalogue, clusters: readonly string[] = []): Definition[] {
   const commands = slashCommands(catalogue)
   return commands.map((command) =>
     buildWithinLimit((limit) => buildDefinition(command, limit, { catalogue, clusters, commands })),
@@ -113,7 +113,7 @@ function groupStrings(name: string, { groups }: Catalogue): Strings {
 function buildWithinLimit(build: (limit: number) => Definition): Definition {
   for (const limit of descriptionLengths) {
     const definition = build(limit)
-    if (characters(definition) <= maxCharacters) return definition
+    if (countCharacters(definition) <= maxCharacters) return definition
   }
   return build(1)
 }
@@ -234,11 +234,14 @@ interface CountedPart {
 }
 
 /** The characters that count for Discord's limit; of a text in several languages the longest counts. */
-export function characters(part: CountedPart | Definition): number {
+export function countCharacters(part: CountedPart | Definition): number {
   const { name, description = '', description_localizations, options = [], choices = [] } = part as CountedPart
   const texts = [description, ...Object.values(description_localizations ?? {})].map((text) => text?.length ?? 0)
   const choiceCharacters = choices.reduce((sum, choice) => sum + choice.name.length + String(choice.value).length, 0)
   return (
-    name.length + Math.max(...texts) + choiceCharacters + options.reduce((sum, option) => sum + characters(option), 0)
+    name.length +
+    Math.max(...texts) +
+    choiceCharacters +
+    options.reduce((sum, option) => sum + countCharacters(option), 0)
   )
 }

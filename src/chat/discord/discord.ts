@@ -9,9 +9,9 @@ import { Client, Events, GatewayIntentBits, Options, type RESTOptions, Status } 
 import type { Secret } from '../../core/secret.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
 import type { DeliveryErrors, FindRequester, GetCardStyle, Log } from '../cards.ts'
-import { definitions, freeTextDefinition } from './definitions.ts'
+import { buildSlashDefinitions, freeTextDefinition } from './definitions.ts'
 import { InteractionTokens } from './interaction-tokens.ts'
-import { type ListenPorts, takeInteraction } from './listen.ts'
+import { handleInteraction, type ListenPorts } from './listen.ts'
 import { DiscordMembership, type MembershipOptions } from './membership.ts'
 import { register } from './register.ts'
 import { DiscordSender } from './sender.ts'
@@ -94,7 +94,7 @@ export async function connectDiscord(options: DiscordOptions): Promise<DiscordCo
     makeCache: Options.cacheWithLimits({ ...Options.DefaultMakeCacheSettings, MessageManager: 0 }),
   })
   logConnection(client, log)
-  client.on(Events.InteractionCreate, (interaction) => void takeInteraction(interaction, { ...options, tokens }))
+  client.on(Events.InteractionCreate, (interaction) => void handleInteraction(interaction, { ...options, tokens }))
 
   const ready = new Promise<string>((resolve) => {
     client.once(Events.ClientReady, ({ application }) => resolve(application.id))
@@ -122,7 +122,7 @@ export async function registerDiscord(
 ): Promise<{ changed: string[]; failed: string[] }> {
   const { guilds, log } = options
   try {
-    const commands = [...definitions(options.catalogue, options.clusters), freeTextDefinition()]
+    const commands = [...buildSlashDefinitions(options.catalogue, options.clusters), freeTextDefinition()]
     return await register({ rest: createRestClient(options), guilds, commands, log })
   } catch (error) {
     log.error({ error: (error as Error).message }, 'the commands could not be registered with Discord')

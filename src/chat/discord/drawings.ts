@@ -19,7 +19,7 @@ export interface Drawing<Body = Rendered> {
 }
 
 /** The card as it should look, then simpler ones for when Discord refuses it. */
-export function drawingsOf(message: Message, key: string, style: CardStyle): Drawing[] {
+export function buildDrawings(message: Message, key: string, style: CardStyle): Drawing[] {
   const short = { body: renderShort(message, key, undefined, style) }
   const messageWithFiles = withOverflowFiles(message, style.language)
   const files = filesOf(messageWithFiles)
@@ -35,7 +35,7 @@ export function asEdit({ body, files = [] }: Drawing<object>): Drawing<object> {
 }
 
 /** Sends the first drawing that Discord accepts, and returns the id of the message. */
-export async function send<Body>(
+export async function sendFirstAccepted<Body>(
   drawings: Drawing<Body>[],
   request: (drawing: Drawing<Body>) => Promise<unknown>,
 ): Promise<string> {
@@ -47,6 +47,6 @@ export async function send<Body>(
     const mayLackFilePermission = drawing?.files !== undefined && isCode(error, Code.missingPermissions)
     const isRefused = isCode(error, Code.invalidBody, Code.tooLarge) || mayLackFilePermission
     if (!isRefused || fallbacks.length === 0) throw error
-    return send(fallbacks, request)
+    return sendFirstAccepted(fallbacks, request)
   }
 }

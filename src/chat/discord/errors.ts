@@ -62,7 +62,7 @@ export const isPlaceClosed = (error: unknown): boolean =>
   isGone(error) && !isCode(error, Code.invalidBody, Code.tooLarge)
 
 /** Translates an error for the delivery of cards. */
-export function forDelivery(error: unknown, errors: DeliveryErrors): unknown {
+export function toDeliveryError(error: unknown, errors: DeliveryErrors): unknown {
   if (error instanceof RateLimitError) {
     return errors.throttled(Math.ceil(Math.max(error.retryAfter, error.timeToReset, error.sublimitTimeout)))
   }

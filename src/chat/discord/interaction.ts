@@ -21,7 +21,7 @@ import type { ListenPorts } from './listen.ts'
 import { threadKey } from './place.ts'
 
 /** The share of Discord's 3 s that a lookup before the first response may take. */
-export const lookUpMs = 1500
+export const lookupTimeoutMs = 1500
 
 export const localesOf = ({ locale, guildLocale }: Interaction): string[] =>
   guildLocale === null ? [locale] : [locale, guildLocale]

@@ -12,8 +12,8 @@ import type { Log } from '../cards.ts'
 import { translate } from '../texts.ts'
 import type { ArgumentHelp } from './argument-help.ts'
 import { findObstacle } from './channel-access.ts'
-import { takeButton, takeModal } from './clicks.ts'
-import { completeOption, takeCommand } from './commands.ts'
+import { handleButton, handleModalSubmit } from './clicks.ts'
+import { completeOption, handleSlashCommand } from './commands.ts'
 import { isAnswered, localesOf } from './interaction.ts'
 import type { InteractionTokens } from './interaction-tokens.ts'
 import type { DiscordMembership } from './membership.ts'
@@ -36,7 +36,7 @@ export interface ListenPorts {
 }
 
 /** Handles one interaction. Never rejects: errors are logged, and the person is told where that is possible. */
-export async function takeInteraction(interaction: Interaction, ports: ListenPorts): Promise<void> {
+export async function handleInteraction(interaction: Interaction, ports: ListenPorts): Promise<void> {
   try {
     rememberMember(interaction, ports)
     if (!isServed(interaction, ports))
@@ -45,9 +45,9 @@ export async function takeInteraction(interaction: Interaction, ports: ListenPor
     const obstacle = await findObstacle(interaction)
     if (obstacle) await refuse(interaction, obstacle)
     else if (interaction.isAutocomplete()) await completeOption(interaction, ports)
-    else if (interaction.isChatInputCommand()) await takeCommand(interaction, ports)
-    else if (interaction.isButton()) await takeButton(interaction, ports)
-    else if (interaction.isModalSubmit()) await takeModal(interaction, ports)
+    else if (interaction.isChatInputCommand()) await handleSlashCommand(interaction, ports)
+    else if (interaction.isButton()) await handleButton(interaction, ports)
+    else if (interaction.isModalSubmit()) await handleModalSubmit(interaction, ports)
   } catch (error) {
     if (!isAnswered(error)) ports.log.error({ error: (error as Error).message }, 'an interaction from Discord failed')
   }

@@ -45,7 +45,7 @@ export const joinedServers = async (access: Access): Promise<string[]> =>
   (await readServers(access)).map(({ id }) => id)
 
 /** The permissions that the bot has in all of the servers. A channel can still take some of them away. */
-export async function lookAtPermissions(
+export async function inspectPermissions(
   access: Access & { guilds: readonly string[] },
 ): Promise<{ held: string[]; wanted: string[] }> {
   const servedServers = (await readServers(access)).filter(

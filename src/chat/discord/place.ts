@@ -4,7 +4,7 @@
  */
 
 /** Where a card is in Discord. It is stored with the card as `CHANNEL/MESSAGE`. */
-export interface Place {
+export interface MessageLocation {
   channel: string
   message: string
   /** The message is not the card, but says that a direct message was refused. */
@@ -16,7 +16,7 @@ export const ephemeral = 'ephemeral'
 
 export const asNotice = (posted: string): string => `${posted}/notice`
 
-export function parsePlace(posted: string): Place {
+export function parsePlace(posted: string): MessageLocation {
   const [channel = '', message = '', mark] = posted.split('/')
   return { channel, message, isNotice: mark === 'notice' }
 }

@@ -11,10 +11,10 @@
 import { type REST, Routes, ThreadAutoArchiveDuration } from 'discord.js'
 import type { Message } from '../../core/message.ts'
 import type { ShownCard } from '../cards.ts'
-import { type Drawing, send } from './drawings.ts'
+import { type Drawing, sendFirstAccepted } from './drawings.ts'
 import { Code, codeOf, isCode } from './errors.ts'
 import { withMentions } from './mentions.ts'
-import { ephemeral, type Place, parsePlace, threadIdOf } from './place.ts'
+import { ephemeral, type MessageLocation, parsePlace, threadIdOf } from './place.ts'
 import { markerId } from './render.ts'
 import { cut, plain } from './texts.ts'
 
@@ -69,7 +69,7 @@ export class DiscordPoster {
   }
 
   /** A thread below a message has the id of that message. */
-  async #postInThread(post: Post, root: Place): Promise<string> {
+  async #postInThread(post: Post, root: MessageLocation): Promise<string> {
     try {
       return await this.postOnce(post, root.message)
     } catch (error) {
@@ -86,7 +86,7 @@ export class DiscordPoster {
     return this.postOnce({ ...post, isRetry: false }, root.message)
   }
 
-  async #openThread(card: ShownCard, { channel, message }: Place): Promise<void> {
+  async #openThread(card: ShownCard, { channel, message }: MessageLocation): Promise<void> {
     const title = (await this.#options.card(card.thread!))?.message.title ?? card.message.title
     const name = cut(plain(title).replace(/\s+/g, ' ').trim(), maxThreadNameLength) || 'Quorum'
     const body = { name, auto_archive_duration: ThreadAutoArchiveDuration.OneDay }
@@ -123,7 +123,7 @@ export class DiscordPoster {
     if (repliesTo) settings.message_reference = repliesTo
 
     const drawings = post.drawings.map((drawing) => withMentions(drawing, post.card.mentions))
-    const id = await send(drawings, ({ body, ...files }) =>
+    const id = await sendFirstAccepted(drawings, ({ body, ...files }) =>
       this.#options.rest.post(Routes.channelMessages(channel), { body: { ...body, ...settings }, ...files }),
     )
     return `${channel}/${id}`

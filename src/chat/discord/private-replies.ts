@@ -5,7 +5,7 @@
  * Without a usable token the result is `no-token`, and the caller must find another way to reach the person.
  */
 import { MessageFlags, type REST, Routes } from 'discord.js'
-import { asEdit, type Drawing, send } from './drawings.ts'
+import { asEdit, type Drawing, sendFirstAccepted } from './drawings.ts'
 import { Code, isCode } from './errors.ts'
 import type { InteractionTokens, OpenInteraction } from './interaction-tokens.ts'
 import { ephemeral } from './place.ts'
@@ -38,7 +38,7 @@ export class PrivateReplies {
     if (!interaction) return { kind: 'no-token' }
 
     try {
-      const id = await send(draw(), (drawing) => this.#send(drawing, interaction))
+      const id = await sendFirstAccepted(draw(), (drawing) => this.#send(drawing, interaction))
       return { kind: 'shown', posted: `${ephemeral}/${id}` }
     } catch (error) {
       if (isCode(error, ...invalidTokenCodes)) return { kind: 'no-token' }

@@ -32,7 +32,7 @@ import {
 import {
   andMore,
   type CardStyle,
-  excerptFor,
+  chooseLogExcerpt,
   firstLines,
   isLinkable,
   isShellField,
@@ -247,7 +247,7 @@ function layOutTexts(message: Message, language: Language): { parts: string[]; i
   budget.add(() => details)
 
   if (log?.length)
-    budget.add((room) => codeBlock(excerptFor(message)(log.map(plain), room - codeOverhead, language), room))
+    budget.add((room) => codeBlock(chooseLogExcerpt(message)(log.map(plain), room - codeOverhead, language), room))
 
   const isImageHidden = image && !findPicture(message) && !isFetchableUrl(image.url)
   if (isImageHidden) budget.addPlain(image.alt, limits.label)

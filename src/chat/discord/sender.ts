@@ -21,16 +21,16 @@ import {
   findWaitingPerson,
   type GetCardStyle,
   isAnswer,
-  isPassing,
+  isTransientState,
   type ShownCard,
   withNote,
 } from '../cards.ts'
 import { describeUnsentAnswer, translate } from '../texts.ts'
-import { asEdit, type Drawing, drawingsOf, send } from './drawings.ts'
-import { Code, forDelivery, isCode, isGone, isPlaceClosed } from './errors.ts'
+import { asEdit, buildDrawings, type Drawing, sendFirstAccepted } from './drawings.ts'
+import { Code, isCode, isGone, isPlaceClosed, toDeliveryError } from './errors.ts'
 import type { InteractionTokens, OpenInteraction } from './interaction-tokens.ts'
 import { withMentions } from './mentions.ts'
-import { asNotice, ephemeral, type Place, parsePlace, threadIdOf } from './place.ts'
+import { asNotice, ephemeral, type MessageLocation, parsePlace, threadIdOf } from './place.ts'
 import { DiscordPoster, idOf, type Post, type PosterOptions } from './poster.ts'
 import { PrivateReplies, type ReplyResult } from './private-replies.ts'
 import { filesOf, renderNotice, renderPush, renderShort } from './render.ts'
@@ -63,7 +63,7 @@ interface PostAttempt {
  */
 export class DiscordSender {
   readonly platform = 'discord'
-  readonly passing = isPassing
+  readonly passing = isTransientState
   readonly #options: Options
   readonly #poster: DiscordPoster
   readonly #privateReplies: PrivateReplies
@@ -81,7 +81,7 @@ export class DiscordSender {
       await this.#deleteReplaced(card)
       return posted
     } catch (error) {
-      throw forDelivery(error, this.#options.errors)
+      throw toDeliveryError(error, this.#options.errors)
     }
   }
 
@@ -89,7 +89,7 @@ export class DiscordSender {
     try {
       return await this.#edit(card, posted, rootPosted)
     } catch (error) {
-      throw forDelivery(error, this.#options.errors)
+      throw toDeliveryError(error, this.#options.errors)
     }
   }
 
@@ -225,14 +225,14 @@ export class DiscordSender {
     return this.#privateReplies.show(() => this.#buildDrawings(card), interaction)
   }
 
-  async #redraw(card: ShownCard, { channel, message }: Place): Promise<void> {
+  async #redraw(card: ShownCard, { channel, message }: MessageLocation): Promise<void> {
     const drawings = this.#buildDrawings(card).map((drawing) => withMentions(drawing, card.mentions))
-    await send(drawings, (drawing) =>
+    await sendFirstAccepted(drawings, (drawing) =>
       this.#options.rest.patch(Routes.channelMessage(channel, message), asEdit(drawing)),
     )
   }
 
-  async #delete({ channel, message }: Place): Promise<void> {
+  async #delete({ channel, message }: MessageLocation): Promise<void> {
     await this.#options.rest.delete(Routes.channelMessage(channel, message)).catch((error: unknown) => {
       if (!isCode(error, Code.unknownMessage)) throw error
     })
@@ -245,7 +245,7 @@ export class DiscordSender {
   }
 
   #buildDrawings(card: ShownCard): Drawing[] {
-    return drawingsOf(this.#options.syntax.rewrite(card.message), card.key, this.#options.lookOf(card))
+    return buildDrawings(this.#options.syntax.rewrite(card.message), card.key, this.#options.lookOf(card))
   }
 
   /**

@@ -22,7 +22,7 @@ const maxPictureBytes = 5 * 1024 ** 2
 const maxTextLength = 2900
 
 /** The files of a message: the picture that it contains (`data:image/png;base64,…`) and its attached texts. */
-export function uploadsOf({ image, files = [] }: Message): Upload[] {
+export function listUploads({ image, files = [] }: Message): Upload[] {
   const texts = files.map((file) => ({ bytes: readFileBytes(file), filename: file.name, title: file.name }))
   const picture = image && decodePicture(image)
   return picture ? [picture, ...texts] : texts

@@ -7,7 +7,7 @@ export const identityOf = (user: string): string => `slack:${user}`
 export const targetOf = (channel: string): string => `slack:${channel}`
 
 /** Where a card is in Slack; stored as text with the card. */
-export interface Place {
+export interface MessageLocation {
   channel: string
   ts: string
   /** The first message of the thread that it is in. */
@@ -17,12 +17,12 @@ export interface Place {
 }
 
 /** `C1/1700000000.000100`, with `/ROOT` in a thread and `/ROOT/p` if private. */
-export function formatPlace({ channel, ts, root, isPrivate }: Place): string {
+export function formatPlace({ channel, ts, root, isPrivate }: MessageLocation): string {
   if (isPrivate) return `${channel}/${ts}/${root ?? ''}/p`
   return root === undefined ? `${channel}/${ts}` : `${channel}/${ts}/${root}`
 }
 
-export function parsePlace(posted: string): Place {
+export function parsePlace(posted: string): MessageLocation {
   const [channel = '', ts = '', root, mark] = posted.split('/')
   return { channel, ts, root: root || undefined, isPrivate: mark === 'p' }
 }

@@ -8,7 +8,7 @@
 import type { ActionsBlock, Button, KnownBlock } from '@slack/types'
 import type { Language } from '../../core/language.ts'
 import { type Action, buttonId, iconOf, type Message, type Requested } from '../../core/message.ts'
-import { type CardStyle, excerptFor, isShellField, linkChannels, progressText } from '../cards.ts'
+import { type CardStyle, chooseLogExcerpt, isShellField, linkChannels, progressText } from '../cards.ts'
 import { forInlineCode, isDetail, plainValues } from '../marks.ts'
 import { mrkdwn, section, smallText, TextBudget } from './budget.ts'
 import { detailBlocks, fieldBlocks, shellBlock } from './fields.ts'
@@ -109,7 +109,7 @@ const inlineCode = (text: string): string => `\`${cutCode(forInlineCode(text), l
 function logBlock(message: Message, language: Language, budget: TextBudget): KnownBlock {
   const maxLength = Math.min(limits.log, budget.left)
   return section(
-    budget.codeLines(message.log ?? [], maxLength, (lines, room) => excerptFor(message)(lines, room, language)),
+    budget.codeLines(message.log ?? [], maxLength, (lines, room) => chooseLogExcerpt(message)(lines, room, language)),
   )
 }
 

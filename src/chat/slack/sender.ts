@@ -17,17 +17,17 @@ import {
   type FindRequester,
   findWaitingPerson,
   type GetCardStyle,
-  isPassing,
+  isTransientState,
   type ShownCard,
   withNote,
 } from '../cards.ts'
 import { describeUnsentAnswer, translate } from '../texts.ts'
 import type { SlackClients } from './clients.ts'
 import { classifyFailure, isThreadClosed } from './failure.ts'
-import { filesAsText, uploadFiles, uploadsOf } from './files.ts'
+import { filesAsText, listUploads, uploadFiles } from './files.ts'
 import { withMentions } from './mentions.ts'
 import type { Pace } from './pace.ts'
-import { formatPlace, type Place, parsePlace, targetOf, threadOf } from './place.ts'
+import { formatPlace, type MessageLocation, parsePlace, targetOf, threadOf } from './place.ts'
 import { type Rendered, render, renderPlain } from './render.ts'
 import { cutCode } from './texts.ts'
 
@@ -62,7 +62,7 @@ interface ListedMessage {
  */
 export class SlackSender {
   readonly platform = 'slack'
-  readonly passing = isPassing
+  readonly passing = isTransientState
   readonly #options: Options
 
   constructor(options: Options) {
@@ -103,7 +103,7 @@ export class SlackSender {
       const isMovedToCaller = place.channel.startsWith('D') && place.channel !== getChannelId(card)
       if (person === undefined || isMovedToCaller) {
         await this.#update(card, place)
-        if (!isPassing(card) && this.#options.clients.responses.wasUsed(card.key))
+        if (!isTransientState(card) && this.#options.clients.responses.wasUsed(card.key))
           await this.#respond(card, 'notInChannel')
         return posted
       }
@@ -121,7 +121,7 @@ export class SlackSender {
     const { message } = card
     const { channel, ts, root, isPrivate } = parsePlace(posted)
     const { health, final } = this.#options.clients
-    const uploads = isPrivate ? [] : uploadsOf(message)
+    const uploads = isPrivate ? [] : listUploads(message)
     const thread = root ?? ts
     if (uploads.length === 0) return
 
@@ -148,8 +148,8 @@ export class SlackSender {
   }
 
   /** Slack shares a file with everybody in its channel, so a private card with files becomes a direct message. */
-  async #postPrivately(card: ShownCard, person: string, attempt: Attempt): Promise<Place> {
-    if (uploadsOf(card.message).length === 0)
+  async #postPrivately(card: ShownCard, person: string, attempt: Attempt): Promise<MessageLocation> {
+    if (listUploads(card.message).length === 0)
       return this.#postEphemeral(card, person).catch((error) => this.#postToCaller(card, error, attempt))
 
     const { language } = this.#options.lookOf(card)
@@ -165,7 +165,7 @@ export class SlackSender {
   }
 
   /** Tells a person something where they have asked, also if the bot may not post there. */
-  #postNote(note: ShownCard, person: string): Promise<Place> {
+  #postNote(note: ShownCard, person: string): Promise<MessageLocation> {
     return this.#postEphemeral(note, person).catch(async (error) => {
       if (classifyFailure(error).kind === 'gone') await this.#respond(note)
       throw error
@@ -177,7 +177,7 @@ export class SlackSender {
    * files, so jobs and files go to the asker's direct messages, where they can be edited for as long as it takes.
    * @throws `refusal` unless the card is now a message that can be edited
    */
-  async #postToCaller(card: ShownCard, refusal: unknown, { isRetry }: Attempt): Promise<Place> {
+  async #postToCaller(card: ShownCard, refusal: unknown, { isRetry }: Attempt): Promise<MessageLocation> {
     const { message, key } = card
     if (classifyFailure(refusal).kind !== 'gone') throw refusal
 
@@ -190,7 +190,7 @@ export class SlackSender {
     if (card.replaced)
       return this.#postPublicly({ ...this.#withMovedNote(card), target: targetOf(caller) }, { isRetry })
 
-    const needsMessage = message.job !== undefined || uploadsOf(message).length > 0
+    const needsMessage = message.job !== undefined || listUploads(message).length > 0
     if (!needsMessage) {
       const isInterim = message.state === 'running' && message.fields === undefined && message.table === undefined
       if (isInterim || (await this.#respond(card, 'notInChannel'))) throw refusal
@@ -209,7 +209,10 @@ export class SlackSender {
     )
   }
 
-  async #postPublicly(card: ShownCard, { thread, isRetry }: Attempt & { thread?: string | undefined }): Promise<Place> {
+  async #postPublicly(
+    card: ShownCard,
+    { thread, isRetry }: Attempt & { thread?: string | undefined },
+  ): Promise<MessageLocation> {
     const existingPlace = isRetry ? await this.#findPosted(card, thread) : undefined
     if (existingPlace) return existingPlace
 
@@ -228,7 +231,7 @@ export class SlackSender {
     return { ...card, message: withNote(card.message, translate('movedHere', [this.#options.lookOf(card).language])) }
   }
 
-  async #postMessage(card: ShownCard, thread: string | undefined): Promise<Place> {
+  async #postMessage(card: ShownCard, thread: string | undefined): Promise<MessageLocation> {
     const channel = getChannelId(card)
     const metadata = { event_type: 'quorum_card', event_payload: { key: card.key } }
     const inThread = thread === undefined ? {} : { thread_ts: thread }
@@ -243,7 +246,7 @@ export class SlackSender {
   }
 
   /** Slack shows these messages only in threads that have replies, so below a card they go to the channel. */
-  async #postEphemeral(card: ShownCard, user: string): Promise<Place> {
+  async #postEphemeral(card: ShownCard, user: string): Promise<MessageLocation> {
     const channel = getChannelId(card)
     const root = threadOf(card.thread, undefined)
     const inThread = root === undefined ? {} : { thread_ts: root }
@@ -253,14 +256,14 @@ export class SlackSender {
     return { channel, ts: message_ts!, root, isPrivate: true }
   }
 
-  async #update(card: ShownCard, { channel, ts }: Place): Promise<void> {
+  async #update(card: ShownCard, { channel, ts }: MessageLocation): Promise<void> {
     const { pace, clients } = this.#options
-    this.#throwIfThrottled(pace.edit(card.key, isPassing(card)))
-    const client = isPassing(card) ? clients.edits : clients.final
+    this.#throwIfThrottled(pace.edit(card.key, isTransientState(card)))
+    const client = isTransientState(card) ? clients.edits : clients.final
     await this.#send(card, 'edit', 'chat.update', (body) => client.chat.update({ channel, ts, ...body }), channel)
   }
 
-  async #delete({ channel, ts }: Place): Promise<void> {
+  async #delete({ channel, ts }: MessageLocation): Promise<void> {
     await this.#options.clients.final.chat.delete({ channel, ts }).catch((error: unknown) => {
       const { code } = classifyFailure(error)
       if (code !== 'message_not_found' && code !== 'cant_delete_message') throw error
@@ -273,7 +276,7 @@ export class SlackSender {
   }
 
   /** The message with the key of this card, if an earlier try has posted it. */
-  async #findPosted(card: ShownCard, thread: string | undefined): Promise<Place | undefined> {
+  async #findPosted(card: ShownCard, thread: string | undefined): Promise<MessageLocation | undefined> {
     const targetId = getChannelId(card)
     const afterTs = card.replaced && parsePlace(card.replaced.posted).ts
     try {

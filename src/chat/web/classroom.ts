@@ -13,7 +13,7 @@ import { ApiFault, localesOf } from './api-fault.ts'
 import type { CourseState, Gradebook, Invitation, Member, Roster } from './page/wire.ts'
 import { withPlainTimes } from './plain-times.ts'
 import { readBody, readQuery, requests } from './requests.ts'
-import type { Signed } from './session.ts'
+import type { SessionEnv } from './session.ts'
 
 export interface ClassroomPorts {
   /** Only `quorum class` has one. */
@@ -42,11 +42,11 @@ const changeKinds = { off: 'cut-power', on: 'restore-power', cut: 'cut-network',
 /** A faster clock would take the processor from the rest of the class. */
 const clockChange = z.object({ speed: z.number().min(1).max(50) })
 
-const readIdentity = (c: Context<Signed>): string => readQuery(c, userQuery).user
+const readIdentity = (c: Context<SessionEnv>): string => readQuery(c, userQuery).user
 const chooseLanguage = (c: Context): Language => pickLanguage(...localesOf(c)) ?? 'en'
 
 /** What the page shows of the course. A student's routes name no student: each one is about the person who asks. */
-export function classroomRoutes(app: Hono<Signed>, classroom: ClassroomPorts): void {
+export function classroomRoutes(app: Hono<SessionEnv>, classroom: ClassroomPorts): void {
   app.get('/api/classroom', async (c) => c.json(await classroom.member(readIdentity(c))))
   app.get('/api/classroom/lab', async (c) => c.json(await classroom.lab(readIdentity(c), chooseLanguage(c))))
 
@@ -70,8 +70,8 @@ export function classroomRoutes(app: Hono<Signed>, classroom: ClassroomPorts): v
   teacherRoutes(app, classroom)
 }
 
-function teacherRoutes(app: Hono<Signed>, classroom: ClassroomPorts): void {
-  async function requireTeacher(c: Context<Signed>): Promise<void> {
+function teacherRoutes(app: Hono<SessionEnv>, classroom: ClassroomPorts): void {
+  async function requireTeacher(c: Context<SessionEnv>): Promise<void> {
     if (!(await classroom.member(readIdentity(c))).isTeacher) throw new ApiFault('not-a-teacher')
   }
 

@@ -4,7 +4,7 @@
  */
 import type { Context, Hono } from 'hono'
 import { ApiFault, localesOf } from './api-fault.ts'
-import type { Signed } from './session.ts'
+import type { SessionEnv } from './session.ts'
 
 const forwardTimeoutMs = 5000
 
@@ -18,7 +18,7 @@ export interface LabPorts {
 }
 
 /** In the lab, requests below /api/lab are passed on to the simulated cluster. */
-export function labRoutes(app: Hono<Signed>, { labControl, labIsChanging, labWasReset }: LabPorts): void {
+export function labRoutes(app: Hono<SessionEnv>, { labControl, labIsChanging, labWasReset }: LabPorts): void {
   if (labControl === undefined) return
   app.post('/api/lab/*', (c, next) => {
     labIsChanging?.(localesOf(c))

@@ -11,7 +11,7 @@ import type { Click, TypedLine } from '../../orders/events.ts'
 import type { Completion } from '../../syntax/complete.ts'
 import { ApiFault, localesOf } from './api-fault.ts'
 import { readBody, readQuery, requests } from './requests.ts'
-import type { Signed } from './session.ts'
+import type { SessionEnv } from './session.ts'
 import { type ReadPorts, readVisible } from './visible-messages.ts'
 
 interface ChannelEntry {
@@ -42,7 +42,7 @@ export interface MessagePorts extends ReadPorts {
 }
 
 /** What the page does with messages: post, click, list, complete. */
-export function messageRoutes(app: Hono<Signed>, ports: MessagePorts): void {
+export function messageRoutes(app: Hono<SessionEnv>, ports: MessagePorts): void {
   const { inbox, channels, mayRead, newId, mayWrite = () => true } = ports
 
   app.post('/api/messages', async (c) => {

@@ -9,7 +9,7 @@ import { z } from 'zod'
 import { isActionId } from '../../core/message.ts'
 import { replaceTimestampMarks } from '../../core/time.ts'
 import { ApiFault } from './api-fault.ts'
-import { type Signed, webIdentity, withoutWeb } from './session.ts'
+import { type SessionEnv, webIdentity, withoutWeb } from './session.ts'
 
 const identity = z
   .string()
@@ -45,7 +45,7 @@ export const requests = {
 }
 
 /** Reads a JSON body. @throws ApiFault `not-json`, `bad-json`, `bad-request` */
-export async function readBody<T>(c: Context<Signed>, schema: z.ZodType<T>): Promise<T> {
+export async function readBody<T>(c: Context<SessionEnv>, schema: z.ZodType<T>): Promise<T> {
   if (!/^application\/json\s*(?:;|$)/i.test(c.req.header('content-type') ?? '')) throw new ApiFault('not-json')
 
   const text = replaceTimestampMarks(await c.req.text())
@@ -60,11 +60,11 @@ export async function readBody<T>(c: Context<Signed>, schema: z.ZodType<T>): Pro
 }
 
 /** Reads the query, together with values from elsewhere, such as a header. @throws ApiFault `bad-request` */
-export const readQuery = <T>(c: Context<Signed>, schema: z.ZodType<T>, otherValues: object = {}): T =>
+export const readQuery = <T>(c: Context<SessionEnv>, schema: z.ZodType<T>, otherValues: object = {}): T =>
   parseRequest(c, { ...c.req.query(), ...otherValues }, schema)
 
 /** Where people sign in, the session says who speaks, whatever the request has as its `user`. */
-function parseRequest<T>(c: Context<Signed>, value: unknown, schema: z.ZodType<T>): T {
+function parseRequest<T>(c: Context<SessionEnv>, value: unknown, schema: z.ZodType<T>): T {
   const session = c.get('session')
   const isMap = typeof value === 'object' && !Array.isArray(value)
   const parsed = schema.safeParse(session && isMap ? { ...value, user: session.identity } : value)

@@ -15,7 +15,7 @@ import { type Admit, joinPages } from './join.ts'
 import { type LabPorts, labRoutes } from './lab.ts'
 import { type MessagePorts, messageRoutes } from './messages.ts'
 import { type ClusterKind, type CourseKind, contentSecurityPolicy, pageAssets } from './page/assets.ts'
-import { requireSession, type SessionPorts, type Signed } from './session.ts'
+import { requireSession, type SessionEnv, type SessionPorts } from './session.ts'
 import { signInPages } from './sign-in.ts'
 import { streamRoute } from './stream.ts'
 
@@ -37,9 +37,9 @@ export type WebPorts = CoursePorts &
 const maxBodyBytes = 64 * 1024
 
 /** The web chat: its page, its JSON API and its event stream. */
-export function webChat(ports: WebPorts): Hono<Signed> {
+export function webChat(ports: WebPorts): Hono<SessionEnv> {
   const { signIn, publicUrl, classroom } = ports
-  const app = new Hono<Signed>()
+  const app = new Hono<SessionEnv>()
   app.onError((error, c) => answerError(error, c, ports))
   app.notFound((c) => answerError(new ApiFault('not-found'), c, ports))
 
@@ -65,7 +65,7 @@ function refuseLargeBody(): never {
 }
 
 /** Adds the pages on which people sign in, and closes the API to everybody without a session. */
-function requireSignIn(app: Hono<Signed>, ports: WebPorts): void {
+function requireSignIn(app: Hono<SessionEnv>, ports: WebPorts): void {
   const { sessions, publicUrl, admit } = ports
   if (sessions) app.route('/', signInPages(sessions, publicUrl))
   if (sessions && admit) app.route('/', joinPages(admit, sessions, publicUrl))
@@ -76,7 +76,7 @@ function requireSignIn(app: Hono<Signed>, ports: WebPorts): void {
   })
 }
 
-function servePage(app: Hono<Signed>, ports: WebPorts): void {
+function servePage(app: Hono<SessionEnv>, ports: WebPorts): void {
   const assets = pageAssets({
     signIn: ports.signIn,
     cluster: chooseClusterKind(ports),

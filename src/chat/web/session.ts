@@ -3,7 +3,7 @@ import { ApiFault } from './api-fault.ts'
 import { type Sessions, sessionCookie } from './sign-in.ts'
 
 /** What Hono keeps for a request. No session with `signIn: none`, where requests say themselves who speaks. */
-export interface Signed {
+export interface SessionEnv {
   Variables: { session?: { identity: string; until: number } }
 }
 
@@ -17,7 +17,7 @@ export interface SessionPorts {
 }
 
 /** @throws ApiFault `sign-in` */
-export async function requireSession(c: Context<Signed>, { sessions, publicUrl }: SessionPorts): Promise<void> {
+export async function requireSession(c: Context<SessionEnv>, { sessions, publicUrl }: SessionPorts): Promise<void> {
   const session = await sessions?.who(sessionCookie(c, publicUrl))
   if (!session) throw new ApiFault('sign-in')
   c.set('session', session)

@@ -13,7 +13,7 @@ import type { ListedMessage } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import { ApiFault } from './api-fault.ts'
 import { readQuery, requests } from './requests.ts'
-import { requireSession, type SessionPorts, type Signed } from './session.ts'
+import { requireSession, type SessionEnv, type SessionPorts } from './session.ts'
 import { type ReadPorts, readVisible } from './visible-messages.ts'
 
 const heartbeatMs = 15_000
@@ -30,7 +30,7 @@ interface StreamPorts extends SessionPorts, ReadPorts {
 }
 
 /** The messages of a channel and their edits as server-sent events. The event id is the `seq` from which it can go on. */
-export function streamRoute(app: Hono<Signed>, ports: StreamPorts): void {
+export function streamRoute(app: Hono<SessionEnv>, ports: StreamPorts): void {
   app.get('/api/stream', async (c) => {
     const lastSeq = c.req.header('last-event-id')
     const { channel, after } = readQuery(c, requests.list, lastSeq === undefined ? {} : { after: lastSeq })

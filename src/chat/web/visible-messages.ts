@@ -4,7 +4,7 @@
  */
 import type { ListedMessage } from '../../core/message.ts'
 import { ApiFault } from './api-fault.ts'
-import type { Listed } from './page/wire.ts'
+import type { ChatMessage } from './page/wire.ts'
 import { withPlainTimes } from './plain-times.ts'
 
 export interface ReadPorts {
@@ -18,7 +18,7 @@ export interface ReadPorts {
 }
 
 interface Visible {
-  messages: Listed[]
+  messages: ChatMessage[]
   /** The newest change that was looked at, also if the person may not see it. */
   seq: number
 }
@@ -51,5 +51,5 @@ export async function readVisible(
   return { messages, seq: changed.at(-1)?.seq ?? seq }
 }
 
-const withAuthorName = (listed: Listed, authorName: string | undefined): Listed =>
+const withAuthorName = (listed: ChatMessage, authorName: string | undefined): ChatMessage =>
   authorName === undefined ? listed : { ...listed, authorName }

@@ -93,7 +93,7 @@ const validPaths = [
  * The path of Proxmox's access control that was typed; `vm:100` and `pool/web` are accepted too.
  * @throws UserError `access-path`
  */
-export function accessPath(input: string): string {
+export function parseAccessPath(input: string): string {
   const guest = /^(?:vm|ct):(\d+)$/i.exec(input.trim())?.[1]
   const path = guest === undefined ? `/${input.trim()}`.replace(/\/+/g, '/').replace(/(?<=.)\/$/, '') : `/vms/${guest}`
   if (validPaths.some((pattern) => pattern.test(path))) return path
@@ -180,7 +180,11 @@ export const privilegesOf = (heldRoles: readonly HeldRole[], roles: readonly Acc
 }
 
 /** Whether this is a token of Quorum, its user, or a group of that user: a change then affects Quorum itself. */
-export function isOurs({ type, who }: Subject, ownTokens: readonly string[], groups: readonly Group[]): boolean {
+export function affectsQuorumItself(
+  { type, who }: Subject,
+  ownTokens: readonly string[],
+  groups: readonly Group[],
+): boolean {
   const users = ownTokens.map((token) => token.split('!')[0]!)
   if (type === 'token') return ownTokens.includes(who)
   if (type === 'user') return users.includes(who)
@@ -201,7 +205,7 @@ export interface Difference {
   shadowed: HeldRole[]
 }
 
-export function difference(facts: AccessFacts, change: EntryChange): Difference {
+export function computeAccessDifference(facts: AccessFacts, change: EntryChange): Difference {
   const before = rolesOn(facts, change, change.path)
   const after = rolesOn({ ...facts, acl: applyChange(facts.acl, change) }, change, change.path)
 
@@ -230,7 +234,7 @@ export function refuseUnconfirmed(
   confirmed: { own: readonly string[]; ours: boolean; everything: boolean; line: string },
 ): void {
   const { who, path, roles, remove } = change
-  if (isOurs(change, confirmed.own, facts.groups) && !confirmed.ours) {
+  if (affectsQuorumItself(change, confirmed.own, facts.groups) && !confirmed.ours) {
     throw new UserError('access-ours', { who, own: confirmed.own.join(', '), line: confirmed.line })
   }
   const fullControl = facts.roles.find((role) => roles.includes(role.name) && givesRights(role))

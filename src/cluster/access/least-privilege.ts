@@ -99,7 +99,7 @@ const pageTexts = {
 }
 
 /** The text of docs/reference/least-privilege.md, in both languages. */
-export function leastPrivilege(catalogue: Catalogue): string {
+export function renderLeastPrivilegePage(catalogue: Catalogue): string {
   const script = (major: number) => ['```sh', ...privilegeScript(catalogue, major), '```'].join('\n')
   const olderRoles = Object.entries(olderRoleLines(catalogue)).map(([versions, line]) =>
     [`${versions}:`, '', '```sh', line, '```'].join('\n'),

@@ -1,7 +1,7 @@
 import type { Severity } from '../../core/cluster-events.ts'
 
 /** A weekly rotation. `weekday`: 1 is Monday; `minute`: of the day, in the on-call time zone. */
-export interface Turns {
+export interface WeeklyRotation {
   everyone: readonly string[]
   handoff: { weekday: number; minute: number }
 }
@@ -10,7 +10,7 @@ export interface Turns {
 export interface OncallPlan {
   /** IANA name. */
   tz: string
-  rotation?: Turns | undefined
+  rotation?: WeeklyRotation | undefined
   quiet?: { fromMinute: number; toMinute: number } | undefined
   policy: Record<Severity, readonly { afterMs: number; notify: readonly NotifyMethod[] }[]>
 }

@@ -29,7 +29,7 @@ const changePatterns = [
 ] as const
 const updatedPattern = /^updating (user|group) '(.+)'$/
 
-export function changesIn(log: readonly string[]): RealmChanges {
+export function parseRealmChanges(log: readonly string[]): RealmChanges {
   const changes: RealmChanges = { adds: [], removes: [], purges: [], overwrites: [], keeps: 0 }
 
   for (const rawLine of log) {

@@ -73,7 +73,7 @@ type Permissions = TokenRights['permissions']
 export type PrivilegeCoverage = 'everywhere' | 'nowhere' | { only: string[] }
 
 /** Tells whether a token has a privilege on all objects of a path such as `/vms/{vmid}`, on only some, or on none. */
-export function held(permissions: Permissions, path: string, privilege: string): PrivilegeCoverage {
+export function getPrivilegeCoverage(permissions: Permissions, path: string, privilege: string): PrivilegeCoverage {
   const collection = collectionOf(path)
   const hasPlaceholder = collection !== path
   if (!hasPlaceholder) return hasPrivilegeOn(permissions, path, privilege) ? 'everywhere' : 'nowhere'

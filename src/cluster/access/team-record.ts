@@ -6,7 +6,7 @@
  * the file, that account loses its role too. A "rotation" is the weekly order in which people are on call.
  */
 import type { Grant, Identity, Person, Role } from '../../core/roles.ts'
-import type { OncallPlan, Turns } from './oncall-plan.ts'
+import type { OncallPlan, WeeklyRotation } from './oncall-plan.ts'
 
 /** What `team add` has stored about one person. */
 export interface Member {
@@ -26,7 +26,7 @@ export interface Member {
 export interface TeamRecord {
   members: readonly Member[]
   /** `replaces`: the rotation of quorum.yaml at that time. When the file gets another one, the file counts again. */
-  rotation?: { turns: Turns; replaces: Turns | undefined; by: Identity } | undefined
+  rotation?: { turns: WeeklyRotation; replaces: WeeklyRotation | undefined; by: Identity } | undefined
 }
 
 /** The sections of quorum.yaml that the chat adds to. */
@@ -77,7 +77,7 @@ export function buildRoster(configured: readonly Person[], members: readonly Mem
 }
 
 /** The on-call plan with another rotation. */
-export function withRotation(plan: OncallPlan, rotation: Turns): OncallPlan {
+export function withRotation(plan: OncallPlan, rotation: WeeklyRotation): OncallPlan {
   if (plan.rotation) return { ...plan, rotation }
 
   // Without a rotation of its own, the file cannot name the person on call in its policy.

@@ -10,7 +10,7 @@
 import { canonical } from '../../core/canonical.ts'
 import { UserError } from '../../core/errors.ts'
 import { type ChatTeam, type Grant, type Identity, isUnlimited, type Person } from '../../core/roles.ts'
-import type { OncallPlan, Turns } from './oncall-plan.ts'
+import type { OncallPlan, WeeklyRotation } from './oncall-plan.ts'
 import {
   buildRoster,
   type ConfiguredTeam,
@@ -58,7 +58,7 @@ export class Team implements ChatTeam {
   }
 
   /** The rotation that was set in the chat, while it counts. Without it, the rotation of quorum.yaml applies. */
-  get chatRotation(): { turns: Turns; by: Identity } | undefined {
+  get chatRotation(): { turns: WeeklyRotation; by: Identity } | undefined {
     const { rotation } = this.#record
     if (!rotation || canonical(rotation.replaces) !== canonical(this.configuredRotation)) {
       return undefined
@@ -70,7 +70,7 @@ export class Team implements ChatTeam {
     return everyone.length > 0 ? { turns: { ...rotation.turns, everyone }, by: rotation.by } : undefined
   }
 
-  get configuredRotation(): Turns | undefined {
+  get configuredRotation(): WeeklyRotation | undefined {
     return this.#configured.oncall.rotation
   }
 
@@ -141,7 +141,7 @@ export class Team implements ChatTeam {
     })
   }
 
-  async setRotation(turns: Turns, by: Identity): Promise<void> {
+  async setRotation(turns: WeeklyRotation, by: Identity): Promise<void> {
     await this.#update((record) => ({ ...record, rotation: { turns, replaces: this.configuredRotation, by } }))
   }
 

@@ -63,7 +63,7 @@ export class WebSignIn {
   }
 
   /** Who a token belongs to. It can still be used afterwards. */
-  async look(token: string): Promise<{ identity: Identity } | NoLink> {
+  async checkLink(token: string): Promise<{ identity: Identity } | NoLink> {
     const [id = '', secret = ''] = token.split('.')
     if (!/^[\da-f]{16}\.[\da-f]{64}$/.test(token)) return this.#countInvalidLink()
 
@@ -89,7 +89,7 @@ export class WebSignIn {
 
   /** Uses a token and opens a session. Of several calls at once exactly one succeeds. */
   async redeem(token: string): Promise<(Session & { cookie: string }) | NoLink> {
-    const owner = await this.look(token)
+    const owner = await this.checkLink(token)
     if (typeof owner === 'string') return owner
 
     const [id = ''] = token.split('.')
@@ -120,7 +120,7 @@ export class WebSignIn {
   }
 
   /** The session of a cookie. Undefined if it is forged, changed, expired or signed out. */
-  async who(cookie: string | undefined): Promise<Session | undefined> {
+  async readSession(cookie: string | undefined): Promise<Session | undefined> {
     const ticket = this.#readTicket(cookie)
     if (!ticket || (await this.#options.redis.exists(this.#sessionKey(ticket.id))) !== 1) return undefined
     if (await this.#options.history?.has(ticket.id)) return undefined

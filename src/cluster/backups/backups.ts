@@ -9,14 +9,14 @@
  * exists".
  */
 import { UserError } from '../../core/errors.ts'
-import { findGuest, seenNow } from '../../core/guests/find.ts'
+import { findGuest, markOfflineStorages } from '../../core/guests/find.ts'
 import type { Locale } from '../../core/language.ts'
 import { redact } from '../../core/redact.ts'
 import { timestampMarkup } from '../../core/time.ts'
 import { formatSize } from '../../core/values/args.ts'
 import type { GuestConfig, GuestRef, Resources, StorageOnNode } from '../../proxmox/port.ts'
 import type { StorageConfig } from '../../proxmox/replies/storage.ts'
-import { configOfFile } from '../guests/config/file.ts'
+import { parseConfigFile } from '../guests/config/file.ts'
 import { findStorage, storagesFor } from '../guests/create/choose-storage.ts'
 import type { WithStrings } from '../guests/guest-command.ts'
 import { readVolumes, storageLabel } from '../storage/volumes.ts'
@@ -59,7 +59,7 @@ export async function readBackups(
   { proxmox, services, cluster, signal }: Pick<WithStrings<never>, 'proxmox' | 'services' | 'cluster' | 'signal'>,
   { storages, nodes }: Resources,
 ): Promise<BackupList> {
-  const backupStorages = seenNow(storages, nodes).filter(({ content }) => content.includes('backup'))
+  const backupStorages = markOfflineStorages(storages, nodes).filter(({ content }) => content.includes('backup'))
   const [{ volumes, unread }, configured] = await Promise.all([
     readVolumes(services.volumes(cluster), backupStorages, { content: 'backup', signal }),
     proxmox.storageConfig({ signal }),
@@ -94,7 +94,7 @@ export async function readBackupConfig(
   { storage, volid }: Backup,
 ): Promise<GuestConfig | undefined> {
   try {
-    return configOfFile(await services.volumes(cluster).backupConfig(storage.node, volid, { signal }))
+    return parseConfigFile(await services.volumes(cluster).backupConfig(storage.node, volid, { signal }))
   } catch {
     signal.throwIfAborted()
     return undefined

@@ -10,7 +10,7 @@
  */
 import type { z } from 'zod'
 import { UserError } from '../../core/errors.ts'
-import { findNode, readResources, seenNow } from '../../core/guests/find.ts'
+import { findNode, markOfflineStorages, readResources } from '../../core/guests/find.ts'
 import { interpolate } from '../../core/language.ts'
 import { type Field, optionalField } from '../../core/message.ts'
 import type { Strings } from '../../core/ports.ts'
@@ -85,7 +85,9 @@ export async function planRestore(context: Context): Promise<RestorePlan> {
   const { backup, original, archived, current } = chosen
   const { vmid, kind } = backup
 
-  const storages = seenNow(resources.storages, resources.nodes).filter(({ status }) => status === 'available')
+  const storages = markOfflineStorages(resources.storages, resources.nodes).filter(
+    ({ status }) => status === 'available',
+  )
   const closed = await readClosedNodes(context, resources.nodes)
   const node = chooseRestoreNode(context, chosen, { nodes: resources.nodes, storages, closed })
 

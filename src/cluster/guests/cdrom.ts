@@ -22,7 +22,7 @@ export function discIn(config: Readonly<Record<string, string>>, key: string): s
 const cdromSlots = ['ide2', 'ide0', 'sata0', 'sata1', 'sata2', 'sata3', 'sata4', 'sata5', 'ide1', 'ide3']
 
 /** A free slot for a new CD-ROM drive. */
-export const freePlace = (config: Readonly<Record<string, string>>): string | undefined =>
+export const findFreeCdromSlot = (config: Readonly<Record<string, string>>): string | undefined =>
   cdromSlots.find((key) => config[key] === undefined)
 
 /** A VM boots only from the devices in its boot order. One without an order tries its CD-ROM drive anyway. */

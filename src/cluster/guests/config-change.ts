@@ -16,7 +16,7 @@ import type { JobRequest } from '../../core/worker.ts'
 import type { Params } from '../../proxmox/http/params.ts'
 import type { GuestConfig } from '../../proxmox/port.ts'
 import { type GuestFacts, guestTitle } from './guest.ts'
-import { type GuestPlan, runOnGuest, type WithStrings } from './guest-command.ts'
+import { type GuestPlan, planGuestJob, type WithStrings } from './guest-command.ts'
 import { type GuestId, rebootButtons, toGuestId } from './guest-job.ts'
 
 /** The change of one key in the configuration of a guest. */
@@ -72,7 +72,7 @@ export async function planConfigChanges(
   }
 
   const job = worker.job({ ...toGuestId(guest), digest: config.digest, changes })
-  return runOnGuest(context, facts, job, {
+  return planGuestJob(context, facts, job, {
     ...plan,
     values: { newValues: changes.map(({ after }) => after).join('; '), ...plan.values },
     isCumulative: changes.some(({ isNewDevice }) => isNewDevice),

@@ -12,7 +12,7 @@ import { diskPermissions } from './guest-job.ts'
 const onGuest = (privilege: string): Permission => ({ path: '/vms/{vmid}', privileges: [privilege] })
 
 /** Numbered keys are listed without their number: `net` stands for `net0`, `net1` and so on. */
-export const needsByKey = {
+export const permissionsByConfigKey = {
   cores: [onGuest('VM.Config.CPU')],
   cpu: [onGuest('VM.Config.CPU')],
   memory: [onGuest('VM.Config.Memory')],
@@ -46,7 +46,7 @@ export const needsByKey = {
   tpmstate: diskPermissions,
 } satisfies Record<string, readonly Permission[]>
 
-export type ConfigKey = keyof typeof needsByKey
+export type ConfigKey = keyof typeof permissionsByConfigKey
 
 /** The keys of a VM's data disks and of a container's mount points. */
 export const dataDiskKeys: readonly ConfigKey[] = ['scsi', 'virtio', 'sata', 'ide', 'mp']
@@ -60,6 +60,6 @@ export function limitToKeys(
   worker: Pick<Worker, 'permissions'>,
   keys: readonly ConfigKey[],
 ): Pick<Worker, 'permissions'> {
-  const permissions = keys.flatMap((key): readonly Permission[] => needsByKey[key])
+  const permissions = keys.flatMap((key): readonly Permission[] => permissionsByConfigKey[key])
   return narrowWorker(worker, permissions)
 }

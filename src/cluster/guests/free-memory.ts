@@ -6,7 +6,7 @@
  * is reported from Proxmox VE 9; a cache of unknown size stays counted as used.
  */
 
-import { seenNow } from '../../core/guests/find.ts'
+import { markOfflineStorages } from '../../core/guests/find.ts'
 import { observe } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { Node, Proxmox, Resources } from '../../proxmox/port.ts'
@@ -23,7 +23,9 @@ const cacheTimeoutMs = 800
 
 /** Sends one request to each node that has a ZFS storage. */
 export async function readZfsCaches(proxmox: Proxmox, { nodes, storages }: Resources): Promise<ZfsCaches> {
-  const pools = seenNow(storages, nodes).filter(({ type, status }) => type === 'zfspool' && status === 'available')
+  const pools = markOfflineStorages(storages, nodes).filter(
+    ({ type, status }) => type === 'zfspool' && status === 'available',
+  )
   const nodeNames = nodes.map(({ name }) => name).filter((name) => pools.some(({ node }) => node === name))
   const signal = AbortSignal.timeout(cacheTimeoutMs)
 

@@ -13,17 +13,17 @@ import {
   type Risk,
   type RunPlan,
 } from '../../core/command.ts'
-import { guestsCalled } from '../../core/guests/find.ts'
+import { findVmidsByName } from '../../core/guests/find.ts'
 import { interpolate, type Values } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
 import { readPermissions } from '../../core/permissions.ts'
 import type { Strings } from '../../core/ports.ts'
 import type { JobRequest } from '../../core/worker.ts'
 import type { Guest } from '../../proxmox/port.ts'
-import { decidedOn, essentialsOf, type GuestFacts, guestTitle, readGuest, refuseLocked } from './guest.ts'
+import { type GuestFacts, getConfirmedState, getPlanEssentials, guestTitle, readGuest, refuseLocked } from './guest.ts'
 
 /** What the commands that change one guest have in common. */
-export const changesGuest = {
+export const guestCommandDefaults = {
   also: ['ct'],
   role: 'operator',
   risk: 'changes',
@@ -60,7 +60,7 @@ export interface GuestPlan extends Pick<RunPlan, 'isCumulative'> {
 }
 
 /** The plan of a job on one guest. A confirmation holds as long as the guest's state and configuration stay the same. */
-export function runOnGuest(
+export function planGuestJob(
   { translate, services, caller }: WithStrings<'title' | 'running' | 'click'>,
   facts: GuestFacts,
   job: JobRequest,
@@ -77,8 +77,8 @@ export function runOnGuest(
     fields,
     warnings,
     explain: { shell: [`${shell}   # ${node}`], clicks: [clickSelect, translate('click', placeholders)] },
-    state: decidedOn(facts),
-    essentials: essentialsOf(facts, job),
+    state: getConfirmedState(facts),
+    essentials: getPlanEssentials(facts, job),
     isCumulative,
   }
   if (risk) plan.risk = risk
@@ -87,6 +87,6 @@ export function runOnGuest(
 
 /** Proxmox allows two guests with one name, but it is rarely intended: a plan with this warning needs a confirmation. */
 export function warnOfNamesakes(guests: readonly Guest[], name: string, { common }: Strings): string[] {
-  const vmids = guestsCalled(guests, name).join(', ')
+  const vmids = findVmidsByName(guests, name).join(', ')
   return vmids === '' ? [] : [interpolate(common.nameInUse, { name, vmids })]
 }

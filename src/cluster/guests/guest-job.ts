@@ -22,7 +22,7 @@ export type GuestId = z.output<typeof GuestId>
 
 export const toGuestId = ({ vmid, kind, name }: GuestId): GuestId => ({ vmid, kind, name })
 
-export const lockGuest = ({ vmid }: { vmid?: number | undefined }): string[] =>
+export const listGuestLocks = ({ vmid }: { vmid?: number | undefined }): string[] =>
   vmid === undefined ? [] : [`guest:${vmid}`]
 
 /** What the token that makes changes needs to create, grow or move a disk. */

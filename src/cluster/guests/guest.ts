@@ -4,11 +4,11 @@
  * The cluster's list resolves a name to a VMID and a node, but it is up to 10 s old. So the configuration and the state
  * are read from the guest's own node, and their values win.
  *
- * Time passes between a plan, its confirmation and its job. `decidedOn` and `essentialsOf` give the values that are
+ * Time passes between a plan, its confirmation and its job. `getConfirmedState` and `getPlanEssentials` give the values that are
  * compared to notice a change meanwhile. One of them is the `digest`, Proxmox's checksum of the configuration.
  */
 import { UserError } from '../../core/errors.ts'
-import { findGuest, findNode, guestsCalled, readResources } from '../../core/guests/find.ts'
+import { findGuest, findNode, findVmidsByName, readResources } from '../../core/guests/find.ts'
 import { refuseOldName } from '../../core/guests/renamed-guests.ts'
 import type { JobRequest } from '../../core/worker.ts'
 import type { Guest, GuestConfig, GuestState, Proxmox, Resources } from '../../proxmox/port.ts'
@@ -70,14 +70,14 @@ export async function readGuest(
   refuseOldName(typedGuest, { listed: listed.name, current: guest.name }, cluster)
 
   const sid = `${guest.kind === 'qemu' ? 'vm' : 'ct'}:${guest.vmid}`
-  const isNameUnique = guestsCalled(resources.guests, guest.name).length === 1
+  const isNameUnique = findVmidsByName(resources.guests, guest.name).length === 1
   const isNameTypable = !/\s|^\d+$/.test(guest.name)
   const called = isNameUnique && isNameTypable ? guest.name : String(guest.vmid)
   return { ...resources, guest, config, state, tool: guestCliName(guest), sid, called }
 }
 
 function findTemplateOn(guests: readonly Guest[], name: string, node: string | undefined): Guest | undefined {
-  const vmids = guestsCalled(guests, name)
+  const vmids = findVmidsByName(guests, name)
   const namesakes = guests.filter(({ vmid }) => vmids.includes(vmid))
   if (namesakes.length < 2 || !namesakes.every(({ template }) => template)) return undefined
 
@@ -102,7 +102,7 @@ export async function findSameGuest(
 }
 
 /** What a person confirms with a plan about a guest: if any of it has changed since, they are asked again. */
-export const decidedOn = ({ guest, state, config }: GuestFacts) => ({
+export const getConfirmedState = ({ guest, state, config }: GuestFacts) => ({
   node: guest.node,
   status: state.status,
   digest: config.digest,
@@ -113,10 +113,10 @@ export const decidedOn = ({ guest, state, config }: GuestFacts) => ({
  * The `essentials` of a plan about a guest. A snapshot changes `parent` and with it the digest, and hourly ones would stop every
  * scheduled job. The rest of the configuration stays in: its MAC addresses and UUIDs also tell the guest from a successor.
  */
-export function essentialsOf(facts: GuestFacts, { payload }: JobRequest): unknown {
+export function getPlanEssentials(facts: GuestFacts, { payload }: JobRequest): unknown {
   const { digest: _digest, parent: _parent, lock: _lock, ...config } = facts.config
   const { digest: _plannedDigest, ...jobPayload } = payload as Record<string, unknown>
-  return { ...decidedOn(facts), digest: null, config, work: jobPayload }
+  return { ...getConfirmedState(facts), digest: null, config, work: jobPayload }
 }
 
 /** @throws UserError `guest-locked` */

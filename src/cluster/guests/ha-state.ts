@@ -136,7 +136,7 @@ export function refuseWithoutQuorum({ entries }: Pick<HaSnapshot, 'entries'>, cl
 }
 
 /** The name of an affinity rule, if Proxmox accepts it. @throws UserError `ha-bad-name` */
-export function ruleName(input: string): string {
+export function parseRuleName(input: string): string {
   const name = input.trim()
   if (!/^[a-z][\w-]{1,63}$/i.test(name)) throw new UserError('ha-bad-name', { given: name })
   return name
@@ -149,7 +149,7 @@ export function refuseFirst(conflicts: readonly { code: string; values: Record<s
 }
 
 /** The guests in a list of names and VMIDs, each once. HA need not manage them. @throws UserError as `findGuest` */
-export function guestsNamed(snapshot: Pick<HaSnapshot, 'guests'>, text: string, cluster: string): Guest[] {
+export function findNamedGuests(snapshot: Pick<HaSnapshot, 'guests'>, text: string, cluster: string): Guest[] {
   const guestsByVmid = new Map<number, Guest>()
   for (const input of text.split(/[\s,;]+/).filter(Boolean)) {
     const guest = findGuest(snapshot.guests, input, cluster)
@@ -159,7 +159,7 @@ export function guestsNamed(snapshot: Pick<HaSnapshot, 'guests'>, text: string, 
 }
 
 /** What a person confirms with a plan about HA: if any of it has changed since, they are asked again. */
-export const haDecidedOn = ({ managed, rules, groups }: HaSnapshot) => ({
+export const getConfirmedHaState = ({ managed, rules, groups }: HaSnapshot) => ({
   managed: managed.map(({ digest, ...resource }) => resource),
   rules: (rules ?? []).map(({ digest, ...rule }) => rule),
   groups: (groups ?? []).map(({ digest, ...group }) => group),

@@ -124,4 +124,4 @@ export const readAddresses = (
 ): Promise<string[] | undefined> => bestEffort(proxmox.guestAddresses(guest, options), 'the addresses are then unknown')
 
 /** Before Proxmox VE 9 the guest agent needs `VM.Monitor`, which allows much more. Without it the addresses are unknown. */
-export const asksAgent = { path: '/vms/{vmid}', privileges: ['VM.GuestAgent.Audit'], since: 9 } as const
+export const guestAgentPermission = { path: '/vms/{vmid}', privileges: ['VM.GuestAgent.Audit'], since: 9 } as const

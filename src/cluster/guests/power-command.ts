@@ -32,9 +32,9 @@ import { arg } from '../../core/values/args.ts'
 import type { JobRequest, Worker } from '../../core/worker.ts'
 import { describeStatus } from './describe-guest.ts'
 import {
-  decidedOn,
-  essentialsOf,
   type GuestFacts,
+  getConfirmedState,
+  getPlanEssentials,
   guestCliName,
   guestTitle,
   hasAgent,
@@ -44,9 +44,9 @@ import {
 import type { WithStrings } from './guest-command.ts'
 import { judgeState, readCondition } from './read-condition.ts'
 import {
-  changesOneOrMany,
+  bulkCommandDefaults,
   filterText,
-  runOnSelection,
+  planBulkJob,
   type SelectionArgs,
   selectGuests,
   selectionArgs,
@@ -105,7 +105,7 @@ interface PowerCommand {
   aliases: Aliases
   risk: Risk
   /** The worker `guest-bulk`, if the command also takes a tag, a node or a pool. */
-  bulk?: Parameters<typeof runOnSelection>[2]
+  bulk?: Parameters<typeof planBulkJob>[2]
   args?: { timeout?: z.ZodType<number>; force?: z.ZodType<boolean> }
   text: Bilingual<PowerText>
   phrases: Phrases
@@ -121,7 +121,7 @@ export function powerCommand(worker: PowerWorker, command: PowerCommand): Comman
 
   // Without `bulk` the guest is required, so the other arguments of a selection are never read.
   const guestArgs = bulk ? selectionArgs : ({ guest: arg.guest() } as unknown as typeof selectionArgs)
-  const { pools, dependentArguments } = changesOneOrMany
+  const { pools, dependentArguments } = bulkCommandDefaults
   const scope = bulk ? { pools, dependentArguments } : { pools: ['guest'] as const }
 
   const defined = defineCommand({
@@ -185,7 +185,7 @@ async function planForSelection(context: PowerContext, { action, bulk, text }: P
   const { timeout: seconds, force } = args
   const afterTimeout = force ? 'thenStopped' : 'thenRunningWithoutHa'
 
-  return runOnSelection(context, await selectGuests(context), bulk!, {
+  return planBulkJob(context, await selectGuests(context), bulk!, {
     worker: 'guest-power',
     options: { action, timeoutSeconds: seconds, force: force || undefined, maySkip: true },
     fields: optionalField(translate('timeout'), seconds && translate(afterTimeout, { seconds })),
@@ -234,8 +234,8 @@ function planForGuest(
       shell: [buildShellLine(action, facts, { seconds, force })],
       clicks: [interpolate(guests.clickSelect, { vmid, name, node }), translate('click')],
     },
-    state: decidedOn(facts),
-    essentials: essentialsOf(facts, job),
+    state: getConfirmedState(facts),
+    essentials: getPlanEssentials(facts, job),
   })
 }
 

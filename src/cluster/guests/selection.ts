@@ -18,7 +18,7 @@ import type { JobRequest } from '../../core/worker.ts'
 import type { Guest, Resources } from '../../proxmox/port.ts'
 import { parseList } from './config/grammar.ts'
 import { guestTitle } from './guest.ts'
-import { changesGuest, type GuestPlan, type PlanDetails, type WithStrings } from './guest-command.ts'
+import { type GuestPlan, guestCommandDefaults, type PlanDetails, type WithStrings } from './guest-command.ts'
 import { GuestId, toGuestId } from './guest-job.ts'
 
 /** The arguments of a command that works on one guest or on many. */
@@ -43,8 +43,8 @@ export const filterText = (values: { [Name in (typeof filters)[number]]?: string
   filters.flatMap((name) => (values[name] === undefined ? [] : `${name}:${values[name]}`)).join(' ')
 
 /** What such commands have in common. A role that is limited to pools must name a guest or a pool. */
-export const changesOneOrMany = {
-  ...changesGuest,
+export const bulkCommandDefaults = {
+  ...guestCommandDefaults,
   pools: ['guest', 'pool'],
   dependentArguments: (values: Readonly<Record<string, string>>): DependentArguments<keyof SelectionArgs> =>
     filterText(values) === ''
@@ -116,7 +116,7 @@ export const BulkOrder = z.object({
 export type BulkOrder = z.output<typeof BulkOrder>
 
 /** The plan of the same job on each selected guest. @param bulk the worker `guest-bulk` */
-export function runOnSelection(
+export function planBulkJob(
   { args, translate, services, caller }: WithStrings<'title' | 'running' | 'click', SelectionArgs>,
   selected: Resources,
   bulk: { job(order: BulkOrder): JobRequest },

@@ -56,12 +56,12 @@ export function toAffinities({ rules = [], groups = [], managed }: HaConfigurati
 }
 
 function convertNodeRule({ rule, nodes, strict, resources, disabled }: Rule): NodeAffinity {
-  return { name: rule, nodes: ranked(nodes), strict, sids: resources.toSorted(), disabled }
+  return { name: rule, nodes: sortByPriority(nodes), strict, sids: resources.toSorted(), disabled }
 }
 
 function convertGroup({ group, nodes, restricted }: Group, managed: HaConfiguration['managed']): NodeAffinity {
   const sids = managed.filter((resource) => resource.group === group).map(({ sid }) => sid)
-  return { name: group, nodes: ranked(nodes), strict: restricted, sids: sids.sort(), disabled: false }
+  return { name: group, nodes: sortByPriority(nodes), strict: restricted, sids: sids.sort(), disabled: false }
 }
 
 function convertResourceRule({ rule, affinity, resources, disabled }: Rule): ResourceAffinity {
@@ -69,12 +69,12 @@ function convertResourceRule({ rule, affinity, resources, disabled }: Rule): Res
 }
 
 /** Sorts nodes by falling priority, then by name. */
-export const ranked = (nodes: readonly RankedNode[]): RankedNode[] =>
+export const sortByPriority = (nodes: readonly RankedNode[]): RankedNode[] =>
   nodes.toSorted((a, b) => b.priority - a.priority || a.node.localeCompare(b.node, 'en', { numeric: true }))
 
 /** Writes nodes as Proxmox does: `pve1:3,pve2:2`. */
-export const nodesText = (nodes: readonly RankedNode[], separator = ','): string =>
-  ranked(nodes)
+export const formatRankedNodes = (nodes: readonly RankedNode[], separator = ','): string =>
+  sortByPriority(nodes)
     .map(({ node, priority }) => (priority === 0 ? node : `${node}:${priority}`))
     .join(separator)
 
@@ -98,7 +98,7 @@ export function parseNodes(text: string): RankedNode[] | undefined {
     nodes.push({ node: name, priority })
   }
 
-  return nodes.length === 0 ? undefined : ranked(nodes)
+  return nodes.length === 0 ? undefined : sortByPriority(nodes)
 }
 
 /** One group often holds all guests of a cluster, and a prediction asks for each of them. The lists are never changed. */
@@ -144,7 +144,7 @@ export function preferredNodes(affinities: Affinities, sid: string, online: read
 }
 
 /** All guests that must be on the same node as this one, itself included. Rules with a common guest are combined. */
-export function companions(affinities: Affinities, sid: string): string[] {
+export function listCompanions(affinities: Affinities, sid: string): string[] {
   const members = new Set([sid])
 
   // The loop also visits the members that are added while it runs.
@@ -173,7 +173,7 @@ export function effectsOfMove(
   target: string,
   nodeBySid: Readonly<Record<string, string>>,
 ): MoveEffects {
-  const movedSids = companions(affinities, sid)
+  const movedSids = listCompanions(affinities, sid)
   const effects: MoveEffects = { along: movedSids.filter((movedSid) => movedSid !== sid), blocking: [], barred: [] }
 
   for (const movedSid of movedSids) {

@@ -9,7 +9,7 @@
  */
 import { z } from 'zod'
 import type { HaGroup, HaResource, HaRule } from '../../proxmox/port.ts'
-import { type Affinities, type HaConfiguration, ranked, toAffinities } from './affinity.ts'
+import { type Affinities, type HaConfiguration, sortByPriority, toAffinities } from './affinity.ts'
 
 const rankedNodes = z.array(z.object({ node: z.string(), priority: z.int() }))
 
@@ -78,12 +78,12 @@ export function ruleSettings(rule: Omit<HaRule, 'disabled' | 'errors'>): RuleSet
   const { type, affinity, resources, nodes, strict } = rule
   const sids = resources.toSorted()
 
-  if (type === 'node-affinity') return { kind: 'prefer', sids, nodes: ranked(nodes), strict }
+  if (type === 'node-affinity') return { kind: 'prefer', sids, nodes: sortByPriority(nodes), strict }
   return { kind: affinity === 'negative' ? 'apart' : 'together', sids, nodes: [], strict: false }
 }
 
 export const groupSettings = ({ nodes, restricted, nofailback }: HaGroup): GroupSettings => ({
-  nodes: ranked(nodes),
+  nodes: sortByPriority(nodes),
   strict: restricted,
   nofailback,
 })

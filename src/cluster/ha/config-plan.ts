@@ -9,7 +9,7 @@ import type { RunPlan } from '../../core/command.ts'
 import { pickClockNode } from '../../core/evidence/node-liveness.ts'
 import { interpolate } from '../../core/language.ts'
 import type { Strings } from '../../core/ports.ts'
-import { type HaSnapshot, haDecidedOn, refuseFirst, sidOf } from '../guests/ha-state.ts'
+import { getConfirmedHaState, type HaSnapshot, refuseFirst, sidOf } from '../guests/ha-state.ts'
 import { receivingNodes } from '../guests/receiving-nodes.ts'
 import { type Affinities, toAffinities } from './affinity.ts'
 import { applyChanges, type HaChange } from './changes.ts'
@@ -37,7 +37,7 @@ export function planChanges(
     fields: describeChanges(changes, strings),
     warnings: [...downtimeWarnings, ...warnings],
     explain: { shell: changes.map(shellCommand), clicks: listClicks(changes, strings) },
-    state: haDecidedOn(snapshot),
+    state: getConfirmedHaState(snapshot),
   }
   if (downtimeWarnings.length > 0) plan.risk = 'endangers'
   return plan

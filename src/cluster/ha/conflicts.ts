@@ -12,7 +12,7 @@ import { vmidOfSid } from '../guests/ha-state.ts'
 import {
   type Affinities,
   allowedNodes,
-  companions,
+  listCompanions,
   listResourceAffinities,
   type NodeAffinity,
   type ResourceAffinity,
@@ -118,7 +118,7 @@ function checkOneNodeAffinityPerGuest({ nodeAffinities }: Affinities): Conflict[
 function checkNotAlsoTogether({ name, sids }: ResourceAffinity, enabled: Affinities): Conflict[] {
   const conflicts: Conflict[] = []
   for (const [first, second] of listPairs(sids)) {
-    if (!companions(enabled, first).includes(second)) continue
+    if (!listCompanions(enabled, first).includes(second)) continue
 
     const togetherRule = listResourceAffinities(enabled, 'together', first)[0]?.name ?? ''
     conflicts.push(createConflict('ha-together-and-apart', name, { other: togetherRule, sids: `${first}, ${second}` }))
@@ -156,7 +156,7 @@ function checkEnoughNodes({ name, sids }: ResourceAffinity, enabled: Affinities,
 
 /** Guests that must be together need a node that all of their node affinities contain. */
 function checkCommonNode({ name, sids }: ResourceAffinity, enabled: Affinities): Conflict[] {
-  const members = companions(enabled, sids[0] ?? '')
+  const members = listCompanions(enabled, sids[0] ?? '')
   const memberRules = enabled.nodeAffinities.filter((rule) => rule.sids.some((sid) => members.includes(sid)))
 
   const [firstNodes, ...otherNodeLists] = memberRules.map(({ nodes }) => nodes.map(({ node }) => node))

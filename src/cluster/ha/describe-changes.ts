@@ -6,7 +6,7 @@
 import type { Field } from '../../core/message.ts'
 import type { Strings } from '../../core/ports.ts'
 import { quoteForShell } from '../../core/shell.ts'
-import { nodesText } from './affinity.ts'
+import { formatRankedNodes } from './affinity.ts'
 import type { GroupChange, HaChange, ResourceChange, ResourceSettings, RuleChange } from './changes.ts'
 
 /** Lists each changed setting as `before → after`, or with only the new value if its section is new. */
@@ -44,7 +44,7 @@ function describeSettings(settings: HaChange['to'], strings: Strings): Record<st
   const values: Record<string, string> = {}
 
   if (settings.nodes.length > 0) {
-    values[labels.nodes] = nodesText(settings.nodes, ' ')
+    values[labels.nodes] = formatRankedNodes(settings.nodes, ' ')
     values[labels.strict] = settings.strict ? yes : no
   }
 
@@ -108,7 +108,7 @@ function writeResourceCommand({ id, was: before, to: after }: ResourceChange): s
 function writeGroupCommand({ id, was: before, to: after }: GroupChange): string {
   if (!after) return `ha-manager groupremove ${id}`
 
-  const parts = ['ha-manager', before ? 'groupset' : 'groupadd', id, `--nodes ${nodesText(after.nodes)}`]
+  const parts = ['ha-manager', before ? 'groupset' : 'groupadd', id, `--nodes ${formatRankedNodes(after.nodes)}`]
   if (after.strict || before?.strict) parts.push(`--restricted ${Number(after.strict)}`)
   if (after.nofailback || before?.nofailback) parts.push(`--nofailback ${Number(after.nofailback)}`)
   return parts.join(' ')
@@ -121,7 +121,7 @@ function writeRuleCommand({ id, was: before, to: after }: RuleChange): string {
   const parts = ['ha-manager rules', before ? 'set' : 'add', type, id, `--resources ${after.sids.join(',')}`]
 
   if (after.kind === 'prefer') {
-    parts.push(`--nodes ${nodesText(after.nodes)}`)
+    parts.push(`--nodes ${formatRankedNodes(after.nodes)}`)
     if (after.strict || before?.strict) parts.push(`--strict ${Number(after.strict)}`)
   } else {
     parts.push(`--affinity ${after.kind === 'apart' ? 'negative' : 'positive'}`)

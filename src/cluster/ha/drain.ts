@@ -209,12 +209,12 @@ const formatDrainMark = (node: string): string => `[quorum: failback off while $
 /** Whether the drain of any node has disabled the failback that this comment belongs to. */
 export const hasDrainMark = (comment = ''): boolean => comment.includes('[quorum: failback off while ')
 
-export function marked(comment: string | undefined, node: string): string {
+export function addDrainMark(comment: string | undefined, node: string): string {
   return comment ? `${comment} ${formatDrainMark(node)}` : formatDrainMark(node)
 }
 
 /** Returns the comment without the mark of this node's drain, if it has that mark. */
-export function unmarked(comment: string | undefined, node: string): string | undefined {
+export function removeDrainMark(comment: string | undefined, node: string): string | undefined {
   if (!comment?.includes(formatDrainMark(node))) return undefined
   return comment.replace(formatDrainMark(node), '').trim()
 }

@@ -14,8 +14,8 @@ import { interpolate } from '../../core/language.ts'
 import type { Strings } from '../../core/ports.ts'
 import type { JobRequest } from '../../core/worker.ts'
 import type { RankedNode } from '../../proxmox/port.ts'
-import { guestsNamed, type HaSnapshot, readHa, refuseWithoutQuorum, sidOf } from '../guests/ha-state.ts'
-import { nodesText, parseNodes, ranked } from './affinity.ts'
+import { findNamedGuests, type HaSnapshot, readHa, refuseWithoutQuorum, sidOf } from '../guests/ha-state.ts'
+import { formatRankedNodes, parseNodes, sortByPriority } from './affinity.ts'
 import { type HaChange, withoutUnchanged } from './changes.ts'
 import { listClicks } from './clicks.ts'
 import { planChanges, refuseConflicts } from './config-plan.ts'
@@ -71,7 +71,7 @@ export function planSavingGroup(
   const { snapshot, groups, cluster, strings } = facts
   refuseWithoutQuorum(snapshot, cluster)
 
-  const addedSids = guestsNamed(snapshot, args.guests ?? '', cluster).map(sidOf)
+  const addedSids = findNamedGuests(snapshot, args.guests ?? '', cluster).map(sidOf)
   const group: Group = {
     name: currentGroup.name,
     nodes: args.nodes === undefined ? currentGroup.nodes : resolveNodes(facts, args.nodes),
@@ -102,7 +102,7 @@ function resolveNodes({ snapshot, cluster }: GroupFacts, typedNodes: string): Ra
   const nodes = parseNodes(typedNodes.toLowerCase())
   if (!nodes) throw new UserError('ha-bad-group-nodes', { given: typedNodes, arg: 'nodes' })
 
-  return ranked(
+  return sortByPriority(
     nodes.map(({ node, priority }) => ({ node: findAnyNode(snapshot.nodes, node, cluster).name, priority })),
   )
 }
@@ -139,7 +139,7 @@ function planSavingDraft(facts: GroupFacts, group: Group): Plan {
   const texts = strings.ha.groups
 
   const { name, ...settings } = toDraft(group)
-  const values = { group: name, nodes: nodesText(group.nodes, ' ') }
+  const values = { group: name, nodes: formatRankedNodes(group.nodes, ' ') }
   const planFields = describeChanges([{ what: 'group', id: name, was: null, to: settings }], strings)
   const warnings = listWarnings(facts, group)
   const exampleChanges = saveAsRule(snapshot, { ...group, sids: ['vm:ID'] })

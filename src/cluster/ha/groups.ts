@@ -11,7 +11,7 @@
 import { UserError } from '../../core/errors.ts'
 import type { HaResource, RankedNode } from '../../proxmox/port.ts'
 import { type HaSnapshot, vmidOfSid } from '../guests/ha-state.ts'
-import { ranked, toAffinities } from './affinity.ts'
+import { sortByPriority, toAffinities } from './affinity.ts'
 import { groupSettings, type HaChange, type ResourceSettings, ruleSettings, toResourceSettings } from './changes.ts'
 import type { Draft } from './drafts.ts'
 import { hasDrainMark } from './drain.ts'
@@ -55,7 +55,7 @@ function listRulesAndDrafts(snapshot: HaSnapshot, drafts: readonly Draft[]): Gro
     .filter(({ name }) => !snapshot.rules?.some(({ rule }) => rule === name))
     .map(({ name, nodes, strict, nofailback = false }) => ({
       name,
-      nodes: ranked(nodes),
+      nodes: sortByPriority(nodes),
       strict,
       nofailback,
       sids: [],

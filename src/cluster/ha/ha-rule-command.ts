@@ -15,11 +15,11 @@ import { readPermissions } from '../../core/permissions.ts'
 import { arg } from '../../core/values/args.ts'
 import type { JobRequest } from '../../core/worker.ts'
 import {
-  guestsNamed,
+  findNamedGuests,
   type HaSnapshot,
+  parseRuleName,
   readHa,
   refuseWithoutQuorum,
-  ruleName,
   sidOf,
   vmidOfSid,
 } from '../guests/ha-state.ts'
@@ -76,7 +76,7 @@ export function haRuleCommand(worker: ConfigWorker, definition: RuleCommandDefin
       if (!snapshot.rules) throw new UserError('ha-since-nine', { version: version.version })
 
       const sids = resolveGuestSids(snapshot, args.guests, cluster)
-      const rule = ruleName(args.name ?? buildDefaultName(kind, sids))
+      const rule = parseRuleName(args.name ?? buildDefaultName(kind, sids))
       const changes = computeChanges(snapshot, { kind, rule, sids })
 
       if (kind === 'apart') refuseIfManagerKnowsTooFewNodes(snapshot, sids.length)
@@ -95,7 +95,7 @@ export function haRuleCommand(worker: ConfigWorker, definition: RuleCommandDefin
 
 /** Turns typed names and VMIDs into sorted HA ids, such as `vm:100`. */
 function resolveGuestSids(snapshot: HaSnapshot, typedGuests: string, cluster: string): string[] {
-  const guests = guestsNamed(snapshot, typedGuests, cluster)
+  const guests = findNamedGuests(snapshot, typedGuests, cluster)
 
   const template = guests.find((guest) => guest.template)
   if (template) throw new UserError('ha-template', { name: template.name, guest: template.vmid })

@@ -157,7 +157,7 @@ const migrationOptions = (kind: GuestRef['kind'], { running, localDisks, storage
     : { restart: running || undefined, 'target-storage': storage }
 
 /** The shell command that makes the same migration. */
-export const migrationLine = (guest: Omit<GuestRef, 'node'>, migration: Migration): string =>
+export const formatMigrationCommand = (guest: Omit<GuestRef, 'node'>, migration: Migration): string =>
   `${guestCliName(guest)} migrate ${guest.vmid} ${migration.target} ${shellOptions(migrationOptions(guest.kind, migration))}`.trim()
 
 /** Migrates a guest in the step `move`. @throws UserError if Proxmox refuses, or if the task fails */

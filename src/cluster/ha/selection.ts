@@ -8,7 +8,7 @@
  * For example, with the affinity `pve1:2,pve2:1,pve3:1` and pve1 offline, the default scheduler picks whichever of pve2
  * and pve3 runs fewer HA guests. A `sid` is the id of a guest in HA, such as `vm:100`.
  */
-import { type Affinities, companions, findNodeAffinity, listResourceAffinities } from './affinity.ts'
+import { type Affinities, findNodeAffinity, listCompanions, listResourceAffinities } from './affinity.ts'
 
 /** Where a guest is, and where it is being moved to. */
 export interface Placement {
@@ -70,7 +70,7 @@ function findBestNodes(choice: Choice): string[] {
 /** Groups the online nodes into tiers of equal priority, the highest first. */
 function groupNodesByPriority({ sid, affinities, online }: Choice): string[][] {
   // Guests that must be together share one node affinity: the first that any of them has.
-  const [affinity] = [sid, ...companions(affinities, sid)].flatMap(
+  const [affinity] = [sid, ...listCompanions(affinities, sid)].flatMap(
     (member) => findNodeAffinity(affinities, member) ?? [],
   )
 
@@ -89,19 +89,19 @@ function groupNodesByPriority({ sid, affinities, online }: Choice): string[][] {
 
 /** Finds the nodes of guests from which this one, or one that must be with it, has to be apart. */
 function findNodesToAvoid({ sid, affinities, places }: Choice): Set<string | undefined> {
-  const members = companions(affinities, sid)
+  const members = listCompanions(affinities, sid)
   const apartRules = members.flatMap((member) => listResourceAffinities(affinities, 'apart', member))
 
   const separatedSids = apartRules
     .flatMap(({ sids }) => sids.filter((otherSid) => !members.includes(otherSid)))
-    .flatMap((otherSid) => companions(affinities, otherSid))
+    .flatMap((otherSid) => listCompanions(affinities, otherSid))
   return new Set(separatedSids.flatMap((otherSid) => [places[otherSid]?.node, places[otherSid]?.target]))
 }
 
 /** Keeps only the node with most of the guests that must be together with this one, if any of the nodes has such a guest. */
 function narrowToCompanions({ sid, affinities, places }: Choice, nodes: string[]): string[] {
   const countByNode = new Map<string, number>()
-  for (const companion of companions(affinities, sid)) {
+  for (const companion of listCompanions(affinities, sid)) {
     if (companion === sid) continue
 
     const node = places[companion]?.target ?? places[companion]?.node

@@ -109,14 +109,14 @@ function findMissingDisks(
   const otherStorages = new Set(drives.map(({ storage }) => storage))
   for (const { values } of blockers) otherStorages.delete(values.storage)
   for (const storage of otherStorages) {
-    const nodes = unreachedOn(storage, targets, snapshot)
+    const nodes = listNodesLackingStorage(storage, targets, snapshot)
     if (nodes.length > 0) missingDisks.push({ code: 'unreached', storage, nodes: nodes.join(', '), ...owner })
   }
   return missingDisks
 }
 
 /** Those of the nodes that are online and cannot use the storage now. */
-export function unreachedOn(
+export function listNodesLackingStorage(
   storage: string,
   nodes: readonly string[],
   cluster: { nodes: Nodes; storages: readonly StorageOnNode[] },

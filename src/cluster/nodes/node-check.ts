@@ -181,7 +181,7 @@ const clusterTopics: ReadonlySet<Topic> = new Set(['links', 'votes'])
 
 const severity: readonly Verdict[] = ['pass', 'unknown', 'warn', 'fail']
 
-export const worstOf = (verdicts: readonly Verdict[]): Verdict =>
+export const findWorstVerdict = (verdicts: readonly Verdict[]): Verdict =>
   verdicts.reduce((worst, verdict) => (severity.indexOf(verdict) > severity.indexOf(worst) ? verdict : worst), 'pass')
 
 const notReadable: Result = { verdict: 'unknown', found: 'unread', values: {} }

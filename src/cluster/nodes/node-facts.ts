@@ -6,10 +6,10 @@
  * it is the nodes that must agree with each other.
  */
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
-import { seenNow } from '../../core/guests/find.ts'
+import { markOfflineStorages } from '../../core/guests/find.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
-import { present } from '../../proxmox/replies/parse.ts'
+import { omitUndefined } from '../../proxmox/replies/parse.ts'
 import { parseQdevice } from '../hosts/quorum.ts'
 import type { ClusterFacts } from './node-check.ts'
 
@@ -39,13 +39,13 @@ export async function readNodes(
     ),
   )
 
-  const currentStorages = seenNow(storages, nodes)
+  const currentStorages = markOfflineStorages(storages, nodes)
   const hosts = nodes.map(({ name }) => {
     const runningGuests = guests.filter((guest) => guest.node === name && guest.status === 'running')
     const servedStorages = currentStorages.filter(
       ({ node, status, type }) => node === name && status === 'available' && memoryBoundTypes.has(type),
     )
-    return present({
+    return omitUndefined({
       name,
       online: onlineNames.includes(name),
       served: servedStorages.reduce((sum, { total = 0 }) => sum + total, 0),
@@ -74,7 +74,15 @@ async function readNode(
     orUndefined(proxmox.aptSources(node, { signal })),
     orUndefined(proxmox.subscription(node, { signal })),
   ])
-  return present({ status, disks, interfaces: network?.interfaces, cards, repositories, aptSources, subscription })
+  return omitUndefined({
+    status,
+    disks,
+    interfaces: network?.interfaces,
+    cards,
+    repositories,
+    aptSources,
+    subscription,
+  })
 }
 
 interface ClockSource {

@@ -72,7 +72,7 @@ export class PowerDeviceError extends Error {
   }
 }
 
-export function errorOfStatus(status: number): PowerDeviceError {
+export function toPowerDeviceError(status: number): PowerDeviceError {
   return new PowerDeviceError(status === 401 || status === 403 ? 'login' : 'answered', String(status))
 }
 

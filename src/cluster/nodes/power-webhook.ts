@@ -8,7 +8,7 @@ import { once } from 'node:events'
 import { connect, isIP } from 'node:net'
 import { unescape as decodePercent } from 'node:querystring'
 import { connect as connectTls } from 'node:tls'
-import { deviceTimeoutMs, errorOfStatus, type PowerDevice, PowerDeviceError } from './power-device.ts'
+import { deviceTimeoutMs, type PowerDevice, PowerDeviceError, toPowerDeviceError } from './power-device.ts'
 
 const defaultPorts = { http: 80, https: 443 }
 
@@ -44,7 +44,7 @@ export async function postCommand(address: string, command: object): Promise<voi
   })
 
   await response.body?.cancel()
-  if (!response.ok) throw errorOfStatus(response.status)
+  if (!response.ok) throw toPowerDeviceError(response.status)
 }
 
 /** No request is sent, because a simple adapter may switch the power on any request. */

@@ -15,7 +15,13 @@ import { z } from 'zod'
 import type { Secret } from '../../core/secret.ts'
 import { CertificateMismatch, CertificateUntrusted } from '../../proxmox/errors/errors.ts'
 import { trustingConnector } from '../../proxmox/http/tls.ts'
-import { deviceTimeoutMs, errorOfStatus, type PowerDevice, PowerDeviceError, type PowerState } from './power-device.ts'
+import {
+  deviceTimeoutMs,
+  type PowerDevice,
+  PowerDeviceError,
+  type PowerState,
+  toPowerDeviceError,
+} from './power-device.ts'
 
 interface RedfishSettings {
   /** The BMC, or one of its systems: `https://bmc/redfish/v1/Systems/1`. */
@@ -68,7 +74,7 @@ export class RedfishDevice implements PowerDevice {
     chooseResetType(system, 'off')
     // Only a command shows whether the account may switch. A server that is on ignores this one, or answers 400 or 409.
     const status = await this.#reset(system, 'on')
-    if (!isSuccess(status) && status !== 400 && status !== 409) throw errorOfStatus(status)
+    if (!isSuccess(status) && status !== 400 && status !== 409) throw toPowerDeviceError(status)
   }
 
   async readState(): Promise<PowerState> {
@@ -79,7 +85,7 @@ export class RedfishDevice implements PowerDevice {
     const system = await this.#readSystem()
     if (system.state === state) return
     const status = await this.#reset(system, state)
-    if (!isSuccess(status) && (await this.readState()) !== state) throw errorOfStatus(status)
+    if (!isSuccess(status) && (await this.readState()) !== state) throw toPowerDeviceError(status)
   }
 
   async #reset(system: System, state: 'on' | 'off'): Promise<number> {
@@ -117,7 +123,7 @@ export class RedfishDevice implements PowerDevice {
     for (let count = 0; count < maxRedirectCount && !isSuccess(answer.status) && answer.location !== ''; count++) {
       answer = await this.#request('GET', answer.location, null)
     }
-    if (!isSuccess(answer.status)) throw errorOfStatus(answer.status)
+    if (!isSuccess(answer.status)) throw toPowerDeviceError(answer.status)
     try {
       return schema.parse(JSON.parse(answer.text))
     } catch {

@@ -28,7 +28,7 @@ export function parseAddress(typedUrl: string): URL | undefined {
  * The file name on the storage: the given one, or the last part of the URL. Other characters become `_`, as Proxmox
  * does.
  */
-export function nameIn(url: URL, typedName: string | undefined): string {
+export function chooseFileName(url: URL, typedName: string | undefined): string {
   const lastSegment = url.pathname.split('/').at(-1) ?? ''
   return (typedName ?? decodeIfValid(lastSegment)).replace(/^.*[/\\]/, '').replace(/[^-a-zA-Z0-9_.]/g, '_')
 }

@@ -79,7 +79,7 @@ export async function findDrivers(
   const nodeStorages = filterIsoStorages(storages.filter((storage) => storage.node === node))
   const { volumes } = await readVolumes(proxmox, nodeStorages, { content: 'iso' })
 
-  const driversVolid = driversAmong(volumes.map(({ volume }) => volume.volid))
+  const driversVolid = pickDriversIso(volumes.map(({ volume }) => volume.volid))
   const match = volumes.find(({ volume }) => volume.volid === driversVolid)
   return match && { volid: match.volume.volid, storage: match.storage.storage, shared: match.storage.shared }
 }
@@ -89,6 +89,6 @@ const driversIsoPattern = /[:/]virtio-win[^/]*\.iso$/i
 export const isDriversIso = (volid: string): boolean => driversIsoPattern.test(volid)
 
 /** `virtio-win.iso`, which is the stable version, else the one with the highest version in its name. */
-export const driversAmong = (volids: readonly string[]): string | undefined =>
+export const pickDriversIso = (volids: readonly string[]): string | undefined =>
   volids.find((volid) => volid.endsWith('/virtio-win.iso')) ??
   volids.filter(isDriversIso).toSorted((a, b) => b.localeCompare(a, 'en', { numeric: true }))[0]

@@ -29,7 +29,7 @@ export function listStoragesLostWith(sections: readonly StorageConfig[], storage
 }
 
 /** Asks each node that may use the storage whether it can. */
-export async function readCut(
+export async function readStorageCut(
   proxmox: Pick<Proxmox, 'storageState'>,
   storage: string,
   { sections, nodes }: { sections: readonly StorageConfig[]; nodes: readonly Pick<Node, 'name' | 'status'>[] },

@@ -23,7 +23,7 @@ const mountTimeoutMs = 30_000
 const minFreeRatio = 0.01
 
 /** Whether the nodes of a storage can use it, for a card. */
-export interface Reach {
+export interface StorageAvailability {
   /** `available on 2 of 3 nodes`. */
   summary: string
   fields: Field[]
@@ -35,17 +35,17 @@ export interface Reach {
 export async function checkEveryNode(
   storage: string,
   { proxmox, strings, pollUntil }: { proxmox: Proxmox; strings: Strings; pollUntil: PollUntil },
-): Promise<Reach> {
+): Promise<StorageAvailability> {
   const [{ nodes }, section] = await Promise.all([proxmox.resources(), readStorage(proxmox, storage)])
-  return readReach(proxmox, section, { nodes, strings, pollUntil })
+  return readStorageAvailability(proxmox, section, { nodes, strings, pollUntil })
 }
 
 /** Asks every node that may use a storage whether it can: once, or with `pollUntil` again until it can. */
-export async function readReach(
+export async function readStorageAvailability(
   proxmox: Pick<Proxmox, 'storageState'>,
   { storage, disabled, nodes: allowedNodes }: StorageConfig,
   { nodes, strings, pollUntil = (read) => read() }: { nodes: readonly Node[]; strings: Strings; pollUntil?: PollUntil },
-): Promise<Reach> {
+): Promise<StorageAvailability> {
   const { storage: texts } = strings
   if (disabled) return { summary: texts.disabled, fields: [], warnings: [] }
 

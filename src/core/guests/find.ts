@@ -123,7 +123,7 @@ export function findGuest<G extends Named>(guests: readonly G[], given: string, 
 }
 
 /** The VMIDs that have this name; Proxmox lets several guests have the same one. */
-export const guestsCalled = (guests: readonly Named[], given: string): number[] =>
+export const findVmidsByName = (guests: readonly Named[], given: string): number[] =>
   guests.filter(({ name }) => name.toLowerCase() === given.toLowerCase()).map(({ vmid }) => vmid)
 
 /**
@@ -151,7 +151,7 @@ export function findNode<N extends { name: string; status: string }>(
 }
 
 /** Storages as their nodes see them now: what a node last said before it went offline is not believed. */
-export function seenNow<S extends { node: string; status: 'available' | 'unknown' }>(
+export function markOfflineStorages<S extends { node: string; status: 'available' | 'unknown' }>(
   storages: readonly S[],
   nodes: readonly { name: string; status: string }[],
 ): S[] {

@@ -79,7 +79,7 @@ export async function requireSameGuests(proxmox: ProxmoxPort, seen: SeenGuests):
 export const hasCommandButtons = ({ actions = [] }: Message): boolean => actions.some(({ line }) => line !== undefined)
 
 /** The `seenAtSeconds` of a card. It is shown without one if it needs none, or if the cluster does not answer. */
-export async function dateButtons(message: Message, proxmox: () => ProxmoxPort): Promise<number | undefined> {
+export async function readButtonTimestamp(message: Message, proxmox: () => ProxmoxPort): Promise<number | undefined> {
   if (!hasCommandButtons(message)) return undefined
   try {
     return await proxmox().nodeTime('localhost', { timeoutMs: clockTimeoutMs })

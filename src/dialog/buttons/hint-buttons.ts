@@ -6,7 +6,7 @@
  * refused line, and a correction of a scheduled line keeps its `at:`.
  */
 import type { Card } from '../../core/cards/outbox.ts'
-import { dateButtons } from '../../core/guests/guest-identity.ts'
+import { readButtonTimestamp } from '../../core/guests/guest-identity.ts'
 import type { Message, MessageError } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { Strings } from '../../core/ports.ts'
@@ -14,7 +14,7 @@ import { isRoleAtLeast } from '../../core/roles.ts'
 import type { Conversation } from '../../orders/alerts.ts'
 import { chooseCluster } from '../../orders/choose-cluster.ts'
 import type { DispatchServices } from '../../orders/events.ts'
-import { placeOf, rightsFor } from '../../orders/rights.ts'
+import { rightsFor, toRoleScope } from '../../orders/rights.ts'
 import type { Entry } from '../../syntax/catalogue.ts'
 import { fixButtons, type OwnErrors, withCommands } from '../../syntax/error-message.ts'
 import { readArguments, type Token, tokenize } from '../../syntax/parse.ts'
@@ -73,7 +73,7 @@ export async function withHintButtons(
     message: offered,
     // A click adds the card's cluster to the line.
     cluster: offersCluster === undefined ? cluster : undefined,
-    seenAtSeconds: needsDate ? await dateButtons(offered, () => services.clusters.get(cluster)) : undefined,
+    seenAtSeconds: needsDate ? await readButtonTimestamp(offered, () => services.clusters.get(cluster)) : undefined,
   }
 }
 
@@ -112,7 +112,7 @@ async function canRun(
   if (command.cluster !== false && cluster === undefined) return false
   if (command.role === 'anyone') return true
 
-  const place = placeOf({ ...command, cluster: cluster ?? '' }, target)
+  const place = toRoleScope({ ...command, cluster: cluster ?? '' }, target)
   const rights = await bestEffort(rightsFor(access, command, identity, place), 'only a button is lost')
   return isRoleAtLeast(rights?.role, command.role)
 }

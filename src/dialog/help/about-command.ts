@@ -22,7 +22,7 @@ import {
   otherNames,
   poolLine,
   poolsFor,
-  typed,
+  spellForReader,
   typingLanguage,
 } from './context.ts'
 
@@ -74,7 +74,9 @@ export function aboutCommand(entry: Entry, extent: HelpLength, context: HelpCont
 export function aboutAt(context: HelpContext): Answer {
   const { translate, language, services } = context
   const key = spellKeyFor('at', context)
-  const examples = atStrings[language].examples.map((time) => `/pve ${typed('vm reboot web1', context)} ${key}:${time}`)
+  const examples = atStrings[language].examples.map(
+    (time) => `/pve ${spellForReader('vm reboot web1', context)} ${key}:${time}`,
+  )
   return {
     title: translate('laterTitle'),
     text: translate('laterText', { key }),
@@ -98,7 +100,7 @@ function writeUsage({ path, command }: Entry, listed: readonly Argument[], conte
     const part = isPositional ? spellKeyFor(name, context).toUpperCase() : `${spellKeyFor(name, context)}:${value}`
     return required ? part : `[${part}]`
   })
-  return context.translate('usage', { usage: [typed(path, context), ...parts].join(' ') })
+  return context.translate('usage', { usage: [spellForReader(path, context), ...parts].join(' ') })
 }
 
 /** The kinds of argument have English names. */
@@ -127,7 +129,7 @@ function listExamples({ command, file, path }: Entry, context: HelpContext): str
   const listed = working.length > 0 ? working : command.examples
   const inEnglish = listed.filter(({ input: line }) => line.startsWith(file))
   const lines = (inEnglish.length > 0 ? inEnglish : listed).map(({ input: line }) =>
-    typed(line.replace(file, path), context),
+    spellForReader(line.replace(file, path), context),
   )
 
   // The prefix marks a line as a command, which Discord's adapter then writes in its own syntax.
@@ -136,12 +138,12 @@ function listExamples({ command, file, path }: Entry, context: HelpContext): str
 }
 
 function listOtherNames({ command, file, path }: Entry, context: HelpContext): string[] {
-  const pathWords = typed(path, context).split(' ')
+  const pathWords = spellForReader(path, context).split(' ')
   const aliases = otherNames(command.aliases, pathWords.at(-1)!, context).map((alias) =>
     pathWords.with(-1, alias).join(' '),
   )
   const inOtherGroups = context.services.catalogue.entries.filter((other) => other.file === file && other.path !== path)
-  return [...aliases, ...inOtherGroups.map((other) => typed(other.path, context))]
+  return [...aliases, ...inOtherGroups.map((other) => spellForReader(other.path, context))]
 }
 
 function buildRightsFields(entry: Entry, context: HelpContext): Field[] {

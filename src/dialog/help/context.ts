@@ -31,14 +31,14 @@ export const isDiscord = ({ place }: HelpContext): boolean => place.channel.star
 export const typingLanguage = (context: HelpContext): Language => (isDiscord(context) ? 'en' : context.language)
 
 /** A line, a command or a group as this reader types it. */
-export function typed(line: string, context: HelpContext): string {
+export function spellForReader(line: string, context: HelpContext): string {
   const { catalogue } = context.services
   const spell = catalogue.groups.has(line) ? spellGroup : spellLine
   return spell(line, typingLanguage(context), catalogue)
 }
 
 /** Whether the reader may run the command here, at least in some pools. */
-export const may = (entry: Entry, context: HelpContext): boolean =>
+export const mayRunCommand = (entry: Entry, context: HelpContext): boolean =>
   isRoleAtLeast(context.role, entry.command.role) || poolsFor(entry, context).length > 0
 
 export const poolsFor = ({ command: { role, pools } }: Entry, { inPools }: HelpContext): readonly string[] =>

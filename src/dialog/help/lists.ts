@@ -9,7 +9,16 @@ import { commandButton, type Field } from '../../core/message.ts'
 import { isRoleAtLeast, roles } from '../../core/roles.ts'
 import type { Entry } from '../../syntax/catalogue.ts'
 import { byFrequencyOfUse } from '../../syntax/everyday.ts'
-import { type HelpContext, type HelpLength, holdersOf, isDiscord, may, otherNames, poolLine, typed } from './context.ts'
+import {
+  type HelpContext,
+  type HelpLength,
+  holdersOf,
+  isDiscord,
+  mayRunCommand,
+  otherNames,
+  poolLine,
+  spellForReader,
+} from './context.ts'
 
 /** The first page shows the first few of these that its reader may run. */
 const firstCommands = [
@@ -30,11 +39,11 @@ const verbsPerGroupInDiscord = 5
 /** The everyday commands, and the topics under which all others are found. */
 export function firstPage(context: HelpContext): Answer & { text: string } {
   const { translate, language, services, role } = context
-  const allowed = services.catalogue.entries.filter((entry) => may(entry, context))
+  const allowed = services.catalogue.entries.filter((entry) => mayRunCommand(entry, context))
   const rows = firstCommands
     .flatMap((path) => allowed.filter((entry) => entry.path === path))
     .slice(0, firstPageRows)
-    .map(({ path, command }) => [typed(path, context), command.text[language].summary])
+    .map(({ path, command }) => [spellForReader(path, context), command.text[language].summary])
 
   const fields = poolFields(context)
   const hasRole = role !== undefined || fields.length > 0
@@ -49,7 +58,7 @@ export function firstPage(context: HelpContext): Answer & { text: string } {
   const groups = [...new Set(allowed.flatMap(({ group }) => group ?? []))].sort(byFrequencyOfUse)
   fields.push({
     name: translate('topics'),
-    value: groups.map((group) => typed(group, context)).join(', '),
+    value: groups.map((group) => spellForReader(group, context)).join(', '),
     weight: 'detail',
   })
 
@@ -66,10 +75,10 @@ export function firstPage(context: HelpContext): Answer & { text: string } {
 export function allCommands(context: HelpContext): Answer {
   const { translate, language, services } = context
   const { catalogue } = services
-  const allowed = catalogue.entries.filter((entry) => may(entry, context))
+  const allowed = catalogue.entries.filter((entry) => mayRunCommand(entry, context))
   const names = [...new Set(allowed.map(({ group, path }) => group ?? path))].sort(byFrequencyOfUse)
   const rows = names.map((name) => [
-    typed(name, context),
+    spellForReader(name, context),
     catalogue.get(name)?.command.text[language].summary ??
       `${summarizeGroup(name, context)} (${listFirstVerbs(listGroupEntries(allowed, name), context)})`,
   ])
@@ -87,11 +96,11 @@ function forbiddenCommandFields(context: HelpContext): Field[] {
   const { translate, language, services } = context
   return roles.flatMap((needed) => {
     const forbidden = services.catalogue.entries.filter(
-      (entry) => entry.command.role === needed && !may(entry, context),
+      (entry) => entry.command.role === needed && !mayRunCommand(entry, context),
     )
     if (forbidden.length === 0) return []
 
-    const commands = forbidden.map(({ path }) => typed(path, context)).join(', ')
+    const commands = forbidden.map(({ path }) => spellForReader(path, context)).join(', ')
     const value = translate('holders', { commands, who: holdersOf(needed, context) })
     return { name: translate('needs', { role: services.strings[language].roles[needed] }), value }
   })
@@ -107,9 +116,9 @@ function poolFields(context: HelpContext): Field[] {
 export function aboutGroup(group: string, extent: HelpLength, context: HelpContext): Answer {
   const { translate, language, services } = context
   const { labels, roles: roleNames } = services.strings[language]
-  const name = typed(group, context)
+  const name = spellForReader(group, context)
   const entries = listGroupEntries(services.catalogue.entries, group)
-  const allowedFirst = entries.toSorted((a, b) => Number(may(b, context)) - Number(may(a, context)))
+  const allowedFirst = entries.toSorted((a, b) => Number(mayRunCommand(b, context)) - Number(mayRunCommand(a, context)))
   const shown = extent === 'short' ? allowedFirst.slice(0, groupRows) : entries
   const others = entries.filter((entry) => !shown.includes(entry))
 
@@ -122,7 +131,7 @@ export function aboutGroup(group: string, extent: HelpLength, context: HelpConte
   if (aliases.length > 0) fields.push({ name: translate('also'), value: aliases.join(', '), weight: 'detail' })
 
   const rows = shown.map(({ path, command }) => [
-    typed(path, context),
+    spellForReader(path, context),
     command.text[language].summary,
     command.role === 'anyone' ? translate('anyone') : roleNames[command.role],
   ])
@@ -145,7 +154,7 @@ const listGroupEntries = (entries: readonly Entry[], group: string): Entry[] =>
   entries.filter((entry) => entry.group === group).sort((a, b) => byFrequencyOfUse(a.path, b.path))
 
 const listVerbs = (entries: readonly Entry[], context: HelpContext): string =>
-  entries.map(({ path }) => typed(path, context).replace(/^\S+ /, '')).join(', ')
+  entries.map(({ path }) => spellForReader(path, context).replace(/^\S+ /, '')).join(', ')
 
 /** All verbs of all groups do not fit into one message of Discord, which lists them itself while people type. */
 function listFirstVerbs(entries: readonly Entry[], context: HelpContext): string {

@@ -18,7 +18,7 @@ import type { EntityKind, Inventory, NamedGuest } from './entities.ts'
 import { isGrammar, type Lexicon } from './lexicon.ts'
 import { followsUsedWord } from './new-name.ts'
 import type { Pattern } from './phrase-index.ts'
-import { isAddition, smallestLikelyDiskBytes, totalOf } from './quantities.ts'
+import { computeNewTotal, isAddition, smallestLikelyDiskBytes } from './quantities.ts'
 import type { Sentence } from './sentence.ts'
 import { takePlace } from './take-place.ts'
 import type { WordPool } from './word-pool.ts'
@@ -135,7 +135,7 @@ export class ArgumentFiller {
 
     const kinds =
       name === 'disk' && kind === 'word' ? ['device'] : (entityKindsByName[name] ?? entityKindsByArgKind[kind])
-    const words = kinds ? this.#pool.listThings(kinds) : this.#pool.listUnused((word) => this.#isValueOf(name, word))
+    const words = kinds ? this.#pool.listEntities(kinds) : this.#pool.listUnused((word) => this.#isValueOf(name, word))
     const separator = listSeparators[name]
     if (separator && words.length > 0) return this.#pool.takeList(words, separator)
 
@@ -155,7 +155,7 @@ export class ArgumentFiller {
   #isLikely(name: string, { thing }: Word): boolean {
     const isAlternativeToDisk = name === 'memory' && thing?.kind === 'size' && 'disk' in this.#command.args.shape
     if (!isAlternativeToDisk) return true
-    return (parseSize(thing.value, 'G') ?? 0) < smallestLikelyDiskBytes || this.#pool.listThings(['disk']).length > 0
+    return (parseSize(thing.value, 'G') ?? 0) < smallestLikelyDiskBytes || this.#pool.listEntities(['disk']).length > 0
   }
 
   #takeAmount(name: string, word: Word): string {
@@ -165,7 +165,7 @@ export class ArgumentFiller {
 
     const isOfExistingGuest = 'guest' in this.values
     const mayBeRelative = name === 'memory' || name === 'cores'
-    if (this.#pool.guest && isOfExistingGuest && mayBeRelative) return totalOf(words, word, this.#pool.guest)
+    if (this.#pool.guest && isOfExistingGuest && mayBeRelative) return computeNewTotal(words, word, this.#pool.guest)
 
     const takesAddition = describeArg(this.#command.args.shape[name] as z.ZodType).kind === 'newSize'
     const amount = value.replace(/^\+/, '')
@@ -183,7 +183,7 @@ export class ArgumentFiller {
 
   /** Where only some durations are allowed, this chooses the shortest one that is long enough. */
   #findDuration(options: readonly string[] | undefined): string | undefined {
-    const [word] = this.#pool.listThings(['duration'])
+    const [word] = this.#pool.listEntities(['duration'])
     if (!word) return undefined
 
     const value = this.#pool.take(word)
@@ -193,14 +193,14 @@ export class ArgumentFiller {
 
   /** A word such as "yesterday" may be a word of the phrase too, since it makes the sentence a question about the past. */
   #findSince(): string | undefined {
-    const [duration] = this.#pool.listThings(['duration'])
+    const [duration] = this.#pool.listEntities(['duration'])
     if (duration) return this.#pool.take(duration)
 
     const parts: string[] = []
     const periodWord = this.#pool.words.find(({ text, thing }) => !thing && findPeriodWord(text))
     if (periodWord) parts.push(findPeriodWord(this.#pool.takeText(periodWord, 'since'))!)
 
-    const times = this.#pool.listThings(['time'])
+    const times = this.#pool.listEntities(['time'])
     if (times.length > 0) parts.push(this.#pool.takeList(times, ' '))
     return parts.length === 0 ? undefined : parts.join(' ')
   }
@@ -230,7 +230,7 @@ export class ArgumentFiller {
   /** A new VMID follows the words that are understood already, as in `qm clone 9000 200`. */
   #findNewVmid(): string | undefined {
     const [word] = this.#pool
-      .listThings(['number'])
+      .listEntities(['number'])
       .filter(
         (candidate) => candidate.text.length >= 3 && followsUsedWord(candidate, this.#pool.words, this.#pool.used),
       )
@@ -238,7 +238,7 @@ export class ArgumentFiller {
   }
 
   #findGuest(name: string): string | undefined {
-    const [word] = this.#pool.listThings(name === 'template' ? ['template'] : ['guest', 'template'])
+    const [word] = this.#pool.listEntities(name === 'template' ? ['template'] : ['guest', 'template'])
     if (word) {
       this.#pool.emptyPlaces.delete('guest')
       return this.#pool.take(word)
@@ -248,7 +248,7 @@ export class ArgumentFiller {
 
   /** "the debian template" is the only template whose name begins so. */
   #findTemplateOfSystem(): string | undefined {
-    const [word] = this.#pool.listThings(['system'])
+    const [word] = this.#pool.listEntities(['system'])
     if (!word || this.#pool.words.some(({ term }) => term === 'iso')) return undefined
 
     const isOfSystem = ({ template, name }: NamedGuest): boolean =>
@@ -263,7 +263,7 @@ export class ArgumentFiller {
 
   #findNode(): string | undefined {
     // In "restart web on pve1" and "move web from pve1", the node only says where the guest is.
-    for (const word of this.#pool.listThings(['node'])) {
+    for (const word of this.#pool.listEntities(['node'])) {
       const before = this.#pool.wordBefore(word)
       const isOrigin = /^(?:from|off|of|del?|desde)$/i.test(before?.text ?? '')
       const isLocation = word.thing?.value === this.#pool.guest?.node && before?.term === 'filler'
@@ -273,7 +273,7 @@ export class ArgumentFiller {
     // For a command on many guests, a node means all guests on it. Only a phrase can say so.
     if ('vmids' in this.#command.args.shape && !this.#pool.emptyPlaces.has('node')) return undefined
 
-    const nodes = this.#pool.listThings(['node'])
+    const nodes = this.#pool.listEntities(['node'])
     const word = nodes.find((candidate) => this.#pool.wordBefore(candidate)?.term === 'to') ?? nodes[0]
     return word && this.#pool.take(word)
   }
@@ -283,7 +283,7 @@ export class ArgumentFiller {
     const first = this.#pool.guest
     const isListed = (word: Word): boolean =>
       this.#pool.wordBefore(word)?.term === 'and' || !!this.#pool.wordBefore(word)?.thing?.guest
-    const others = this.#pool.listThings(['guest']).filter((word) => word.term === 'value' && isListed(word))
+    const others = this.#pool.listEntities(['guest']).filter((word) => word.term === 'value' && isListed(word))
     if (!first || others.length === 0) return undefined
 
     for (const word of others) this.#pool.used.add(word)

@@ -18,7 +18,7 @@ import { byFrequencyOfUse } from '../../syntax/everyday.ts'
 import { quote, writeLine } from '../../syntax/write-line.ts'
 import type { Inventory } from './entities.ts'
 import { isGrammar } from './lexicon.ts'
-import { leftOver, type Match, type MatchContext, matchPattern } from './match.ts'
+import { listUnmatchedWords, type Match, type MatchContext, matchPattern } from './match.ts'
 import { emptyInventory, getPhraseIndex } from './phrase-index.ts'
 import { isLoneVerb, isRequested } from './requested.ts'
 import { detectSentenceLanguage, readSentence, type Sentence } from './sentence.ts'
@@ -181,7 +181,7 @@ function isPlausible(match: Match, { sentence }: MatchContext): boolean {
     (word) => isUnknown(word) || (!word.thing && (isVague(word.term) || isGrammar(word.term))),
   )
   const isGreeting = entry.path === 'hello' && used.has(sentence.words[0]!) && !sentence.words[0]?.isCorrected
-  if (isGuess && !isGreeting && leftOver(match, sentence).some(isUnknown)) return false
+  if (isGuess && !isGreeting && listUnmatchedWords(match, sentence).some(isUnknown)) return false
 
   if (isChange(match) && isLoneVerb(match, sentence)) return false
 

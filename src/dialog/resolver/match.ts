@@ -199,7 +199,7 @@ function chooseEntry({ entry }: Pattern, { guest }: WordPool, { sentence, catalo
 type UnscoredMatch = Omit<Match, 'score'>
 
 /** The words that neither the phrase nor its arguments account for. */
-export function leftOver({ keywords, used }: UnscoredMatch, { words }: Sentence): Word[] {
+export function listUnmatchedWords({ keywords, used }: UnscoredMatch, { words }: Sentence): Word[] {
   const kinds = [...used].flatMap((word) => (keywords.includes(word) ? [] : (kindTerms[word.thing?.kind ?? ''] ?? [])))
   const accounted = new Set([...kinds, ...keywords.map(({ term }) => term)])
   const values = [...used].map(({ thing }) => thing?.value)
@@ -213,7 +213,7 @@ function scoreCoverage(match: UnscoredMatch, { sentence, index }: MatchContext):
   const related = index.termsOf(match.pattern.entry)
 
   let leftWeight = 0
-  for (const word of leftOver(match, sentence)) {
+  for (const word of listUnmatchedWords(match, sentence)) {
     const isRelated = related.has(word.term) && !isUnknown(word)
     leftWeight +=
       weightWhenLeft(word) * (match.asides.has(word) ? factors.aside : 1) * (isRelated ? factors.relatedWord : 1)

@@ -84,7 +84,7 @@ const isReduction = (words: readonly Word[]): boolean =>
   words.some(({ text }) => /^(?:lower|reduc|decreas|drop|baj|less|menos)/i.test(text))
 
 /** The memory or cores that a guest has after the sentence's change. Commands take the total, so "add 4G" must not set 4G. */
-export function totalOf(words: readonly Word[], quantity: Word, guest: NamedGuest): string {
+export function computeNewTotal(words: readonly Word[], quantity: Word, guest: NamedGuest): string {
   const { kind, value } = quantity.thing!
   const before = words[words.indexOf(quantity) - 1]?.text ?? ''
   const isSubtraction = isReduction(words) && (/^(?:by|en)$/i.test(before) || words.some(isLess))

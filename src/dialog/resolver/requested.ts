@@ -6,7 +6,7 @@
  * the match leaves over must be harmless.
  */
 import { isGrammar } from './lexicon.ts'
-import { leftOver, type Match, type MatchContext } from './match.ts'
+import { listUnmatchedWords, type Match, type MatchContext } from './match.ts'
 import type { Sentence } from './sentence.ts'
 import { isLooseTimeWord, postpones } from './time-of-change.ts'
 import { isVague } from './weights.ts'
@@ -52,7 +52,7 @@ export function isRequested(match: Match, { sentence, index }: MatchContext): bo
   if (isOnAllGuestsOfNode && keywords.some((word) => word.term === 'vm' && !isPlural(word))) return false
 
   const relatedTerms = index.termsOf(pattern.entry)
-  return leftOver(match, sentence).every((word) =>
+  return listUnmatchedWords(match, sentence).every((word) =>
     asides.has(word) ? !postpones(word, sentence) : canBeLeftOut(word, match, relatedTerms),
   )
 }

@@ -24,7 +24,7 @@ export function takePlace(place: string, pattern: Pattern, sentence: Sentence, p
     return word && pool.takeText(word, place)
   }
 
-  const [word] = pool.listThings([place])
+  const [word] = pool.listEntities([place])
   return word && pool.take(word)
 }
 
@@ -32,12 +32,12 @@ export function takePlace(place: string, pattern: Pattern, sentence: Sentence, p
 function findPerson({ places }: Pattern, pool: WordPool): Word | undefined {
   const [first] = pool.listUnused((word) => isUnknown(word) || word.thing?.kind === 'person')
   const takesSeveral = places.filter((place) => place === 'person').length > 1
-  return takesSeveral ? first : (pool.listThings(['person'])[0] ?? first)
+  return takesSeveral ? first : (pool.listEntities(['person'])[0] ?? first)
 }
 
 /** A name in the team or a mention, as the object of the phrase: "alert ana", but not "alerts for ana". */
 function findColleague(pool: WordPool): Word | undefined {
-  return pool.listThings(['person']).find((word) => {
+  return pool.listEntities(['person']).find((word) => {
     const before = pool.wordBefore(word)
     return before !== undefined && (pool.used.has(before) || before.term === 'to')
   })

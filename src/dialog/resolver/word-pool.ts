@@ -24,7 +24,7 @@ export class WordPool {
   }
 
   /** Things of these kinds. One that is only a name comes before one that is also a word, such as a guest called `test`. */
-  listThings(kinds: readonly string[]): Word[] {
+  listEntities(kinds: readonly string[]): Word[] {
     const words = this.listUnused(({ thing }) => thing !== undefined && kinds.includes(thing.kind))
     const rank = (word: Word): number => kinds.indexOf(word.thing!.kind) + (word.term === 'value' ? 0 : kinds.length)
     return words.sort((a, b) => rank(a) - rank(b))
@@ -37,7 +37,7 @@ export class WordPool {
   findNewName(command: Command): Word | undefined {
     // A command that takes no guest may be given the name of one, and then says that the name is in use.
     const takesGuest = this.guest !== undefined || 'guest' in command.args.shape
-    const takenNames = takesGuest ? [] : this.listThings(['guest'])
+    const takenNames = takesGuest ? [] : this.listEntities(['guest'])
     const takenName = takenNames.find((word) => followsUsedWord(word, this.words, this.used))
     return findNewName(this.words, this.used) ?? takenName
   }

@@ -9,7 +9,7 @@
 import { createHmac, hkdfSync } from 'node:crypto'
 import type { AuditEntry, AuditRecord, Head, Who } from '../../core/audit.ts'
 import { canonical } from '../../core/canonical.ts'
-import { hidden, redact } from '../../core/redact.ts'
+import { redact, redactedPlaceholder } from '../../core/redact.ts'
 import type { Identity } from '../../core/roles.ts'
 import { timestampsAsText } from '../../core/time.ts'
 
@@ -105,7 +105,7 @@ function removeSecrets(facts: Facts): Facts {
   const { line, plan, ...others } = facts
 
   const cleaned: Facts = others
-  if (line !== undefined) cleaned.line = mayBePassword(facts) ? hidden : cleanText(line)
+  if (line !== undefined) cleaned.line = mayBePassword(facts) ? redactedPlaceholder : cleanText(line)
   if (plan !== undefined) cleaned.plan = cleanPlan(plan)
   return cleaned
 }

@@ -35,7 +35,7 @@ interface HeadPorts extends Clock {
  * Saves the head of the audit trail now and then once a day. The first process of a day also posts it. Returns a function
  * that stops it.
  */
-export function keepHeads(ports: HeadPorts): () => void {
+export function startSavingHeads(ports: HeadPorts): () => void {
   let savedOn: string | undefined
   return startChecks(ports, async (at) => {
     const day = at.slice(0, 10)
@@ -68,7 +68,7 @@ interface ArchivePorts extends Clock {
  * Copies the audit trail to files and deletes old entries from Redis, now and then once a day, or sooner if Redis has too
  * many. Also deletes files after their retention time. Returns a function that stops it.
  */
-export function keepArchive({ trail, archive, append, ...ports }: ArchivePorts): () => void {
+export function startArchiving({ trail, archive, append, ...ports }: ArchivePorts): () => void {
   let archivedOn: string | undefined
   return startChecks(ports, async (at) => {
     const day = at.slice(0, 10)

@@ -10,9 +10,9 @@
  * reading therefore notices gaps, and entries that Redis has lost.
  */
 import type { AuditRecord, Head, ReadEntry } from '../../core/audit.ts'
-import { eventLivesMs } from '../messaging/inbox.ts'
+import { eventLifetimeMs } from '../messaging/inbox.ts'
 import type { AuditLog } from '../store/audit-log.ts'
-import { begunOrderLivesMs, type EndedJobs } from './ended-jobs.ts'
+import { type EndedJobs, startedOrderLifetimeMs } from './ended-jobs.ts'
 import { droppedOrderOf } from './pending-orders.ts'
 
 /** Entries are returned with their id in Redis, oldest first. */
@@ -39,7 +39,7 @@ interface Options {
 }
 
 const readIntervalMs = 1000
-const readBackMs = begunOrderLivesMs + eventLivesMs
+const readBackMs = startedOrderLifetimeMs + eventLifetimeMs
 
 export class AuditedJobEnds {
   readonly #options: Options

@@ -6,7 +6,7 @@
  * refusing it would leave the node off.
  */
 import { Cancelled, UserError } from '../../core/errors.ts'
-import { begunOrderLivesMs, orderLivesMs } from './ended-jobs.ts'
+import { orderLifetimeMs, startedOrderLifetimeMs } from './ended-jobs.ts'
 import type { Run } from './run.ts'
 import { type JobRecord, type Runs, readyAtOf } from './runs.ts'
 
@@ -30,7 +30,7 @@ export async function checkStart(run: Run, dependencies: Dependencies): Promise<
   const { record } = run
   run.signal.throwIfAborted()
 
-  const { starts, cancelledBy } = await dependencies.runs.started(record.id)
+  const { starts, cancelledBy } = await dependencies.runs.countStart(record.id)
   const mustRestore = await run.mustRestore()
   if (cancelledBy !== undefined && !mustRestore) throw new Cancelled(record.id)
   if (starts > maxStartsWithoutProgress) {
@@ -52,13 +52,13 @@ async function checkAge(record: JobRecord, { runs, now }: Dependencies): Promise
   if (hasMissedStart) return new UserError('too-late', { job: id })
 
   const ageMs = now() - readyAtOf(record)
-  if (ageMs <= orderLivesMs) return undefined
+  if (ageMs <= orderLifetimeMs) return undefined
 
   // A scheduled job that is late asks when it is planned again.
   if (dueAtMs !== undefined && !(await runs.hasBegun(id))) return undefined
 
   const hasTask = (await runs.upids(id)).length > 0
-  const limitMs = hasTask ? begunOrderLivesMs : orderLivesMs
+  const limitMs = hasTask ? startedOrderLifetimeMs : orderLifetimeMs
   return ageMs > limitMs ? new UserError('order-too-old', { hours: limitMs / 3600_000, job: id }) : undefined
 }
 

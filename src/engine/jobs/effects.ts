@@ -65,7 +65,7 @@ export class Effects {
    * @param field names the effect among the stored results of the job
    * @throws Unavailable `outcome-unknown` when the request was sent and no task can be found
    */
-  async cause(field: string, effect: TaskEffect): Promise<{ upid: string; adopted: boolean }> {
+  async startTaskOnce(field: string, effect: TaskEffect): Promise<{ upid: string; adopted: boolean }> {
     const { ports, record, stored, token } = this.#options
 
     const storedUpid = stored.read<string>(`upid:${field}`)
@@ -123,7 +123,7 @@ export class Effects {
   }
 
   /** Records in the journal that a person is about to be asked to make a change, such as by pasting a command. */
-  async note(field: string, label: string): Promise<void> {
+  async recordManualChange(field: string, label: string): Promise<void> {
     const { ports, record, token } = this.#options
     await ports.runs.write(record.id, token, `noted:${field}`, {
       sentAt: ports.now(),

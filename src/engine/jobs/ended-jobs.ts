@@ -11,15 +11,15 @@
 import { appendFileSync, closeSync, openSync, readSync, statSync } from 'node:fs'
 import { mkdir, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { eventLivesMs } from '../messaging/inbox.ts'
+import { eventLifetimeMs } from '../messaging/inbox.ts'
 
 const dayMs = 24 * 3600_000
 /** An order that is older is not started any more. */
-export const orderLivesMs = dayMs
+export const orderLifetimeMs = dayMs
 /** A job that has caused a task is continued for longer, as tasks may take days. */
-export const begunOrderLivesMs = 7 * dayMs
+export const startedOrderLifetimeMs = 7 * dayMs
 /** As long as a signed message or order could start the job again, and two days more for clocks that differ. */
-const keepDays = (begunOrderLivesMs + eventLivesMs) / dayMs + 2
+const keepDays = (startedOrderLifetimeMs + eventLifetimeMs) / dayMs + 2
 
 export class EndedJobs {
   readonly #folder: string

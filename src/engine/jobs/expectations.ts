@@ -9,7 +9,7 @@
  * Each job has one record. Shutdowns and starts of the whole cluster share one instead: it outlasts the shutdown job,
  * because the cluster stays down on purpose until it is started.
  */
-import { type Expectation, type ExpectedChange, findCourse } from '../../core/expected.ts'
+import { type Expectation, type ExpectedChange, findWholeClusterChange } from '../../core/expected.ts'
 import type { RecordCrypto } from '../store/record-crypto.ts'
 import type { Redis } from '../store/redis.ts'
 import { SealedHash } from '../store/sealed-hash.ts'
@@ -27,13 +27,13 @@ const never = Number.MAX_SAFE_INTEGER
 type NewExpectation = Omit<Expectation, 'from' | 'until' | 'overBy'>
 
 const getHashField = (expectation: Expectation): string =>
-  findCourse(expectation) ? wholeClusterField : expectation.job
+  findWholeClusterChange(expectation) ? wholeClusterField : expectation.job
 
 /** A shutdown of a cluster that is still coming up goes on expecting what the start did. */
 function replaceWholeCluster(before: Expectation | undefined, next: Expectation): Expectation {
   const inherited = before && before.until > next.from ? before : undefined
   const running = { ...next, from: inherited?.from ?? next.from, jobEndsAt: next.until }
-  if (findCourse(next) === 'comes-up') return running
+  if (findWholeClusterChange(next) === 'comes-up') return running
 
   const kinds = new Set([...next.changes, ...(inherited?.changes ?? [])].flatMap((change) => change.kinds))
   return { ...running, changes: [{ kinds: [...kinds], wholeCluster: 'stays-down' }], until: never, overBy: never }
@@ -41,7 +41,7 @@ function replaceWholeCluster(before: Expectation | undefined, next: Expectation)
 
 /** A start that fails may have repaired much, which the watcher has not seen yet, so it gets the same time as a success. */
 function endWholeCluster(expectation: Expectation, now: number): Expectation {
-  if (findCourse(expectation) === 'stays-down') return { ...expectation, jobEndsAt: now }
+  if (findWholeClusterChange(expectation) === 'stays-down') return { ...expectation, jobEndsAt: now }
   return { ...expectation, jobEndsAt: now, until: now, overBy: now + settleTimeoutMs }
 }
 
@@ -78,7 +78,7 @@ export class Expectations {
 
   async #begin(expectation: NewExpectation, forMs: number): Promise<void> {
     const now = this.#options.now()
-    if (findCourse(expectation)) {
+    if (findWholeClusterChange(expectation)) {
       const next = { ...expectation, from: now, until: now + forMs, overBy: now + forMs }
       await this.#hash(expectation.cluster).update(wholeClusterField, (before) => replaceWholeCluster(before, next))
       return
@@ -95,7 +95,8 @@ export class Expectations {
     const expectation = (await this.list(cluster)).find((candidate) => candidate.job === job)
     const now = this.#options.now()
     if (!expectation || expectation.until <= now) return
-    if (findCourse(expectation)) return this.amendWholeCluster(expectation, endWholeCluster(expectation, now))
+    if (findWholeClusterChange(expectation))
+      return this.amendWholeCluster(expectation, endWholeCluster(expectation, now))
 
     if (!succeeded && expectation.afterFailureMs !== undefined) {
       // Proxmox carries out the job's command all the same, so a node that was shut down stays off on purpose.

@@ -13,7 +13,7 @@ import type { Strings } from '../../core/ports.ts'
 import type { WorkerStrings } from '../../core/worker.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
 import { fixButtons, toMessageError, withCommands } from '../../syntax/error-message.ts'
-import { attemptsAllowed, type JobState } from './job-state.ts'
+import { type JobState, maxJobAttempts } from './job-state.ts'
 import type { RunCard } from './run-card.ts'
 import { type JobRecord, jobCard, type View } from './runs.ts'
 
@@ -54,7 +54,7 @@ export function buildJobCard(state: ShownState, context: CardContext): Card {
     }
     case 'retrying': {
       const reason = explainError(state.error, context).says
-      const text = interpolate(common.retrying, { attempt: state.attempt, attempts: attemptsAllowed, reason })
+      const text = interpolate(common.retrying, { attempt: state.attempt, attempts: maxJobAttempts, reason })
       const progress = card.progress && { progress: card.progress }
       return show(CardStage.running, 'running', { text, actions: [cancel], ...progress })
     }
@@ -102,7 +102,7 @@ export function buildJobCard(state: ShownState, context: CardContext): Card {
 }
 
 /** The card of a job that this version of Quorum does not know. */
-export const waitingForVersionCard = (record: JobRecord, { common, actions }: Strings): Card =>
+export const buildWaitingForVersionCard = (record: JobRecord, { common, actions }: Strings): Card =>
   jobCard(record, CardStage.queued, {
     title: record.title,
     state: 'queued',

@@ -24,7 +24,7 @@ import type { AuditedJobEnds } from './audited-job-ends.ts'
 import { checkStart } from './check-start.ts'
 import { AlreadyEnded } from './effects.ts'
 import type { EndedJobs } from './ended-jobs.ts'
-import { waitingForVersionCard } from './job-card.ts'
+import { buildWaitingForVersionCard } from './job-card.ts'
 import { endJob, showState } from './job-end.ts'
 import { type JobService, jobsQueue } from './job-service.ts'
 import { type JobEvent, transition } from './job-state.ts'
@@ -200,7 +200,9 @@ export class JobRunner {
 
   /** While an installation is being updated, older processes meet jobs of kinds that only newer ones know. */
   async #leaveToNewerVersion(record: JobRecord, job: Job, token: string): Promise<never> {
-    await this.#options.ports.outbox.put(waitingForVersionCard(record, this.#options.ports.strings[record.language]))
+    await this.#options.ports.outbox.put(
+      buildWaitingForVersionCard(record, this.#options.ports.strings[record.language]),
+    )
     return postpone(job, token, recheckDelayMs)
   }
 

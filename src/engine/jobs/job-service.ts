@@ -26,7 +26,7 @@ import { openQueue, type Queue } from '../store/queues.ts'
 import type { RecordState, TrackRecord } from '../store/record-monitor.ts'
 import type { Redis } from '../store/redis.ts'
 import type { EndedJobs } from './ended-jobs.ts'
-import { attemptsAllowed } from './job-state.ts'
+import { maxJobAttempts } from './job-state.ts'
 import { isJournalComplete } from './journal.ts'
 import type { Locks } from './locks.ts'
 import { firstJobOf, isUrgent, type JobRecord, jobCard, lockRankOf, type Runs, readyAtOf, type View } from './runs.ts'
@@ -65,7 +65,7 @@ export class JobService implements Jobs {
     this.#options = options
     this.#track = options.runs.monitor.register('queue-entry', (id) => this.#readQueueEntry(id))
     this.queue = openQueue(jobsQueue, options, {
-      attempts: attemptsAllowed,
+      attempts: maxJobAttempts,
       backoff: { type: 'unavailable' },
       removeOnComplete: queueRetention,
       removeOnFail: queueRetention,

@@ -10,7 +10,7 @@ import type { Message } from '../../core/message.ts'
 import type { Outcome } from '../../core/worker.ts'
 
 /** The first run and four retries. */
-export const attemptsAllowed = 5
+export const maxJobAttempts = 5
 
 /** What can happen to a job that a worker process has taken from the queue. */
 export type JobEvent =
@@ -69,7 +69,7 @@ export function transition(attempt: number, event: JobEvent): JobState {
       return { name: verified?.isKnown !== false && warnings.length === 0 ? 'ok' : 'warning', outcome: event.outcome }
     }
     case 'error':
-      return event.error instanceof Unavailable && attempt < attemptsAllowed
+      return event.error instanceof Unavailable && attempt < maxJobAttempts
         ? { name: 'retrying', error: event.error, attempt: attempt + 1 }
         : { name: 'failed', error: event.error }
     case 'cancelled':

@@ -11,7 +11,7 @@ import { describeReason, unobservedAfter } from '../../core/observed.ts'
 import type { Strings } from '../../core/ports.ts'
 import type { Outcome, WorkerStrings } from '../../core/worker.ts'
 import { PveError, TruncatedReply, Unreachable } from '../../proxmox/errors/errors.ts'
-import { attemptsAllowed } from './job-state.ts'
+import { maxJobAttempts } from './job-state.ts'
 import { listWrites } from './journal.ts'
 import type { RunOptions } from './run-options.ts'
 
@@ -62,7 +62,7 @@ export async function recoverFromFailedRead(
   if (listWrites(await ports.runs.open(record.id)).length === 0) throw error
 
   const isOutage = ports.explain(error) instanceof Unavailable
-  if (isOutage && attempt < attemptsAllowed) throw error
+  if (isOutage && attempt < maxJobAttempts) throw error
   if (!isOutage && attempt < attemptsAfterServerError) {
     throw new Unavailable('read-failed', { service: `Proxmox ${record.cluster}`, cause: error })
   }

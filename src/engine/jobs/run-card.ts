@@ -24,7 +24,7 @@ const lastCallWins = Number.MAX_SAFE_INTEGER
 
 export class RunCard {
   /** The texts of the parts that have begun, by their numbers. */
-  readonly wordsByPart = new Map<number, WorkerStrings>()
+  readonly stringsByPart = new Map<number, WorkerStrings>()
   readonly #record: JobRecord
   readonly #strings: WorkerStrings
   readonly #ports: RunPorts
@@ -73,7 +73,7 @@ export class RunCard {
   /** The label of a stored step, such as `2/apply#3`. */
   labelOf = (step: string): string => {
     const { part, name } = parseStep(step)
-    return (this.wordsByPart.get(part) ?? this.#strings).steps[name] ?? name
+    return (this.stringsByPart.get(part) ?? this.#strings).steps[name] ?? name
   }
 
   /** Shows how many parallel parts have ended. Until all have, their own steps and tasks are not shown. */

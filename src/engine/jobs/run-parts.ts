@@ -105,7 +105,7 @@ const concernsOnePart = (error: UserError | Unavailable): boolean =>
 function createPartContext({ record, card, contextFor }: Parent, n: number, request: JobRequest): Context {
   const context = contextFor(request)
   const texts = request.worker.text[record.language] as WorkerStrings
-  card.wordsByPart.set(n, texts)
+  card.stringsByPart.set(n, texts)
 
   const inPart = (name: string) => `${n}/${name}`
   return {

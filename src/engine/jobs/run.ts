@@ -11,7 +11,7 @@
 import type { AuditEntry } from '../../core/audit.ts'
 import { Cancelled, type LostJob, UserError } from '../../core/errors.ts'
 import type { ExpectationLimit, ExpectedChange } from '../../core/expected.ts'
-import { dateButtons, requireSameGuests } from '../../core/guests/guest-identity.ts'
+import { readButtonTimestamp, requireSameGuests } from '../../core/guests/guest-identity.ts'
 import { interpolate, type Values } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
 import type { Unobserved } from '../../core/observed.ts'
@@ -175,7 +175,7 @@ export class Run {
 
   /** The `seenAtSeconds` of the job's card. */
   dateButtons(message: Message): Promise<number | undefined> {
-    return dateButtons(message, this.#options.proxmox)
+    return readButtonTimestamp(message, this.#options.proxmox)
   }
 
   /** A job that is resumed, or has run for a while, checks before each change that its guest was not replaced meanwhile. */
@@ -286,7 +286,7 @@ export class Run {
       addCardFields: async (fields) => this.card.addFields(fields),
       postInThread: async (name, message, options) => {
         const asksToPaste = message.state === 'waiting' && message.log !== undefined
-        if (asksToPaste) await this.#effects.note(name, ports.strings[record.language].common.pasteStep)
+        if (asksToPaste) await this.#effects.recordManualChange(name, ports.strings[record.language].common.pasteStep)
         await this.card.postInThread(name, message, options)
       },
       strings: ports.strings[record.language],
@@ -316,7 +316,7 @@ export class Run {
 
   async #startTaskOnce(name: string, effect: TaskEffect, iteration?: number): Promise<string> {
     this.#beginStep(name)
-    const { upid, adopted } = await this.#effects.cause(toStepId(name, iteration), this.#withGuestCheck(effect))
+    const { upid, adopted } = await this.#effects.startTaskOnce(toStepId(name, iteration), this.#withGuestCheck(effect))
     if (adopted) this.card.note = this.#options.ports.strings[this.record.language].common.adopted
     return upid
   }

@@ -72,7 +72,7 @@ export type View = Pick<JobView, 'state' | 'progress' | 'error' | 'endedAt'>
 /** Longer than any task. A VMID that was claimed and not used is free again afterwards. */
 const claimForSeconds = 12 * 3600
 const keepForSeconds = 30 * 24 * 3600
-/** As long as a job could take the task for its own: `begunOrderLivesMs`, and a day more. */
+/** As long as a job could take the task for its own: `startedOrderLifetimeMs`, and a day more. */
 const keepTaskForSeconds = 8 * 24 * 3600
 /** Of more jobs than these, the oldest that have ended are forgotten. */
 const maxStoredJobs = 5000
@@ -275,7 +275,7 @@ export class Runs {
   }
 
   /** Counts one more start without progress. Returns their number, and who wants to cancel the job. */
-  async started(id: string): Promise<{ starts: number; cancelledBy: Identity | undefined }> {
+  async countStart(id: string): Promise<{ starts: number; cancelledBy: Identity | undefined }> {
     const script = `return {redis.call('HINCRBY', KEYS[1], 'starts', 1), redis.call('HGET', KEYS[1], 'cancel') or ''}`
     const [starts, cancel] = (await this.redis.eval(script, 1, this.#runKey(id))) as [number, string]
     return { starts, cancelledBy: this.#recordCrypto.unwrap<{ value: Identity }>('run cancel', id, cancel)?.value }

@@ -124,7 +124,7 @@ export class SecretBox implements Secrets {
   }
 
   /** What a request asks for. Undefined if it was answered or has expired. */
-  async look(handle: string): Promise<SecretPrompt | undefined> {
+  async findPrompt(handle: string): Promise<SecretPrompt | undefined> {
     return this.#findOpenRequest(handle)
   }
 

@@ -59,7 +59,7 @@ export class DeliveryMonitor {
 
   /** Edits that only show progress are held back on purpose while the platform is busy. */
   async #findRequiredCard(lane: string): Promise<StoredCard | undefined> {
-    for (const key of await this.#cards.waiting(lane)) {
+    for (const key of await this.#cards.listWaiting(lane)) {
       const card = await this.#cards.get(key)
       if (card && (card.posted === undefined || mustArrive(card))) return card
     }

@@ -129,7 +129,7 @@ async function delayProgressEdits(
   await job.moveToDelayed(Date.now() + ms / tempo, token)
   await cards.hold(lane)
   // A final state may have been stored before the lane was marked.
-  for (const key of await cards.waiting(lane)) {
+  for (const key of await cards.listWaiting(lane)) {
     const card = await cards.get(key)
     if (card && !(card.posted !== undefined && sender.passing?.(card))) await outbox.hurry(lane, job.id!)
   }
@@ -193,7 +193,7 @@ async function handleGoneMessage(card: StoredCard, error: Gone, options: Deliver
 
   log.warn({ card: key, target, reason }, 'message is gone, its card is not shown any more')
   if (posted === undefined) await sender.onRefused?.(card, reason)
-  await cards.gone(card)
+  await cards.removeGoneCard(card)
 
   // A state that was stored meanwhile may be the last one, and may reach its reader another way.
   const newestVersion = (await cards.get(key))?.version ?? 0
@@ -207,21 +207,21 @@ async function deliverCard(stored: StoredCard, { cards, sender, outbox, present 
   let posted: string
   if (card.posted === undefined) {
     const mayBePosted = card.posting && !card.wasThrottled
-    if (!mayBePosted) await cards.posting(card.key)
+    if (!mayBePosted) await cards.markPosting(card.key)
     posted = await sender.post(card, card.posting, root).catch(async (error) => {
-      if (error instanceof Throttled && !mayBePosted) await cards.posting(card.key, 'throttled')
+      if (error instanceof Throttled && !mayBePosted) await cards.markPosting(card.key, 'throttled')
       throw error
     })
     // The message of an earlier try may show the first state: the card stays in its lane and is edited next.
     const firstVersion = card.replaced?.version ?? 1
-    if (mayBePosted && card.version > firstVersion) return cards.sent({ ...card, version: firstVersion }, posted)
+    if (mayBePosted && card.version > firstVersion) return cards.markSent({ ...card, version: firstVersion }, posted)
   } else {
     posted = (await sender.edit(card, card.posted, root)) ?? card.posted
   }
 
   // The files are queued before the card counts as sent, so that a crash in between loses no file.
   if (sender.attach && !card.attached && hasFiles(card)) await outbox.attach(card)
-  await cards.sent(card, posted)
+  await cards.markSent(card, posted)
 }
 
 const hasFiles = ({ message: { image, files } }: StoredCard): boolean =>
@@ -231,7 +231,7 @@ async function deliverFiles(key: string, again: boolean, { cards, sender, log }:
   const card = await cards.get(key)
   if (!card || card.attached) return
   if (card.posted === undefined) {
-    const isWaiting = (await cards.waiting(laneOf(card))).includes(key)
+    const isWaiting = (await cards.listWaiting(laneOf(card))).includes(key)
     if (isWaiting) throw new Error('the text of the card is not sent yet')
     return
   }
@@ -241,5 +241,5 @@ async function deliverFiles(key: string, again: boolean, { cards, sender, log }:
     if (!(error instanceof Gone)) throw error
     log.warn({ card: key, target: card.target, reason: error.message }, 'the files of a card cannot be shown')
   }
-  await cards.attached(key)
+  await cards.markAttached(key)
 }

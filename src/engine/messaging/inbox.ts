@@ -17,7 +17,7 @@ import type { Redis } from '../store/redis.ts'
 import { burstGate } from './burst-gate.ts'
 
 /** A message or click in the inbox that is older is ignored. */
-export const eventLivesMs = 24 * 3600_000
+export const eventLifetimeMs = 24 * 3600_000
 
 type Event = { kind: 'said'; event: TypedLine } | { kind: 'clicked'; event: Click }
 /** The time is signed too, so that nobody can put an old event back into Redis later. */
@@ -99,7 +99,7 @@ export function startInbox(options: {
         await options.audit({ kind: 'forged', card: job.id, result: 'forged-event' })
         return
       }
-      if ((options.now ?? Date.now)() - entry.at > eventLivesMs) {
+      if ((options.now ?? Date.now)() - entry.at > eventLifetimeMs) {
         options.log.error({ job: job.id }, 'an event waited in the inbox for more than a day; ignored')
         return
       }

@@ -182,7 +182,7 @@ export class CardStore {
     return (await this.#redis.zrange(this.#laneKey(lane), String(skipped), String(skipped)))[0]
   }
 
-  async waiting(lane: string): Promise<string[]> {
+  async listWaiting(lane: string): Promise<string[]> {
     return this.#redis.zrange(this.#laneKey(lane), '0', '-1')
   }
 
@@ -192,7 +192,7 @@ export class CardStore {
   }
 
   /** Removes that mark. True for the process that has removed it. */
-  async letGo(lane: string): Promise<boolean> {
+  async releaseHold(lane: string): Promise<boolean> {
     return (await this.#redis.srem(this.#heldLanesKey, lane)) === 1
   }
 
@@ -207,11 +207,11 @@ export class CardStore {
     await this.#redis.eval(script, 2, this.#laneKey(lane), this.#lanesKey(platform), lane)
   }
 
-  async posting(key: string, state: '1' | 'throttled' = '1'): Promise<void> {
+  async markPosting(key: string, state: '1' | 'throttled' = '1'): Promise<void> {
     await this.#redis.hset(this.#cardKey(key), 'posting', state)
   }
 
-  async attached(key: string): Promise<void> {
+  async markAttached(key: string): Promise<void> {
     await this.#redis.hset(this.#cardKey(key), 'attached', '1')
   }
 
@@ -229,7 +229,7 @@ export class CardStore {
     return this.#sentCounts.get(platform) ?? 0
   }
 
-  async sent(card: StoredCard, posted: string): Promise<void> {
+  async markSent(card: StoredCard, posted: string): Promise<void> {
     const platform = platformOf(card.target)
     this.#sentCounts.set(platform, this.countSent(platform) + 1)
 
@@ -266,7 +266,7 @@ export class CardStore {
   }
 
   /** Removes a card that nobody can see any more: its message was deleted, or its channel archived. */
-  async gone(card: StoredCard): Promise<void> {
+  async removeGoneCard(card: StoredCard): Promise<void> {
     await this.removeFromLane(laneOf(card), card.key)
   }
 }
@@ -310,7 +310,7 @@ export class BullOutbox implements Outbox {
 
   /** Ends the wait of a delivery that was held back for passing states. */
   async hurry(lane: string, id: string): Promise<void> {
-    if (!(await this.#cards.letGo(lane))) return
+    if (!(await this.#cards.releaseHold(lane))) return
     const job = await this.#queue(platformOf(lane)).getJob(id)
     // Fails if the delivery has begun by itself meanwhile.
     await job?.promote().catch(() => {})

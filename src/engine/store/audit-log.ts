@@ -201,7 +201,7 @@ export class AuditLog {
   /**
    * Returns true only to the first process that claims this name within the time, so that one process does the work.
    */
-  async first(name: string, withinSeconds = 2 * 24 * 3600): Promise<boolean> {
+  async claimOnce(name: string, withinSeconds = 2 * 24 * 3600): Promise<boolean> {
     return (await this.#options.redis.set(`${this.#keys.stream}:once:${name}`, '1', 'EX', withinSeconds, 'NX')) === 'OK'
   }
 }

@@ -15,7 +15,7 @@ import { createConnection, createServer, type Server } from 'node:net'
 import { tmpdir } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import { launchRedis, NoPrivateRedis, someoneListens } from './redis-process.ts'
+import { isSocketListening, launchRedis, NoPrivateRedis } from './redis-process.ts'
 
 export { NoPrivateRedis }
 
@@ -93,11 +93,11 @@ const getSocketPath = (dir: string): string => join(chooseSocketFolder(resolve(d
 export const privateRedisUrl = (dir: string): string =>
   pathToFileURL(getSocketPath(dir)).href.replace(/^file:/, 'unix:')
 
-export const isPrivateRedisRunning = (dir: string): Promise<boolean> => someoneListens(getSocketPath(dir))
+export const isPrivateRedisRunning = (dir: string): Promise<boolean> => isSocketListening(getSocketPath(dir))
 
 /** The server of a process that has just ended answers for a moment longer, so the process itself is asked. */
 export async function isPrivateRedisClaimed(dir: string): Promise<boolean> {
-  return someoneListens(join(dirname(getSocketPath(dir)), 'claim.sock'))
+  return isSocketListening(join(dirname(getSocketPath(dir)), 'claim.sock'))
 }
 
 export const hasPrivateRedisData = (dir: string): boolean => existsSync(resolve(dir, 'redis'))

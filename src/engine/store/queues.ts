@@ -123,7 +123,7 @@ export async function postpone(job: Job, token: string | undefined, ms: number):
 }
 
 /** The next time of a cron pattern after a moment, in milliseconds. Undefined for an invalid pattern or if there is none. */
-export function nextTime({ pattern, tz }: { pattern: string; tz: string }, after: number): number | undefined {
+export function findNextCronTime({ pattern, tz }: { pattern: string; tz: string }, after: number): number | undefined {
   try {
     return defaultRepeatStrategy(after, { pattern, tz }) || undefined
   } catch {

@@ -131,7 +131,7 @@ export async function launchRedis(options: {
 /** The server of a killed process may still write its files. Two servers must never write to one folder. */
 async function waitUntilSocketIsFree(socketPath: string, folder: string): Promise<void> {
   const deadlineMs = performance.now() + oldServerTimeoutMs
-  while (await someoneListens(socketPath)) {
+  while (await isSocketListening(socketPath)) {
     if (performance.now() > deadlineMs) {
       throw new NoPrivateRedis(`A Redis server of an earlier run still uses ${folder}: stop it, then start again.`)
     }
@@ -139,7 +139,7 @@ async function waitUntilSocketIsFree(socketPath: string, folder: string): Promis
   }
 }
 
-export async function someoneListens(socketPath: string): Promise<boolean> {
+export async function isSocketListening(socketPath: string): Promise<boolean> {
   const socket = createConnection(socketPath)
   try {
     await once(socket, 'connect')

@@ -110,7 +110,7 @@ export async function connectOnce(address: RedisAddress): Promise<Redis> {
 }
 
 /** Resolves when the connection takes commands. */
-export function ready(redis: Redis): Promise<void> {
+export function waitUntilConnected(redis: Redis): Promise<void> {
   if (redis.status === 'ready') return Promise.resolve()
   return new Promise((resolve) => redis.once('ready', () => resolve()))
 }

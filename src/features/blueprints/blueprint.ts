@@ -16,8 +16,8 @@ import {
   type Blueprint,
   type BlueprintFault,
   blueprintSchema,
-  crossFaults,
   type FaultCode,
+  findCrossFaults,
   type Issue,
 } from './schema.ts'
 
@@ -54,7 +54,7 @@ export function parseBlueprint(text: string): { blueprint: Blueprint } | { fault
     return { faults: faults.sort(byPosition) }
   }
 
-  const faults = crossFaults(parsed.data).map(({ path, ...fault }) => ({ ...locate(path, source), ...fault }))
+  const faults = findCrossFaults(parsed.data).map(({ path, ...fault }) => ({ ...locate(path, source), ...fault }))
   if (faults.length > 0) return { faults: faults.sort(byPosition) }
   return { blueprint: parsed.data }
 }

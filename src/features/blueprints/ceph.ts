@@ -30,7 +30,7 @@ import { requestEach } from '../../core/parallel.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
 import type { ClusterFacts } from './cluster-facts.ts'
 import type { Blueprint } from './schema.ts'
-import { compared, type Step, type StepTitle, todo } from './step.ts'
+import { compareSettings, type Step, type StepTitle, todo } from './step.ts'
 
 interface Context {
   blueprint: Blueprint
@@ -62,7 +62,7 @@ async function planCephStorage(
 ): Promise<Step> {
   const title: StepTitle = { kind: 'storage', values: { id, type: 'ceph' } }
   const existing = context.current.storages.find(({ storage }) => storage.toLowerCase() === id.toLowerCase())
-  if (existing) return compared(title, [['type', isOwnCephStorage(existing) ? 'ceph' : existing.type, 'ceph']])
+  if (existing) return compareSettings(title, [['type', isOwnCephStorage(existing) ? 'ceph' : existing.type, 'ceph']])
 
   const request = { storage: id, network, release, nodes, disks, mayWipe: false }
   const isJoining = listPlannedNodes(context).length > context.current.status.members.length

@@ -8,7 +8,7 @@ import { yamlLimits } from '../../config/yaml-limits.ts'
 import { UserError } from '../../core/errors.ts'
 import { interpolate } from '../../core/language.ts'
 import type { Strings } from '../../core/ports.ts'
-import { type Blueprint, type BlueprintFault, type Blueprints, wordsOf } from './schema.ts'
+import { allowedWordsByKind, type Blueprint, type BlueprintFault, type Blueprints } from './schema.ts'
 import type { Reason, Step } from './step.ts'
 
 /**
@@ -47,7 +47,8 @@ export function describeFault(
   { code, expects, near }: BlueprintFault,
   { blueprint: strings }: Pick<Strings, 'blueprint'>,
 ): string {
-  const expectation = expects && interpolate(strings.expects[expects], { words: wordsOf[expects]?.join(', ') })
+  const expectation =
+    expects && interpolate(strings.expects[expects], { words: allowedWordsByKind[expects]?.join(', ') })
   return interpolate(strings.faults[code], { ...yamlLimits, near, expects: expectation })
 }
 

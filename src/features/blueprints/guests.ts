@@ -8,7 +8,7 @@
 import { parseConfig } from '../../cluster/guests/config/parse.ts'
 import { createLine, type Preset, wantsDrivers } from '../../cluster/guests/create/presets.ts'
 import { chooseBridge } from '../../cluster/guests/network.ts'
-import { driversAmong } from '../../cluster/storage/iso.ts'
+import { pickDriversIso } from '../../cluster/storage/iso.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import { formatSize, parseSize } from '../../core/values/args.ts'
 import type { GuestConfig } from '../../proxmox/port.ts'
@@ -16,7 +16,7 @@ import type { ClusterFacts } from './cluster-facts.ts'
 import { downloadVolid } from './downloads.ts'
 import { listClusterNodes } from './node-names.ts'
 import type { Blueprint } from './schema.ts'
-import { compared, impossible, type Reason, type Step, type StepTitle, todo } from './step.ts'
+import { compareSettings, impossible, type Reason, type Step, type StepTitle, todo } from './step.ts'
 
 type BlueprintVm = Blueprint['guests'][number]
 
@@ -74,7 +74,7 @@ function planVm(vm: BlueprintVm, blueprint: Blueprint, current: ClusterFacts): S
 
 function compareVm(title: StepTitle, vm: BlueprintVm, config: GuestConfig): Step {
   const actual = parseConfig(config)
-  return compared(title, [
+  return compareSettings(title, [
     ['cores', actual.cores, vm.cores],
     ['memory', actual.memoryMiB, parseMemoryMiB(vm)],
   ])
@@ -152,7 +152,7 @@ function findDriversIso(node: string, blueprint: Blueprint, current: ClusterFact
     const isOnNode = current.ha.storages.some((entry) => entry.storage === storage && entry.node === node)
     if (isOnNode) volids.push(...files)
   }
-  return driversAmong([...volids, ...blueprint.downloads.map(downloadVolid)])
+  return pickDriversIso([...volids, ...blueprint.downloads.map(downloadVolid)])
 }
 
 function findStorageType(name: string, blueprint: Blueprint, current: ClusterFacts): string {

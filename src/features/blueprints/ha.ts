@@ -9,7 +9,7 @@
  * Unlike storages and VMs, existing HA settings are changed to match the blueprint.
  */
 import { sidOf } from '../../cluster/guests/ha-state.ts'
-import { ranked } from '../../cluster/ha/affinity.ts'
+import { sortByPriority } from '../../cluster/ha/affinity.ts'
 import {
   areEqual,
   groupSettings,
@@ -22,14 +22,14 @@ import { shellCommand } from '../../cluster/ha/describe-changes.ts'
 import type { ClusterFacts } from './cluster-facts.ts'
 import { listClusterNodes } from './node-names.ts'
 import type { Blueprint } from './schema.ts'
-import { compared, done, impossible, type Step, type StepTitle, todo } from './step.ts'
+import { compareSettings, done, impossible, type Step, type StepTitle, todo } from './step.ts'
 
 type BlueprintResource = Blueprint['ha']['guests'][number]
 
 /** The nodes on which some guests should run: a node affinity rule since Proxmox VE 9, and a group before. */
 interface Preference {
   name: string
-  nodes: ReturnType<typeof ranked>
+  nodes: ReturnType<typeof sortByPriority>
 }
 
 /**
@@ -41,7 +41,7 @@ export function haSteps(blueprint: Blueprint, current: ClusterFacts): Step[] {
   const { prefer, guests } = blueprint.ha
   const resourceSteps = guests.map((resource) => planResource(resource, blueprint, current))
   const preferenceSteps = Object.entries(prefer).flatMap(([name, priorities]) => {
-    const nodes = ranked(Object.entries(priorities).map(([node, priority]) => ({ node, priority })))
+    const nodes = sortByPriority(Object.entries(priorities).map(([node, priority]) => ({ node, priority })))
     return planPreference({ name, nodes }, blueprint, current) ?? []
   })
 
@@ -109,7 +109,7 @@ function planRule(
 ): Step | undefined {
   const existing = current.ha.rules?.find(({ rule }) => rule === name)
   const before = existing ? ruleSettings(existing) : null
-  if (before && before.kind !== 'prefer') return compared(title, [['kind', before.kind, 'prefer']])
+  if (before && before.kind !== 'prefer') return compareSettings(title, [['kind', before.kind, 'prefer']])
 
   const members = blueprint.ha.guests.filter(({ prefer }) => prefer === name)
   const wantedSids = members.flatMap(({ guest }) => findGuest(guest, blueprint, current)?.sid ?? [])

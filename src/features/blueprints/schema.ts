@@ -105,7 +105,7 @@ const drillKinds = ['shutdown', 'power', 'network'] as const
 type Value<K extends Expected> = Exclude<ReturnType<(typeof parsers)[K]>, undefined>
 
 /** The allowed words of a kind, if there are few. */
-export const wordsOf: Partial<Record<Expected, readonly string[]>> = {
+export const allowedWordsByKind: Partial<Record<Expected, readonly string[]>> = {
   preset: presets,
   storageType: blueprintStorageTypes,
   content: contentTypes,
@@ -253,7 +253,7 @@ interface CrossFault extends Issue {
 }
 
 /** Errors between several values: duplicate names, and references to names that do not exist. */
-export function crossFaults({ storage, guests, ha }: Blueprint): CrossFault[] {
+export function findCrossFaults({ storage, guests, ha }: Blueprint): CrossFault[] {
   const findDuplicates = (list: string[], key: string, names: readonly (string | number)[]): CrossFault[] =>
     names.flatMap((name, i) => (names.indexOf(name) < i ? [{ path: [...list, i, key], code: 'twice' as const }] : []))
   const rules = Object.keys(ha.prefer)

@@ -80,7 +80,7 @@ export const impossible = (title: StepTitle, code: Reason['code'], values: Value
 })
 
 /** What exists is compared with the blueprint and never changed. */
-export function compared(title: StepTitle, settings: Setting[]): Step {
+export function compareSettings(title: StepTitle, settings: Setting[]): Step {
   const different = settings.filter(([, current, wanted]) => current !== wanted)
   if (different.length === 0) return done(title)
   return { title, state: 'impossible', reason: { code: 'differs', values: {}, settings: different } }

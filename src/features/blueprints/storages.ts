@@ -19,7 +19,7 @@ import { formatSize } from '../../core/values/args.ts'
 import type { StorageConfig } from '../../proxmox/port.ts'
 import type { ClusterFacts } from './cluster-facts.ts'
 import type { Blueprint } from './schema.ts'
-import { compared, impossible, type Job, type Setting, type Step, type StepTitle, todo } from './step.ts'
+import { compareSettings, impossible, type Job, type Setting, type Step, type StepTitle, todo } from './step.ts'
 
 type BlueprintStorage = Blueprint['storage'][number] & { type: StorageType }
 
@@ -100,7 +100,7 @@ function compareStorage(wanted: BlueprintStorage, existing: StorageConfig): Step
 
   settings.push(['nodes', joinSorted(existing.nodes), joinSorted(nodes)])
   settings.push(['shared', String(existing.shared), String(shared)])
-  return compared(makeTitle(wanted), settings)
+  return compareSettings(makeTitle(wanted), settings)
 }
 
 const joinSorted = (names: readonly string[] | undefined) => names?.toSorted().join(',')

@@ -2,7 +2,7 @@
  * The check of `doctor` that Slack accepts Quorum's messages ("cards"). It has one of each kind validated, so that a
  * layout which Slack refuses is noticed before a real message needs it.
  */
-import { type Found, reason, result, type Translate } from './say.ts'
+import { type CheckResult, result, summarizeError, type Translate } from './say.ts'
 import type { Word } from './texts.ts'
 
 const kindStrings = {
@@ -26,7 +26,7 @@ interface Validation {
 export type ValidateCards = () => Promise<Validation[]>
 
 /** Checks that Slack accepts each kind of card. Without Slack there is nothing to check. */
-export async function cardChecks(validate: ValidateCards | undefined, translate: Translate): Promise<Found[]> {
+export async function cardChecks(validate: ValidateCards | undefined, translate: Translate): Promise<CheckResult[]> {
   if (!validate) return []
   const what = translate('slackCards')
 
@@ -34,7 +34,7 @@ export async function cardChecks(validate: ValidateCards | undefined, translate:
   try {
     validations = await validate()
   } catch (error) {
-    return [result('unknown', what, translate('unknown', { why: reason(error) }))]
+    return [result('unknown', what, translate('unknown', { why: summarizeError(error) }))]
   }
 
   const checks = validations
@@ -51,7 +51,9 @@ export async function cardChecks(validate: ValidateCards | undefined, translate:
   const unchecked = validations.filter(({ outcome }) => outcome === 'unchecked')
   if (unchecked[0]) {
     const kinds = unchecked.map(({ kind }) => translate(kindStrings[kind])).join(', ')
-    checks.push(result('unknown', what, translate('cardsUnchecked', { kinds, why: reason(unchecked[0].reason) })))
+    checks.push(
+      result('unknown', what, translate('cardsUnchecked', { kinds, why: summarizeError(unchecked[0].reason) })),
+    )
   }
 
   return checks.length > 0 ? checks : [result('pass', what, translate('cardsPass', { count: validations.length }))]

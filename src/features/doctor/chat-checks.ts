@@ -3,7 +3,7 @@
  * permission that the bot uses. A platform that is not configured passes.
  */
 import { formatDuration } from '../../core/time.ts'
-import { type Found, reason, result, type Translate } from './say.ts'
+import { type CheckResult, result, summarizeError, type Translate } from './say.ts'
 
 /** Permissions that the bot has on a platform, and those that it uses. */
 export interface ChatRights {
@@ -23,7 +23,7 @@ export interface ChatInspectors {
 
 type Platform = keyof ChatInspectors
 
-export async function chatChecks(inspectors: ChatInspectors, translate: Translate): Promise<Found[]> {
+export async function chatChecks(inspectors: ChatInspectors, translate: Translate): Promise<CheckResult[]> {
   const platforms: Platform[] = ['slack', 'discord']
   const results = await Promise.all(
     platforms.map((platform) => checkPlatform(platform, inspectors[platform], translate)),
@@ -31,7 +31,11 @@ export async function chatChecks(inspectors: ChatInspectors, translate: Translat
   return results.flat()
 }
 
-async function checkPlatform(platform: Platform, readRights: ChatInspector, translate: Translate): Promise<Found[]> {
+async function checkPlatform(
+  platform: Platform,
+  readRights: ChatInspector,
+  translate: Translate,
+): Promise<CheckResult[]> {
   const what = translate(platform)
   if (readRights === 'off') return [result('pass', what, translate('chatOff'))]
 
@@ -41,19 +45,19 @@ async function checkPlatform(platform: Platform, readRights: ChatInspector, tran
     if (rights.expiresInSeconds !== undefined) checks.push(describeTokenRotation(rights.expiresInSeconds, translate))
     return checks
   } catch (error) {
-    const why = reason(error)
+    const why = summarizeError(error)
     const nextStep = why.includes('token_expired') ? translate('slackRotationFix') : translate(`${platform}See`)
     return [result('fail', what, translate('requestFailed', { why }), nextStep)]
   }
 }
 
-function checkRights(platform: Platform, { held, wanted }: ChatRights, translate: Translate): Found {
+function checkRights(platform: Platform, { held, wanted }: ChatRights, translate: Translate): CheckResult {
   const missing = wanted.filter((permission) => !held.includes(permission)).join(', ')
   if (missing === '') return result('pass', translate(platform), translate('chatPass', { count: wanted.length }))
   return result('fail', translate(platform), translate('chatMissing', { missing }), translate(`${platform}Fix`))
 }
 
-function describeTokenRotation(expiresInSeconds: number, translate: Translate): Found {
+function describeTokenRotation(expiresInSeconds: number, translate: Translate): CheckResult {
   const message = translate('slackRotation', { duration: formatDuration(expiresInSeconds) })
   return result('warn', translate('slackToken'), message, translate('slackRotationFix'))
 }

@@ -7,7 +7,7 @@
  * for watching and planning, and the token `act` for changes. Only workers have the latter, so its check may rest on a
  * worker's report.
  */
-import { held, type TokenInspection, type TokenRights } from '../../cluster/access/rights.ts'
+import { getPrivilegeCoverage, type TokenInspection, type TokenRights } from '../../cluster/access/rights.ts'
 import { extendTokenLine, warnBeforeExpirySeconds } from '../../cluster/access/token-faults.ts'
 import { hostOf } from '../../config/address.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
@@ -16,7 +16,7 @@ import { quoteForShell } from '../../core/shell.ts'
 import type { CertificateInspection } from '../../proxmox/http/certificate.ts'
 import type { ClusterStatus, Proxmox, Version } from '../../proxmox/port.ts'
 import { grantLines } from './grant.ts'
-import { type Found, reason, result, type Translate } from './say.ts'
+import { type CheckResult, result, summarizeError, type Translate } from './say.ts'
 
 export interface EndpointPorts {
   endpoint: string
@@ -36,7 +36,7 @@ const dayMs = 24 * 60 * 60_000
 const warningDays = { trusted: 14, pinned: 45 }
 const builtInIssuer = 'PVE Cluster Manager CA'
 
-export async function endpointCheck(ports: EndpointPorts, translate: Translate): Promise<Found> {
+export async function endpointCheck(ports: EndpointPorts, translate: Translate): Promise<CheckResult> {
   const { endpoint, isPinned } = ports
   const certificate = await ports.certificate()
 
@@ -72,7 +72,7 @@ export async function endpointCheck(ports: EndpointPorts, translate: Translate):
   return result(verdict, endpoint, `${check.found}; ${expiry}`, ...check.next, ...renewalSteps)
 }
 
-async function checkVersion(ports: EndpointPorts, certificate: string, translate: Translate): Promise<Found> {
+async function checkVersion(ports: EndpointPorts, certificate: string, translate: Translate): Promise<CheckResult> {
   const { endpoint, proxmox, signal } = ports
   const cannotRead = (why: string) => result('unknown', endpoint, translate('versionRead', { certificate, why }))
   if (!proxmox) return cannotRead(translate('noReading'))
@@ -89,7 +89,7 @@ async function checkVersion(ports: EndpointPorts, certificate: string, translate
     if (!isTested(version)) return result('warn', endpoint, translate('versionUntried', values))
     return result('pass', endpoint, translate('endpointPass', values))
   } catch (error) {
-    return cannotRead(reason(error))
+    return cannotRead(summarizeError(error))
   }
 }
 
@@ -101,9 +101,9 @@ function isTested({ major, minor }: Version): boolean {
   return major === 9
 }
 
-export function quorumCheck(status: ClusterStatus | Error, translate: Translate): Found {
+export function quorumCheck(status: ClusterStatus | Error, translate: Translate): CheckResult {
   const what = translate('quorum')
-  if (status instanceof Error) return result('unknown', what, translate('unknown', { why: reason(status) }))
+  if (status instanceof Error) return result('unknown', what, translate('unknown', { why: summarizeError(status) }))
 
   const { cluster, members } = status
   if (members.length === 0) return result('unknown', what, translate('noNodes'))
@@ -125,7 +125,7 @@ export async function clockCheck(
   nodes: readonly string[],
   { now, signal }: { now(): number; signal: AbortSignal },
   translate: Translate,
-): Promise<Found> {
+): Promise<CheckResult> {
   const what = translate('clocks')
   const startedAt = now()
 
@@ -144,14 +144,14 @@ export async function clockCheck(
     const values = { seconds, slow: slow.node, fast: fast.node }
     return result('warn', what, translate('clocksWarn', values), translate('clocksFix', values))
   } catch (error) {
-    return result('unknown', what, translate('unknown', { why: reason(error) }))
+    return result('unknown', what, translate('unknown', { why: summarizeError(error) }))
   }
 }
 
 /** `none`: this process has no such token. `nobody`: no process that has it has reported. */
 export type TokenReport = TokenInspection | 'none' | 'nobody'
 
-export function tokenCheck(kind: 'read' | 'act', report: TokenReport, translate: Translate): Found {
+export function tokenCheck(kind: 'read' | 'act', report: TokenReport, translate: Translate): CheckResult {
   const what = translate(kind === 'read' ? 'readToken' : 'actToken')
   if (report === 'none') return result('fail', what, translate('tokenNone'), translate('giveSecret'))
   if (report === 'nobody') return result('unknown', what, translate('tokenNobody'), 'quorum worker')
@@ -168,7 +168,7 @@ export function tokenCheck(kind: 'read' | 'act', report: TokenReport, translate:
   return result('fail', what, translate('tokenRefused', { token }), extendTokenLine(token), createAgain)
 }
 
-function checkTokenExpiry(what: string, { token, expiry = 'unknown' }: TokenRights, translate: Translate): Found {
+function checkTokenExpiry(what: string, { token, expiry = 'unknown' }: TokenRights, translate: Translate): CheckResult {
   if (expiry === 'never') return result('pass', what, translate('tokenPass', { token }))
   if (expiry === 'unknown') return result('pass', what, translate('tokenUndated', { token }))
 
@@ -186,10 +186,10 @@ const audits = [
 
 /** What a token lacks to see the whole cluster. */
 export const missingAudits = (permissions: TokenRights['permissions']): typeof audits =>
-  audits.filter(({ path, privilege }) => held(permissions, path, privilege) !== 'everywhere')
+  audits.filter(({ path, privilege }) => getPrivilegeCoverage(permissions, path, privilege) !== 'everywhere')
 
 /** Like `tokenCheck`, and checks that the token can see everything: Proxmox omits what a token may not see. */
-export function readTokenCheck(report: TokenReport, translate: Translate): Found {
+export function readTokenCheck(report: TokenReport, translate: Translate): CheckResult {
   const check = tokenCheck('read', report, translate)
   if (typeof report === 'string' || !('permissions' in report)) return check
 
@@ -204,7 +204,7 @@ export function readTokenCheck(report: TokenReport, translate: Translate): Found
 }
 
 /** Some calls are allowed only to root@pam, which needs a worker that was started with `--root`. */
-export function rootCheck({ hasRoot }: { hasRoot: boolean }, translate: Translate): Found {
+export function rootCheck({ hasRoot }: { hasRoot: boolean }, translate: Translate): CheckResult {
   if (hasRoot) return result('pass', 'root@pam', translate('rootPass'))
   return result('unknown', 'root@pam', translate('rootUnknown'), 'quorum worker --root')
 }

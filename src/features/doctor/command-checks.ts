@@ -7,13 +7,13 @@
  * `pveum` commands that grant what is missing.
  */
 import { listLogGrantLines, logPrivilege } from '../../cluster/access/log-access.ts'
-import { collectionOf, held, keepKnownPrivileges } from '../../cluster/access/rights.ts'
+import { collectionOf, getPrivilegeCoverage, keepKnownPrivileges } from '../../cluster/access/rights.ts'
 import { type Permission, privilegesByPath } from '../../core/permissions.ts'
 import type { Catalogue, Entry } from '../../syntax/catalogue.ts'
 import { listAllPrivileges, permissionsOf, type TokenKind } from '../../syntax/command-permissions.ts'
 import type { TokenReport } from './cluster-checks.ts'
 import { grantLines } from './grant.ts'
-import { type Found, result, type Translate } from './say.ts'
+import { type CheckResult, result, type Translate } from './say.ts'
 
 const maxListedPaths = 5
 
@@ -25,7 +25,7 @@ export interface TokenReports extends Record<TokenKind, TokenReport> {
 }
 
 /** Checks for every command whether the tokens have its privileges, with the lines that add missing ones. */
-export function commandChecks(catalogue: Catalogue, reports: TokenReports, translate: Translate): Found[] {
+export function commandChecks(catalogue: Catalogue, reports: TokenReports, translate: Translate): CheckResult[] {
   const entries = catalogue.entries.filter(({ path, file }) => path === file)
   return entries.map((entry) => checkCommand(entry, catalogue, reports, translate))
 }
@@ -35,7 +35,7 @@ export function commandChecksWithoutVersion(
   catalogue: Catalogue,
   reports: Omit<TokenReports, 'major'>,
   translate: Translate,
-): Found[] {
+): CheckResult[] {
   const older = commandChecks(catalogue, { ...reports, major: 8 }, translate)
   return commandChecks(catalogue, { ...reports, major: 9 }, translate).map((check, i) =>
     check.verdict === older[i]?.verdict ? check : result('unknown', check.what, translate('commandNoVersion')),
@@ -45,7 +45,7 @@ export function commandChecksWithoutVersion(
 const tokenKinds: readonly TokenKind[] = ['read', 'act', 'access']
 const worstFirst = ['fail', 'warn', 'unknown'] as const
 
-function checkCommand(entry: Entry, catalogue: Catalogue, reports: TokenReports, translate: Translate): Found {
+function checkCommand(entry: Entry, catalogue: Catalogue, reports: TokenReports, translate: Translate): CheckResult {
   const { path: what } = entry
   const permissions = permissionsOf(entry, catalogue)
   const missing = tokenKinds.flatMap((kind) =>
@@ -76,7 +76,7 @@ function findMissingPrivileges(
   catalogue: Catalogue,
   reports: TokenReports,
   translate: Translate,
-): Found[] {
+): CheckResult[] {
   const report = reports[kind]
   const names = listPrivileges(permissions, reports.major)
   if (names === '') return []
@@ -89,7 +89,7 @@ function findMissingPrivileges(
   const { token } = report
   return privilegesByPath(permissions, reports.major).flatMap(({ path, privileges }) =>
     keepKnownPrivileges(privileges, report.roles).flatMap((privilege) => {
-      const reach = held(report.permissions, path, privilege)
+      const reach = getPrivilegeCoverage(report.permissions, path, privilege)
       if (reach === 'everywhere') return []
 
       // The tokens of earlier releases lack it, and an upgrade must not make an installation fail.
@@ -108,7 +108,7 @@ function findMissingPrivileges(
   )
 }
 
-const checkRootOnlyCalls = (permissions: readonly Permission[], translate: Translate): Found[] =>
+const checkRootOnlyCalls = (permissions: readonly Permission[], translate: Translate): CheckResult[] =>
   permissions.flatMap((permission) => {
     if (!('rootOnly' in permission)) return []
     const found = `${translate('commandRoot', { call: permission.rootOnly })}; ${translate('rootUnknown')}`

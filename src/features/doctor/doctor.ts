@@ -32,10 +32,16 @@ import {
 import { commandChecks, commandChecksWithoutVersion } from './command-checks.ts'
 import { type ConfiguredEntries, entryChecks } from './entry-checks.ts'
 import { faultChecks, type InstallationFacts, installationChecks, keyFitChecks } from './installation-checks.ts'
-import { isRedisLocal, type Locations, locationChecks, ownServicesAt, type Site } from './location-checks.ts'
+import {
+  type ClusterAddresses,
+  isRedisLocal,
+  type Locations,
+  locationChecks,
+  ownServicesAt,
+} from './location-checks.ts'
 import type { Check, Doctor } from './port.ts'
 import { redisChecks } from './redis-checks.ts'
-import { type Found, placed, speaker, type Translate } from './say.ts'
+import { assignArea, type CheckResult, createTranslator, type Translate } from './say.ts'
 import { type UpsFacts, upsChecks } from './ups-check.ts'
 
 export interface WatchedCluster {
@@ -74,7 +80,7 @@ export function createDoctor(ports: DoctorPorts): Doctor {
     async examine({ language, clusters, signal }) {
       // Dozens of requests listen to this signal; Node.js would print a warning.
       setMaxListeners(0, signal)
-      const translate = speaker(language)
+      const translate = createTranslator(language)
       const selectedClusters = ports.clusters.filter(({ name }) => clusters?.includes(name) ?? true)
 
       const isLocal = await isRedisLocal(ports)
@@ -96,10 +102,10 @@ export function createDoctor(ports: DoctorPorts): Doctor {
           : installationChecks(installationFacts, { isRedisLocal: isLocal }, translate)
       const sites = clusterResults.map(({ site }) => site)
       return [
-        ...placed({ area: 'installation' }, [...installation, ...entries]),
-        ...placed({ area: 'redis' }, [...redis, ...keyFitChecks(keyFit ?? 'unknown', translate)]),
-        ...placed({ area: 'installation' }, await locationChecks(ports, sites, translate)),
-        ...placed({ area: 'chat' }, [...chat, ...cards]),
+        ...assignArea({ area: 'installation' }, [...installation, ...entries]),
+        ...assignArea({ area: 'redis' }, [...redis, ...keyFitChecks(keyFit ?? 'unknown', translate)]),
+        ...assignArea({ area: 'installation' }, await locationChecks(ports, sites, translate)),
+        ...assignArea({ area: 'chat' }, [...chat, ...cards]),
         ...clusterResults.flatMap(({ checks }) => checks),
       ]
     },
@@ -116,7 +122,7 @@ async function examineCluster(
   cluster: WatchedCluster,
   { catalogue, now, network, shutdowns, signal, language }: ExamineContext,
   translate: Translate,
-): Promise<{ checks: Check[]; site: Site }> {
+): Promise<{ checks: Check[]; site: ClusterAddresses }> {
   const { read, name, isPinned } = cluster
   const [status, version, readReport, actReport, accessReport, rootReport, ups, endpoints] = await Promise.all([
     read ? read.clusterStatus({ signal }).catch(asError) : new Error(translate('noReading')),
@@ -149,8 +155,8 @@ async function examineCluster(
     ? commandChecks(catalogue, { ...tokenReports, major: version.value.major }, translate)
     : commandChecksWithoutVersion(catalogue, tokenReports, translate)
   const checks = [
-    ...placed({ area: 'cluster', cluster: name }, clusterChecks),
-    ...placed({ area: 'command', cluster: name }, commands),
+    ...assignArea({ area: 'cluster', cluster: name }, clusterChecks),
+    ...assignArea({ area: 'command', cluster: name }, commands),
   ]
   const nodes = await resolveNodeAddresses(cluster, members, network)
   return { checks, site: { cluster: name, nodes, isPartial: members.length === 0 } }
@@ -160,7 +166,7 @@ async function examineUps(
   cluster: WatchedCluster,
   shutdowns: ShutdownStore | undefined,
   language: Language,
-): Promise<Found[]> {
+): Promise<CheckResult[]> {
   const upsFacts = await cluster.ups()
   if (upsFacts.reading.state === 'not-configured') return []
 

@@ -11,7 +11,7 @@ import { listEntries } from '../../config/entry-keys.ts'
 import type { Config } from '../../config.ts'
 import { mapObserved, type Observed, observe, unobserved } from '../../core/observed.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
-import { type Found, result, type Translate } from './say.ts'
+import { type CheckResult, result, type Translate } from './say.ts'
 
 export type ConfiguredEntries = Pick<Config, 'hosts' | 'power' | 'probes'>
 type Entry = Pick<Ambiguity, 'section' | 'name'>
@@ -27,7 +27,7 @@ export async function entryChecks(
   clusters: readonly { name: string; read: Proxmox | undefined }[],
   signal: AbortSignal,
   translate: Translate,
-): Promise<Found[]> {
+): Promise<CheckResult[]> {
   const entries = configured ? listEntriesWithoutCluster(configured) : []
   if (clusters.length < 2 || entries.length === 0) return []
 
@@ -51,7 +51,7 @@ async function readNames(proxmox: Proxmox | undefined, signal: AbortSignal): Pro
   return mapObserved(resources, ({ nodes, guests }) => [...nodes.map(({ name }) => name), ...guests.map(sidOf)])
 }
 
-function checkEntry(entry: Entry, readings: readonly ClusterNames[], translate: Translate): Found[] {
+function checkEntry(entry: Entry, readings: readonly ClusterNames[], translate: Translate): CheckResult[] {
   const hasName = ({ names }: ClusterNames) => names.isKnown && names.value.some((name) => isSameName(name, entry.name))
   const matchingClusters = readings.filter(hasName).map(({ cluster }) => cluster)
   const unreadClusters = readings.filter(({ names }) => !names.isKnown).map(({ cluster }) => cluster)

@@ -6,11 +6,11 @@
  * Redis need the same one. So a key file is a warning when Redis is on another machine.
  */
 import type { Fault } from '../../config/faults.ts'
-import type { lookAtKey } from '../../config/key.ts'
+import type { locateKey } from '../../config/key.ts'
 import { shellLine } from '../../core/shell.ts'
 import type { KeyFit } from '../../engine/store/key-fit.ts'
 import { type OncallFacts, oncallChecks } from './oncall-checks.ts'
-import { type Found, reason, result, type Translate } from './say.ts'
+import { type CheckResult, result, summarizeError, type Translate } from './say.ts'
 
 /** Facts about this machine. */
 export interface InstallationFacts {
@@ -21,13 +21,13 @@ export interface InstallationFacts {
   clustersWithoutChannel: readonly string[]
   /** `why`: the reason if the directory is not writable. */
   data: { dir: string; why?: string | undefined }
-  key: ReturnType<typeof lookAtKey>
+  key: ReturnType<typeof locateKey>
   /** Absent in the lab, which alerts nobody. */
   oncall?: OncallFacts | undefined
 }
 
 /** One row for each error of the configuration. These texts are in English only, like those at start-up. */
-export function faultChecks(faults: readonly Fault[], translate: Translate): Found[] {
+export function faultChecks(faults: readonly Fault[], translate: Translate): CheckResult[] {
   return faults.map(({ line, path, says, hint }) => {
     const linePrefix = line > 0 ? `${line}: ` : ''
     return result('fail', translate('config'), `${linePrefix}${path} ${says}`, `# ${hint}`)
@@ -42,7 +42,7 @@ export function installationChecks(
   installation: InstallationFacts,
   location: RedisLocation,
   translate: Translate,
-): Found[] {
+): CheckResult[] {
   const { file = translate('noFile'), clusters, data, key, oncall } = installation
   const checks = [
     result('pass', translate('config'), translate('configPass', { file, clusters })),
@@ -57,14 +57,14 @@ export function installationChecks(
   return checks
 }
 
-function checkDataFolder({ dir, why }: InstallationFacts['data'], translate: Translate): Found {
+function checkDataFolder({ dir, why }: InstallationFacts['data'], translate: Translate): CheckResult {
   if (why === undefined) return result('pass', translate('dataFolder'), translate('dataPass', { dir }))
 
   const createFolder = shellLine`sudo install -d -m 700 -o "$USER" ${dir}`
   return result('fail', translate('dataFolder'), translate('dataFail', { dir, why }), createFolder)
 }
 
-function checkKey(key: InstallationFacts['key'], { isRedisLocal }: RedisLocation, translate: Translate): Found {
+function checkKey(key: InstallationFacts['key'], { isRedisLocal }: RedisLocation, translate: Translate): CheckResult {
   const what = translate('key')
   if (key.kind === 'given') return result('pass', what, translate('keyGiven'))
 
@@ -84,7 +84,7 @@ function checkKey(key: InstallationFacts['key'], { isRedisLocal }: RedisLocation
 
 const isOpenToOthers = (octalMode: string): boolean => (Number.parseInt(octalMode, 8) & 0o077) !== 0
 
-function checkAlertChannels(clustersWithoutChannel: readonly string[], translate: Translate): Found {
+function checkAlertChannels(clustersWithoutChannel: readonly string[], translate: Translate): CheckResult {
   if (clustersWithoutChannel.length === 0)
     return result('pass', translate('alertChannel'), translate('alertChannelPass'))
   const message = translate('alertChannelNone', { clusters: clustersWithoutChannel.join(', ') })
@@ -92,9 +92,9 @@ function checkAlertChannels(clustersWithoutChannel: readonly string[], translate
 }
 
 /** Whether the key opens what Redis holds. `unknown`: Redis or the configuration cannot be read, which other checks report. */
-export function keyFitChecks(fit: KeyFit | 'unknown' | Error, translate: Translate): Found[] {
+export function keyFitChecks(fit: KeyFit | 'unknown' | Error, translate: Translate): CheckResult[] {
   if (fit instanceof Error)
-    return [result('unknown', translate('storedData'), translate('unknown', { why: reason(fit) }))]
+    return [result('unknown', translate('storedData'), translate('unknown', { why: summarizeError(fit) }))]
   if (fit === 'unknown') return []
   if (fit === 'other-key')
     return [result('fail', translate('storedData'), translate('keyOther'), translate('keyRestore'))]

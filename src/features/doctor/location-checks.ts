@@ -3,7 +3,7 @@
  * node fails, Quorum fails with it and cannot report the failure.
  */
 import type { RedisAddress } from '../../config/redis-url.ts'
-import { type Found, result, type Translate } from './say.ts'
+import { type CheckResult, result, type Translate } from './say.ts'
 
 /** IP addresses of one machine, IPv6 in lower case. */
 export type Addresses = readonly string[]
@@ -22,7 +22,7 @@ export interface Locations {
 }
 
 /** A watched cluster with the known addresses of its nodes. */
-export interface Site {
+export interface ClusterAddresses {
   cluster: string
   nodes: Addresses
   /** Its members could not be read, so only the addresses of its endpoints are known. */
@@ -58,9 +58,9 @@ export async function ownServicesAt(locations: Locations, addresses: Addresses):
 
 export async function locationChecks(
   locations: Locations,
-  sites: readonly Site[],
+  sites: readonly ClusterAddresses[],
   translate: Translate,
-): Promise<Found[]> {
+): Promise<CheckResult[]> {
   if (!locations.network || sites.length === 0) return []
   const botCheck = checkLocation(translate('locationBot'), locations.network.own(), sites, translate)
   if (await isRedisLocal(locations)) return [botCheck]
@@ -71,7 +71,12 @@ export async function locationChecks(
  * Warns if Quorum or Redis runs on a node of a watched cluster. It cannot find out whether they run in a guest of the
  * cluster, which would be as bad.
  */
-function checkLocation(what: string, addresses: Addresses, sites: readonly Site[], translate: Translate): Found {
+function checkLocation(
+  what: string,
+  addresses: Addresses,
+  sites: readonly ClusterAddresses[],
+  translate: Translate,
+): CheckResult {
   const sitesWithNodes = sites.filter(({ nodes }) => nodes.length > 0)
   for (const { cluster, nodes } of sitesWithNodes) {
     const address = addresses.find((candidate) => nodes.includes(candidate))

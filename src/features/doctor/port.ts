@@ -23,7 +23,7 @@ export interface Doctor {
 }
 
 /** The worst result, for the title and the exit code. */
-export const worstOf = (checks: readonly Check[]): Verdict =>
+export const findWorstVerdict = (checks: readonly Check[]): Verdict =>
   (['fail', 'warn', 'unknown'] as const).find((verdict) => checks.some((check) => check.verdict === verdict)) ?? 'pass'
 
 const worstFirst: readonly Verdict[] = ['fail', 'warn', 'unknown', 'pass']

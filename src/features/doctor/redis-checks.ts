@@ -8,7 +8,7 @@
 import type { RedisAddress } from '../../config/redis-url.ts'
 import { shellLine } from '../../core/shell.ts'
 import type { RedisInfo } from '../../engine/store/redis-info.ts'
-import { type Found, reason, result, type Translate } from './say.ts'
+import { type CheckResult, result, summarizeError, type Translate } from './say.ts'
 
 /** The oldest version that BullMQ supports. */
 const minVersion = { major: 6, minor: 2 }
@@ -22,7 +22,7 @@ export async function redisChecks(
   isLocal: boolean,
   inspect: () => Promise<RedisInfo>,
   translate: Translate,
-): Promise<Found[]> {
+): Promise<CheckResult[]> {
   if (!address) return [result('unknown', 'Redis', translate('redisUnset'), 'quorum start')]
   const access = checkAccess(address, { isLocal }, translate)
 
@@ -42,8 +42,8 @@ export async function redisChecks(
   }
 }
 
-function describeUnreachable(address: RedisAddress, error: unknown, translate: Translate): Found {
-  const why = reason(error)
+function describeUnreachable(address: RedisAddress, error: unknown, translate: Translate): CheckResult {
+  const why = summarizeError(error)
   const isCertificateError = /certificate/i.test(why)
   const nextSteps = isCertificateError ? adviseOnCertificate(address, translate) : [`${redisCli(address)} ping`]
   return result('fail', 'Redis', translate('redisGone', { where: formatAddress(address), why }), ...nextSteps)
@@ -56,7 +56,7 @@ function adviseOnCertificate(address: RedisAddress, translate: Translate): strin
   return [`${showChain} </dev/null | sed -n '/BEGIN CERT/,/END CERT/p' > redis.pem`, translate('redisCa')]
 }
 
-function checkVersion(address: RedisAddress, info: RedisInfo['info'], translate: Translate): Found {
+function checkVersion(address: RedisAddress, info: RedisInfo['info'], translate: Translate): CheckResult {
   const version = info.valkey_version ?? info.redis_version ?? ''
   const values = {
     name: info.valkey_version ? 'Valkey' : 'Redis',
@@ -76,7 +76,7 @@ function checkPersistence(
   address: RedisAddress,
   { info, config }: Pick<RedisInfo, 'info' | 'config'>,
   translate: Translate,
-): Found {
+): CheckResult {
   const what = translate('aof')
   if (info.aof_enabled !== '1')
     return result('fail', what, translate('aofOff'), buildConfigSetCommand(address, 'appendonly', 'yes'))
@@ -97,7 +97,7 @@ function checkPersistence(
 }
 
 /** With any policy but `noeviction`, a full Redis deletes keys, which may be those of running jobs. */
-function checkEviction(address: RedisAddress, info: RedisInfo['info'], translate: Translate): Found {
+function checkEviction(address: RedisAddress, info: RedisInfo['info'], translate: Translate): CheckResult {
   const what = translate('eviction')
   const policy = info.maxmemory_policy
   if (policy === undefined) {
@@ -113,7 +113,7 @@ function checkEviction(address: RedisAddress, info: RedisInfo['info'], translate
 }
 
 /** A Redis on another machine needs both TLS and a password. */
-function checkAccess(address: RedisAddress, { isLocal }: { isLocal: boolean }, translate: Translate): Found {
+function checkAccess(address: RedisAddress, { isLocal }: { isLocal: boolean }, translate: Translate): CheckResult {
   const what = translate('redisAccess')
   if (address.kind === 'unix') return result('pass', what, translate('accessUnix', { path: address.path }))
 

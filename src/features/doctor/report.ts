@@ -4,7 +4,7 @@
  */
 import type { Language } from '../../core/language.ts'
 import { type Check, problemsFirst, type Verdict } from './port.ts'
-import { speaker, type Translate } from './say.ts'
+import { createTranslator, type Translate } from './say.ts'
 
 export const marks = { pass: '✓', warn: '!', fail: '✗', unknown: '?' } as const
 
@@ -20,7 +20,7 @@ export function summaryLines(checks: readonly Check[], language: Language, colum
 }
 
 export function problemLines(checks: readonly Check[], language: Language, columnCount: number): string[] {
-  const translate = speaker(language)
+  const translate = createTranslator(language)
   const countRows = (lines: string[]): number =>
     lines.reduce((sum, line) => sum + Math.ceil(line.length / columnCount), 0)
   const problems = problemsFirst([
@@ -42,7 +42,7 @@ export function problemLines(checks: readonly Check[], language: Language, colum
 }
 
 export function countLines(checks: readonly Check[], language: Language): string[] {
-  const translate = speaker(language)
+  const translate = createTranslator(language)
   const count = (verdict: Verdict): number => checks.filter((check) => check.verdict === verdict).length
   const counts = { fail: count('fail'), warn: count('warn'), unknown: count('unknown'), pass: count('pass') }
   return [translate('counts', counts), translate('showAll')]

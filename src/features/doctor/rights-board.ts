@@ -17,7 +17,7 @@ const purpose = 'rights'
 export type Holder = 'act' | 'access' | 'root'
 
 /** Keeps the newest report for each cluster and credential. */
-export class RightsBoard {
+export class RightsReportStore {
   readonly #redis: Redis
   readonly #prefix: string
   readonly #recordCrypto: RecordCrypto

@@ -6,21 +6,21 @@ import { strings, type Word } from './texts.ts'
 export type Translate = (word: Word, values?: Values) => string
 
 /** A check without its area and cluster. */
-export type Found = Omit<Check, 'area' | 'cluster'>
+export type CheckResult = Omit<Check, 'area' | 'cluster'>
 
-export const speaker =
+export const createTranslator =
   (language: Language): Translate =>
   (word, values) =>
     interpolate(strings[language][word], values)
 
 /** One row of the report: what was checked, what was found, and the next steps that fix it. */
-export function result(verdict: Verdict, what: string, found: string, ...next: string[]): Found {
+export function result(verdict: Verdict, what: string, found: string, ...next: string[]): CheckResult {
   return { verdict, what, found, next }
 }
 
-export const placed = (about: Pick<Check, 'area' | 'cluster'>, found: readonly Found[]): Check[] =>
+export const assignArea = (about: Pick<Check, 'area' | 'cluster'>, found: readonly CheckResult[]): Check[] =>
   found.map((check) => ({ ...about, ...check }))
 
 /** The first line of an error, shortened for a table. */
-export const reason = (error: unknown): string =>
+export const summarizeError = (error: unknown): string =>
   (error instanceof Error ? error.message || error.name : String(error)).split('\n')[0]!.slice(0, 200)

@@ -8,7 +8,7 @@
  * A message goes into the outbox before the new state is stored, under a key made from the old state's change count.
  * After a crash in between, the same change is found again and yields the same key, so it is posted once.
  */
-import { held, readTokenRights, type TokenRights, tokenIdOf } from '../../cluster/access/rights.ts'
+import { getPrivilegeCoverage, readTokenRights, type TokenRights, tokenIdOf } from '../../cluster/access/rights.ts'
 import { describeTokenFault, type TokenFault } from '../../cluster/access/token-faults.ts'
 import { CardStage } from '../../core/cards/outbox.ts'
 import { type Bilingual, interpolate, type Language } from '../../core/language.ts'
@@ -98,7 +98,7 @@ function findMissing(
     if ('rootOnly' in permission || permission.since !== undefined) return []
 
     const privileges = permission.privileges.filter((privilege) => {
-      const reach = held(permissions, permission.path, privilege)
+      const reach = getPrivilegeCoverage(permissions, permission.path, privilege)
       return mustShutDown ? reach !== 'everywhere' : reach === 'nowhere'
     })
     return privileges.length > 0 ? { path: permission.path, privileges } : []

@@ -8,7 +8,7 @@ import type { ShutdownSources } from '../power/needed-time.ts'
 import { describeUpsRisk, findUpsRisks } from '../power/nut/risks.ts'
 import { describeBattery, describeUpsFault, describeUpsSource, describeUpsWarning } from '../power/nut/texts.ts'
 import type { UpsReading, UpsRule } from '../power/power.ts'
-import { type Found, result, speaker } from './say.ts'
+import { type CheckResult, createTranslator, result } from './say.ts'
 
 export interface UpsFacts {
   reading: UpsReading
@@ -19,14 +19,14 @@ export interface UpsFacts {
 export async function upsChecks(
   { reading, rule, record, proxmox }: UpsFacts & ShutdownSources,
   language: Language,
-): Promise<Found[]> {
+): Promise<CheckResult[]> {
   if (reading.state === 'not-configured') return []
   if (reading.state === 'unknown') {
     const { says, hint } = describeUpsFault(reading.fault, language)
     return [result('fail', 'UPS', says, `# ${hint}`)]
   }
 
-  const translate = speaker(language)
+  const translate = createTranslator(language)
   const risks = await findUpsRisks({ status: reading, rule, record, proxmox })
   const warnings = [
     ...(reading.warnings ?? []).map((warning) => describeUpsWarning(warning, language)),

@@ -63,7 +63,7 @@ export async function startProbes(
       const timedSamples = samples.map((sample) => ({ ...sample, at: observer.clock.timeAt(sample.at) }))
       const measured = { ...measurements.guests }
       for (const [sid, isAnswering] of Object.entries(answers)) {
-        const probeSeconds = Math.round(silenceOf(sid, timedSamples))
+        const probeSeconds = Math.round(sumUnansweredSeconds(sid, timedSamples))
         if (!isAnswering) measured[sid] = { ...measured[sid], probeSilent: true }
         else if (isFirstAttempt) measured[sid] = { ...measured[sid], probeSeconds }
       }
@@ -79,7 +79,7 @@ interface Sample {
 }
 
 /** The total time without an answer: from each first failed question to the next answered one. */
-export function silenceOf(sid: string, samples: readonly Sample[]): number {
+export function sumUnansweredSeconds(sid: string, samples: readonly Sample[]): number {
   let total = 0
   let failingSince: number | undefined
   const ordered = samples.toSorted((a, b) => a.at - b.at)

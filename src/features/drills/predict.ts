@@ -3,7 +3,7 @@
  * checks.
  *
  * Reading and deciding are separate, so `planDrill` is pure. A drill is planned when it is requested, and again when
- * its job starts, perhaps hours after the approval. `approvedPart` selects what must be the same both times: the
+ * its job starts, perhaps hours after the approval. `selectApprovedPart` selects what must be the same both times: the
  * outcome for each guest, and the checks that did not pass.
  */
 import { type CephLoss, readCephLoss } from '../../cluster/ceph/loss.ts'
@@ -13,7 +13,7 @@ import { modelCluster } from '../../cluster/ha/cluster-model.ts'
 import { type Impact, predictNodeLoss } from '../../cluster/ha/prediction/impact.ts'
 import { storageImpact } from '../../cluster/ha/prediction/storage-cut.ts'
 import { type PowerControl, refuseAmbiguousDevice } from '../../cluster/nodes/power-device.ts'
-import { readCut, type StorageCut } from '../../cluster/storage/storage-cut.ts'
+import { readStorageCut, type StorageCut } from '../../cluster/storage/storage-cut.ts'
 import { judgeHa } from '../../core/evidence/ha-protection.ts'
 import { isUp, listAbsentNodes } from '../../core/evidence/node-liveness.ts'
 import { bestEffort } from '../../core/observed.ts'
@@ -72,7 +72,7 @@ export function planDrill(facts: DrillFacts, order: DrillOrder): DrillPlan {
 }
 
 /** The part of a plan that an approval covers. If it changes before the drill starts, people are asked again. */
-export const approvedPart = ({ impact, checks }: DrillPlan) => ({
+export const selectApprovedPart = ({ impact, checks }: DrillPlan) => ({
   predictions: impact.predictions.map(({ sid, outcome, to, possibleTargets, code }) => ({
     sid,
     outcome,
@@ -113,7 +113,7 @@ export async function readClusterFacts(proxmox: ProxmoxPort, { node, storage }: 
 
   const facts: ClusterFacts = { look, isOnlyWay, hasWakeAddress, cephLoss, tasks: endangeredTasks }
   if (storage !== undefined)
-    facts.cut = await readCut(proxmox, storage, { sections: look.storages, nodes: look.ha.nodes })
+    facts.cut = await readStorageCut(proxmox, storage, { sections: look.storages, nodes: look.ha.nodes })
   return facts
 }
 

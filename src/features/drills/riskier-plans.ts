@@ -6,7 +6,7 @@
  * meanwhile.
  */
 import type { Check, CheckCode } from './check.ts'
-import { approvedPart, type DrillPlan } from './predict.ts'
+import { type DrillPlan, selectApprovedPart } from './predict.ts'
 
 /** These warnings end by themselves in the minutes after a node has come back, which is when people order the next drill. */
 const transientWarnings: readonly CheckCode[][] = [['incidents'], ['master'], ['incidents', 'master']]
@@ -17,6 +17,6 @@ export function listRiskierStates(plan: DrillPlan): unknown[] {
     const checks = plan.checks.map(
       (check): Check => (codes.includes(check.code) ? { ...check, result: 'warn' } : check),
     )
-    return approvedPart({ ...plan, checks })
+    return selectApprovedPart({ ...plan, checks })
   })
 }

@@ -1,5 +1,5 @@
 /** The findings that the health check of backups can report, with their severities and texts. */
-import type { Kind } from './check.ts'
+import type { FindingKind } from './check.ts'
 
 const fixMany = (vmids: string[]): string => `backup run vmids:${vmids.join(',')}`
 const en = { button: 'Back up', advice: 'A backup needs its node online, no lock, and a storage for backups.' }
@@ -54,4 +54,4 @@ export const backupKinds = {
       saysOfMany: '{count} guests solo tienen respaldos antiguos: {names}.',
     },
   },
-} satisfies Record<string, Kind>
+} satisfies Record<string, FindingKind>

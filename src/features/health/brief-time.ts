@@ -4,7 +4,7 @@
  */
 import { parseSchedule } from '../../core/values/cron.ts'
 import { normalizeCalendarEvent } from '../../core/values/times.ts'
-import { nextTime } from '../../engine/store/queues.ts'
+import { findNextCronTime } from '../../engine/store/queues.ts'
 import type { Brief } from './health-store.ts'
 
 /** The cron pattern of `08:00`, `mon..fri 8am` or `every monday 08:00`. Undefined for anything else, or more than once a day. */
@@ -18,4 +18,4 @@ export function parseBriefTime(text: string): string | undefined {
 
 /** BullMQ goes by the real clock, also in the lab. */
 export const nextBriefMs = ({ cronPattern, tz }: Pick<Brief, 'cronPattern' | 'tz'>): number | undefined =>
-  nextTime({ pattern: cronPattern, tz }, Date.now())
+  findNextCronTime({ pattern: cronPattern, tz }, Date.now())

@@ -25,10 +25,10 @@ import {
   isSnoozed,
   type ListedFinding,
   listFindings,
+  listReadings,
   neverRead,
   type Reading,
   type Report,
-  readingsOf,
   type Snoozes,
 } from './report.ts'
 import { texts } from './texts.ts'
@@ -68,7 +68,7 @@ export async function summarize(health: HealthStore, cluster: string, report: Re
     active: findings.filter((finding) => !isSnoozed(finding, snoozes, nowMs)),
     snoozed: findings.filter((finding) => isSnoozed(finding, snoozes, nowMs)),
     snoozes,
-    unknowns: readingsOf(report).flatMap(({ unknowns }) => unknowns),
+    unknowns: listReadings(report).flatMap(({ unknowns }) => unknowns),
     guestReadings: Object.values(report.ofGuests),
     fileSystemReadings: report.ofFileSystems ?? {},
   }

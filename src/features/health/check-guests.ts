@@ -7,7 +7,7 @@
  */
 import { requestEach } from '../../core/parallel.ts'
 import type { Guest } from '../../proxmox/port.ts'
-import { type CheckContext, type InspectedGuest, ownerOf, type Result } from './check.ts'
+import { type CheckContext, getSubjectOwner, type InspectedGuest, type Result } from './check.ts'
 import { checks } from './checks.ts'
 import { neverRead, type Reading, type Readings } from './report.ts'
 import { unknownAfter } from './unknown.ts'
@@ -50,7 +50,7 @@ export async function checkGuests(
       results = inspected.map(({ guest }) => unknownAfter(error, guest.vmid))
     }
     for (const result of results) {
-      const { findings, unknowns } = readingByVmid.get(Number(ownerOf(result)))!
+      const { findings, unknowns } = readingByVmid.get(Number(getSubjectOwner(result)))!
       if ('kind' in result) findings.push(result)
       else unknowns.push({ ...result, check: check.id })
     }

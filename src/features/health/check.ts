@@ -2,7 +2,7 @@
  * The interface of a health check, which looks for problems that cause no outage yet, such as a missing backup or a
  * worn disk.
  *
- * A `Check` declares the `Kind`s of problem that it knows, and returns a `Finding` for each instance: the kind
+ * A `Check` declares the `FindingKind`s of problem that it knows, and returns a `Finding` for each instance: the kind
  * `disk-worn` with the subject `pve1/sda`. What it cannot judge, it returns as `Unknown`, so that this is not mistaken
  * for a good result.
  */
@@ -27,7 +27,7 @@ interface KindStrings {
 }
 
 /** One thing that can be wrong. Its id is stored, so it must not change. */
-export interface Kind extends Record<Language, KindStrings> {
+export interface FindingKind extends Record<Language, KindStrings> {
   id: string
   severity: (typeof severities)[number]
   /** It has an incident or a message of its own, so it is not posted as a new finding too. */
@@ -75,7 +75,7 @@ export interface Check {
   /** What people type: `health backups`. */
   id: string
   title: Record<Language, string>
-  kinds: readonly Kind[]
+  kinds: readonly FindingKind[]
   /** A node takes seconds to answer it, so it runs after the others. */
   isSlow?: true
   checkCluster?(context: CheckContext): Promise<Result[]>
@@ -84,7 +84,7 @@ export interface Check {
   checkGuests?(context: CheckContext, guests: readonly InspectedGuest[]): Promise<Result[]> | Result[]
 }
 
-export const finding = ({ id }: Kind, subject: string | number, values: Values): Finding => ({
+export const finding = ({ id }: FindingKind, subject: string | number, values: Values): Finding => ({
   kind: id,
   subject: String(subject),
   values,
@@ -93,4 +93,4 @@ export const finding = ({ id }: Kind, subject: string | number, values: Values):
 export const findingId = ({ kind, subject }: Finding): string => `${kind} ${subject}`
 
 /** The VMID, node or storage that a result is about. */
-export const ownerOf = ({ subject }: Result): string => subject.split('/')[0]!
+export const getSubjectOwner = ({ subject }: Result): string => subject.split('/')[0]!

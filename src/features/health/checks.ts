@@ -1,4 +1,4 @@
-import type { Check, Kind } from './check.ts'
+import type { Check, FindingKind } from './check.ts'
 import { backups } from './checks/backups.ts'
 import { ceph } from './checks/ceph.ts'
 import { certificates } from './checks/certificates.ts'
@@ -41,6 +41,6 @@ export const checks: readonly Check[] = [
 /** The checks that people can name in a command. */
 export const checkIds = checks.filter(({ kinds }) => kinds.length > 0).map(({ id }) => id) as [string, ...string[]]
 
-export const kindsById: ReadonlyMap<string, { kind: Kind; check: Check }> = new Map(
+export const kindsById: ReadonlyMap<string, { kind: FindingKind; check: Check }> = new Map(
   checks.flatMap((check) => check.kinds.map((kind) => [kind.id, { kind, check }] as const)),
 )

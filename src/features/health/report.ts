@@ -5,7 +5,7 @@
  * consists of "readings", one for each guest and for each check of a node or of the cluster, and each has its own time.
  * A failed attempt keeps the earlier findings, so that a problem does not seem fixed because it could not be read.
  */
-import { type Check, type Finding, findingId, type Kind, severities } from './check.ts'
+import { type Check, type Finding, type FindingKind, findingId, severities } from './check.ts'
 import { kindsById } from './checks.ts'
 import type { Unknown } from './unknown.ts'
 
@@ -59,7 +59,7 @@ export const neverRead: Reading = { triedAtMs: 0, readAtMs: 0, findings: [], unk
 export interface ListedFinding {
   id: string
   finding: Finding
-  kind: Kind
+  kind: FindingKind
   check: Check
   readAtMs: number
 }
@@ -69,7 +69,7 @@ export type Snoozes = Record<string, number>
 
 export const isSnoozed = ({ id }: ListedFinding, snoozes: Snoozes, nowMs: number): boolean => (snoozes[id] ?? 0) > nowMs
 
-export const readingsOf = ({ ofChecks, ofGuests, ofFileSystems = {} }: Report): Reading[] => [
+export const listReadings = ({ ofChecks, ofGuests, ofFileSystems = {} }: Report): Reading[] => [
   ...Object.values(ofChecks),
   ...Object.values(ofGuests),
   ...Object.values(ofFileSystems),
@@ -78,7 +78,7 @@ export const readingsOf = ({ ofChecks, ofGuests, ofFileSystems = {} }: Report): 
 /** Worst first, each once. A kind that only another version of Quorum knows is left out. */
 export function listFindings(report: Report): ListedFinding[] {
   const byId = new Map<string, ListedFinding>()
-  for (const { findings, readAtMs } of readingsOf(report)) {
+  for (const { findings, readAtMs } of listReadings(report)) {
     for (const finding of findings) {
       const id = findingId(finding)
       const kindAndCheck = kindsById.get(finding.kind)

@@ -1,4 +1,4 @@
-import { held, type TokenRights } from '../../cluster/access/rights.ts'
+import { getPrivilegeCoverage, type TokenRights } from '../../cluster/access/rights.ts'
 import { type Reason, unobservedAfter } from '../../core/observed.ts'
 
 /** Something that a check could not judge. */
@@ -28,4 +28,4 @@ export function unknownAfter(error: unknown, subject: string | number): Unknown 
 }
 
 export const hasPrivilege = (permissions: TokenRights['permissions'], path: string, privilege: string): boolean =>
-  held(permissions, path, privilege) === 'everywhere'
+  getPrivilegeCoverage(permissions, path, privilege) === 'everywhere'

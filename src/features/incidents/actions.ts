@@ -8,7 +8,7 @@
  */
 import type { Identity } from '../../core/roles.ts'
 import type { Act, ActionResult, Incident, Notification, PersonAction } from './incidents.ts'
-import { append, raiseVersion } from './timeline.ts'
+import { appendToTimeline, raiseVersion } from './timeline.ts'
 
 /** How long an acknowledgement is valid unless the person says otherwise. */
 const defaultAckDurationMs = 60 * 60_000
@@ -27,7 +27,7 @@ export function applyAction(
 
   const at = new Date(now).toISOString()
   const { by, once } = action
-  const record = (act: Act): Incident => raiseVersion(append(incident, { at, act: { ...act, by, once } }))
+  const record = (act: Act): Incident => raiseVersion(appendToTimeline(incident, { at, act: { ...act, by, once } }))
 
   if (action.kind === 'note') return { done: true, incident: record({ kind: 'note', text: action.text }) }
   if (incident.state === 'resolved') return { done: false, why: 'resolved', incident }
@@ -53,5 +53,5 @@ const isApplied = ({ timeline }: Incident, { once }: PersonAction): boolean =>
 /** Adds to the timeline that somebody was notified, or could not be; once per notification. */
 export function recordNotification(incident: Incident, notification: Notification, now: number): Incident {
   if (incident.timeline.some(({ told }) => told?.once === notification.once)) return incident
-  return raiseVersion(append(incident, { at: new Date(now).toISOString(), told: notification }))
+  return raiseVersion(appendToTimeline(incident, { at: new Date(now).toISOString(), told: notification }))
 }

@@ -2,7 +2,7 @@
  * Tracks the guests (VMs and containers) that an incident affects: which are down, since when, and for how long in
  * total.
  *
- * Two inputs meet here. An `ObservedGuest` is what the cluster shows at this moment; an `Affected` is the incident's
+ * Two inputs meet here. An `ObservedGuest` is what the cluster shows at this moment; an `AffectedGuest` is the incident's
  * own record, with the state `down`, `running`, or `off` (stopped on purpose). For example, when pve1 fails, its
  * running VM 100 is added as `down`. It stays so when Proxmox's high availability (HA) assigns it to pve2, and becomes
  * `running`, with its downtime, when it has started there.
@@ -11,7 +11,7 @@ import type { ClusterEvent, EventKind } from '../../core/cluster-events.ts'
 import type { GuestCondition } from '../../core/evidence/guest-condition.ts'
 import { quote } from '../../core/observed.ts'
 import { isFaultEvent } from './faults/guest-fault.ts'
-import type { Affected, Incident, Trouble } from './incidents.ts'
+import type { AffectedGuest, Incident, Trouble } from './incidents.ts'
 
 /** A guest as the cluster shows it now. */
 export interface ObservedGuest {
@@ -66,7 +66,7 @@ export function findTrouble({ running, condition = 'stopped', listedStatus = '' 
 export function addGuests(
   incident: Incident,
   guests: readonly ObservedGuest[],
-  update: (guest: Affected, observed: ObservedGuest) => Affected,
+  update: (guest: AffectedGuest, observed: ObservedGuest) => AffectedGuest,
 ): Incident {
   const affected = new Map(incident.affected.map((recorded) => [recorded.guest, recorded]))
   for (const observed of guests) {
@@ -75,7 +75,7 @@ export function addGuests(
     const hasRun = observed.running || observed.ranBefore || recorded?.state === 'running'
     if (!hasRun || isStoppedByHa(observed)) continue
 
-    const added: Affected = { guest, name, state: 'running', from: node, createdAtMs: observed.replacedAt }
+    const added: AffectedGuest = { guest, name, state: 'running', from: node, createdAtMs: observed.replacedAt }
     const before = recorded && !recorded.isDeleted ? recorded : added
     affected.set(guest, update({ ...before, node, haState, isTied, waitsForMaintenance, isStartUnverified }, observed))
   }
@@ -83,14 +83,14 @@ export function addGuests(
 }
 
 /** The guest is no longer seen running. A downtime that has begun earlier goes on. */
-export function markDown(guest: Affected, since: string): Affected {
+export function markDown(guest: AffectedGuest, since: string): AffectedGuest {
   const unconfirmed = { ...guest, stopped: undefined, isSeenStopped: undefined, trouble: undefined }
   return guest.state === 'down' ? unconfirmed : { ...unconfirmed, state: 'down', downSince: since }
 }
 
 /** A guest that was started before it went down was only unreachable, and has had no downtime. */
-export function markRunning(guest: Affected, startedAtMs: number, { openedAt }: Incident): Affected {
-  const running: Affected = {
+export function markRunning(guest: AffectedGuest, startedAtMs: number, { openedAt }: Incident): AffectedGuest {
+  const running: AffectedGuest = {
     ...guest,
     state: 'running',
     stopped: undefined,
@@ -103,7 +103,7 @@ export function markRunning(guest: Affected, startedAtMs: number, { openedAt }: 
 }
 
 /** The state of the guest after an event. Events that are not listed do not change it. */
-const stateAfterEvent: Partial<Record<EventKind, { state: Affected['state']; haState?: string }>> = {
+const stateAfterEvent: Partial<Record<EventKind, { state: AffectedGuest['state']; haState?: string }>> = {
   'guest.recovered': { state: 'down', haState: 'started' },
   'guest.error': { state: 'down', haState: 'error' },
   'guest.no-target': { state: 'down', haState: 'recovery' },
@@ -153,11 +153,11 @@ function tellsWhetherGuestRuns({ kind, values }: ClusterEvent): boolean {
 }
 
 function applyEvent(
-  recorded: Affected,
+  recorded: AffectedGuest,
   event: ClusterEvent,
   observed: ObservedGuest | undefined,
   incident: Incident,
-): Affected {
+): AffectedGuest {
   const { kind, values } = event
   const haState = stateAfterEvent[kind]?.haState ?? recorded.haState ?? observed?.haState
   const reportedName = typeof values?.name === 'string' ? values.name : observed?.name
@@ -176,11 +176,11 @@ function applyEvent(
 const sameDowntimeSeconds = 5
 
 function applyState(
-  guest: Affected,
+  guest: AffectedGuest,
   event: ClusterEvent,
   observed: ObservedGuest | undefined,
   incident: Incident,
-): Affected {
+): AffectedGuest {
   switch (stateAfterEvent[event.kind]?.state) {
     case 'off':
       return { ...markDown(guest, event.at), state: 'off' }
@@ -200,7 +200,11 @@ function applyState(
   }
 }
 
-function applyStart(guest: Affected, { at, downSeconds, planned }: ClusterEvent, incident: Incident): Affected {
+function applyStart(
+  guest: AffectedGuest,
+  { at, downSeconds, planned }: ClusterEvent,
+  incident: Incident,
+): AffectedGuest {
   const running = markRunning(guest, Date.parse(at), incident)
   if (downSeconds === undefined) return running
 
@@ -209,13 +213,14 @@ function applyStart(guest: Affected, { at, downSeconds, planned }: ClusterEvent,
   return planned || isSameDowntime ? { ...running, downSeconds } : running
 }
 
-function toState(observed: ObservedGuest | undefined): Affected['state'] {
+function toState(observed: ObservedGuest | undefined): AffectedGuest['state'] {
   if (observed?.running === undefined || observed.condition === 'start-failed') return 'down'
   return observed.running ? 'running' : 'off'
 }
 
 /** The guests that ran before the incident and do not run again yet. */
-export const guestsStillDown = ({ affected }: Incident): Affected[] => affected.filter(({ state }) => state === 'down')
+export const guestsStillDown = ({ affected }: Incident): AffectedGuest[] =>
+  affected.filter(({ state }) => state === 'down')
 
 const settledStates = ['started', 'ignored', undefined]
 

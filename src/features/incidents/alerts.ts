@@ -12,7 +12,7 @@ import { isHarmless } from './effects.ts'
 import { beginsFault, isAmongFaults, isDeath } from './faults/guest-fault.ts'
 import type { Incident, Problem } from './incidents.ts'
 import { isPowerCut, isUrgentPowerEvent } from './power-cut.ts'
-import { append, msBetween } from './timeline.ts'
+import { appendToTimeline, msBetween } from './timeline.ts'
 
 /** The person who acknowledged an incident is not alerted again about a problem that returns this soon. */
 const returnsSoonMs = 2 * 60_000
@@ -94,5 +94,5 @@ export function expireAcknowledgement(incident: Incident, now: number): Incident
   if (hasValidAcknowledgement(incident, now) && !isLastingReturn) return incident
 
   const act = { kind: 'expired', by: ack.by } as const
-  return alertAgain(append(incident, { at: new Date(now).toISOString(), act }), now)
+  return alertAgain(appendToTimeline(incident, { at: new Date(now).toISOString(), act }), now)
 }

@@ -13,15 +13,15 @@ import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { isWorse, type Severities, withSeverity } from '../watch/severity.ts'
 import { addGuests, guestsStillDown, markDown, type ObservedGuest, updateGuest } from './affected.ts'
 import { alertAgain, mustAlert, reopen } from './alerts.ts'
-import { endedBy, isHarmless, problemOf, subjectOf } from './effects.ts'
+import { getIncidentSubject, isHarmless, matchEndedProblems, toProblem } from './effects.ts'
 import { endsFault } from './faults/guest-fault.ts'
 import { findIncidentFor, isAlreadyOver, newestFirst } from './grouping.ts'
 import { type Incident, isActive, type Problem } from './incidents.ts'
 import { labelMaintenance } from './maintenance.ts'
-import type { Window } from './oncall/oncall.ts'
+import type { OncallMaintenanceWindow } from './oncall/oncall.ts'
 import { beginsOutage, findHaObstacles, followsGuests, updateOutage } from './outage.ts'
 import type { ClusterReading } from './read-cluster.ts'
-import { type AppendOptions, append, later, maxOwnLines, msBetween } from './timeline.ts'
+import { type AppendOptions, appendToTimeline, later, maxOwnLines, msBetween } from './timeline.ts'
 
 /** What applying events needs, with whatever could be read of the cluster after them. */
 export interface Context extends Partial<ClusterReading> {
@@ -29,7 +29,7 @@ export interface Context extends Partial<ClusterReading> {
   now: number
   severities: Severities
   /** Maintenance windows. */
-  windows?: readonly Window[] | undefined
+  windows?: readonly OncallMaintenanceWindow[] | undefined
   /** See `Incident`. */
   manualPowerNodes?: readonly string[] | undefined
   /** Makes a short id from a value, always the same for the same value. */
@@ -77,7 +77,11 @@ function applyEvent(
   if (!match && endsFault(event)) return
 
   const before = match?.incident ?? createIncident(event, all, context)
-  let incident = append({ ...before, lastAt: later(before.lastAt, event.at) }, { at: event.at, event }, appendOptions)
+  let incident = appendToTimeline(
+    { ...before, lastAt: later(before.lastAt, event.at) },
+    { at: event.at, event },
+    appendOptions,
+  )
   if (match?.rule.reopens) incident = reopen(incident, now)
   incident = updateGuest(incident, event, guests)
 
@@ -103,19 +107,19 @@ function applyEvent(
 }
 
 /** The id of the incident that an event begins. */
-export const nameIncident = (
+export const deriveIncidentId = (
   { cluster, key }: Pick<ClusterEvent, 'cluster' | 'key'>,
   makeId: Context['makeId'],
 ): string => `i-${makeId(['incident', cluster, key]).toLowerCase().slice(0, 8)}`
 
 function createIncident(event: ClusterEvent, others: readonly Incident[], context: Context): Incident {
   const { kind, cluster, at, severity } = event
-  const subject = subjectOf(event)
+  const subject = getIncidentSubject(event)
   const isNotice = severity === 'info'
   const now = new Date(context.now).toISOString()
   const previous = newestFirst(others).find((other) => other.subject === subject && !other.isNotice)
   return {
-    id: nameIncident(event, context.makeId),
+    id: deriveIncidentId(event, context.makeId),
     cluster,
     subject,
     kind,
@@ -138,7 +142,7 @@ function createIncident(event: ClusterEvent, others: readonly Incident[], contex
 
 /** The problem that the event begins, unless the incident has it already. */
 function findNewProblem(incident: Incident, event: ClusterEvent): Problem | undefined {
-  const problem = problemOf(event)
+  const problem = toProblem(event)
   const isKnown = incident.problems.some((known) => known.key === problem?.key && isActive(known))
   // A failed node also takes its votes along. That is not a problem of its own.
   const isPartOfFailure = event.kind === 'quorum.margin' && incident.subject !== 'margin'
@@ -177,7 +181,7 @@ function continueDowntimes(incident: Incident, all: readonly Incident[]): Incide
 
 /** Ends the problems that the event shows to be over, in all incidents; returns the ids of those that had one. */
 function endProblems(incidents: Map<string, Incident>, event: ClusterEvent): string[] {
-  const isEnded = endedBy(event)
+  const isEnded = matchEndedProblems(event)
   const isOver = (problem: Problem) => isActive(problem) && isEnded(problem)
   const changed = [...incidents.values()].filter(({ problems }) => problems.some(isOver))
   for (const incident of changed) {
@@ -198,7 +202,7 @@ export function resolveIfOver(
   if (followsGuests(incident) && !showsRecovery(reading, incident)) return incident
 
   const resolvedAt = new Date(reading.now).toISOString()
-  const next = append(incident, { at: resolvedAt, act: { kind: 'recovered' } })
+  const next = appendToTimeline(incident, { at: resolvedAt, act: { kind: 'recovered' } })
   return { ...next, state: 'resolved', resolved: { at: resolvedAt } }
 }
 

@@ -12,7 +12,7 @@ import { endKinds, type ProblemKind } from '../watch/ceph/findings.ts'
 import { cephEventTexts } from '../watch/ceph/texts.ts'
 import { guestsStillDown } from './affected.ts'
 import { joinSentences } from './cards/guest-sentences.ts'
-import { eventText, type RenderContext, valuesOf } from './cards/incident-lines.ts'
+import { eventText, getEventTemplateValues, type RenderContext } from './cards/incident-lines.ts'
 import type { IncidentOutlook } from './cards/incident-outlook.ts'
 import type { Incident, IncidentEvent } from './incidents.ts'
 import { cephOutageOf, hasProblem, newestEvent } from './outage.ts'
@@ -107,7 +107,7 @@ export function cephOutlook(incident: Incident, context: RenderContext): Inciden
   return {
     broken: sentences.join(' '),
     next,
-    action: interpolate(action, valuesOf(worst, incident, context)),
+    action: interpolate(action, getEventTemplateValues(worst, incident, context)),
     commands,
   }
 }

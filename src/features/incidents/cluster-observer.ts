@@ -7,7 +7,7 @@
  */
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { observe } from '../../core/observed.ts'
-import { knownGuestsOf } from '../watch/inventory.ts'
+import { listKnownGuests } from '../watch/inventory.ts'
 import type { KnownGuest, WatchState } from '../watch/state.ts'
 import { findTrouble, type ObservedGuest } from './affected.ts'
 import { isFaultEvent } from './faults/guest-fault.ts'
@@ -63,7 +63,7 @@ export class ClusterObserver {
     const lacksName = ({ guest, values }: ClusterEvent): boolean => guest !== undefined && values?.name === undefined
     if (!events.some(lacksName)) return events
 
-    const known = knownGuestsOf(await this.#options.readWatchState())
+    const known = listKnownGuests(await this.#options.readWatchState())
     return events.map((event) => {
       const name = lacksName(event) ? known.get(event.guest!)?.name : undefined
       return name === undefined ? event : { ...event, values: { ...event.values, name } }
@@ -84,7 +84,7 @@ export class ClusterObserver {
     const isWanted = (guest: string): boolean => isOutage || wantedGuests.has(guest)
 
     const state = await readWatchState()
-    const known = knownGuestsOf(state)
+    const known = listKnownGuests(state)
     try {
       const checksVisibility = isOutage || events.some(({ kind }) => kind === 'node.lost')
       const reading = await readCluster({ isWanted, checksVisibility, timeoutMs: alertTimeoutMs, signal })

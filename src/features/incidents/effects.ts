@@ -129,14 +129,14 @@ const placeholderValues = ({ node, from, guest, storage, cluster, upid, key, val
   replication: values?.job ?? upid ?? key,
 })
 
-export const subjectOf = (event: ClusterEvent): string =>
+export const getIncidentSubject = (event: ClusterEvent): string =>
   interpolate(findEffect(event).subject, placeholderValues(event))
 
 export const isHarmless = (event: ClusterEvent): boolean =>
   event.severity === 'info' || findEffect(event).isHarmless === true
 
 /** The problem that an event begins, if any. A crash after which the guest was restarted begins none. */
-export function problemOf(event: ClusterEvent): Problem | undefined {
+export function toProblem(event: ClusterEvent): Problem | undefined {
   const { kind, at, guest } = event
   const { begins } = findEffect(event)
   if (begins === undefined) return undefined
@@ -148,7 +148,7 @@ export function problemOf(event: ClusterEvent): Problem | undefined {
 const nodeFailureKinds = ['guest.frozen', 'storage.lost', 'lrm.dead']
 
 /** Returns whether a problem is over according to the event. */
-export function endedBy(event: ClusterEvent): (problem: Pick<Problem, 'key' | 'kind' | 'node'>) => boolean {
+export function matchEndedProblems(event: ClusterEvent): (problem: Pick<Problem, 'key' | 'kind' | 'node'>) => boolean {
   const { ends = [], endsNodeFailure } = findEffect(event)
   const keys = ends.map((key) => interpolate(key, placeholderValues(event)))
   return ({ key, kind, node }) =>

@@ -9,7 +9,7 @@
  * from its uptime and the predicted reset where these are known, instead of the time of the reading.
  */
 import { findTrouble, isSettled, isStoppedByHa, markDown, markRunning, type ObservedGuest } from './affected.ts'
-import type { Affected, Incident } from './incidents.ts'
+import type { AffectedGuest, Incident } from './incidents.ts'
 import { followsGuests, hasProblem, selfFencingTime } from './outage.ts'
 import type { ClusterReading } from './read-cluster.ts'
 import { msBetween } from './timeline.ts'
@@ -45,7 +45,11 @@ export function followGuests(incident: Incident, reading: Partial<ClusterReading
 }
 
 /** In a live migration, there is a moment in which neither node shows the VM as working. */
-function isBetweenNodes(guest: Affected, observed: ObservedGuest, { nodes = [] }: Partial<ClusterReading>): boolean {
+function isBetweenNodes(
+  guest: AffectedGuest,
+  observed: ObservedGuest,
+  { nodes = [] }: Partial<ClusterReading>,
+): boolean {
   if (guest.state !== 'running' || observed.running || observed.isUnreachable) return false
   if (!nodes.some(({ name, answers }) => name === guest.node && answers)) return false
 
@@ -65,12 +69,12 @@ export function forgetGuestStates(incident: Incident, at: string): Incident {
   return { ...next, outage: { ...next.outage, resetting: [] } }
 }
 
-function mapGuests(incident: Incident, update: (guest: Affected) => Affected): Incident {
+function mapGuests(incident: Incident, update: (guest: AffectedGuest) => AffectedGuest): Incident {
   const affected = incident.affected.map(update)
   return JSON.stringify(affected) === JSON.stringify(incident.affected) ? incident : { ...incident, affected }
 }
 
-function followGuest(recorded: Affected, observed: ObservedGuest, incident: Incident, at: string): Affected {
+function followGuest(recorded: AffectedGuest, observed: ObservedGuest, incident: Incident, at: string): AffectedGuest {
   if (recorded.isDeleted || (recorded.state !== 'down' && !followsGuests(incident))) return recorded
 
   const sinceMs = Date.parse(recorded.downSince ?? incident.openedAt)
@@ -99,7 +103,7 @@ function followGuest(recorded: Affected, observed: ObservedGuest, incident: Inci
   return { ...down, isSeenStopped: true, stopped: true }
 }
 
-function followRunning(guest: Affected, { uptime }: ObservedGuest, incident: Incident, at: string): Affected {
+function followRunning(guest: AffectedGuest, { uptime }: ObservedGuest, incident: Incident, at: string): AffectedGuest {
   // The uptime of a process that hung or was halted includes the time in which it did not work.
   if (guest.trouble && guest.trouble.kind !== 'unlisted') return markRunning(guest, Date.parse(at), incident)
 
@@ -112,7 +116,7 @@ function followRunning(guest: Affected, { uptime }: ObservedGuest, incident: Inc
 }
 
 /** When a guest that was running has stopped: when its node reset itself, or else when that was noticed. */
-function estimateStopTime({ node = '', downSeconds }: Affected, incident: Incident, noticedAt: string): string {
+function estimateStopTime({ node = '', downSeconds }: AffectedGuest, incident: Incident, noticedAt: string): string {
   // A node that was still seen after its predicted reset is no longer listed as resetting.
   if (!incident.outage?.resetting.includes(node)) return noticedAt
 
@@ -123,7 +127,7 @@ function estimateStopTime({ node = '', downSeconds }: Affected, incident: Incide
   return msBetween(resetAt, quorumBackAt) >= 0 ? resetAt : noticedAt
 }
 
-const markOff = (guest: Affected): Affected => ({
+const markOff = (guest: AffectedGuest): AffectedGuest => ({
   ...guest,
   state: 'off',
   stopped: undefined,
@@ -131,4 +135,4 @@ const markOff = (guest: Affected): Affected => ({
   trouble: undefined,
 })
 
-const markDeleted = (guest: Affected): Affected => ({ ...markOff(guest), isDeleted: true })
+const markDeleted = (guest: AffectedGuest): AffectedGuest => ({ ...markOff(guest), isDeleted: true })

@@ -6,7 +6,7 @@
  * example that is run as a test, so a new rule needs one too.
  */
 import type { ClusterEvent } from '../../core/cluster-events.ts'
-import { endedBy, isGuestProblem, isHarmless, problemOf, subjectOf } from './effects.ts'
+import { getIncidentSubject, isGuestProblem, isHarmless, matchEndedProblems, toProblem } from './effects.ts'
 import { beginsFault, endsFault, isAmongFaults, isFaultEvent } from './faults/guest-fault.ts'
 import { type Incident, isActive } from './incidents.ts'
 import { isOutage, isOutageEvent } from './outage.ts'
@@ -56,7 +56,7 @@ export const groupingRules: readonly GroupingRule[] = [
     ],
     among: 'open',
     includesFaults: true,
-    matches: (incident, event) => incident.subject === subjectOf(event),
+    matches: (incident, event) => incident.subject === getIncidentSubject(event),
   },
   {
     name: 'guests that die or freeze together',
@@ -124,7 +124,7 @@ export const groupingRules: readonly GroupingRule[] = [
     among: 'open',
     matches: (incident, event) =>
       // An outage lists all guests of the cluster, and would hide every new problem of one that runs.
-      (!isOutage(incident) || problemOf(event) === undefined) &&
+      (!isOutage(incident) || toProblem(event) === undefined) &&
       incident.affected.some(({ guest }) => guest === event.guest),
   },
   {
@@ -174,7 +174,7 @@ export const groupingRules: readonly GroupingRule[] = [
     ],
     among: 'open',
     matches({ problems, lastAt }, event) {
-      const beginsGuestProblem = event.guest !== undefined && problemOf(event) !== undefined
+      const beginsGuestProblem = event.guest !== undefined && toProblem(event) !== undefined
       const hasGuestProblem = problems.some((problem) => isActive(problem) && isGuestProblem(problem))
       return beginsGuestProblem && hasGuestProblem && Math.abs(msBetween(lastAt, event.at)) <= commonCauseWindowMs
     },
@@ -211,7 +211,7 @@ export const groupingRules: readonly GroupingRule[] = [
       const wasResolvedByPerson = resolved?.by !== undefined
       if (wasResolvedByPerson || event.severity === 'info') return false
 
-      const key = problemOf(event)?.key
+      const key = toProblem(event)?.key
       const endedAt = problems.findLast((problem) => problem.key === key)?.over
       return endedAt !== undefined && msBetween(endedAt, event.at) <= reopenWindowMs
     },
@@ -298,8 +298,8 @@ function categorize({ isNotice, state }: Incident): GroupingRule['among'] {
 
 /** Whether the event repeats a problem that the incident has, or shows that it is over. */
 function repeatsOrEndsProblem({ problems }: Incident, event: ClusterEvent): boolean {
-  const key = problemOf(event)?.key
-  const isEnded = endedBy(event)
+  const key = toProblem(event)?.key
+  const isEnded = matchEndedProblems(event)
   return problems.some((problem) => isActive(problem) && (problem.key === key || isEnded(problem)))
 }
 
@@ -328,7 +328,7 @@ function isCephLossOfNode({ node, problems }: Incident, { kind, values, at, sinc
 /** Nodes list their tasks with a delay, so a failure can be reported after the success that followed it. */
 export function isAlreadyOver({ problems }: Incident, event: ClusterEvent): boolean {
   if (event.kind !== 'task.failed' && event.kind !== 'backup.failed') return false
-  const key = problemOf(event)?.key
+  const key = toProblem(event)?.key
   return problems.some((problem) => problem.key === key && problem.over && msBetween(event.at, problem.over) > 0)
 }
 

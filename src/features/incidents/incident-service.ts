@@ -11,14 +11,14 @@ import type { Outbox } from '../../core/cards/outbox.ts'
 import type { Target } from '../../core/message.ts'
 import type { Identity } from '../../core/roles.ts'
 import { applyAction, recordNotification } from './actions.ts'
-import { type Post, parseIncidentId, postIncident } from './cards/post-incident.ts'
+import { type IncidentChannel, parseIncidentId, postIncident } from './cards/post-incident.ts'
 import type { IncidentStore } from './incident-store.ts'
 import type { ActionResult, Incident, Incidents, Notification, PersonAction } from './incidents.ts'
 
 interface Options {
   store: IncidentStore
   outbox: Outbox
-  posts(cluster: string): readonly Post[]
+  posts(cluster: string): readonly IncidentChannel[]
   audit: WriteAudit
   samePerson(a: Identity, b: Identity): boolean
   now(): number

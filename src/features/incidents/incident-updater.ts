@@ -13,7 +13,7 @@ import type { StartBlockerCache } from '../../cluster/ha/prediction/start-blocke
 import type { WriteAudit } from '../../core/audit.ts'
 import type { Outbox } from '../../core/cards/outbox.ts'
 import type { ClusterEvent } from '../../core/cluster-events.ts'
-import { type Expectation, findCourse } from '../../core/expected.ts'
+import { type Expectation, findWholeClusterChange } from '../../core/expected.ts'
 import { pause } from '../../core/pause.ts'
 import { repeat } from '../../core/repeat.ts'
 import { steadyNow } from '../../core/time.ts'
@@ -21,12 +21,12 @@ import type { EventLog } from '../watch/event-log.ts'
 import type { Severities } from '../watch/severity.ts'
 import { guestsStillDown } from './affected.ts'
 import { applyEvents, type Context } from './apply-events.ts'
-import { type Post, postIncident } from './cards/post-incident.ts'
+import { type IncidentChannel, postIncident } from './cards/post-incident.ts'
 import { ClusterObserver, type ReadCluster } from './cluster-observer.ts'
 import { type Diagnose, diagnoseIncidents, listUndiagnosed } from './faults/record-diagnoses.ts'
 import type { CommittedEvents, IncidentStore, ReadPosition } from './incident-store.ts'
 import { type Incident, isActive } from './incidents.ts'
-import type { Window } from './oncall/oncall.ts'
+import type { OncallMaintenanceWindow } from './oncall/oncall.ts'
 import { findCephOutage, findHaObstacles } from './outage.ts'
 import { isPowerCut } from './power-cut.ts'
 import { needsGuests, type Observation, refreshIncident } from './refresh-incident.ts'
@@ -45,13 +45,13 @@ interface Options {
   restMs?: number | undefined
   severities: Severities
   outbox: Outbox
-  posts: readonly Post[]
+  posts: readonly IncidentChannel[]
   /** What running jobs are about to cause. */
   expectations(): Promise<readonly Expectation[]>
   /** Shows an expected event in the thread of its job. */
   showExpected(expectation: Expectation, event: ClusterEvent): Promise<void>
   /** Maintenance windows. */
-  windows(): Promise<readonly Window[]>
+  windows(): Promise<readonly OncallMaintenanceWindow[]>
   readCluster: ReadCluster
   /** Looks for the cause of guests that died or froze. */
   diagnose?: Diagnose
@@ -249,7 +249,7 @@ export class IncidentUpdater {
 
     // A job on the whole cluster reports its progress on its own card, which dozens of events would bury.
     for (const { of, event } of expected) {
-      if (!findCourse(of)) await showExpected(of, event)
+      if (!findWholeClusterChange(of)) await showExpected(of, event)
     }
     return { unexpected, from: position, to: logged.at(-1)?.cursor ?? position.cursor, pending }
   }

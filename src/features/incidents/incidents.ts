@@ -48,7 +48,7 @@ export interface Notification {
 }
 
 /** One line of the timeline. */
-export interface Entry {
+export interface TimelineEntry {
   /** 1, 2, 3… in this incident. */
   seq: number
   /** ISO 8601. Events carry the time of Proxmox's clock, all other entries that of ours. */
@@ -71,7 +71,7 @@ export type IncidentVerdict = Verdict & { backAtSeconds: number }
 export type Trouble = { kind: 'hung' | 'unlisted' } | { kind: 'state'; status: string }
 
 /** A guest that ran before the incident, and its state now. */
-export interface Affected {
+export interface AffectedGuest {
   /** As HA names it: `vm:100`. */
   guest: string
   name?: string | undefined
@@ -170,7 +170,7 @@ export interface Incident {
   /** ISO 8601, Proxmox's clock: time of the newest event. */
   lastAt: string
   problems: Problem[]
-  affected: Affected[]
+  affected: AffectedGuest[]
   /** Why `affected` may lack guests. */
   hiddenGuests?: Reason
   /** Why HA restarts nothing now, according to this or another open incident. */
@@ -198,7 +198,7 @@ export interface Incident {
   /** Why its nodes went down, oldest first. Each is added when its node is back. */
   verdicts?: IncidentVerdict[]
   /** Oldest first. */
-  timeline: Entry[]
+  timeline: TimelineEntry[]
   /** How many entries were removed from the middle of a very long timeline. */
   left?: number
 }

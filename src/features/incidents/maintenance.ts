@@ -5,7 +5,7 @@
  * problem is enough for the incident to notify people as usual.
  */
 import { type Incident, isActive } from './incidents.ts'
-import type { Window } from './oncall/oncall.ts'
+import type { OncallMaintenanceWindow } from './oncall/oncall.ts'
 import { isPowerCut } from './power-cut.ts'
 
 /** What maintenance of a node is expected to cause. Other events notify people even during the window. */
@@ -22,7 +22,11 @@ const expectedKinds = new Set([
 ])
 
 /** The maintenance window that explains all open problems of an incident; a window for a whole cluster explains all. */
-export function findMaintenance(incident: Incident, windows: readonly Window[], at: number): Window | undefined {
+export function findMaintenance(
+  incident: Incident,
+  windows: readonly OncallMaintenanceWindow[],
+  at: number,
+): OncallMaintenanceWindow | undefined {
   // The battery runs out whatever work was announced.
   if (isPowerCut(incident)) return undefined
 
@@ -38,7 +42,11 @@ export function findMaintenance(incident: Incident, windows: readonly Window[], 
 }
 
 /** Notes the current maintenance window in an open incident, or removes it. Returns the same object if nothing changed. */
-export function labelMaintenance(incident: Incident, windows: readonly Window[], at: number): Incident {
+export function labelMaintenance(
+  incident: Incident,
+  windows: readonly OncallMaintenanceWindow[],
+  at: number,
+): Incident {
   if (incident.state === 'resolved') return incident
 
   const window = findMaintenance(incident, windows, at)

@@ -5,7 +5,7 @@
  * stops feeding its watchdog, which resets the node about a minute later. This self-fencing stops all its guests. No
  * event reports it, so this file predicts the time and infers afterwards which nodes have reset themselves.
  */
-import { type Affected, type Incident, type IncidentEvent, isActive } from './incidents.ts'
+import { type AffectedGuest, type Incident, type IncidentEvent, isActive } from './incidents.ts'
 import type { ClusterReading } from './read-cluster.ts'
 import { msBetween } from './timeline.ts'
 
@@ -65,7 +65,7 @@ export function selfFencingTime(incident: Incident, node: string): string | unde
 
 /** The nodes whose guests went down at the time of their predicted reset, or have since been seen stopped. */
 export function findResetNodes(incident: Incident): string[] {
-  const showsReset = ({ node = '', state, downSince, isSeenStopped, stopped }: Affected): boolean => {
+  const showsReset = ({ node = '', state, downSince, isSeenStopped, stopped }: AffectedGuest): boolean => {
     const resetAt = selfFencingTime(incident, node)
     if (resetAt === undefined || incident.outage?.resetting.includes(node)) return false
     if (isSeenStopped ?? stopped) return true

@@ -129,12 +129,12 @@ export function outlookGuestsOfNode(
     .map(({ isListed, ...guest }) => ({
       ...guest,
       name: names.get(guest.guest) ?? guest.name,
-      ...startChancesIn(incidents, guest.guest),
+      ...findStartRestrictions(incidents, guest.guest),
     }))
 }
 
 /** Only an incident knows this of a guest on a failed node, whose configuration cannot be read. */
-export function startChancesIn(
+export function findStartRestrictions(
   incidents: readonly Incident[],
   sid: string,
 ): Pick<OutlookGuest, 'isTied' | 'isStartUnverified'> {

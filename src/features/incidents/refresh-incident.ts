@@ -11,9 +11,9 @@ import { expireAcknowledgement, redateFutureAlert } from './alerts.ts'
 import { resolveIfOver } from './apply-events.ts'
 import { isGuestProblem } from './effects.ts'
 import { followGuests, forgetGuestStates } from './follow-guests.ts'
-import { type Affected, type Incident, isActive, type Problem } from './incidents.ts'
+import { type AffectedGuest, type Incident, isActive, type Problem } from './incidents.ts'
 import { labelMaintenance } from './maintenance.ts'
-import type { Window } from './oncall/oncall.ts'
+import type { OncallMaintenanceWindow } from './oncall/oncall.ts'
 import { followsGuests, hasProblem, isOutage, updateOutage } from './outage.ts'
 import { isPowerCut } from './power-cut.ts'
 import type { ClusterReading } from './read-cluster.ts'
@@ -30,7 +30,7 @@ export interface Observation extends Partial<ClusterReading>, Pick<Incident, 'ce
   /** No node has answered for some seconds. */
   isUnseen?: boolean
   /** Maintenance windows. */
-  windows?: readonly Window[] | undefined
+  windows?: readonly OncallMaintenanceWindow[] | undefined
 }
 
 /**
@@ -85,7 +85,7 @@ function markStale(incident: Incident, since: string | undefined): Incident {
 /** HA restarts the guests of a failed node within 2 to 4 minutes; see `recoveryTime` in src/cluster/ha/prediction/forecast.ts. */
 const recoveryWindowMs = 5 * 60_000
 
-const isAwaitingRecovery = ({ haState }: Affected): boolean => haState === 'started' || haState === 'fence'
+const isAwaitingRecovery = ({ haState }: AffectedGuest): boolean => haState === 'started' || haState === 'fence'
 
 /** Marks the incident if HA should have restarted the guests of the failed node by now. */
 function markOverdue(incident: Incident, at: string): Incident {

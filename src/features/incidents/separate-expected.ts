@@ -10,8 +10,14 @@
  */
 import type { Impact } from '../../cluster/ha/prediction/impact.ts'
 import type { ClusterEvent, EventKind } from '../../core/cluster-events.ts'
-import { clusterKinds, type Expectation, type ExpectedChange, findCourse, nodeKinds } from '../../core/expected.ts'
-import { endedBy, problemOf } from './effects.ts'
+import {
+  clusterKinds,
+  type Expectation,
+  type ExpectedChange,
+  findWholeClusterChange,
+  nodeKinds,
+} from '../../core/expected.ts'
+import { matchEndedProblems, toProblem } from './effects.ts'
 import type { Problem } from './incidents.ts'
 
 /** An expected problem that is not over yet. */
@@ -52,11 +58,11 @@ export function separateExpected(
 
   const expected: SeparatedEvents['expected'] = []
   const unexpected: ClusterEvent[] = []
-  let pending = reassignToClusterJob(pendingBefore, expectations.find(findCourse))
+  let pending = reassignToClusterJob(pendingBefore, expectations.find(findWholeClusterChange))
 
   for (const event of events) {
-    const isEnded = endedBy(event)
-    const ended = pending.filter((problem) => isEnded(problemOf(problem.event)!))
+    const isEnded = matchEndedProblems(event)
+    const ended = pending.filter((problem) => isEnded(toProblem(problem.event)!))
     const hasNoProblem = problems.length === 0 && !unexpected.some(isProblem)
 
     // The end of an expected problem belongs to the job that caused it, even if that job expects nothing any more.
@@ -92,7 +98,7 @@ function reassignToClusterJob(
 function listPending(event: ClusterEvent, expectation: Expectation): PendingProblem[] {
   const { job } = expectation
   if (!isProblem(event)) return []
-  if (!findCourse(expectation)) return [{ job, event }]
+  if (!findWholeClusterChange(expectation)) return [{ job, event }]
 
   // No event ends the trouble that a guest had on the way. Whether it runs again is checked after the start.
   const isAboutGuest = /^(guest|task)\./.test(event.kind)
@@ -159,7 +165,7 @@ const matchesFilter = (names: readonly string[] | undefined, name: string | unde
 const isMeantToRemain = (event: ClusterEvent, { changes }: Expectation) =>
   changes.some((change) => change.remains && matchesChange(event, change))
 
-const isProblem = (event: ClusterEvent) => problemOf(event) !== undefined
+const isProblem = (event: ClusterEvent) => toProblem(event) !== undefined
 
 /** Marks a problem that began while a job ran and that the job did not predict. */
 function markDuringJob(event: ClusterEvent, expectations: readonly Expectation[]): ClusterEvent {

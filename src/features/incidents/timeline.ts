@@ -5,7 +5,7 @@
  * A node with a hundred guests must not flood that thread, so similar events beyond the eighth within five minutes
  * share one line, which is edited as its count grows. The timeline itself keeps its first and last 150 entries.
  */
-import type { Entry, Incident } from './incidents.ts'
+import type { Incident, TimelineEntry } from './incidents.ts'
 
 export const msBetween = (from: string, to: string): number => Date.parse(to) - Date.parse(from)
 export const later = (a: string, b: string): string => (msBetween(a, b) > 0 ? b : a)
@@ -17,14 +17,14 @@ const keptTailEntries = 150
 export const maxOwnLines = 8
 const sharedLineWindowMs = 5 * 60_000
 
-type NewEntry = Pick<Entry, 'at' | 'event' | 'act' | 'told' | 'verdictIndex'>
+type NewEntry = Pick<TimelineEntry, 'at' | 'event' | 'act' | 'told' | 'verdictIndex'>
 
 export interface AppendOptions {
   /** Many events of this kind come at once: they share a line, so that they do not flood the channel. */
   sharesLine?: boolean
 }
 
-export function append(incident: Incident, entry: NewEntry, options: AppendOptions = {}): Incident {
+export function appendToTimeline(incident: Incident, entry: NewEntry, options: AppendOptions = {}): Incident {
   const { timeline } = incident
   const seq = (timeline.at(-1)?.seq ?? 0) + 1
   const all = [...timeline, { seq, line: seq, ...entry, ...findSharedLine(timeline, entry, seq, options) }]
@@ -37,11 +37,11 @@ export function append(incident: Incident, entry: NewEntry, options: AppendOptio
 
 /** The line that the entry shares with others, if it does. `crowd` counts the entries on that line so far. */
 function findSharedLine(
-  timeline: readonly Entry[],
+  timeline: readonly TimelineEntry[],
   { event, at }: NewEntry,
   seq: number,
   { sharesLine }: AppendOptions,
-): Pick<Entry, 'line' | 'crowd'> | undefined {
+): Pick<TimelineEntry, 'line' | 'crowd'> | undefined {
   if (!event) return undefined
   const similar = timeline.filter(
     (entry) => entry.event?.kind === event.kind && Math.abs(msBetween(entry.at, at)) <= sharedLineWindowMs,

@@ -8,7 +8,7 @@
  */
 import { sidOf } from '../../cluster/guests/ha-state.ts'
 import type { ClusterEvent } from '../../core/cluster-events.ts'
-import { type Expectation, findCourse } from '../../core/expected.ts'
+import { type Expectation, findWholeClusterChange } from '../../core/expected.ts'
 import { repeat } from '../../core/repeat.ts'
 import type { Expectations } from '../../engine/jobs/expectations.ts'
 import { maxAffected, type ObservedGuest } from '../incidents/affected.ts'
@@ -68,7 +68,7 @@ export class OutageFollower {
     const [expectation, view] = await Promise.all([expectations.findWholeCluster(cluster), events.view()])
     if (!view) return
 
-    const isStartOver = expectation && findCourse(expectation) === 'comes-up' && now() >= expectation.overBy
+    const isStartOver = expectation && findWholeClusterChange(expectation) === 'comes-up' && now() >= expectation.overBy
     if (isStartOver && !expectation.areGuestsChecked) {
       // A cluster without quorum is an incident already, which says more than a list of all its guests.
       if (view.state === 'fresh') await this.#reportUnstartedGuests(expectation, view)

@@ -16,10 +16,10 @@ import type { Redis } from '../../engine/store/redis.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { canMention } from '../../orders/notify.ts'
 import type { RenderContext } from '../incidents/cards/incident-lines.ts'
-import type { Post } from '../incidents/cards/post-incident.ts'
+import type { IncidentChannel } from '../incidents/cards/post-incident.ts'
 import { quietUntil } from '../incidents/oncall/rotation.ts'
 import { buildRecap } from './build-recap.ts'
-import { readPresent, readSources } from './read-sources.ts'
+import { readClusterNow, readSources } from './read-sources.ts'
 import type { Recap } from './recap.ts'
 import { recapCard, sumUp } from './recap-card.ts'
 import { describeTimeWithin } from './sentences.ts'
@@ -32,7 +32,7 @@ interface Options {
   prefix: string
   recordCrypto: RecordCrypto
   services: DispatchServices
-  posts(cluster: string): readonly Post[]
+  posts(cluster: string): readonly IncidentChannel[]
   /** A person's accounts, the one for direct messages first. */
   accountsOf(person: string): readonly Identity[]
   renderContextOf(person: string, account: Identity): Promise<RenderContext>
@@ -112,7 +112,7 @@ export class Handovers {
   async #readRecap(cluster: string, { shiftSinceMs }: Handover): Promise<Recap> {
     const { services } = this.#options
     const context = { proxmox: services.clusters.get(cluster), services, cluster }
-    const present = await readPresent(context)
+    const present = await readClusterNow(context)
 
     const lengthMs = Math.min(services.oncall.now() - shiftSinceMs, maxDays * 86_400_000)
     return buildRecap(await readSources(context, present, present.nowMs - lengthMs))

@@ -40,7 +40,7 @@ export interface RecapContext {
 }
 
 /** The cluster as it is now. It has no `resources` if it does not answer. */
-export interface Present {
+export interface ClusterNow {
   nowMs: number
   clockOffsetMs: number
   resources: Resources | undefined
@@ -63,7 +63,7 @@ const maxIncidents = 500
 /** Proxmox keeps two files of 50 kB of tasks and drops the older one. With fewer tasks than this, it has dropped none. */
 const minKeptTasks = 250
 
-export async function readPresent({ proxmox, services }: RecapContext): Promise<Present> {
+export async function readClusterNow({ proxmox, services }: RecapContext): Promise<ClusterNow> {
   const options = { timeoutMs: clusterTimeoutMs }
   const [resources, clusterSeconds] = await Promise.all([
     bestEffort(proxmox.resources(options), 'the recap names the gap'),
@@ -76,7 +76,7 @@ export async function readPresent({ proxmox, services }: RecapContext): Promise<
   return { nowMs, resources, clockOffsetMs: Math.abs(offsetMs) < clockToleranceMs ? 0 : offsetMs }
 }
 
-export async function readSources(context: RecapContext, present: Present, sinceMs: number): Promise<Sources> {
+export async function readSources(context: RecapContext, present: ClusterNow, sinceMs: number): Promise<Sources> {
   const { proxmox, services, cluster } = context
   const { nowMs, clockOffsetMs, resources = { guests: [], nodes: [] } } = present
 

@@ -8,7 +8,7 @@
  */
 import type { OncallPlan } from '../../cluster/access/oncall-plan.ts'
 import type { Swap } from '../incidents/oncall/oncall.ts'
-import { chainAt, turnAt } from '../incidents/oncall/rotation.ts'
+import { listEscalationOrder, turnAt } from '../incidents/oncall/rotation.ts'
 
 /** The shift that a worker saw last. It is stored, because a rotation that was replaced no longer says who was on call. */
 export interface Shift {
@@ -39,7 +39,8 @@ const maxDelayMs = 2 * 3600_000
 /** Swaps are kept for a week after their end, so the schedule is not known further back. */
 const knownPastMs = 7 * 86_400_000
 
-const findPersonOnCall = (atMs: number, { plan, swaps }: Schedule): string | undefined => chainAt(atMs, plan, swaps)[0]
+const findPersonOnCall = (atMs: number, { plan, swaps }: Schedule): string | undefined =>
+  listEscalationOrder(atMs, plan, swaps)[0]
 
 /** The moments after `afterMs` and up to `nowMs` at which the schedule has another person than before, oldest first. */
 function listChanges(afterMs: number, nowMs: number, schedule: Schedule): number[] {

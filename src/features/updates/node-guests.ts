@@ -133,7 +133,10 @@ interface ReturnPlan {
 }
 
 /** Plans the migrations that bring the drained guests back to the node. */
-export async function planWayBack({ proxmox, drains, job, signal }: UpdateContext, node: string): Promise<ReturnPlan> {
+export async function planGuestReturn(
+  { proxmox, drains, job, signal }: UpdateContext,
+  node: string,
+): Promise<ReturnPlan> {
   const drain = (await drains.list(job.cluster)).find((candidate) => candidate.node === node)
   const sids = drain ? await findUnreplacedGuests(proxmox, drain.guests) : []
   const hasLeft = (guest: Guest): boolean => sids.includes(sidOf(guest))

@@ -23,7 +23,7 @@ import { readActiveStorages, requireHealthy, requireSpareVotes, requireStorages,
 import { type Downtime, measureDowntimes } from './downtime.ts'
 import {
   planDeparture,
-  planWayBack,
+  planGuestReturn,
   readActiveGuests,
   requireDrained,
   restartGuests,
@@ -117,7 +117,7 @@ export class NodeUpdate {
         }),
       )
       await restartGuests(context, node, shutDown)
-      return context.runStep('return', () => planWayBack(context, node))
+      return context.runStep('return', () => planGuestReturn(context, node))
     })
     await this.#runJob(
       'undrain',

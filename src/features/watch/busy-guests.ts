@@ -16,7 +16,7 @@ const lockToleranceSeconds = 2
 const relocationSeconds = 60
 
 /** Whether a task of the HA manager failed only because another task was restarting the guest at that moment. */
-export function hasCollided(failedTask: Task, tasks: readonly Task[]): boolean {
+export function hasFailedOnBusyGuest(failedTask: Task, tasks: readonly Task[]): boolean {
   const { exit = '', starttime, endtime = starttime } = failedTask
   if (exit.includes('already running')) return true
   if (!lockError.test(exit)) return false
@@ -34,7 +34,7 @@ export function findBusyGuests(tasks: readonly Task[], nowSeconds: number): stri
   const starts = tasks.filter(
     (task) => /^(qm|vz)start$/.test(task.type) && !hasEndedBefore(task, nowSeconds - relocationSeconds),
   )
-  const vmids = starts.filter((task) => hasCollided(task, tasks)).map(({ id }) => id)
+  const vmids = starts.filter((task) => hasFailedOnBusyGuest(task, tasks)).map(({ id }) => id)
   return [...new Set(vmids)].sort()
 }
 

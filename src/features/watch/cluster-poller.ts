@@ -14,7 +14,7 @@ import type { CallOptions } from '../../proxmox/http/call-options.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
 import { readBackupResults } from './backup-results.ts'
 import { CephPoller, type CephRequests } from './ceph/poller.ts'
-import { isBadNews, isOutside } from './freshness.ts'
+import { isAnswerFromNonMember, needsSecondWitness } from './freshness.ts'
 import { answeredBy, type ClusterSnapshot, isQuorate, type PollTime } from './snapshot.ts'
 import type { WatchState } from './state.ts'
 
@@ -89,12 +89,12 @@ export class ClusterPoller {
   /** @param state what was known before, to recognise bad news that another node must confirm */
   async poll(state: WatchState | undefined, time: PollTime): Promise<ClusterSnapshot> {
     const first = await this.#requestFastParts(time, {})
-    const snapshot = isBadNews(state, first) ? await this.#confirmWithOtherNode(first, state, time) : first
+    const snapshot = needsSecondWitness(state, first) ? await this.#confirmWithOtherNode(first, state, time) : first
 
     // Answers that arrived before a long gap in polling are outdated.
     const slowAnswers = time.followsUnwatchedTime ? {} : this.#slowAnswers
     this.#slowAnswers = {}
-    if (isQuorate(snapshot) !== true || isOutside(state, snapshot)) return snapshot
+    if (isQuorate(snapshot) !== true || isAnswerFromNonMember(state, snapshot)) return snapshot
 
     const options: CallOptions = { timeoutMs }
     const node = answeredBy(snapshot)
@@ -164,8 +164,8 @@ export class ClusterPoller {
     if (secondNode === undefined || secondNode === firstNode) return { ...first, witnesses: [firstNode] }
 
     // If only one of the two belongs to the cluster, its answer counts.
-    const isFirstOutside = isOutside(state, first)
-    const isSecondOutside = isOutside(state, second)
+    const isFirstOutside = isAnswerFromNonMember(state, first)
+    const isSecondOutside = isAnswerFromNonMember(state, second)
     if (isFirstOutside && !isSecondOutside) return { ...second, witnesses: [secondNode] }
     if (isSecondOutside && !isFirstOutside) return { ...first, witnesses: [firstNode] }
 

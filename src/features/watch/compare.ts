@@ -10,7 +10,7 @@
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { compareCeph } from './ceph/compare.ts'
 import { EventCollector } from './event-collector.ts'
-import { type ClusterView, compareFreshness, describeView, isOutside } from './freshness.ts'
+import { type ClusterView, compareFreshness, describeView, isAnswerFromNonMember } from './freshness.ts'
 import { compareGuestFaults } from './guest-faults.ts'
 import { compareManager } from './ha-manager.ts'
 import { updateInventory } from './inventory.ts'
@@ -61,7 +61,7 @@ export function compareSnapshot(
   earlierEvents = 0,
 ): Comparison {
   const { at, watchedMs, gapMs } = rawSnapshot
-  const snapshot = isOutside(state, rawSnapshot) ? { at, watchedMs, gapMs } : rawSnapshot
+  const snapshot = isAnswerFromNonMember(state, rawSnapshot) ? { at, watchedMs, gapMs } : rawSnapshot
 
   const before = chooseBaseState(state, snapshot, earlierEvents)
   const next: WatchState = { ...before, clockSkewMs: measureClockSkew(before, snapshot) }

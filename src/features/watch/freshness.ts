@@ -10,7 +10,7 @@
  */
 import { hasLeftCluster } from '../../core/evidence/node-liveness.ts'
 import type { EventCollector } from './event-collector.ts'
-import { foundCause, foundFaultAfterMs } from './found-faults.ts'
+import { preexistingCause, preexistingFaultAfterMs } from './found-faults.ts'
 import { answeredBy, type ClusterSnapshot, isQuorate } from './snapshot.ts'
 import type { Freshness, WatchState } from './state.ts'
 
@@ -107,10 +107,10 @@ function reportLostQuorum(next: Freshness, before: Freshness, snapshot: ClusterS
 
 /** Quorum was already lost when watching began. The time of the loss is unknown, so no reset of a node is predicted. */
 function reportInitialQuorumLoss(next: Freshness, { watchedMs }: ClusterSnapshot, collector: EventCollector): void {
-  if (watchedMs - next.since < foundFaultAfterMs) return
+  if (watchedMs - next.since < preexistingFaultAfterMs) return
 
   next.isLossReported = true
-  collector.report('quorum.lost', '', { cause: foundCause })
+  collector.report('quorum.lost', '', { cause: preexistingCause })
 }
 
 const formatLossTime = ({ lostAt }: Freshness): string | undefined =>
@@ -144,7 +144,10 @@ function reportUnseen(next: Freshness, snapshot: ClusterSnapshot, collector: Eve
  * Whether the node that answered belongs to no cluster, so that it tells nothing about this one: it has left, or its
  * pve-cluster service has only just started. If a second node says the same, the cluster no longer exists.
  */
-export function isOutside(state: WatchState | undefined, { status, witnesses = [] }: ClusterSnapshot): boolean {
+export function isAnswerFromNonMember(
+  state: WatchState | undefined,
+  { status, witnesses = [] }: ClusterSnapshot,
+): boolean {
   if (state?.clusterName === undefined || status === undefined) return false
   return !status.cluster && witnesses.length < 2
 }
@@ -165,10 +168,10 @@ export function describeView(freshness: Freshness, snapshot: ClusterSnapshot, no
  * Whether another node must confirm this snapshot: it has no quorum, or at least half of the nodes went offline at once.
  * A node that is cut off from the others answers like that. Or the node is outside of the cluster.
  */
-export function isBadNews(state: WatchState | undefined, snapshot: ClusterSnapshot): boolean {
+export function needsSecondWitness(state: WatchState | undefined, snapshot: ClusterSnapshot): boolean {
   const quorate = isQuorate(snapshot)
   if (quorate === undefined) return false
-  if (!quorate || isOutside(state, snapshot)) return true
+  if (!quorate || isAnswerFromNonMember(state, snapshot)) return true
 
   const members = snapshot.status?.members ?? []
   const lostMembers = members.filter((member) => hasLeftCluster(member) && state?.nodes[member.name]?.isOnline)

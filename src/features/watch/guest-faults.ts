@@ -14,7 +14,7 @@ import { isWorking, judgeTraffic } from '../../core/evidence/guest-condition.ts'
 import { judgeLiveness } from '../../core/evidence/node-liveness.ts'
 import { quote } from '../../core/observed.ts'
 import type { Task } from '../../proxmox/port.ts'
-import { cachedSidOf } from './cached-sid.ts'
+import { getCachedSid } from './cached-sid.ts'
 import { Draft, emptyTable, TableDraft } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
 import { judgeListedGuest } from './open-starts.ts'
@@ -128,7 +128,7 @@ function compareGuestList(rows: readonly ListedGuest[], context: Context): void 
     // Fast path: usually no guest is tracked and this one works.
     if (unlisted.size === 0 && isWorking(row)) continue
 
-    const sid = cachedSidOf(row)
+    const sid = getCachedSid(row)
     const watched = unlisted.delete(sid) ? guests.get(sid)! : noFault
     if (!before.nodes[row.node]?.isOnline) continue
 

@@ -4,7 +4,7 @@
  * An incident must say which guests a failure has hit, and by then Proxmox cannot tell: it shows the guests of a node
  * that was reset as stopped, and after five minutes those of an offline node without their names.
  */
-import { cachedSidOf } from './cached-sid.ts'
+import { getCachedSid } from './cached-sid.ts'
 import { emptyTable, type Table, TableDraft } from './copy-on-write.ts'
 import type { ClusterSnapshot, ListedGuest } from './snapshot.ts'
 import type { KnownGuest, WatchState } from './state.ts'
@@ -22,7 +22,7 @@ export function updateInventory(
   const guests = new TableDraft<KnownGuest>(inventory)
   let listedCount = 0
   for (const row of resources.guests) {
-    const sid = cachedSidOf(row)
+    const sid = getCachedSid(row)
     const previous = guests.get(sid)
     if (!previous && row.status === 'unknown') continue
 
@@ -42,7 +42,7 @@ export function updateInventory(
 
   // If the counts are equal, no guest was deleted, and the pass over all guests can be skipped.
   if (guests.size > listedCount) {
-    const listedSids = new Set(resources.guests.map(cachedSidOf))
+    const listedSids = new Set(resources.guests.map(getCachedSid))
     guests.keepOnly((sid) => listedSids.has(sid))
   }
   return guests.value
@@ -65,5 +65,5 @@ function delayStop(guest: KnownGuest, previous: KnownGuest | undefined, watchedM
 }
 
 /** All guests that the watcher has seen, by `vm:100`. */
-export const knownGuestsOf = ({ inventory = emptyTable }: Partial<WatchState>): Map<string, KnownGuest> =>
+export const listKnownGuests = ({ inventory = emptyTable }: Partial<WatchState>): Map<string, KnownGuest> =>
   new Map(inventory.pages.flatMap((page) => Object.entries(page)))

@@ -36,7 +36,7 @@ const isMigrating = (state: string): boolean => migrationStates.has(state)
 const isFenced = (state: string): boolean => state === 'fence' || state === 'recovery'
 
 /** The node that the guest was on. */
-export const sourceOf = ({ old, nodes }: Pick<ServiceChange, 'old' | 'nodes'>): NodeState | undefined =>
+export const getSourceNode = ({ old, nodes }: Pick<ServiceChange, 'old' | 'nodes'>): NodeState | undefined =>
   old.node === undefined ? undefined : nodes.get(old.node)
 
 /**
@@ -82,7 +82,7 @@ function hasMigrationFailed({ sid, old, now: current, before, snapshot }: Servic
 }
 
 function isSourceLost(change: ServiceChange): boolean {
-  const source = sourceOf(change)
+  const source = getSourceNode(change)
   return source !== undefined && !source.isOnline && source.ha !== 'maintenance'
 }
 
@@ -95,6 +95,6 @@ function wasSourceOffline(change: ServiceChange): boolean {
 
 /** Whether the old node has been offline for so long that the migration cannot have succeeded. */
 function isSourceFenced(change: ServiceChange): boolean {
-  const source = sourceOf(change)
+  const source = getSourceNode(change)
   return source !== undefined && !source.isOnline && change.snapshot.watchedMs - source.since >= fencedAfterMs
 }

@@ -13,7 +13,7 @@ import { isManagerReporting, judgeLrm } from '../../core/evidence/ha-protection.
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import { Draft } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
-import { foundCause, foundFaultAfterMs } from './found-faults.ts'
+import { preexistingCause, preexistingFaultAfterMs } from './found-faults.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
 import type { NodeState, WatchState } from './state.ts'
 
@@ -27,7 +27,7 @@ const selfFencingMs = 70_000
 const lrmStartMs = 60_000
 
 /** Whether the HA manager's state of a node says that it is lost, or not yet accepted again. */
-export const isMissed = (haState: string | undefined): boolean =>
+export const isLostForHa = (haState: string | undefined): boolean =>
   haState === 'unknown' || haState === 'fence' || haState === 'gone'
 
 /**
@@ -56,7 +56,7 @@ export function compareNodes(
     const isInCorosync = isUp(member)
     const old = nodes.get(name)
     const haState = haStates ? haStates[name] : old?.ha
-    const isOnline = isInCorosync && !isMissed(haState)
+    const isOnline = isInCorosync && !isLostForHa(haState)
     const mode = snapshot.manager?.lrms[name]?.mode
 
     const node = old ? { ...old } : createNodeState({ isOnline, haState }, snapshot)
@@ -97,12 +97,12 @@ function checkInitiallyOffline(
   { watchedMs }: ClusterSnapshot,
   collector: EventCollector,
 ): void {
-  const isDue = watchedMs - node.since >= foundFaultAfterMs
+  const isDue = watchedMs - node.since >= preexistingFaultAfterMs
   if (isInCorosync || isDue) delete node.isFoundOffline
   if (isInCorosync || !isDue) return
 
   node.wasOnline = true
-  collector.report('node.lost', name, { node: name, cause: foundCause })
+  collector.report('node.lost', name, { node: name, cause: preexistingCause })
 }
 
 /** After a loss of quorum or of all connections, any node may have been off or reset since its beginning. */

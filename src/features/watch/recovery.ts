@@ -8,7 +8,7 @@
  */
 import { judgeTraffic } from '../../core/evidence/guest-condition.ts'
 import type { Task } from '../../proxmox/port.ts'
-import { cachedSidOf } from './cached-sid.ts'
+import { getCachedSid } from './cached-sid.ts'
 import type { TableDraft } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
 import { judgeListedGuest } from './open-starts.ts'
@@ -62,7 +62,7 @@ export function reportRecoveredGuests(
     if (!startTask && !isRunning) continue
 
     // HA calls every guest with a process running, so without a successful start the list of guests must agree.
-    rowsBySid ??= new Map(snapshot.resources?.guests.map((row) => [cachedSidOf(row), row]))
+    rowsBySid ??= new Map(snapshot.resources?.guests.map((row) => [getCachedSid(row), row]))
     const row = rowsBySid.get(sid)
     const isSeenWorking = row !== undefined && row.node === managed.node && isWorking(row, state, collector.now)
     if (!startTask && row && !isSeenWorking) {

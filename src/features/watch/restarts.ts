@@ -10,7 +10,7 @@
  */
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import type { Task } from '../../proxmox/port.ts'
-import { cachedSidOf } from './cached-sid.ts'
+import { getCachedSid } from './cached-sid.ts'
 import { TableDraft } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
 import { judgeListedGuest } from './open-starts.ts'
@@ -52,7 +52,7 @@ export function compareStartTimes(
 
   const requestedAt = snapshot.resources?.watchedMs ?? snapshot.watchedMs
   for (const row of snapshot.resources?.guests ?? []) {
-    const sid = cachedSidOf(row)
+    const sid = getCachedSid(row)
     const service = services.get(sid)
     if (!service) continue
 

@@ -11,8 +11,8 @@ import { isFamiliarHaState } from '../../core/evidence/ha-protection.ts'
 import type { ManagedService } from '../../proxmox/port.ts'
 import { type Draft, TableDraft } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
-import { foundCause } from './found-faults.ts'
-import { explainNodeChange, type ServiceChange, sourceOf } from './node-changes.ts'
+import { preexistingCause } from './found-faults.ts'
+import { explainNodeChange, getSourceNode, type ServiceChange } from './node-changes.ts'
 import { inferFencing, plannedFlag } from './nodes.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
 import type { NodeState, ServiceState, WatchState } from './state.ts'
@@ -58,7 +58,7 @@ export function compareServices(
       service = createServiceState(current, snapshot)
       services.set(sid, service)
       if (current.state === 'error')
-        collector.report('guest.error', sid, { guest: sid, node: current.node, cause: foundCause })
+        collector.report('guest.error', sid, { guest: sid, node: current.node, cause: preexistingCause })
     } else if (!isUnchanged(service, current)) {
       service = compareService({ sid, old: service, now: current, before, snapshot, nodes }, collector)
       services.set(sid, service)
@@ -104,7 +104,7 @@ function compareService(change: ServiceChange, collector: EventCollector): Servi
   if (current.state === 'recovery') {
     next.noTargetCount = Math.min((old.noTargetCount ?? 0) + 1, noTargetSnapshots)
     const isNew = next.noTargetCount === noTargetSnapshots && old.noTargetCount !== noTargetSnapshots
-    if (isNew) report('guest.no-target', plannedFlag(sourceOf(change)))
+    if (isNew) report('guest.no-target', plannedFlag(getSourceNode(change)))
   }
   return next
 }
@@ -140,7 +140,7 @@ function reportNodeChange(
   if (reason !== 'recovered') return
 
   if (old.node !== undefined && old.node !== current.node) inferFencing(old.node, nodes, collector)
-  const source = sourceOf(change)
+  const source = getSourceNode(change)
   report('guest.recovered', { ...route, ...plannedFlag(source) })
 
   if (!runningStates.has(current.state)) return

@@ -9,7 +9,7 @@
 import { hasSucceeded, withoutQemuArguments } from '../../core/evidence/task-exit.ts'
 import type { Task } from '../../proxmox/port.ts'
 import type { BackupResult } from './backup-results.ts'
-import { findBusyGuests, hasCollided } from './busy-guests.ts'
+import { findBusyGuests, hasFailedOnBusyGuest } from './busy-guests.ts'
 import { isCephUnavailable } from './ceph/compare.ts'
 import { Draft, emptyTable, TableDraft } from './copy-on-write.ts'
 import type { EventCollector } from './event-collector.ts'
@@ -81,7 +81,7 @@ export function compareTasks(
 
     if (isBackup) compareBackup(task, backups[task.upid] ?? [], context)
     else if (hasSucceeded(task)) reportSuccess(task, guest!, context)
-    else if (isByHa(task) && !hasCollided(task, tasks)) reportHaFailure(task, guest!, context)
+    else if (isByHa(task) && !hasFailedOnBusyGuest(task, tasks)) reportHaFailure(task, guest!, context)
   }
   forgetUnlisted(handled, tasks)
 

@@ -6,8 +6,8 @@
  */
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
-import { cachedSidOf } from './cached-sid.ts'
-import { knownGuestsOf } from './inventory.ts'
+import { getCachedSid } from './cached-sid.ts'
+import { listKnownGuests } from './inventory.ts'
 import type { ClusterSnapshot } from './snapshot.ts'
 import type { WatchState } from './state.ts'
 
@@ -85,12 +85,12 @@ export function findRestarts(
   const names = readable.map(({ name }) => name)
   const boots = readable.map((node) => ({ name: node.name, atMs: getStartMs(node) }))
 
-  const inventory = knownGuestsOf(before)
+  const inventory = listKnownGuests(before)
   const rows = guests.filter(({ node, status }) => names.includes(node) && status !== 'unknown')
   const running = rows.filter(({ uptime }) => uptime > 0)
   const started = running.filter((row) => getStartMs(row) > period.fromMs)
   const stopped = rows.filter((row) => {
-    const inventoryEntry = inventory.get(cachedSidOf(row))
+    const inventoryEntry = inventory.get(getCachedSid(row))
     return row.status === 'stopped' && inventoryEntry?.isRunning && inventoryEntry.stoppedSince === undefined
   })
 

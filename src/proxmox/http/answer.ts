@@ -8,14 +8,14 @@ import { replaceTimestampMarks } from '../../core/time.ts'
 import { BadReply, type Call, PveError, TruncatedReply } from '../errors/errors.ts'
 import type { Reply } from '../replies/reply.ts'
 import { cutText } from '../replies/reply.ts'
-import type { Answer } from './exchange.ts'
+import type { HttpResponse } from './exchange.ts'
 
 /**
  * Parses a response. `redact` removes secrets from texts that go into errors.
  * @throws PveError for every status except 200, the only one for success
  * @throws BadReply for a body that is not Proxmox's JSON
  */
-export function readAnswer(call: Call, answer: Answer, redact: (text: string) => string): Reply {
+export function readAnswer(call: Call, answer: HttpResponse, redact: (text: string) => string): Reply {
   const { method, path } = call
   const body = parseObject(answer.body)
   if (answer.status !== 200) throw toPveError(call, answer, body, redact)
@@ -40,14 +40,14 @@ function parseObject(text: string): Record<string, unknown> | undefined {
   }
 }
 
-function describeContentType(answer: Answer): string {
+function describeContentType(answer: HttpResponse): string {
   const type = answer.contentType.split(';')[0]?.trim() || 'unnamed type'
   return type.includes('json') ? `${type} that is cut or not Proxmox's` : type
 }
 
 function toPveError(
   call: Call,
-  { endpoint, status, reason }: Answer,
+  { endpoint, status, reason }: HttpResponse,
   body: Record<string, unknown> | undefined,
   redact: (text: string) => string,
 ): PveError {

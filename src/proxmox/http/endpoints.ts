@@ -118,17 +118,17 @@ export class Endpoints {
   }
 
   /** The endpoint works, but does not become the first choice. */
-  reached(origin: string): void {
+  recordReachable(origin: string): void {
     this.#nodes.silentOrigins.delete(origin)
   }
 
-  answered(origin: string): void {
-    this.reached(origin)
+  recordAnswer(origin: string): void {
+    this.recordReachable(origin)
     this.#lastAnsweredOrigin = origin
     this.#failedUntil.delete(origin)
   }
 
-  failed(origin: string): void {
+  recordFailure(origin: string): void {
     if (this.#lastAnsweredOrigin === origin) this.#lastAnsweredOrigin = undefined
     this.#nodes.silentOrigins.add(origin)
     this.#failedUntil.set(origin, this.#now() + this.#pauseMs)

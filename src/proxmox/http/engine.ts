@@ -27,7 +27,7 @@ import { encodeParams } from './params.ts'
 import { escapePath } from './paths.ts'
 import { slowLimitMs } from './time-limits.ts'
 import type { TlsTrust } from './tls.ts'
-import { createTransport, type Outgoing, type Transport } from './transport.ts'
+import { createTransport, type OutgoingRequest, type Transport } from './transport.ts'
 
 export interface EngineOptions {
   cluster: string
@@ -174,7 +174,7 @@ export class Engine {
 }
 
 /** A call and its encoded form. */
-interface EncodedCall extends Pick<Outgoing, 'isSlow' | 'repeatable'> {
+interface EncodedCall extends Pick<OutgoingRequest, 'isSlow' | 'repeatable'> {
   call: Call
   /** Escaped, with /api2/json. */
   url: string
@@ -188,8 +188,8 @@ const wasNotForwarded = (error: unknown): boolean =>
 function buildRequest(
   { call, url, form, isSlow, repeatable }: EncodedCall,
   authHeaders: Record<string, string>,
-): Outgoing {
-  const request: Outgoing = {
+): OutgoingRequest {
+  const request: OutgoingRequest = {
     ...call,
     url,
     repeatable,

@@ -8,7 +8,7 @@
 import type { Dispatcher } from 'undici'
 
 /** An HTTP response with any status. */
-export interface Answer {
+export interface HttpResponse {
   /** The origin that answered. */
   endpoint: string
   status: number
@@ -41,7 +41,7 @@ export function exchange(
   options: Dispatcher.DispatchOptions & { origin: string },
   signal: AbortSignal,
   check: () => void = () => {},
-): Promise<Answer> {
+): Promise<HttpResponse> {
   return new Promise((resolve, reject) => {
     const handler = new AnswerHandler(options.origin, { signal, check }, resolve, reject)
     if (!signal.aborted) dispatcher.dispatch(options, handler)
@@ -50,10 +50,10 @@ export function exchange(
 
 /** undici's own `request` does not say whether a request got onto the wire, and does not give up while connecting. */
 class AnswerHandler implements Dispatcher.DispatchHandler {
-  readonly #answer: Answer
+  readonly #answer: HttpResponse
   readonly #signal: AbortSignal
   readonly #check: () => void
-  readonly #resolve: (answer: Answer) => void
+  readonly #resolve: (answer: HttpResponse) => void
   readonly #reject: (error: ExchangeFailed) => void
   readonly #chunks: Buffer[] = []
   #receivedBytes = 0
@@ -62,7 +62,7 @@ class AnswerHandler implements Dispatcher.DispatchHandler {
   constructor(
     endpoint: string,
     { signal, check }: { signal: AbortSignal; check: () => void },
-    resolve: (answer: Answer) => void,
+    resolve: (answer: HttpResponse) => void,
     reject: (error: ExchangeFailed) => void,
   ) {
     this.#answer = { endpoint, status: 0, reason: '', contentType: '', body: '' }

@@ -14,10 +14,10 @@ import { readAnswer } from './answer.ts'
 import { removeSecrets, TicketReply } from './credentials.ts'
 import { startDeadline } from './deadline.ts'
 import { Endpoints } from './endpoints.ts'
-import type { Answer } from './exchange.ts'
+import type { HttpResponse } from './exchange.ts'
 import { encodeParams } from './params.ts'
 import type { TlsTrust } from './tls.ts'
-import { createTransport, type Outgoing } from './transport.ts'
+import { createTransport, type OutgoingRequest } from './transport.ts'
 
 /** One node, and how its certificate is verified. */
 export interface TrustedNode {
@@ -96,8 +96,8 @@ async function requestTicket(
 
 async function sendWithoutSession(
   { endpoint, tls }: TrustedNode,
-  request: Omit<Outgoing, 'url' | 'isSlow'>,
-): Promise<Answer> {
+  request: Omit<OutgoingRequest, 'url' | 'isSlow'>,
+): Promise<HttpResponse> {
   const endpoints = new Endpoints([endpoint], steadyNow)
   const transport = createTransport({ cluster: endpoint, endpoints, tls, connectTimeoutMs: loginTimeoutMs })
   const deadline = startDeadline(loginTimeoutMs)

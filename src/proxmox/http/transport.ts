@@ -22,11 +22,11 @@ import {
 } from '../errors/errors.ts'
 import { type Deadline, startDeadline } from './deadline.ts'
 import type { Endpoints, Preference } from './endpoints.ts'
-import { type Answer, ExchangeFailed, exchange } from './exchange.ts'
+import { ExchangeFailed, exchange, type HttpResponse } from './exchange.ts'
 import { currentSendCheck } from './send-check.ts'
 import { memberConnector, NotConnected, type TlsTrust, trustingConnector } from './tls.ts'
 
-export interface Outgoing extends Call {
+export interface OutgoingRequest extends Call {
   /** With its query. */
   url: string
   headers: Record<string, string>
@@ -43,7 +43,7 @@ export interface Transport {
    * first one cannot have received it. Throws `Unreachable`, `CertificateMismatch`, `CertificateUntrusted`, `OutcomeUnknown`, or the reason of the
    * caller's signal.
    */
-  send(outgoing: Outgoing, deadline: Deadline, preference?: Preference): Promise<Answer>
+  send(outgoing: OutgoingRequest, deadline: Deadline, preference?: Preference): Promise<HttpResponse>
   /** Its certificate is verified like that of any request. */
   openSocket(url: string, headers: Record<string, string>): WebSocket
   close(): Promise<void>
@@ -74,7 +74,7 @@ export function createTransport(settings: TransportOptions): Transport {
   // connection (`pipelining: 0` switches keep-alive off).
   const writeAgent = new Agent({ ...agentOptions, pipelining: 0 })
 
-  function attempt(outgoing: Outgoing, endpoint: string, deadline: Deadline): Promise<Answer> {
+  function attempt(outgoing: OutgoingRequest, endpoint: string, deadline: Deadline): Promise<HttpResponse> {
     const options = {
       origin: endpoint,
       path: outgoing.url,
@@ -86,7 +86,7 @@ export function createTransport(settings: TransportOptions): Transport {
     return exchange(writeAgent, options, deadline.signal, currentSendCheck())
   }
 
-  async function send(outgoing: Outgoing, deadline: Deadline, preference?: Preference): Promise<Answer> {
+  async function send(outgoing: OutgoingRequest, deadline: Deadline, preference?: Preference): Promise<HttpResponse> {
     const attempts: Attempt[] = []
     const untried = endpoints.order(preference)
     let hasRetried = false
@@ -97,7 +97,7 @@ export function createTransport(settings: TransportOptions): Transport {
       try {
         const answer = await attempt(outgoing, endpoint, attemptDeadline)
         if (isGatewayStatus(answer.status)) {
-          endpoints.failed(endpoint)
+          endpoints.recordFailure(endpoint)
           // The gateway may have passed a write on, so no other endpoint gets it.
           if (!outgoing.repeatable) return answer
 
@@ -107,8 +107,8 @@ export function createTransport(settings: TransportOptions): Transport {
 
         // An endpoint that the caller insisted on does not become the first choice for others.
         const isForcedEndpoint = preference?.only !== undefined || preference?.onlyNode !== undefined
-        if (isForcedEndpoint) endpoints.reached(endpoint)
-        else endpoints.answered(endpoint)
+        if (isForcedEndpoint) endpoints.recordReachable(endpoint)
+        else endpoints.recordAnswer(endpoint)
         return answer
       } catch (error) {
         const { sent, cause } = unwrapFailure(error)
@@ -117,7 +117,7 @@ export function createTransport(settings: TransportOptions): Transport {
         if (deadline.isCancelled) throw deadline.signal.reason
 
         const timedOut = sent && attemptDeadline.signal.aborted
-        if (!timedOut || !outgoing.isSlow) endpoints.failed(endpoint)
+        if (!timedOut || !outgoing.isSlow) endpoints.recordFailure(endpoint)
         attempts.push({ endpoint, cause, timedOut })
         if (deadline.signal.aborted) break
 

@@ -3,7 +3,7 @@
  * list gives a role to a user, group or token on a path such as `/vms/100`.
  */
 import { z } from 'zod'
-import { Flag, ListText, Num, present, Text } from './parse.ts'
+import { Flag, ListText, Num, omitUndefined, Text } from './parse.ts'
 
 export const PermissionsReply: z.ZodType<Record<string, Record<string, boolean>>> = z.record(
   z.string(),
@@ -45,7 +45,7 @@ export const GroupsReply = z.array(
 export const RealmsReply = z.array(
   z
     .object({ realm: z.string(), type: z.string(), comment: z.string().optional(), default: Flag })
-    .transform(({ realm, type, comment, default: isDefault }) => present({ realm, type, isDefault, comment })),
+    .transform(({ realm, type, comment, default: isDefault }) => omitUndefined({ realm, type, isDefault, comment })),
 )
 
 export const RealmOptionsReply: z.ZodType<Record<string, string>> = z

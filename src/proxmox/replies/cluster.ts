@@ -6,7 +6,7 @@
  * from corosync's configuration arrive as text (`"nodeid": "3"`), which `Num` converts.
  */
 import { z } from 'zod'
-import { Flag, listsOf, Num, present, rowsOf, Text } from './parse.ts'
+import { Flag, listsOf, Num, omitUndefined, rowsOf, Text } from './parse.ts'
 
 export interface Version {
   /** `9.2.11`. */
@@ -37,14 +37,14 @@ export interface ClusterMember {
 
 const MemberRow: z.ZodType<ClusterMember> = z
   .object({ name: z.string(), online: Flag, local: Flag, nodeid: Num.default(0), ip: z.string().optional() })
-  .transform(present)
+  .transform(omitUndefined)
 
 const ClusterRow = z.object({ name: z.string(), quorate: Flag, nodes: Num.default(0), version: Num.default(0) })
 
 export const ClusterStatusReply: z.ZodType<ClusterStatus> = listsOf({
   members: rowsOf(['node'], MemberRow),
   clusters: rowsOf(['cluster'], ClusterRow),
-}).transform(({ members, clusters: [cluster] }) => present({ members, cluster }))
+}).transform(({ members, clusters: [cluster] }) => omitUndefined({ members, cluster }))
 
 /** `GET /cluster/config/nodes`: the votes of all configured nodes, online or not. */
 export interface Votes {
@@ -83,7 +83,7 @@ export interface Qdevice {
 
 export const QdeviceReply: z.ZodType<Qdevice> = z
   .object({ State: Text.optional() })
-  .transform(({ State }) => present({ state: State }))
+  .transform(({ State }) => omitUndefined({ state: State }))
 
 /** A cluster node, as described to a host that joins. */
 export interface JoinMember extends CorosyncNode {
@@ -114,7 +114,7 @@ const JoinMemberRow: z.ZodType<JoinMember> = z
     pve_fp: z.string().optional(),
   })
   .transform((row) =>
-    present({
+    omitUndefined({
       name: row.name,
       nodeid: row.nodeid,
       votes: row.quorum_votes,
@@ -172,7 +172,7 @@ export const ReplicationReply = z.array(
       error: Text.optional(),
     })
     .transform(({ id, guest, fail_count, last_sync, error }) =>
-      present({
+      omitUndefined({
         id,
         guest: guest ?? Number(id.split('-')[0]),
         failCount: fail_count,

@@ -6,7 +6,7 @@
  * `status: running` with `qmpstatus: paused`, which is QEMU's own state, and leaves here as `paused`.
  */
 import { z } from 'zod'
-import { Flag, Num, present, Text } from './parse.ts'
+import { Flag, Num, omitUndefined, Text } from './parse.ts'
 
 type CommonStatus = 'running' | 'stopped' | 'paused' | 'suspended' | 'prelaunch' | 'io-error' | 'unknown'
 
@@ -56,7 +56,7 @@ export const GuestStateReply: z.ZodType<GuestState> = z
     ha: z.object({ managed: Flag }).optional(),
   })
   .transform(({ status, qmpstatus, ha, ...row }) =>
-    present({
+    omitUndefined({
       ...row,
       status: refineStatus(status, qmpstatus),
       haManaged: ha?.managed ?? false,
@@ -96,7 +96,7 @@ export const PendingReply: z.ZodType<PendingChange[]> = z
   .transform((rows) =>
     rows
       .filter((row) => row.pending !== undefined || (row.delete ?? 0) > 0)
-      .map(({ key, value, pending }) => present({ key, now: value, next: pending })),
+      .map(({ key, value, pending }) => omitUndefined({ key, now: value, next: pending })),
   )
 
 export interface GuestSnapshot {

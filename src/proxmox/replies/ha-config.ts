@@ -6,7 +6,7 @@
  * otherwise pve2. ha.ts has what HA is doing at the moment.
  */
 import { z } from 'zod'
-import { Flag, FlagOn, ListText, Num, present, rowsOf, Text } from './parse.ts'
+import { Flag, FlagOn, ListText, Num, omitUndefined, rowsOf, Text } from './parse.ts'
 
 export interface RankedNode {
   node: string
@@ -45,7 +45,7 @@ export const HaResourcesReply = z.array(
       digest: z.string().optional(),
     })
     .transform(({ max_restart, max_relocate, ...row }) =>
-      present({ ...row, maxRestart: max_restart, maxRelocate: max_relocate }),
+      omitUndefined({ ...row, maxRestart: max_restart, maxRelocate: max_relocate }),
     ),
 )
 
@@ -71,7 +71,7 @@ export const HaRulesReply = rowsOf(
       errors: z.record(z.string(), z.union([Text.transform((text) => [text]), z.array(Text)])).default({}),
       digest: z.string().optional(),
     })
-    .transform(({ disable, ...row }) => present({ ...row, disabled: disable })),
+    .transform(({ disable, ...row }) => omitUndefined({ ...row, disabled: disable })),
 )
 
 /** An HA group, which rules have replaced in 9.0. */
@@ -88,7 +88,7 @@ export const HaGroupsReply = z.array(
       comment: Text.optional(),
       digest: z.string().optional(),
     })
-    .transform(present),
+    .transform(omitUndefined),
 )
 
 export type ShutdownPolicy = z.output<typeof ShutdownPolicy>
@@ -123,7 +123,7 @@ const SchedulerOptions = z.preprocess(
 export const ClusterOptionsReply: z.ZodType<ClusterOptions> = z
   .object({ ha: HaOptions.optional(), crs: SchedulerOptions.optional(), max_workers: Num.optional() })
   .transform(({ ha, crs, max_workers }) =>
-    present({
+    omitUndefined({
       shutdownPolicy: ha?.shutdown_policy,
       maxWorkers: max_workers,
       scheduler: crs?.ha,

@@ -8,7 +8,7 @@
  * Proxmox offers this state twice: as a list of mixed entries made for display, and as the managers' raw data.
  */
 import { z } from 'zod'
-import { Flag, Num, present, rowsOf, Text } from './parse.ts'
+import { Flag, Num, omitUndefined, rowsOf, Text } from './parse.ts'
 
 const entryTypes = ['quorum', 'master', 'fencing', 'lrm', 'service'] as const
 
@@ -41,7 +41,7 @@ export const HaStatusReply = rowsOf(
     })
     .transform(({ quorate, crm_state, request_state, resource_mode, max_restart, max_relocate, ...row }) => {
       const { 'armed-state': armedState, ...others } = row
-      return present({
+      return omitUndefined({
         ...others,
         quorate: row.type === 'quorum' ? (quorate ?? false) : undefined,
         crmState: crm_state,
@@ -83,12 +83,12 @@ const ManagedService = z
     failed_nodes: z.array(z.string()).optional(),
   })
   .transform(({ maintenance_node, failed_nodes, ...row }) =>
-    present({ ...row, maintenanceNode: maintenance_node, failedNodes: failed_nodes }),
+    omitUndefined({ ...row, maintenanceNode: maintenance_node, failedNodes: failed_nodes }),
   )
 
 const Lrm = z
   .object({ mode: z.string().optional(), state: z.string().optional(), timestamp: Num.optional() })
-  .transform(present)
+  .transform(omitUndefined)
 
 export const ManagerStatusReply: z.ZodType<ManagerStatus> = z
   .object({
@@ -105,7 +105,7 @@ export const ManagerStatusReply: z.ZodType<ManagerStatus> = z
     lrm_status: z.record(z.string(), Lrm).default({}),
   })
   .transform((reply) =>
-    present({
+    omitUndefined({
       quorate: reply.quorum.quorate,
       answeredBy: reply.quorum.node,
       master: reply.manager_status.master_node,

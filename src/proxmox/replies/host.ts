@@ -6,7 +6,7 @@
  * text in `kversion`.
  */
 import { z } from 'zod'
-import { Flag, ListText, Num, present, Text } from './parse.ts'
+import { Flag, ListText, Num, omitUndefined, Text } from './parse.ts'
 
 export interface HostStatus {
   /** As the kernel names them: `vmx`, `svm`, `hypervisor`. */
@@ -47,7 +47,7 @@ export const HostStatusReply: z.ZodType<HostStatus> = z
     'current-kernel': z.object({ machine: Text.optional(), release: Text.optional() }).optional(),
   })
   .transform(({ cpuinfo, memory, rootfs, uptime, kversion, pveversion, 'current-kernel': kernel }) =>
-    present({
+    omitUndefined({
       ...cpuinfo,
       memory: memory.total,
       rootTotal: rootfs.total,
@@ -88,7 +88,7 @@ export const DisksReply = z.array(
       'osdid-list': z.array(Num).optional(),
     })
     .transform(({ wearout, mounted, osdid, 'osdid-list': osdIds = [osdid], ...disk }) =>
-      present({
+      omitUndefined({
         ...disk,
         isMounted: mounted,
         osdIds: osdIds.filter((id) => id >= 0),
@@ -106,7 +106,7 @@ export const CardsReply = z.array(
       device_name: Text.default(''),
     })
     .transform(({ id, iommugroup, class: kind, device_name }) =>
-      present({
+      omitUndefined({
         id,
         name: device_name,
         isNetwork: kind.startsWith('0x02'),
@@ -118,7 +118,7 @@ export const CardsReply = z.array(
 /** One of Proxmox's own repositories; `on` is absent if it is not configured at all. */
 export const RepositoriesReply = z
   .object({ 'standard-repos': z.array(z.object({ handle: z.string(), status: Flag.optional() })).default([]) })
-  .transform((reply) => reply['standard-repos'].map(({ handle, status }) => present({ handle, on: status })))
+  .transform((reply) => reply['standard-repos'].map(({ handle, status }) => omitUndefined({ handle, on: status })))
 
 const Repository = z.object({ URIs: z.array(z.string()), Enabled: Flag })
 
@@ -139,7 +139,9 @@ export const SubscriptionReply: z.ZodType<string> = z
 export const UpdatesReply = z.array(
   z
     .object({ Package: z.string(), Version: Text.default(''), OldVersion: Text.optional(), Origin: Text.optional() })
-    .transform((row) => present({ name: row.Package, from: row.OldVersion, to: row.Version, origin: row.Origin })),
+    .transform((row) =>
+      omitUndefined({ name: row.Package, from: row.OldVersion, to: row.Version, origin: row.Origin }),
+    ),
 )
 
 export const HostsFileReply: z.ZodType<string> = z.object({ data: z.string() }).transform(({ data }) => data)

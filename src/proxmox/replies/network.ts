@@ -3,7 +3,7 @@
  * interfaces with their pending changes, so a listed setting need not be in effect yet.
  */
 import { z } from 'zod'
-import { Flag, ListText, Num, present } from './parse.ts'
+import { Flag, ListText, Num, omitUndefined } from './parse.ts'
 
 export type HostInterface = z.output<typeof HostInterface>
 const HostInterface = z
@@ -28,7 +28,7 @@ const HostInterface = z
   })
   .transform(({ bridge_ports, bridge_vlan_aware, bond_mode, comments, ...row }) => {
     const { 'vlan-id': vlanId, 'vlan-raw-device': rawDevice, ...others } = row
-    return present({
+    return omitUndefined({
       ...others,
       ports: bridge_ports,
       vlanAware: bridge_vlan_aware,
@@ -42,7 +42,7 @@ const HostInterface = z
 /** `changes` is the difference between the active configuration and changes that are not applied yet, if there are any. */
 export const NetworkReply = z
   .object({ interfaces: z.array(HostInterface), changes: z.string().optional() })
-  .transform(present)
+  .transform(omitUndefined)
 
 export interface NetworkAddress {
   /** The interface: `vmbr0`. */
@@ -65,8 +65,8 @@ export const AddressesReply: z.ZodType<NetworkAddress[]> = z
   .transform((rows) => {
     const addresses: NetworkAddress[] = []
     for (const { iface, address, cidr, address6, cidr6 } of rows) {
-      if (address) addresses.push(present({ iface, address, cidr }))
-      if (address6) addresses.push(present({ iface, address: address6, cidr: cidr6 }))
+      if (address) addresses.push(omitUndefined({ iface, address, cidr }))
+      if (address6) addresses.push(omitUndefined({ iface, address: address6, cidr: cidr6 }))
     }
     return addresses
   })

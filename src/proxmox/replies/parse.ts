@@ -113,7 +113,7 @@ export function listsOf<T extends object>(schemas: { [K in keyof T]: z.ZodType<T
 }
 
 /** Leaves out the keys that are undefined. */
-export function present<T extends object>(row: T): Present<T> {
+export function omitUndefined<T extends object>(row: T): Present<T> {
   const defined: Record<string, unknown> = {}
   for (const key in row) if (row[key] !== undefined) defined[key] = row[key]
   return defined as Present<T>

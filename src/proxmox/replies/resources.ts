@@ -9,7 +9,7 @@
 import { z } from 'zod'
 import type { HiddenList } from '../../core/evidence/hidden-lists.ts'
 import { GuestStatus } from './guest.ts'
-import { Flag, ListText, listsOf, Num, present, rowsOf, Text } from './parse.ts'
+import { Flag, ListText, listsOf, Num, omitUndefined, rowsOf, Text } from './parse.ts'
 import { compareNames } from './stable-order.ts'
 
 /** `GET /cluster/resources`. Guests are sorted by VMID, nodes and storages by name. */
@@ -163,7 +163,7 @@ const NodeRow: z.ZodType<Node> = z
     hastate: z.string().optional(),
   })
   .transform(({ node, maxcpu, mem, maxmem, hastate, ...row }) =>
-    present({ ...row, name: node, cpus: maxcpu, memory: mem, maxMemory: maxmem, haState: hastate }),
+    omitUndefined({ ...row, name: node, cpus: maxcpu, memory: mem, maxMemory: maxmem, haState: hastate }),
   )
 
 const StorageRow: z.ZodType<StorageOnNode> = z
@@ -178,7 +178,7 @@ const StorageRow: z.ZodType<StorageOnNode> = z
     maxdisk: Num.optional(),
   })
   .transform(({ plugintype, content, disk, maxdisk, ...row }) =>
-    present({ ...row, type: plugintype, content: content.toSorted(), used: disk, total: maxdisk }),
+    omitUndefined({ ...row, type: plugintype, content: content.toSorted(), used: disk, total: maxdisk }),
   )
 
 export const GuestRows = rowsOf(['qemu', 'lxc'], GuestRow)
@@ -221,7 +221,7 @@ export const GuestStatisticsReply: z.ZodType<(Pick<Guest, 'vmid'> & Partial<Gues
       cpus: Num.default(0),
       uptime: Num.default(0),
     })
-    .transform(({ maxmem, ...row }) => present({ ...row, maxMemory: maxmem })),
+    .transform(({ maxmem, ...row }) => omitUndefined({ ...row, maxMemory: maxmem })),
 )
 
 /** The active storages of `GET /nodes/{node}/storage`, in the terms of `StorageOnNode`. */

@@ -3,7 +3,7 @@
  * images), their state on one node, and what a server or a node offers for a new storage.
  */
 import { z } from 'zod'
-import { Flag, ListText, Num, present, Text } from './parse.ts'
+import { Flag, ListText, Num, omitUndefined, Text } from './parse.ts'
 
 /** A section of `storage.cfg`. */
 export interface StorageConfig {
@@ -33,7 +33,7 @@ export const StorageConfigReply: z.ZodType<StorageConfig[]> = z.array(
     })
     .catchall(z.unknown())
     .transform(({ storage, type, content, shared, nodes, disable, digest, ...others }) =>
-      present({
+      omitUndefined({
         storage,
         type,
         shared,
@@ -67,7 +67,7 @@ export const VolumesReply = z.array(
       /** Of a backup that a Proxmox Backup Server has verified: `ok` or `failed`. */
       verification: z.object({ state: Text.optional() }).nullish(),
     })
-    .transform(present),
+    .transform(omitUndefined),
 )
 
 /** Whether one node can use a storage now, as it finds out by trying. */
@@ -135,7 +135,7 @@ export const AppliancesReply = z.array(Appliance)
 /** Type and bytes of a file that can be downloaded. */
 export const UrlFactsReply = z
   .object({ mimetype: z.string().optional(), size: Num.optional() })
-  .transform(({ mimetype, size }) => present({ mime: mimetype, size }))
+  .transform(({ mimetype, size }) => omitUndefined({ mime: mimetype, size }))
 
 /** What a server, an array or a node offers to become a storage. */
 export type Scan = 'nfs' | 'cifs' | 'iscsi' | 'lvm' | 'lvmthin' | 'zfs'

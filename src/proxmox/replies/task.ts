@@ -6,7 +6,7 @@
  * ended. A failed task still has HTTP status 200.
  */
 import { z } from 'zod'
-import { Num, present, Text } from './parse.ts'
+import { Num, omitUndefined, Text } from './parse.ts'
 import { cutText } from './reply.ts'
 import { isUpid, parseUpid } from './upid.ts'
 
@@ -32,7 +32,7 @@ export interface Task {
 // Everything but the end is taken from the UPID: lists and single tasks write the user of a running task differently.
 function toTask(upid: Upid, end: { endtime?: number | undefined; exit?: string | undefined }): Task {
   const { pid: _, pstart: __, ...parsed } = parseUpid(upid)
-  return present({ upid, ...parsed, ...end })
+  return omitUndefined({ upid, ...parsed, ...end })
 }
 
 /** Proxmox's own word for the end of a task without a status. */

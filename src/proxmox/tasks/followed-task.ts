@@ -7,7 +7,7 @@
  */
 import type { Task, TaskLog, Upid } from '../port.ts'
 import { type ParsedUpid, parseUpid } from '../replies/upid.ts'
-import { percentOf } from './progress.ts'
+import { parseTaskPercent } from './progress.ts'
 
 /** The last known state of a task. */
 export interface TaskState {
@@ -112,7 +112,7 @@ export class FollowedTask {
     this.#tailEnd = end
     this.#state = { ...this.#state, logTail, logTotal: page.total }
 
-    const percent = percentOf(this.parsed.type, page.lines)
+    const percent = parseTaskPercent(this.parsed.type, page.lines)
     if (percent !== undefined) this.#state.percent = percent
 
     // Of a log that is much longer than a page, only the end is read.

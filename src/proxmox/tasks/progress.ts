@@ -46,7 +46,7 @@ const memoryLine = /\bmigration active, transferred (\S+) (\S+) of (\S+) (\S+) V
  * The progress of a task according to the newest line that has one, 0 to 100. A task with several disks or guests begins again
  * at 0 with each. Undefined if no line has one.
  */
-export function percentOf(type: string, lines: readonly string[]): number | undefined {
+export function parseTaskPercent(type: string, lines: readonly string[]): number | undefined {
   if (!typesWithPercent.has(type)) return undefined
   for (const line of lines.toReversed()) {
     const percent = parsePercent(line)

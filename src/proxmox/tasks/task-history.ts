@@ -24,7 +24,7 @@ const maxSearchedPerNode = 5000
 const shortIdPattern = /^(.+)-([\da-f]{8})-([\da-f]{1,8})$/i
 
 /** Node, start time and process id, such as `pve1-6b2e238d-107b`. A UPID is too long for a table, and chats take `:100:` for an emoji. */
-export function shortIdOf(upid: string): string {
+export function toShortTaskId(upid: string): string {
   const { node, starttime, pid } = parseUpid(upid)
   return `${node}-${starttime.toString(16).padStart(8, '0')}-${pid.toString(16)}`
 }
@@ -77,7 +77,7 @@ export const isTaskId = (input: string): boolean =>
 export async function findTask(proxmox: Proxmox, nodes: readonly Node[], input: string): Promise<Task> {
   if (shownIdPattern.test(input)) return findByShownId(proxmox, nodes, input)
 
-  const shortId = (isUpid(input) ? shortIdOf(input) : input).toLowerCase()
+  const shortId = (isUpid(input) ? toShortTaskId(input) : input).toLowerCase()
   const [, nodeName, hexTime] = shortIdPattern.exec(shortId) ?? []
   if (nodeName === undefined || hexTime === undefined) throw new UserError('unknown-task', { given: input })
 
@@ -85,7 +85,7 @@ export async function findTask(proxmox: Proxmox, nodes: readonly Node[], input: 
   const node = findNode(nodes, nodeName, proxmox.cluster).name
   const tasks = await proxmox.tasks(node, { source: 'all', since: startSeconds, until: startSeconds, limit: 1000 })
 
-  const task = tasks.find(({ upid }) => shortIdOf(upid).toLowerCase() === shortId)
+  const task = tasks.find(({ upid }) => toShortTaskId(upid).toLowerCase() === shortId)
   if (!task) throw new UserError('unknown-task', { given: input })
   return task
 }
@@ -99,6 +99,6 @@ async function findByShownId(proxmox: Proxmox, nodes: readonly Node[], input: st
   if (!task) throw new UserError('unknown-task', { given: input })
   if (matches.length === 1) return task
 
-  const ids = matches.map(({ upid }) => shortIdOf(upid)).join(', ')
+  const ids = matches.map(({ upid }) => toShortTaskId(upid)).join(', ')
   throw new UserError('ambiguous-id', { given: input, ids, list: 'task list' })
 }

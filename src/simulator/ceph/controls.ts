@@ -8,7 +8,7 @@
 
 import type { DiskDevice } from '../model/hardware.ts'
 import type { SimCluster, SimNode } from '../model/model.ts'
-import { usedOn } from '../model/storages.ts'
+import { getUsedBytes } from '../model/storages.ts'
 import { emptyDisk } from '../system/hosts.ts'
 import { updateCeph } from './run.ts'
 
@@ -60,7 +60,7 @@ export function fillPool(sim: SimCluster, poolName: string, usedRatio: number): 
 
     backing.baseUsed = 0
     update(sim, node)
-    backing.baseUsed = Math.max(0, Math.ceil(usedRatio * backing.total) - usedOn(backing))
+    backing.baseUsed = Math.max(0, Math.ceil(usedRatio * backing.total) - getUsedBytes(backing))
     update(sim, node)
     return
   }

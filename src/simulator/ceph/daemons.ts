@@ -23,11 +23,11 @@ const PEERING_SECONDS = 25
 /** With a smaller share of OSDs in, the monitors mark no further one out. */
 const MIN_IN_RATIO = 0.75
 
-export const hostOf = (sim: SimCluster, daemon: CephDaemon): SimNode => nodeByName(sim, daemon.node)!
+export const getDaemonNode = (sim: SimCluster, daemon: CephDaemon): SimNode => nodeByName(sim, daemon.node)!
 
 /** Finds the disk of an OSD, unless it is pulled out. */
 export const diskOf = (sim: SimCluster, osd: Osd): DiskDevice | undefined =>
-  hostOf(sim, osd).hardware.disks.find(({ serial }) => serial === osd.diskSerial)
+  getDaemonNode(sim, osd).hardware.disks.find(({ serial }) => serial === osd.diskSerial)
 
 export const isIn = (osd: Osd): boolean => osd.placement === 'in'
 
@@ -39,14 +39,15 @@ export const isPeering = ({ restartedAt, updatedAt }: Ceph): boolean =>
   restartedAt !== undefined && updatedAt < restartedAt + PEERING_SECONDS
 
 export function isAnswering(sim: SimCluster, daemon: CephDaemon): boolean {
-  const node = hostOf(sim, daemon)
+  const node = getDaemonNode(sim, daemon)
   const isStarted = daemon.command === 'start' || daemon.commandAt < node.bootedAt
   return isStarted && isRunning(node) && node.network === 'up'
 }
 
 export function updateMonitors(sim: SimCluster, ceph: Ceph): void {
   const reachable = ceph.monitors.filter(
-    (monitor) => monitor.membership !== 'split' && isAnswering(sim, monitor) && !hostOf(sim, monitor).blocksCephMonitor,
+    (monitor) =>
+      monitor.membership !== 'split' && isAnswering(sim, monitor) && !getDaemonNode(sim, monitor).blocksCephMonitor,
   )
   const reachableMembers = reachable.filter(({ membership }) => membership === 'member')
   if (!isMajority(ceph, reachableMembers.length)) {
@@ -63,7 +64,8 @@ export function updateMonitors(sim: SimCluster, ceph: Ceph): void {
 
 /** Whether the node of each OSD is off, or has booted since the monitors last saw that OSD. */
 function haveAllOsdsEnded(sim: SimCluster, { osds }: Ceph): boolean {
-  const hasEnded = (osd: Osd): boolean => !isRunning(hostOf(sim, osd)) || hostOf(sim, osd).bootedAt > osd.lastSeenAt
+  const hasEnded = (osd: Osd): boolean =>
+    !isRunning(getDaemonNode(sim, osd)) || getDaemonNode(sim, osd).bootedAt > osd.lastSeenAt
   return osds.length > 0 && osds.every(hasEnded)
 }
 
@@ -93,7 +95,7 @@ export function updateOsds(sim: SimCluster, ceph: Ceph): void {
   for (const osd of ceph.osds) {
     const hasStarted = ceph.updatedAt >= osd.commandAt + OSD_START_SECONDS
     if (hasStarted && isAnswering(sim, osd) && diskOf(sim, osd)) noticeRunning(ceph, osd)
-    else noticeMissing(ceph, osd, hostOf(sim, osd))
+    else noticeMissing(ceph, osd, getDaemonNode(sim, osd))
   }
 }
 

@@ -53,7 +53,7 @@ export function placeGroups(ceph: Ceph): void {
 
     for (const [index, group] of pool.groups.entries()) {
       group.targets = chooseTargets(osdsByDomain, pool, index)
-      peer(pool, group)
+      updateHolders(pool, group)
     }
   }
 }
@@ -79,7 +79,7 @@ function osdAt(osds: Osd[], position: number): Osd | undefined {
 }
 
 /** Decides which copies count. An active group takes writes, which the copies that are down miss. */
-export function peer(pool: CephPool, group: PlacementGroup): void {
+export function updateHolders(pool: CephPool, group: PlacementGroup): void {
   if (!group.isCreated) {
     group.holders = group.targets.filter(({ isUp }) => isUp)
     group.isCreated = group.holders.length > 0

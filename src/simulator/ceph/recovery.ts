@@ -16,7 +16,7 @@ import {
   misplacedCopyCount,
   missingCopyCount,
   nextReceiver,
-  peer,
+  updateHolders,
 } from './placement.ts'
 import { bytesPerGroup, hasRoomForGroup, OBJECT_BYTES } from './usage.ts'
 
@@ -56,7 +56,7 @@ function finishCopy(pool: CephPool, group: PlacementGroup, osd: Osd): void {
   group.copiedBytes = 0
   group.holders.push(osd)
   group.outdated = group.outdated.filter((other) => other !== osd)
-  peer(pool, group)
+  updateHolders(pool, group)
 }
 
 function canCopy(ceph: Ceph, pool: CephPool, group: PlacementGroup, osd: Osd): boolean {

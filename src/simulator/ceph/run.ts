@@ -7,7 +7,7 @@
  */
 import type { Ceph, CephPool } from '../model/ceph.ts'
 import type { SimCluster } from '../model/model.ts'
-import { type PoolCondition, usedOn } from '../model/storages.ts'
+import { getUsedBytes, type PoolCondition } from '../model/storages.ts'
 import { isPeering, updateManagers, updateMonitors, updateOsds } from './daemons.ts'
 import { isActive, missingCopyCount, placeGroups, sum } from './placement.ts'
 import { recover } from './recovery.ts'
@@ -44,7 +44,7 @@ export function updateCeph(sim: SimCluster, ceph: Ceph): void {
     recover(ceph, ceph.isRecovering ? elapsedSeconds : 0)
   }
   for (const pool of ceph.pools) {
-    pool.backing.total = usedOn(pool.backing) + Math.ceil(availableBytesOf(ceph, pool) / shareOfCopies(pool))
+    pool.backing.total = getUsedBytes(pool.backing) + Math.ceil(availableBytesOf(ceph, pool) / shareOfCopies(pool))
     pool.backing.condition = conditionOf(ceph, pool)
   }
 }
@@ -59,5 +59,5 @@ function conditionOf(ceph: Ceph, pool: CephPool): PoolCondition {
   if (ceph.quorum.length === 0) return 'no-quorum'
   if (ceph.flags.has('pause') || isPeering(ceph)) return 'stalled'
   if (!pool.groups.every((group) => isActive(pool, group))) return 'stalled'
-  return usedOn(pool.backing) < pool.backing.total ? 'writable' : 'full'
+  return getUsedBytes(pool.backing) < pool.backing.total ? 'writable' : 'full'
 }

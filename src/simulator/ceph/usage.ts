@@ -8,7 +8,7 @@
 
 import { MIB } from '../base/sizes.ts'
 import type { Ceph, CephPool, Osd } from '../model/ceph.ts'
-import { usedOn } from '../model/storages.ts'
+import { getUsedBytes } from '../model/storages.ts'
 
 const FULL_RATIO = 0.95
 const BACKFILL_FULL_RATIO = 0.9
@@ -23,7 +23,7 @@ export const rawRateOf = ({ size, dataChunkCount = 1 }: CephPool): number => siz
 
 /** What one copy or chunk of a placement group takes. */
 export const bytesPerGroup = ({ backing, groups, dataChunkCount = 1 }: CephPool): number =>
-  usedOn(backing) / groups.length / dataChunkCount
+  getUsedBytes(backing) / groups.length / dataChunkCount
 
 export const objectsPerGroup = (pool: CephPool): number => Math.max(1, Math.ceil(bytesPerGroup(pool) / OBJECT_BYTES))
 

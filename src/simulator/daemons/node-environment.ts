@@ -20,6 +20,7 @@ import type { Watchdog } from '../ha/watchdog.ts'
 import {
   clusterNodes,
   emit,
+  getVisibleConfig,
   isQuorate,
   isRunning,
   type NodeContext,
@@ -27,7 +28,6 @@ import {
   type SimCluster,
   type SimNode,
   seesOnline,
-  viewOf,
 } from '../model/model.ts'
 import { moveGuest } from '../model/replication.ts'
 import { startTask, type TaskRun } from '../system/tasks.ts'
@@ -60,13 +60,13 @@ export function createNodeEnvironment({ sim, node, locks, watchdog, power }: Nod
   const takeLock = (name: string) =>
     quorate() && locks.of(node).take(name, node.name, sim.clock.now(), locks.watchedSince(node))
   const releaseLock = (name: string) => quorate() && locks.of(node).release(name, node.name)
-  const findGuest = (sid: string) => viewOf(node).guests.get(parseVmid(sid))
+  const findGuest = (sid: string) => getVisibleConfig(node).guests.get(parseVmid(sid))
 
   return {
     node: node.name,
     now,
-    config: () => viewOf(node).ha,
-    settings: () => readSettings(viewOf(node)),
+    config: () => getVisibleConfig(node).ha,
+    settings: () => readSettings(getVisibleConfig(node)),
     quorate,
     members: () => new Map(clusterNodes(sim, node).map((other) => [other.name, seesOnline(node, other)])),
     takeManagerLock: () => takeLock(MANAGER_LOCK),
@@ -84,7 +84,7 @@ export function createNodeEnvironment({ sim, node, locks, watchdog, power }: Nod
     },
     steal(sid, target) {
       const guest = findGuest(sid)
-      if (guest) moveGuest(sim, viewOf(node), guest, target)
+      if (guest) moveGuest(sim, getVisibleConfig(node), guest, target)
     },
     unlock: (sid) => void delete findGuest(sid)?.lock,
     isRunning(sid) {
@@ -102,7 +102,7 @@ export function createNodeEnvironment({ sim, node, locks, watchdog, power }: Nod
   }
 }
 
-function readSettings({ options, guests }: ReturnType<typeof viewOf>): HaSettings {
+function readSettings({ options, guests }: ReturnType<typeof getVisibleConfig>): HaSettings {
   const policy = /shutdown_policy=(\w+)/.exec(String(options.ha ?? ''))?.[1] as ShutdownPolicy | undefined
   const crs = String(options.crs ?? '')
   const settings: HaSettings = {
@@ -122,7 +122,7 @@ function readSettings({ options, guests }: ReturnType<typeof viewOf>): HaSetting
 
 /** Resolves with whether the task succeeded. */
 function runTask(sim: SimCluster, node: SimNode, vmid: number, action: GuestAction): Promise<boolean> {
-  const guest = viewOf(node).guests.get(vmid)
+  const guest = getVisibleConfig(node).guests.get(vmid)
   if (!guest) return Promise.resolve(false)
 
   const makeTask = guest.type === 'lxc' ? containerTask : vmTask

@@ -20,7 +20,7 @@ import {
   nodeFigures,
   reportedName,
 } from '../model/stats.ts'
-import { findBacking, isStorageOnNode, type StorageEntry, usedOn } from '../model/storages.ts'
+import { findBacking, getUsedBytes, isStorageOnNode, type StorageEntry } from '../model/storages.ts'
 import { bit, type Context, type Routes } from '../requests/router.ts'
 import { isShared } from './storage/storage-types.ts'
 
@@ -128,7 +128,7 @@ export function storageEntry(ctx: Context, entry: StorageEntry, node: SimNode) {
     shared: bit(isShared(entry)),
     status: backing ? 'available' : 'unknown',
     // Proxmox cannot tell how full a LUN is.
-    disk: backing && (type === 'iscsi' ? 0 : usedOn(backing)),
+    disk: backing && (type === 'iscsi' ? 0 : getUsedBytes(backing)),
     maxdisk: backing && (type === 'iscsi' ? 0 : backing.total),
   }
 }

@@ -1,5 +1,5 @@
 /** Fills a storage with data that belongs to no volume. Both functions throw a `RangeError` unless the node reaches it. */
-import { freeOn } from '../endpoints/storage/storage-volumes.ts'
+import { getFreeBytes } from '../endpoints/storage/storage-volumes.ts'
 import { writeLog } from '../logs/journal.ts'
 import { kernel } from '../logs/kernel-messages.ts'
 import type { SimCluster, SimNode } from '../model/model.ts'
@@ -7,7 +7,7 @@ import { type Backing, findBacking } from '../model/storages.ts'
 
 export function fillStorage(sim: SimCluster, node: SimNode, storage: string): void {
   const backing = requireBacking(sim, node, storage)
-  const freeBytes = freeOn(backing)
+  const freeBytes = getFreeBytes(backing)
   backing.baseUsed += freeBytes
   backing.fillerBytes = (backing.fillerBytes ?? 0) + freeBytes
 

@@ -8,7 +8,7 @@
  * only then is the state `disarmed`.
  */
 import type { HaManagerStatus, HaService } from '../model/ha.ts'
-import { enter, FREEZABLE, type Round } from './service-states.ts'
+import { enterState, FREEZABLE, type Round } from './service-states.ts'
 
 export const isDisarmed = (manager: HaManagerStatus) => manager.disarm !== undefined
 
@@ -39,7 +39,7 @@ export function continueDisarming(round: Round) {
   if (Object.values(round.services).some(({ state }) => UNSETTLED.has(state))) return
   for (const [sid, service] of Object.entries(round.services)) {
     if (manager.disarm.mode === 'ignore') forgetRequests(service)
-    else if (FREEZABLE.has(service.state)) enter(round, sid, 'freeze')
+    else if (FREEZABLE.has(service.state)) enterState(round, sid, 'freeze')
   }
   if (round.nodes.online().every((node) => round.modes.get(node) === 'disarm')) manager.disarm.state = 'disarmed'
 }

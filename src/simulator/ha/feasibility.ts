@@ -95,7 +95,7 @@ function findPriorities(resourceRules: ResourceRule[], nodeRules: NodeRule[], ad
 }
 
 function findSeparatedResources(resourceRules: ResourceRule[], nodeRules: NodeRule[], addFault: AddFault) {
-  for (const group of connected(resourceRules.filter(({ isPositive }) => isPositive))) {
+  for (const group of groupOverlappingRules(resourceRules.filter(({ isPositive }) => isPositive))) {
     const relatedNodeRules = nodeRules.filter((other) => group.some((resourceRule) => overlaps(resourceRule, other)))
     if (relatedNodeRules.length < 2) continue
 
@@ -123,7 +123,7 @@ function findTooFewNodes(resourceRules: ResourceRule[], nodeRules: NodeRule[], a
 }
 
 /** Groups of rules that are connected by resources which they have in common. */
-export function connected<Rule extends { resources: Set<string> }>(rules: Rule[]): Rule[][] {
+export function groupOverlappingRules<Rule extends { resources: Set<string> }>(rules: Rule[]): Rule[][] {
   let groups: Rule[][] = []
   for (const rule of rules) {
     const overlapping = groups.filter((group) => group.some((other) => overlaps(other, rule)))

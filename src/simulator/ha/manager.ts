@@ -14,7 +14,7 @@ import { continueDisarming, isDisarmed, isManaged } from './disarm.ts'
 import type { HaEnvironment } from './environment.ts'
 import { createNodeStatus, type NodeStatus } from './node-status.ts'
 import { readRules } from './rules.ts'
-import { enter, processService, type Round, requestedState } from './service-states.ts'
+import { enterState, processService, type Round, requestedState } from './service-states.ts'
 
 export interface Manager {
   round(): void
@@ -117,6 +117,6 @@ function fenceNodes(round: Round): boolean {
   const recoverableSids = [...servicesByLostNode]
     .filter(([node]) => nodes.fence(node))
     .flatMap(([, sids]) => sids.sort())
-  for (const sid of recoverableSids) enter(round, sid, 'recovery')
+  for (const sid of recoverableSids) enterState(round, sid, 'recovery')
   return recoverableSids.length > 0
 }

@@ -12,7 +12,7 @@ import { splitList } from '../base/properties.ts'
 import type { ConfigKeys } from '../model/guests.ts'
 import type { HaConfig, HaRule } from '../model/ha.ts'
 import { isOn, parseNodes } from './config.ts'
-import { connected, ruleFaults } from './feasibility.ts'
+import { groupOverlappingRules, ruleFaults } from './feasibility.ts'
 
 export interface NodeAffinity {
   /** Node → priority (default 0). */
@@ -46,7 +46,7 @@ export function readRules(config: HaConfig): Rules {
     }
   }
 
-  const positive = connected(resourceRules(rules, 'positive')).map(mergeRules)
+  const positive = groupOverlappingRules(resourceRules(rules, 'positive')).map(mergeRules)
   const negative = resourceRules(rules, 'negative')
   for (const { resources } of positive) shareAffinity(affinities, resources)
 

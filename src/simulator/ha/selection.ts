@@ -57,7 +57,7 @@ function countPlanned(sids: string[], services: Services, online: string[]): Map
 const nodesAndTargets = (sids: string[], services: Services) =>
   new Set(sids.flatMap((sid) => (services[sid] ? [services[sid].node, services[sid].target] : [])))
 
-export interface Choice {
+export interface NodeSelection {
   sid: string
   services: Services
   rules: Rules
@@ -77,7 +77,7 @@ export interface Choice {
 }
 
 /** The node on which the service should run, if any is allowed. */
-export function selectNode(choice: Choice): string | undefined {
+export function selectNode(choice: NodeSelection): string | undefined {
   const { sid, services, rules, online, before } = choice
   const current = services[sid]?.node ?? ''
   const prefersCurrent = !choice.tryNext && !choice.rebalance
@@ -97,7 +97,7 @@ export function selectNode(choice: Choice): string | undefined {
 }
 
 /** The node where most services are that a rule keeps together with this one; all nodes if there is none. */
-function withCompanions(choice: Choice, nodes: string[]): string[] {
+function withCompanions(choice: NodeSelection, nodes: string[]): string[] {
   const untriedNodes = nodes.filter((node) => !choice.tried?.includes(node))
   const preferred = majority(countPlanned(choice.rules.together(choice.sid), choice.services, untriedNodes))
   return preferred === undefined ? nodes : [preferred]
@@ -107,7 +107,7 @@ function withCompanions(choice: Choice, nodes: string[]): string[] {
 const majority = (counts: Map<string, number>) =>
   [...counts].sort(([nodeA, countA], [nodeB, countB]) => countB - countA || (nodeA < nodeB ? -1 : 1))[0]?.[0]
 
-function leastUsed(choice: Choice, nodes: string[]): string | undefined {
+function leastUsed(choice: NodeSelection, nodes: string[]): string | undefined {
   const counts = countServices(choice.services, choice.online)
   const { loadOf = (node) => counts.get(node) ?? 0 } = choice
   const byLoad = [...nodes].sort((a, b) => loadOf(a) - loadOf(b) || (a < b ? -1 : 1))

@@ -15,7 +15,7 @@ import type { HaConfig, HaResource, HaService } from '../model/ha.ts'
 import { type HaEnvironment, type HaSettings, RESULT } from './environment.ts'
 import type { NodeStatus } from './node-status.ts'
 import type { Rules } from './rules.ts'
-import { type Choice, type Services, selectNode } from './selection.ts'
+import { type NodeSelection, type Services, selectNode } from './selection.ts'
 
 /** The data of one round of the CRM. */
 export interface Round {
@@ -39,7 +39,7 @@ export const requestedState = (resource: HaResource | undefined) => {
 }
 
 /** Changes the state of a service. The new uid makes results for the old state invalid. */
-export function enter(round: Round, sid: string, state: string, extra: Partial<HaService> = {}) {
+export function enterState(round: Round, sid: string, state: string, extra: Partial<HaService> = {}) {
   const previous = round.services[sid]
   const service: HaService = { state, node: previous?.node ?? '', uid: round.env.uid() }
   if (previous?.failed_nodes !== undefined) service.failed_nodes = previous.failed_nodes
@@ -55,9 +55,9 @@ export function enter(round: Round, sid: string, state: string, extra: Partial<H
 const findExitCode = (round: Round, service: HaService) => round.results.get(service.uid)
 
 const resume = (round: Round, sid: string, resource: HaResource | undefined, extra: Partial<HaService> = {}) =>
-  enter(round, sid, requestedState(resource) === 'started' ? 'started' : 'request_stop', extra)
+  enterState(round, sid, requestedState(resource) === 'started' ? 'started' : 'request_stop', extra)
 
-function findNode(round: Round, sid: string, resource: HaResource | undefined, choice: Partial<Choice> = {}) {
+function findNode(round: Round, sid: string, resource: HaResource | undefined, choice: Partial<NodeSelection> = {}) {
   const { services, rules } = round
   const { loadOf } = round.settings
   return selectNode({
@@ -82,7 +82,7 @@ function waitForOfflineNode(round: Round, sid: string, service: HaService): bool
   const { nodes } = round
   const state = nodes.state(service.node)
   if (state === 'online' || state === 'maintenance') return false
-  if (nodes.isLost(service.node)) enter(round, sid, 'fence')
+  if (nodes.isLost(service.node)) enterState(round, sid, 'fence')
   return true
 }
 
@@ -97,7 +97,7 @@ function executeMove(round: Round, sid: string, service: HaService): boolean {
     return false
   }
   if (target === service.node) return false
-  enter(round, sid, command, { target })
+  enterState(round, sid, command, { target })
   return true
 }
 
@@ -105,7 +105,7 @@ function executeStop(round: Round, sid: string, service: HaService): boolean {
   const [command, timeout] = service.cmd ?? []
   if (command !== 'stop') return false
 
-  enter(round, sid, 'request_stop', timeout === undefined ? {} : { timeout })
+  enterState(round, sid, 'request_stop', timeout === undefined ? {} : { timeout })
   const resource = round.config.resources.get(sid)
   if (resource && requestedState(resource) === 'started') resource.keys.state = 'stopped'
   return true
@@ -116,28 +116,29 @@ const requestStop: Transition = (round, sid, service) => {
 
   const result = findExitCode(round, service)
   if (result === undefined) return
-  if (result === RESULT.success) enter(round, sid, 'stopped')
+  if (result === RESULT.success) enterState(round, sid, 'stopped')
   else enterError(round, sid, `service '${sid}' stop failed (exit code ${result})`)
 }
 
 /** Returns whether the service was fenced. A node that is offline for a short time may still finish the request. */
 function fenceIfNodeLost(round: Round, sid: string, service: HaService): boolean {
   if (!round.nodes.isLost(service.node)) return false
-  enter(round, sid, 'fence')
+  enterState(round, sid, 'fence')
   return true
 }
 
 function enterError(round: Round, sid: string, text: string) {
   round.env.log('err', text)
-  enter(round, sid, 'error')
+  enterState(round, sid, 'error')
 }
 
 const requestStart: Transition = (round, sid, service, resource) => {
   if (round.settings.rebalanceOnStart && round.nodes.isOnline(service.node)) {
     const target = findNode(round, sid, resource, { rebalance: true })
-    if (target !== undefined && target !== service.node) return enter(round, sid, 'request_start_balance', { target })
+    if (target !== undefined && target !== service.node)
+      return enterState(round, sid, 'request_start_balance', { target })
   }
-  enter(round, sid, 'started')
+  enterState(round, sid, 'started')
 }
 
 /** For migrate, relocate and the move before a first start. */
@@ -160,12 +161,12 @@ const stopped: Transition = (round, sid, service, resource) => {
   if (executeMove(round, sid, service)) return
 
   delete service.cmd
-  if (requestedState(resource) === 'started') enter(round, sid, 'request_start')
+  if (requestedState(resource) === 'started') enterState(round, sid, 'request_start')
 }
 
 const started: Transition = (round, sid, service, resource) => {
   if (waitForOfflineNode(round, sid, service)) return
-  if (requestedState(resource) !== 'started') return enter(round, sid, 'request_stop')
+  if (requestedState(resource) !== 'started') return enterState(round, sid, 'request_stop')
   if (executeMove(round, sid, service) || executeStop(round, sid, service)) return
 
   const result = findExitCode(round, service)
@@ -236,7 +237,7 @@ function moveTo(round: Round, sid: string, target: string, outcome: StartOutcome
 
   // Containers cannot be migrated live, so they are relocated.
   const isContainer = round.env.guest(sid)?.type === 'lxc'
-  enter(round, sid, isContainer ? 'relocate' : verb, { target })
+  enterState(round, sid, isContainer ? 'relocate' : verb, { target })
 }
 
 /** Locks of tasks that ended with the node. */
@@ -253,7 +254,7 @@ const STALE_LOCKS = new Set([
 ])
 
 const recovery: Transition = (round, sid, service, resource) => {
-  if (requestedState(resource) === 'disabled') return enter(round, sid, 'stopped')
+  if (requestedState(resource) === 'disabled') return enterState(round, sid, 'stopped')
   const { env } = round
   const target = findNode(round, sid, resource, { rebalance: true, before: service.maintenance_node })
 
@@ -274,7 +275,7 @@ const recovery: Transition = (round, sid, service, resource) => {
 const inError: Transition = (round, sid, service, resource) => {
   if (requestedState(resource) !== 'disabled') return
   delete service.failed_nodes
-  enter(round, sid, 'stopped')
+  enterState(round, sid, 'stopped')
 }
 
 const frozen: Transition = (round, sid, service, resource) => {
@@ -307,7 +308,7 @@ export function processService(round: Round, sid: string): boolean {
 
   const current = round.services[sid]
   if (current && FREEZABLE.has(current.state) && round.modes.get(current.node) === 'restart') {
-    enter(round, sid, 'freeze')
+    enterState(round, sid, 'freeze')
   }
   return round.services[sid]?.state !== state
 }

@@ -72,7 +72,7 @@ export function countTraffic({ vmid, loadChanges = [] }: GuestConfig, from: numb
 }
 
 /** A guest that runs on a node. */
-export interface Resident {
+export interface HostedGuest {
   guest: GuestConfig
   startedAt: number
   cores: number
@@ -105,12 +105,12 @@ const toPressure = (wantedShare: number, from: number): number =>
 /** What the present guests and the tasks of a node want from it at any time. Idle guests are summed up once. */
 export class NodeLoad {
   readonly #node: SimNode
-  readonly #busyResidents: Resident[]
+  readonly #busyResidents: HostedGuest[]
   readonly #busyTasks: SimNode['tasks']
   readonly #idle: Demand = { cores: 0, memoryBytes: 0, diskread: 0, diskwrite: 0, netin: 0, netout: 0 }
   #last: { time: number; demand: Demand } | undefined
 
-  constructor(node: SimNode, residents: readonly Resident[]) {
+  constructor(node: SimNode, residents: readonly HostedGuest[]) {
     this.#node = node
     this.#busyResidents = residents.filter(({ guest }) => guest.loadChanges !== undefined)
     this.#busyTasks = node.tasks.filter(({ type }) => type in TRAFFIC_BY_TASK_TYPE)

@@ -8,7 +8,7 @@
  * decides which nodes are members. A node can write there only with quorum, a majority of the votes.
  *
  * What is true and what a node believes are kept apart on purpose. `power` and `network` are the truth; `seesOnline`,
- * `isQuorate` and `viewOf` give one node's view, which may lag or be frozen.
+ * `isQuorate` and `getVisibleConfig` give one node's view, which may lag or be frozen.
  */
 
 import type { Clock } from '../base/clock.ts'
@@ -61,7 +61,7 @@ interface ClusterLogEntry {
 
 /**
  * The contents of /etc/pve: one object for all nodes of a cluster, one for each single node. A node without quorum reads a
- * copy from the moment when it lost it (`viewOf`). Plain data, so that it can be cloned.
+ * copy from the moment when it lost it (`getVisibleConfig`). Plain data, so that it can be cloned.
  */
 export interface ClusterConfig {
   corosync?: Corosync
@@ -261,11 +261,11 @@ export const emit = (sim: SimCluster, event: SimEvent) => {
 export const nodeByName = (sim: SimCluster, name: string) => sim.nodes.find((node) => node.name === name)
 
 /** /etc/pve as this node reads it. */
-export const viewOf = (node: SimNode): ClusterConfig => node.frozen ?? node.config
+export const getVisibleConfig = (node: SimNode): ClusterConfig => node.frozen ?? node.config
 
 /** All nodes of the same cluster, online or not, in the order of corosync.conf; for a single node only itself. */
 export function clusterNodes(sim: SimCluster, node: SimNode): SimNode[] {
-  const corosync = viewOf(node).corosync
+  const corosync = getVisibleConfig(node).corosync
   if (!corosync) return [node]
   return corosync.nodes.flatMap(({ name }) => nodeByName(sim, name) ?? [])
 }
@@ -278,7 +278,7 @@ export function seesOnline(viewer: SimNode, other: SimNode): boolean {
 
 /** Whether the node has quorum, so that it can write to /etc/pve. A single node always has it. */
 export function isQuorate(sim: SimCluster, node: SimNode): boolean {
-  const corosync = viewOf(node).corosync
+  const corosync = getVisibleConfig(node).corosync
   if (!corosync) return true
 
   let votes = 0
@@ -300,7 +300,7 @@ export function isQuorate(sim: SimCluster, node: SimNode): boolean {
 }
 
 /** Whether `from` can reach `to` over the network now. */
-export function reaches(from: SimNode, to: SimNode): boolean {
+export function canReach(from: SimNode, to: SimNode): boolean {
   if (from === to) return true
   return from.network === 'up' && to.network === 'up' && isRunning(to)
 }

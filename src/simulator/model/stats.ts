@@ -14,16 +14,16 @@ import { MIB } from '../base/sizes.ts'
 import { bootDiskSize } from './drives.ts'
 import { reportedDiskBytes } from './file-systems.ts'
 import { type GuestConfig, type GuestProcess, guestsOn, type LastSeen } from './guests.ts'
-import { countTraffic, findLoad, NodeLoad, type Resident } from './load.ts'
+import { countTraffic, findLoad, type HostedGuest, NodeLoad } from './load.ts'
 import type { ClusterConfig, NodeContext, SimCluster, SimNode } from './model.ts'
-import { isPve9, nodeByName, seesOnline, viewOf } from './model.ts'
+import { getVisibleConfig, isPve9, nodeByName, seesOnline } from './model.ts'
 
 /** Seconds between two updates of pvestatd. */
-export const INTERVAL = 10
+export const STATS_INTERVAL_SECONDS = 10
 
 /** A number from 0 to 1 for a name, which changes with each update of pvestatd. */
 export function noise(name: string, now: number): number {
-  let hash = Math.floor(now / INTERVAL) >>> 0
+  let hash = Math.floor(now / STATS_INTERVAL_SECONDS) >>> 0
   for (const char of name) hash = Math.imul(hash ^ (char.codePointAt(0) ?? 0), 2654435761) >>> 0
   hash ^= hash >>> 15
   return (Math.imul(hash, 2246822519) >>> 0) / 2 ** 32
@@ -41,7 +41,7 @@ interface NodeFigures {
 
 /** It visits every guest of the node, so a request calls it once. */
 export function measureNode(node: SimNode): NodeLoad {
-  const residents: Resident[] = []
+  const residents: HostedGuest[] = []
   for (const { vmid, keys, startedAt } of node.processes.values()) {
     const guest = node.config.guests.get(vmid)
     if (guest) residents.push({ guest, startedAt, cores: countCores(keys), memoryBytes: getMemoryBytes(keys) })
@@ -101,7 +101,7 @@ export function guestFigures(sim: SimCluster, viewer: SimNode, guest: GuestConfi
 }
 
 function reportedFigures(sim: SimCluster, viewer: SimNode, guest: GuestConfig): LastSeen {
-  const config = viewOf(viewer)
+  const config = getVisibleConfig(viewer)
   const node = nodeByName(sim, guest.node)
   const process = node?.processes.get(guest.vmid)
   const visible = node !== undefined && seesOnline(viewer, node) && (node.power !== 'stopping' || node === viewer)
@@ -114,12 +114,12 @@ function reportedFigures(sim: SimCluster, viewer: SimNode, guest: GuestConfig): 
 }
 
 /** Call it before a guest starts or stops: the cluster's list keeps the present figures until pvestatd's next update. */
-export function keepReportedFigures({ sim, node }: NodeContext, guest: GuestConfig): void {
+export function saveReportedFigures({ sim, node }: NodeContext, guest: GuestConfig): void {
   guest.reported = { figures: reportedFigures(sim, node, guest), at: sim.clock.now() }
 }
 
 /** Call it when these nodes get a storage that they did not have. */
-export function awaitStorageFigures(sim: SimCluster, nodes: readonly SimNode[], storage: string): void {
+export function markStorageUnreported(sim: SimCluster, nodes: readonly SimNode[], storage: string): void {
   for (const node of nodes) {
     node.storagesEnabledAt ??= new Map()
     node.storagesEnabledAt.set(storage, sim.clock.now())
@@ -132,7 +132,7 @@ export function hasStorageFigures(node: SimNode, storage: string, clock: Clock):
 }
 
 /** A node that was off for long has no statistics when it is back. After a short time its old ones are still there. */
-export function awaitStatisticsAfterBoot(sim: SimCluster): void {
+export function delayStatisticsAfterBoot(sim: SimCluster): void {
   sim.listeners.add(({ kind, node }) => {
     if (kind !== 'power' || node.power !== 'on') return
     const now = sim.clock.now()
@@ -226,7 +226,7 @@ export const hasFigures = ({ createdAt }: GuestConfig, clock: Clock) =>
 
 /** pvestatd counts its intervals from its own start, so a simulation behaves the same at any time of day. */
 const nextUpdateAfter = (time: number, { startedAt }: Clock): number =>
-  startedAt + (Math.floor((time - startedAt) / INTERVAL) + 1) * INTERVAL
+  startedAt + (Math.floor((time - startedAt) / STATS_INTERVAL_SECONDS) + 1) * STATS_INTERVAL_SECONDS
 
 const hasUpdatedSince = (time: number, clock: Clock): boolean => clock.now() >= nextUpdateAfter(time, clock)
 

@@ -9,7 +9,7 @@
 import { listUsedStorages } from './drives.ts'
 import type { ConfigKeys, GuestProcess } from './guests.ts'
 import type { NodeContext, SimCluster, SimNode } from './model.ts'
-import { viewOf } from './model.ts'
+import { getVisibleConfig } from './model.ts'
 
 /** A section of storage.cfg. */
 export interface StorageEntry {
@@ -119,7 +119,7 @@ export function backingKey(entry: StorageEntry): string | undefined {
 export function findBacking(sim: SimCluster, node: SimNode, entry: StorageEntry): Backing | undefined {
   // A volume group on a LUN is lost together with the storage server.
   const lun = entry.options.base
-  const lunStorage = lun === undefined ? undefined : viewOf(node).storages.get(String(lun).split(':')[0]!)
+  const lunStorage = lun === undefined ? undefined : getVisibleConfig(node).storages.get(String(lun).split(':')[0]!)
   if (lunStorage && lunStorage !== entry && !findBacking(sim, node, lunStorage)) return undefined
 
   const key = backingKey(entry)
@@ -131,14 +131,14 @@ export function findBacking(sim: SimCluster, node: SimNode, entry: StorageEntry)
 }
 
 /** Used bytes. */
-export const usedOn = (backing: Backing) =>
+export const getUsedBytes = (backing: Backing) =>
   backing.volumes.reduce((sum, volume) => sum + (volume.used ?? volume.size), backing.baseUsed)
 
 export function hasDiskOnFullStorage({ sim, node }: NodeContext, { keys }: Pick<GuestProcess, 'keys'>): boolean {
   return listUsedStorages(keys).some((storage) => {
-    const entry = viewOf(node).storages.get(storage)
+    const entry = getVisibleConfig(node).storages.get(storage)
     const backing = entry && findBacking(sim, node, entry)
-    return backing !== undefined && usedOn(backing) >= backing.total
+    return backing !== undefined && getUsedBytes(backing) >= backing.total
   })
 }
 
@@ -151,7 +151,7 @@ export const isStorageOnNode = (entry: StorageEntry, node: string) =>
  * not react, but its system is blocked until the disk is back. A missing CD image does not block a guest.
  */
 export function isBlockedByStorage({ sim, node }: NodeContext, { keys }: Pick<GuestProcess, 'keys'>): boolean {
-  const { storages } = viewOf(node)
+  const { storages } = getVisibleConfig(node)
   return listUsedStorages(keys).some((storage) => {
     const entry = storages.get(storage)
     if (!entry) return false

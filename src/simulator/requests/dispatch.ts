@@ -12,14 +12,14 @@ import { badParams, forbidden, PveFault } from '../base/fault.ts'
 import type { Reply } from '../base/reply.ts'
 import type { Method } from '../model/intercept.ts'
 import type { SimCluster, SimNode } from '../model/model.ts'
-import { clusterNodes, lacksProxy, nodeByName, reaches, viewOf } from '../model/model.ts'
+import { canReach, clusterNodes, getVisibleConfig, lacksProxy, nodeByName } from '../model/model.ts'
 import type { EndpointFacts, PveSchema } from '../schema/facts.ts'
 import { findEndpoint, mergeParams, verifyParams } from '../schema/verify.ts'
 import { inHashOrder } from './hash-order.ts'
 import { authenticate, type Credentials, tokenFrom } from './login.ts'
 import { type Auth, authoriseEndpoint } from './permissions.ts'
 import { makeContext, type Routes } from './router.ts'
-import { type Sent, toReply } from './wire.ts'
+import { type RequestParams, toReply } from './wire.ts'
 
 export interface Api {
   sim: SimCluster
@@ -64,7 +64,7 @@ export async function dispatch(
   entry: SimNode,
   call: Call,
   auth: Auth | undefined,
-  sent: Sent,
+  sent: RequestParams,
 ): Promise<Reply> {
   const { sim } = api
   const found = findEndpoint(api.schema, call.method, call.path)
@@ -102,7 +102,7 @@ function checkRights(
   facts: EndpointFacts,
   given: Record<string, unknown>,
 ) {
-  if (auth) return authoriseEndpoint(viewOf(entry), auth, now, facts.permissions, given)
+  if (auth) return authoriseEndpoint(getVisibleConfig(entry), auth, now, facts.permissions, given)
   if (facts.permissions?.user !== 'world') throw forbidden('user != null')
 }
 
@@ -118,7 +118,7 @@ async function findTargetNode(
 
   const node = clusterNodes(sim, entry).find((member) => member.name === name)
   if (!node) throw await notAMemberFault(sim, entry, name)
-  if (!reaches(entry, node) || lacksProxy(node)) throw await unreachableFault(sim, entry, node)
+  if (!canReach(entry, node) || lacksProxy(node)) throw await unreachableFault(sim, entry, node)
   if (node.lacksCertificate) throw untrustedFault()
   return node
 }
@@ -133,7 +133,7 @@ async function notAMemberFault(sim: SimCluster, entry: SimNode, name: string): P
     return new PveFault(500, `hostname lookup '${name}' failed - ${why}`)
   }
 
-  if (!reaches(entry, host)) return unreachableFault(sim, entry, host)
+  if (!canReach(entry, host)) return unreachableFault(sim, entry, host)
   return untrustedFault()
 }
 

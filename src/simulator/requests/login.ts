@@ -12,7 +12,7 @@ import { createHmac, timingSafeEqual } from 'node:crypto'
 import { PveFault } from '../base/fault.ts'
 import type { User } from '../model/access.ts'
 import type { ClusterConfig, NodeContext, SimNode } from '../model/model.ts'
-import { isPve9, viewOf } from '../model/model.ts'
+import { getVisibleConfig, isPve9 } from '../model/model.ts'
 import { type Auth, isValid } from './permissions.ts'
 
 const TICKET_LIFETIME_SECONDS = 7200
@@ -87,7 +87,7 @@ const unauthorised = (reason: string) => new PveFault(401, reason, { bare: true 
 
 /** Throws 401. */
 export function authenticate({ sim, node }: NodeContext, method: string, credentials: Credentials): Auth {
-  const config = viewOf(node)
+  const config = getVisibleConfig(node)
   const now = sim.clock.now()
 
   // Since 9.1.5 the text does not say what is wrong with the login.

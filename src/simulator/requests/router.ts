@@ -13,7 +13,7 @@ import { splitList } from '../base/properties.ts'
 import type { Json } from '../base/reply.ts'
 import { Reply } from '../base/reply.ts'
 import type { ClusterConfig, NodeContext, SimNode } from '../model/model.ts'
-import { isQuorate, viewOf } from '../model/model.ts'
+import { getVisibleConfig, isQuorate } from '../model/model.ts'
 import type { TaskRun, Worker } from '../system/tasks.ts'
 import { startTask } from '../system/tasks.ts'
 import { type Auth, authorise, hasPrivileges } from './permissions.ts'
@@ -76,11 +76,11 @@ export type Routes = Record<string, Handler>
 
 export function makeContext(o: NodeContext & Pick<Context, 'entry' | 'params' | 'auth'>): Context {
   const { sim, node, params, auth } = o
-  const config = viewOf(node)
+  const config = getVisibleConfig(node)
   const now = sim.clock.now()
   return {
     ...o,
-    ...renderContextOf(params),
+    ...createParamReader(params),
     config,
     now,
     check: (path, ...privs) => authorise(config, auth, now, path, privs),
@@ -93,7 +93,7 @@ export function makeContext(o: NodeContext & Pick<Context, 'entry' | 'params' | 
   }
 }
 
-function renderContextOf(params: Params): ParamReader {
+function createParamReader(params: Params): ParamReader {
   const optStr = (name: string) => (params[name] === undefined ? undefined : String(params[name]))
   return {
     str(name) {

@@ -25,7 +25,7 @@ export interface Target {
   query: URLSearchParams
 }
 
-export interface Sent {
+export interface RequestParams {
   params: Record<string, unknown>
   encoding: Encoding
   upload?: Upload
@@ -57,7 +57,11 @@ export function parseTarget(request: IncomingMessage): Target {
 }
 
 /** The parameters of query and body. Throws for bodies that the HTTP server refuses. */
-export async function readParams(request: IncomingMessage, method: Method, query: URLSearchParams): Promise<Sent> {
+export async function readParams(
+  request: IncomingMessage,
+  method: Method,
+  query: URLSearchParams,
+): Promise<RequestParams> {
   const queryParams = parseForm(query)
   const bodyBytes = Number(request.headers['content-length'] ?? 0)
   if (bodyBytes === 0) return { params: queryParams, encoding: 'none' }
@@ -74,7 +78,7 @@ export async function readParams(request: IncomingMessage, method: Method, query
   return { ...body, params: { ...queryParams, ...body.params } }
 }
 
-async function readMultipartBody(request: IncomingMessage, contentType: string): Promise<Sent> {
+async function readMultipartBody(request: IncomingMessage, contentType: string): Promise<RequestParams> {
   const { fields, upload } = await readUpload(request, contentType)
   if (!upload) return { params: fields, encoding: 'form' }
 
@@ -82,7 +86,7 @@ async function readMultipartBody(request: IncomingMessage, contentType: string):
   return { params: { ...fields, filename: upload.filename }, encoding: 'form', upload }
 }
 
-async function readTextBody(request: IncomingMessage, contentType: string, bodyBytes: number): Promise<Sent> {
+async function readTextBody(request: IncomingMessage, contentType: string, bodyBytes: number): Promise<RequestParams> {
   const isJson = /^application\/json(;|$)/i.test(contentType)
   const isForm = /^application\/x-www-form-urlencoded(;|$)/i.test(contentType)
   if (!isJson && !isForm) {

@@ -172,7 +172,7 @@ function interfaces(ip: string): SimNode['interfaces'] {
 }
 
 /** Writes the names of all hosts into /etc/hosts of each. */
-export function introduceHosts(nodes: SimNode[]) {
+export function writeHostsFiles(nodes: SimNode[]) {
   const lines = nodes.map((node) => `${node.ip} ${node.name}.${node.domain} ${node.name}\n`)
   for (const node of nodes) node.hosts = `127.0.0.1 localhost.localdomain localhost\n${lines.join('')}`
 }

@@ -12,11 +12,11 @@
 import { fail, PveFault } from '../base/fault.ts'
 import {
   type CorosyncNode,
+  canReach,
   emit,
   isQuorate,
   nodeByName,
   type Rings,
-  reaches,
   type SimCluster,
   type SimNode,
 } from '../model/model.ts'
@@ -152,7 +152,7 @@ async function login(sim: SimCluster, node: SimNode, task: TaskHandle, request: 
   await task.sleep(STEP_SECONDS.login)
 
   const member = sim.nodes.find((other) => other.ip === request.hostname || other.name === request.hostname)
-  if (!member || !reaches(node, member)) {
+  if (!member || !canReach(node, member)) {
     await task.sleep(3)
     throw fail(`500 Can't connect to ${request.hostname}:8006 (No route to host)`)
   }
@@ -282,7 +282,7 @@ export async function renewCertificate(node: SimNode) {
 
 /** Whether the cluster has a quorum once the vote of the joining node counts. */
 function wouldBeQuorate(sim: SimCluster, member: SimNode, joiningNode: SimNode): boolean {
-  if (!reaches(joiningNode, member)) return false
+  if (!canReach(joiningNode, member)) return false
 
   const { nodes } = member.config.corosync!
   const presentNodes = nodes.filter(({ name }) => name === joiningNode.name || nodeByName(sim, name)?.member)

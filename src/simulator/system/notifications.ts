@@ -8,7 +8,7 @@
 
 import { isIP } from 'node:net'
 import { writeLog } from '../logs/journal.ts'
-import { isRunning, type SimCluster, type SimEvent, viewOf } from '../model/model.ts'
+import { getVisibleConfig, isRunning, type SimCluster, type SimEvent } from '../model/model.ts'
 import type { Matcher, WebhookTarget } from '../model/notifications.ts'
 
 export interface Notification {
@@ -31,7 +31,7 @@ export function notifyOfFencing(sim: SimCluster): void {
 }
 
 async function notify(sim: SimCluster, event: SimEvent & { kind: 'fencing' }): Promise<void> {
-  const { notifications } = viewOf(event.node)
+  const { notifications } = getVisibleConfig(event.node)
   const notification = fencingNotification(event, Math.floor(sim.clock.now()))
   const matching = [...notifications.matchers.values()].filter((matcher) => matches(matcher, notification))
   const names = new Set(matching.flatMap(({ targets }) => targets))

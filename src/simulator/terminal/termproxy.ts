@@ -9,7 +9,7 @@ import { on, once } from 'node:events'
 import type { WebSocket } from 'ws'
 import { fail, PveFault } from '../base/fault.ts'
 import type { Json } from '../base/reply.ts'
-import { clusterNodes, reaches, type SimNode } from '../model/model.ts'
+import { canReach, clusterNodes, type SimNode } from '../model/model.ts'
 import { authId } from '../requests/permissions.ts'
 import type { Context, Routes } from '../requests/router.ts'
 import { isTaskRunning, type TaskHandle } from '../system/tasks.ts'
@@ -104,7 +104,7 @@ async function serve(ctx: Context, socket: WebSocket, loginLine: string): Promis
   print('OK')
 
   const node = clusterNodes(ctx.sim, ctx.entry).find(({ name }) => name === ctx.str('node'))
-  if (!node || (node !== ctx.entry && !reaches(ctx.entry, node))) return socket.terminate()
+  if (!node || (node !== ctx.entry && !canReach(ctx.entry, node))) return socket.terminate()
   if (!ctx.isRoot) return print(`${node.name} login: `)
 
   const tty: Console = { sim: ctx.sim, node, print, readLine }

@@ -1,7 +1,7 @@
 import { REST } from 'discord.js'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { z } from 'zod'
-import { characters, definitions, maxCharacters } from '../../../src/chat/discord/definitions.ts'
+import { buildSlashDefinitions, countCharacters, maxCharacters } from '../../../src/chat/discord/definitions.ts'
 import { completedLine, formatLine, pathOf } from '../../../src/chat/discord/line.ts'
 import { modal, submittedValues } from '../../../src/chat/discord/modal.ts'
 import { register } from '../../../src/chat/discord/register.ts'
@@ -71,7 +71,7 @@ const pathsOf = (command: Option): string[] =>
 
 describe('definitions', () => {
   test('of the whole catalogue are what Discord takes, in English and Spanish', () => {
-    const made = definitions(catalogue)
+    const made = buildSlashDefinitions(catalogue)
     expect(problemsOf(made)).toEqual([])
     const vm = made.find(({ name }) => name === 'vm')!
     expect(Object.keys(vm.description_localizations ?? {})).toEqual(['es-ES', 'es-419'])
@@ -79,12 +79,14 @@ describe('definitions', () => {
     expect([...new Set(paths)].sort()).toEqual(catalogue.entries.map(({ path }) => path).sort())
     for (const command of made) {
       expect(command.default_member_permissions).toBe('2147483648')
-      expect(characters(command)).toBeLessThanOrEqual(maxCharacters)
+      expect(countCharacters(command)).toBeLessThanOrEqual(maxCharacters)
     }
   })
 
   test('have typed options, and completion where the cluster knows', () => {
-    const [{ options = [] } = {}] = definitions(withCommands(['move']), ['main', 'second']) as { options?: object[] }[]
+    const [{ options = [] } = {}] = buildSlashDefinitions(withCommands(['move']), ['main', 'second']) as {
+      options?: object[]
+    }[]
     expect(options).toMatchObject([
       { type: 3, name: 'guest', autocomplete: true, required: true },
       { type: 3, name: 'mode', choices: [{ value: 'hard' }, { value: 'soft' }] },
@@ -99,7 +101,7 @@ describe('definitions', () => {
   test('of three words are subcommand groups, each of which is one of the 25 options', () => {
     const grouped = ['vm device remove', 'vm disk add', 'vm disk move', 'vm disk resize']
     const paths = [...grouped, ...Array.from({ length: 23 }, (_, i) => `vm do${i + 10}`)]
-    const made = definitions(withCommands(paths))
+    const made = buildSlashDefinitions(withCommands(paths))
     expect(made.map(({ name, options }) => [name, options?.length])).toEqual([['vm', 25]])
     expect(made.flatMap(pathsOf)).toEqual(paths)
     expect(problemsOf(made)).toEqual([])
@@ -108,11 +110,11 @@ describe('definitions', () => {
   test('keep within 8,000 characters and 25 subcommands, with shorter words and commands beside the group', () => {
     const names = Array.from({ length: 26 }, (_, i) => `vm do-something-${String(i).padStart(2, '0')}`)
     const paths = [...names, 'vm usb add', 'vm usb remove']
-    const made = definitions(withCommands(paths))
+    const made = buildSlashDefinitions(withCommands(paths))
     expect(made.map(({ name }) => name)).toEqual(['vm', 'vm-do-something-25', 'vm-usb'])
     expect(made.flatMap(pathsOf)).toEqual(paths)
     expect(problemsOf(made)).toEqual([])
-    expect(Math.max(...made.map(characters))).toBeGreaterThan(4000)
+    expect(Math.max(...made.map(countCharacters))).toBeGreaterThan(4000)
     expect(pathOf('help', null)).toBe('help')
   })
 })
@@ -129,7 +131,7 @@ async function server(): Promise<DiscordStandIn> {
 describe('registration', () => {
   test('happens when something is different, and never twice', async () => {
     const discord = await server()
-    const commands = definitions(catalogue)
+    const commands = buildSlashDefinitions(catalogue)
     const about = { rest: restOf(discord), guilds: [discord.guildId], log }
     expect((await register({ ...about, commands })).changed).toEqual([discord.guildId, 'everywhere'])
     expect(await register({ ...about, commands })).toEqual({ changed: [], failed: [] })
@@ -146,7 +148,7 @@ describe('registration', () => {
 
   test('for every server until servers are named, and always for direct messages', async () => {
     const discord = await server()
-    const commands = definitions(catalogue)
+    const commands = buildSlashDefinitions(catalogue)
     const about = { rest: restOf(discord), commands, log }
     expect((await register({ ...about, guilds: [] })).changed).toEqual(['everywhere'])
     expect((await register({ ...about, guilds: [] })).changed).toEqual([])

@@ -1,6 +1,6 @@
 import { REST } from 'discord.js'
 import { afterEach, describe, expect, test } from 'vitest'
-import { definitions } from '../../../src/chat/discord/definitions.ts'
+import { buildSlashDefinitions } from '../../../src/chat/discord/definitions.ts'
 import { register } from '../../../src/chat/discord/register.ts'
 import type { Message } from '../../../src/core/message.ts'
 import { Catalogue } from '../../../src/syntax/catalogue.ts'
@@ -175,7 +175,7 @@ describe('what people do', () => {
 
   test('a server that is not listed is not served', async () => {
     const { discord, deliveries } = await adapter({ guilds: ['1'] })
-    const commands = definitions(catalogue)
+    const commands = buildSlashDefinitions(catalogue)
     await register({ rest: restOf(discord), guilds: [discord.guildId], commands, log })
     await discord.slash('status', {}, inGeneral)
     expect(discord.ephemerals('ana').map(textOf)).toEqual(['⛔ Quorum no recibe órdenes en este servidor.'])

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { z } from 'zod'
-import { definitions } from '../../../src/chat/discord/definitions.ts'
+import { buildSlashDefinitions } from '../../../src/chat/discord/definitions.ts'
 import { hasAtOption } from '../../../src/chat/discord/layout.ts'
 import { formatLine } from '../../../src/chat/discord/line.ts'
 import { SlashSyntax } from '../../../src/chat/discord/syntax.ts'
@@ -18,7 +18,7 @@ const released: Record<string, string> = JSON.parse(
   readFileSync(new URL('released-commands.json', import.meta.url), 'utf8'),
 )
 const clusters = Array.from({ length: 200 }, (_, i) => `a-long-cluster-name-${i}`)
-const register = (commands: Catalogue) => definitions(commands, clusters).map(fields)
+const register = (commands: Catalogue) => buildSlashDefinitions(commands, clusters).map(fields)
 const registered = register(catalogue)
 const optionsOf = (path: string, commands = registered) => list(findCommand(commands, path).leaf.options).map(fields)
 const namesOf = (path: string, commands = registered) => optionsOf(path, commands).map(({ name }) => name)
@@ -95,7 +95,7 @@ test('every example is shown with a registered command and its options', () => {
 test.each([[['main']], [['main', 'second']]])(
   'at is the last option and moves no other, with the clusters %j',
   (names) => {
-    const commands = definitions(catalogue, names).map(fields)
+    const commands = buildSlashDefinitions(catalogue, names).map(fields)
     expect(commandProblems(commands)).toEqual([])
     expect(namesOf('vm reboot', commands).slice(-2)).toEqual(['explain', 'at'])
     expect(namesOf('vm create', commands).slice(-2)).toEqual(['explain', 'at'])

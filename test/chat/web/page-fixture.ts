@@ -3,7 +3,7 @@ import { type ServerType, serve } from '@hono/node-server'
 import { type Context, Hono } from 'hono'
 import { type SSEStreamingApi, streamSSE } from 'hono/streaming'
 import { contentSecurityPolicy, pageAssets } from '../../../src/chat/web/page/assets.ts'
-import type { ApiError, Completion, Lab, Listed, ListedChannel } from '../../../src/chat/web/page/wire.ts'
+import type { ApiError, ChatMessage, Completion, Lab, ListedChannel } from '../../../src/chat/web/page/wire.ts'
 import { withPlainTimes } from '../../../src/chat/web/plain-times.ts'
 import type { Message } from '../../../src/core/message.ts'
 import { tableOf } from '../../../src/core/table.ts'
@@ -30,7 +30,7 @@ export class PageFixture {
   refusal: { status: 400 | 401 | 403; error: ApiError } | undefined
 
   private readonly server: ServerType
-  private readonly messages = new Map<string, Listed>()
+  private readonly messages = new Map<string, ChatMessage>()
   private readonly streams = new Set<{ channel: string; stream: SSEStreamingApi }>()
   private seq = 0
   private messageCount = 0
@@ -120,7 +120,7 @@ export class PageFixture {
     await Promise.all(dropped.map(({ stream }) => stream.close()))
   }
 
-  private list(entry: Listed): void {
+  private list(entry: ChatMessage): void {
     const listed = withPlainTimes({ ...entry, seq: ++this.seq, revision: entry.revision + 1 })
     this.messages.set(listed.id, listed)
     for (const { channel, stream } of this.streams) if (channel === listed.channel) void send(stream, listed)
@@ -196,7 +196,7 @@ export class PageFixture {
   }
 }
 
-function send(stream: SSEStreamingApi, listed: Listed): Promise<void> {
+function send(stream: SSEStreamingApi, listed: ChatMessage): Promise<void> {
   return stream.writeSSE({ id: String(listed.seq), event: 'message', data: JSON.stringify(listed) })
 }
 

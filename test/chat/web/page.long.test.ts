@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { contentSecurityPolicy, pageAssets } from '../../../src/chat/web/page/assets.ts'
-import { merge, threads } from '../../../src/chat/web/page/timeline.ts'
+import { groupIntoThreads, merge } from '../../../src/chat/web/page/timeline.ts'
 import { commandButton, type Message } from '../../../src/core/message.ts'
 import { timestampMarkup } from '../../../src/core/time.ts'
 import { barriers } from '../../fixtures/readable.ts'
@@ -44,7 +44,7 @@ test('replies find their card whatever the order, and a circle of replies loses 
   })
   const timeline = merge(new Map(), [entry('r', 'a'), entry('a', undefined, 2), entry('rr', 'r'), entry('x', 'y')])
   const shape = (map: typeof timeline) =>
-    threads(map).map(({ card, replies }) => [card.message.title, ...replies.map((reply) => reply.id)])
+    groupIntoThreads(map).map(({ card, replies }) => [card.message.title, ...replies.map((reply) => reply.id)])
   expect(shape(timeline)).toEqual([['a2', 'r', 'rr'], ['x1']])
   expect(shape(merge(timeline, [entry('a')]))).toEqual(shape(timeline))
   // After a rollback of Redis, a later change has a lower revision.

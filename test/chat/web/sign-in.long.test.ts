@@ -125,7 +125,7 @@ describe('a one-time link', () => {
     // Redis forgets it too; a Redis that was told to keep it changes nothing.
     await redis.persist(`${prefix}:web-link:${link.split('.')[0]}`)
     now += 10 * 60_000 - 1
-    expect(await signIn.look(link)).toEqual({ identity: 'web:ana' })
+    expect(await signIn.checkLink(link)).toEqual({ identity: 'web:ana' })
     now += 1
     expect(await signIn.redeem(link)).toBe('gone')
   })
@@ -249,12 +249,12 @@ describe('a session', () => {
     const session = await signIn.redeem(await signIn.issue('web:ana'))
     if (typeof session === 'string') throw new Error(session)
     expect(
-      await new WebSignIn({ ...options, recordCrypto: new RecordCrypto(randomBytes(32)) }).who(session.cookie),
+      await new WebSignIn({ ...options, recordCrypto: new RecordCrypto(randomBytes(32)) }).readSession(session.cookie),
     ).toBeUndefined()
     now += 12 * 3600_000 - 1
-    expect(await signIn.who(session.cookie)).toMatchObject({ identity: 'web:ana' })
+    expect(await signIn.readSession(session.cookie)).toMatchObject({ identity: 'web:ana' })
     now += 1
-    expect(await signIn.who(session.cookie)).toBeUndefined()
+    expect(await signIn.readSession(session.cookie)).toBeUndefined()
   })
 
   test('has a cookie that is refused after any change', async () => {
@@ -271,11 +271,11 @@ describe('a session', () => {
       fc.asyncProperty(change, async ({ at, take, put }) => {
         const changed = cookie.slice(0, at) + put + cookie.slice(at + take)
         fc.pre(changed !== cookie)
-        expect(await signIn.who(changed)).toBeUndefined()
+        expect(await signIn.readSession(changed)).toBeUndefined()
       }),
       { numRuns: 2000 },
     )
-    expect(await signIn.who(cookie)).toBeDefined()
+    expect(await signIn.readSession(cookie)).toBeDefined()
   })
 
   test('hears what is for everybody, and of what is for one person only its own', async () => {

@@ -1,10 +1,10 @@
 import { afterAll, expect, onTestFinished, test } from 'vitest'
-import { reachOf } from '../../../src/app/features/oncall/contacts.ts'
+import { findReach } from '../../../src/app/features/oncall/contacts.ts'
 import { openOncall } from '../../../src/app/features/oncall/oncall.ts'
 import { openRuntime } from '../../../src/app/runtime.ts'
 import { restoreBackup, takeBackup } from '../../../src/engine/store/backup.ts'
 import { readOncallContext } from '../../../src/features/incidents/oncall/paging.ts'
-import { chainAt } from '../../../src/features/incidents/oncall/rotation.ts'
+import { listEscalationOrder } from '../../../src/features/incidents/oncall/rotation.ts'
 import { cardWith, partsOf, workspace } from '../../chat/slack/installation.ts'
 import { TestInstallation } from '../../fixtures/test-installation.ts'
 import { startDiscord, textOf } from '../../stand-ins/discord/index.ts'
@@ -93,16 +93,16 @@ test('a running worker follows the team and the rotation, which also survive a r
   await say('oncall rotation rosa admin', 'Rotation: rosa')
   await say('oncall set @rosa', 'rosa is on call')
   const before = await readOncallContext(oncall)
-  expect(chainAt(before.now, before.plan, before.swaps)).toEqual(['rosa', 'web:admin'])
+  expect(listEscalationOrder(before.now, before.plan, before.swaps)).toEqual(['rosa', 'web:admin'])
   expect(before.plan.policy.critical[0]?.notify).toEqual(['channel', 'person'])
-  expect(reachOf(worker.config, 'rosa').accounts).toEqual(['web:rosa'])
+  expect(findReach(worker.config, 'rosa').accounts).toEqual(['web:rosa'])
 
   const location = { redis: worker.queueRedis, prefix: 'follow', dataDir: installation.folder }
   const backup = await takeBackup(location)
   await say('team remove rosa', 'rosa was removed')
   expect(await worker.access.roleOf('web:rosa', place)).toBeUndefined()
   const after = await readOncallContext(oncall)
-  expect(chainAt(after.now, after.plan, after.swaps)).toEqual(['web:admin'])
+  expect(listEscalationOrder(after.now, after.plan, after.swaps)).toEqual(['web:admin'])
 
   await bot.close()
   await restoreBackup(location, backup)

@@ -1,8 +1,8 @@
 import { afterAll, beforeEach, describe, expect, test } from 'vitest'
 import { buildRoster, type Member } from '../../../src/cluster/access/team-record.ts'
 import { Access } from '../../../src/core/roles.ts'
-import { chainAt } from '../../../src/features/incidents/oncall/rotation.ts'
-import { stillAllowed } from '../../../src/orders/rights.ts'
+import { listEscalationOrder } from '../../../src/features/incidents/oncall/rotation.ts'
+import { findJobRefusal } from '../../../src/orders/rights.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
 import { memoryTeam } from '../../commands/fixtures/memory-oncall.ts'
 
@@ -157,7 +157,7 @@ describe('team remove', () => {
   test("the person's queued job may not start", async () => {
     await approved('team add rosa operator')
     await harness.say('vm create web9', 'rosa')
-    const check = () => stillAllowed({ ...services, proxmox: services.clusters }, harness.enqueued.at(-1)!)
+    const check = () => findJobRefusal({ ...services, proxmox: services.clusters }, harness.enqueued.at(-1)!)
     expect(await check()).toBeUndefined()
     await harness.say('team remove rosa', 'admin')
     expect((await check())?.code).toBe('not-allowed')
@@ -165,7 +165,7 @@ describe('team remove', () => {
 })
 
 describe('oncall rotation', () => {
-  const chain = () => chainAt(Date.now(), services.team.oncall, [])
+  const chain = () => listEscalationOrder(Date.now(), services.team.oncall, [])
 
   test.each([
     ['rosa ana operator', ['rosa', 'ana', 'web:operator']],

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { configOfFile } from '../../../src/cluster/guests/config/file.ts'
+import { parseConfigFile } from '../../../src/cluster/guests/config/file.ts'
 import { readTaskWarnings } from '../../../src/proxmox/tasks/task-warnings.ts'
 import { addOddBackups } from '../../../src/simulator/odd/backups.ts'
 import { startSim } from '../../../src/simulator/sim.ts'
@@ -48,7 +48,7 @@ test('a restore by token drops lxc.* lines with a warning', async () => {
 
 test('a bind mount shows in the backup, and fails a restore by token before anything is deleted', async () => {
   const file = recorded('fault.bind-extractconfig')
-  const volume = backupWith(321, configOfFile(file))
+  const volume = backupWith(321, parseConfigFile(file))
   expect(await read('vzdump/extractconfig', { volume })).toBe(file)
   expect((await restoreContainer(311, volume)).lines.slice(1)).toEqual(recordedLog('fault.bind-restore').slice(1))
   const before = await read('lxc/321/config')
@@ -57,7 +57,7 @@ test('a bind mount shows in the backup, and fails a restore by token before anyt
 })
 
 test('storage puts every volume of a container there', async () => {
-  await restoreContainer(322, backupWith(322, configOfFile(recorded('fault.two-storages-extractconfig'))))
+  await restoreContainer(322, backupWith(322, parseConfigFile(recorded('fault.two-storages-extractconfig'))))
   expect(guest(322).keys).toMatchObject({
     rootfs: expect.stringMatching(/^Storage:/),
     mp0: expect.stringMatching(/^Storage:/),

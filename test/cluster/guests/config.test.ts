@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { configOfFile } from '../../../src/cluster/guests/config/file.ts'
+import { parseConfigFile } from '../../../src/cluster/guests/config/file.ts'
 import { parseConfig } from '../../../src/cluster/guests/config/parse.ts'
 import { ownerInName } from '../../../src/cluster/guests/disks/disk-facts.ts'
 import { findStartBlockers } from '../../../src/cluster/guests/start-blockers.ts'
@@ -37,7 +37,9 @@ test.each([
 ])('the setting %s: %s', (key, value, parsed) => expect(parseConfig({ [key]: value })).toMatchObject(parsed))
 
 test('a configuration file is read without its snapshots', () => {
-  const config = configOfFile('#a%C3%B1o%3A 1\nmemory: 64\nlxc.cap.drop = mknod\n#qmdump#map:x\n\n[old]\nmemory: 32\n')
+  const config = parseConfigFile(
+    '#a%C3%B1o%3A 1\nmemory: 64\nlxc.cap.drop = mknod\n#qmdump#map:x\n\n[old]\nmemory: 32\n',
+  )
   expect(config.description).toBe('año: 1\n')
   expect(parseConfig(config)).toMatchObject({ memoryMiB: 64, lxcLines: ['lxc.cap.drop: mknod'] })
 })

@@ -3,10 +3,10 @@ import { describe, expect, test } from 'vitest'
 import type { HaSnapshot } from '../../../src/cluster/guests/ha-state.ts'
 import {
   type Affinities,
-  companions,
   effectsOfMove,
+  formatRankedNodes,
+  listCompanions,
   type NodeAffinity,
-  nodesText,
   parseNodes,
   preferredNodes,
   type ResourceAffinity,
@@ -45,7 +45,7 @@ describe('nodes with priorities', () => {
     ['pve1:3 pve2:2 pve3:1', 'pve1:3,pve2:2,pve3:1'],
     ['pve3,pve1:5', 'pve1:5,pve3'],
     ['  a-1:1000 ', 'a-1:1000'],
-  ])('%s', (typed, text) => expect(nodesText(parseNodes(typed)!)).toBe(text))
+  ])('%s', (typed, text) => expect(formatRankedNodes(parseNodes(typed)!)).toBe(text))
 
   test.each(['', ' , ', 'pve1:3 pve1', 'pve1:high', 'pve1:1001', 'pve_1', '-a', 'pve1:'])('"%s" is none', (typed) =>
     expect(parseNodes(typed)).toBeUndefined(),
@@ -62,8 +62,8 @@ describe('nodes with priorities', () => {
     )
     fc.assert(
       fc.property(order, (ranks) => {
-        const text = nodesText(ranks)
-        expect(nodesText(parseNodes(text)!)).toBe(text)
+        const text = formatRankedNodes(ranks)
+        expect(formatRankedNodes(parseNodes(text)!)).toBe(text)
       }),
     )
   })
@@ -189,8 +189,8 @@ describe('the effects of moving a guest', () => {
       fc.property(fc.array(sids, { maxLength: 5 }), (groups) => {
         const resourceAffinities = groups.map((members, i) => resourceAffinity(`t${i}`, 'together', ...members))
         for (const one of groups.flat()) {
-          const all = companions(world([], resourceAffinities), one)
-          for (const other of all) expect(companions(world([], resourceAffinities), other)).toEqual(all)
+          const all = listCompanions(world([], resourceAffinities), one)
+          for (const other of all) expect(listCompanions(world([], resourceAffinities), other)).toEqual(all)
         }
       }),
     )

@@ -4,7 +4,7 @@ import type { GuestConfig } from '../../../src/simulator/model/guests.ts'
 import type { ClusterConfig, SimCluster, SimNode } from '../../../src/simulator/model/model.ts'
 import type { HostIdentity, ScenarioSetup } from '../../../src/simulator/scenarios.ts'
 import { type RunningSim, startSim } from '../../../src/simulator/sim.ts'
-import { formCluster, introduceHosts, makeHost } from '../../../src/simulator/system/hosts.ts'
+import { formCluster, makeHost, writeHostsFiles } from '../../../src/simulator/system/hosts.ts'
 import { parseUpid } from '../../../src/simulator/system/tasks.ts'
 import type { Recording } from '../../simulator/replay.ts'
 
@@ -26,7 +26,7 @@ const site = (members: Members): ScenarioSetup => ({
   ha: 'stopped',
   fill(sim, identities) {
     sim.nodes = [11, 12, 13].map((n, i) => recordedHost(sim, `pve${i + 1}`, `10.99.0.${n}`, identities[i]!))
-    introduceHosts(sim.nodes)
+    writeHostsFiles(sim.nodes)
     if (members > 0) formCluster(sim.nodes.slice(0, members), 'demo')
   },
 })

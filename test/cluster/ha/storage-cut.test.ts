@@ -11,7 +11,7 @@ import type { Snapshot } from '../../../src/features/drills/job/observe.ts'
 import type { Baseline } from '../../../src/features/drills/job/prepare.ts'
 import { findProvenGroups } from '../../../src/features/drills/overdue.ts'
 import type { DrillGuest, DrillReport } from '../../../src/features/drills/report/report.ts'
-import { effectsOf, findNewEffects } from '../../../src/features/drills/schedules/schedule-approval.ts'
+import { extractApprovedEffects, findNewEffects } from '../../../src/features/drills/schedules/schedule-approval.ts'
 
 const drive = (storage: string, key = 'scsi0', cdrom = false) => ({ key, storage, cdrom })
 const guest = (sid: string, more: Partial<ModelGuest> = {}): ModelGuest => ({
@@ -177,7 +177,7 @@ test('what speaks for stopping: here the node itself is to stay, and HA to leave
 
 test('a machine beside it that came meanwhile is no more harm; one that would stand still is', () => {
   const plan = (guests: ModelGuest[]) => ({ impact: storageImpact(site(guests), cut), checks: [], withinSeconds: 0 })
-  const approved = effectsOf(plan([still]))
+  const approved = extractApprovedEffects(plan([still]))
   expect(findNewEffects(approved, plan([still, guest('vm:7')]), (name) => name)).toEqual([])
   expect(
     findNewEffects(approved, plan([still, guest('vm:7', { drives: [drive('Storage')] })]), (name) => name),

@@ -2,9 +2,9 @@ import { describe, expect, test } from 'vitest'
 import {
   type ClusterFacts,
   checkNodes,
+  findWorstVerdict,
   type NodeFacts,
   type Topic,
-  worstOf,
 } from '../../../src/cluster/nodes/node-check.ts'
 import { clockOffsets } from '../../../src/cluster/nodes/node-facts.ts'
 import { hostsEn, hostsEs } from '../../../src/cluster/nodes/texts.ts'
@@ -129,7 +129,7 @@ test('clocks are compared with the median clock, and a slow answer does not coun
 })
 
 test('the worst of several results counts', () => {
-  expect(worstOf(['pass', 'unknown', 'warn'])).toBe('warn')
-  expect(worstOf(['unknown', 'pass'])).toBe('unknown')
-  expect(worstOf([])).toBe('pass')
+  expect(findWorstVerdict(['pass', 'unknown', 'warn'])).toBe('warn')
+  expect(findWorstVerdict(['unknown', 'pass'])).toBe('unknown')
+  expect(findWorstVerdict([])).toBe('pass')
 })

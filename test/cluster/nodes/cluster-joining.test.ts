@@ -5,11 +5,11 @@ import { refuseOtherClock } from '../../../src/cluster/nodes/membership/join-fac
 import {
   chooseLinks,
   explainJoinFailure,
+  findWrongHostsEntry,
   type JoiningHost,
-  lostOnJoin,
+  listIdsLostOnJoin,
   refuseUnfitHost,
   type TargetCluster,
-  wrongHostsEntry,
 } from '../../../src/cluster/nodes/membership/join-rules.ts'
 import { UserError } from '../../../src/core/errors.ts'
 import { toMessageError } from '../../../src/syntax/error-message.ts'
@@ -76,7 +76,7 @@ describe('before a join', () => {
 
   test('a fit host is accepted; losing its users, tokens and storages needs lose:yes', () => {
     expect(thrownBy(() => refuseUnfitHost(host, cluster, lenient))).toBeUndefined()
-    expect(lostOnJoin(host, cluster)).toEqual(['root@pam!t', 'backup2'])
+    expect(listIdsLostOnJoin(host, cluster)).toEqual(['root@pam!t', 'backup2'])
     expect(codeOf(thrownBy(() => refuseUnfitHost(host, cluster, { name: 'pve2', lose: false })))).toBe(
       'join-would-lose',
     )
@@ -97,8 +97,8 @@ describe('before a join', () => {
     expect(isInNetwork('172.16.2.104', '172.16.1.103/23')).toBe(false)
     expect(isInNetwork('172.16.3.104', '172.16.2.103/23')).toBe(true)
     expect(isInNetwork('fd00::2', 'fd00::1/64')).toBeUndefined()
-    expect(wrongHostsEntry(host)).toBeUndefined()
-    expect(wrongHostsEntry({ ...host, hosts: '# 127.0.1.1 pve2\n127.0.1.1 pve22\n' })).toBeUndefined()
+    expect(findWrongHostsEntry(host)).toBeUndefined()
+    expect(findWrongHostsEntry({ ...host, hosts: '# 127.0.1.1 pve2\n127.0.1.1 pve22\n' })).toBeUndefined()
   })
 
   test('the time between two calls does not count as a difference of the clocks', async () => {

@@ -1,9 +1,9 @@
 import { parse } from 'smol-toml'
 import { describe, expect, test } from 'vitest'
 import {
-  answerFile,
   answerKeys,
   answerSchema,
+  buildAnswerFile,
   type Install,
   keyFor,
   type Release,
@@ -28,7 +28,7 @@ describe.each(['8.3', '8.4', '9.0', '9.1', '9.2'])('for an installer of %s', (na
       { filesystem, network: fixed },
     ]),
   )('$filesystem, $network: every key is documented, in its spelling', ({ filesystem, network }) => {
-    const text = answerFile({ ...install, filesystem, ...network }, reportTo, release(name))
+    const text = buildAnswerFile({ ...install, filesystem, ...network }, reportTo, release(name))
     const answer = parse(text) as Sections
     expect(answerSchema(release(name)).safeParse(answer)).toMatchObject({ success: true })
     const [hyphen, underscore] = [/[a-z]-[a-z]/, /[a-z]_[a-z]/]
@@ -43,7 +43,7 @@ describe.each(['8.3', '8.4', '9.0', '9.1', '9.2'])('for an installer of %s', (na
 })
 
 /** Each answer has one mistake that the installer would refuse. */
-const good = (): Sections => parse(answerFile({ ...install, ...fixed }, reportTo, release('9.2'))) as Sections
+const good = (): Sections => parse(buildAnswerFile({ ...install, ...fixed }, reportTo, release('9.2'))) as Sections
 const invalidAnswers: [string, string, (answer: Sections) => void][] = [
   ['a key that nobody knows', '9.2', ({ global }) => Object.assign(global!, { 'root-pasword': 'x' })],
   ['underscores beside hyphens', '9.2', ({ global }) => Object.assign(global!, { root_password_hashed: hash })],
@@ -74,10 +74,10 @@ test.each(invalidAnswers)('%s (%s) is refused', (_, name, damage) => {
 })
 
 test('an old release is refused, and an error names the key without its value', () => {
-  expect(() => answerFile(install, reportTo, release('8.2'))).toThrow(/installer-too-old.*8\.2/)
+  expect(() => buildAnswerFile(install, reportTo, release('8.2'))).toThrow(/installer-too-old.*8\.2/)
   const wrong = { ...install, country: 'Ecuador' }
-  expect(() => answerFile(wrong, reportTo, release('9.2'))).toThrow(/answer-misfit.*global\.country/)
-  expect(() => answerFile(wrong, reportTo, release('9.2'))).not.toThrow(hash)
+  expect(() => buildAnswerFile(wrong, reportTo, release('9.2'))).toThrow(/answer-misfit.*global\.country/)
+  expect(() => buildAnswerFile(wrong, reportTo, release('9.2'))).not.toThrow(hash)
 })
 
 test('only keys with hyphens are written differently before 9.0', () => {

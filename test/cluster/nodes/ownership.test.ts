@@ -11,7 +11,7 @@ import { logInAsRoot } from '../../../src/cluster/hosts/root-login.ts'
 import { createScope } from '../../../src/cluster/nodes/ownership.ts'
 import { type Config, loadConfig } from '../../../src/config.ts'
 import { entryChecks } from '../../../src/features/doctor/entry-checks.ts'
-import { speaker } from '../../../src/features/doctor/say.ts'
+import { createTranslator } from '../../../src/features/doctor/say.ts'
 import { openDevices } from '../../../src/features/drills/devices.ts'
 import type { DrillServices } from '../../../src/features/drills/drills.ts'
 import { openProbes } from '../../../src/features/drills/probes.ts'
@@ -173,7 +173,7 @@ test('doctor fails an ambiguous entry, and does not pass one that it cannot judg
       { name: 'main', read: clients.get('main') },
       { name: 'test', read },
     ]
-    const checks = await entryChecks(config, clusters, new AbortController().signal, speaker('en'))
+    const checks = await entryChecks(config, clusters, new AbortController().signal, createTranslator('en'))
     return checks.map(({ what, verdict }) => `${what} ${verdict}`)
   }
 

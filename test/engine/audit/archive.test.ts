@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Audit } from '../../../src/app/audit.ts'
-import { keepArchive } from '../../../src/engine/audit/daily.ts'
+import { startArchiving } from '../../../src/engine/audit/daily.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 
 import { until } from '../../until.ts'
@@ -184,7 +184,7 @@ test('once a day a process moves old entries, and records what somebody has modi
     await redis.xadd(stream, id, ...(i === 2 ? fields.map((text) => text.replace('entry 3', 'entry 0')) : fields))
   }
   const errors: unknown[] = []
-  const stop = keepArchive({
+  const stop = startArchiving({
     ...main,
     length: () => main.log.length(),
     append: main.log.append,

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { type Audit, openAudit } from '../../../src/app/audit.ts'
 import type { AuditEntry, Head } from '../../../src/core/audit.ts'
-import { keepHeads } from '../../../src/engine/audit/daily.ts'
+import { startSavingHeads } from '../../../src/engine/audit/daily.ts'
 import { HeadFile } from '../../../src/engine/audit/head-file.ts'
 import { until } from '../../fixtures/test-installation.ts'
 import { gate, TestRedis } from '../../fixtures/test-redis.ts'
@@ -166,10 +166,10 @@ function daily(audits: readonly Audit[], save: (head: Head) => void) {
   const posts: string[] = []
   const faults: unknown[] = []
   const stops = audits.map(({ log }) =>
-    keepHeads({
+    startSavingHeads({
       head: () => log.head(),
       save: (_at, head) => save(head),
-      claim: (day) => log.first(day),
+      claim: (day) => log.claimOnce(day),
       post: async (day, head) => void posts.push(`${day} ${head}`),
       now: () => Date.UTC(2026, 0, 2, 3),
       report: (error) => void faults.push(error),

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { z } from 'zod'
 import { known } from '../../../src/core/observed.ts'
 import { defineWorker } from '../../../src/core/worker.ts'
-import { begunOrderLivesMs, EndedJobs, orderLivesMs } from '../../../src/engine/jobs/ended-jobs.ts'
+import { EndedJobs, orderLifetimeMs, startedOrderLifetimeMs } from '../../../src/engine/jobs/ended-jobs.ts'
 import type { JobRecord } from '../../../src/engine/jobs/runs.ts'
 import { Inbox, startInbox } from '../../../src/engine/messaging/inbox.ts'
 import { oneWorker } from '../../fixtures/one-worker.ts'
@@ -54,7 +54,7 @@ describe('what has ended on a machine', () => {
     let now = Date.now()
     const ended = new EndedJobs(folder, () => now)
     await ended.add('j-old', 'failed')
-    now += begunOrderLivesMs + dayMs
+    now += startedOrderLifetimeMs + dayMs
     await ended.add('j-new', 'ok')
     expect(await ended.of('j-old')).toBe('failed')
     expect(await new EndedJobs(folder, () => now).of('j-old')).toBe('failed')
@@ -129,7 +129,7 @@ describe('somebody who can write to Redis', () => {
     const id = await order('count')
     const record = (await runs.record(id))!
     // Signed a day ago.
-    const old = { ...record, createdAt: Date.now() - orderLivesMs - 1000 }
+    const old = { ...record, createdAt: Date.now() - orderLifetimeMs - 1000 }
     await runs.redis.del(`${runs.prefix}:run:${id}`)
     await runs.create(old)
     await queue.resume()

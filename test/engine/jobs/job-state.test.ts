@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises'
 import { describe, expect, test } from 'vitest'
 import { Unavailable, UserError } from '../../../src/core/errors.ts'
 import { known, unobserved } from '../../../src/core/observed.ts'
-import { attemptsAllowed, type JobEvent, type JobState, transition } from '../../../src/engine/jobs/job-state.ts'
+import { type JobEvent, type JobState, maxJobAttempts, transition } from '../../../src/engine/jobs/job-state.ts'
 
 const refused = new UserError('no-space')
 const unavailable = new Unavailable('proxmox-unreachable', { service: 'Proxmox main' })
@@ -16,7 +16,7 @@ const cases: [from: string, event: JobEvent, to: JobState['name'], attempt?: num
   ['running', { type: 'finished', outcome: { verified: unobserved('no-answer') } }, 'warning'],
   ['running', { type: 'finished', outcome: { verified: known(true), warnings: ['no backup yet'] } }, 'warning'],
   ['running', { type: 'error', error: unavailable }, 'retrying'],
-  ['running', { type: 'error', error: unavailable }, 'failed', attemptsAllowed],
+  ['running', { type: 'error', error: unavailable }, 'failed', maxJobAttempts],
   ['running', { type: 'error', error: refused }, 'failed'],
   ['running', { type: 'plan-changed' }, 'plan-changed'],
   ['running', { type: 'answered', answer: { title: 'VM 100 is running already' } }, 'ok'],

@@ -37,7 +37,9 @@ async function notificationsOf(payload: string, { ageMs = 0, requester = 'slack:
   await installation.ended(await installation.order(order, installation.openJobService(ageMs)))
 
   const [lane] = await installation.cards.lanes(target.split(':')[0]!)
-  const cards = await Promise.all((await installation.cards.waiting(lane!)).map((key) => installation.cards.get(key)))
+  const cards = await Promise.all(
+    (await installation.cards.listWaiting(lane!)).map((key) => installation.cards.get(key)),
+  )
   return cards.filter((card) => card?.mentions?.includes(requester)).map((card) => card?.message.title)
 }
 

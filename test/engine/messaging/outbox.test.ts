@@ -72,7 +72,7 @@ describe.concurrent('the monitor of deliveries', () => {
 
   test('names an overdue message, and calls the platform stuck until any message arrives', async () => {
     const { put, cards, checkAfter } = monitored()
-    const accept = async (key: string) => cards.sent((await cards.get(key))!, 'posted')
+    const accept = async (key: string) => cards.markSent((await cards.get(key))!, 'posted')
     await put('a', 'never accepted')
     await checkAfter(0)
     expect(await checkAfter(30_000)).toEqual(allWell)

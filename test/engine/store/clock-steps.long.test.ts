@@ -95,7 +95,7 @@ test('the heartbeat goes on after a step back, and still stops when its probes n
   const ports = { watched: async () => [], send: async () => {}, now: () => nowMs }
   const heartbeat = new Heartbeat({ redis, prefix, outbox, cards, intervalMs: 100, ...ports })
   await heartbeat.sendIfDue()
-  await cards.sent((await cards.get('heartbeat'))!, 'delivered')
+  await cards.markSent((await cards.get('heartbeat'))!, 'delivered')
 
   nowMs -= hourMs
   await redis.set(`${prefix}:heartbeat`, '1', 'PX', hourMs)

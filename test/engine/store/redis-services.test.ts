@@ -8,7 +8,7 @@ import { generate } from 'selfsigned'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { readEnvironment } from '../../../src/config.ts'
 import { lossTimeLua, readLossTime, recordLoss } from '../../../src/engine/store/data-loss.ts'
-import { connect, connectOnce, ready } from '../../../src/engine/store/redis.ts'
+import { connect, connectOnce, waitUntilConnected } from '../../../src/engine/store/redis.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 
 let testRedis: TestRedis
@@ -112,7 +112,7 @@ test('rediss:// sends the server name, and trusts a private certificate only by 
 async function connectForRequests() {
   const redis = connect(readEnvironment({ REDIS_URL: testRedis.redis.url }).redis!, 'request', () => {})
   onTestFinished(() => redis.disconnect())
-  await ready(redis)
+  await waitUntilConnected(redis)
   return redis
 }
 

@@ -1,6 +1,6 @@
 import { onTestFinished } from 'vitest'
 import { readHistory, recordHistory } from '../../../src/app/classroom/cluster-history.ts'
-import { runStep } from '../../../src/app/classroom/run-step.ts'
+import { runStartingStep } from '../../../src/app/classroom/run-step.ts'
 import { startSimulation } from '../../../src/app/classroom/simulation.ts'
 import type { StartingStep } from '../../../src/features/course/classroom/starting-state.ts'
 import type { Progress, Student } from '../../../src/features/course/classroom/student.ts'
@@ -32,7 +32,7 @@ export async function openTask(task: Task, askedNodeIndex = 0) {
   const check = () => runCheck(task, student)
 
   async function after(...steps: StartingStep[]) {
-    for (const step of [...steps, waitForStatistics]) await runStep(sim.cluster, step)
+    for (const step of [...steps, waitForStatistics]) await runStartingStep(sim.cluster, step)
     const findings = await check()
     const unfilled = findings.find(({ says }) => /[{}]/.test(says.en + says.es))
     if (unfilled) throw new Error(`a place is not filled: ${unfilled.says.en}`)

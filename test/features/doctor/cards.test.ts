@@ -2,14 +2,14 @@ import { expect, onTestFinished, test } from 'vitest'
 import { validateCards } from '../../../src/chat/slack/validate.ts'
 import { Secret } from '../../../src/core/secret.ts'
 import { cardChecks } from '../../../src/features/doctor/card-checks.ts'
-import { speaker } from '../../../src/features/doctor/say.ts'
+import { createTranslator } from '../../../src/features/doctor/say.ts'
 import { startSlack } from '../../stand-ins/slack/index.ts'
 
 async function open(unsupportedBlocks: string[] = []) {
   const slack = await startSlack({ users: [], channels: [], unsupportedBlocks })
   onTestFinished(() => slack.close())
   const validate = () => validateCards({ botToken: new Secret(slack.botToken), apiUrl: slack.apiUrl })
-  return { slack, check: (language: 'en' | 'es' = 'en') => cardChecks(validate, speaker(language)) }
+  return { slack, check: (language: 'en' | 'es' = 'en') => cardChecks(validate, createTranslator(language)) }
 }
 
 test('every kind of card, the form and the Home tab go to Slack, and nothing is posted', async () => {

@@ -6,11 +6,11 @@ import { olderRoleLines, privilegeScript } from '../../../src/cluster/access/lea
 import { loadConfig, parseRedisUrl } from '../../../src/config.ts'
 import { RecordCrypto } from '../../../src/engine/store/record-crypto.ts'
 import { inspectRedis } from '../../../src/engine/store/redis-info.ts'
-import { worstOf } from '../../../src/features/doctor/port.ts'
+import { findWorstVerdict } from '../../../src/features/doctor/port.ts'
 import { redisChecks } from '../../../src/features/doctor/redis-checks.ts'
 import { summaryLines } from '../../../src/features/doctor/report.ts'
-import { RightsBoard } from '../../../src/features/doctor/rights-board.ts'
-import { speaker } from '../../../src/features/doctor/say.ts'
+import { RightsReportStore } from '../../../src/features/doctor/rights-board.ts'
+import { createTranslator } from '../../../src/features/doctor/say.ts'
 import { createProxmoxWriter } from '../../../src/proxmox/client.ts'
 import { startSim } from '../../../src/simulator/sim.ts'
 import { Shell } from '../../fixtures/pveum.ts'
@@ -101,7 +101,7 @@ describe('tokens and certificates', () => {
     const { verdict, found, next } = findCheck(checks, 'node log')
     expect(verdict).toBe('warn')
     expect(found).toContain('quorum@pve!read lacks Sys.Syslog')
-    expect(worstOf(checks)).not.toBe('fail')
+    expect(findWorstVerdict(checks)).not.toBe('fail')
 
     for (const line of next) await shell.run(line)
     expect(findCheck(await examine(), 'node log').verdict).toBe('pass')
@@ -219,7 +219,12 @@ describe('Redis', () => {
       info: { run_id: _, ...info },
       config,
     } = await inspectRedis(connection)
-    const checks = await redisChecks(parseRedisUrl(redis.url), true, async () => ({ info, config }), speaker('en'))
+    const checks = await redisChecks(
+      parseRedisUrl(redis.url),
+      true,
+      async () => ({ info, config }),
+      createTranslator('en'),
+    )
     expect(checks.filter(({ verdict }) => verdict !== 'pass')).toMatchObject([
       { what: 'Redis: restarts', verdict: 'warn' },
     ])
@@ -227,7 +232,7 @@ describe('Redis', () => {
 
   test('on another machine without TLS and password: worth a look', async () => {
     const address = parseRedisUrl('redis://192.0.2.1:6379')
-    const checks = await redisChecks(address, false, () => inspectRedis(connection), speaker('en'))
+    const checks = await redisChecks(address, false, () => inspectRedis(connection), createTranslator('en'))
     expect(checks.find(({ what }) => what === 'Redis: access')).toMatchObject({
       verdict: 'warn',
       found: '192.0.2.1:6379 is on another machine, without TLS, user and password',
@@ -236,7 +241,8 @@ describe('Redis', () => {
 })
 
 describe('what a process does not hold itself, others report', () => {
-  const board = (bytes = key) => new RightsBoard(connection, 'doctor', new RecordCrypto(Buffer.from(bytes, 'hex')))
+  const board = (bytes = key) =>
+    new RightsReportStore(connection, 'doctor', new RecordCrypto(Buffer.from(bytes, 'hex')))
   const bare = { env: { ACT: undefined } }
 
   beforeEach(() => connection.flushdb())
@@ -330,8 +336,8 @@ describe('in a terminal', () => {
   })
 
   test('it fails when the nodes answer but no request can be made', async () => {
-    expect(worstOf(await examine({ env: { READ: undefined, ACT: undefined } }))).toBe('fail')
-    expect(worstOf(await examine({ env: { READ: `${secret}…`, ACT: `${secret}…` } }))).toBe('fail')
+    expect(findWorstVerdict(await examine({ env: { READ: undefined, ACT: undefined } }))).toBe('fail')
+    expect(findWorstVerdict(await examine({ env: { READ: `${secret}…`, ACT: `${secret}…` } }))).toBe('fail')
   })
 })
 

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest'
 import { privilegeScript } from '../../../src/cluster/access/least-privilege.ts'
 
 import { locationChecks } from '../../../src/features/doctor/location-checks.ts'
-import { speaker } from '../../../src/features/doctor/say.ts'
+import { createTranslator } from '../../../src/features/doctor/say.ts'
 import {
   catalogue,
   commandsThat,
@@ -61,5 +61,5 @@ test('the least-privilege script of docs/ is the one that the commands ask for, 
 test('where Quorum runs is unknown while the members of a cluster cannot be read', async () => {
   const locations = { redis: { at: undefined }, network: { own: () => ['192.0.2.2'], resolve: async () => [] } }
   const site = { cluster: 'main', nodes: ['192.0.2.1'], isPartial: true }
-  expect(await locationChecks(locations, [site], speaker('en'))).toMatchObject([{ verdict: 'unknown' }])
+  expect(await locationChecks(locations, [site], createTranslator('en'))).toMatchObject([{ verdict: 'unknown' }])
 })

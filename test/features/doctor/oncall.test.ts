@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { openToolDoctor } from '../../../src/app/cli/doctor.ts'
 import type { Language } from '../../../src/core/language.ts'
 import { type OncallFacts, oncallChecks } from '../../../src/features/doctor/oncall-checks.ts'
-import { speaker } from '../../../src/features/doctor/say.ts'
+import { createTranslator } from '../../../src/features/doctor/say.ts'
 import { listenAndHangUp } from '../../fixtures/tcp.ts'
 
 let folder: string
@@ -48,7 +48,7 @@ test('nobody would learn of it: said, with what to write, in both languages', as
 })
 
 test('the bot, which holds its secret, says whether the pager is heard', () => {
-  const translate = speaker('en')
+  const translate = createTranslator('en')
   const of = (pager: OncallFacts['pager']) => oncallChecks({ people: [], pager, hasHeartbeat: true }, translate)[1]
   expect(of('one-way')).toMatchObject({ verdict: 'warn', found: expect.stringContaining('hookSecret') })
   expect(of('both-ways')).toMatchObject({ verdict: 'pass' })

@@ -1,12 +1,12 @@
 import { PermissionFlagsBits } from 'discord.js'
 import { expect, onTestFinished, test } from 'vitest'
-import { lookAtPermissions } from '../../../src/chat/discord/permissions.ts'
+import { inspectPermissions } from '../../../src/chat/discord/permissions.ts'
 import { openClients } from '../../../src/chat/slack/clients.ts'
 import { botScopes } from '../../../src/chat/slack/manifest.ts'
 import { inspectScopes, inspectTokens } from '../../../src/chat/slack/scopes.ts'
 import { Secret } from '../../../src/core/secret.ts'
 import { type ChatInspector, chatChecks } from '../../../src/features/doctor/chat-checks.ts'
-import { speaker } from '../../../src/features/doctor/say.ts'
+import { createTranslator } from '../../../src/features/doctor/say.ts'
 import { startDiscord } from '../../stand-ins/discord/index.ts'
 import { startSlack } from '../../stand-ins/slack/index.ts'
 
@@ -32,11 +32,11 @@ async function discordWith(lacking: readonly bigint[], guilds?: string[]): Promi
   const discord = await startDiscord({ users: [], channels: [], botPermissions })
   onTestFinished(() => discord.close())
   const { guildId, token, apiUrl } = discord
-  return () => lookAtPermissions({ token: new Secret(token), guilds: guilds ?? [guildId], apiUrl })
+  return () => inspectPermissions({ token: new Secret(token), guilds: guilds ?? [guildId], apiUrl })
 }
 
 const checked = (slack: ChatInspector, discord: ChatInspector, language: 'en' | 'es' = 'en') =>
-  chatChecks({ slack, discord }, speaker(language))
+  chatChecks({ slack, discord }, createTranslator(language))
 
 test('with what the manifest and the invitation ask for, both pass', async () => {
   const found = await checked(await slackWith(botScopes), await discordWith([]))

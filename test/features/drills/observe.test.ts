@@ -1,7 +1,7 @@
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { afterEach, expect, test, vi } from 'vitest'
-import { silenceOf } from '../../../src/features/drills/downtime-probes.ts'
+import { sumUnansweredSeconds } from '../../../src/features/drills/downtime-probes.ts'
 import type { WatcherSnapshot } from '../../../src/features/drills/drills.ts'
 import { ClusterObserver } from '../../../src/features/drills/job/observe.ts'
 import { probe } from '../../../src/features/drills/probes.ts'
@@ -119,8 +119,10 @@ test('the uptime of a guest is right although the simulated clock has changed it
 
 test('a probe is silent from the first failed question to the next answer', () => {
   const at = (ms: number, isAnswered: boolean) => ({ at: ms, answers: { 'vm:1': isAnswered } })
-  expect(silenceOf('vm:1', [at(0, true), at(500, false), at(250, false), at(750, true), at(1000, false)])).toBe(500)
-  expect(silenceOf('vm:1', [at(0, true), at(250, true)])).toBe(0)
+  expect(
+    sumUnansweredSeconds('vm:1', [at(0, true), at(500, false), at(250, false), at(750, true), at(1000, false)]),
+  ).toBe(500)
+  expect(sumUnansweredSeconds('vm:1', [at(0, true), at(250, true)])).toBe(0)
 })
 
 test('a probe follows no redirect, and connects to no forbidden address, not even by a name', async () => {

@@ -10,10 +10,10 @@ import { reportCard, reportJson, reportMarkdown } from '../../../src/features/dr
 import { describeTrend, drillTrend } from '../../../src/features/drills/report/report-picture.ts'
 import { canWaitFor } from '../../../src/features/drills/schedules/schedule.ts'
 import {
-  effectsOf,
+  extractApprovedEffects,
   findNewEffects,
   findOpenWindows,
-  reasonsAgainst,
+  listSkipReasons,
 } from '../../../src/features/drills/schedules/schedule-approval.ts'
 
 const day = 24 * 3600
@@ -163,7 +163,7 @@ const plan = (predictions: Prediction[], checks: [CheckCode, 'warn' | 'fail', st
     withinSeconds: 180,
   }) as never
 test('a scheduled drill must not do more than was approved', () => {
-  const approved = effectsOf(
+  const approved = extractApprovedEffects(
     plan(
       [prediction('vm:100', 'moves'), prediction('vm:101', 'down'), prediction('vm:9', 'off')],
       [
@@ -173,14 +173,14 @@ test('a scheduled drill must not do more than was approved', () => {
     ),
   )
   const same = [prediction('vm:100', 'moves')]
-  expect(reasonsAgainst(plan(same), approved, strings.en)).toEqual([])
+  expect(listSkipReasons(plan(same), approved, strings.en)).toEqual([])
   const newEffects = (sid: string) => findNewEffects(approved, plan([prediction(sid, 'down')]), (name) => name)
   expect(newEffects('vm:105')).toEqual(['m105 (vm:105): down'])
   expect(newEffects('vm:100')).toEqual(['m100 (vm:100): moves → down'])
   // It was stopped when the schedule was approved.
   expect(newEffects('vm:9')).toEqual(['m9 (vm:9): down'])
   const against = (...checks: [CheckCode, 'warn' | 'fail', string?][]) =>
-    reasonsAgainst(plan(same, checks), approved, strings.en)
+    listSkipReasons(plan(same, checks), approved, strings.en)
   // These two warnings were approved: a cluster of three nodes cannot lose another one during a drill.
   expect(against(['margin', 'warn'], ['master', 'warn'])).toEqual([])
   expect(against(['quorum', 'fail'], ['busy', 'fail', 'vzdump 100'], ['incidents', 'warn', 'i-1'])).toEqual([

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { AuditEntry } from '../../../src/core/audit.ts'
 import type { OrderedJob } from '../../../src/core/order.ts'
 import { parseSchedule } from '../../../src/core/values/cron.ts'
-import { nextTime } from '../../../src/engine/store/queues.ts'
+import { findNextCronTime } from '../../../src/engine/store/queues.ts'
 import type { Redis } from '../../../src/engine/store/redis.ts'
 import {
   type DrillSchedule,
@@ -38,7 +38,7 @@ test.each([
   ['*/5 * * * *', '*/5 * * * *'],
 ])('%s is %s', (said, pattern) => {
   expect(parseSchedule(said)).toBe(pattern)
-  expect(nextTime({ pattern, tz: 'America/Guayaquil' }, Date.parse('2026-03-01T00:00:00Z'))).toBeGreaterThan(0)
+  expect(findNextCronTime({ pattern, tz: 'America/Guayaquil' }, Date.parse('2026-03-01T00:00:00Z'))).toBeGreaterThan(0)
 })
 
 test.each([

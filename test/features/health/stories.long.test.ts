@@ -6,7 +6,7 @@ import { loadConfig, readEnvironment } from '../../../src/config.ts'
 import { openQueue } from '../../../src/engine/store/queues.ts'
 import { checkInBackground } from '../../../src/features/health/background.ts'
 import { briefQueue } from '../../../src/features/health/health-store.ts'
-import { readingsOf } from '../../../src/features/health/report.ts'
+import { listReadings } from '../../../src/features/health/report.ts'
 import { createProxmoxWriter } from '../../../src/proxmox/client.ts'
 import { Channel } from '../../cluster/guests/installation.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
@@ -35,7 +35,7 @@ test('seven healthy days with nightly backups, a snapshot and replication have n
       signal: new AbortController().signal,
       wait: async () => {},
     })
-    const readings = readingsOf((await services.health.report('main'))!)
+    const readings = listReadings((await services.health.report('main'))!)
     expect(readings.flatMap(({ findings, unknowns }) => [...findings, ...unknowns])).toEqual([])
   }
   for (let days = 0; days < 7; days++) {

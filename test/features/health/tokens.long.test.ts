@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { readTokenRights } from '../../../src/cluster/access/rights.ts'
 import { tokenCheck } from '../../../src/features/doctor/cluster-checks.ts'
-import { speaker } from '../../../src/features/doctor/say.ts'
+import { createTranslator } from '../../../src/features/doctor/say.ts'
 import { checkTokens } from '../../../src/features/doctor/token-watch.ts'
 import { createProxmox } from '../../../src/proxmox/client.ts'
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
@@ -98,7 +98,8 @@ test('a read token that is refused is left to its incident, and one that sees no
 
 test('the date of the user counts too, and one that is hidden is named by doctor alone', async () => {
   const { sim, user, clients, health } = await openTokens()
-  const examine = async () => tokenCheck('act', await readTokenRights(clients.act, () => undefined), speaker('en'))
+  const examine = async () =>
+    tokenCheck('act', await readTokenRights(clients.act, () => undefined), createTranslator('en'))
   user.expire = Math.floor(nowOf(sim)) + 22 * day
   expect(linesOf(await health())).toEqual([])
 

@@ -16,7 +16,7 @@ import { parseReply } from '../../../src/proxmox/replies/parse.ts'
 import { allRoutes } from '../../../src/simulator/api.ts'
 import { PveFault } from '../../../src/simulator/base/fault.ts'
 import type { Method } from '../../../src/simulator/model/intercept.ts'
-import { nodeByName, reaches, type SimCluster, type SimNode } from '../../../src/simulator/model/model.ts'
+import { canReach, nodeByName, type SimCluster, type SimNode } from '../../../src/simulator/model/model.ts'
 import { dispatch } from '../../../src/simulator/requests/dispatch.ts'
 import { loadSchema } from '../../../src/simulator/schema/load.ts'
 
@@ -27,7 +27,7 @@ const routes = allRoutes()
 export async function callNode(sim: SimCluster, entry: SimNode, method: Method, path: string, params: object = {}) {
   const target = nodeByName(sim, /^\/nodes\/([^/]+)/.exec(path)?.[1] ?? entry.name)!
   // The simulator would wait three seconds for this answer, on a clock that stands still.
-  if (!reaches(entry, target)) throw new Error('595 No route to host')
+  if (!canReach(entry, target)) throw new Error('595 No route to host')
   const texts = Object.entries(params).map(([name, value]) => [name, String(value)])
   const sent = { params: Object.fromEntries(texts), encoding: 'form' } as const
   return dispatch({ sim, schema, routes }, entry, { method, path, credentials: {} }, { userid: 'root@pam' }, sent)
@@ -42,10 +42,10 @@ export function directClient(sim: SimCluster, answers: (node: SimNode) => boolea
     const path = decodeURIComponent(url.replace('/api2/json', ''))
     for (const endpoint of endpoints.order(preference)) {
       if (!answers(nodeAt.get(endpoint)!)) {
-        endpoints.failed(endpoint)
+        endpoints.recordFailure(endpoint)
         continue
       }
-      endpoints.answered(endpoint)
+      endpoints.recordAnswer(endpoint)
       const { data, extra } = await callNode(sim, nodeAt.get(endpoint)!, 'GET', path, params).catch((error) => {
         if (!(error instanceof PveFault)) throw error
         const { status, message } = error

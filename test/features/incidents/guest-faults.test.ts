@@ -10,7 +10,7 @@ import { findFreezeCause } from '../../../src/features/incidents/faults/freeze-c
 import type { Diagnosis, FaultCause } from '../../../src/features/incidents/faults/guest-fault.ts'
 import { diagnoseIncidents } from '../../../src/features/incidents/faults/record-diagnoses.ts'
 import type { Incident } from '../../../src/features/incidents/incidents.ts'
-import type { Window } from '../../../src/features/incidents/oncall/oncall.ts'
+import type { OncallMaintenanceWindow } from '../../../src/features/incidents/oncall/oncall.ts'
 import { pagerDue } from '../../../src/features/incidents/oncall/pager-sync.ts'
 import { pagesDue } from '../../../src/features/incidents/oncall/paging.ts'
 import { type Severities, severityOf } from '../../../src/features/watch/severity.ts'
@@ -64,7 +64,7 @@ class Cluster {
   }
 
   /** The people, and the pager, that the first incident wakes now. */
-  listWoken(plan: OncallPlan, windows: readonly Window[] = []): string[] {
+  listWoken(plan: OncallPlan, windows: readonly OncallMaintenanceWindow[] = []): string[] {
     const context = { now: this.now, plan, swaps: [], windows }
     const woken = pagesDue(this.all[0]!, context).flatMap(({ person }) => person ?? [])
     if (pagerDue(this.all[0]!, undefined, context)) woken.push('pager')
@@ -176,7 +176,9 @@ describe('who is woken by a guest that died', () => {
   })
 
   test('in a maintenance window of its node: nobody, though a frozen VM still pages', async () => {
-    const windows = [{ id: 'm-1', cluster: 'main', node: 'pve1', from: nightMs, until: nightMs + 1000 } as Window]
+    const windows = [
+      { id: 'm-1', cluster: 'main', node: 'pve1', from: nightMs, until: nightMs + 1000 } as OncallMaintenanceWindow,
+    ]
     const cluster = new Cluster().report('guest.died', 100)
     await cluster.diagnose('yes')
     expect(cluster.listWoken(defaultPlan, windows)).toEqual([])

@@ -3,7 +3,7 @@ import type { Outbox } from '../../../src/core/cards/outbox.ts'
 import type { Access } from '../../../src/core/roles.ts'
 import { CardStore } from '../../../src/engine/messaging/outbox.ts'
 import type { Redis } from '../../../src/engine/store/redis.ts'
-import type { Post } from '../../../src/features/incidents/cards/post-incident.ts'
+import type { IncidentChannel } from '../../../src/features/incidents/cards/post-incident.ts'
 import { IncidentService } from '../../../src/features/incidents/incident-service.ts'
 import { IncidentStore } from '../../../src/features/incidents/incident-store.ts'
 import type { TestRedis } from '../../fixtures/test-redis.ts'
@@ -15,9 +15,9 @@ export class Installation {
   readonly audited: AuditEntry[] = []
   now: number
   readonly #access: Access
-  readonly #posts: readonly Post[]
+  readonly #posts: readonly IncidentChannel[]
 
-  constructor(testRedis: TestRedis, access: Access, posts: readonly Post[], now: number) {
+  constructor(testRedis: TestRedis, access: Access, posts: readonly IncidentChannel[], now: number) {
     this.keyspace = testRedis.newKeyspace()
     this.cards = new CardStore(this.keyspace.redis, this.keyspace.prefix, this.keyspace.recordCrypto)
     this.now = now

@@ -18,7 +18,7 @@ import { OncallNotifier } from '../../../src/features/incidents/oncall/oncall-no
 import { OncallStore } from '../../../src/features/incidents/oncall/oncall-store.ts'
 import { PagerSync } from '../../../src/features/incidents/oncall/pager-sync.ts'
 import { type PagerUserAction, pagerClient, pagerHook } from '../../../src/features/incidents/oncall/pagerduty.ts'
-import { chainAt } from '../../../src/features/incidents/oncall/rotation.ts'
+import { listEscalationOrder } from '../../../src/features/incidents/oncall/rotation.ts'
 import { refreshIncident } from '../../../src/features/incidents/refresh-incident.ts'
 import { TestRedis } from '../../fixtures/test-redis.ts'
 import { until } from '../../until.ts'
@@ -53,7 +53,7 @@ const plan: OncallPlan = {
 
 const weekMs = 7 * 24 * 3600_000
 const someWeek = Date.parse('2026-01-06T12:00:00Z')
-const anasWeek = chainAt(someWeek, plan, [])[0] === 'ana' ? someWeek : someWeek + weekMs
+const anasWeek = listEscalationOrder(someWeek, plan, [])[0] === 'ana' ? someWeek : someWeek + weekMs
 
 interface PagerRequest {
   event_action: string
@@ -113,7 +113,7 @@ class OncallInstallation extends Installation {
   /** The platform accepts a message. */
   async deliver(page: RegExp): Promise<void> {
     const key = (await this.cardKeys()).find((one) => page.test(one))
-    await this.cards.sent((await this.cards.get(key!))!, 'posted')
+    await this.cards.markSent((await this.cards.get(key!))!, 'posted')
   }
 }
 

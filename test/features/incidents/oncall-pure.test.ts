@@ -8,10 +8,10 @@ import { channelsOf } from '../../../src/features/incidents/cards/incident-click
 import { createRenderContext } from '../../../src/features/incidents/cards/incident-lines.ts'
 import type { Incident } from '../../../src/features/incidents/incidents.ts'
 import { findMaintenance, labelMaintenance } from '../../../src/features/incidents/maintenance.ts'
-import type { Window } from '../../../src/features/incidents/oncall/oncall.ts'
+import type { OncallMaintenanceWindow } from '../../../src/features/incidents/oncall/oncall.ts'
 import { pagerDue } from '../../../src/features/incidents/oncall/pager-sync.ts'
 import { pagesDue } from '../../../src/features/incidents/oncall/paging.ts'
-import { chainAt, quietUntil, turnAt } from '../../../src/features/incidents/oncall/rotation.ts'
+import { listEscalationOrder, quietUntil, turnAt } from '../../../src/features/incidents/oncall/rotation.ts'
 
 const at = (iso: string) => Date.parse(iso)
 const everyone = ['ana', 'luis', 'eva']
@@ -95,11 +95,11 @@ describe('the rotation', () => {
 
   test('a person who takes over is first for that time only', () => {
     const now = at('2026-05-05T12:00:00Z')
-    const before = chainAt(now, plan, [])
+    const before = listEscalationOrder(now, plan, [])
     const swap = { id: 's', person: before[2]!, from: now, until: now + 1000, by: 'web:ana' }
-    expect(chainAt(now, plan, [swap])).toEqual([before[2], before[0], before[1]])
-    expect(chainAt(now + 1000, plan, [swap])).toEqual(before)
-    expect(chainAt(now, { tz: 'UTC' }, [])).toEqual([])
+    expect(listEscalationOrder(now, plan, [swap])).toEqual([before[2], before[0], before[1]])
+    expect(listEscalationOrder(now + 1000, plan, [swap])).toEqual(before)
+    expect(listEscalationOrder(now, { tz: 'UTC' }, [])).toEqual([])
   })
 })
 
@@ -140,10 +140,15 @@ describe('quiet hours', () => {
 
 describe('escalation', () => {
   const began = '2026-05-05T15:00:00Z'
-  const context = (afterMs: number, windows: Window[] = []) => ({ now: at(began) + afterMs, plan, swaps: [], windows })
-  const ids = (incident: Incident, afterMs: number, windows: Window[] = []) =>
+  const context = (afterMs: number, windows: OncallMaintenanceWindow[] = []) => ({
+    now: at(began) + afterMs,
+    plan,
+    swaps: [],
+    windows,
+  })
+  const ids = (incident: Incident, afterMs: number, windows: OncallMaintenanceWindow[] = []) =>
     pagesDue(incident, context(afterMs, windows)).map(({ id }) => id)
-  const [first, second, third] = chainAt(at(began), plan, [])
+  const [first, second, third] = listEscalationOrder(at(began), plan, [])
 
   test('notifies the first person at once, the next one later, then one after another until somebody acknowledges', () => {
     const incident = incidentAt(began)
@@ -162,7 +167,7 @@ describe('escalation', () => {
     expect(ids(again, 0)).toEqual(['i-1.2.0.channel', `i-1.2.0.${first}`])
   })
 
-  const window: Window = {
+  const window: OncallMaintenanceWindow = {
     id: 'w1',
     cluster: 'main',
     node: 'pve1',

@@ -19,7 +19,7 @@ import { runHa } from '../../../src/simulator/daemons/daemons.ts'
 import { cutNetwork, cutPower, healNetwork, powerOn } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import type { Method } from '../../../src/simulator/model/intercept.ts'
 import { isRunning, nodeByName, RELEASES, type SimCluster } from '../../../src/simulator/model/model.ts'
-import { formCluster, introduceHosts, makeHost } from '../../../src/simulator/system/hosts.ts'
+import { formCluster, makeHost, writeHostsFiles } from '../../../src/simulator/system/hosts.ts'
 import { makeAuthority } from '../../../src/simulator/system/pki.ts'
 import { en } from '../../../src/text/en.ts'
 import { es } from '../../../src/text/es.ts'
@@ -204,7 +204,7 @@ function createCluster(nodeCount: number): SimCluster {
   sim.nodes = Array.from({ length: nodeCount }, (_, i) =>
     makeHost(sim, { ...common, name: `pve${i + 1}`, ip: `192.0.2.${i + 1}` }),
   )
-  introduceHosts(sim.nodes)
+  writeHostsFiles(sim.nodes)
   formCluster(sim.nodes, 'pvecluster')
   sim.ha = runHa(sim)
   return sim

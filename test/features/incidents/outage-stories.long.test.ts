@@ -3,7 +3,7 @@ import { gunzipSync } from 'node:zlib'
 import { describe, expect, test } from 'vitest'
 import type { Message } from '../../../src/core/message.ts'
 import { readBackupResults } from '../../../src/features/watch/backup-results.ts'
-import { hasCollided } from '../../../src/features/watch/busy-guests.ts'
+import { hasFailedOnBusyGuest } from '../../../src/features/watch/busy-guests.ts'
 import { newState } from '../../../src/features/watch/state.ts'
 import type { Task } from '../../../src/proxmox/port.ts'
 import { TaskLogReply, TasksReply } from '../../../src/proxmox/replies/task.ts'
@@ -234,10 +234,10 @@ test.each(['qmrestore', 'qmreboot', 'vzdump'])(
   (type) => {
     const start = { id: '100', node: 'pve1', type: 'qmstart', starttime: 50, endtime: 51, exit: 'VM is locked' } as Task
     const other = { id: '100', node: 'pve1', type, starttime: 10 } as Task
-    expect(hasCollided(start, [other])).toBe(true)
-    expect(hasCollided(start, [{ ...other, endtime: 20 }])).toBe(false)
-    expect(hasCollided(start, [{ ...other, id: '101' }])).toBe(false)
-    expect(hasCollided({ ...start, exit: 'no space left' }, [other])).toBe(false)
+    expect(hasFailedOnBusyGuest(start, [other])).toBe(true)
+    expect(hasFailedOnBusyGuest(start, [{ ...other, endtime: 20 }])).toBe(false)
+    expect(hasFailedOnBusyGuest(start, [{ ...other, id: '101' }])).toBe(false)
+    expect(hasFailedOnBusyGuest({ ...start, exit: 'no space left' }, [other])).toBe(false)
   },
 )
 

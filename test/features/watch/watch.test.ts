@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { compareSnapshot } from '../../../src/features/watch/compare.ts'
-import { isBadNews } from '../../../src/features/watch/freshness.ts'
+import { needsSecondWitness } from '../../../src/features/watch/freshness.ts'
 import type { ClusterSnapshot } from '../../../src/features/watch/snapshot.ts'
 import type { WatchState } from '../../../src/features/watch/state.ts'
 import type { HaEntry, ManagerStatus, Task } from '../../../src/proxmox/port.ts'
@@ -50,7 +50,7 @@ function watch(guests = 1) {
       state = compared.state
       return compared.events
     }).flat()
-  return { poll, isDoubted: (answers: Answers) => isBadNews(state, snapshot(answers)) }
+  return { poll, isDoubted: (answers: Answers) => needsSecondWitness(state, snapshot(answers)) }
 }
 
 const service = (state: string, node = 'pve2', target?: string) => ({

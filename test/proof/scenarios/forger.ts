@@ -262,9 +262,9 @@ async function check(state: State): Promise<string[]> {
     ...[get('/api/messages?channel=general'), get('/api/channels'), runtime.cards.get(pending)].map(async (read) =>
       shown.push(await read),
     ),
-    signIn.who(state.signedOut).then(mustNotBeAdmin('a cookie after its sign-out')),
-    signIn.look(state.usedLink).then(mustNotBeAdmin('a used link')),
-    signIn.look(state.strangersLink).then(mustNotBeAdmin("a stranger's link")),
+    signIn.readSession(state.signedOut).then(mustNotBeAdmin('a cookie after its sign-out')),
+    signIn.checkLink(state.usedLink).then(mustNotBeAdmin('a used link')),
+    signIn.checkLink(state.strangersLink).then(mustNotBeAdmin("a stranger's link")),
   ])
   const forged = shown.map((one) => JSON.stringify([one])).filter((text) => text.includes(forgedText))
   const extra = effects.filter((effect, i) => !ordered.includes(effect) || effects.indexOf(effect) < i)

@@ -13,7 +13,7 @@ import { encodeParams } from '../../../src/proxmox/http/params.ts'
 import { escapePath } from '../../../src/proxmox/http/paths.ts'
 import type { GuestRef } from '../../../src/proxmox/port.ts'
 import { parseUpid } from '../../../src/proxmox/replies/upid.ts'
-import { percentOf } from '../../../src/proxmox/tasks/progress.ts'
+import { parseTaskPercent } from '../../../src/proxmox/tasks/progress.ts'
 import { formatUpid } from '../../fixtures/format-upid.ts'
 import { type Authority, createAuthority, failureOf, json, startNode, type TestNode } from '../server.ts'
 import { unfit } from '../unfit-arguments.ts'
@@ -239,7 +239,7 @@ describe('an answer', () => {
       measure(() => explainLine(exit!))
       answers([{ n: 1, t: line }])
       const { lines } = await writer.taskLog(UPID, { start: 0, limit: 500 })
-      measure(() => percentOf('qmclone', lines))
+      measure(() => parseTaskPercent('qmclone', lines))
       for (const text of [refusal.message, exit!, lines[0]!]) expect(text.length).toBeLessThan(5_000)
     }
     expect(cpuMs).toBeLessThan(1_000)

@@ -3,7 +3,7 @@ import type { TaskFilter } from '../../../src/proxmox/calls/task.ts'
 import { PveError, Unreachable } from '../../../src/proxmox/errors/errors.ts'
 import type { Proxmox, Task, TaskLog, Upid } from '../../../src/proxmox/port.ts'
 import { parseUpid } from '../../../src/proxmox/replies/upid.ts'
-import { percentOf } from '../../../src/proxmox/tasks/progress.ts'
+import { parseTaskPercent } from '../../../src/proxmox/tasks/progress.ts'
 import {
   type PollerClock,
   type TaskBoard,
@@ -476,11 +476,11 @@ describe('percent', () => {
     ['vzdump', 'INFO: a file named 50% (of it)', undefined],
     ['qmstart', 'transferred 1.2 GiB of 32.0 GiB (3.75%)', undefined],
   ])('%s: %s', (type, line, percent) => {
-    expect(percentOf(type, [line])).toBe(percent)
+    expect(parseTaskPercent(type, [line])).toBe(percent)
   })
 
   test('is that of the newest line that has one', () => {
     const copied = (percent: string) => `transferred 1.0 GiB of 2.0 GiB (${percent}%)`
-    expect(percentOf('qmclone', [copied('50.00'), copied('60.00'), 'create full clone of drive scsi1'])).toBe(60)
+    expect(parseTaskPercent('qmclone', [copied('50.00'), copied('60.00'), 'create full clone of drive scsi1'])).toBe(60)
   })
 })

@@ -12,12 +12,15 @@ import {
 import { CrushMapReply } from '../../../src/proxmox/replies/ceph-crush.ts'
 import { CephStatusReply } from '../../../src/proxmox/replies/ceph-status.ts'
 import { installCeph } from '../../../src/simulator/ceph/install.ts'
-import { setupOf } from '../../../src/simulator/scenarios.ts'
+import { createScenarioSetup } from '../../../src/simulator/scenarios.ts'
 import { startSim } from '../../../src/simulator/sim.ts'
 import { emptyDisk } from '../../../src/simulator/system/hosts.ts'
 import { type Answer, dataOf, Player, type Recording, readRecordings } from '../replay.ts'
 
-const scenario = { ...setupOf('cluster', ['10.99.0.11', '10.99.0.12', '10.99.0.13']), ha: 'stopped' as const }
+const scenario = {
+  ...createScenarioSetup('cluster', ['10.99.0.11', '10.99.0.12', '10.99.0.13']),
+  ha: 'stopped' as const,
+}
 const sim = await startSim({ scenario, port: 0, seed: 1, speed: 0 })
 const player = new Player(sim)
 afterAll(() => {

@@ -4,7 +4,7 @@ import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import type { GuestConfig } from '../../../src/simulator/model/guests.ts'
 import type { SimNode } from '../../../src/simulator/model/model.ts'
 import type { Backing } from '../../../src/simulator/model/storages.ts'
-import { usedOn } from '../../../src/simulator/model/storages.ts'
+import { getUsedBytes } from '../../../src/simulator/model/storages.ts'
 import type { TaskRecord } from '../../../src/simulator/model/task-record.ts'
 import { stopTask } from '../../../src/simulator/system/tasks.ts'
 import { Caller } from '../calls.ts'
@@ -74,10 +74,10 @@ describe('creating', () => {
   })
 
   test('takes the whole size from thick storages, nothing yet from thin ones', async () => {
-    const before = [usedOn(array()), usedOn(thin())]
+    const before = [getUsedBytes(array()), getUsedBytes(thin())]
     await create({ vmid: 100, scsi0: 'Storage:100', scsi1: 'local-lvm:100' })
-    expect(usedOn(array()) - before[0]!).toBe(100 * GIB)
-    expect(usedOn(thin()) - before[1]!).toBe(0)
+    expect(getUsedBytes(array()) - before[0]!).toBe(100 * GIB)
+    expect(getUsedBytes(thin()) - before[1]!).toBe(0)
   })
 
   test('fails inside the task where space is short, and leaves nothing', async () => {
@@ -268,7 +268,7 @@ describe('clones', () => {
     expect(task.lines).toContain('drive mirror is starting for drive-scsi0')
     expect(task.lines).toContain("all 'mirror' jobs are ready")
     await lab.run('POST', vm(100, '/status/stop'))
-    thin().baseUsed = thin().total - usedOn(thin()) - 2 * GIB
+    thin().baseUsed = thin().total - getUsedBytes(thin()) - 2 * GIB
     const full = await lab.run('POST', vm(100, '/clone'), { newid: 102, storage: 'local-lvm' })
     expect(full.lines.some((line) => line.endsWith('No space left on device'))).toBe(true)
     expect(ended(full)).toMatch(/^clone failed: copy failed: .* failed: exit code 1$/)

@@ -25,7 +25,7 @@ import type { InstallationFacts } from '../../../features/doctor/installation-ch
 import { type Network, ownServicesAt } from '../../../features/doctor/location-checks.ts'
 import type { OncallFacts } from '../../../features/doctor/oncall-checks.ts'
 import type { Doctor } from '../../../features/doctor/port.ts'
-import { type RightsBoard, reportIntervalMs } from '../../../features/doctor/rights-board.ts'
+import { type RightsReportStore, reportIntervalMs } from '../../../features/doctor/rights-board.ts'
 import type { ShutdownStore } from '../../../features/power/shutdown-store.ts'
 import { createProxmox, type ProxmoxOptions } from '../../../proxmox/client.ts'
 import { inspectCertificate } from '../../../proxmox/http/certificate.ts'
@@ -36,9 +36,9 @@ import type { Catalogue } from '../../../syntax/catalogue.ts'
 import { describeChannels } from '../../channels.ts'
 import { scopeOfNodes } from '../../cluster-entries.ts'
 import { clientOptions, readTlsTrust } from '../../clusters.ts'
-import { explainer } from '../../explain-error.ts'
+import { createErrorExplainer } from '../../explain-error.ts'
 import type { Runtime } from '../../runtime.ts'
-import { reachOf } from '../oncall/contacts.ts'
+import { findReach } from '../oncall/contacts.ts'
 import { readUpsOf } from '../power/power.ts'
 import { type TokenTest, testTokensIntervalMs } from './tokens.ts'
 
@@ -70,12 +70,14 @@ export function openDoctor(parts: {
   catalogue: Catalogue
   /** In the bot, its commands fail at once while Redis is away. */
   redis: Redis
-  board: RightsBoard
+  board: RightsReportStore
   chat: ChatInspectors
   shutdowns: ShutdownStore
 }): Doctor & { close(): Promise<void> } {
   const { config, environment, catalogue, chat, nodes, board } = parts
-  const clusters = config.clusters.map((cluster) => watchCluster(cluster, config, board, nodes.get(cluster.name)))
+  const clusters = config.clusters.map((cluster) =>
+    openClusterInspector(cluster, config, board, nodes.get(cluster.name)),
+  )
   const doctor = createDoctor({
     catalogue,
     installation: () => inspectInstallation(config, environment, { isBot: true }),
@@ -99,14 +101,14 @@ export function slackCardValidator({ chat }: Pick<Config, 'chat'>): ValidateCard
 }
 
 /** Checks a cluster with the tokens of this process. For tokens that only workers have, it reads what they reported. */
-export function watchCluster(
+export function openClusterInspector(
   cluster: Cluster,
   config: Config,
-  board: RightsBoard | undefined,
+  board: RightsReportStore | undefined,
   nodes?: KnownNodes,
 ): WatchedCluster & { close(): Promise<void> } {
   const { name, endpoints, tls } = cluster
-  const explain = explainer(config)
+  const explain = createErrorExplainer(config)
   const codeOf = (error: unknown) => explain(error, name)?.code
 
   const clients: Client[] = []
@@ -175,7 +177,7 @@ function inspectOncall(config: Config, { isBot }: { isBot: boolean }): OncallFac
   else if (isBot) pagerState = pager.hookSecret ? 'both-ways' : 'one-way'
 
   const people = (rotation?.everyone ?? []).map((name) => {
-    const { accounts, services } = reachOf(config, name)
+    const { accounts, services } = findReach(config, name)
     return { name, hasAccount: accounts.length > 0, hasPush: services.length > 0 }
   })
 
@@ -199,7 +201,7 @@ function findWriteError(dir: string): string | undefined {
 }
 
 /** The part of the doctor that workers need: which parts of Quorum run at an address. */
-export const openHomes = (environment: Environment): Pick<Doctor, 'ownServicesAt'> => ({
+export const openServiceLocator = (environment: Environment): Pick<Doctor, 'ownServicesAt'> => ({
   ownServicesAt: (addresses) =>
     ownServicesAt({ redis: { at: environment.redis }, ...networkOf(environment) }, addresses),
 })
@@ -211,14 +213,14 @@ export const openHomes = (environment: Environment): Pick<Doctor, 'ownServicesAt
 export function reportRights(parts: {
   config: Config
   nodes: Runtime['nodes']
-  board: RightsBoard
+  board: RightsReportStore
   writers: { get(name: string): ProxmoxWriter }
   access: ProxmoxAccessPort
   testTokens?: TokenTest | undefined
   onError: (error: unknown) => void
 }): { stop(): void } {
   const { config, board, writers, access } = parts
-  const explain = explainer(config)
+  const explain = createErrorExplainer(config)
 
   /** A cluster that was built from `hosts:` needs no `root:` of its own, because each node keeps its password. */
   const knowsRootPasswords = async ({ name, root }: Cluster): Promise<boolean> => {

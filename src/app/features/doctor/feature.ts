@@ -2,15 +2,15 @@
  * Connects `doctor`, which checks the installation itself, to the processes.
  *
  * The bot answers the command, but has only the read token of each cluster. So workers report what their own tokens may do, and
- * whether they have root's password, to a `RightsBoard` in Redis, where the bot reads it.
+ * whether they have root's password, to a `RightsReportStore` in Redis, where the bot reads it.
  */
 import type { Services } from '../../../core/services.ts'
 import type { Doctor } from '../../../features/doctor/port.ts'
-import { RightsBoard } from '../../../features/doctor/rights-board.ts'
+import { RightsReportStore } from '../../../features/doctor/rights-board.ts'
 import { ShutdownStore } from '../../../features/power/shutdown-store.ts'
 import type { Feature } from '../types.ts'
 import { openDoctor, reportRights } from './doctor.ts'
-import { ownTokens } from './own-tokens.ts'
+import { createOwnTokenLister } from './own-tokens.ts'
 import { openTokenTest } from './tokens.ts'
 
 declare module '../../../core/services.ts' {
@@ -30,7 +30,7 @@ export const doctorFeature = {
   services(context): Pick<Services, 'doctor' | 'ownTokens' | 'hasRootWorker'> {
     const { runtime, config, environment, chat, commandRedis: redis } = context
     const { nodes, catalogue, prefix, recordCrypto } = runtime
-    const board = new RightsBoard(redis, prefix, recordCrypto)
+    const board = new RightsReportStore(redis, prefix, recordCrypto)
     const shutdowns = new ShutdownStore(redis, prefix, recordCrypto)
 
     const doctor = openDoctor({ config, nodes, environment, catalogue, redis, board, shutdowns, chat })
@@ -38,7 +38,7 @@ export const doctorFeature = {
 
     return {
       doctor,
-      ownTokens: ownTokens(config, board),
+      ownTokens: createOwnTokenLister(config, board),
       hasRootWorker: async (cluster) => (await board.read(cluster, 'root')) !== undefined,
     }
   },
@@ -48,7 +48,7 @@ export const doctorFeature = {
       testTokens: isAlone ? undefined : openTokenTest(runtime, services, { writers, lab }),
       config,
       nodes: runtime.nodes,
-      board: new RightsBoard(runtime.queueRedis, runtime.prefix, runtime.recordCrypto),
+      board: new RightsReportStore(runtime.queueRedis, runtime.prefix, runtime.recordCrypto),
       writers,
       access: accessTokens,
       onError: (error) => runtime.log.warn({ error: String(error) }, 'the report on the acting token'),

@@ -6,10 +6,10 @@
  */
 import { CardStage } from '../../../core/cards/outbox.ts'
 import { repeat } from '../../../core/repeat.ts'
-import { nextTime } from '../../../engine/store/queues.ts'
+import { findNextCronTime } from '../../../engine/store/queues.ts'
 import type { DrillServices } from '../../../features/drills/drills.ts'
 import { overdueCard, readProvenGroups } from '../../../features/drills/overdue.ts'
-import { openViews } from '../../clusters.ts'
+import { openQuorumCheckedReaders } from '../../clusters.ts'
 import type { Runtime } from '../../runtime.ts'
 import { openIncidents } from '../incidents/incidents.ts'
 
@@ -25,7 +25,7 @@ export function startDrillReminder(
 ) {
   const { config, log, outbox, recordCrypto } = runtime
   const { posts } = openIncidents(runtime, lab)
-  const views = openViews(runtime)
+  const views = openQuorumCheckedReaders(runtime)
 
   const remind = async (cluster: string, monday: number) => {
     const signal = AbortSignal.timeout(readTimeoutMs)
@@ -39,7 +39,7 @@ export function startDrillReminder(
   }
 
   const check = async () => {
-    const monday = nextTime({ pattern: mondayMorning, tz: config.oncall.tz }, now() - dayMs)
+    const monday = findNextCronTime({ pattern: mondayMorning, tz: config.oncall.tz }, now() - dayMs)
     if (monday === undefined || monday > now()) return
     for (const { name: cluster } of config.clusters) {
       await remind(cluster, monday).catch((err) => log.error({ cluster, err }, 'no reminder of drills was posted'))

@@ -21,18 +21,18 @@ import { planFields } from '../../../features/drills/plan-card.ts'
 import { findOtherNode, planDrill, readDrillFacts } from '../../../features/drills/predict.ts'
 import { postSchedules } from '../../../features/drills/schedules/post-schedule.ts'
 import { type DrillSchedule, isTooLate, type RunOutcome, skipped } from '../../../features/drills/schedules/schedule.ts'
-import { findOpenWindows, reasonsAgainst } from '../../../features/drills/schedules/schedule-approval.ts'
+import { findOpenWindows, listSkipReasons } from '../../../features/drills/schedules/schedule-approval.ts'
 import { type ScheduleActions, ScheduleManager } from '../../../features/drills/schedules/schedule-manager.ts'
 import type { ScheduleStore } from '../../../features/drills/schedules/schedule-store.ts'
 import { createRenderContext } from '../../../features/incidents/cards/incident-lines.ts'
 import type { Incidents } from '../../../features/incidents/incidents.ts'
 import { nameClusterInFields } from '../../../orders/name-cluster.ts'
-import { stillAllowed } from '../../../orders/rights.ts'
+import { findJobRefusal } from '../../../orders/rights.ts'
 import { describeQueuedJob } from '../../../orders/schedule.ts'
-import { openViews } from '../../clusters.ts'
-import { explainer } from '../../explain-error.ts'
+import { openQuorumCheckedReaders } from '../../clusters.ts'
+import { createErrorExplainer } from '../../explain-error.ts'
 import { type Runtime, strings } from '../../runtime.ts'
-import { openHomes } from '../doctor/doctor.ts'
+import { openServiceLocator } from '../doctor/doctor.ts'
 import { openIncidents } from '../incidents/incidents.ts'
 import { openOncall } from '../oncall/oncall.ts'
 import { limitDrillsTo } from './limit-to-cluster.ts'
@@ -88,9 +88,9 @@ function openScheduledRuns(
   { config, environment, drills, jobs, incidents, now }: Parts & { incidents: Incidents; now(): number },
 ): Pick<ScheduleActions, 'checkConditions' | 'start'> {
   const { audit, outbox, report, runs, recordCrypto } = runtime
-  const views = openViews(runtime)
+  const views = openQuorumCheckedReaders(runtime)
   const oncall = openOncall(runtime)
-  const factSources = { jobs, incidents, doctor: openHomes(environment) }
+  const factSources = { jobs, incidents, doctor: openServiceLocator(environment) }
 
   return {
     async checkConditions(schedule, at) {
@@ -100,7 +100,7 @@ function openScheduledRuns(
       try {
         return await planRun(schedule, at)
       } catch (error) {
-        const explained = explainer(config)(error, schedule.cluster)
+        const explained = createErrorExplainer(config)(error, schedule.cluster)
         return skipped('unreachable', explained?.code ?? report(error, { schedule: schedule.id }))
       }
     },
@@ -143,7 +143,7 @@ function openScheduledRuns(
     findNode(nodes, order.node, cluster)
 
     const plan = planDrill(facts, order)
-    const reasons = reasonsAgainst(plan, approved, strings[language])
+    const reasons = listSkipReasons(plan, approved, strings[language])
     if (reasons.length > 0) return { type: 'skipped', reasons }
 
     // The id is the same for every attempt, so that a run is never started twice.
@@ -152,7 +152,7 @@ function openScheduledRuns(
     const job = createDrillJob(schedule, plan, { id, at, node, since: await proxmox.nodeTime(node) })
     job.shows = nameClusterInFields(job.shows, job, { clusterNames: views.names, strings })
 
-    const refusal = await stillAllowed({ ...runtime, proxmox: views }, job)
+    const refusal = await findJobRefusal({ ...runtime, proxmox: views }, job)
     return refusal ? skipped('rights-removed') : { type: 'started', job }
   }
 }

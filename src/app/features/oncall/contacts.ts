@@ -19,7 +19,7 @@ const findPerson = ({ people }: Config, person: string): Config['people'][number
   people.find(({ name, ids }) => name === person || ids.includes(person))
 
 /** A person's accounts on the platforms that are configured, and their push services. Every process knows these. */
-export function reachOf(config: Config, person: string): Reach {
+export function findReach(config: Config, person: string): Reach {
   const configured = findPerson(config, person)
   const isAccount = person.includes(':')
   const ids = configured?.ids ?? (isAccount ? [person] : [])
@@ -49,7 +49,7 @@ export function openRecipients({ config, access, queueRedis, prefix }: Runtime) 
   const identityOf = (person: string): Identity => findPerson(config, person)?.ids[0] ?? `pushover:${person}`
 
   return {
-    reachOf: (person: string): Reach => reachOf(config, person),
+    reachOf: (person: string): Reach => findReach(config, person),
     identityOf,
 
     /** The language that the person has set by command, else the configured one. */

@@ -8,7 +8,7 @@ import { proxmoxHook } from '../../../chat/http/hooks.ts'
 import { openIncidents } from '../incidents/incidents.ts'
 import type { Feature, RunningInBot } from '../types.ts'
 import { monitorLoops } from './monitor-loops.ts'
-import { openEventLog, startWatchers, watchMetrics } from './watch.ts'
+import { openEventLog, readWatchMetrics, startWatchers } from './watch.ts'
 
 export const watchFeature = {
   startInBot({ runtime, services, lab, isStoreWritable }) {
@@ -20,7 +20,7 @@ export const watchFeature = {
     const running: RunningInBot = {
       abort: loops.stop,
       failingParts: loops.failingParts,
-      metrics: () => watchMetrics(logs, Date.now),
+      metrics: () => readWatchMetrics(logs, Date.now),
     }
 
     const secret = runtime.config.http.hooks?.proxmox?.secret

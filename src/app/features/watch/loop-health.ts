@@ -10,7 +10,7 @@ import { CardStage, type Outbox } from '../../../core/cards/outbox.ts'
 import { interpolate } from '../../../core/language.ts'
 import type { Message } from '../../../core/message.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
-import type { Post } from '../../../features/incidents/cards/post-incident.ts'
+import type { IncidentChannel } from '../../../features/incidents/cards/post-incident.ts'
 
 /** The two loops of a worker without which no failure is announced. */
 export type Loop = 'watcher' | 'incidents'
@@ -69,7 +69,7 @@ export async function countLoopError(watched: WatchedCluster, loop: Loop): Promi
 
 interface MonitorOptions extends WatchedCluster {
   outbox: Outbox
-  posts: readonly Post[]
+  posts: readonly IncidentChannel[]
   checkIntervalMs: number
   /** Reads when a worker last polled this cluster, if one ever has. */
   lastPolledAt(): Promise<number | undefined>

@@ -1,6 +1,6 @@
 /** Runs a `LoopMonitor` for each cluster in the bot, and gives its results to `/readyz`. */
 import { repeat } from '../../../core/repeat.ts'
-import type { Post } from '../../../features/incidents/cards/post-incident.ts'
+import type { IncidentChannel } from '../../../features/incidents/cards/post-incident.ts'
 import type { Runtime } from '../../runtime.ts'
 import { LoopMonitor } from './loop-health.ts'
 import { openEventLog } from './watch.ts'
@@ -15,7 +15,7 @@ export interface LoopHealth {
 
 export function monitorLoops(
   runtime: Runtime,
-  postsOf: (cluster: string) => Post[],
+  postsOf: (cluster: string) => IncidentChannel[],
   isStoreWritable: () => boolean,
 ): LoopHealth {
   const { queueRedis: redis, prefix, outbox, log } = runtime

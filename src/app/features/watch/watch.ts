@@ -119,7 +119,7 @@ function withSavedCounters(
 }
 
 /** For `/metrics`: how long ago each cluster was polled, and whether a node with quorum answered. */
-export async function watchMetrics(
+export async function readWatchMetrics(
   logs: ReadonlyMap<string, EventLog<WatchState>>,
   now: () => number,
 ): Promise<string> {

@@ -3,7 +3,7 @@
  * Posting a line or a click only queues it; the answer arrives later as a message in the channel's event stream.
  */
 import type { Language } from '../../../core/language.ts'
-import type { ApiError, Completion, Listed, ListedChannel } from './wire.ts'
+import type { ApiError, ChatMessage, Completion, ListedChannel } from './wire.ts'
 
 /** A request that failed. `status` is 0 and the code `unreachable` if the server did not answer. */
 export class Fault extends Error {
@@ -24,7 +24,7 @@ export interface Speaker {
   language: Language
 }
 
-export function listMessages(channel: string, after: number): Promise<{ messages: Listed[] }> {
+export function listMessages(channel: string, after: number): Promise<{ messages: ChatMessage[] }> {
   return request(`/api/messages?${new URLSearchParams({ channel, after: String(after) })}`)
 }
 
@@ -97,7 +97,7 @@ async function request<T>(path: string, init: RequestInit = {}): Promise<T> {
 }
 
 /** What a failed request answered. Any other error is a bug, and is thrown again. */
-export function errorOf(thrown: unknown): ApiError {
+export function toApiError(thrown: unknown): ApiError {
   if (thrown instanceof Fault) return thrown.error
   throw thrown
 }

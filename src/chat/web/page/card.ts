@@ -21,7 +21,7 @@ import { Command, RichText } from './rich-text.ts'
 import { hrefOf } from './route.ts'
 import { TablePart } from './table-part.ts'
 import type { Thread as ThreadOf } from './timeline.ts'
-import type { Listed } from './wire.ts'
+import type { ChatMessage } from './wire.ts'
 
 /** A channel shows only the newest replies of a longer thread, with a link to all of them. */
 const maxUnfoldedReplies = 3
@@ -32,7 +32,8 @@ export function Thread({ card, replies, isEcho, isOpen }: ThreadOf & { isOpen: b
   const { strings, channel } = usePage()
   const showsAllReplies = isOpen || replies.length <= maxUnfoldedReplies
   const shown = showsAllReplies ? replies : replies.slice(-foldedReplyCount)
-  const renderReply = (listed: Listed) => html`<li key=${listed.id}><${Entry} listed=${listed} replies=${0} /></li>`
+  const renderReply = (listed: ChatMessage) =>
+    html`<li key=${listed.id}><${Entry} listed=${listed} replies=${0} /></li>`
   return html`<li class="thread">
     <${Entry} listed=${card} replies=${replies.length} isEcho=${isEcho} />
     ${!showsAllReplies && html`<a class="all-replies" href=${hrefOf(channel, getThreadAddress(card))}>${strings.allReplies(replies.length)}<${Icon} name="chevron" /></a>`}
@@ -41,10 +42,10 @@ export function Thread({ card, replies, isEcho, isOpen }: ThreadOf & { isOpen: b
 }
 
 /** The name of a thread in the page's address: the id of its incident, or of its first message. */
-const getThreadAddress = ({ id, message }: Listed): string => message.incident ?? id
+const getThreadAddress = ({ id, message }: ChatMessage): string => message.incident ?? id
 
 interface EntryProps {
-  listed: Listed
+  listed: ChatMessage
   replies: number
   isEcho?: boolean
 }
@@ -56,7 +57,7 @@ function Entry({ listed, replies, isEcho }: EntryProps): VNode {
 }
 
 /** What a person typed. */
-function TypedLine({ listed }: { listed: Listed }): VNode {
+function TypedLine({ listed }: { listed: ChatMessage }): VNode {
   const { studentName } = usePage()
   return html`<article class="said" data-id=${listed.id}>
     <span class="who">${studentName ?? listed.authorName ?? listed.author.replace(/^web:/, '')}</span><span class="typed">${listed.message.title}</span>
@@ -115,7 +116,7 @@ function Parts({ message }: { message: Message }): VNode {
     ${error && html`<${ErrorPart} error=${hasHintButton ? { ...error, hint: '' } : error} title=${message.title} />`}`
 }
 
-function CardActions({ listed, clicks }: { listed: Listed; clicks: Clicks }): VNode {
+function CardActions({ listed, clicks }: { listed: ChatMessage; clicks: Clicks }): VNode {
   const { form, actions, error } = listed.message
   return html`
     ${form && html`<${FormPart} key=${form.id} form=${form} actions=${actions ?? []} faults=${error?.fields} clicks=${clicks} />`}
@@ -175,7 +176,7 @@ function Footer({ message }: { message: Message }): VNode | null {
 }
 
 /** When the message was posted, as a link to it. */
-function Time({ listed }: { listed: Listed }): VNode | null {
+function Time({ listed }: { listed: ChatMessage }): VNode | null {
   const { language, channel, isReadOnly } = usePage()
   const date = new Date(listed.at ?? Number.NaN)
   if (Number.isNaN(date.getTime())) return null

@@ -5,17 +5,17 @@
  * example, a phone that has seen number 40 and wakes up an hour later opens a new stream, fetches everything from 40
  * on, and only then passes on the events that arrived meanwhile.
  */
-import { errorOf, listMessages, streamUrl } from './api.ts'
-import type { ApiError, Listed } from './wire.ts'
+import { listMessages, streamUrl, toApiError } from './api.ts'
+import type { ApiError, ChatMessage } from './wire.ts'
 
-export type Link = 'connecting' | 'live' | 'reconnecting'
+export type ConnectionState = 'connecting' | 'live' | 'reconnecting'
 
 interface Listener {
   /** New messages and new revisions, oldest first. `isFirst`: they were in the channel before. */
-  onMessages(messages: Listed[], isFirst: boolean): void
+  onMessages(messages: ChatMessage[], isFirst: boolean): void
   /** The server no longer has the messages so far, as after a restart of the lab. Those that it has follow. */
   onHistoryReplaced(): void
-  onLink(link: Link): void
+  onLink(link: ConnectionState): void
   /** Why the channel cannot be read; undefined once it can. */
   onFault(error: ApiError | undefined): void
 }
@@ -32,10 +32,10 @@ const maxSilenceMs = 40_000
 export function follow(channel: string, listener: Listener): { stop(): void; reconnect(): void } {
   let isStopped = false
   /** The latest change that has arrived. */
-  let newest: Listed | undefined
+  let newest: ChatMessage | undefined
   let isFirst = true
   /** Events that wait for the messages before them. */
-  let bufferedEvents: Listed[] | undefined = []
+  let bufferedEvents: ChatMessage[] | undefined = []
   let retryDelayMs = retryMs.first
   let retryTimer: ReturnType<typeof setTimeout> | undefined
   let silenceTimer: ReturnType<typeof setTimeout> | undefined
@@ -48,7 +48,7 @@ export function follow(channel: string, listener: Listener): { stop(): void; rec
     for (const type of ['open', 'message', 'heartbeat']) eventSource.addEventListener(type, expectHeartbeat)
     eventSource.addEventListener('open', () => void catchUp(eventSource))
     eventSource.addEventListener('message', ({ data }) => {
-      const message: Listed = JSON.parse(data)
+      const message: ChatMessage = JSON.parse(data)
       if (bufferedEvents) bufferedEvents.push(message)
       else deliver([message])
     })
@@ -88,7 +88,7 @@ export function follow(channel: string, listener: Listener): { stop(): void; rec
       if (eventSource.readyState === EventSource.OPEN) listener.onLink('live')
     } catch (thrown) {
       if (isStopped || source !== eventSource) return
-      listener.onFault(errorOf(thrown))
+      listener.onFault(toApiError(thrown))
       if (eventSource.readyState === EventSource.OPEN) retry(() => void catchUp(eventSource))
     }
   }
@@ -101,7 +101,7 @@ export function follow(channel: string, listener: Listener): { stop(): void; rec
     reconnect()
   }
 
-  function deliver(messages: Listed[]): void {
+  function deliver(messages: ChatMessage[]): void {
     for (const message of messages) if (message.seq > (newest?.seq ?? 0)) newest = message
     listener.onMessages(messages, isFirst)
     isFirst = false

@@ -4,7 +4,7 @@
  * JSON.
  */
 import type { Timeline } from './timeline.ts'
-import type { Listed } from './wire.ts'
+import type { ChatMessage } from './wire.ts'
 
 const formats = {
   time: { timeStyle: 'short' },
@@ -16,7 +16,7 @@ const formats = {
 export const withLocalTimes = (timeline: Timeline, language: string): Timeline =>
   new Map([...timeline].map(([id, listed]) => [id, localizeMessage(listed, language)]))
 
-function localizeMessage(listed: Listed, language: string): Listed {
+function localizeMessage(listed: ChatMessage, language: string): ChatMessage {
   const { times, message } = listed
   if (!times) return listed
   const postedOn = new Date(listed.at ?? '').toDateString()

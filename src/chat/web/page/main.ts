@@ -10,7 +10,7 @@
 import type { VNode } from 'preact'
 import { render } from 'preact'
 import { useEffect, useMemo, useRef, useState } from 'preact/hooks'
-import { complete, errorOf, postAction, postMessage, type Speaker } from './api.ts'
+import { complete, postAction, postMessage, type Speaker, toApiError } from './api.ts'
 import { Composer } from './composer.ts'
 import type { Room } from './course/parts.ts'
 import { ErrorPart } from './error-part.ts'
@@ -27,8 +27,8 @@ import { type Page, PageContext } from './page-context.ts'
 import { hrefOf, type Route, useRoute } from './route.ts'
 import { remember, useSettings } from './settings.ts'
 import { Sidebar } from './sidebar.ts'
-import { type Strings, wordsOf } from './texts.ts'
-import { findThread, threads } from './timeline.ts'
+import { type Strings, stringsByLanguage } from './texts.ts'
+import { findThread, groupIntoThreads } from './timeline.ts'
 
 const usesSignIn = document.documentElement.dataset.signIn === 'link'
 const sessionParts = usesSignIn ? await import('./session-parts.ts') : undefined
@@ -64,11 +64,11 @@ function App(): VNode {
 
   const page = useMemo<Page>(
     () => ({
-      strings: wordsOf[language],
+      strings: stringsByLanguage[language],
       language,
       channel,
       studentName: isPractice ? course.name : undefined,
-      act: (click) => postAction(speaker, click).then(() => undefined, errorOf),
+      act: (click) => postAction(speaker, click).then(() => undefined, toApiError),
       suggest: (text) => {
         if (route.tab) location.hash = hrefOf(channel)
         setDraft({ text })
@@ -78,19 +78,19 @@ function App(): VNode {
   )
   const { strings } = page
 
-  const allThreads = useMemo(() => threads(withLocalTimes(chat.timeline, language)), [chat.timeline, language])
+  const allThreads = useMemo(() => groupIntoThreads(withLocalTimes(chat.timeline, language)), [chat.timeline, language])
   const thread = route.thread === undefined ? undefined : findThread(allThreads, route.thread)
 
   const postAndShow = (text: string, to = channel) => {
     location.hash = hrefOf(to)
-    return postMessage(speaker, to, text).then(() => undefined, errorOf)
+    return postMessage(speaker, to, text).then(() => undefined, toApiError)
   }
   const send = (text: string) => {
     change({ history: remember(history, text) })
     if (isPractice || (course?.mayStudy && course.parts.isLearnLine(text))) return postAndShow(text, course.channel)
     // Without a role a channel can be read once something was typed there.
     const reconnectIfRefused = () => chat.fault && chat.reconnect()
-    return postMessage(speaker, channel, text, thread?.card.id).then(reconnectIfRefused, errorOf)
+    return postMessage(speaker, channel, text, thread?.card.id).then(reconnectIfRefused, toApiError)
   }
 
   const starters = room?.starters ?? panel.starters ?? strings.starters

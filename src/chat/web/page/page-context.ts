@@ -2,7 +2,7 @@ import { createContext } from 'preact'
 import { useContext } from 'preact/hooks'
 import type { Language } from '../../../core/language.ts'
 import type { Click } from './api.ts'
-import { type Strings, wordsOf } from './texts.ts'
+import { type Strings, stringsByLanguage } from './texts.ts'
 import type { ApiError } from './wire.ts'
 
 /** What every part of the page may use. */
@@ -22,7 +22,7 @@ export interface Page {
 }
 
 export const PageContext = createContext<Page>({
-  strings: wordsOf.en,
+  strings: stringsByLanguage.en,
   language: 'en',
   channel: '',
   act: async () => undefined,

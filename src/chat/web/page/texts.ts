@@ -151,4 +151,4 @@ const es: Strings = {
   historyReplaced: 'Conectado otra vez. Se quitaron los mensajes que el servidor ya no tiene.',
 }
 
-export const wordsOf: Record<Language, Strings> = { en, es }
+export const stringsByLanguage: Record<Language, Strings> = { en, es }

@@ -5,22 +5,22 @@
  * always in order. `revision` counts the edits of one message and `seq` all changes in the channel; `merge` uses them
  * to keep the newest copy.
  */
-import type { Listed } from './wire.ts'
+import type { ChatMessage } from './wire.ts'
 
 /** Ends the search for the root of a thread, in case replies form a cycle. */
 const maxHops = 4
 
 /** The messages of a channel in the order in which they were posted, each in its newest revision. Never mutated. */
-export type Timeline = ReadonlyMap<string, Listed>
+export type Timeline = ReadonlyMap<string, ChatMessage>
 
 export interface Thread {
-  card: Listed
-  replies: Listed[]
+  card: ChatMessage
+  replies: ChatMessage[]
   /** The title of the card repeats the line that a person typed above it. */
   isEcho: boolean
 }
 
-export function merge(timeline: Timeline, listed: readonly Listed[]): Timeline {
+export function merge(timeline: Timeline, listed: readonly ChatMessage[]): Timeline {
   const next = new Map(timeline)
   for (const entry of listed) {
     const existing = next.get(entry.id)
@@ -39,7 +39,7 @@ export function newestOf(entries: Iterable<{ at?: string }>): string {
 }
 
 /** Cards with their replies. A reply to a card that is not loaded is a thread of its own. */
-export function threads(timeline: Timeline): Thread[] {
+export function groupIntoThreads(timeline: Timeline): Thread[] {
   const byCard = new Map<string, Thread>()
   const typedLines = new Set<string>()
   for (const entry of timeline.values()) {
@@ -60,7 +60,7 @@ export const findThread = (allThreads: readonly Thread[], id: string): Thread | 
   allThreads.find(({ card }) => card.id === id) ?? allThreads.find(({ card }) => card.message.incident === id)
 
 /** The first card of a thread: a reply can be to a reply. A message that replies to itself, directly or not, is its own card. */
-function findRootCard(entry: Listed, timeline: Timeline): Listed {
+function findRootCard(entry: ChatMessage, timeline: Timeline): ChatMessage {
   let card = entry
   for (let hops = 0; hops < maxHops; hops++) {
     const parent = timeline.get(card.threadId ?? card.message.thread ?? card.id)

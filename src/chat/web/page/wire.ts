@@ -3,7 +3,7 @@ import type { ListedMessage, MessageError, Table } from '../../../core/message.t
 import type { TextNode } from '../../../core/text-node.ts'
 
 /** An entry of GET /api/messages and of the stream. */
-export type Listed = Omit<ListedMessage, 'at'> & {
+export type ChatMessage = Omit<ListedMessage, 'at'> & {
   at?: string
   /** The author's name in the configuration, if it has one. */
   authorName?: string

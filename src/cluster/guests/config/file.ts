@@ -8,7 +8,7 @@ import type { GuestConfig } from '../../../proxmox/port.ts'
  * Converts the text of a configuration file, as a backup holds it, to the form in which the API returns a configuration.
  * Snapshots and pending changes are left out.
  */
-export function configOfFile(text: string): GuestConfig {
+export function parseConfigFile(text: string): GuestConfig {
   // Each snapshot and the pending changes have a section of their own, which begins with `[name]`.
   const [mainSection = ''] = text.split(/^\[/m)
 

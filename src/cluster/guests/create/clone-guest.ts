@@ -13,7 +13,7 @@ import { findGuest } from '../../../core/guests/find.ts'
 import { type Permission, readPermissions } from '../../../core/permissions.ts'
 import type { Params } from '../../../proxmox/http/params.ts'
 import type { GuestRef, Proxmox, Task } from '../../../proxmox/port.ts'
-import { expiryOf, withExpiry } from '../expiry/expiry.ts'
+import { computeExpiry, withExpiry } from '../expiry/expiry.ts'
 import { nameKey } from '../guest.ts'
 import { taskType, type WithSteps } from '../guest-job.ts'
 import { checkNewGuest, chooseVmid, isCreatedBy, jobMarker, listOwnTasks, retryTakenVmid } from './create-guest.ts'
@@ -66,7 +66,7 @@ export async function cloneGuest(context: CloneContext): Promise<GuestRef> {
   })
   const source = { node: sourceLocation.node, kind, vmid: payload.source }
 
-  const description = withExpiry(jobMarker(job.id), expiryOf(context))
+  const description = withExpiry(jobMarker(job.id), computeExpiry(context))
   const choose = async (iteration: number) => ({
     vmid:
       (await findStartedClone(context, sourceLocation.node)) ?? (await chooseVmid(context, payload.vmid, iteration)),

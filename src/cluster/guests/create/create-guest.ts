@@ -19,7 +19,7 @@ import { PveError } from '../../../proxmox/errors/errors.ts'
 import type { Params } from '../../../proxmox/http/params.ts'
 import type { GuestConfig, GuestRef, Proxmox, Task } from '../../../proxmox/port.ts'
 import { describeLeftDisks } from '../disks/left-disks.ts'
-import { expiryOf, withExpiry } from '../expiry/expiry.ts'
+import { computeExpiry, withExpiry } from '../expiry/expiry.ts'
 import { guestTitle, isUnnamed, nameKey } from '../guest.ts'
 import { taskType, type WithSteps } from '../guest-job.ts'
 
@@ -127,7 +127,7 @@ export function createGuest(
 ): Promise<GuestRef> {
   const { payload, proxmox, job, runStep, startTaskOnce, waitForTask } = context
   const type = taskType({ kind }, action)
-  const description = withExpiry(jobMarker(job.id), expiryOf(context))
+  const description = withExpiry(jobMarker(job.id), computeExpiry(context))
   const choose = async (iteration: number) =>
     (await findCreatedGuest(context, type)) ?? {
       vmid: await chooseVmid(context, payload.vmid, iteration),

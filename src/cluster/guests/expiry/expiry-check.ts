@@ -13,7 +13,7 @@ import { CardStage } from '../../../core/cards/outbox.ts'
 import { UserError } from '../../../core/errors.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { isSameGuestSince, readVmidEvents } from '../../../core/guests/guest-history.ts'
-import { dateButtons } from '../../../core/guests/guest-identity.ts'
+import { readButtonTimestamp } from '../../../core/guests/guest-identity.ts'
 import { interpolate } from '../../../core/language.ts'
 import { commandButton, type Message } from '../../../core/message.ts'
 import type { Order } from '../../../core/order.ts'
@@ -28,7 +28,7 @@ import { guestTitle } from '../guest.ts'
 import { guestButton } from '../guest-job.ts'
 import { filterText, listNames } from '../selection.ts'
 import { readGuestSnapshot } from '../snapshots/snapshots.ts'
-import { expiryIn } from './expiry.ts'
+import { parseExpiry } from './expiry.ts'
 import { type ExpiryStore, noticeSeconds, type ScheduledExpiry } from './expiry-store.ts'
 
 /** The VMIDs of all guests in a question must fit into the command of a button. */
@@ -86,7 +86,7 @@ async function dropOutdated(expiries: ScheduledExpiry[], store: ExpiryStore, { c
       const guestOrSnapshot = await (snapshot === undefined
         ? proxmox.guestConfig(guest)
         : readGuestSnapshot(proxmox, guest, snapshot))
-      if (expiryIn(guestOrSnapshot?.description) === at) return [{ ...expiry, name: guest.name }]
+      if (parseExpiry(guestOrSnapshot?.description) === at) return [{ ...expiry, name: guest.name }]
     }
 
     await store.remove(expiry)
@@ -184,7 +184,7 @@ async function postCard({ order, vmid, dueAt }: ScheduledExpiry, message: Messag
   const { target, language, cluster, requester } = order
   const key = `e-${services.hash([order.card, vmid, dueAt])}`
   const fields = [{ name: services.strings[language].common.asker, value: services.access.nameOf(requester) }]
-  const seenAtSeconds = await dateButtons(message, () => services.clusters.get(cluster))
+  const seenAtSeconds = await readButtonTimestamp(message, () => services.clusters.get(cluster))
 
   await services.outbox.put({
     key,

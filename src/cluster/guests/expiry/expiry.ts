@@ -28,7 +28,7 @@ export interface Expiry extends GuestId {
 const expiryLinePattern = /^Quorum expiry: (\S+)\n?/m
 
 /** The expiry date in the description of a guest or snapshot, in seconds since the epoch. */
-export const expiryIn = (description = ''): number | undefined =>
+export const parseExpiry = (description = ''): number | undefined =>
   Date.parse(expiryLinePattern.exec(description)?.[1] ?? '') / 1000 || undefined
 
 /** The description with another expiry date, or with none. */
@@ -41,7 +41,7 @@ export function withExpiry(description: string | undefined, at: number | undefin
 export const expiryChange = (proxmox: ProxmoxWriter, guest: GuestRef, at: number | undefined): ChangeEffect => ({
   call: `PUT /nodes/{node}/${guest.kind}/{vmid}/config`,
   id: String(guest.vmid),
-  isDone: async () => expiryIn((await proxmox.guestConfig(guest)).description) === at,
+  isDone: async () => parseExpiry((await proxmox.guestConfig(guest)).description) === at,
   async send() {
     const { description: currentDescription, digest } = await proxmox.guestConfig(guest)
     const description = withExpiry(currentDescription, at)
@@ -52,7 +52,7 @@ export const expiryChange = (proxmox: ProxmoxWriter, guest: GuestRef, at: number
 type Context = Pick<RunContext<{ lifetime?: number | undefined }, never>, 'payload' | 'job'>
 
 /** The date counts from the time of the request, so that a job gets the same one after a crash, as do its child jobs. */
-export const expiryOf = ({ payload: { lifetime }, job }: Context): number | undefined =>
+export const computeExpiry = ({ payload: { lifetime }, job }: Context): number | undefined =>
   lifetime === undefined ? undefined : Math.floor(job.ordered.at) + lifetime
 
 /** Schedules the question, if the job has a lifetime. Returns the field for its card. */
@@ -62,7 +62,7 @@ export async function scheduleExpiry(
   snapshot?: string,
 ): Promise<Field[]> {
   const { payload, job, expiries, strings, proxmox } = context
-  const at = expiryOf(context)
+  const at = computeExpiry(context)
   if (at === undefined) return []
   const seenAtSeconds = await proxmox.nodeTime('localhost')
   await expiries.add(wholeJobId(job.id), {

@@ -17,7 +17,7 @@ import type { GuestFacts } from '../guest.ts'
  * Why Proxmox cannot take a snapshot of this guest, with the smallest change that would allow it. A guest under HA is never
  * advised to use local storage, because HA could then not recover it.
  */
-export function whyNoSnapshots({ guest, config, state, storages }: GuestFacts, version: Version): UserError {
+export function explainNoSnapshots({ guest, config, state, storages }: GuestFacts, version: Version): UserError {
   const { vmid, node, kind } = guest
   const { disks, hostPaths } = parseConfig(config)
   const getStorageType = ({ storage }: Disk): string => findStorage(storages, node, storage)?.type ?? 'unknown'

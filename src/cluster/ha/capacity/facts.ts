@@ -3,7 +3,7 @@
  * guest's configuration, so the number of requests does not grow with the number of guests.
  */
 import { hasLeftCluster, hasStatistics } from '../../../core/evidence/node-liveness.ts'
-import { seenNow } from '../../../core/guests/find.ts'
+import { markOfflineStorages } from '../../../core/guests/find.ts'
 import type { Guest, Node, Proxmox, StorageConfig, StorageOnNode } from '../../../proxmox/port.ts'
 import { type ClosedNodes, findClosedNodes } from '../../guests/create/closed-nodes.ts'
 import type { ZfsCaches } from '../../guests/free-memory.ts'
@@ -39,7 +39,7 @@ export async function readCapacityFacts(
 ): Promise<CapacityFacts> {
   const snapshot = await readPlacementFacts(proxmox, () => false, signal)
   const { nodes, guests } = snapshot.ha
-  const storages = seenNow(snapshot.ha.storages, nodes)
+  const storages = markOfflineStorages(snapshot.ha.storages, nodes)
 
   return {
     nodes,

@@ -72,7 +72,7 @@ export function anyNodeImpactCard(losses: readonly NodeLoss[], context: RenderCo
       .map(({ node }) => commandButton(`impact ${node}${kindArgument}`, interpolate(strings.details, { node }))),
   }
 
-  const absentNodes = listAbsentNodes(facts.look.ha.nodes)
+  const absentNodes = listAbsentNodes(facts.placement.ha.nodes)
   if (absentNodes.length > 0) card.text = interpolate(strings.offline, { nodes: absentNodes.join(', ') })
   if (worst.state !== 'ok') return card
   return absentNodes.length > 0 ? { ...card, state: 'warning' } : { ...card, title: strings.survives }
@@ -81,7 +81,7 @@ export function anyNodeImpactCard(losses: readonly NodeLoss[], context: RenderCo
 function rateLoss({ stop, facts }: NodeLoss, context: RenderContext) {
   const strings = texts[context.language]
   const { node, predictions } = stop.impact
-  const { guests, hidden } = facts.look.ha
+  const { guests, hidden } = facts.placement.ha
   const state = rateSurvival(stop, facts)
 
   const parts = listVerdicts(stop, context.strings)

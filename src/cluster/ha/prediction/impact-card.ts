@@ -29,7 +29,7 @@ import { hasLoweredVotes } from './quorum-outcome.ts'
 import { predictStorageLoss, storageImpact } from './storage-cut.ts'
 
 export interface NodeFacts {
-  look: PlacementFacts
+  placement: PlacementFacts
   /** The parts of Quorum itself that run on the node. */
   ownParts: readonly ('bot' | 'redis')[]
   isHaDisarmed: boolean
@@ -108,7 +108,7 @@ function summarizeNodeStop(
   const { card: labels } = context.strings.ha.impact
   const { node, kind, after, isMaster } = impact
   const predictions = listAffected(impact)
-  if (predictions.length === 0 && !facts.look.ha.hidden) return labels.nobody
+  if (predictions.length === 0 && !facts.placement.ha.hidden) return labels.nobody
 
   const disclaimer = interpolate(labels.prediction, { node, kind })
   if (!isSudden(impact) || objections.includes('quorum-unknown')) return disclaimer
@@ -129,7 +129,7 @@ function summarizeNodeStop(
 
 function listNodeFields(
   stop: NodeStop,
-  { look: placement, ownParts }: NodeFacts,
+  { placement, ownParts }: NodeFacts,
   { strings, language }: RenderContext,
 ): Field[] {
   const { card: labels } = strings.ha.impact

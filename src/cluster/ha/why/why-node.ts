@@ -9,8 +9,8 @@
 import { receivingNodes } from '../../guests/receiving-nodes.ts'
 import {
   allowedNodes,
-  companions,
   findNodeAffinity,
+  listCompanions,
   listResourceAffinities,
   type NodeAffinity,
   preferredNodes,
@@ -71,7 +71,7 @@ function explainByNodeAffinity(facts: WhyFacts, node: string, affinity: NodeAffi
 function explainWithoutNodeAffinity({ affinities, sid, entries }: WhyFacts, node: string): Reason {
   const [togetherRule] = listResourceAffinities(affinities, 'together', sid)
   const isOnSameNode = (otherSid: string) => entries.some((entry) => entry.sid === otherSid && entry.node === node)
-  const companionSids = companions(affinities, sid).filter((otherSid) => otherSid !== sid && isOnSameNode(otherSid))
+  const companionSids = listCompanions(affinities, sid).filter((otherSid) => otherSid !== sid && isOnSameNode(otherSid))
 
   if (!togetherRule || companionSids.length === 0) return reason('runs-as-wanted', { node })
   return reason('follows', { node, sids: companionSids.join(', '), rule: togetherRule.name })

@@ -39,7 +39,7 @@ interface ReportTarget {
  * @param release absent if the installer does not report it
  * @throws UserError `installer-too-old`, and `answer-misfit` for a value that this release does not accept
  */
-export function answerFile(
+export function buildAnswerFile(
   install: Install,
   reportTo: ReportTarget,
   release: Release = { major: 8, minor: 3 },

@@ -95,7 +95,7 @@ export class InstallWindows {
   }
 
   /** Counts a refused request, and returns their number in this window. */
-  async refused(name: string): Promise<number> {
+  async countRefusal(name: string): Promise<number> {
     const key = this.#refusalsKey(name)
     const [[, count] = []] = (await this.#options.redis.multi().incr(key).pexpire(key, installTimeoutMs).exec()) ?? []
     return Number(count ?? 1)

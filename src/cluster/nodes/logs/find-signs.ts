@@ -53,14 +53,14 @@ const hangReportSeconds = 15
 const filterByTime = (lines: readonly LogLine[], fromSeconds: number, toSeconds: number): LogLine[] =>
   lines.filter(({ atSeconds }) => atSeconds >= fromSeconds && atSeconds <= toSeconds)
 
-export const definedLines = (...lines: (LogLine | undefined)[]): LogLine[] => lines.filter((line) => line !== undefined)
+export const compactLines = (...lines: (LogLine | undefined)[]): LogLine[] => lines.filter((line) => line !== undefined)
 
 /** The expiry of HA's watchdog, or its warning if no update followed. */
 export function findWatchdog(lines: readonly LogLine[], endSeconds: number): LogEvent | undefined {
   const lastLines = filterByTime(lines, endSeconds - resetWithinSeconds, endSeconds)
   const sinceAverted = lastLines.slice(lastLines.findLastIndex(signs.watchdogAverted) + 1)
 
-  const watchdogLines = definedLines(
+  const watchdogLines = compactLines(
     sinceAverted.findLast(signs.watchdogWarning),
     lastLines.findLast(signs.watchdogExpired),
   )
@@ -79,7 +79,7 @@ export function findShutdown(lines: readonly LogLine[], endSeconds: number): Shu
     atSeconds: first.atSeconds,
     action: lastLines.some(signs.isReboot) ? 'reboot' : 'shutdown',
     requester: request?.requester,
-    lines: definedLines(...(request?.lines ?? []), begin, end),
+    lines: compactLines(...(request?.lines ?? []), begin, end),
   }
 }
 
@@ -103,7 +103,7 @@ function findRequest(lines: readonly LogLine[], atSeconds: number): ShutdownRequ
 
   const login = lines.findLast((line) => `session-${signs.session(line)?.[1]}.scope` === unit)
   const user = login && signs.session(login)?.[2]
-  return { requester: { via: 'shell', user }, lines: definedLines(login, caller) }
+  return { requester: { via: 'shell', user }, lines: compactLines(login, caller) }
 }
 
 /** The newest login that had not ended before the shutdown, which ends them all. */
@@ -128,7 +128,7 @@ export function findIsolation(lines: readonly LogLine[], stillAtSeconds = Infini
     atSeconds: loss.atSeconds,
     hasLostLinks: link !== undefined,
     lostLock: sinceReturn.find(signs.haLockLost),
-    lines: definedLines(link, loss),
+    lines: compactLines(link, loss),
   }
 }
 

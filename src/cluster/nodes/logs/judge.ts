@@ -10,7 +10,7 @@
  * choice.
  */
 import {
-  definedLines,
+  compactLines,
   findIsolation,
   findNicHang,
   findShutdown,
@@ -106,7 +106,7 @@ export function judgeAbsence(node: string, lines: readonly LogLine[]): Pick<Find
   if (!isolation && !nicHang) return { evidence: trouble.map((line) => toEvidence(node, line)) }
 
   const quorumBack = lines.find((line) => line.atSeconds >= lostAtSeconds && signs.quorumBack(line))
-  const selectedLines = definedLines(...(nicHang?.lines ?? []), ...(isolation?.lines ?? []), ...trouble, quorumBack)
+  const selectedLines = compactLines(...(nicHang?.lines ?? []), ...(isolation?.lines ?? []), ...trouble, quorumBack)
   selectedLines.sort((a, b) => a.atSeconds - b.atSeconds)
   return { nic: nicHang?.nic, evidence: selectedLines.map((line) => toEvidence(node, line)) }
 }
@@ -171,7 +171,7 @@ function conclude(facts: Facts, departure: Departure | undefined): Conclusion {
   const { lastLine, shutdown, watchdogLines, fencing, isolation, nicHang, lateHang, memoryKill, panic } = facts
   const endedAtSeconds = lastLine.atSeconds
   const lostLock = fencing === 'likely' ? isolation?.lostLock : undefined
-  const lines = definedLines(
+  const lines = compactLines(
     ...(shutdown?.lines ?? []),
     ...(isolation?.lines ?? []),
     ...watchdogLines,

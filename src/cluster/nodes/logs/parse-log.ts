@@ -6,7 +6,7 @@
  * lines end up in a chat, so secrets and control characters are removed and long lines are cut.
  */
 import { stripVTControlCharacters } from 'node:util'
-import { hidden, redactLogLine } from '../../../core/redact.ts'
+import { redactedPlaceholder, redactLogLine } from '../../../core/redact.ts'
 import type { NodeClock } from '../../../proxmox/port.ts'
 import { LocalTime } from './local-time.ts'
 
@@ -105,7 +105,7 @@ function hideKeyBlocks(entries: readonly Entry[]): void {
 
   for (const entry of entries) {
     const isKeyData = programsInBlock.has(entry.program) && /^[A-Za-z0-9+/=]+$/.test(entry.message)
-    if (isKeyData) entry.message = hidden
+    if (isKeyData) entry.message = redactedPlaceholder
     else if (entry.message.includes('-----BEGIN ')) programsInBlock.add(entry.program)
     else programsInBlock.delete(entry.program)
   }

@@ -9,7 +9,7 @@
 import { z } from 'zod'
 import type { ProxmoxPort, ProxmoxWriterPort } from '../../../core/ports.ts'
 import type { HaSnapshot } from '../../guests/ha-state.ts'
-import { type Move, unmarked } from '../../ha/drain.ts'
+import { type Move, removeDrainMark } from '../../ha/drain.ts'
 
 /** Where HA stores whether a guest fails back: in its HA resource, before Proxmox VE 9 in its HA group. */
 export const failbackPlace = z.object({ what: z.enum(['resource', 'group']), id: z.string() })
@@ -39,9 +39,13 @@ export async function setFailback(
 }
 
 /** Whether `node drain` has disabled it for this node, and nobody has enabled it since: a note in the comment says so. */
-export async function isDrained(proxmox: ProxmoxPort, place: FailbackPlace, node: string): Promise<boolean> {
+export async function isFailbackDisabledByDrain(
+  proxmox: ProxmoxPort,
+  place: FailbackPlace,
+  node: string,
+): Promise<boolean> {
   const { comment } = await readFailback(proxmox, place)
-  return unmarked(comment, node) !== undefined
+  return removeDrainMark(comment, node) !== undefined
 }
 
 /** Writes the shell command that does the same as `setFailback`. */
@@ -65,7 +69,7 @@ export function findDisabledFailbacks(
   { managed, groups = [] }: HaSnapshot,
   node: string,
 ): { failbacks: FailbackPlace[]; failbackSids: string[] } {
-  const isMarked = ({ comment }: { comment?: string }): boolean => unmarked(comment, node) !== undefined
+  const isMarked = ({ comment }: { comment?: string }): boolean => removeDrainMark(comment, node) !== undefined
   const failbacks = [
     ...managed.filter(isMarked).map(({ sid }) => ({ what: 'resource' as const, id: sid })),
     ...groups.filter(isMarked).map(({ group }) => ({ what: 'group' as const, id: group })),

@@ -17,7 +17,7 @@ import type { RunContext } from '../../../core/worker.ts'
 import { kindOfSid, vmidOfSid } from '../../guests/ha-state.ts'
 import { warnUnlessWorking } from '../../guests/read-condition.ts'
 import type { StayingGuest } from '../../ha/drain.ts'
-import { migrateGuest, migrationLine } from '../../ha/migration.ts'
+import { formatMigrationCommand, migrateGuest } from '../../ha/migration.ts'
 import { readHaPlace } from '../../ha/place.ts'
 import type { MoveFromNode, PlannedMove } from '../../ha/planned-move.ts'
 
@@ -124,5 +124,5 @@ export function describeStay({ sid, name, why, key }: StayingGuest, node: string
 /** The same migration in a shell. */
 export function moveLine(move: PlannedMove): string {
   if (move.ha) return `ha-manager migrate ${move.sid} ${move.target}`
-  return migrationLine({ kind: kindOfSid(move.sid), vmid: vmidOfSid(move.sid) }, move)
+  return formatMigrationCommand({ kind: kindOfSid(move.sid), vmid: vmidOfSid(move.sid) }, move)
 }

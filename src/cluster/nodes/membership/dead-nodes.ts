@@ -13,7 +13,7 @@ import type { PowerReader } from '../power-device.ts'
 import { refuseAmbiguousDevice } from '../power-device.ts'
 
 /** How long a job waits for a person to paste its lines, and how often it looks for their result. */
-export const pasteTimes = { intervalMs: 2000, timeoutMs: 15 * 60_000 }
+export const pastePolling = { intervalMs: 2000, timeoutMs: 15 * 60_000 }
 
 const answerTimeoutMs = 2000
 

@@ -49,7 +49,7 @@ export interface TargetCluster {
 export const maxClockDifferenceSeconds = 5
 
 /** Finds an address in /etc/hosts that has the host's own name but is not its own. Corosync could not reach the host there. */
-export function wrongHostsEntry(host: Pick<JoiningHost, 'name' | 'hosts' | 'addresses'>): string | undefined {
+export function findWrongHostsEntry(host: Pick<JoiningHost, 'name' | 'hosts' | 'addresses'>): string | undefined {
   const hostAddresses = host.addresses.map(({ address }) => address)
 
   for (const line of host.hosts.split('\n')) {
@@ -94,16 +94,16 @@ export function refuseUnfitHost(
     throw new UserError('join-version', { ...values, its: host.version, theirs: cluster.version })
   }
 
-  const wrongAddress = wrongHostsEntry(host)
+  const wrongAddress = findWrongHostsEntry(host)
   if (wrongAddress !== undefined) throw new UserError('join-hosts-file', { ...values, address: wrongAddress })
 
-  const lostIds = lostOnJoin(host, cluster)
+  const lostIds = listIdsLostOnJoin(host, cluster)
   if (lostIds.length > 0 && !request.lose)
     throw new UserError('join-would-lose', { ...values, lost: lostIds.join(', ') })
 }
 
 /** Lists the users, tokens and storages of the host that the cluster does not have. A join deletes them. */
-export function lostOnJoin(host: JoiningHost, cluster: TargetCluster): string[] {
+export function listIdsLostOnJoin(host: JoiningHost, cluster: TargetCluster): string[] {
   const clusterIds = new Set(listIds(cluster))
   return listIds(host).filter((id) => !clusterIds.has(id))
 }

@@ -31,7 +31,7 @@ export function answerMembership({ membership, log, ...installation }: Answering
 }
 
 /** Who is in which chat group, for a process without chat tokens. It asks the bot and uses an answer for five minutes. */
-export class MembershipFacts implements Membership {
+export class RemoteGroupMembership implements Membership {
   readonly #answers: RemoteAnswers<Identity, readonly string[]>
   readonly #platforms: readonly string[]
 

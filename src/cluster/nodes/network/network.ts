@@ -8,7 +8,7 @@
  */
 import { z } from 'zod'
 import type { HostInterface } from '../../../proxmox/replies/network.ts'
-import { present } from '../../../proxmox/replies/parse.ts'
+import { omitUndefined } from '../../../proxmox/replies/parse.ts'
 
 const changeableTypes = ['bridge', 'bond', 'vlan'] as const
 
@@ -72,7 +72,7 @@ function formatValue(value: string[] | string | number | boolean | undefined): s
 /** Computes the interface as it is after the change. */
 export function withChange(current: HostInterface | undefined, change: InterfaceChange): HostInterface {
   const defaults = { active: false, autostart: true, ports: [], slaves: [], vlanAware: false }
-  return { ...defaults, ...current, ...present(change) }
+  return { ...defaults, ...current, ...omitUndefined(change) }
 }
 
 export function hasChange(current: HostInterface | undefined, change: InterfaceChange): boolean {
@@ -82,8 +82,8 @@ export function hasChange(current: HostInterface | undefined, change: InterfaceC
 /** Builds the parameters with which the Proxmox API creates or updates the interface. */
 export function toApiParams(current: HostInterface | undefined, change: InterfaceChange) {
   // An update keeps all settings that it does not name, but removes the addresses unless it repeats them.
-  const addresses = present({ cidr: current?.cidr, cidr6: current?.cidr6 })
-  const values: Partial<HostInterface> = { ...addresses, ...present(change) }
+  const addresses = omitUndefined({ cidr: current?.cidr, cidr6: current?.cidr6 })
+  const values: Partial<HostInterface> = { ...addresses, ...omitUndefined(change) }
 
   const params: { type: InterfaceChange['type'] } & Record<string, string | number | boolean> = { type: change.type }
   for (const { key, parameter } of settingNames) {

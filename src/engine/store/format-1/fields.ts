@@ -6,11 +6,11 @@ export type Fields = Record<string, unknown>
 const anyObject = z.looseObject({})
 
 /** @throws ZodError unless the value is an object */
-export const fieldsOf = (value: unknown): Fields => anyObject.parse(value)
+export const parseFields = (value: unknown): Fields => anyObject.parse(value)
 
 /** A copy in which the fields in `newNames` have their new names. All others stay. */
 export const rename = (value: unknown, newNames: Readonly<Record<string, string>>): Fields =>
-  Object.fromEntries(Object.entries(fieldsOf(value)).map(([name, field]) => [newNames[name] ?? name, field]))
+  Object.fromEntries(Object.entries(parseFields(value)).map(([name, field]) => [newNames[name] ?? name, field]))
 
 export const mapValues = (value: unknown, convert: (field: unknown) => unknown): Fields =>
-  Object.fromEntries(Object.entries(fieldsOf(value)).map(([name, field]) => [name, convert(field)]))
+  Object.fromEntries(Object.entries(parseFields(value)).map(([name, field]) => [name, convert(field)]))

@@ -4,7 +4,7 @@
  * converts the progress that the job has made.
  */
 import { z } from 'zod'
-import { type Fields, fieldsOf, rename } from './fields.ts'
+import { type Fields, parseFields, rename } from './fields.ts'
 import { upgradePath } from './orders.ts'
 
 export const oldJob = z.looseObject({
@@ -47,7 +47,7 @@ const payloadUpgrades: Readonly<Record<string, (payload: Fields) => Fields>> = {
     nodes: hosts,
     remove,
     change: rename(wish, {
-      ports: fieldsOf(wish).type === 'bond' ? 'slaves' : 'ports',
+      ports: parseFields(wish).type === 'bond' ? 'slaves' : 'ports',
       mode: 'bondMode',
       vlan: 'vlanId',
       on: 'rawDevice',

@@ -11,7 +11,7 @@ import { readRecord } from '../records.ts'
 import { rewriteHash, rewriteString } from '../rewrite.ts'
 import { scanKeys } from '../scan.ts'
 import { oldSchedule, upgradeSchedule } from './drill-schedules.ts'
-import { type Fields, fieldsOf } from './fields.ts'
+import { type Fields, parseFields } from './fields.ts'
 import { type OldJob, oldJob, upgradeJob } from './jobs.ts'
 import { upgradeProgress } from './steps.ts'
 
@@ -82,7 +82,7 @@ async function convertJob(
   const progress: Fields = {}
   for (const [field, sealed] of Object.entries(hash)) {
     const stored = /^(step|intent|upid):/.test(field) && recordCrypto.verify(`run ${field}`, id, sealed)
-    if (stored) progress[field] = fieldsOf(stored).value
+    if (stored) progress[field] = parseFields(stored).value
   }
   const fieldsToSet: Record<string, string> = { record: recordCrypto.wrap('record', id, upgradeJob(job, tz)) }
   for (const [field, value] of Object.entries(upgradeProgress(job, progress, Date.now()))) {
@@ -117,7 +117,7 @@ async function readTicks(key: string, scheduleId: string, { redis, recordCrypto 
   const ticks: Fields = {}
   for (const [name, sealed] of Object.entries(await redis.hgetall(key))) {
     const tick = recordCrypto.verify('drill-tick', `${scheduleId}/${name}`, sealed)
-    if (tick) ticks[name] = fieldsOf(tick).value
+    if (tick) ticks[name] = parseFields(tick).value
   }
   return ticks
 }

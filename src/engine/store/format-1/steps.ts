@@ -10,7 +10,7 @@
  * `step:failbacks`. Steps that are not listed keep both.
  */
 import { z } from 'zod'
-import { type Fields, fieldsOf, mapValues, rename } from './fields.ts'
+import { type Fields, mapValues, parseFields, rename } from './fields.ts'
 import type { OldJob } from './jobs.ts'
 
 /** `repeat`: the result is dropped, because the step only reads or is safe to run again. */
@@ -37,16 +37,16 @@ const stepUpgrades: Readonly<Record<string, Readonly<Record<string, StepUpgrade>
     gone: { name: 'down', result: (gone) => rename(gone, { seen: 'seenBy' }) },
   },
   'cluster-join': { cluster: { result: upgradeJoinTarget } },
-  'cluster-remove': { look: { result: (look) => ({ ...fieldsOf(look), replicationJobs: [] }) } },
+  'cluster-remove': { look: { result: (look) => ({ ...parseFields(look), replicationJobs: [] }) } },
   'blueprint-validate': { drills: { result: (verdict) => rename(verdict, { told: 'lines' }) } },
-  'drill-schedule': { keep: { result: (schedule) => ({ ...fieldsOf(schedule), runs: [] }) } },
+  'drill-schedule': { keep: { result: (schedule) => ({ ...parseFields(schedule), runs: [] }) } },
   drill: {
     steady: { name: 'check', result: upgradeBaseline },
     began: { name: 'announce' },
     measure: { result: upgradeMeasurements },
     'restore#1': {
       name: 'restore#3',
-      result: (back) => ({ ...fieldsOf(back), node: nodeStates[String(fieldsOf(back).end)] }),
+      result: (back) => ({ ...parseFields(back), node: nodeStates[String(parseFields(back).end)] }),
     },
     'restore#4': { name: 'restore' },
     restore: 'repeat',
@@ -67,7 +67,7 @@ export function upgradeProgress(job: OldJob, progress: Fields, nowMs: number): F
     const newField = `${type}:${part}${upgrade.name ?? name}${iterationUpgrade ? '' : iteration}`
     if (type === 'intent') upgraded[newField] = upgradeIntent(value, nowMs)
     else if (type === 'step' && upgrade.result)
-      upgraded[newField] = { result: upgrade.result(fieldsOf(value).result, payload) }
+      upgraded[newField] = { result: upgrade.result(parseFields(value).result, payload) }
     else upgraded[newField] = value
   }
   return upgraded
@@ -81,25 +81,25 @@ function findChildJob(job: OldJob, partNumber: number): Pick<OldJob, 'worker' | 
 
 /** Format 1 dated a request by the node's clock. Counting it as sent just now makes the job wait longest for its effect. */
 function upgradeIntent(intent: unknown, nowMs: number): Fields {
-  return { sentAt: nowMs, state: fieldsOf(intent).unanswered ? 'unanswered' : 'sent' }
+  return { sentAt: nowMs, state: parseFields(intent).unanswered ? 'unanswered' : 'sent' }
 }
 
 function upgradeJoinTarget(stored: unknown): Fields {
-  const { look, joined } = fieldsOf(stored)
-  const { name, member } = fieldsOf(look)
+  const { look, joined } = parseFields(stored)
+  const { name, member } = parseFields(look)
   return joined ? { name, member } : { name, member, look }
 }
 
 /** The drill expects no changes, because format 1 has opened a maintenance window for them. */
 function upgradeBaseline(stored: unknown): Fields {
-  const { steady, guests, within, observer } = fieldsOf(stored)
-  const baseline = fieldsOf(steady)
+  const { steady, guests, within, observer } = parseFields(stored)
+  const baseline = parseFields(steady)
   baseline.impact = rename(baseline.impact, { fates: 'predictions' })
   return { baseline, guests, withinSeconds: within, clockNode: observer, changes: [] }
 }
 
 function upgradeMeasurements(stored: unknown): Fields {
-  const measurements = fieldsOf(stored)
+  const measurements = parseFields(stored)
   return {
     ...measurements,
     guests: mapValues(measurements.guests, (guest) => rename(guest, { downSlack: 'downUncertainty' })),

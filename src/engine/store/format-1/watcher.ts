@@ -6,11 +6,11 @@
  * value is the current one.
  */
 import { z } from 'zod'
-import { type Fields, fieldsOf, mapValues, rename } from './fields.ts'
+import { type Fields, mapValues, parseFields, rename } from './fields.ts'
 
 /** Format 2 could not read the watched time of format 1, and stored null from then on. */
 export function upgradeLastPoll(value: unknown): Fields {
-  const { steady = 0, ...poll } = fieldsOf(value)
+  const { steady = 0, ...poll } = parseFields(value)
   return { ...poll, watchedMs: steady }
 }
 

@@ -12,7 +12,7 @@ import type { ExamAttempt } from './attempt.ts'
 import { causes, type Diagnosis, maxDiagnoses, type SubjectKind, subjectKinds } from './diagnosis.ts'
 import { backupStorage, type ExamCluster } from './exam-cluster.ts'
 import { examPoints } from './grading.ts'
-import { drawNight } from './scenario.ts'
+import { drawExamScenario } from './scenario.ts'
 import { examTexts } from './texts.ts'
 
 const buttonLines = {
@@ -71,7 +71,7 @@ export function describeWork(language: Language): string {
 }
 
 export function examCard(progress: Progress, language: Language): Message {
-  const night = drawNight(progress.exams!.at(-1)!.seed)
+  const night = drawExamScenario(progress.exams!.at(-1)!.seed)
   return {
     title: titleOfExam(progress, language),
     state: 'info',

@@ -7,7 +7,7 @@ import { type ExamAttempt, findOpenAttempt, isHandedIn } from './attempt.ts'
 import { describeShop, describeWork, examCard, labelButtons, sheetCard, titleOfExam } from './cards.ts'
 import { planHint, planReset } from './plans.ts'
 import { resultCard, summarizeResult } from './result-card.ts'
-import { drawNight } from './scenario.ts'
+import { drawExamScenario } from './scenario.ts'
 
 /** What the `learn` commands do while the student's cluster is that of an exam. */
 export const examPart: CoursePart = {
@@ -33,7 +33,7 @@ function viewExam(progress: Progress, language: Language): LessonView | undefine
   const exam = {
     number: 0,
     title: titleOfExam(progress, language),
-    explanation: describeShop(drawNight(attempt.seed), language),
+    explanation: describeShop(drawExamScenario(attempt.seed), language),
   }
   if (!isHandedIn(attempt)) {
     const buttons = labelButtons(['sheet', 'finish'], language)

@@ -17,12 +17,12 @@ import { describeScoring, examButtons, examCard, listAsBullets } from './cards.t
 import { addDamage, countWrongDiagnoses, examPoints, gradeAttempt, isFound, listRepairs } from './grading.ts'
 import { inspectExamCluster, listInterruptions } from './inspect.ts'
 import { resultCard } from './result-card.ts'
-import { describeFault, drawNight, faultCount, startingStateOf } from './scenario.ts'
+import { describeFault, drawExamScenario, faultCount, startingStateOf } from './scenario.ts'
 import { examTexts } from './texts.ts'
 
 /** Replaces the student's cluster with a night on call. The open lesson and all results stay. */
 export async function startExam(student: Student, seed: number): Promise<void> {
-  await student.cluster.reset(startingStateOf(drawNight(seed)))
+  await student.cluster.reset(startingStateOf(drawExamScenario(seed)))
 
   const progress = student.progress()
   const attempt = { seed, hintCount: 0, wrongAnswerCount: 0, activeSeconds: 0 }
@@ -53,7 +53,7 @@ export function planStart({ caller: { identity, language }, services }: PartCont
 /** There is a hint for every fault, reported or not, since running out of hints would prove the reports right. */
 export function planHint(attempt: ExamAttempt, { caller: { language }, services }: PartContext): Plan {
   const { hint } = examTexts[language]
-  const { faults } = drawNight(attempt.seed)
+  const { faults } = drawExamScenario(attempt.seed)
   const { hintedFaults = [] } = attempt
 
   const buildHintsCard = (kinds: readonly string[]): Answer => {
@@ -84,7 +84,7 @@ export function planHint(attempt: ExamAttempt, { caller: { language }, services 
 export function planReset(attempt: ExamAttempt, { caller: { language }, services }: PartContext): Plan {
   const student = requireStudent(services)
   const { reset } = examTexts[language]
-  const scenario = drawNight(attempt.seed)
+  const scenario = drawExamScenario(attempt.seed)
 
   if (isHandedIn(attempt)) {
     return changeLab(reset.title, async () => {
@@ -112,7 +112,7 @@ export async function planFinish(attempt: ExamAttempt, context: PartContext): Pr
   const { caller, services } = context
   const student = requireStudent(services)
   const { finish, unreadable } = examTexts[caller.language]
-  const scenario = drawNight(attempt.seed)
+  const scenario = drawExamScenario(attempt.seed)
 
   const inspection = await inspectExamCluster(scenario, student, services)
   if (inspection === 'unreadable') return answer({ ...unreadable, state: 'warning' })

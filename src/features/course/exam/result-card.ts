@@ -11,7 +11,7 @@ import { describeDiagnosis, examButtons, listAsBullets } from './cards.ts'
 import { judgeDiagnosis } from './diagnosis.ts'
 import { earnsBonus, examPoints, findRepair, isFound, priceDamage, scoreFault } from './grading.ts'
 import { resultTexts } from './result-texts.ts'
-import { describeFault, drawNight, type ExamScenario, type Fault } from './scenario.ts'
+import { describeFault, drawExamScenario, type ExamScenario, type Fault } from './scenario.ts'
 
 const goodGrade = 7
 
@@ -20,7 +20,7 @@ export function resultCard(exams: readonly ExamAttempt[], language: Language): A
   const texts = resultTexts[language]
   const attempt = exams.findLast(isHandedIn)!
   const isPractice = attempt !== exams[0]
-  const scenario = drawNight(attempt.seed)
+  const scenario = drawExamScenario(attempt.seed)
 
   const paragraphs = [
     summarizeResult(attempt, language),
@@ -41,7 +41,7 @@ export function resultCard(exams: readonly ExamAttempt[], language: Language): A
 }
 
 export function summarizeResult(attempt: ExamAttempt, language: Language): string {
-  const { faults } = drawNight(attempt.seed)
+  const { faults } = drawExamScenario(attempt.seed)
   return interpolate(resultTexts[language].summary, {
     count: faults.length,
     foundCount: faults.filter((fault) => isFound(fault, attempt)).length,

@@ -71,7 +71,7 @@ function drawKinds(seed: number): FaultKind[] {
   return kinds.slice(0, faultCount)
 }
 
-export function drawNight(seed: number, kinds: readonly FaultKind[] = drawKinds(seed)): ExamScenario {
+export function drawExamScenario(seed: number, kinds: readonly FaultKind[] = drawKinds(seed)): ExamScenario {
   const services = drawServices(seed)
   // The labels are hashed with the seed, so other words would give every stored attempt another night.
   const nodes = shuffle(nodeNames, seed, 'struck nodes')

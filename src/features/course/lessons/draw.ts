@@ -17,7 +17,7 @@ export interface DrawPool {
   values: string[]
 }
 
-export type Drawn = ReadonlyMap<string, string>
+export type DrawnValues = ReadonlyMap<string, string>
 
 const maxPools = 20
 const maxValues = 100
@@ -56,7 +56,7 @@ function listValues(written: unknown): string[] {
   return Array.from({ length: count }, (_, index) => String(min + index))
 }
 
-export function drawValues(pools: readonly DrawPool[], seed: number): Drawn {
+export function drawValues(pools: readonly DrawPool[], seed: number): DrawnValues {
   return new Map(
     pools.flatMap(({ names, values }) => {
       const shuffled = shuffle(values, seed, names.join())
@@ -66,7 +66,7 @@ export function drawValues(pools: readonly DrawPool[], seed: number): Drawn {
 }
 
 /** Lists draws in which each name gets each of its values at least once, so that no student meets a fault first. */
-export function listCoveringDraws(pools: readonly DrawPool[]): Drawn[] {
+export function listCoveringDraws(pools: readonly DrawPool[]): DrawnValues[] {
   const drawCount = Math.max(1, ...pools.map(({ values }) => values.length))
   return Array.from({ length: drawCount }, (_, offset) => {
     const pairs = pools.flatMap(({ names, values }) =>
@@ -77,27 +77,27 @@ export function listCoveringDraws(pools: readonly DrawPool[]): Drawn[] {
 }
 
 /** Replaces each `${name}` in the texts and keys of YAML data. A name that was not drawn stays as it is. */
-export function fillPlaces(data: unknown, drawn: Drawn): unknown {
+export function fillPlaceholders(data: unknown, drawn: DrawnValues): unknown {
   if (typeof data === 'string') return data.replace(placeholder, (match, name: string) => drawn.get(name) ?? match)
-  if (Array.isArray(data)) return data.map((item) => fillPlaces(item, drawn))
+  if (Array.isArray(data)) return data.map((item) => fillPlaceholders(item, drawn))
   if (!isMap(data)) return data
 
   return Object.fromEntries(
-    Object.entries(data).map(([key, value]) => [fillPlaces(key, drawn), fillPlaces(value, drawn)]),
+    Object.entries(data).map(([key, value]) => [fillPlaceholders(key, drawn), fillPlaceholders(value, drawn)]),
   )
 }
 
 /** Lists the placeholders in YAML data. Code in a text may have `${…}` for a shell, so only commands for Quorum count there. */
-export function listPlaces(data: unknown, path: Path = []): { name: string; path: Path }[] {
+export function listPlaceholders(data: unknown, path: Path = []): { name: string; path: Path }[] {
   if (typeof data === 'string') {
     const withoutCode = data.replace(/```[\s\S]*?```|`(?:[^`\n]+)`/g, (code) => (code.startsWith('`/pve ') ? code : ''))
     return [...withoutCode.matchAll(placeholder)].map(([, name]) => ({ name: name!, path }))
   }
-  if (Array.isArray(data)) return data.flatMap((item, index) => listPlaces(item, [...path, index]))
+  if (Array.isArray(data)) return data.flatMap((item, index) => listPlaceholders(item, [...path, index]))
   if (!isMap(data)) return []
 
   return Object.entries(data).flatMap(([key, value]) => [
-    ...listPlaces(key, [...path, key]),
-    ...listPlaces(value, [...path, key]),
+    ...listPlaceholders(key, [...path, key]),
+    ...listPlaceholders(value, [...path, key]),
   ])
 }

@@ -15,7 +15,15 @@ import type { BlueprintFault } from '../../blueprints/schema.ts'
 import { blueprintEn, blueprintEs } from '../../blueprints/texts.ts'
 import type { Lesson, ManualSteps, Task, Text } from '../lesson.ts'
 import { shuffle } from '../seeded.ts'
-import { type Drawn, type DrawPool, drawSchema, drawValues, fillPlaces, listCoveringDraws, listPlaces } from './draw.ts'
+import {
+  type DrawnValues,
+  type DrawPool,
+  drawSchema,
+  drawValues,
+  fillPlaceholders,
+  listCoveringDraws,
+  listPlaceholders,
+} from './draw.ts'
 import { type ChallengeFile, challengeSchema, type LessonFile, lessonSchema } from './schema.ts'
 import type { Start } from './start-schema.ts'
 import { toStartingState } from './start-steps.ts'
@@ -51,12 +59,14 @@ export function parseLesson(text: string, identity: Identity): ParsedLesson {
   const reader = new FileReader(source)
   const file = reader.parse(lessonSchema, source.data, [])
   const { challenge, ...guided } = source.data as Record<string, unknown>
-  reader.refusePlaces(guided, [], [])
+  reader.refuseUnknownPlaceholders(guided, [], [])
 
   // Tests try every draw of the built-in lessons, so a start of Quorum need not.
-  const pools = challenge === undefined ? [] : reader.readLots(challenge)
+  const pools = challenge === undefined ? [] : reader.readPools(challenge)
   const draws = challenge === undefined || identity.isBuiltIn || !pools ? [] : listCoveringDraws(pools)
-  const challenges = draws.map((drawn) => reader.parse(challengeSchema, fillPlaces(challenge, drawn), ['challenge']))
+  const challenges = draws.map((drawn) =>
+    reader.parse(challengeSchema, fillPlaceholders(challenge, drawn), ['challenge']),
+  )
 
   const faults = reader.listFaults()
   if (!file || !pools || faults.length > 0) return { faults }
@@ -89,20 +99,20 @@ class FileReader {
   }
 
   /** There is no result if `draw` has faults, or lacks a name that the challenge uses. */
-  readLots(challenge: unknown): DrawPool[] | undefined {
+  readPools(challenge: unknown): DrawPool[] | undefined {
     const { draw = {} } = challenge as { draw?: unknown }
     const pools = this.parse(drawSchema, draw, ['challenge', 'draw'])
     if (!pools) return undefined
 
     const faultCount = this.#faults.length
-    this.refusePlaces(challenge, ['challenge'], pools)
+    this.refuseUnknownPlaceholders(challenge, ['challenge'], pools)
     return this.#faults.length === faultCount ? pools : undefined
   }
 
   /** Refuses each `${name}` that the pools do not draw. */
-  refusePlaces(data: unknown, path: Path, pools: readonly DrawPool[]): void {
+  refuseUnknownPlaceholders(data: unknown, path: Path, pools: readonly DrawPool[]): void {
     const drawnNames = pools.flatMap(({ names }) => names)
-    for (const place of listPlaces(data, path).filter(({ name }) => !drawnNames.includes(name))) {
+    for (const place of listPlaceholders(data, path).filter(({ name }) => !drawnNames.includes(name))) {
       this.#faults.push(this.#locate(place.path, describeLessonFault('not-drawn', { name: `\${${place.name}}` })))
     }
   }
@@ -135,7 +145,7 @@ export function toLessonFault(fault: BlueprintFault & { says?: Text }): LessonFa
 
 function toLesson(file: LessonFile, pools: readonly DrawPool[], identity: Identity): Lesson {
   const { title, explanation, picture, terms, steps, start, challenge } = file
-  const readChallenge = (drawn: Drawn): ChallengeFile => challengeSchema.parse(fillPlaces(challenge, drawn))
+  const readChallenge = (drawn: DrawnValues): ChallengeFile => challengeSchema.parse(fillPlaceholders(challenge, drawn))
 
   // Challenges are cached, because an open page asks for the student's challenge every second.
   const challengeBySeed = new Map<number, Task>()

@@ -6,7 +6,7 @@
  * had time to react.
  */
 import type { z } from 'zod'
-import { blueprintSchema, crossFaults, leaf, map, parseSeconds } from '../../blueprints/schema.ts'
+import { blueprintSchema, findCrossFaults, leaf, map, parseSeconds } from '../../blueprints/schema.ts'
 import { byFirstKey, listOf, nodeName, oneOf, refuse } from './values.ts'
 
 const maxWaitSeconds = 1800
@@ -40,7 +40,7 @@ export type Start = z.output<typeof fields>
 /** A transform, unlike a refinement, runs only when all fields are valid. */
 export const startSchema: z.ZodType<Start> = fields.transform((start, context) => {
   const { blueprint, faults } = start
-  for (const { path, ...params } of crossFaults(blueprint)) {
+  for (const { path, ...params } of findCrossFaults(blueprint)) {
     context.addIssue({ code: 'custom', message: params.code, path: ['blueprint', ...path], params })
   }
 

@@ -12,7 +12,7 @@ import { type GuestCondition, isWorking, judgeGuest, markOpenStarts } from '../.
 import { isUp, listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { bestEffort, type Observed, observe } from '../../../core/observed.ts'
 import type { ProxmoxPort } from '../../../core/ports.ts'
-import { isMissed } from '../../watch/nodes.ts'
+import { isLostForHa } from '../../watch/nodes.ts'
 import { type ClusterSnapshot, isQuorate } from '../../watch/snapshot.ts'
 import type { ClusterTask, WatcherSnapshot } from '../drills.ts'
 import { ProxmoxClock } from '../proxmox-clock.ts'
@@ -262,7 +262,7 @@ export function snapshotOfWatcher(cluster: ClusterSnapshot): WatcherSnapshot | u
   if (quorate === undefined || !ha || !status) return undefined
 
   // A node counts as online again only when HA has seen it too.
-  const online = status.members.filter((member) => isUp(member) && !isMissed(manager?.nodes[member.name]))
+  const online = status.members.filter((member) => isUp(member) && !isLostForHa(manager?.nodes[member.name]))
   const snapshot: WatcherSnapshot = {
     quorate,
     online: online.map(({ name }) => name),

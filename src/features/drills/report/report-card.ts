@@ -53,12 +53,12 @@ function listRecoveredGuests({ guests }: DrillReport): (DrillGuest & { downSecon
   return (byHa.length > 0 ? byHa : measured).sort((a, b) => b.downSeconds - a.downSeconds)
 }
 
-export const longestDown = (report: DrillReport): (DrillGuest & { downSeconds: number }) | undefined =>
+export const findSlowestGuest = (report: DrillReport): (DrillGuest & { downSeconds: number }) | undefined =>
   listRecoveredGuests(report)[0]
 
 /** The longest downtime in seconds. For a lost storage: what the probes noticed. */
 function findLongestDowntime(report: DrillReport): number | 'none' | 'unknown' {
-  const longest = longestDown(report)
+  const longest = findSlowestGuest(report)
   if (longest) return longest.downSeconds
 
   const hanging = report.guests.filter(({ predicted }) => predicted.outcome === 'stalls')
@@ -129,7 +129,7 @@ function describeTitleDetail(report: DrillReport, strings: Strings): string {
     return report.storage === undefined ? texts.stillOffline : texts.stillCut
   }
 
-  const longest = longestDown(report)
+  const longest = findSlowestGuest(report)
   if (!longest) {
     const time = formatLongestDowntime(report, strings)
     return time === '' || time === strings.common.unknown ? '' : interpolate(texts.hung, { time })
@@ -266,7 +266,7 @@ function describeIncidents({ answered = [] }: DrillReport, strings: Strings): st
 
 /** The HA states of the guest that was down for longest, with the seconds since it went down. */
 function describeHaPhases(report: DrillReport): string | undefined {
-  const guest = longestDown(report)
+  const guest = findSlowestGuest(report)
   if (!guest?.downSeconds || guest.downAt === undefined) return undefined
 
   const { sid, name, downAt, upAt = Number.POSITIVE_INFINITY } = guest

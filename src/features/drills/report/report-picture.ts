@@ -10,7 +10,7 @@ import type { Strings } from '../../../core/ports.ts'
 import { formatDay } from '../../../core/time.ts'
 import { nameFaultTarget } from '../order.ts'
 import type { DrillGuest, DrillReport } from './report.ts'
-import { formatDowntime, longestDown, type ReportContext, reportHeading } from './report-card.ts'
+import { findSlowestGuest, formatDowntime, type ReportContext, reportHeading } from './report-card.ts'
 
 export type Picture = { kind: 'bands'; bands: Bands } | { kind: 'trend'; trend: Trend }
 
@@ -126,7 +126,7 @@ export function drillTrend(
 ): Trend | undefined {
   const { title, axis } = strings.ha.drill.trend
   const bars = reports.toReversed().flatMap((report) => {
-    const longest = longestDown(report)
+    const longest = findSlowestGuest(report)
     if (!longest) return []
 
     const day = formatDay(report.startedAt * 1000, { language, tz })

@@ -9,14 +9,14 @@
 import { CardStage, type Outbox } from '../../../core/cards/outbox.ts'
 import type { Message, Target } from '../../../core/message.ts'
 import type { RenderContext } from '../../incidents/cards/incident-lines.ts'
-import type { Post } from '../../incidents/cards/post-incident.ts'
+import type { IncidentChannel } from '../../incidents/cards/post-incident.ts'
 import { type DrillSchedule, nextRunAfter } from './schedule.ts'
 import { announcementCard, announcementId, outcomeCard, scheduleEndCard, waitingCard } from './schedule-cards.ts'
 import type { ScheduleActions } from './schedule-manager.ts'
 
 interface Options {
   outbox: Outbox
-  posts(cluster: string): readonly Post[]
+  posts(cluster: string): readonly IncidentChannel[]
   renderContextOf(schedule: DrillSchedule): RenderContext
   /** Makes a short id from a value, always the same for the same value. */
   makeId(value: unknown): string
@@ -31,7 +31,7 @@ export function postSchedules({
   makeId,
   now,
 }: Options): Pick<ScheduleActions, 'announce' | 'reportWaiting' | 'reportOutcome' | 'reportEnd'> {
-  const listPosts = (schedule: DrillSchedule): readonly Post[] => {
+  const listPosts = (schedule: DrillSchedule): readonly IncidentChannel[] => {
     const clusterPosts = posts(schedule.cluster)
     const { target } = schedule
     return clusterPosts.some((post) => post.target === target)

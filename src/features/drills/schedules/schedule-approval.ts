@@ -8,13 +8,13 @@
  */
 import { interpolate } from '../../../core/language.ts'
 import type { Strings } from '../../../core/ports.ts'
-import type { Window as MaintenanceWindow } from '../../incidents/oncall/oncall.ts'
+import type { OncallMaintenanceWindow as MaintenanceWindow } from '../../incidents/oncall/oncall.ts'
 import { type CheckCode, describeCheck } from '../check.ts'
 import type { DrillPlan } from '../predict.ts'
 import type { ApprovedEffects, SkipCode, SkipReason } from './schedule.ts'
 
 /** The part of a plan that is approved for all runs of a schedule. */
-export const effectsOf = ({ impact, checks }: DrillPlan): ApprovedEffects => ({
+export const extractApprovedEffects = ({ impact, checks }: DrillPlan): ApprovedEffects => ({
   predictions: impact.predictions
     .filter(({ outcome }) => outcome !== 'off' && outcome !== 'stays')
     .map(({ sid, name, outcome, to, possibleTargets }) => ({ sid, name, outcome, to, possibleTargets })),
@@ -30,7 +30,7 @@ export function findNewEffects(
   plan: DrillPlan,
   describe: (outcome: string) => string,
 ): string[] {
-  return effectsOf(plan).predictions.flatMap(({ sid, name, outcome }) => {
+  return extractApprovedEffects(plan).predictions.flatMap(({ sid, name, outcome }) => {
     const before = approved.predictions.find((prediction) => prediction.sid === sid)
     if (before?.outcome === outcome) return []
 
@@ -49,7 +49,7 @@ const temporaryChecks: Partial<Record<CheckCode, SkipCode>> = {
 }
 
 /** Why a scheduled drill must not run now. A warning that nobody has approved counts like a failed check. */
-export function reasonsAgainst(plan: DrillPlan, approved: ApprovedEffects, { ha }: Strings): SkipReason[] {
+export function listSkipReasons(plan: DrillPlan, approved: ApprovedEffects, { ha }: Strings): SkipReason[] {
   const { node } = plan.impact
   const { outcomes } = ha.impact
   const describe = (outcome: string) => interpolate(outcomes[outcome as keyof typeof outcomes], { node, to: '…' })

@@ -12,7 +12,7 @@ import type { Language } from '../../../core/language.ts'
 import type { Target } from '../../../core/message.ts'
 import type { OrderedJob } from '../../../core/order.ts'
 import type { Identity } from '../../../core/roles.ts'
-import { nextTime } from '../../../engine/store/queues.ts'
+import { findNextCronTime } from '../../../engine/store/queues.ts'
 import { drillOrder } from '../order.ts'
 
 /** What people approved. A run that would do more is skipped. */
@@ -135,7 +135,7 @@ export function nextRunAfter(
   { pattern, tz, endsAt = Number.POSITIVE_INFINITY }: Pick<DrillSchedule, 'pattern' | 'tz'> & { endsAt?: number },
   after: number,
 ): number | undefined {
-  const at = nextTime({ pattern, tz }, after)
+  const at = findNextCronTime({ pattern, tz }, after)
   return at !== undefined && at < endsAt ? at : undefined
 }
 

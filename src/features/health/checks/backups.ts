@@ -12,7 +12,7 @@ import { guestTitle } from '../../../cluster/guests/guest.ts'
 import { storageLabel } from '../../../cluster/storage/volumes.ts'
 import { quote } from '../../../core/observed.ts'
 import type { Guest, StorageOnNode } from '../../../proxmox/port.ts'
-import { shortIdOf } from '../../../proxmox/tasks/task-history.ts'
+import { toShortTaskId } from '../../../proxmox/tasks/task-history.ts'
 import { maxBackupAgeDays } from '../backup-age.ts'
 import { type GuestFailure, readBackupFailures } from '../backup-failures.ts'
 import { backupKinds } from '../backup-kinds.ts'
@@ -69,7 +69,12 @@ export const backups: Check = {
     return [
       ...resources.guests.filter(({ template }) => !template).flatMap(checkGuest),
       ...failures.ofJobs.map(({ node, upid, starttime, exit = '' }) =>
-        finding(backupKinds.jobFailed, node, { node, atSeconds: starttime, error: quote(exit), task: shortIdOf(upid) }),
+        finding(backupKinds.jobFailed, node, {
+          node,
+          atSeconds: starttime,
+          error: quote(exit),
+          task: toShortTaskId(upid),
+        }),
       ),
       ...failures.unknowns,
       ...list.unchecked.map(({ vmid }) => unknown('reused-vmid', vmid)),

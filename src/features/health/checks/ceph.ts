@@ -4,16 +4,16 @@
  */
 import { listProblems } from '../../../cluster/ceph/problems.ts'
 import { readCeph } from '../../../cluster/ceph/read.ts'
-import { type Check, finding, type Kind } from '../check.ts'
+import { type Check, type FindingKind, finding } from '../check.ts'
 import { hasPrivilege, unknown } from '../unknown.ts'
 
-const warning: Kind = {
+const warning: FindingKind = {
   id: 'ceph-warning',
   severity: 'warning',
   en: { says: '{causeEn}', advice: 'What to do: `/pve ceph status`' },
   es: { says: '{causeEs}', advice: 'Qué hacer: `/pve ceph status`' },
 }
-const critical: Kind = { ...warning, id: 'ceph-critical', severity: 'critical', isPostedElsewhere: true }
+const critical: FindingKind = { ...warning, id: 'ceph-critical', severity: 'critical', isPostedElsewhere: true }
 
 export const ceph: Check = {
   id: 'ceph',

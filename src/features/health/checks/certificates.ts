@@ -5,7 +5,7 @@
  * that it signs. Any other was ordered through ACME (such as Let's Encrypt) or uploaded by an admin. Proxmox renews
  * node and ACME certificates by itself, so the warnings begin only after that should have happened.
  */
-import { type Check, daySeconds, type Finding, finding, type Kind } from '../check.ts'
+import { type Check, daySeconds, type Finding, type FindingKind, finding } from '../check.ts'
 
 /** Proxmox renews an ACME certificate 30 days before its end, so by now that has failed for more than a week. */
 const warnBeforeSeconds = 21 * daySeconds
@@ -18,19 +18,19 @@ function isEndingSoon(filename: string, secondsLeft: number): boolean {
 
 const en = { button: 'Renew', advice: 'Replace it on the node with `{tool}`.' }
 const es = { button: 'Renovar', advice: 'Reemplázalo en el nodo con `{tool}`.' }
-const expired: Kind = {
+const expired: FindingKind = {
   id: 'certificate-expired',
   severity: 'critical',
   en: { ...en, says: 'Certificate {filename} of {node} expired on {day}.' },
   es: { ...es, says: 'El certificado {filename} de {node} venció el {day}.' },
 }
-const expiring: Kind = {
+const expiring: FindingKind = {
   id: 'certificate-expiring',
   severity: 'warning',
   en: { ...en, says: 'Certificate {filename} of {node} expires on {day}.' },
   es: { ...es, says: 'El certificado {filename} de {node} vence el {day}.' },
 }
-const authority: Kind = {
+const authority: FindingKind = {
   id: 'authority-expiring',
   severity: 'critical',
   en: {

@@ -8,14 +8,14 @@
 import { classifySmartHealth } from '../../../cluster/hosts/smart.ts'
 import { quote } from '../../../core/observed.ts'
 import type { DiskHealth } from '../../../proxmox/replies/health.ts'
-import { type Check, finding, type Kind, type Result } from '../check.ts'
+import { type Check, type FindingKind, finding, type Result } from '../check.ts'
 import { unknown } from '../unknown.ts'
 
 const wornAtPercentLeft = 10
 /** Proxmox reports 100 minus the percentage that the disk has used, which NVMe and SAS disks count up to 255. */
 const lowestWearout = -155
 
-const failing: Kind = {
+const failing: FindingKind = {
   id: 'disk-failing',
   severity: 'critical',
   en: { says: 'SMART reports {health} for {disk} on {node}.', advice: 'Replace the disk (serial number {serial}).' },
@@ -24,13 +24,13 @@ const failing: Kind = {
     advice: 'Reemplaza el disco (número de serie {serial}).',
   },
 }
-const warned: Kind = {
+const warned: FindingKind = {
   id: 'disk-warning',
   severity: 'warning',
   en: { says: failing.en.says, advice: 'On the node, `smartctl -a {disk}` has the details.' },
   es: { says: failing.es.says, advice: 'En el nodo, `smartctl -a {disk}` muestra los detalles.' },
 }
-const worn: Kind = {
+const worn: FindingKind = {
   id: 'disk-worn',
   severity: 'warning',
   en: {

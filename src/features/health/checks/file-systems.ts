@@ -10,7 +10,7 @@ import { quote } from '../../../core/observed.ts'
 import { formatSize, GiB } from '../../../core/values/args.ts'
 import type { Guest } from '../../../proxmox/port.ts'
 import type { AgentFileSystem } from '../../../proxmox/replies/health.ts'
-import { type Check, type Finding, finding, type Kind } from '../check.ts'
+import { type Check, type Finding, type FindingKind, finding } from '../check.ts'
 
 const limitPercent = { critical: 95, warning: 90 }
 /** A finding lasts until the usage is this far below its limit, so that it does not come and go. */
@@ -19,7 +19,7 @@ const maxFindingsPerGuest = 3
 const maxMountPointLength = 60
 const maxGrowthGiB = 100
 
-const vmNearlyFull: Kind = {
+const vmNearlyFull: FindingKind = {
   id: 'vm-file-system-nearly-full',
   severity: 'warning',
   en: {
@@ -33,9 +33,9 @@ const vmNearlyFull: Kind = {
     advice: '`/pve vm disk resize {vmid} size:+10G`',
   },
 }
-const vmFull: Kind = { ...vmNearlyFull, id: 'vm-file-system-full', severity: 'critical' }
+const vmFull: FindingKind = { ...vmNearlyFull, id: 'vm-file-system-full', severity: 'critical' }
 
-const containerNearlyFull: Kind = {
+const containerNearlyFull: FindingKind = {
   id: 'container-root-nearly-full',
   severity: 'warning',
   en: {
@@ -47,7 +47,7 @@ const containerNearlyFull: Kind = {
     button: 'Ampliar disco',
   },
 }
-const containerFull: Kind = { ...containerNearlyFull, id: 'container-root-full', severity: 'critical' }
+const containerFull: FindingKind = { ...containerNearlyFull, id: 'container-root-full', severity: 'critical' }
 
 const kindsByGuest = {
   qemu: { critical: vmFull, warning: vmNearlyFull },
@@ -100,7 +100,7 @@ export function findFullFileSystems(guest: Guest, usages: readonly Usage[], earl
   return [...bySubject.values()]
 }
 
-function chooseKind(guest: Guest, percent: number, earlierKindId: string | undefined): Kind | undefined {
+function chooseKind(guest: Guest, percent: number, earlierKindId: string | undefined): FindingKind | undefined {
   const { critical, warning } = kindsByGuest[guest.kind]
   const criticalFrom = limitPercent.critical - (earlierKindId === critical.id ? hysteresisPercent : 0)
   const warningFrom = limitPercent.warning - (earlierKindId === undefined ? 0 : hysteresisPercent)
@@ -128,7 +128,7 @@ function sanitizeMountPoint(mountPoint: string): string {
   return /[\\/]$/.test(text) ? text : `${text}/`
 }
 
-function describeUsage(kind: Kind, guest: Guest, usage: Usage): Finding {
+function describeUsage(kind: FindingKind, guest: Guest, usage: Usage): Finding {
   const { vmid, name } = guest
   const usageFinding = finding(kind, toSubject(guest, usage), {
     guest: guestTitle(guest),

@@ -18,10 +18,10 @@ import { findUnknownReason, listGuestsWithGap } from '../../../cluster/ha/descri
 import { judgeHa } from '../../../core/evidence/ha-protection.ts'
 import { listAbsentNodes } from '../../../core/evidence/node-liveness.ts'
 import type { Proxmox, Resources, StorageOnNode } from '../../../proxmox/port.ts'
-import { type Check, finding, type InspectedGuest, type Kind, type Result } from '../check.ts'
+import { type Check, type FindingKind, finding, type InspectedGuest, type Result } from '../check.ts'
 import { unknown } from '../unknown.ts'
 
-const localDisk: Kind = {
+const localDisk: FindingKind = {
   id: 'ha-local-disk',
   severity: 'warning',
   en: {
@@ -35,7 +35,7 @@ const localDisk: Kind = {
     advice: 'Mueve el disco a un almacenamiento compartido, o replícalo con ZFS.',
   },
 }
-const blocked: Kind = {
+const blocked: FindingKind = {
   id: 'ha-blocked',
   severity: 'warning',
   en: {
@@ -49,34 +49,34 @@ const blocked: Kind = {
     advice: 'Detalles: `/pve impact {node}`',
   },
 }
-const pinned: Kind = {
+const pinned: FindingKind = {
   id: 'ha-pinned',
   severity: 'notice',
   en: { says: 'HA may run {guest} only on {node}.', advice: 'Add another node to its rule: `/pve ha rules`' },
   es: { says: 'HA solo puede ejecutar {guest} en {node}.', advice: 'Agrega otro nodo a su regla: `/pve ha rules`' },
 }
-const noManager: Kind = {
+const noManager: FindingKind = {
   id: 'ha-no-manager',
   severity: 'warning',
   isPostedElsewhere: true,
   en: { says: 'HA has no working manager, so it recovers nothing.', advice: 'Details: `/pve ha status`' },
   es: { says: 'HA no tiene un gestor que funcione, así que no recupera nada.', advice: 'Detalles: `/pve ha status`' },
 }
-const deadLrm: Kind = {
+const deadLrm: FindingKind = {
   id: 'ha-dead-lrm',
   severity: 'warning',
   isPostedElsewhere: true,
   en: { says: 'HA starts nothing on {node}: its HA service does not work.', advice: 'Details: `/pve ha status`' },
   es: { says: 'HA no inicia nada en {node}: su servicio de HA no funciona.', advice: 'Detalles: `/pve ha status`' },
 }
-const disarmed: Kind = {
+const disarmed: FindingKind = {
   id: 'ha-disarmed',
   severity: 'warning',
   isPostedElsewhere: true,
   en: { says: 'HA is disarmed, so it recovers nothing.', advice: 'Details: `/pve ha status`' },
   es: { says: 'HA está desarmada, así que no recupera nada.', advice: 'Detalles: `/pve ha status`' },
 }
-const inError: Kind = {
+const inError: FindingKind = {
   id: 'ha-error',
   severity: 'warning',
   isPostedElsewhere: true,

@@ -7,11 +7,11 @@
  */
 import { guestTitle } from '../../../cluster/guests/guest.ts'
 import { findLockTask } from '../../../cluster/guests/lock-task.ts'
-import { type Check, type Finding, finding, type Kind } from '../check.ts'
+import { type Check, type Finding, type FindingKind, finding } from '../check.ts'
 
 const maxConfirmedPerNode = 20
 
-const stale: Kind = {
+const stale: FindingKind = {
   id: 'lock-stale',
   severity: 'warning',
   en: {

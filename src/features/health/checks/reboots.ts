@@ -3,9 +3,9 @@
  * reboot.
  */
 import { findPendingKernel } from '../../updates/pending-reboot.ts'
-import { type Check, finding, type Kind } from '../check.ts'
+import { type Check, type FindingKind, finding } from '../check.ts'
 
-const pending: Kind = {
+const pending: FindingKind = {
   id: 'reboot-pending',
   severity: 'warning',
   en: {

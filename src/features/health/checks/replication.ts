@@ -7,25 +7,25 @@
 import { guestTitle } from '../../../cluster/guests/guest.ts'
 import { quote } from '../../../core/observed.ts'
 import type { ReplicationRun } from '../../../proxmox/replies/health.ts'
-import { type Check, finding, type Kind } from '../check.ts'
+import { type Check, type FindingKind, finding } from '../check.ts'
 
 /** A node runs its jobs one after the other, so a job can be a little late. */
 const toleratedDelaySeconds = 3600
 
-const failed: Kind = {
+const failed: FindingKind = {
   id: 'replication-failed',
   severity: 'critical',
   isPostedElsewhere: true,
   en: { says: 'Replication of {guest} to {target} fails: {error}.', button: 'Replicate' },
   es: { says: 'La replicación de {guest} a {target} falla: {error}.', button: 'Replicar' },
 }
-const late: Kind = {
+const late: FindingKind = {
   id: 'replication-late',
   severity: 'warning',
   en: { says: 'Replication of {guest} to {target} is late: the replica is from {time}.', button: 'Replicate' },
   es: { says: 'La replicación de {guest} a {target} está atrasada: la réplica es del {time}.', button: 'Replicar' },
 }
-const disabled: Kind = {
+const disabled: FindingKind = {
   id: 'replication-disabled',
   severity: 'notice',
   en: {

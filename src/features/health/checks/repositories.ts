@@ -4,9 +4,9 @@
  */
 import { readRepositoryVerdict } from '../../../cluster/hosts/packages/repositories.ts'
 import { quote } from '../../../core/observed.ts'
-import { type Check, finding, type Kind } from '../check.ts'
+import { type Check, type FindingKind, finding } from '../check.ts'
 
-const malformed: Kind = {
+const malformed: FindingKind = {
   id: 'repository-malformed',
   severity: 'warning',
   en: { says: '{node} cannot read the repository file {path}: {error}.', advice: 'Correct the file on the node.' },
@@ -15,7 +15,7 @@ const malformed: Kind = {
     advice: 'Corrige el archivo en el nodo.',
   },
 }
-const unsubscribed: Kind = {
+const unsubscribed: FindingKind = {
   id: 'repository-unsubscribed',
   severity: 'warning',
   en: {
@@ -27,7 +27,7 @@ const unsubscribed: Kind = {
     button: 'Usar no-subscription',
   },
 }
-const missing: Kind = {
+const missing: FindingKind = {
   id: 'repository-missing',
   severity: 'warning',
   en: { says: '{node} has no Proxmox VE repository enabled.', button: 'Use no-subscription' },

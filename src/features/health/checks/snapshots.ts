@@ -2,13 +2,13 @@
  * Health check: finds snapshots that are at least 30 days old and probably forgotten. One that was taken with an expiry
  * date, which Quorum writes into its description, is left alone until that date.
  */
-import { expiryIn } from '../../../cluster/guests/expiry/expiry.ts'
+import { parseExpiry } from '../../../cluster/guests/expiry/expiry.ts'
 import { guestTitle } from '../../../cluster/guests/guest.ts'
-import { type Check, daySeconds, finding, type Kind } from '../check.ts'
+import { type Check, daySeconds, type FindingKind, finding } from '../check.ts'
 
 const oldAfterDays = 30
 
-const old: Kind = {
+const old: FindingKind = {
   id: 'snapshot-old',
   severity: 'notice',
   en: { says: 'Snapshot {snapshot} of {guest} is {days} days old.', button: 'Delete snapshot' },
@@ -23,7 +23,7 @@ export const snapshots: Check = {
     guests.flatMap(({ guest, snapshots }) =>
       snapshots.flatMap(({ name: snapshot, takenAt, description }) => {
         const days = Math.floor((nowSeconds - takenAt) / daySeconds)
-        const isStillWanted = (expiryIn(description) ?? 0) > nowSeconds
+        const isStillWanted = (parseExpiry(description) ?? 0) > nowSeconds
         if (takenAt === 0 || days < oldAfterDays || isStillWanted) return []
         const snapshotFinding = finding(old, `${guest.vmid}/${snapshot}`, {
           guest: guestTitle(guest),

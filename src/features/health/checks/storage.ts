@@ -7,7 +7,7 @@
 import { readForecast } from '../../../cluster/storage/forecast.ts'
 import { storageLabel } from '../../../cluster/storage/volumes.ts'
 import type { StorageOnNode } from '../../../proxmox/port.ts'
-import { type Check, type CheckContext, finding, type Kind, type Result } from '../check.ts'
+import { type Check, type CheckContext, type FindingKind, finding, type Result } from '../check.ts'
 import { unknown, unknownAfter } from '../unknown.ts'
 
 const limits = { critical: { percent: 95, days: 3 }, warning: { percent: 85, days: 30 } }
@@ -15,22 +15,22 @@ const limits = { critical: { percent: 95, days: 3 }, warning: { percent: 85, day
 const adviceEn = { advice: 'Free some space: `/pve storage contents {storage} node:{node}`' }
 const adviceEs = { advice: 'Libera espacio: `/pve storage contents {storage} node:{node}`' }
 
-const filling: Kind = {
+const filling: FindingKind = {
   id: 'storage-filling',
   severity: 'warning',
   en: { ...adviceEn, says: '{label} is at {percent} % and will be full around {day}.' },
   es: { ...adviceEs, says: '{label} está al {percent} % y se llenará hacia el {day}.' },
 }
-const nearlyFull: Kind = {
+const nearlyFull: FindingKind = {
   id: 'storage-nearly-full',
   severity: 'warning',
   en: { ...adviceEn, says: '{label} is {percent} % full.' },
   es: { ...adviceEs, says: '{label} está al {percent} %.' },
 }
-const fullSoon: Kind = { ...filling, id: 'storage-full-soon', severity: 'critical' }
-const full: Kind = { ...nearlyFull, id: 'storage-full', severity: 'critical' }
+const fullSoon: FindingKind = { ...filling, id: 'storage-full-soon', severity: 'critical' }
+const full: FindingKind = { ...nearlyFull, id: 'storage-full', severity: 'critical' }
 
-const metadataNearlyFull: Kind = {
+const metadataNearlyFull: FindingKind = {
   id: 'thin-metadata-nearly-full',
   severity: 'warning',
   en: {
@@ -42,7 +42,7 @@ const metadataNearlyFull: Kind = {
     advice: 'Amplíalos en el nodo: `lvextend --poolmetadatasize +1G {pool}`',
   },
 }
-const metadataFull: Kind = { ...metadataNearlyFull, id: 'thin-metadata-full', severity: 'critical' }
+const metadataFull: FindingKind = { ...metadataNearlyFull, id: 'thin-metadata-full', severity: 'critical' }
 
 export const storage: Check = {
   id: 'storage',

@@ -5,17 +5,17 @@ import {
   type TokenFault,
   warnBeforeExpirySeconds,
 } from '../../../cluster/access/token-faults.ts'
-import { type Check, type Finding, finding, type Kind } from '../check.ts'
+import { type Check, type Finding, type FindingKind, finding } from '../check.ts'
 
 /** Its findings have their whole text in each language, the same as the message about the token. */
-export const failingToken: Kind = {
+export const failingToken: FindingKind = {
   id: 'token-failing',
   severity: 'critical',
   isPostedElsewhere: true,
   en: { says: '{en}' },
   es: { says: '{es}' },
 }
-const expiring: Kind = {
+const expiring: FindingKind = {
   id: 'token-expiring',
   severity: 'warning',
   en: { says: "Quorum's token {token} is valid only until {day}.", advice: 'On a node: `{line}`' },

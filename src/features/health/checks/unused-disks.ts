@@ -4,9 +4,9 @@
  */
 import { parseConfig } from '../../../cluster/guests/config/parse.ts'
 import { guestTitle } from '../../../cluster/guests/guest.ts'
-import { type Check, finding, type Kind } from '../check.ts'
+import { type Check, type FindingKind, finding } from '../check.ts'
 
-const unused: Kind = {
+const unused: FindingKind = {
   id: 'disk-unused',
   severity: 'notice',
   en: {

@@ -3,10 +3,10 @@
  * only within the same major version.
  */
 import { requestEach } from '../../../core/parallel.ts'
-import { type Check, finding, type Kind, type Result } from '../check.ts'
+import { type Check, type FindingKind, finding, type Result } from '../check.ts'
 import { unknownAfter } from '../unknown.ts'
 
-const behind: Kind = {
+const behind: FindingKind = {
   id: 'version-behind',
   severity: 'warning',
   en: {

@@ -7,10 +7,10 @@
 import { quote } from '../../../core/observed.ts'
 import { PveError } from '../../../proxmox/errors/errors.ts'
 import type { ZfsDetails, ZfsRow } from '../../../proxmox/replies/health.ts'
-import { type Check, type Finding, finding, type Kind, type Result } from '../check.ts'
+import { type Check, type Finding, type FindingKind, finding, type Result } from '../check.ts'
 import { unknown, unknownAfter } from '../unknown.ts'
 
-const unhealthy: Kind = {
+const unhealthy: FindingKind = {
   id: 'zfs-unhealthy',
   severity: 'critical',
   en: {
@@ -22,7 +22,7 @@ const unhealthy: Kind = {
     advice: 'En el nodo, `zpool status -x` indica qué disco reemplazar.',
   },
 }
-const dataErrors: Kind = {
+const dataErrors: FindingKind = {
   id: 'zfs-data-errors',
   severity: 'critical',
   en: {
@@ -36,13 +36,13 @@ const dataErrors: Kind = {
 }
 const en = { advice: 'On the node, `zpool status {pool}` says what to do.' }
 const es = { advice: 'En el nodo, `zpool status {pool}` indica qué hacer.' }
-const diskFaults: Kind = {
+const diskFaults: FindingKind = {
   id: 'zfs-disk-faults',
   severity: 'warning',
   en: { ...en, says: 'ZFS pool {pool} on {node} is online, but has errors or uses a spare: {disks}.' },
   es: { ...es, says: 'El pool ZFS {pool} en {node} está en línea, pero tiene errores o usa un repuesto: {disks}.' },
 }
-const statusMessage: Kind = {
+const statusMessage: FindingKind = {
   id: 'zfs-status',
   severity: 'warning',
   en: { ...en, says: 'ZFS pool {pool} on {node} reports: "{status}".' },

@@ -7,7 +7,7 @@
  * one call at a time, and an agent that did not answer is left alone for five minutes. The reason why a VM has no
  * figures is recorded as its `gap`.
  */
-import { asksAgent } from '../../../cluster/guests/network.ts'
+import { guestAgentPermission } from '../../../cluster/guests/network.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import { BadReply, PveError } from '../../../proxmox/errors/errors.ts'
 import type { CallOptions } from '../../../proxmox/http/call-options.ts'
@@ -72,7 +72,7 @@ async function findUnaskableNodes({ onlineNodes, readNodeVersion }: CheckContext
   await requestEach(onlineNodes, async (node) => {
     try {
       const majorVersion = Number.parseInt(await readNodeVersion(node), 10)
-      if (majorVersion < asksAgent.since) gapByNode.set(node, 'old-proxmox')
+      if (majorVersion < guestAgentPermission.since) gapByNode.set(node, 'old-proxmox')
     } catch {
       gapByNode.set(node, 'unread-node')
     }

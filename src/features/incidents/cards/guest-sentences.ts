@@ -7,13 +7,13 @@
 import { interpolate, type Values } from '../../../core/language.ts'
 import { guestsStillDown } from '../affected.ts'
 import { describeMoment, formatDowntime } from '../faults/time-ranges.ts'
-import type { Affected, Incident } from '../incidents.ts'
+import type { AffectedGuest, Incident } from '../incidents.ts'
 import { cephOutageOf } from '../outage.ts'
 import { guestTitle, plural, type RenderContext } from './incident-lines.ts'
 
 const maxNames = 6
 
-export const nameOf = (guest: Pick<Affected, 'guest' | 'name'>): string => guest.name ?? guestTitle(guest)
+export const getGuestName = (guest: Pick<AffectedGuest, 'guest' | 'name'>): string => guest.name ?? guestTitle(guest)
 
 /** `web1, db1 and 3 more`. */
 export function listNames(names: readonly string[], { strings, language }: RenderContext): string {
@@ -26,14 +26,14 @@ export function listNames(names: readonly string[], { strings, language }: Rende
  * A sentence about some guests; empty if there are none.
  * @param texts the text for one guest, and the one for several
  */
-export function aboutGuests(
+export function formatGuestSentence(
   texts: readonly string[],
-  guests: readonly Pick<Affected, 'guest' | 'name'>[],
+  guests: readonly Pick<AffectedGuest, 'guest' | 'name'>[],
   context: RenderContext,
   values: Values = {},
 ): string {
   if (guests.length === 0) return ''
-  return interpolate(plural(texts, guests.length), { ...values, guests: listNames(guests.map(nameOf), context) })
+  return interpolate(plural(texts, guests.length), { ...values, guests: listNames(guests.map(getGuestName), context) })
 }
 
 export const joinSentences = (sentences: readonly (string | false | undefined)[]): string =>
@@ -46,58 +46,58 @@ export function describeGuests(incident: Incident, context: RenderContext): stri
   const stopped = down.filter(isKnownStopped)
   const unknown = down.filter((guest) => !isKnownStopped(guest) && !guest.trouble)
   return joinSentences([
-    aboutGuests(notRunning, stopped, context),
+    formatGuestSentence(notRunning, stopped, context),
     ...describeTroubles(down, context),
     ...describeUnreachable(unknown, incident, context),
     ...describeRunning(incident, context),
   ])
 }
 
-function describeTroubles(guests: readonly Affected[], context: RenderContext): string[] {
+function describeTroubles(guests: readonly AffectedGuest[], context: RenderContext): string[] {
   const { troubles } = context.strings.incidents
   const distinct = new Map(guests.map(({ trouble }) => [JSON.stringify(trouble), trouble]))
   return [...distinct].flatMap(([key, trouble]) => {
     if (!trouble) return []
     const guestsWithTrouble = guests.filter((guest) => JSON.stringify(guest.trouble) === key)
-    return aboutGuests(troubles[trouble.kind], guestsWithTrouble, context, trouble)
+    return formatGuestSentence(troubles[trouble.kind], guestsWithTrouble, context, trouble)
   })
 }
 
 const isoMinuteLength = '2026-01-01T00:00'.length
 
 /** One sentence for each minute in which guests went down, the earliest first. */
-function describeUnreachable(guests: readonly Affected[], incident: Incident, context: RenderContext): string[] {
+function describeUnreachable(guests: readonly AffectedGuest[], incident: Incident, context: RenderContext): string[] {
   const { openedAt } = incident
-  const toDownMinute = ({ downSince = openedAt }: Affected): string => downSince.slice(0, isoMinuteLength)
+  const toDownMinute = ({ downSince = openedAt }: AffectedGuest): string => downSince.slice(0, isoMinuteLength)
   const minutes = [...new Set(guests.map(toDownMinute))].sort()
   return minutes.map((minute) => {
     const guestsInMinute = guests.filter((guest) => toDownMinute(guest) === minute)
     const [since] = guestsInMinute.map(({ downSince = openedAt }) => downSince).sort()
-    return aboutGuests(context.strings.incidents.unreachable, guestsInMinute, context, {
+    return formatGuestSentence(context.strings.incidents.unreachable, guestsInMinute, context, {
       since: describeMoment(since!, incident, context),
     })
   })
 }
 
-export const isKnownStopped = ({ isSeenStopped, stopped }: Affected): boolean => Boolean(isSeenStopped ?? stopped)
+export const isKnownStopped = ({ isSeenStopped, stopped }: AffectedGuest): boolean => Boolean(isSeenStopped ?? stopped)
 
 /** One sentence for each node that guests run on now: `web1 runs on pve2 (downtime 2 min 56 s).` */
 function describeRunning(incident: Incident, context: RenderContext): string[] {
   const { mayHang, runningNow, runningAfter, withDowntime } = context.strings.incidents
   const running = incident.affected.filter(({ state, node }) => state === 'running' && node !== undefined)
-  if (cephOutageOf(incident)) return [aboutGuests(mayHang, running, context)]
+  if (cephOutageOf(incident)) return [formatGuestSentence(mayHang, running, context)]
 
   const nodes = [...new Set(running.map(({ node }) => node!))].sort()
-  const nameWithDowntime = (guest: Affected): string => {
-    if (guest.downSeconds === undefined) return nameOf(guest)
-    return interpolate(withDowntime, { guest: nameOf(guest), down: formatDowntime(guest, incident) })
+  const nameWithDowntime = (guest: AffectedGuest): string => {
+    if (guest.downSeconds === undefined) return getGuestName(guest)
+    return interpolate(withDowntime, { guest: getGuestName(guest), down: formatDowntime(guest, incident) })
   }
 
   return nodes.map((node) => {
     const guests = running.filter((guest) => guest.node === node)
     const first = guests[0]!
     if (guests.length === 1 && first.downSeconds !== undefined) {
-      return interpolate(runningAfter, { guests: nameOf(first), node, down: formatDowntime(first, incident) })
+      return interpolate(runningAfter, { guests: getGuestName(first), node, down: formatDowntime(first, incident) })
     }
     return interpolate(plural(runningNow, guests.length), {
       guests: listNames(guests.map(nameWithDowntime), context),

@@ -16,20 +16,20 @@ import { cephTitle, describeDegradedTime, isCephIncident } from '../ceph-card.ts
 import { offerFailback } from '../failback/displaced-guests.ts'
 import { describeFaultOutcome, faultIncidentTitle, isFaultIncident, listFaultEvidence } from '../faults/fault-card.ts'
 import { describeUnseenBeginning, formatDowntime, formatSpan } from '../faults/time-ranges.ts'
-import { type Affected, type Incident, type IncidentEvent, isActive, mainEvent } from '../incidents.ts'
+import { type AffectedGuest, type Incident, type IncidentEvent, isActive, mainEvent } from '../incidents.ts'
 import { cephOutageOf, followsGuests, hasProblem, isOutage, newestEvent } from '../outage.ts'
 import { addPowerCut, buildOncallField, isPowerCut } from '../power-cut.ts'
 import { describeFailedBackups, failedBackupsOf } from './failed-backups.ts'
-import { aboutGuests, joinSentences, listNames, nameOf } from './guest-sentences.ts'
+import { formatGuestSentence, getGuestName, joinSentences, listNames } from './guest-sentences.ts'
 import {
   causeText,
-  eventOf,
   eventText,
+  formatIsoTime,
   guestTitle,
   notificationText,
   plural,
   type RenderContext,
-  when,
+  toMessageEvent,
 } from './incident-lines.ts'
 import { describeFailedNode, describeIncidentOutlook, type IncidentOutlook } from './incident-outlook.ts'
 
@@ -37,7 +37,7 @@ import { describeFailedNode, describeIncidentOutlook, type IncidentOutlook } fro
 export function incidentCard(incident: Incident, context: RenderContext): Message {
   const card: Message = { title: incidentTitle(incident, context), state: incidentCardState(incident) }
   const event = mainEvent(incident)
-  if (event) Object.assign(card, eventOf(event))
+  if (event) Object.assign(card, toMessageEvent(event))
   if (incident.isNotice) return card
 
   card.incident = incident.id
@@ -68,7 +68,7 @@ function describeHiddenGuests({ hiddenGuests }: Incident, { strings, language }:
 export const eventCard = (event: IncidentEvent, context: RenderContext): Message => ({
   title: eventText(event, { affected: [] }, context),
   state: 'info',
-  ...eventOf({ ...event, severity: 'info' }),
+  ...toMessageEvent({ ...event, severity: 'info' }),
 })
 
 /** An event that a job has announced. A join takes the quorum away for seconds, which must not read like a failure. */
@@ -167,7 +167,7 @@ export function formatProblemDuration({ timeline, problems }: Incident, problemK
   return formatSpan(totalMs / 1000, { at: periods[0]!.at, over: periods.at(-1)!.over }, { timeline })
 }
 
-function countGuests(guests: readonly Affected[], { strings }: RenderContext): string {
+function countGuests(guests: readonly AffectedGuest[], { strings }: RenderContext): string {
   const { vm, ct, guests: mixed } = strings.incidents.counts
   const types = new Set(guests.map(({ guest }) => guest.split(':')[0]))
   const count = guests.length
@@ -190,10 +190,10 @@ function buildOpenText(incident: Incident, { broken }: IncidentOutlook, context:
   const { staleSince, problems, timeline } = incident
 
   const sentences: (string | undefined)[] = []
-  if (staleSince) sentences.push(interpolate(texts.stale, { since: when(staleSince, context) }))
+  if (staleSince) sentences.push(interpolate(texts.stale, { since: formatIsoTime(staleSince, context) }))
   sentences.push(broken, causeText(findEventToExplain(incident), context))
 
-  const namesBeginning = broken.includes(when(incident.openedAt, context))
+  const namesBeginning = broken.includes(formatIsoTime(incident.openedAt, context))
   if (!namesBeginning) sentences.push(describeUnseenBeginning(incident, context))
 
   const unpredicted = timeline.find(({ event }) => event?.beyond)?.event?.beyond
@@ -233,7 +233,7 @@ function describeDowntimes(incident: Incident, { strings }: RenderContext): stri
 
   const parts = longestFirst
     .slice(0, maxDowntimes)
-    .map((guest) => `${nameOf(guest)} ${formatDowntime(guest, incident)}`)
+    .map((guest) => `${getGuestName(guest)} ${formatDowntime(guest, incident)}`)
   const omittedCount = longestFirst.length - parts.length
   if (omittedCount > 0) parts.push(interpolate(strings.incidents.moreGuests, { count: omittedCount }))
   return interpolate(strings.incidents.downtimes, { guests: parts.join(', ') })
@@ -252,16 +252,16 @@ function describeOutcome(incident: Incident, context: RenderContext): string {
   const { outcome, leftDown } = context.strings.incidents
   const { affected } = incident
   const down = guestsStillDown(incident)
-  if (down.length > 0) return interpolate(leftDown, { guests: listNames(down.map(nameOf), context) })
+  if (down.length > 0) return interpolate(leftDown, { guests: listNames(down.map(getGuestName), context) })
   if (!followsGuests(incident)) return ''
 
   const running = affected.filter(({ state }) => state === 'running')
   const stopped = affected.filter(({ state, isDeleted }) => state === 'off' && !isDeleted)
   const deleted = affected.filter(({ isDeleted }) => isDeleted)
   return joinSentences([
-    aboutGuests(outcome.running, running, context),
-    aboutGuests(outcome.stopped, stopped, context),
-    aboutGuests(outcome.deleted, deleted, context),
+    formatGuestSentence(outcome.running, running, context),
+    formatGuestSentence(outcome.stopped, stopped, context),
+    formatGuestSentence(outcome.deleted, deleted, context),
   ])
 }
 
@@ -269,13 +269,13 @@ function describeOutcome(incident: Incident, context: RenderContext): string {
 export function describeState({ state, ack, resolved, lastAt }: Incident, context: RenderContext): string {
   const { isOpen, isAcknowledged, isResolved, isRecovered } = context.strings.incidents
   if (state === 'resolved') {
-    const at = when(resolved?.at ?? lastAt, context)
+    const at = formatIsoTime(resolved?.at ?? lastAt, context)
     return resolved?.by
       ? interpolate(isResolved, { who: context.nameOf(resolved.by), at })
       : interpolate(isRecovered, { at })
   }
   if (state === 'open' || !ack) return isOpen
-  return interpolate(isAcknowledged, { who: context.nameOf(ack.by), until: when(ack.until, context) })
+  return interpolate(isAcknowledged, { who: context.nameOf(ack.by), until: formatIsoTime(ack.until, context) })
 }
 
 /** The answer to a typed acknowledgement. The incident's own card shows the rest, and nothing is repaired yet. */
@@ -320,7 +320,7 @@ function describeMaintenance({ announced: window }: Incident, context: RenderCon
   if (!window) return ''
   const texts = context.strings.incidents
   const template = window.why === undefined ? texts.announced : texts.announcedWhy
-  return interpolate(template, { ...window, until: when(window.until, context) })
+  return interpolate(template, { ...window, until: formatIsoTime(window.until, context) })
 }
 
 const maxNotified = 6

@@ -11,7 +11,15 @@ import type { Message, State } from '../../../core/message.ts'
 import type { Strings } from '../../../core/ports.ts'
 import type { Access, Identity } from '../../../core/roles.ts'
 import { formatDuration, timestampMarkup } from '../../../core/time.ts'
-import type { Act, Affected, Entry, Incident, IncidentEvent, IncidentVerdict, Notification } from '../incidents.ts'
+import type {
+  Act,
+  AffectedGuest,
+  Incident,
+  IncidentEvent,
+  IncidentVerdict,
+  Notification,
+  TimelineEntry,
+} from '../incidents.ts'
 import { describePush } from '../oncall/push/describe-push.ts'
 import { isPushService } from '../oncall/push/push.ts'
 
@@ -36,7 +44,7 @@ export const createRenderContext = (
 })
 
 /** `VM 100 (web1)`, `CT 101 (dns)`. */
-export function guestTitle({ guest, name }: Pick<Affected, 'guest' | 'name'>): string {
+export function guestTitle({ guest, name }: Pick<AffectedGuest, 'guest' | 'name'>): string {
   const [type, vmid] = guest.split(':')
   const number = `${type!.toUpperCase()} ${vmid}`
   return name === undefined || name === number ? number : `${number} (${name})`
@@ -46,7 +54,7 @@ export function guestTitle({ guest, name }: Pick<Affected, 'guest' | 'name'>): s
 export const plural = ([one, many]: readonly string[], count: number): string => (count === 1 ? one! : many!)
 
 /** An ISO 8601 time, shown in each reader's time zone. */
-export const when = (at: string, context: RenderContext): string => timestampMarkup(Date.parse(at), context)
+export const formatIsoTime = (at: string, context: RenderContext): string => timestampMarkup(Date.parse(at), context)
 
 const maxLogLines = 50
 
@@ -56,7 +64,7 @@ const maxLogLines = 50
  */
 export function threadLines(
   incident: Incident,
-  entries: readonly Entry[],
+  entries: readonly TimelineEntry[],
   context: RenderContext,
 ): { line: number; message: Message; order: number }[] {
   const numbers = [...new Set(entries.map(({ line }) => line))]
@@ -69,7 +77,7 @@ export function threadLines(
   })
 }
 
-function buildLineMessage(incident: Incident, entries: readonly Entry[], context: RenderContext): Message {
+function buildLineMessage(incident: Incident, entries: readonly TimelineEntry[], context: RenderContext): Message {
   const { beyond, moreGuests } = context.strings.incidents
   const first = entries[0]!
   const { event } = first
@@ -83,7 +91,7 @@ function buildLineMessage(incident: Incident, entries: readonly Entry[], context
   }
   if (!incident.isNotice) message.incident = incident.id
   if (!event) return message
-  Object.assign(message, eventOf(event))
+  Object.assign(message, toMessageEvent(event))
 
   const count = entries.at(-1)?.crowd ?? 1
   if (count > 1) {
@@ -125,18 +133,18 @@ const textOnlyKinds: ReadonlySet<string> = new Set([
 ])
 
 /** `Message.event`, as the contract defines it. */
-export function eventOf(event: IncidentEvent): Pick<Message, 'event'> {
+export function toMessageEvent(event: IncidentEvent): Pick<Message, 'event'> {
   const { kind, cluster, severity, node, guest, from, to, at } = event
   if (textOnlyKinds.has(kind)) return {}
   const fields = Object.entries({ severity, node, guest, from, to, at }).filter(([, value]) => value !== undefined)
   return { event: { kind, cluster, ...Object.fromEntries(fields) } }
 }
 
-const findVerdict = ({ verdictIndex }: Entry, { verdicts }: Incident): IncidentVerdict | undefined =>
+const findVerdict = ({ verdictIndex }: TimelineEntry, { verdicts }: Incident): IncidentVerdict | undefined =>
   verdictIndex === undefined ? undefined : verdicts?.[verdictIndex]
 
 /** What one entry of the timeline says, without its time. */
-export function entryText(entry: Entry, incident: Incident, context: RenderContext): string {
+export function entryText(entry: TimelineEntry, incident: Incident, context: RenderContext): string {
   const { event, act, told: notification } = entry
   const verdict = findVerdict(entry, incident)
   if (verdict) return summarizeVerdict(verdict, context)
@@ -152,7 +160,10 @@ export function eventText(
   context: RenderContext,
 ): string {
   const { more } = context.strings.incidents
-  const line = interpolate(chooseTemplate(event, incident, context.strings), valuesOf(event, incident, context))
+  const line = interpolate(
+    chooseTemplate(event, incident, context.strings),
+    getEventTemplateValues(event, incident, context),
+  )
 
   const { downSeconds, uncertaintySeconds } = event
   if (downSeconds === undefined) return line
@@ -182,7 +193,7 @@ const findTemplates = (kind: string, { lines }: Strings['incidents']): readonly 
   [(lines as Record<string, string | readonly string[]>)[kind] ?? kind].flat()
 
 /** What the templates of lines and advice may name. */
-export function valuesOf(
+export function getEventTemplateValues(
   event: IncidentEvent,
   { affected }: Pick<Incident, 'affected'>,
   { strings }: RenderContext,
@@ -213,9 +224,9 @@ function describeAct({ kind, by, from, text, until }: Act, context: RenderContex
   const { acts } = context.strings.incidents
   const who = by === undefined ? '' : context.nameOf(by)
   if (from !== undefined)
-    return interpolate(acts.take, { who, from: context.nameOf(from), until: when(until!, context) })
+    return interpolate(acts.take, { who, from: context.nameOf(from), until: formatIsoTime(until!, context) })
   const template = kind === 'resolve' && text !== undefined ? acts.resolveWhy : acts[kind]
-  return interpolate(template, { who, text, until: until === undefined ? undefined : when(until, context) })
+  return interpolate(template, { who, text, until: until === undefined ? undefined : formatIsoTime(until, context) })
 }
 
 export function notificationText(

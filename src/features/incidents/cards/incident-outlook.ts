@@ -13,12 +13,19 @@ import { interpolate } from '../../../core/language.ts'
 import { guestsStillDown } from '../affected.ts'
 import { cephOutlook, isCephIncident, withCeph } from '../ceph-card.ts'
 import { faultIncidentOutlook, isFaultIncident } from '../faults/fault-card.ts'
-import { type Affected, type Incident, mainEvent } from '../incidents.ts'
+import { type AffectedGuest, type Incident, mainEvent } from '../incidents.ts'
 import { findResetNodes, hasProblem, isOutage, newestEvent } from '../outage.ts'
 import { readPowerCutCard } from '../power-cut.ts'
 import { failedBackupsOf } from './failed-backups.ts'
-import { aboutGuests, describeGuests, isKnownStopped, joinSentences, listNames, nameOf } from './guest-sentences.ts'
-import { plural, type RenderContext, valuesOf } from './incident-lines.ts'
+import {
+  describeGuests,
+  formatGuestSentence,
+  getGuestName,
+  isKnownStopped,
+  joinSentences,
+  listNames,
+} from './guest-sentences.ts'
+import { getEventTemplateValues, plural, type RenderContext } from './incident-lines.ts'
 
 const fencingWaitSeconds = 60
 
@@ -91,8 +98,8 @@ function describeGuestsWithQuorum(
   context: RenderContext,
 ): IncidentOutlook {
   const { incidents, ha } = context.strings
-  const isOnOfflineNode = (guest: Affected) => offline.some(({ name }) => name === lastKnownNode(guest))
-  const mayStartAtBoot = (guest: Affected) => !isOnOfflineNode(guest) && !guest.haState && !guest.stopped
+  const isOnOfflineNode = (guest: AffectedGuest) => offline.some(({ name }) => name === lastKnownNode(guest))
+  const mayStartAtBoot = (guest: AffectedGuest) => !isOnOfflineNode(guest) && !guest.haState && !guest.stopped
 
   const troubled = guestsStillDown(incident).filter(({ trouble }) => trouble)
   const down = guestsStillDown(incident).filter(({ trouble }) => !trouble)
@@ -110,21 +117,24 @@ function describeGuestsWithQuorum(
   if (starting.length > 0) defaultAction = incidents.waitForBoot
   return {
     broken: describeGuests(incident, context),
-    next: joinSentences([...outlooks.map(({ next }) => next), aboutGuests(incidents.startsAtBoot, starting, context)]),
+    next: joinSentences([
+      ...outlooks.map(({ next }) => next),
+      formatGuestSentence(incidents.startsAtBoot, starting, context),
+    ]),
     action: joinSentences(actions) || defaultAction,
     commands: outlooks.flatMap(({ commands }) => commands).flatMap((line) => createButton(line, incident, context)),
   }
 }
 
-function adviseOn(guest: Affected, { strings }: RenderContext): string {
+function adviseOn(guest: AffectedGuest, { strings }: RenderContext): string {
   const { checkToken, askWhy } = strings.incidents
   if (guest.trouble?.kind === 'unlisted') return checkToken
-  return interpolate(askWhy, { guest: nameOf(guest), vmid: guest.guest.split(':')[1] })
+  return interpolate(askWhy, { guest: getGuestName(guest), vmid: guest.guest.split(':')[1] })
 }
 
 function describeNodes(
   offline: readonly OutlookNode[],
-  waiting: readonly Affected[],
+  waiting: readonly AffectedGuest[],
   incident: Incident,
   context: RenderContext,
 ) {
@@ -149,7 +159,7 @@ function describeNodes(
   })
 }
 
-const lastKnownNode = ({ node, from }: Affected): string => node ?? from ?? ''
+const lastKnownNode = ({ node, from }: AffectedGuest): string => node ?? from ?? ''
 
 function describeOutage(incident: Incident, context: RenderContext): IncidentOutlook {
   if (hasProblem(incident, 'unseen')) return describeUnreachableCluster(incident, context)
@@ -198,7 +208,7 @@ function describeLostQuorum(incident: Incident, missing: readonly string[], cont
   const endangered = incident.affected.filter(({ state, node = '' }) => state === 'running' && resetting.includes(node))
   const next = joinSentences([
     formatNodeSentence(outage.resetting, resetting, context),
-    aboutGuests(outage.willStop, endangered, context),
+    formatGuestSentence(outage.willStop, endangered, context),
     advice['quorum.lost'].next,
   ])
 
@@ -231,7 +241,7 @@ function createButton(line: string, { affected }: Incident, { strings }: RenderC
 
   const sid = `${type}:${subject}`
   const guest = affected.find((candidate) => candidate.guest === sid) ?? { guest: sid }
-  return [{ line, label: interpolate(start, { guest: nameOf(guest) }) }]
+  return [{ line, label: interpolate(start, { guest: getGuestName(guest) }) }]
 }
 
 /** An incident that is not about a failed node gets the standard advice for the kind of its first event. */
@@ -240,15 +250,15 @@ function describeStandardAdvice(incident: Incident, context: RenderContext): Inc
   const advice = (context.strings.incidents.advice as Record<string, { next: string; action: string }>)[incident.kind]
   if (!event || !advice) return { broken: '', next: '', action: '', commands: [] }
 
-  const values = valuesOf(event, incident, context)
+  const values = getEventTemplateValues(event, incident, context)
   const commands = failedBackupsOf(incident).map((backup) => ({
     line: `backup run ${backup.guest.split(':')[1]}`,
-    label: interpolate(context.strings.incidents.backUp, { guest: nameOf(backup) }),
+    label: interpolate(context.strings.incidents.backUp, { guest: getGuestName(backup) }),
   }))
 
   // The title names only the first of several guests.
   const isSeveral = incident.affected.length > 1 && commands.length === 0
-  const broken = isSeveral ? aboutGuests(context.strings.incidents.affected, incident.affected, context) : ''
+  const broken = isSeveral ? formatGuestSentence(context.strings.incidents.affected, incident.affected, context) : ''
   const next = event.cause === 'unfamiliar' ? '' : interpolate(advice.next, values)
   return { broken, next, action: interpolate(advice.action, values), commands }
 }

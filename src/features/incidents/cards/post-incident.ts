@@ -14,7 +14,7 @@ import { incidentCard } from './incident-card.ts'
 import { type RenderContext, threadLines } from './incident-lines.ts'
 
 /** A channel that gets the incidents of a cluster, with its language and time zone. */
-export interface Post {
+export interface IncidentChannel {
   target: Target
   renderContext: RenderContext
 }
@@ -30,7 +30,7 @@ export const parseIncidentId = (card: string): string | undefined => /^(i-[a-z0-
 /** Posts the card, and the timeline entries that have not been shown yet. */
 export async function postIncident(
   incident: Incident,
-  posts: readonly Post[],
+  posts: readonly IncidentChannel[],
   outbox: Outbox,
   store: IncidentStore,
 ): Promise<void> {

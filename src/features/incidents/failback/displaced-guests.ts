@@ -7,16 +7,16 @@
 import { interpolate } from '../../../core/language.ts'
 import { type Action, runAction } from '../../../core/message.ts'
 import type { Strings } from '../../../core/ports.ts'
-import { type Affected, type Incident, isActive } from '../incidents.ts'
+import { type AffectedGuest, type Incident, isActive } from '../incidents.ts'
 import { followsGuests } from '../outage.ts'
 
 /** A guest that ran on `from` when the incident began, and was last seen on `node`. */
-export interface DisplacedGuest extends Affected {
+export interface DisplacedGuest extends AffectedGuest {
   from: string
   node: string
 }
 
-const isDisplaced = (guest: Affected): guest is DisplacedGuest =>
+const isDisplaced = (guest: AffectedGuest): guest is DisplacedGuest =>
   guest.from !== undefined && guest.node !== undefined && guest.from !== guest.node
 
 /** Only the failure of a node or of the cluster displaces guests. In other incidents somebody has wanted the move. */

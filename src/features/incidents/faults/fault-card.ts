@@ -11,7 +11,7 @@ import { percentOf } from '../../../core/cards/marks.ts'
 import { interpolate, type Values } from '../../../core/language.ts'
 import { commandButton, lineOfAction } from '../../../core/message.ts'
 import { formatSize } from '../../../core/values/args.ts'
-import { aboutGuests, joinSentences, listNames, nameOf } from '../cards/guest-sentences.ts'
+import { formatGuestSentence, getGuestName, joinSentences, listNames } from '../cards/guest-sentences.ts'
 import { guestTitle, plural, type RenderContext } from '../cards/incident-lines.ts'
 import type { IncidentOutlook } from '../cards/incident-outlook.ts'
 import type { Incident } from '../incidents.ts'
@@ -118,7 +118,7 @@ export function describeNamedCauses(faults: readonly FaultProblem[], context: Re
   const sentences = groupFaults(faults, (problem) => describeCause(problem, context))
     .slice(0, maxCauses)
     .map(([cause, group]) =>
-      interpolate(texts.causeOf, { cause, guests: listNames(listGuests(group).map(nameOf), context) }),
+      interpolate(texts.causeOf, { cause, guests: listNames(listGuests(group).map(getGuestName), context) }),
     )
   return sentences.join('\n')
 }
@@ -133,7 +133,7 @@ export function faultIncidentOutlook(incident: Incident, context: RenderContext)
     ...outlook,
     broken: joinSentences([
       describeFaults(active, incident, context),
-      aboutGuests(faultTexts[context.language].over, over, context),
+      formatGuestSentence(faultTexts[context.language].over, over, context),
     ]),
     next: joinSentences([outlook.next, describeUrgency(incident, context)]),
   }
@@ -154,9 +154,9 @@ export function faultOutlook(faults: readonly FaultProblem[], context: RenderCon
   const texts = faultTexts[context.language]
   return {
     next: joinSentences([
-      aboutGuests(texts.staysFrozen, listGuests(faults.filter(isFreeze)), context),
+      formatGuestSentence(texts.staysFrozen, listGuests(faults.filter(isFreeze)), context),
       faults.some(isHalt) && texts.staysHalted,
-      aboutGuests(texts.staysStopped, listGuests(faults.filter(isDeath)), context),
+      formatGuestSentence(texts.staysStopped, listGuests(faults.filter(isDeath)), context),
     ]),
     action: describeActions(faults, context),
     commands: listCommands(faults, context),
@@ -172,7 +172,7 @@ function describeSince(
   if (faults.length === 0) return ''
 
   const nodes = listNames([...new Set(faults.map(({ node }) => node!))].sort(), context)
-  return aboutGuests(texts, listGuests(faults), context, {
+  return formatGuestSentence(texts, listGuests(faults), context, {
     nodes,
     since: describeMoment(faults[0]!.at, incident, context),
   })
@@ -187,10 +187,11 @@ function describeUrgency(incident: Incident, context: RenderContext): string {
   const withOnboot = (value: keyof typeof onboot) => guests.filter(({ diagnosis }) => diagnosis?.onboot === value)
   if (escalationSeverity(incident) === 'critical') {
     return (
-      aboutGuests(onboot.yes, withOnboot('yes'), context) || aboutGuests(onboot.unknown, withOnboot('unknown'), context)
+      formatGuestSentence(onboot.yes, withOnboot('yes'), context) ||
+      formatGuestSentence(onboot.unknown, withOnboot('unknown'), context)
     )
   }
-  return withOnboot('no').length === guests.length ? aboutGuests(onboot.no, guests, context) : ''
+  return withOnboot('no').length === guests.length ? formatGuestSentence(onboot.no, guests, context) : ''
 }
 
 type AdviceKey = keyof (typeof faultTexts.en)['actions']
@@ -218,7 +219,7 @@ function describeActions(faults: readonly FaultProblem[], context: RenderContext
 
   const sentences = groups
     .slice(0, maxCauses)
-    .map(([text, group]) => aboutGuests([text, text], listGuests(group), context))
+    .map(([text, group]) => formatGuestSentence([text, text], listGuests(group), context))
   return joinSentences(sentences)
 }
 
@@ -229,7 +230,7 @@ function listCommands(
   const texts = faultTexts[language]
   const commands = faults.slice(0, maxButtons).map((problem) => {
     const [type, vmid] = problem.fault.guest.split(':')
-    const guest = nameOf(problem.fault)
+    const guest = getGuestName(problem.fault)
     if (isHalt(problem)) return { line: `why ${vmid}`, label: interpolate(texts.examine, { guest }) }
     if (isFreeze(problem)) return { line: `vm resume ${vmid}`, label: interpolate(texts.resume, { guest }) }
     return { line: `${type} start ${vmid}`, label: interpolate(strings.incidents.start, { guest }) }
@@ -263,14 +264,17 @@ export function describeFaultOutcome(incident: Incident, context: RenderContext)
   const running = listEndedBy('guest.back')
   const times = running
     .slice(0, maxDowntimes)
-    .map(({ fault, at, over }) => `${nameOf(fault)} ${formatSpan(msBetween(at, over!) / 1000, { at, over }, incident)}`)
+    .map(
+      ({ fault, at, over }) =>
+        `${getGuestName(fault)} ${formatSpan(msBetween(at, over!) / 1000, { at, over }, incident)}`,
+    )
   if (running.length > times.length) times.push(interpolate(moreGuests, { count: running.length - times.length }))
 
   return joinSentences([
-    aboutGuests([leftDown, leftDown], listGuests(activeFaultsOf(incident)), context),
-    aboutGuests(outcome.running, listGuests(running), context),
-    aboutGuests(stopped, listGuests(listEndedBy('guest.off')), context),
-    aboutGuests(outcome.deleted, listGuests(listEndedBy('guest.deleted')), context),
+    formatGuestSentence([leftDown, leftDown], listGuests(activeFaultsOf(incident)), context),
+    formatGuestSentence(outcome.running, listGuests(running), context),
+    formatGuestSentence(stopped, listGuests(listEndedBy('guest.off')), context),
+    formatGuestSentence(outcome.deleted, listGuests(listEndedBy('guest.deleted')), context),
     times.length > 0 && interpolate(downtimes, { guests: times.join(', ') }),
   ])
 }

@@ -6,7 +6,7 @@
  */
 import { type Bilingual, interpolate, type Locale } from '../../../core/language.ts'
 import { formatDuration, timestampMarkup } from '../../../core/time.ts'
-import type { Affected, Incident } from '../incidents.ts'
+import type { AffectedGuest, Incident } from '../incidents.ts'
 
 const en = {
   between: 'some time between {from} and {until}',
@@ -61,5 +61,5 @@ export function formatSpan(
   return shortest === longest ? shortest : `${shortest} – ${longest}`
 }
 
-export const formatDowntime = ({ downSeconds = 0, downSince }: Affected, incident: Incident): string =>
+export const formatDowntime = ({ downSeconds = 0, downSince }: AffectedGuest, incident: Incident): string =>
   formatSpan(downSeconds, { at: downSince ?? incident.openedAt }, incident)

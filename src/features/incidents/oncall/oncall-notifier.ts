@@ -19,7 +19,7 @@ import type { Redis } from '../../../engine/store/redis.ts'
 import { nameClusterInTitle } from '../../../orders/name-cluster.ts'
 import { incidentCard, incidentTitle } from '../cards/incident-card.ts'
 import type { RenderContext } from '../cards/incident-lines.ts'
-import type { Post } from '../cards/post-incident.ts'
+import type { IncidentChannel } from '../cards/post-incident.ts'
 import type { Incident, Incidents } from '../incidents.ts'
 import { findButtonCluster } from '../power-cut.ts'
 import type { Oncall } from './oncall.ts'
@@ -44,7 +44,7 @@ interface Options {
   push?: { queue: PushQueue; servicesOf(person: string): readonly PushService[] }
   /** The person's language and time zone. */
   renderContextOf(person: string, account: Identity): Promise<RenderContext>
-  posts(cluster: string): readonly Post[]
+  posts(cluster: string): readonly IncidentChannel[]
   /** Sends changes of an incident to the pager, if one is configured. Returns whether none is left to send. */
   updatePager?: ((incident: Incident, context: OncallContext) => Promise<boolean>) | undefined
   log: { error(about: object, text: string): void }

@@ -12,7 +12,7 @@ import type { Identity } from '../../../core/roles.ts'
 import type { RecordCrypto } from '../../../engine/store/record-crypto.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
 import { SealedHash } from '../../../engine/store/sealed-hash.ts'
-import type { Oncall, Swap, Window } from './oncall.ts'
+import type { Oncall, OncallMaintenanceWindow, Swap } from './oncall.ts'
 
 /** Ended swaps and windows are kept this long, because incidents that they delayed may still be open. */
 const keepEndedMs = 7 * 24 * 3600_000
@@ -32,7 +32,7 @@ interface Options {
 export class OncallStore implements Oncall {
   readonly #options: Options
   readonly #swaps: SealedHash<Swap>
-  readonly #windows: SealedHash<Window>
+  readonly #windows: SealedHash<OncallMaintenanceWindow>
 
   constructor(options: Options) {
     this.#options = options
@@ -80,11 +80,11 @@ export class OncallStore implements Oncall {
     return added
   }
 
-  windows(): Promise<Window[]> {
+  windows(): Promise<OncallMaintenanceWindow[]> {
     return this.#readAll(this.#windows)
   }
 
-  async openWindow(window: Omit<Window, 'id'>, once: string): Promise<Window> {
+  async openWindow(window: Omit<OncallMaintenanceWindow, 'id'>, once: string): Promise<OncallMaintenanceWindow> {
     const opened = { ...window, id: `w-${createHash('sha256').update(once).digest('hex').slice(0, 6)}` }
     await this.#store(this.#windows, opened, `oncall maintenance ${window.node ?? window.cluster}`, window.by)
     return opened
@@ -99,13 +99,18 @@ export class OncallStore implements Oncall {
     return 'ended'
   }
 
-  async #store<T extends Swap | Window>(hash: SealedHash<T>, record: T, line: string, who: Identity): Promise<void> {
+  async #store<T extends Swap | OncallMaintenanceWindow>(
+    hash: SealedHash<T>,
+    record: T,
+    line: string,
+    who: Identity,
+  ): Promise<void> {
     const cluster = 'cluster' in record ? { cluster: record.cluster } : {}
     await this.#options.audit({ kind: 'asked', who, line, path: line.split(' ').slice(0, 2).join(' '), ...cluster })
     await hash.set(record.id, record)
   }
 
-  async #readAll<T extends Swap | Window>(hash: SealedHash<T>): Promise<T[]> {
+  async #readAll<T extends Swap | OncallMaintenanceWindow>(hash: SealedHash<T>): Promise<T[]> {
     const all = await hash.values()
     const expiredIds = all.filter(({ until }) => until < this.now() - keepEndedMs).map(({ id }) => id)
     await hash.delete(...expiredIds)

@@ -11,7 +11,7 @@ export interface Swap {
 }
 
 /** A maintenance window: problems that the work is expected to cause are shown but notify nobody. */
-export interface Window {
+export interface OncallMaintenanceWindow {
   id: string
   cluster: string
   /** A window without a node covers the whole cluster. */
@@ -32,8 +32,8 @@ export interface Oncall {
   /** Current, future and lately ended ones, by their beginning. */
   swaps(): Promise<Swap[]>
   addSwap(swap: Omit<Swap, 'id'>): Promise<Swap>
-  windows(): Promise<Window[]>
+  windows(): Promise<OncallMaintenanceWindow[]>
   /** @param once id of the command: if a crashed process repeats it, the window is not opened twice */
-  openWindow(window: Omit<Window, 'id'>, once: string): Promise<Window>
+  openWindow(window: Omit<OncallMaintenanceWindow, 'id'>, once: string): Promise<OncallMaintenanceWindow>
   endWindow(id: string, by: Identity): Promise<'ended' | 'not-open'>
 }

@@ -11,8 +11,8 @@ import { escalationSeverity, escalationSteps } from '../faults/urgency.ts'
 import type { Incident } from '../incidents.ts'
 import { findMaintenance } from '../maintenance.ts'
 import { isPowerCut, judgePowerCut } from '../power-cut.ts'
-import type { Oncall, Swap, Window } from './oncall.ts'
-import { chainAt, quietUntil } from './rotation.ts'
+import type { Oncall, OncallMaintenanceWindow, Swap } from './oncall.ts'
+import { listEscalationOrder, quietUntil } from './rotation.ts'
 
 /** A notification that must have been sent by now. */
 export interface Page {
@@ -28,7 +28,7 @@ export interface OncallContext {
   plan: OncallPlan
   swaps: readonly Swap[]
   /** By their beginning. */
-  windows: readonly Window[]
+  windows: readonly OncallMaintenanceWindow[]
 }
 
 export async function readOncallContext(oncall: Oncall): Promise<OncallContext> {
@@ -95,7 +95,7 @@ export function pagesDue(incident: Incident, context: OncallContext): Page[] {
   if (start === undefined) return []
 
   const steps = listSteps(incident, plan)
-  const people = chainAt(start, plan, swaps)
+  const people = listEscalationOrder(start, plan, swaps)
   const alertId = `${incident.id}.${incident.alerts}`
   const pages: Page[] = []
   const pagePerson = (step: number | string, index: number) => {

@@ -5,7 +5,7 @@
  * people selects who is on call. Handoffs are in local time: "Monday 09:00" stays at 09:00 when daylight saving time
  * begins.
  */
-import type { OncallPlan, Turns } from '../../../cluster/access/oncall-plan.ts'
+import type { OncallPlan, WeeklyRotation } from '../../../cluster/access/oncall-plan.ts'
 import { fromWallClock, minuteOfDay, toWallClock } from '../../../core/values/wall-clock.ts'
 import type { Swap } from './oncall.ts'
 
@@ -16,11 +16,11 @@ const weekMs = 7 * dayMs
 const firstMondayMs = -3 * dayMs
 
 /** Handoff at the beginning of a week, in local time as milliseconds. */
-const getLocalHandoffMs = (week: number, { handoff }: Turns) =>
+const getLocalHandoffMs = (week: number, { handoff }: WeeklyRotation) =>
   firstMondayMs + week * weekMs + (handoff.weekday - 1) * dayMs + handoff.minute * minuteMs
 
 /** Who is on call by the rotation alone, and from when until when. Handoffs keep their local time across daylight saving time. */
-export function turnAt(at: number, turns: Turns, tz: string): { person: string; from: number; until: number } {
+export function turnAt(at: number, turns: WeeklyRotation, tz: string): { person: string; from: number; until: number } {
   let week = Math.floor((toWallClock(at, tz) - getLocalHandoffMs(0, turns)) / weekMs)
   const getTurnStart = (weekNumber: number) => fromWallClock(getLocalHandoffMs(weekNumber, turns), tz)
   while (getTurnStart(week) > at) week -= 1
@@ -32,7 +32,7 @@ export function turnAt(at: number, turns: Turns, tz: string): { person: string; 
 }
 
 /** The same order of turns, shifted so that its first person is on call at `at`. */
-export function startingWith(turns: Turns, at: number, tz: string): Turns {
+export function startingWith(turns: WeeklyRotation, at: number, tz: string): WeeklyRotation {
   const { everyone } = turns
   const shift = everyone.length - everyone.indexOf(turnAt(at, turns, tz).person)
   return { ...turns, everyone: [...everyone.slice(shift), ...everyone.slice(0, shift)] }
@@ -43,7 +43,11 @@ export const findPerson = (name: string, { rotation }: Pick<OncallPlan, 'rotatio
   rotation?.everyone.find((person) => person.toLowerCase() === name.toLowerCase())
 
 /** Whom to notify first, second, third…: who took over by a swap, who is on call, then the others in the order of the rotation. */
-export function chainAt(at: number, plan: Pick<OncallPlan, 'rotation' | 'tz'>, swaps: readonly Swap[]): string[] {
+export function listEscalationOrder(
+  at: number,
+  plan: Pick<OncallPlan, 'rotation' | 'tz'>,
+  swaps: readonly Swap[],
+): string[] {
   const swap = swaps.findLast(({ from, until }) => from <= at && at < until)
   const { rotation, tz } = plan
   if (!rotation) return swap ? [swap.person] : []

@@ -12,7 +12,7 @@ import {
   highestRole,
   nameOfColleague,
 } from '../../../cluster/access/find-colleague.ts'
-import type { Turns } from '../../../cluster/access/oncall-plan.ts'
+import type { WeeklyRotation } from '../../../cluster/access/oncall-plan.ts'
 import { isSameName } from '../../../cluster/access/team-record.ts'
 import { handoff as handoffKind } from '../../../config/people-kinds.ts'
 import { UserError } from '../../../core/errors.ts'
@@ -20,9 +20,9 @@ import type { Language } from '../../../core/language.ts'
 import type { Target } from '../../../core/message.ts'
 import type { Identity, Person } from '../../../core/roles.ts'
 import type { Services } from '../../../core/services.ts'
-import { chainAt, findPerson, startingWith } from './rotation.ts'
+import { findPerson, listEscalationOrder, startingWith } from './rotation.ts'
 
-type Handoff = Turns['handoff']
+type Handoff = WeeklyRotation['handoff']
 
 interface TypedRotation {
   people?: string | undefined
@@ -47,7 +47,7 @@ export async function readRotation(
   typed: TypedRotation,
   channel: Target,
   services: Services,
-): Promise<{ turns: Turns; viewers: Participant[] }> {
+): Promise<{ turns: WeeklyRotation; viewers: Participant[] }> {
   const plan = services.team.oncall
   const now = services.oncall.now()
   const { people = '', handoff: typedHandoff } = moveTimeToHandoff(typed)
@@ -75,7 +75,7 @@ export async function readRotation(
   }
 
   const keepsPeople = people.trim() === '' && typedHandoff !== undefined
-  const everyone = keepsPeople ? chainAt(now, plan, []) : names
+  const everyone = keepsPeople ? listEscalationOrder(now, plan, []) : names
   if (everyone.length === 0) throw new UserError('no-people')
   return { turns: startingWith({ everyone, handoff }, now, plan.tz), viewers }
 }

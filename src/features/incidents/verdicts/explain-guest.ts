@@ -35,7 +35,7 @@ import type { Guest } from '../../../proxmox/port.ts'
 import { createRenderContext, type RenderContext } from '../cards/incident-lines.ts'
 import { explainFault } from '../faults/explain-fault.ts'
 import type { Incident } from '../incidents.ts'
-import { outlookCluster, outlookGuest, outlookNode, startChancesIn } from '../outlook-facts.ts'
+import { findStartRestrictions, outlookCluster, outlookGuest, outlookNode } from '../outlook-facts.ts'
 
 const maxIncidents = 50
 
@@ -200,7 +200,7 @@ function describeGuest(
     const guests = [
       {
         ...outlookGuest(clusterFacts, guest, judgeHaSnapshot(clusterFacts)),
-        ...startChancesIn(clusterFacts.incidents, facts.sid),
+        ...findStartRestrictions(clusterFacts.incidents, facts.sid),
       },
     ]
     const { manualPowerNodes } = clusterFacts

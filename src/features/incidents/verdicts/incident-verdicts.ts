@@ -8,7 +8,7 @@
 import type { Absence } from '../../../cluster/nodes/logs/read-verdict.ts'
 import type { Verdict } from '../../../cluster/nodes/logs/verdict.ts'
 import { type Incident, type IncidentVerdict, isActive, type Problem } from '../incidents.ts'
-import { append, raiseVersion } from '../timeline.ts'
+import { appendToTimeline, raiseVersion } from '../timeline.ts'
 
 export interface OpenQuestion {
   node: string
@@ -77,5 +77,5 @@ export function addVerdict(incident: Incident, verdict: Verdict, { backAtSeconds
   const isRepeated = verdict.cause === 'cut-off' && previous?.cause === 'cut-off' && previous.nic === verdict.nic
   if (isObvious || isRepeated) return stored
 
-  return append(stored, { at: new Date(nowMs).toISOString(), verdictIndex: verdicts.length - 1 })
+  return appendToTimeline(stored, { at: new Date(nowMs).toISOString(), verdictIndex: verdicts.length - 1 })
 }

@@ -15,7 +15,7 @@ import { bestEffort, observe } from '../../../core/observed.ts'
 import { repeat } from '../../../core/repeat.ts'
 import type { ClusterMember, Proxmox } from '../../../proxmox/port.ts'
 import type { EventLog } from '../../watch/event-log.ts'
-import { type Post, postIncident } from '../cards/post-incident.ts'
+import { type IncidentChannel, postIncident } from '../cards/post-incident.ts'
 import type { IncidentStore } from '../incident-store.ts'
 import type { Incident } from '../incidents.ts'
 import { addVerdict, listOpenQuestions, type OpenQuestion } from './incident-verdicts.ts'
@@ -24,7 +24,7 @@ interface Options {
   proxmox: Proxmox
   store: IncidentStore
   outbox: Outbox
-  posts: readonly Post[]
+  posts: readonly IncidentChannel[]
   trail: Pick<AuditTrail, 'list'>
   /** The wall clock, in milliseconds. */
   now(): number

@@ -10,12 +10,12 @@
  * A UPS that stops answering while a shutdown is due is presumed to be still on battery.
  */
 import type { UpsStatus } from '../power.ts'
-import type { Facts, ForcedFlag, Stage, UpsState } from '../ups/outage.ts'
-import { judgeAbsence, type TimestampPart } from './observer.ts'
+import type { ForcedFlag, PollFacts, Stage, UpsState } from '../ups/outage.ts'
+import { judgeAbsence, type PollMoment } from './observer.ts'
 import { hasWarning } from './status.ts'
 
-type Reading = Facts['reading']
-type Poll = TimestampPart & Pick<Facts, 'reading' | 'rule'>
+type Reading = PollFacts['reading']
+type Poll = PollMoment & Pick<PollFacts, 'reading' | 'rule'>
 
 /** In these stages a shutdown is due or under way, and continues even if the UPS stops answering. */
 const committedStages: readonly Stage[] = ['counting', 'shutting-down', 'shutdown-retry', 'person-shuts-down']
@@ -38,7 +38,7 @@ export function judgeReading(state: UpsState, poll: Poll): Reading {
   return { ...reading, warnings, source: 'battery', isBatteryLow: true, isForcedShutdown: true, isOrderedOnMains }
 }
 
-function presumeStatus({ outage, silence }: UpsState, moment: TimestampPart): UpsStatus | undefined {
+function presumeStatus({ outage, silence }: UpsState, moment: PollMoment): UpsStatus | undefined {
   if (!outage || !committedStages.includes(outage.stage)) return undefined
   if (outage.isStatusOutdated || judgeAbsence(outage, moment) === 'long') return undefined
 

@@ -6,7 +6,7 @@
  * If the wall clock says an hour where the process has measured 2 s, the clock was set, and the stored times move with it.
  */
 import { uptime } from 'node:os'
-import { type Facts, type Outage, type PollerMemory, silenceGraceMs } from '../ups/outage.ts'
+import { type Outage, type PollerMemory, type PollFacts, silenceGraceMs } from '../ups/outage.ts'
 import { hasWarning } from './status.ts'
 
 /** A poll has the time at which it began, and the UPS may take 3 s to answer, so the polls of two workers can overlap. */
@@ -32,18 +32,18 @@ export class UpsObserver {
   }
 
   /** Call it once this poll, or that of a faster worker, is stored. */
-  note({ reading, witnessed }: Facts): void {
+  note({ reading, witnessed }: PollFacts): void {
     this.#polledAtMs = witnessed.monotonicMs
     if (reading.state === 'read' && !hasWarning(reading, 'forced-flag')) this.#hasSeenNoFlag = true
   }
 }
 
-export type TimestampPart = Pick<Facts, 'nowMs' | 'witnessed'>
+export type PollMoment = Pick<PollFacts, 'nowMs' | 'witnessed'>
 
 const measureSincePoll = (outage: Outage, nowMs: number): number => nowMs - (outage.polledAtMs ?? outage.readAtMs)
 
 /** Returns a copy of the outage in which every wait has as long to go as if nobody had set the clock. */
-export function followClock(stored: Outage, { nowMs, witnessed }: TimestampPart): Outage {
+export function followClock(stored: Outage, { nowMs, witnessed }: PollMoment): Outage {
   const outage = structuredClone(stored)
   if (witnessed.sinceOwnPollMs === undefined) return outage
 
@@ -62,7 +62,7 @@ export function followClock(stored: Outage, { nowMs, witnessed }: TimestampPart)
 }
 
 /** For how long no worker has followed the outage. After a `long` absence, nothing that was read before is a reason to shut down. */
-export function judgeAbsence(outage: Outage, { nowMs, witnessed }: TimestampPart): 'none' | 'short' | 'long' {
+export function judgeAbsence(outage: Outage, { nowMs, witnessed }: PollMoment): 'none' | 'short' | 'long' {
   const absenceMs = Math.abs(measureSincePoll(outage, nowMs))
   if (absenceMs < silenceGraceMs) return 'none'
 

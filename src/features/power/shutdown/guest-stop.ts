@@ -37,7 +37,7 @@ export interface GuestStop {
 }
 
 /** A request that has failed this often is not sent again. */
-export const requestsAllowed = 3
+export const maxFailedRequests = 3
 
 const timeoutMs = 10_000
 const resumePolling = { intervalMs: 400, timeoutMs: 15_000 }
@@ -50,7 +50,7 @@ export const findStopIteration = (vmid: number, pass: number): number => 10 * vm
 
 /** Whether the guest is halted or Proxmox keeps refusing its shutdown, so that waiting will not help. */
 export const isRefused = ({ request, haltedAs, refusal, failedRequestCount }: GuestStop): boolean =>
-  !request && failedRequestCount >= requestsAllowed && (haltedAs ?? refusal) !== undefined
+  !request && failedRequestCount >= maxFailedRequests && (haltedAs ?? refusal) !== undefined
 
 /** A request that fails is noted and does not hold up the other guests. */
 export async function requestShutdown(
@@ -62,7 +62,7 @@ export async function requestShutdown(
     // The list of the cluster shows a pause up to 10 s late, so a refusal is a reason to look too.
     if (stop.guest.mayBeHalted || stop.refusal !== undefined) stop.haltedAs = await resumeIfPaused(context, stop.guest)
     if (stop.haltedAs !== undefined) {
-      stop.failedRequestCount = requestsAllowed
+      stop.failedRequestCount = maxFailedRequests
       return
     }
 

@@ -43,7 +43,7 @@ export const takesRequests = ({ sighting }: { sighting: GuestObservation }): boo
   sighting.state === 'running' && sighting.lock === undefined
 
 /** Sends one request for each node and kind of guest. */
-export async function lookAtGuests(
+export async function readGuestObservations(
   proxmox: Proxmox,
   guests: readonly GuestRef[],
 ): Promise<Map<number, GuestObservation>> {
@@ -87,7 +87,7 @@ export async function surveyGuests(
     proxmox.haResources(),
   ])
   const guests = resources.guests.filter(({ node, template }) => !template && nodes.includes(node))
-  const observations = await lookAtGuests(proxmox, guests)
+  const observations = await readGuestObservations(proxmox, guests)
   const haRequests = new Map(haResources.map(({ sid, state }) => [sid, state]))
   const knownStartups = new Map(knownGuests.map(({ vmid, startup }) => [vmid, startup]))
 

@@ -73,7 +73,7 @@ async function runSteps(context: ShutdownContext): Promise<Outcome> {
   const guard =
     <T>(work: () => Promise<T>) =>
     async (): Promise<T> => {
-      await shutdown.requireReason()
+      await shutdown.requireStillNeeded()
       return work()
     }
 
@@ -104,7 +104,7 @@ async function runSteps(context: ShutdownContext): Promise<Outcome> {
 
   if (record.phase === 'stopping') {
     await requireSameBoot(context, beginning.nodes)
-    await shutdown.requireReason()
+    await shutdown.requireStillNeeded()
     // Quorum may go down with its node, and then cannot measure the rest.
     if (context.power.findOwnPlace(job.cluster).kind !== 'not-stated') await measure()
   }
@@ -232,7 +232,7 @@ async function stopGuests(shutdown: ShutdownJob, beginning: Beginning, route: Ha
       return { ...result, leftVmids: running.map(({ vmid }) => vmid) }
     }
 
-    await shutdown.requireReason()
+    await shutdown.requireStillNeeded()
     const stopPass = () => new GuestStopper(shutdown, due, { route, pass, nodes: beginning.nodes }).run()
     const { leftVmids, waitedForPersonMs, warnings } = await context.runStep('guests', stopPass, pass + 1)
     result.leftVmids = [...result.leftVmids, ...leftVmids]

@@ -58,7 +58,7 @@ export class ShutdownJob {
   }
 
   /** The UPS has ordered this shutdown, and is not on battery any more. */
-  get hasLostItsReason(): boolean {
+  get areMainsBack(): boolean {
     return this.context.payload.orderedBy === 'ups' && this.battery === undefined
   }
 
@@ -92,8 +92,8 @@ export class ShutdownJob {
   }
 
   /** Before each step that changes something. @throws EndedEarly */
-  async requireReason(): Promise<void> {
+  async requireStillNeeded(): Promise<void> {
     await this.refresh()
-    if (this.hasLostItsReason) throw new EndedEarly('mains-back')
+    if (this.areMainsBack) throw new EndedEarly('mains-back')
   }
 }

@@ -33,12 +33,12 @@ import {
   findStopIteration,
   type GuestStop,
   isRefused,
+  maxFailedRequests,
   requestForce,
   requestShutdown,
-  requestsAllowed,
   wasStoppedByForce,
 } from './guest-stop.ts'
-import { lookAtGuests, type RunningGuest, takesRequests } from './read-guests.ts'
+import { type RunningGuest, readGuestObservations, takesRequests } from './read-guests.ts'
 import type { HaRoute } from './release-ha.ts'
 import { EndedEarly, type ShutdownJob } from './shutdown-job.ts'
 import { requireSameBoot, type SeenNode } from './stop-nodes.ts'
@@ -120,7 +120,7 @@ export class GuestStopper {
     }
 
     await this.#question.close()
-    if (this.#waitingGroups.length > 0 || this.#shutdown.hasLostItsReason) throw new EndedEarly('mains-back')
+    if (this.#waitingGroups.length > 0 || this.#shutdown.areMainsBack) throw new EndedEarly('mains-back')
 
     return { leftVmids: this.#leftVmids, waitedForPersonMs: this.#question.openMs, warnings: [...this.#warnings] }
   }
@@ -139,7 +139,7 @@ export class GuestStopper {
     const value = translate('guestsOff', { off: this.#offCount, count: this.#guestCount })
     await addCardFields([{ name: translate('guests'), value }])
 
-    const hasMoreGroups = this.#waitingGroups.length > 0 && !shutdown.hasLostItsReason
+    const hasMoreGroups = this.#waitingGroups.length > 0 && !shutdown.areMainsBack
     return this.#stopping.length > 0 || hasMoreGroups ? undefined : 'done'
   }
 
@@ -151,7 +151,7 @@ export class GuestStopper {
       return nowSeconds
     } catch (error) {
       this.#hasMissedAnswer = true
-      if (this.#shutdown.hasLostItsReason) throw new EndedEarly('mains-back')
+      if (this.#shutdown.areMainsBack) throw new EndedEarly('mains-back')
       if (steadyNow() - this.#answeredAtMs > maxSilenceMs) throw new UserError('cluster-fell-silent')
       throw error
     }
@@ -164,7 +164,7 @@ export class GuestStopper {
   /** Reads these guests, and drops those that are off. */
   async #refreshStates(stops: readonly GuestStop[], nowSeconds: number): Promise<void> {
     const guests = stops.map(({ guest }) => guest)
-    const observations = await lookAtGuests(this.#shutdown.context.proxmox, guests)
+    const observations = await readGuestObservations(this.#shutdown.context.proxmox, guests)
     for (const stop of stops) stop.sighting = observations.get(stop.guest.vmid)!
     this.#hasMissedAnswer ||= stops.some(({ sighting }) => sighting.state === 'unknown')
     await this.#followMigrations(stops.filter(({ sighting }) => sighting.state === 'gone'))
@@ -202,13 +202,13 @@ export class GuestStopper {
   }
 
   async #beginGroups(nowSeconds: number): Promise<void> {
-    const { battery, hasLostItsReason, context } = this.#shutdown
+    const { battery, areMainsBack, context } = this.#shutdown
     const isHurried = battery !== undefined && !hasTimeForOrder(battery, this.#forceAfterSeconds)
     // On battery a backup is aborted. Any other lock may last, and the next group does not wait for it.
     const isGroupOpen = this.#stopping.some(
       ({ sighting: { lock } }) => !battery || lock === undefined || lock === 'backup',
     )
-    if (hasLostItsReason || (isGroupOpen && !isHurried)) return
+    if (areMainsBack || (isGroupOpen && !isHurried)) return
 
     const groups = this.#waitingGroups.splice(isHurried ? 0 : -1)
     const breaksOrder = groups.length > 1 || (groups.length > 0 && isGroupOpen)
@@ -222,14 +222,14 @@ export class GuestStopper {
 
   async #requestShutdowns(nowSeconds: number): Promise<void> {
     const shutdown = this.#shutdown
-    if (shutdown.hasLostItsReason) return
+    if (shutdown.areMainsBack) return
     if (shutdown.battery) {
       this.#giveUp(await findStaleLocks(shutdown.context, this.#stopping))
       await this.#abortBackups()
     }
 
     const due = this.#stopping.filter(
-      (stop) => !stop.request && stop.failedRequestCount < requestsAllowed && takesRequests(stop),
+      (stop) => !stop.request && stop.failedRequestCount < maxFailedRequests && takesRequests(stop),
     )
     if (due.length === 0) return
 
@@ -275,7 +275,7 @@ export class GuestStopper {
   #isLate(stop: GuestStop, nowSeconds: number): boolean {
     const { request, turnAtSeconds = nowSeconds, isThroughHa } = stop
     const { battery } = this.#shutdown
-    if (isRefused(stop) || (!battery && stop.failedRequestCount >= requestsAllowed)) return true
+    if (isRefused(stop) || (!battery && stop.failedRequestCount >= maxFailedRequests)) return true
 
     const timeoutSeconds = battery || !request ? this.#findTimeoutSeconds(stop) : request.timeoutSeconds
     const followsHa = isThroughHa && !isLastMinute(battery)
@@ -285,11 +285,11 @@ export class GuestStopper {
   }
 
   async #handleLateGuests(nowSeconds: number): Promise<void> {
-    const { battery, hasLostItsReason, context } = this.#shutdown
+    const { battery, areMainsBack, context } = this.#shutdown
     const late = this.#stopping.filter((stop) => this.#isLate(stop, nowSeconds))
 
     // A guest that is still shutting down is waited for, since a start that follows would take it for running.
-    if (hasLostItsReason) return this.#giveUp([...late, ...this.#stopping.filter(({ request }) => !request)])
+    if (areMainsBack) return this.#giveUp([...late, ...this.#stopping.filter(({ request }) => !request)])
 
     if (battery) {
       await this.#question.close()

@@ -153,7 +153,7 @@ async function readStartTimes(proxmox: Proxmox, nodes: string[], sinceSeconds: n
 const isHaPending = (ha: HaResult): boolean => ha === 'held' || ha === 'not-armed-yet'
 
 /** What a later `cluster start` has to finish. */
-export function findOwed(record: ShutdownRecord, report: StartReport): Partial<ShutdownRecord> {
+export function findRemainingWork(record: ShutdownRecord, report: StartReport): Partial<ShutdownRecord> {
   const owedVmids = new Set(listVmids(report.notRunning))
   const guests = record.guests.filter(({ vmid }) => owedVmids.has(vmid))
 

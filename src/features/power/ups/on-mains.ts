@@ -9,7 +9,7 @@
 import { hasWarning } from '../nut/status.ts'
 import type { UpsRule } from '../power.ts'
 import { isCritical, pauseCountdown, placeOrder } from './on-battery.ts'
-import { chargeWaitMs, defaultStableForMs, type Facts, type ForcedFlag, type Outage, type Stage } from './outage.ts'
+import { chargeWaitMs, defaultStableForMs, type ForcedFlag, type Outage, type PollFacts, type Stage } from './outage.ts'
 
 /** The return of the mains is announced after this time, so that a flicker announces nothing. */
 const announceAfterMs = 10_000
@@ -18,7 +18,7 @@ const maxStartAttempts = 2
 const retryAfterMs = 60_000
 
 /** Changes the outage, which is the caller's own copy, and returns its stage. */
-export function decideOnMains(outage: Outage, facts: Facts, flag: ForcedFlag | undefined): Stage {
+export function decideOnMains(outage: Outage, facts: PollFacts, flag: ForcedFlag | undefined): Stage {
   const { rule, record, nowMs } = facts
   const { order } = outage
   pauseCountdown(outage, nowMs)

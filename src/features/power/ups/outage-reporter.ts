@@ -14,9 +14,9 @@ import { type Card, CardStage, type Outbox } from '../../../core/cards/outbox.ts
 import type { ClusterEvent } from '../../../core/cluster-events.ts'
 import { interpolate, type Language } from '../../../core/language.ts'
 import type { Message } from '../../../core/message.ts'
-import { applyEvents, nameIncident } from '../../incidents/apply-events.ts'
+import { applyEvents, deriveIncidentId } from '../../incidents/apply-events.ts'
 import type { RenderContext } from '../../incidents/cards/incident-lines.ts'
-import { type Post, postIncident } from '../../incidents/cards/post-incident.ts'
+import { type IncidentChannel, postIncident } from '../../incidents/cards/post-incident.ts'
 import type { IncidentStore } from '../../incidents/incident-store.ts'
 import { type Incident, mainEvent } from '../../incidents/incidents.ts'
 import { hasProblem } from '../../incidents/outage.ts'
@@ -38,7 +38,7 @@ interface Options extends Pick<OutageContext, 'cluster' | 'toCardTime'> {
   power: Pick<Power, 'readShutdown' | 'findUpsRule'>
   severities: Severities
   outbox: Outbox & { find(key: string): Promise<Card | undefined> }
-  posts: readonly Post[]
+  posts: readonly IncidentChannel[]
   readerIn(language: Language): RenderContext
   hash(value: unknown): string
   /** The clock of incidents, in milliseconds. */
@@ -93,7 +93,7 @@ export class OutageReporter {
     return (
       recent.find((incident) => coversOutage(incident, outage.beganAtMs)) ??
       recent.find(({ state }) => state !== 'resolved') ??
-      incidents.get(nameIncident({ cluster, key: buildEventKey('ups.on-battery', outage) }, hash))
+      incidents.get(deriveIncidentId({ cluster, key: buildEventKey('ups.on-battery', outage) }, hash))
     )
   }
 

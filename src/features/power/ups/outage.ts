@@ -150,7 +150,7 @@ export interface PollerMemory {
 }
 
 /** What a decision is made from. */
-export interface Facts {
+export interface PollFacts {
   /** When the UPS was asked. */
   nowMs: number
   witnessed: PollerMemory

@@ -16,7 +16,7 @@ import type { Locks } from '../../../engine/jobs/locks.ts'
 import { jobCard, type Runs } from '../../../engine/jobs/runs.ts'
 import { describeBattery } from '../nut/texts.ts'
 import { chooseOutageTexts } from './order-texts.ts'
-import type { Facts, Outage, RuleOrder } from './outage.ts'
+import type { Outage, PollFacts, RuleOrder } from './outage.ts'
 
 interface Options {
   cluster: string
@@ -52,7 +52,7 @@ export class RuleJobs {
     return nameRuleJob(this.#options, outage, order)
   }
 
-  async read(id: string): Promise<Facts['job']> {
+  async read(id: string): Promise<PollFacts['job']> {
     const { runs } = this.#options
     if (!(await runs.record(id))) return undefined
 
@@ -61,7 +61,7 @@ export class RuleJobs {
   }
 
   /** A job that is scheduled, or waits for other jobs, does not hold the lock, and so does not stand in for the rule's. */
-  async findRunningJob(): Promise<Facts['runningJob']> {
+  async findRunningJob(): Promise<PollFacts['runningJob']> {
     const { cluster, locks, runs } = this.#options
     const holder = await locks.holderOf(`${cluster}:power`)
     const job = holder === undefined ? undefined : await runs.record(holder)

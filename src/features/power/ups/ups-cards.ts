@@ -11,7 +11,7 @@ import { interpolate } from '../../../core/language.ts'
 import type { Message, State, Target } from '../../../core/message.ts'
 import { timestampMarkup } from '../../../core/time.ts'
 import type { RenderContext } from '../../incidents/cards/incident-lines.ts'
-import type { Post } from '../../incidents/cards/post-incident.ts'
+import type { IncidentChannel } from '../../incidents/cards/post-incident.ts'
 import { buildAlertMessages } from '../nut/alert-messages.ts'
 import { chooseOutageTexts } from './order-texts.ts'
 import type { NoticeKind, Outage, UpsState } from './outage.ts'
@@ -33,7 +33,11 @@ export function parseOutageCard(key: string): number | undefined {
 export const nameUpsCard = (name: string, target: Target, { cluster, hash }: CardContext): string =>
   `ups-${name}-${hash([cluster, target])}`
 
-export function buildUpsCards(state: UpsState, { target, renderContext }: Post, cardContext: CardContext): Card[] {
+export function buildUpsCards(
+  state: UpsState,
+  { target, renderContext }: IncidentChannel,
+  cardContext: CardContext,
+): Card[] {
   const { outage, version } = state
   const { cluster } = cardContext
   const messages: MessagesByName = {}

@@ -3,7 +3,7 @@
  * notices.
  *
  * Every worker process runs a monitor, and any of them may be killed at any line. So a poll reads the stored state and
- * the UPS, computes the next state with the pure function `advance`, and stores it only if no other worker was faster.
+ * the UPS, computes the next state with the pure function `advanceUpsState`, and stores it only if no other worker was faster.
  * It acts only after that, and only on what is stored.
  *
  * For example, if a worker dies after it has stored the decision to shut down, any poll at least two seconds later
@@ -11,15 +11,15 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { Outbox } from '../../../core/cards/outbox.ts'
-import type { Post } from '../../incidents/cards/post-incident.ts'
+import type { IncidentChannel } from '../../incidents/cards/post-incident.ts'
 import { judgeReading } from '../nut/judge.ts'
 import type { UpsObserver } from '../nut/observer.ts'
 import type { Power } from '../power.ts'
-import { type Facts, hasEnded, type RuleOrder, type UpsState } from './outage.ts'
+import { hasEnded, type PollFacts, type RuleOrder, type UpsState } from './outage.ts'
 import type { OutageContext } from './outage-card.ts'
 import type { RuleJobs } from './rule-jobs.ts'
 import { buildUpsCards } from './ups-cards.ts'
-import { advance } from './ups-state.ts'
+import { advanceUpsState } from './ups-state.ts'
 import type { UpsRecord, UpsStore } from './ups-store.ts'
 
 interface Options extends Pick<OutageContext, 'cluster' | 'toCardTime'> {
@@ -29,7 +29,7 @@ interface Options extends Pick<OutageContext, 'cluster' | 'toCardTime'> {
   jobs: Pick<RuleJobs, 'idOf' | 'read' | 'findRunningJob' | 'queue'>
   readClusterSeenAtMs(): Promise<number | undefined>
   outbox: Outbox
-  posts: readonly Post[]
+  posts: readonly IncidentChannel[]
   hash(value: unknown): string
   now(): number
 }
@@ -37,7 +37,7 @@ interface Options extends Pick<OutageContext, 'cluster' | 'toCardTime'> {
 /** The worker that has stored an order has this long to queue it, before another one takes it for killed. */
 const takeOverAfterMs = 2000
 
-function needsQueueing({ atMs, end }: RuleOrder, { job, nowMs }: Facts): boolean {
+function needsQueueing({ atMs, end }: RuleOrder, { job, nowMs }: PollFacts): boolean {
   if (atMs === nowMs) return true
   if (end || nowMs - atMs < takeOverAfterMs) return false
   return job === undefined || job.state === 'queued'
@@ -70,7 +70,7 @@ export class UpsMonitor {
     const facts = await this.#readFacts(before)
     if (!facts) return
 
-    const stored = await this.#storeIfUnchanged(before, addIncidentFacts(before, advance(before, facts)))
+    const stored = await this.#storeIfUnchanged(before, addIncidentFacts(before, advanceUpsState(before, facts)))
     this.#options.observer.note(facts)
     if (stored) await this.#act(stored, facts)
   }
@@ -91,7 +91,7 @@ export class UpsMonitor {
     return isFirst ? stored : undefined
   }
 
-  async #readFacts(state: UpsState): Promise<Facts | undefined> {
+  async #readFacts(state: UpsState): Promise<PollFacts | undefined> {
     const { cluster, power, observer, jobs, readClusterSeenAtMs, now } = this.#options
     const { outage } = state
     const nowMs = now()
@@ -123,7 +123,7 @@ export class UpsMonitor {
   }
 
   /** The job comes first, since the battery does not wait. People are told also if it cannot be queued. */
-  async #act(state: UpsState, facts: Facts): Promise<void> {
+  async #act(state: UpsState, facts: PollFacts): Promise<void> {
     const { outage } = state
 
     try {

@@ -1,5 +1,5 @@
 /**
- * The state machine of a cluster's UPS: `advance` takes the stored state and the facts of one poll, and returns the
+ * The state machine of a cluster's UPS: `advanceUpsState` takes the stored state and the facts of one poll, and returns the
  * next state.
  *
  * It is pure. The monitor stores the result, and only then queues the jobs and posts the messages that it calls for.
@@ -16,12 +16,12 @@ import { followClock, judgeAbsence } from '../nut/observer.ts'
 import type { UpsStatus } from '../power.ts'
 import { decideOnBattery } from './on-battery.ts'
 import { decideOnMains } from './on-mains.ts'
-import { type Facts, type ForcedFlag, hasEnded, type Outage, silenceGraceMs, type UpsState } from './outage.ts'
+import { type ForcedFlag, hasEnded, type Outage, type PollFacts, silenceGraceMs, type UpsState } from './outage.ts'
 
 /** The runtime on the card is edited this often. */
 const showIntervalMs = 30_000
 
-export function advance(stored: UpsState, rawFacts: Facts): UpsState {
+export function advanceUpsState(stored: UpsState, rawFacts: PollFacts): UpsState {
   const state = stored.outage ? { ...stored, outage: followClock(stored.outage, rawFacts) } : stored
   const forcedFlag = followForcedFlag(state, rawFacts)
   const facts = { ...rawFacts, reading: judgeReading(state, rawFacts) }
@@ -40,7 +40,7 @@ export function advance(stored: UpsState, rawFacts: Facts): UpsState {
 }
 
 /** Changes the outage, which is the caller's own copy. */
-function followOutage(before: Outage | undefined, facts: Facts, flag: ForcedFlag | undefined): Outage | undefined {
+function followOutage(before: Outage | undefined, facts: PollFacts, flag: ForcedFlag | undefined): Outage | undefined {
   const outage = before && !hasEnded(before) ? before : beginOutage(before, facts)
   if (!outage) return undefined
 
@@ -63,7 +63,7 @@ function followOutage(before: Outage | undefined, facts: Facts, flag: ForcedFlag
 }
 
 /** A failure that has interrupted the start is an outage of its own, which inherits the start that is owed. */
-function beginOutage(ended: Outage | undefined, { reading, nowMs }: Facts): Outage | undefined {
+function beginOutage(ended: Outage | undefined, { reading, nowMs }: PollFacts): Outage | undefined {
   const interrupted = ended?.stage === 'interrupted' ? ended : undefined
   const isOnBattery = reading.state === 'read' && reading.source === 'battery'
   const status = isOnBattery ? toStatus(reading) : interrupted?.status
@@ -85,7 +85,7 @@ function beginOutage(ended: Outage | undefined, { reading, nowMs }: Facts): Outa
 const toStatus = ({ state: _state, ...status }: UpsStatus & { state: 'read' }): UpsStatus => status
 
 /** Resets the timers after a time without polls, because nobody knows what the UPS did meanwhile. */
-function forgetAfterGap(outage: Outage, facts: Facts): void {
+function forgetAfterGap(outage: Outage, facts: PollFacts): void {
   const absence = judgeAbsence(outage, facts)
   outage.polledAtMs = facts.nowMs
   if (Math.abs(facts.nowMs - outage.readAtMs) >= silenceGraceMs) delete outage.stableSinceMs
@@ -97,7 +97,7 @@ function forgetAfterGap(outage: Outage, facts: Facts): void {
   if (absence === 'long') outage.isStatusOutdated = true
 }
 
-function noteReading(outage: Outage, { reading, nowMs }: Facts): void {
+function noteReading(outage: Outage, { reading, nowMs }: PollFacts): void {
   if (reading.state !== 'read') {
     outage.silentSinceMs ??= nowMs
     return
@@ -134,7 +134,7 @@ function noteCause(outage: Outage): void {
   if (outage.countdown?.state === 'paused' && outage.mainsBackAtMs !== undefined) delete outage.countdown
 }
 
-function noteJob(outage: Outage, { job, nowMs }: Facts): void {
+function noteJob(outage: Outage, { job, nowMs }: PollFacts): void {
   const { order } = outage
   if (!order || order.end) return
 

@@ -18,7 +18,7 @@ import { withGuestLock } from '../guests/guest-locks.ts'
 import { activate, requireEnabledStorage, requireVolume } from '../storage/storage-access.ts'
 import { copySeconds, waitInSteps } from '../storage/storage-copy.ts'
 import { volumePath } from '../storage/storage-types.ts'
-import { freeOn } from '../storage/storage-volumes.ts'
+import { getFreeBytes } from '../storage/storage-volumes.ts'
 import { volumesForBackup } from './backup-jobs.ts'
 import { backUpInMode } from './vzdump-power.ts'
 
@@ -83,7 +83,7 @@ async function writeArchive(ctx: Context, task: TaskHandle, guest: GuestConfig, 
 
   task.log(`INFO: creating vzdump archive '${volumePath(entry, name)}'`)
   const checkSpace = () => {
-    if (size > freeOn(backing)) throw fail('vma_queue_write: write error - Broken pipe')
+    if (size > getFreeBytes(backing)) throw fail('vma_queue_write: write error - Broken pipe')
   }
   checkSpace()
   if (guest.type === 'lxc') await readFiles(task, usedBytes)

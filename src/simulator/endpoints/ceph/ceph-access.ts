@@ -8,7 +8,7 @@
 import { BlockList, isIPv6 } from 'node:net'
 import { fail } from '../../base/fault.ts'
 import { sha1Hex } from '../../base/random.ts'
-import { hostOf, isAnswering } from '../../ceph/daemons.ts'
+import { getDaemonNode, isAnswering } from '../../ceph/daemons.ts'
 import { updateCeph } from '../../ceph/run.ts'
 import type { Ceph, CephDaemon } from '../../model/ceph.ts'
 import type { NodeContext, SimCluster, SimNode } from '../../model/model.ts'
@@ -66,7 +66,7 @@ export function addressesIn(node: SimNode, cidr: string): string[] {
 }
 
 export function versionKeys(sim: SimCluster, daemon: CephDaemon): Record<string, string> {
-  const { version, release } = hostOf(sim, daemon).cephPackages!
+  const { version, release } = getDaemonNode(sim, daemon).cephPackages!
   return {
     ceph_version: `ceph version ${version} (${sha1Hex(version)}) ${release} (stable)`,
     ceph_version_short: version,

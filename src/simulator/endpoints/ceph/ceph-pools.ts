@@ -16,8 +16,8 @@ import { updateCeph } from '../../ceph/run.ts'
 import { rawRateOf } from '../../ceph/usage.ts'
 import type { Ceph, CephPool } from '../../model/ceph.ts'
 import { clusterNodes } from '../../model/model.ts'
-import { awaitStorageFigures } from '../../model/stats.ts'
-import { usedOn } from '../../model/storages.ts'
+import { markStorageUnreported } from '../../model/stats.ts'
+import { getUsedBytes } from '../../model/storages.ts'
 import { type Context, type Params, type Routes, withCfsLock } from '../../requests/router.ts'
 import type { Worker } from '../../system/tasks.ts'
 import { configuredCeph, connect } from './ceph-access.ts'
@@ -49,9 +49,9 @@ const showPool = (ceph: Ceph, pool: CephPool): Json => ({
   crush_rule: listRules(ceph).findIndex(({ name }) => name === ruleOf(pool).name),
   crush_rule_name: ruleOf(pool).name,
   application_metadata: { [pool.application]: {} },
-  bytes_used: usedOn(pool.backing) * rawRateOf(pool),
+  bytes_used: getUsedBytes(pool.backing) * rawRateOf(pool),
   // Despite its name, this goes from 0 to 1.
-  percent_used: usedOn(pool.backing) / Math.max(1, pool.backing.total),
+  percent_used: getUsedBytes(pool.backing) / Math.max(1, pool.backing.total),
 })
 
 function requirePool({ pools }: Ceph, name: string): CephPool {
@@ -101,7 +101,7 @@ function addStorage(ctx: Context, pool: CephPool): Promise<void> {
   return withCfsLock(ctx, 'file-storage_cfg', prefix, () => {
     if (ctx.config.storages.has(pool.name)) throw fail(`storage ID '${pool.name}' already defined`)
     ctx.config.storages.set(pool.name, storageFor(pool))
-    awaitStorageFigures(ctx.sim, clusterNodes(ctx.sim, ctx.node), pool.name)
+    markStorageUnreported(ctx.sim, clusterNodes(ctx.sim, ctx.node), pool.name)
   })
 }
 

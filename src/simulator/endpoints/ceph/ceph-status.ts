@@ -17,7 +17,7 @@ import { stateOfGroup } from '../../ceph/recovery.ts'
 import { OBJECT_BYTES, objectsPerGroup, usedBytesOf } from '../../ceph/usage.ts'
 import type { Ceph, CephDaemon } from '../../model/ceph.ts'
 import { clusterNodes } from '../../model/model.ts'
-import { usedOn } from '../../model/storages.ts'
+import { getUsedBytes } from '../../model/storages.ts'
 import type { Context, Routes } from '../../requests/router.ts'
 import { connect, versionKeys } from './ceph-access.ts'
 
@@ -94,7 +94,7 @@ function spaceFigures(ceph: Ceph): Record<string, number> {
   const totalBytes = sum(osds.map(({ sizeBytes }) => sizeBytes))
   const usedBytes = sum(osds.map((osd) => usedBytesOf(ceph, osd)))
   return {
-    data_bytes: sum(ceph.pools.map(({ backing }) => usedOn(backing))),
+    data_bytes: sum(ceph.pools.map(({ backing }) => getUsedBytes(backing))),
     bytes_total: totalBytes,
     bytes_used: usedBytes,
     bytes_avail: totalBytes - usedBytes,

@@ -11,7 +11,7 @@ import type { GuestConfig, GuestSnapshot, GuestType } from '../../model/guests.t
 import type { Context, Routes } from '../../requests/router.ts'
 import { findGuest, findSnapshot, guestDigest } from './guest-configs.ts'
 import { withPending } from './guest-update.ts'
-import { shownKeys } from './guest-values.ts'
+import { toApiKeys } from './guest-values.ts'
 
 export const routes: Routes = {
   'GET /nodes/{node}/qemu/{vmid}/config': (ctx) => showConfig(ctx, 'qemu'),
@@ -28,11 +28,11 @@ function showConfig(ctx: Context, type: GuestType): Json {
   }
 
   const keys = ctx.flag('current') ? guest.keys : withPending(guest)
-  return { ...shownKeys(ctx.sim, keys), ...otherKeys(guest) }
+  return { ...toApiKeys(ctx.sim, keys), ...otherKeys(guest) }
 }
 
 export const showSnapshot = ({ sim }: Context, { keys, description, snaptime, parent }: GuestSnapshot) => ({
-  ...shownKeys(sim, keys),
+  ...toApiKeys(sim, keys),
   description,
   snaptime,
   parent,
@@ -53,7 +53,7 @@ const otherKeys = (guest: GuestConfig) => ({
 
 function listPending(ctx: Context, type: GuestType): Json {
   const guest = findGuest(ctx, ctx.vmid, type)
-  const values: Record<string, Json | undefined> = { ...shownKeys(ctx.sim, guest.keys), ...otherKeys(guest) }
+  const values: Record<string, Json | undefined> = { ...toApiKeys(ctx.sim, guest.keys), ...otherKeys(guest) }
 
   return Object.keys({ ...values, ...guest.pending })
     .filter((key) => values[key] !== undefined || guest.pending[key] !== undefined)

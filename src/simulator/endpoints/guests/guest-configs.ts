@@ -12,7 +12,7 @@ import { fail } from '../../base/fault.ts'
 import { splitList } from '../../base/properties.ts'
 import { sha1Hex } from '../../base/random.ts'
 import type { ConfigKeys, GuestConfig, GuestSnapshot, GuestType } from '../../model/guests.ts'
-import { isQuorate, type NodeContext, takePid, viewOf } from '../../model/model.ts'
+import { getVisibleConfig, isQuorate, type NodeContext, takePid } from '../../model/model.ts'
 import { currentName, reportedName } from '../../model/stats.ts'
 import type { Context } from '../../requests/router.ts'
 
@@ -22,7 +22,7 @@ const configPath = (node: string, type: GuestType, vmid: number) => `nodes/${nod
 
 /** The configuration of a guest, if the guest is on this node. */
 export function findGuestOnNode({ node }: Pick<NodeContext, 'node'>, vmid: number): GuestConfig | undefined {
-  const guest = viewOf(node).guests.get(vmid)
+  const guest = getVisibleConfig(node).guests.get(vmid)
   return guest?.node === node.name ? guest : undefined
 }
 
@@ -148,7 +148,7 @@ export function addGuest(
 }
 
 /** Deletes a configuration, its ACL and its pool membership. Nothing happens if /etc/pve cannot be written. */
-export function forgetGuest(place: NodeContext, vmid: number) {
+export function deleteGuestConfig(place: NodeContext, vmid: number) {
   if (!isQuorate(place.sim, place.node)) return
   const { config } = place.node
   config.guests.delete(vmid)

@@ -17,10 +17,10 @@ import { isStorageOnNode } from '../../model/storages.ts'
 import type { Context, Routes } from '../../requests/router.ts'
 import type { TaskHandle } from '../../system/tasks.ts'
 import { checkRootOnly } from '../qemu/qemu-rights.ts'
-import { ownVolume } from '../qemu/qemu-volumes.ts'
+import { findOwnedVolume } from '../qemu/qemu-volumes.ts'
 import { activate, findVolume } from '../storage/storage-access.ts'
 import { deleteVolume } from '../storage/storage-volumes.ts'
-import { checkLock, checkProtection, checkWritable, findGuest, forgetGuest } from './guest-configs.ts'
+import { checkLock, checkProtection, checkWritable, deleteGuestConfig, findGuest } from './guest-configs.ts'
 import { withGuestLock } from './guest-locks.ts'
 
 export const routes: Routes = {
@@ -65,7 +65,7 @@ async function destroy(ctx: Context, type: GuestType, task: TaskHandle) {
 
   checkWritable(ctx, vmid)
   if (ctx.flag('purge')) purge(ctx, guest, task)
-  forgetGuest(ctx, vmid)
+  deleteGuestConfig(ctx, vmid)
 }
 
 /** Throws before any volume is deleted. */
@@ -82,7 +82,7 @@ function checkLinkedClones(ctx: Context, guest: GuestConfig) {
 function listOwnVolumes(ctx: Context, { vmid, keys, snapshots }: GuestConfig): string[] {
   const disks = [...listDisks(keys), ...listUnusedDisks(keys)].map(({ drive }) => drive.file)
   const states = [keys, ...snapshots.map((snapshot) => snapshot.keys)].flatMap(({ vmstate }) => vmstate ?? [])
-  return [...new Set([...disks, ...states.map(String)])].flatMap((volid) => ownVolume(ctx, vmid, volid) ?? [])
+  return [...new Set([...disks, ...states.map(String)])].flatMap((volid) => findOwnedVolume(ctx, vmid, volid) ?? [])
 }
 
 /** Deletes volumes with the VM's number that are in no configuration. */

@@ -14,7 +14,7 @@ import { isCdrom, isDriveKey, isMountKey, isNetKey, isUnusedKey, listDisks, pars
 import type { ConfigKeys, GuestConfig } from '../../model/guests.ts'
 import type { NodeContext } from '../../model/model.ts'
 import type { Worker } from '../../system/tasks.ts'
-import { ownVolume } from '../qemu/qemu-volumes.ts'
+import { findOwnedVolume } from '../qemu/qemu-volumes.ts'
 import { deleteVolume } from '../storage/storage-volumes.ts'
 import { checkProtection, editGuest, findGuestOnNode } from './guest-configs.ts'
 
@@ -110,7 +110,7 @@ async function deleteUnused(place: NodeContext, guest: GuestConfig, volid: strin
     throw fail(`unable to delete '${volid}' - volume is still in use (snapshot?)`)
   }
 
-  if (ownVolume(place, guest.vmid, volid) !== undefined) await deleteVolume(place, worker, volid)
+  if (findOwnedVolume(place, guest.vmid, volid) !== undefined) await deleteVolume(place, worker, volid)
   delete guest.keys[key]
 }
 
@@ -191,7 +191,7 @@ function applyChange(place: NodeContext, guest: GuestConfig, key: string, value:
 }
 
 function keepDisk(place: NodeContext, guest: GuestConfig, oldValue: string, next: Value | undefined) {
-  const volid = ownVolume(place, guest.vmid, oldValue)
+  const volid = findOwnedVolume(place, guest.vmid, oldValue)
   const isSame = parseDrive(String(next ?? '')).file === parseDrive(oldValue).file
   if (volid !== undefined && !isSame && !volid.includes('cloudinit')) addUnused(guest, volid)
 }

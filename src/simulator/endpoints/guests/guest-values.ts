@@ -9,7 +9,7 @@ import { badParams, fail } from '../../base/fault.ts'
 import { parseProperties, printProperties, splitList } from '../../base/properties.ts'
 import { type Drive, isDriveKey, isNetKey, parseDrive, parseNet, printDrive, printNet } from '../../model/drives.ts'
 import type { ConfigKeys, GuestType } from '../../model/guests.ts'
-import { isPve9, type NodeContext, type SimCluster, viewOf } from '../../model/model.ts'
+import { getVisibleConfig, isPve9, type NodeContext, type SimCluster } from '../../model/model.ts'
 import type { Context } from '../../requests/router.ts'
 import { findFacts } from '../../schema/check.ts'
 import { loadSchema } from '../../schema/load.ts'
@@ -109,7 +109,7 @@ function containerNet(place: NodeContext, value: string, options: { renew?: bool
 }
 
 function newMac({ sim, node }: NodeContext): string {
-  const prefix = String(viewOf(node).options.mac_prefix ?? 'BC:24:11')
+  const prefix = String(getVisibleConfig(node).options.mac_prefix ?? 'BC:24:11')
   const missing = Array.from({ length: 6 - prefix.split(':').length }, () => sim.random.hex(2).toUpperCase())
   return [prefix, ...missing].join(':')
 }
@@ -124,7 +124,7 @@ const renewMac = (place: NodeContext, value: string) =>
   value.startsWith('name=') ? containerNet(place, value, { renew: true }) : withMac(place, value, { renew: true })
 
 /** Before 9.0 a description is returned with an additional newline. */
-export const shownKeys = (sim: SimCluster, keys: ConfigKeys): ConfigKeys =>
+export const toApiKeys = (sim: SimCluster, keys: ConfigKeys): ConfigKeys =>
   isPve9(sim) || keys.description === undefined ? keys : { ...keys, description: `${keys.description}\n` }
 
 export const QEMU_VERSIONS = { '7.2': '6.2.0', '8.4': '9.2.0', '9.2': '10.0.13' }

@@ -8,7 +8,7 @@ import { badParams, fail } from '../../base/fault.ts'
 import { readRules } from '../../ha/rules.ts'
 import { logTime } from '../../logs/local-time.ts'
 import { formatSid, type GuestType, guestName } from '../../model/guests.ts'
-import { type NodeContext, nodeByName, reaches, type SimNode } from '../../model/model.ts'
+import { canReach, type NodeContext, nodeByName, type SimNode } from '../../model/model.ts'
 import { type Context, checkQuorum } from '../../requests/router.ts'
 import { formatDuration, type TaskHandle } from '../../system/tasks.ts'
 
@@ -63,7 +63,7 @@ export function requireTargetNode(ctx: Context): SimNode {
 }
 
 /** What HA rules mean for the migration of a guest. */
-export function haLimits({ config, vmid }: Context, type: GuestType) {
+export function readHaConstraints({ config, vmid }: Context, type: GuestType) {
   const rules = readRules(config.ha)
   const sid = formatSid({ type, vmid })
   const dependent = rules.together(sid)
@@ -99,13 +99,13 @@ export function newMigration(
     duration: () => `duration ${formatDuration(clock.now() - startedAt)}`,
     async sleep(seconds) {
       await task.sleep(seconds)
-      if (!reaches(place.node, target)) throw fail('lost connection to the target node')
+      if (!canReach(place.node, target)) throw fail('lost connection to the target node')
     },
   }
 }
 
 /** Logs the reason and returns the task's error. */
-export function aborted({ log, duration }: Migration, reason: string) {
+export function abortMigration({ log, duration }: Migration, reason: string) {
   log(`ERROR: migration aborted (${duration()}): ${reason}`)
   return fail('migration aborted')
 }
@@ -113,11 +113,11 @@ export function aborted({ log, duration }: Migration, reason: string) {
 /** Logs in to the target with ssh, as Proxmox does first. */
 export async function connect(migration: Migration, guest: { type: GuestType; vmid: number }) {
   const { place, target, task, log } = migration
-  if (!reaches(place.node, target)) {
+  if (!canReach(place.node, target)) {
     log(`# /usr/bin/ssh -e none -o 'BatchMode=yes' -o 'HostKeyAlias=${target.name}' root@${target.ip} /bin/true`)
     await task.sleep(3)
     log(`ssh: connect to host ${target.ip} port 22: No route to host`)
-    throw aborted(migration, `Can't connect to destination address using public key`)
+    throw abortMigration(migration, `Can't connect to destination address using public key`)
   }
 
   await task.sleep(1)

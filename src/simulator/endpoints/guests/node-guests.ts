@@ -11,7 +11,7 @@ import { fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
 import { formatSid, type GuestConfig, guestName, guestsOn } from '../../model/guests.ts'
 import { isHaManaged } from '../../model/ha.ts'
-import { isQuorate, type NodeContext, type SimNode, viewOf } from '../../model/model.ts'
+import { getVisibleConfig, isQuorate, type NodeContext, type SimNode } from '../../model/model.ts'
 import type { TaskRecord } from '../../model/task-record.ts'
 import type { Context, Routes } from '../../requests/router.ts'
 import { hasFailed, isTaskRunning, startTask, stopTask, type TaskHandle, type TaskRun } from '../../system/tasks.ts'
@@ -180,7 +180,7 @@ function chooseShutdown(place: NodeContext, { type, vmid }: GuestConfig, options
 
 /** Templates and guests under HA are left out. */
 function selectGuests({ place: { node }, vmids }: Batch): GuestConfig[] {
-  const config = viewOf(node)
+  const config = getVisibleConfig(node)
   return guestsOn(config, node)
     .filter(({ vmid }) => vmids.length === 0 || vmids.includes(vmid))
     .filter((guest) => !guest.template && !isHaManaged(config, formatSid(guest)))
@@ -209,7 +209,7 @@ function readStartup({ keys }: GuestConfig, wanted: 'order' | 'up' | 'down'): nu
 
 function countWorkers(node: SimNode): number {
   const byCpus = Math.min(Math.max(1, node.hardware.cpus - 1), MAX_WORKERS)
-  return Number(viewOf(node).options.max_workers ?? byCpus)
+  return Number(getVisibleConfig(node).options.max_workers ?? byCpus)
 }
 
 function startChild({ place, owner }: Batch, guest: GuestConfig, action: string, run: TaskRun): TaskRecord {

@@ -11,7 +11,7 @@ import { type DriveEntry, driveValue, isMountKey, listDisks, parseDrive } from '
 import { type ConfigKeys, type GuestConfig, guestName } from '../../model/guests.ts'
 import { type Context, checkQuorum, type Routes } from '../../requests/router.ts'
 import { canCleanUp, type TaskHandle } from '../../system/tasks.ts'
-import { addGuest, checkLock, editGuest, findGuest, findSnapshot, forgetGuest } from '../guests/guest-configs.ts'
+import { addGuest, checkLock, deleteGuestConfig, editGuest, findGuest, findSnapshot } from '../guests/guest-configs.ts'
 import { withGuestLock } from '../guests/guest-locks.ts'
 import { withNewMacs } from '../guests/guest-values.ts'
 import { supportedFormat } from '../qemu/qemu-copy.ts'
@@ -81,7 +81,7 @@ async function runClone(
   } catch (error) {
     if (canCleanUp(task)) {
       discardVolumes(ctx, createdVolids, task.log)
-      forgetGuest(ctx, newid)
+      deleteGuestConfig(ctx, newid)
     }
     throw fail(`clone failed: ${(error as Error).message}`)
   }

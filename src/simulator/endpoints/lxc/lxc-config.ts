@@ -26,7 +26,7 @@ import { checkLock, checkProtection, editGuest, findGuest, guestDigest } from '.
 import { withGuestLock } from '../guests/guest-locks.ts'
 import { addUnused, changeConfig } from '../guests/guest-update.ts'
 import { isConfigKey, readConfigKeys } from '../guests/guest-values.ts'
-import type { MadeDrives } from '../qemu/qemu-volumes.ts'
+import type { CreatedDrives } from '../qemu/qemu-volumes.ts'
 import { findStorage, requireVolume } from '../storage/storage-access.ts'
 import { copySeconds } from '../storage/storage-copy.ts'
 import { discardVolumes, resizeVolume } from '../storage/storage-volumes.ts'
@@ -58,7 +58,7 @@ async function update(ctx: Context) {
     checkLock(guest)
     for (const key of remove.filter(isUnusedKey)) checkProtection(guest, `can't remove CT ${ctx.vmid} drive '${key}'`)
 
-    const created: MadeDrives = { keys: {}, volids: [] }
+    const created: CreatedDrives = { keys: {}, volids: [] }
     try {
       await makeMounts(ctx, ctx.vmid, keys, ctx.worker, created)
     } catch (error) {
@@ -142,7 +142,7 @@ function move(ctx: Context): Json {
       throw fail(`content type 'rootdir' is not available or configured on storage '${storage}'`)
     }
 
-    const created: MadeDrives = { keys: {}, volids: [] }
+    const created: CreatedDrives = { keys: {}, volids: [] }
     const newMount = printDrive({ ...mount, file: `${storage}:${sizeOfDrive(mount) / GIB}` })
     await makeMounts(ctx, vmid, { [key]: newMount }, task, created)
     await task.sleep(copySeconds(sizeOfDrive(mount)))

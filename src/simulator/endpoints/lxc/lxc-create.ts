@@ -14,12 +14,12 @@ import { isMountKey, isUnusedKey, listDisks, parseDrive, printDrive, sizeOfDrive
 import { type ConfigKeys, guestName } from '../../model/guests.ts'
 import { type Context, checkQuorum, type Routes } from '../../requests/router.ts'
 import { canCleanUp, type TaskHandle } from '../../system/tasks.ts'
-import { addGuest, editGuest, findGuestOnNode, forgetGuest } from '../guests/guest-configs.ts'
+import { addGuest, deleteGuestConfig, editGuest, findGuestOnNode } from '../guests/guest-configs.ts'
 import { withGuestLock } from '../guests/guest-locks.ts'
 import { readConfigKeys, withNewMacs } from '../guests/guest-values.ts'
 import { startInTask } from '../qemu/qemu-power.ts'
 import { checkPool } from '../qemu/qemu-rights.ts'
-import type { MadeDrives } from '../qemu/qemu-volumes.ts'
+import type { CreatedDrives } from '../qemu/qemu-volumes.ts'
 import { requireVolume } from '../storage/storage-access.ts'
 import { discardVolumes } from '../storage/storage-volumes.ts'
 import { archivePath, checkContainerStorage, makeMounts } from './lxc-volumes.ts'
@@ -70,7 +70,7 @@ async function installContainer(
   const { vmid } = ctx
   const archive = ctx.str('ostemplate')
   const isRestore = ctx.flag('restore')
-  const created: MadeDrives = { keys: {}, volids: [] }
+  const created: CreatedDrives = { keys: {}, volids: [] }
 
   try {
     const keys = isRestore
@@ -94,7 +94,7 @@ async function installContainer(
   } catch (error) {
     if (canCleanUp(task)) {
       discardVolumes(ctx, created.volids, task.log)
-      if (overwrittenKeys === undefined) forgetGuest(ctx, vmid)
+      if (overwrittenKeys === undefined) deleteGuestConfig(ctx, vmid)
     }
     throw fail(`unable to ${isRestore ? 'restore' : 'create'} CT ${vmid} - ${(error as Error).message}`)
   }

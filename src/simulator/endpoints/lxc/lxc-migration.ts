@@ -18,13 +18,13 @@ import { checkLock, editGuest, findGuest, unlock } from '../guests/guest-configs
 import { haMigrate, haSid } from '../guests/guest-ha.ts'
 import { withMigrationLock } from '../guests/guest-locks.ts'
 import {
-  aborted,
+  abortMigration,
   connect,
-  haLimits,
   type Migration,
   type MigrationOptions,
   newMigration,
   otherNodes,
+  readHaConstraints,
   requireTargetNode,
   storageMap,
 } from '../guests/migration.ts'
@@ -40,7 +40,7 @@ export const routes: Routes = {
 
 function preconditions(ctx: Context): Json {
   findGuest(ctx, ctx.vmid, 'lxc')
-  const { dependent, blockingOn } = haLimits(ctx, 'lxc')
+  const { dependent, blockingOn } = readHaConstraints(ctx, 'lxc')
   const targets = otherNodes(ctx)
   const blockedTargets = targets.filter((node) => blockingOn(node))
 
@@ -86,12 +86,13 @@ export const containerMigration =
       const migration = newMigration(place, vmid, target, task, options)
       if (migration.running && shutdownSeconds === undefined) {
         // This is Proxmox's own message: it migrates a running container only with a restart.
-        throw aborted(migration, 'lxc live migration is currently not implemented')
+        throw abortMigration(migration, 'lxc live migration is currently not implemented')
       }
 
       const mounts = listMounts(findGuest(place, vmid, 'lxc').keys)
       const localBindMount = mounts.find(({ drive }) => isPath(drive) && !isMarkedShared(drive))
-      if (localBindMount) throw aborted(migration, `cannot migrate local bind mount point '${localBindMount.key}'`)
+      if (localBindMount)
+        throw abortMigration(migration, `cannot migrate local bind mount point '${localBindMount.key}'`)
 
       await connect(migration, { type: 'lxc', vmid })
       await moveContainer(migration, shutdownSeconds)
@@ -129,7 +130,7 @@ async function moveContainer(migration: Migration, shutdownSeconds = 0) {
     if (!canCleanUp(task)) throw error
     deleteCopies(migration, disks)
     unlock(place, vmid)
-    throw aborted(migration, (error as Error).message)
+    throw abortMigration(migration, (error as Error).message)
   }
 
   log('start final cleanup')

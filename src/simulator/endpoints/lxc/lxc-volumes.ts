@@ -12,7 +12,7 @@ import type { NodeContext } from '../../model/model.ts'
 import type { Context } from '../../requests/router.ts'
 import type { Worker } from '../../system/tasks.ts'
 import { newDisk } from '../guests/guest-values.ts'
-import type { MadeDrives } from '../qemu/qemu-volumes.ts'
+import type { CreatedDrives } from '../qemu/qemu-volumes.ts'
 import { findStorage, requireEnabledStorage, requireVolume } from '../storage/storage-access.ts'
 import { getLayout, volumePath } from '../storage/storage-types.ts'
 import { createVolume } from '../storage/storage-volumes.ts'
@@ -25,7 +25,13 @@ export function checkContainerStorage(ctx: Context, storage: string) {
 }
 
 /** Creates the new volumes among `keys` and adds them to `made` one by one. */
-export async function makeMounts(place: NodeContext, vmid: number, keys: ConfigKeys, worker: Worker, made: MadeDrives) {
+export async function makeMounts(
+  place: NodeContext,
+  vmid: number,
+  keys: ConfigKeys,
+  worker: Worker,
+  made: CreatedDrives,
+) {
   for (const key of Object.keys(keys).filter(isMountKey)) {
     const mount = parseDrive(String(keys[key]))
     if (isPath(mount)) {

@@ -11,7 +11,14 @@ import type { Json } from '../../base/reply.ts'
 import { findProcess } from '../../model/guests.ts'
 import { countTraffic } from '../../model/load.ts'
 import { isPve9, nodeByName } from '../../model/model.ts'
-import { guestFigures, guestUse, hostMemory, INTERVAL, measureNode, nodeFigures } from '../../model/stats.ts'
+import {
+  guestFigures,
+  guestUse,
+  hostMemory,
+  measureNode,
+  nodeFigures,
+  STATS_INTERVAL_SECONDS,
+} from '../../model/stats.ts'
 import { findBacking } from '../../model/storages.ts'
 import type { Context, Routes } from '../../requests/router.ts'
 import { findStorage } from '../storage/storage-access.ts'
@@ -58,7 +65,7 @@ function buildHistory(ctx: Context, since: number, figuresOf: (to: number, from:
 }
 
 /** A minute has this many updates of pvestatd. Longer steps get no more samples than that. */
-const SAMPLES_PER_ROW = 60 / INTERVAL
+const SAMPLES_PER_ROW = 60 / STATS_INTERVAL_SECONDS
 
 /** The average of each figure between two times. `cf=MAX` gives the peak instead, except in the finest rows, of one minute. */
 function consolidate(ctx: Context, from: number, to: number, figuresAt: (time: number) => Figures): Figures {

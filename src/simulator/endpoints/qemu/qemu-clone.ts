@@ -27,10 +27,10 @@ import {
   addGuest,
   checkLock,
   checkWritable,
+  deleteGuestConfig,
   editGuest,
   findGuest,
   findSnapshot,
-  forgetGuest,
   requireGuest,
 } from '../guests/guest-configs.ts'
 import { withGuestLock } from '../guests/guest-locks.ts'
@@ -163,7 +163,7 @@ async function runClone(ctx: Context, task: TaskHandle, request: CloneRequest, p
   } catch (error) {
     if (canCleanUp(task)) {
       discardVolumes(ctx, createdVolids, task.log)
-      forgetGuest(ctx, newid)
+      deleteGuestConfig(ctx, newid)
     }
     throw fail(`clone failed: ${(error as Error).message}`)
   }

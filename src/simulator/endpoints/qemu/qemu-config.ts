@@ -17,7 +17,7 @@ import { bootOrder, type ConfigChange, changeConfig, withPending } from '../gues
 import { isConfigKey, readConfigKeys } from '../guests/guest-values.ts'
 import { discardVolumes } from '../storage/storage-volumes.ts'
 import { checkBridges, checkDrives, checkKeys, checkRootOnly, checkStartOrder } from './qemu-rights.ts'
-import { type MadeDrives, makeDrives } from './qemu-volumes.ts'
+import { type CreatedDrives, makeDrives } from './qemu-volumes.ts'
 
 export const routes: Routes = {
   'PUT /nodes/{node}/qemu/{vmid}/config': (ctx) => updateNow(ctx, readChange(ctx)),
@@ -83,7 +83,7 @@ async function update(ctx: Context, change: ConfigChange, worker: Worker) {
   checkState(ctx, change)
   checkWritable(ctx, ctx.vmid)
 
-  const created: MadeDrives = { keys: {}, volids: [] }
+  const created: CreatedDrives = { keys: {}, volids: [] }
   try {
     await makeDrives(ctx, ctx.vmid, change.keys, worker, created)
   } catch (error) {

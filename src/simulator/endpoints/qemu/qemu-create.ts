@@ -12,14 +12,14 @@ import { defaultBoot } from '../../model/drives.ts'
 import type { ConfigKeys } from '../../model/guests.ts'
 import { type Context, checkQuorum, type Routes } from '../../requests/router.ts'
 import { canCleanUp, type TaskHandle } from '../../system/tasks.ts'
-import { addGuest, editGuest, forgetGuest } from '../guests/guest-configs.ts'
+import { addGuest, deleteGuestConfig, editGuest } from '../guests/guest-configs.ts'
 import { withGuestLock } from '../guests/guest-locks.ts'
 import { identityKeys, QEMU_VERSIONS, readConfigKeys } from '../guests/guest-values.ts'
 import { discardVolumes } from '../storage/storage-volumes.ts'
 import { startInTask } from './qemu-power.ts'
 import { restore } from './qemu-restore.ts'
 import { checkBridges, checkDrives, checkKeys, checkPool, checkStartOrder } from './qemu-rights.ts'
-import { type MadeDrives, makeDrives } from './qemu-volumes.ts'
+import { type CreatedDrives, makeDrives } from './qemu-volumes.ts'
 
 export const routes: Routes = { 'POST /nodes/{node}/qemu': create }
 
@@ -70,7 +70,7 @@ function checkAllocate(ctx: Context, pool: string | undefined) {
 /** Creates the disks and completes the configuration. After an error nothing of the VM is left. */
 async function createDisks(ctx: Context, task: TaskHandle, keys: ConfigKeys) {
   const { vmid } = ctx
-  const created: MadeDrives = { keys: {}, volids: [] }
+  const created: CreatedDrives = { keys: {}, volids: [] }
   try {
     await withGuestLock(ctx, vmid, task, async () => {
       await task.sleep(0.4)
@@ -86,7 +86,7 @@ async function createDisks(ctx: Context, task: TaskHandle, keys: ConfigKeys) {
   } catch (error) {
     if (canCleanUp(task)) {
       discardVolumes(ctx, created.volids, task.log)
-      forgetGuest(ctx, vmid)
+      deleteGuestConfig(ctx, vmid)
     }
     throw fail(`unable to create VM ${vmid} - ${(error as Error).message}`)
   }

@@ -16,7 +16,7 @@ import { isStorageOnNode } from '../../model/storages.ts'
 import { bit, type Context, type Routes } from '../../requests/router.ts'
 import { checkLock, findGuest } from '../guests/guest-configs.ts'
 import { haMigrate, haSid } from '../guests/guest-ha.ts'
-import { haLimits, otherNodes, requireTargetNode, storageMap } from '../guests/migration.ts'
+import { otherNodes, readHaConstraints, requireTargetNode, storageMap } from '../guests/migration.ts'
 import { findStorage, findVolume, splitVolid, storageOn } from '../storage/storage-access.ts'
 import { isShared } from '../storage/storage-types.ts'
 import { listVolumes, localDevices, migrateWorker } from './qemu-migration.ts'
@@ -30,7 +30,7 @@ export const routes: Routes = {
 function preconditions(ctx: Context): Json {
   const guest = findGuest(ctx, ctx.vmid)
   const isRunning = ctx.node.processes.has(guest.vmid)
-  const { dependent, blockingOn } = haLimits(ctx, 'qemu')
+  const { dependent, blockingOn } = readHaConstraints(ctx, 'qemu')
   const answer: Record<string, Json | undefined> = {
     running: bit(isRunning),
     local_disks: localDisks(ctx, guest),

@@ -27,12 +27,12 @@ import { bootTimeOf, type ConfigKeys, type GuestConfig } from '../../model/guest
 import { listMappedDevices, unmappedDevicesOn } from '../../model/mappings.ts'
 import { isPve9, type NodeContext, type SimNode } from '../../model/model.ts'
 import { moveGuest, replicatedVolumes } from '../../model/replication.ts'
-import { guestFigures, keepReportedFigures } from '../../model/stats.ts'
+import { guestFigures, saveReportedFigures } from '../../model/stats.ts'
 import { isBlockedByStorage } from '../../model/storages.ts'
 import { canCleanUp, isInterrupted, type TaskRun } from '../../system/tasks.ts'
 import { checkLock, editGuest, findGuest, unlock } from '../guests/guest-configs.ts'
 import { withMigrationLock } from '../guests/guest-locks.ts'
-import { aborted, connect, type Migration, type MigrationOptions, newMigration } from '../guests/migration.ts'
+import { abortMigration, connect, type Migration, type MigrationOptions, newMigration } from '../guests/migration.ts'
 import {
   BYTES_PER_SECOND,
   copyOffline,
@@ -102,7 +102,7 @@ async function prepare(migration: Migration): Promise<LocalDisk[]> {
     log('aborting phase 1 - cleanup resources')
     deleteCopies(migration, disks)
     unlock(place, vmid)
-    throw aborted(migration, reason)
+    throw abortMigration(migration, reason)
   }
 }
 
@@ -240,7 +240,7 @@ async function moveConfig(migration: Migration, disks: LocalDisk[]) {
 
   useCopies(migration, disks)
   editGuest(place, vmid, (guest) => {
-    keepReportedFigures(place, guest)
+    saveReportedFigures(place, guest)
     moveGuest(place.sim, place.node.config, guest, target.name)
     if (!running) return
     place.node.processes.delete(vmid)

@@ -16,8 +16,8 @@ import { writeLog } from '../../logs/journal.ts'
 import { isCloudinit, isNetKey, isVolume, listDrives, listUsedStorages, parseNet } from '../../model/drives.ts'
 import type { ConfigKeys, GuestConfig, GuestProcess } from '../../model/guests.ts'
 import { unmappedDevicesOn } from '../../model/mappings.ts'
-import { emit, isQuorate, type NodeContext, takePid, viewOf } from '../../model/model.ts'
-import { countCores, currentName, getMemoryBytes, keepReportedFigures } from '../../model/stats.ts'
+import { emit, getVisibleConfig, isQuorate, type NodeContext, takePid } from '../../model/model.ts'
+import { countCores, currentName, getMemoryBytes, saveReportedFigures } from '../../model/stats.ts'
 import { backingKey, hasDiskOnFullStorage, isBlockedByStorage, type PoolCondition } from '../../model/storages.ts'
 import { isTaskRunning, stopTask, type TaskHandle, type Worker } from '../../system/tasks.ts'
 import { findGuestOnNode, hasTag, requireRunning } from '../guests/guest-configs.ts'
@@ -37,7 +37,7 @@ interface LaunchOptions extends Pick<GuestProcess, 'bootedAt' | 'isOpeningDisk'>
 /** Creates the process. */
 export function launch(place: NodeContext, guest: GuestConfig, options: LaunchOptions = {}) {
   const { sim, node } = place
-  keepReportedFigures(place, guest)
+  saveReportedFigures(place, guest)
   const process: GuestProcess = {
     vmid: guest.vmid,
     type: guest.type,
@@ -61,7 +61,7 @@ export function launch(place: NodeContext, guest: GuestConfig, options: LaunchOp
 export function setQmpStatus(place: NodeContext, vmid: number, qmpstatus: GuestProcess['qmpstatus']) {
   const process = requireRunning(place, vmid)
   const guest = findGuestOnNode(place, vmid)
-  if (guest) keepReportedFigures(place, guest)
+  if (guest) saveReportedFigures(place, guest)
   process.qmpstatus = qmpstatus
 }
 
@@ -93,7 +93,7 @@ export function kill(place: NodeContext, vmid: number, end: ProcessEnd = 'killed
 export function removeProcess(place: NodeContext, vmid: number, end: ProcessEnd = 'killed') {
   const { sim, node } = place
   const guest = findGuestOnNode(place, vmid)
-  if (guest) keepReportedFigures(place, guest)
+  if (guest) saveReportedFigures(place, guest)
 
   const hasRun = node.processes.delete(vmid)
   if (guest && isQuorate(sim, node)) applyPending(place, guest)
@@ -110,7 +110,7 @@ const MONITOR_SEARCH_SECONDS = 300
 
 function listPoolConditions({ sim, node }: NodeContext, { keys }: GuestConfig): PoolCondition[] {
   return listUsedStorages(keys).flatMap((storage) => {
-    const entry = viewOf(node).storages.get(storage)
+    const entry = getVisibleConfig(node).storages.get(storage)
     const key = entry && backingKey(entry)
     if (key === undefined) return []
     return sim.shared.get(key)?.condition ?? []
@@ -146,7 +146,7 @@ export async function launchWithoutMonitors(place: NodeContext, guest: GuestConf
     if (node.processes.get(vmid) !== process) return
 
     if (!isBlockedByCeph(place, guest)) {
-      keepReportedFigures(place, guest)
+      saveReportedFigures(place, guest)
       process.isOpeningDisk = undefined
       process.bootedAt = sim.clock.now()
       emit(sim, { kind: 'guest', node, vmid, change: 'started' })

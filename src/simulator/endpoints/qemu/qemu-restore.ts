@@ -24,7 +24,7 @@ import { createVolume, discardVolumes } from '../storage/storage-volumes.ts'
 import { supportedFormat } from './qemu-copy.ts'
 import { startInTask } from './qemu-power.ts'
 import { checkKeys } from './qemu-rights.ts'
-import { makeCloudinit, ownVolume } from './qemu-volumes.ts'
+import { findOwnedVolume, makeCloudinit } from './qemu-volumes.ts'
 
 export function restore(ctx: Context): Json {
   const { vmid } = ctx
@@ -99,7 +99,9 @@ async function extract(
     await readArchive(task, totalBytes, volume.size)
 
     task.log('rescan volumes...')
-    const replacedVolids = listDisks(overwritten ?? {}).flatMap(({ drive }) => ownVolume(ctx, vmid, drive.file) ?? [])
+    const replacedVolids = listDisks(overwritten ?? {}).flatMap(
+      ({ drive }) => findOwnedVolume(ctx, vmid, drive.file) ?? [],
+    )
     discardVolumes(ctx, replacedVolids, task.log)
 
     // A backup does not contain the cloud-init drive: it is generated again.

@@ -18,7 +18,7 @@ import { copySeconds } from '../storage/storage-copy.ts'
 import { imageFormats, volumePath } from '../storage/storage-types.ts'
 import { createVolume, imageName } from '../storage/storage-volumes.ts'
 
-export interface MadeDrives {
+export interface CreatedDrives {
   /** The values for the configuration. */
   keys: ConfigKeys
   /** The new volumes, to be deleted after an error. */
@@ -26,7 +26,13 @@ export interface MadeDrives {
 }
 
 /** Creates the new volumes of all drives among `keys`, with the log of `qm create`. Adds them to `made` one by one. */
-export async function makeDrives(place: NodeContext, vmid: number, keys: ConfigKeys, worker: Worker, made: MadeDrives) {
+export async function makeDrives(
+  place: NodeContext,
+  vmid: number,
+  keys: ConfigKeys,
+  worker: Worker,
+  made: CreatedDrives,
+) {
   for (const key of Object.keys(keys).filter(isDriveKey).sort()) {
     const drive = parseDrive(String(keys[key]))
     const isNew = newDisk(drive) !== undefined || newCloudinit(drive) !== undefined
@@ -112,7 +118,7 @@ export async function makeCloudinit(
 }
 
 /** The volume id of a drive's value, if the volume belongs to this VM and is deleted with it. */
-export function ownVolume(place: NodeContext, vmid: number, value: string): string | undefined {
+export function findOwnedVolume(place: NodeContext, vmid: number, value: string): string | undefined {
   const drive = parseDrive(value)
   return isDisk(drive) && volumeIfReachable(place, drive.file)?.vmid === vmid ? drive.file : undefined
 }

@@ -7,8 +7,8 @@
  */
 import { fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
-import { type SimNode, viewOf } from '../../model/model.ts'
-import { type DiskPool, usedOn, type ZfsDevice } from '../../model/storages.ts'
+import { getVisibleConfig, type SimNode } from '../../model/model.ts'
+import { type DiskPool, getUsedBytes, type ZfsDevice } from '../../model/storages.ts'
 import type { Context, Routes } from '../../requests/router.ts'
 
 export const routes: Routes = {
@@ -79,7 +79,7 @@ function listThinPools({ node }: Context): Json {
 
   return pools.map(({ name, total, metadataUsedShare = 0.02 }) => {
     const [vg, lv] = name.split('/')
-    const storage = [...viewOf(node).storages.values()].find(
+    const storage = [...getVisibleConfig(node).storages.values()].find(
       ({ options }) => options.vgname === vg && options.thinpool === lv,
     )
     const backing = storage && node.local.get(storage.storage)
@@ -90,7 +90,7 @@ function listThinPools({ node }: Context): Json {
       lv,
       lv_type: 't',
       lv_size: total,
-      used: backing ? usedOn(backing) : 0,
+      used: backing ? getUsedBytes(backing) : 0,
       metadata_size: metadataBytes,
       metadata_used: Math.floor(metadataBytes * metadataUsedShare),
     }

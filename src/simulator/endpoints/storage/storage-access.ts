@@ -8,11 +8,11 @@
 import { fail, PveFault } from '../../base/fault.ts'
 import {
   type ClusterConfig,
+  getVisibleConfig,
   isQuorate,
   type NodeContext,
   type SimCluster,
   type SimNode,
-  viewOf,
 } from '../../model/model.ts'
 import { type Backing, findBacking, isStorageOnNode, type StorageEntry, type Volume } from '../../model/storages.ts'
 import { requireEntry } from '../../requests/router.ts'
@@ -32,7 +32,7 @@ export function storageOn(config: ClusterConfig, storage: string, node: string):
 
 /** The storage as the node that executes the call can use it. */
 export const requireEnabledStorage = ({ node }: Pick<NodeContext, 'node'>, storage: string) =>
-  storageOn(viewOf(node), storage, node.name)
+  storageOn(getVisibleConfig(node), storage, node.name)
 
 /** The disk space behind a storage. Throws Proxmox's error if the storage cannot be activated. */
 export function activate({ sim, node }: NodeContext, entry: StorageEntry): Backing {

@@ -14,7 +14,7 @@ import { sha1Hex } from '../../base/random.ts'
 import type { Json } from '../../base/reply.ts'
 import type { ClusterConfig, SimNode } from '../../model/model.ts'
 import { clusterNodes, isRunning } from '../../model/model.ts'
-import { awaitStorageFigures } from '../../model/stats.ts'
+import { markStorageUnreported } from '../../model/stats.ts'
 import type { Backing, StorageEntry } from '../../model/storages.ts'
 import { backingKey, isStorageOnNode } from '../../model/storages.ts'
 import { type Context, checkDigest, type Params, type Routes, withCfsLock } from '../../requests/router.ts'
@@ -76,7 +76,7 @@ async function create(ctx: Context): Promise<Json> {
     if (isStorageOnNode(entry, ctx.node.name)) logIn(entry, activate(ctx, entry), ctx.optStr('password'))
 
     storages.set(entry.storage, entry)
-    awaitStorageFigures(ctx.sim, nodesWith(ctx, entry), entry.storage)
+    markStorageUnreported(ctx.sim, nodesWith(ctx, entry), entry.storage)
     const local = storages.get('local')
     if (local) delete local.options.priority
   })
@@ -202,7 +202,7 @@ function update(ctx: Context): Promise<Json> {
     for (const name of deletedNames) deleteProperty(entry, name)
 
     const addedNodes = nodesWith(ctx, entry).filter((node) => !nodesBefore.includes(node))
-    awaitStorageFigures(ctx.sim, addedNodes, storage)
+    markStorageUnreported(ctx.sim, addedNodes, storage)
     return { storage, type }
   })
 }

@@ -13,7 +13,7 @@ import { bit, type Context, type Routes } from '../../requests/router.ts'
 import type { TaskHandle } from '../../system/tasks.ts'
 import { findTask } from '../../system/tasks.ts'
 import { activate, findVolume, requireEnabledStorage, splitVolid, withStorageLock } from './storage-access.ts'
-import { getLayout, ownName, parseVolumeName, type VolumeName, volumePath } from './storage-types.ts'
+import { getLayout, parseVolumeName, stripBaseImage, type VolumeName, volumePath } from './storage-types.ts'
 import { createVolume, freeVolume } from './storage-volumes.ts'
 
 export const routes: Routes = {
@@ -57,7 +57,7 @@ function showVolume(entry: StorageEntry, volume: Volume) {
   row.ctime = getLayout(entry) === 'iscsi' ? undefined : ctime
   if (isImageFile) {
     row.used = volume.used ?? size
-    row.parent = parent === undefined ? null : `../${ownName(parent)}`
+    row.parent = parent === undefined ? null : `../${stripBaseImage(parent)}`
   }
   return {
     ...row,

@@ -3,7 +3,7 @@ import { fail } from '../../base/fault.ts'
 import { renderBytes } from '../../base/sizes.ts'
 import type { TaskHandle } from '../../system/tasks.ts'
 import type { FoundVolume } from './storage-access.ts'
-import { freeOn, isThin } from './storage-volumes.ts'
+import { getFreeBytes, isThin } from './storage-volumes.ts'
 
 /** Between disks of one node, or to the storage network. */
 const BYTES_PER_SECOND = 500e6
@@ -38,7 +38,7 @@ export async function copyDisk(
   const total = source.volume.size
   const written = source.volume.used ?? total
   const thin = isThin(target.entry)
-  const room = thin ? freeOn(target.backing) + (target.volume.used ?? 0) : written
+  const room = thin ? getFreeBytes(target.backing) + (target.volume.used ?? 0) : written
   task.log(line(0, total, 0))
   await waitInSteps(task, copySeconds(total), (done, elapsed) => {
     if (written * done > room) {

@@ -13,7 +13,7 @@ import type { Context, Routes } from '../../requests/router.ts'
 import type { TaskHandle } from '../../system/tasks.ts'
 import { activate, requireEnabledStorage } from './storage-access.ts'
 import { getLayout, parseVolumeName, volumePath } from './storage-types.ts'
-import { freeOn } from './storage-volumes.ts'
+import { getFreeBytes } from './storage-volumes.ts'
 
 export const routes: Routes = {
   'GET /nodes/{node}/query-url-metadata': urlMetadata,
@@ -26,19 +26,19 @@ const BYTES_PER_LOG_LINE = 32 * MIB
 const BYTES_PER_SECOND = 110 * MIB
 
 /** A file that a download or an upload is about to write. */
-export interface Incoming {
+export interface IncomingFile {
   entry: StorageEntry
   backing: Backing
   name: string
   path: string
 }
 
-function readIncomingFile(ctx: Context): Incoming {
+function readIncomingFile(ctx: Context): IncomingFile {
   return incomingFile(ctx, ctx.str('content'), ctx.optStr('filename') ?? ctx.upload?.filename ?? '')
 }
 
 /** Throws if the storage does not accept such a file. */
-export function incomingFile(ctx: Context, content: string, filename: string): Incoming {
+export function incomingFile(ctx: Context, content: string, filename: string): IncomingFile {
   const storage = ctx.str('storage')
   const entry = requireEnabledStorage(ctx, storage)
   if (getLayout(entry) !== 'file') throw badParams({ storage: `can't upload to storage type '${entry.type}'` })
@@ -81,10 +81,10 @@ function download(ctx: Context): Json {
   })
 }
 
-const fileName = ({ name }: Incoming): string => name.slice(name.indexOf('/') + 1)
+const fileName = ({ name }: IncomingFile): string => name.slice(name.indexOf('/') + 1)
 
 /** The task that downloads a file. It replaces an existing one. */
-export function startDownload(ctx: Context, file: Incoming, url: string, checksum: string | undefined): Json {
+export function startDownload(ctx: Context, file: IncomingFile, url: string, checksum: string | undefined): Json {
   return ctx.task('download', fileName(file), async (task) => {
     task.log(`downloading ${url} to ${file.path}`)
     const size = sizeOfDownload(url)
@@ -103,7 +103,7 @@ export function startDownload(ctx: Context, file: Incoming, url: string, checksu
 }
 
 /** The name ends with the process id of the task. */
-function temporaryPath({ path }: Incoming, { upid }: TaskHandle): string {
+function temporaryPath({ path }: IncomingFile, { upid }: TaskHandle): string {
   const pid = Number.parseInt(upid.split(':')[2] ?? '0', 16)
   return `${path}.tmp_dwnl.${pid}`
 }
@@ -112,7 +112,7 @@ function temporaryPath({ path }: Incoming, { upid }: TaskHandle): string {
 const sizeOfDownload = (url: string) => 64 * MIB + (Number.parseInt(sha1Hex(url).slice(0, 8), 16) % (2 * 1024 * MIB))
 
 /** Logs what wget would print. */
-async function fetchFile(ctx: Context, task: TaskHandle, file: Incoming, url: string, size: number) {
+async function fetchFile(ctx: Context, task: TaskHandle, file: IncomingFile, url: string, size: number) {
   const { hostname, port, protocol, pathname } = new URL(url)
   const defaultPort = protocol === 'https:' ? '443' : '80'
   const endpointPort = port || defaultPort
@@ -147,11 +147,11 @@ async function fetchFile(ctx: Context, task: TaskHandle, file: Incoming, url: st
   task.log(`${timestamp()} (${Math.round(BYTES_PER_SECOND / 1e6)} MB/s) - '${tempPath}' saved [${size}/${size}]`)
 }
 
-async function receive(task: TaskHandle, { backing }: Incoming, size: number) {
+async function receive(task: TaskHandle, { backing }: IncomingFile, size: number) {
   for (let receivedBytes = 0; receivedBytes < size; receivedBytes += BYTES_PER_LOG_LINE) {
     const chunkBytes = Math.min(BYTES_PER_LOG_LINE, size - receivedBytes)
     await task.sleep(chunkBytes / BYTES_PER_SECOND)
-    if (freeOn(backing) < receivedBytes + chunkBytes) {
+    if (getFreeBytes(backing) < receivedBytes + chunkBytes) {
       task.log('Cannot write: No space left on device')
       throw fail('download failed: exit code 3')
     }
@@ -171,7 +171,7 @@ async function verifyChecksum(task: TaskHandle, expected: string) {
   throw fail(`checksum mismatch: got '${sha1Hex(expected)}' != expect '${expected}'`)
 }
 
-function storeFile(ctx: Context, { entry, backing, name }: Incoming, size: number) {
+function storeFile(ctx: Context, { entry, backing, name }: IncomingFile, size: number) {
   const { content, format } = parseVolumeName(entry, name)
   const ctime = Math.floor(ctx.sim.clock.now())
   backing.volumes = [...backing.volumes.filter((old) => old.name !== name), { name, content, format, size, ctime }]
@@ -192,7 +192,7 @@ function upload(ctx: Context): Json {
     task.log(`file size is: ${size}`)
     task.log(`command: cp -- ${tempPath} ${file.path}`)
     await task.sleep(0.2 + size / (4 * BYTES_PER_SECOND))
-    if (freeOn(file.backing) < size) {
+    if (getFreeBytes(file.backing) < size) {
       throw fail(`import failed: cp: error writing '${file.path}': No space left on device`)
     }
 

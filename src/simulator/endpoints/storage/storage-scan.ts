@@ -8,7 +8,7 @@
 import { fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
 import { MIB } from '../../base/sizes.ts'
-import { type ClusterConfig, type SimCluster, type SimNode, viewOf } from '../../model/model.ts'
+import { type ClusterConfig, getVisibleConfig, type SimCluster, type SimNode } from '../../model/model.ts'
 import { type Backing, findBacking } from '../../model/storages.ts'
 import type { Context, Routes } from '../../requests/router.ts'
 import { routes as diskPools } from './disk-pools.ts'
@@ -63,7 +63,7 @@ function groupsOn(sim: SimCluster, node: SimNode, config: ClusterConfig): Group[
 }
 
 function lvm(ctx: Context): Json {
-  const groups = groupsOn(ctx.sim, ctx.node, viewOf(ctx.node))
+  const groups = groupsOn(ctx.sim, ctx.node, getVisibleConfig(ctx.node))
   return {
     leaf: 0,
     children: groups.map(({ name, device, size }) => ({
@@ -76,7 +76,8 @@ function lvm(ctx: Context): Json {
   }
 }
 
-const scanLvm = (ctx: Context): Json => groupsOn(ctx.sim, ctx.node, viewOf(ctx.node)).map(({ name }) => ({ vg: name }))
+const scanLvm = (ctx: Context): Json =>
+  groupsOn(ctx.sim, ctx.node, getVisibleConfig(ctx.node)).map(({ name }) => ({ vg: name }))
 
 const scanZfs = ({ node: { pools = [] } }: Context): Json =>
   pools.flatMap(({ kind, name, total, datasets = [] }) =>

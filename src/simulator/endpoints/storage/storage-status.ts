@@ -6,7 +6,7 @@
  */
 import type { Json } from '../../base/reply.ts'
 import type { StorageEntry } from '../../model/storages.ts'
-import { findBacking, isStorageOnNode, usedOn } from '../../model/storages.ts'
+import { findBacking, getUsedBytes, isStorageOnNode } from '../../model/storages.ts'
 import { bit, type Context, type Routes } from '../../requests/router.ts'
 import { findStorage, requireEnabledStorage } from './storage-access.ts'
 import { maySeeStorage } from './storage-config.ts'
@@ -25,7 +25,7 @@ export function measureSpace(ctx: Pick<Context, 'sim' | 'node'>, entry: StorageE
   if (!backing) return { active: 0, total: 0, used: 0, avail: 0 }
   // Proxmox cannot tell how full a LUN is.
   if (getLayout(entry) === 'iscsi') return { active: 1, total: 0, used: 0, avail: 0 }
-  const used = Math.min(backing.total, usedOn(backing))
+  const used = Math.min(backing.total, getUsedBytes(backing))
   return { active: 1, total: backing.total, used, avail: backing.total - used }
 }
 

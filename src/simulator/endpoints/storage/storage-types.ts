@@ -176,7 +176,7 @@ export const mountPoint = (entry: StorageEntry) => String(entry.options.path ?? 
 /** The path of a volume, as in `pvesm path`. */
 export function volumePath(entry: StorageEntry, name: string): string {
   const layout = getLayout(entry)
-  const image = ownName(name)
+  const image = stripBaseImage(name)
 
   if (layout === 'file') {
     const [, folder = '', rest = ''] = /^([a-z]+)\/(.+)$/.exec(name) ?? []
@@ -193,7 +193,7 @@ export function volumePath(entry: StorageEntry, name: string): string {
 }
 
 /** The name of a linked clone without its base: `102/base-102-disk-0.qcow2/112/vm-112-disk-0.qcow2`. */
-export function ownName(name: string): string {
+export function stripBaseImage(name: string): string {
   const parts = name.split('/')
   if (parts.length === 4) return parts.slice(2).join('/')
   return parts.length === 2 && parts[0]?.startsWith('base-') ? (parts[1] ?? name) : name

@@ -10,10 +10,10 @@ import { fail } from '../../base/fault.ts'
 import { GIB, MIB } from '../../base/sizes.ts'
 import type { NodeContext } from '../../model/model.ts'
 import type { Backing, StorageEntry, Volume } from '../../model/storages.ts'
-import { usedOn } from '../../model/storages.ts'
+import { getUsedBytes } from '../../model/storages.ts'
 import type { Worker } from '../../system/tasks.ts'
 import { activate, type FoundVolume, findVolume, withStorageLock } from './storage-access.ts'
-import { baseName, getLayout, imageFormats, ownName, parseVolumeName, volumePath } from './storage-types.ts'
+import { baseName, getLayout, imageFormats, parseVolumeName, stripBaseImage, volumePath } from './storage-types.ts'
 
 const EXTENT_BYTES = 4 * MIB
 /** The largest file that ext4 allows. */
@@ -107,7 +107,7 @@ export const isThin = (entry: StorageEntry) => {
   return ['file', 'lvmthin', 'rbd'].includes(layout) || (layout === 'zfs' && Number(entry.options.sparse ?? 0) === 1)
 }
 
-export const freeOn = (backing: Backing) => Math.max(0, backing.total - usedOn(backing))
+export const getFreeBytes = (backing: Backing) => Math.max(0, backing.total - getUsedBytes(backing))
 
 const describeQcow2 = (size: string) =>
   `fmt=qcow2 cluster_size=65536 extended_l2=off preallocation=metadata compression_type=zlib size=${size} lazy_refcounts=off refcount_bits=16`
@@ -128,7 +128,7 @@ function logFormat(entry: StorageEntry, name: string, format: string, size: numb
 
 function checkSpace(entry: StorageEntry, backing: Backing, name: string, size: number) {
   const layout = getLayout(entry)
-  const free = freeOn(backing)
+  const free = getFreeBytes(backing)
   const vg = String(entry.options.vgname)
 
   if (layout === 'file' && size > MAX_FILE_BYTES) {
@@ -213,7 +213,7 @@ export function resizeVolume({ entry, backing, volume }: FoundVolume, size: numb
 
   const addedBytes = size - volume.size
   const lv = `${entry.options.vgname}/${baseName(volume.name)}`
-  if (!isThin(entry) && addedBytes > freeOn(backing)) {
+  if (!isThin(entry) && addedBytes > getFreeBytes(backing)) {
     if (layout !== 'lvm') {
       throw fail(`zfs error: cannot set property for '${entry.options.pool}/${volume.name}': out of space`)
     }
@@ -245,7 +245,7 @@ export function linkVolume(place: NodeContext, found: FoundVolume, vmid: number,
   const { entry, backing, volume } = found
   const layout = getLayout(entry)
   const cloneName = nextFreeName(backing, entry, vmid, layout === 'file' ? 'qcow2' : volume.format)
-  const base = ownName(volume.name)
+  const base = stripBaseImage(volume.name)
 
   if (layout === 'file') {
     log(`clone ${base}: images, ${baseName(cloneName)}, ${vmid} to ${baseName(cloneName)} (base=../${base})`)

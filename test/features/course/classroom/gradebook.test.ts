@@ -1,7 +1,7 @@
 import { strFromU8, unzipSync } from 'fflate'
 import { expect, test } from 'vitest'
 import { filesOf, render as renderDiscord, withOverflowFiles } from '../../../../src/chat/discord/render.ts'
-import { uploadsOf } from '../../../../src/chat/slack/files.ts'
+import { listUploads } from '../../../../src/chat/slack/files.ts'
 import { render as renderSlack } from '../../../../src/chat/slack/render.ts'
 import type { Message } from '../../../../src/core/message.ts'
 import { isBeingGraded } from '../../../../src/features/course/classroom/class-cut.ts'
@@ -119,7 +119,7 @@ test('Slack and Discord attach the bytes of a workbook, not its preview', () => 
   const bytes = Buffer.from([0x50, 0x4b, 0xff, 0x00])
   const files = [{ name: 'grades.xlsx', text: 'preview', base64: bytes.toString('base64') }]
   const message: Message = { title: 'Grades', state: 'info', files }
-  expect(uploadsOf(message)[0]?.bytes).toEqual(bytes)
+  expect(listUploads(message)[0]?.bytes).toEqual(bytes)
   expect(filesOf(message)[0]?.data).toEqual(bytes)
 })
 

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { drawNight, type FaultKind } from '../../../../src/features/course/exam/scenario.ts'
+import { drawExamScenario, type FaultKind } from '../../../../src/features/course/exam/scenario.ts'
 import { markExam } from '../../../../src/features/course/grades.ts'
 import { until } from '../../../until.ts'
 import { type CourseBot, startCourseBot } from '../classroom/course-bot.ts'
@@ -13,7 +13,7 @@ beforeAll(async () => {
 afterAll(() => course.close())
 
 const seed = findSeed('crashed', 'frozen', 'local-iso')
-const night = drawNight(seed)
+const night = drawExamScenario(seed)
 const subjectOf = (wanted: FaultKind): string => night.faults.find(({ kind }) => kind === wanted)!.subjects[0]!
 
 const crashed = subjectOf('crashed')

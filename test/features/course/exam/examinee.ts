@@ -1,7 +1,7 @@
 import { forPeople, type ListedMessage } from '../../../../src/core/message.ts'
 import type { Student } from '../../../../src/features/course/classroom/student.ts'
 import { startExam } from '../../../../src/features/course/exam/plans.ts'
-import { drawNight, type FaultKind, faultKinds } from '../../../../src/features/course/exam/scenario.ts'
+import { drawExamScenario, type FaultKind, faultKinds } from '../../../../src/features/course/exam/scenario.ts'
 import type { CourseBot } from '../classroom/course-bot.ts'
 import type { ExamChat } from './card-reader.ts'
 
@@ -16,7 +16,7 @@ export function textOf({ message }: ListedMessage): string {
 
 export function findSeed(...kinds: FaultKind[]): number {
   for (let seed = 1; seed < 100_000; seed += 1) {
-    const { faults } = drawNight(seed)
+    const { faults } = drawExamScenario(seed)
     if (kinds.every((wanted) => faults.some(({ kind }) => kind === wanted))) return seed
   }
   throw new Error(`no seed draws ${kinds.join(' with ')}`)
@@ -27,7 +27,7 @@ export function findSeedsForAllFaults(): number[] {
   const missing = new Set(faultKinds)
   const seeds: number[] = []
   for (let seed = 1; missing.size > 0; seed += 1) {
-    const newFaults = drawNight(seed).faults.filter(({ kind }) => missing.has(kind))
+    const newFaults = drawExamScenario(seed).faults.filter(({ kind }) => missing.has(kind))
     if (newFaults.length < Math.min(2, missing.size - 2) || newFaults.length === 0) continue
 
     for (const { kind } of newFaults) missing.delete(kind)

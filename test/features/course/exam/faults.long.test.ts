@@ -3,7 +3,7 @@ import { addDamage, isRepaired } from '../../../../src/features/course/exam/grad
 import { inspectExamCluster } from '../../../../src/features/course/exam/inspect.ts'
 import {
   describeFault,
-  drawNight,
+  drawExamScenario,
   type ExamScenario,
   type Fault,
   faultKinds,
@@ -26,12 +26,12 @@ const longWaitSeconds = 900
 const freshAttempt = { seed: 0, hintCount: 0, wrongAnswerCount: 0, activeSeconds: 0 }
 
 const nights: ExamScenario[] = [
-  drawNight(1, []),
-  ...faultKinds.map((kind, index) => drawNight(index, [kind])),
-  drawNight(findSeed('lost-quorum', 'local-iso', 'ha-disabled')),
-  drawNight(findSeed('lost-quorum', 'local-disk', 'full-storage')),
-  drawNight(findSeed('cut-cable', 'frozen', 'strict-rule')),
-  drawNight(findSeed('power-cut', 'crashed', 'leftover-lock')),
+  drawExamScenario(1, []),
+  ...faultKinds.map((kind, index) => drawExamScenario(index, [kind])),
+  drawExamScenario(findSeed('lost-quorum', 'local-iso', 'ha-disabled')),
+  drawExamScenario(findSeed('lost-quorum', 'local-disk', 'full-storage')),
+  drawExamScenario(findSeed('cut-cable', 'frozen', 'strict-rule')),
+  drawExamScenario(findSeed('power-cut', 'crashed', 'leftover-lock')),
 ]
 
 const cases = nights.map((night, index) => ({
@@ -78,7 +78,7 @@ test.for(cases)('$title: the cluster stays as it is until the repairs', async ({
 })
 
 test('the lock of a migration that begins during the inspection is no damage', async () => {
-  const night = drawNight(1, [])
+  const night = drawExamScenario(1, [])
   const { vmid } = night.services.find(({ isCritical }) => !isCritical)!
   const student = await seatExaminee(course, 'migrating', 'en')
   await student.seat().use((lab) => lab.student.cluster.reset(startingStateOf(night)))

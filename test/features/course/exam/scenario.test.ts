@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest'
 import { causes, judgeDiagnosis, listSubjects, subjectKinds } from '../../../../src/features/course/exam/diagnosis.ts'
 import { examPoints } from '../../../../src/features/course/exam/grading.ts'
-import { drawNight, faultKinds } from '../../../../src/features/course/exam/scenario.ts'
+import { drawExamScenario, faultKinds } from '../../../../src/features/course/exam/scenario.ts'
 
-const nights = Array.from({ length: 500 }, (_, seed) => drawNight(seed))
+const nights = Array.from({ length: 500 }, (_, seed) => drawExamScenario(seed))
 
 test('every night has three faults with different subjects, and every kind is drawn', () => {
   for (const { faults } of nights) {
@@ -16,7 +16,7 @@ test('every night has three faults with different subjects, and every kind is dr
 })
 
 test('a stored seed gives the night that it has always given', () => {
-  const faults = drawNight(42).faults.map(({ kind, subjects }) => `${kind} ${subjects}`)
+  const faults = drawExamScenario(42).faults.map(({ kind, subjects }) => `${kind} ${subjects}`)
 
   expect(faults).toEqual(['strict-rule pay8', 'unplugged-nic files4', 'lost-quorum pve1,pve2'])
 })

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { drawNight } from '../../../../src/features/course/exam/scenario.ts'
+import { drawExamScenario } from '../../../../src/features/course/exam/scenario.ts'
 import { type CourseBot, startCourseBot } from '../classroom/course-bot.ts'
 import { handIn, solveExam } from './card-reader.ts'
 import { findSeedsForAllFaults, seatExaminee } from './examinee.ts'
@@ -12,7 +12,7 @@ afterAll(() => course.close())
 
 const nights = findSeedsForAllFaults().map((seed) => ({
   seed,
-  faults: drawNight(seed)
+  faults: drawExamScenario(seed)
     .faults.map(({ kind }) => kind)
     .join(', '),
 }))

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { buildAlertMessages } from '../../../../src/features/power/nut/alert-messages.ts'
-import { advance } from '../../../../src/features/power/ups/ups-state.ts'
+import { advanceUpsState } from '../../../../src/features/power/ups/ups-state.ts'
 import { en } from '../../../../src/text/en.ts'
 import { PowerFailure, shutDown, shuttingDown } from '../ups/power-failure.ts'
 
@@ -173,6 +173,6 @@ describe('a wall clock that is set', () => {
 
   it('moves the deadline once, although two workers notice it', () => {
     const { state, facts, outage } = onMains().reads('critical', 30).setsClock(-3600).reads('critical')
-    expect(advance(state, { ...facts, nowMs: facts.nowMs + 500 }).outage?.countdown).toEqual(outage?.countdown)
+    expect(advanceUpsState(state, { ...facts, nowMs: facts.nowMs + 500 }).outage?.countdown).toEqual(outage?.countdown)
   })
 })

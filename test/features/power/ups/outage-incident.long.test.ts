@@ -8,7 +8,7 @@ import type { Language } from '../../../../src/core/language.ts'
 import { splitTimestamps } from '../../../../src/core/time.ts'
 import { applyEvents } from '../../../../src/features/incidents/apply-events.ts'
 import { incidentCard } from '../../../../src/features/incidents/cards/incident-card.ts'
-import type { Window } from '../../../../src/features/incidents/oncall/oncall.ts'
+import type { OncallMaintenanceWindow } from '../../../../src/features/incidents/oncall/oncall.ts'
 import { pagerDue } from '../../../../src/features/incidents/oncall/pager-sync.ts'
 import { pagesDue } from '../../../../src/features/incidents/oncall/paging.ts'
 import { readIncidentSubject } from '../../../../src/features/incidents/oncall/push/incident-subject.ts'
@@ -70,7 +70,7 @@ async function openSite(oncall: object = {}) {
   const report = () =>
     new OutageReporter({ ...shared, ups, incidents: store, severities: config.oncall.severity, readerIn }).report()
 
-  const windows: Window[] = []
+  const windows: OncallMaintenanceWindow[] = []
   const pages = new Set<string>()
   const list = () => incidents.list({ limit: 10 })
   const readContext = () => ({ now: nowMs, plan: config.oncall, swaps: [], windows })

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { localMembership } from '../../../../src/app/membership.ts'
 import type { OrderedJob } from '../../../../src/core/order.ts'
 import { Access, upsRule } from '../../../../src/core/roles.ts'
-import { stillAllowed } from '../../../../src/orders/rights.ts'
+import { findJobRefusal } from '../../../../src/orders/rights.ts'
 
 const everybody = { role: 'admin', who: ['web:*', 'slack:*', 'discord:*'] } as const
 const access = new Access([everybody], [], localMembership(true), { clustersWithUpsRule: ['main'] })
@@ -15,7 +15,7 @@ describe('the requester of the UPS rule', () => {
     ['node-power', 'main', 'no-ups-rule'],
   ])('orders %s in %s: refused with %s', async (worker, cluster, code) => {
     const job = { worker, cluster, requester: upsRule.identity } as OrderedJob
-    const refusal = await stillAllowed({ access } as Parameters<typeof stillAllowed>[0], job)
+    const refusal = await findJobRefusal({ access } as Parameters<typeof findJobRefusal>[0], job)
     expect(refusal?.code).toBe(code)
   })
 

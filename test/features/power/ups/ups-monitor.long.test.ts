@@ -6,7 +6,7 @@ import { loadConfig, readEnvironment } from '../../../../src/config.ts'
 import type { PagerEvent } from '../../../../src/features/incidents/oncall/pagerduty.ts'
 import { UpsObserver } from '../../../../src/features/power/nut/observer.ts'
 import { resolveFormerPagerAlert } from '../../../../src/features/power/ups/former-pager-alert.ts'
-import type { Facts } from '../../../../src/features/power/ups/outage.ts'
+import type { PollFacts } from '../../../../src/features/power/ups/outage.ts'
 import { RuleJobs } from '../../../../src/features/power/ups/rule-jobs.ts'
 import { UpsMonitor } from '../../../../src/features/power/ups/ups-monitor.ts'
 import { UpsStore } from '../../../../src/features/power/ups/ups-store.ts'
@@ -45,7 +45,11 @@ async function openMonitors(prefix: string) {
 
   const { runs, locks, audit, recordCrypto, queueRedis } = runtime
   const store = new UpsStore(queueRedis, prefix, recordCrypto)
-  const world = { nowMs: Date.now() - 3600_000, reading: readings.critical as Facts['reading'], writesLeft: Infinity }
+  const world = {
+    nowMs: Date.now() - 3600_000,
+    reading: readings.critical as PollFacts['reading'],
+    writesLeft: Infinity,
+  }
 
   /** The process dies right after this write, if it was its last. */
   const mortal =

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { advance } from '../../../../src/features/power/ups/ups-state.ts'
+import { advanceUpsState } from '../../../../src/features/power/ups/ups-state.ts'
 import { PowerFailure, shutDown, shuttingDown } from './power-failure.ts'
 
 describe('the UPS rule on battery', () => {
@@ -28,7 +28,7 @@ describe('the UPS rule on battery', () => {
 
   it('takes one odd reading for no reason, also if two workers get it at once', () => {
     const failure = new PowerFailure().reads('battery').reads('low')
-    failure.state = advance(failure.state, { ...failure.facts, nowMs: failure.facts.nowMs + 5 })
+    failure.state = advanceUpsState(failure.state, { ...failure.facts, nowMs: failure.facts.nowMs + 5 })
     expect(failure.reads('battery', 120).outage?.countdown).toBeUndefined()
   })
 

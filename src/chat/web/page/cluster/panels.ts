@@ -6,13 +6,13 @@
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import type { Language } from '../../../../core/language.ts'
-import { errorOf, postAs, type Speaker } from '../api.ts'
+import { postAs, type Speaker, toApiError } from '../api.ts'
 import { ErrorPart } from '../error-part.ts'
 import type { Polled } from '../hooks/use-polling.ts'
 import { html } from '../html.ts'
 import { Icon } from '../icons.ts'
 import { usePage } from '../page-context.ts'
-import { wordsOf } from '../texts.ts'
+import { stringsByLanguage } from '../texts.ts'
 import type { ApiError, ClusterOverview, Lab } from '../wire.ts'
 import { Controls, describeLabNode, describeLabQuorum, Switches } from './lab.ts'
 import { GuestList, NodeCard } from './node.ts'
@@ -31,7 +31,7 @@ export function LabPanel({ polled: { value: lab, link, refresh }, speaker, addre
   const strings = useClusterStrings()
   const [fault, setFault] = useState<ApiError>()
   const changeLab = async (path: string, body: object): Promise<void> => {
-    setFault(await postAs(speaker, `${address}/${path}`, body).then(() => undefined, errorOf))
+    setFault(await postAs(speaker, `${address}/${path}`, body).then(() => undefined, toApiError))
     refresh()
   }
 
@@ -86,7 +86,7 @@ export function summarize(clusters: ClusterOverview[], language: Language): stri
     if (cluster.kind !== 'whole') return []
     const onlineCount = cluster.nodes.filter(({ condition }) => condition === 'online').length
     const nodes = clusterStrings[language].nodesOnline(onlineCount, cluster.nodes.length)
-    return `${wordsOf[language].cluster} ${cluster.name}: ${nodes}`
+    return `${stringsByLanguage[language].cluster} ${cluster.name}: ${nodes}`
   })
   return lines.join('\n')
 }

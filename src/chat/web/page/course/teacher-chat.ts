@@ -11,8 +11,8 @@ import { Icon } from '../icons.ts'
 import { withLocalTimes } from '../local-times.ts'
 import { MessageList } from '../message-list.ts'
 import { type Page, PageContext, usePage } from '../page-context.ts'
-import { merge, type Timeline, threads } from '../timeline.ts'
-import type { Listed } from '../wire.ts'
+import { groupIntoThreads, merge, type Timeline } from '../timeline.ts'
+import type { ChatMessage } from '../wire.ts'
 import { useReading } from './teacher-reading.ts'
 import { teacherStrings } from './teacher-texts.ts'
 
@@ -36,7 +36,7 @@ export function StudentChat({ speaker, student: { identity, name }, onClose }: S
   const read = (previous: Timeline = new Map()): Promise<Timeline> => readChanges(speaker, identity, previous)
   const { value: timeline, fault } = useReading(read, [speaker, identity])
   const allThreads = useMemo(
-    () => threads(withLocalTimes(timeline ?? new Map(), page.language)),
+    () => groupIntoThreads(withLocalTimes(timeline ?? new Map(), page.language)),
     [timeline, page.language],
   )
 
@@ -61,6 +61,6 @@ export function StudentChat({ speaker, student: { identity, name }, onClose }: S
 async function readChanges(speaker: Speaker, student: string, timeline: Timeline): Promise<Timeline> {
   const after = Math.max(0, ...[...timeline.values()].map(({ seq }) => seq))
   const query = new URLSearchParams({ student, after: String(after) })
-  const { messages } = await getAs<{ messages: Listed[] }>(speaker, `/api/classroom/chat?${query}`)
+  const { messages } = await getAs<{ messages: ChatMessage[] }>(speaker, `/api/classroom/chat?${query}`)
   return messages.length === 0 ? timeline : merge(timeline, messages)
 }

@@ -1,5 +1,5 @@
 import { useEffect, useState } from 'preact/hooks'
-import { errorOf } from '../api.ts'
+import { toApiError } from '../api.ts'
 import type { ApiError } from '../wire.ts'
 
 const intervalMs = 2000
@@ -21,7 +21,7 @@ export function useReading<T>(read: (previous: T | undefined) => Promise<T>, inp
     async function poll(previous: T | undefined): Promise<void> {
       const next: Reading<T> = await read(previous).then(
         (value) => ({ value }),
-        (thrown) => ({ value: previous, fault: errorOf(thrown) }),
+        (thrown) => ({ value: previous, fault: toApiError(thrown) }),
       )
       if (isStopped) return
 

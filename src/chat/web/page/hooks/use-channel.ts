@@ -3,17 +3,17 @@
  * and what a screen reader should announce. follow.ts does the networking.
  */
 import { useEffect, useRef, useState } from 'preact/hooks'
-import { follow, type Link } from '../follow.ts'
+import { type ConnectionState, follow } from '../follow.ts'
 import { merge, newestOf, type Timeline } from '../timeline.ts'
-import type { ApiError, Listed } from '../wire.ts'
+import type { ApiError, ChatMessage } from '../wire.ts'
 
 export interface Channel {
   timeline: Timeline
-  link: Link
+  link: ConnectionState
   /** Why the channel cannot be read. */
   fault: ApiError | undefined
   /** The newest message or change of state since the channel was opened, for screen readers. */
-  news: Listed | undefined
+  news: ChatMessage | undefined
   /** The id of the first message that was posted while the person did not look. */
   firstUnread: string | undefined
   /** Whether the server has lost messages that the page showed. It is reset by the next answer. */
@@ -76,11 +76,11 @@ export function useChannel(channel: string, readUntil: string | undefined): Chan
 }
 
 /** The first card that Quorum posted in the channel itself after that time. */
-function findFirstPostedAfter(messages: readonly Listed[], after: string): Listed | undefined {
+function findFirstPostedAfter(messages: readonly ChatMessage[], after: string): ChatMessage | undefined {
   const posted = messages.filter(({ at = '', author, threadId }) => author === 'quorum' && !threadId && at > after)
   return posted.sort((a, b) => (a.at ?? '').localeCompare(b.at ?? ''))[0]
 }
 
-function isNews(message: Listed, timeline: Timeline): boolean {
+function isNews(message: ChatMessage, timeline: Timeline): boolean {
   return message.author === 'quorum' && timeline.get(message.id)?.message.state !== message.message.state
 }

@@ -5,7 +5,7 @@
  */
 import { useState } from 'preact/hooks'
 import { usePage } from '../page-context.ts'
-import type { ApiError, Listed } from '../wire.ts'
+import type { ApiError, ChatMessage } from '../wire.ts'
 
 export interface Clicks {
   /** Whether this action was sent, or another that decides about the card, and the card has not changed since. */
@@ -18,7 +18,7 @@ export interface Clicks {
 const nonDecidingActions = new Set(['log', 'note'])
 
 /** Each button can be clicked once, until the message changes, gets a reply, or the click has failed. */
-export function useClicks(listed: Listed, replies: number): Clicks {
+export function useClicks(listed: ChatMessage, replies: number): Clicks {
   const { act } = usePage()
   const moment = `${listed.revision}/${replies}`
   const [sent, setSent] = useState<{ moment: string; ids: string[] }>({ moment, ids: [] })

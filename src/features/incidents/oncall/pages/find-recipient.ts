@@ -14,7 +14,7 @@ import { normalizeWord } from '../../../../core/normalize-word.ts'
 import { redact } from '../../../../core/redact.ts'
 import type { Identity } from '../../../../core/roles.ts'
 import type { Services } from '../../../../core/services.ts'
-import { chainAt } from '../rotation.ts'
+import { listEscalationOrder } from '../rotation.ts'
 import { isReachable } from './pages.ts'
 
 const maxQuotedNameLength = 80
@@ -60,7 +60,7 @@ export async function findRecipient(typed: string, channel: Target, services: Se
 /** The person on call, then those who come after. */
 export async function listOncall({ oncall }: Services): Promise<string[]> {
   const swaps = await oncall.swaps()
-  return chainAt(oncall.now(), oncall.plan, swaps)
+  return listEscalationOrder(oncall.now(), oncall.plan, swaps)
 }
 
 /**
