@@ -7,7 +7,6 @@
 import { z } from 'zod'
 import { type Answer, answer, defineCommand, planAction } from '../src/core/command.ts'
 import { isDirectMessage } from '../src/core/direct-messages.ts'
-import { UserError } from '../src/core/errors.ts'
 import { timestampMarkup } from '../src/core/time.ts'
 import { arg } from '../src/core/values/args.ts'
 import { nextBriefMs, parseBriefTime } from '../src/features/health/brief-time.ts'
@@ -66,7 +65,7 @@ export default defineCommand({
     { input: 'brief off', answers: true },
     { input: 'brief 25:00', refuses: 'bad-brief-time' },
   ],
-  async plan({ args: { at }, services: { health }, cluster, channel, caller, translate }) {
+  async plan({ args: { at }, services: { health }, cluster, channel, caller, translate, userError }) {
     const describeBrief = (brief: Brief): Answer => ({
       title: translate('title', { ...brief }),
       text: translate('next', { time: timestampMarkup(nextBriefMs(brief)!, caller) }),
@@ -87,7 +86,7 @@ export default defineCommand({
     }
 
     const cronPattern = parseBriefTime(at)
-    if (cronPattern === undefined) throw new UserError('bad-brief-time', { arg: 'at', at })
+    if (cronPattern === undefined) throw userError('bad-brief-time', { arg: 'at', at })
 
     const reader = isDirectMessage({ identity: caller.identity, target: channel }) ? caller.identity : undefined
     const brief = { cluster, target: channel, reader, when: at, cronPattern, language: caller.language, tz: caller.tz }

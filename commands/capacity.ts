@@ -111,9 +111,9 @@ export default defineCommand({
     { input: 'capacity memory:2G count:3', answers: true },
     { input: 'capacity memory:16384G', refuses: 'too-much-memory' },
   ],
-  async plan({ args, proxmox, cluster, services, caller, signal }) {
+  async plan({ args, proxmox, cluster, services, caller, signal, userError }) {
     const asksAboutNewGuests = Object.values(args).some((value) => value !== undefined)
-    if (!asksAboutNewGuests && caller.pools) throw new UserError('needs-size')
+    if (!asksAboutNewGuests && caller.pools) throw userError('needs-size')
     refuseAbsurdMemory(args.memory)
 
     const drainedNodes = (await services.drains.list(cluster)).map(({ node }) => node)

@@ -1,6 +1,5 @@
 import { z } from 'zod'
 import { answer, defineCommand, type Phrase } from '../src/core/command.ts'
-import { UserError } from '../src/core/errors.ts'
 import type { Language } from '../src/core/language.ts'
 import { arg } from '../src/core/values/args.ts'
 import { closestTerms, findTerm, terms } from '../src/features/course/glossary.ts'
@@ -50,7 +49,7 @@ export default defineCommand({
     { input: 'glossary quorum', answers: true },
     { input: 'glossary weather', refuses: 'unknown-term' },
   ],
-  plan({ args, caller, translate }) {
+  plan({ args, caller, translate, userError }) {
     const { language } = caller
     const all = terms.map((term) => term[language]).sort((a, b) => a.name.localeCompare(b.name, language))
 
@@ -69,7 +68,7 @@ export default defineCommand({
     const term = findTerm(args.term)
     if (!term) {
       const closest = closestTerms(args.term).map((term) => `\`glossary ${term[language].name.toLowerCase()}\``)
-      throw new UserError('unknown-term', { given: args.term.slice(0, 80), lines: closest.join(', ') || '`glossary`' })
+      throw userError('unknown-term', { given: args.term.slice(0, 80), lines: closest.join(', ') || '`glossary`' })
     }
 
     const { name, means } = term[language]

@@ -104,7 +104,7 @@ export default defineCommand({
     { input: 'impact pve1 kind:storage', refuses: 'which-storage' },
     { input: 'impact pve9', refuses: 'no-such-subject' },
   ],
-  async plan({ args, proxmox, cluster, services, caller, signal }) {
+  async plan({ args, proxmox, cluster, services, caller, signal, userError }) {
     const context = { strings: services.strings[caller.language], language: caller.language }
     const [{ nodes, guests }, storages] = await Promise.all([
       proxmox.resources({ signal }),
@@ -152,11 +152,11 @@ export default defineCommand({
       const similar = closestMatches(what, names)
       const listed = similar.length > 0 ? similar : names
       const values = { cluster, given: what, names: listed.join(', '), first: listed[0] ?? '' }
-      throw new UserError('no-such-subject', values)
+      throw userError('no-such-subject', values)
     }
 
     const { name } = node
-    if (hasLeftCluster(node)) throw new UserError('already-offline', { node: name })
+    if (hasLeftCluster(node)) throw userError('already-offline', { node: name })
     if (args.kind === 'storage') {
       const lost = chooseLostStorage(args.storage, storages, name, cluster)
       const placement = await readPlacementFacts(proxmox, (guest) => guest.node === name, signal)

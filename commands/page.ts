@@ -7,7 +7,6 @@
  */
 import { z } from 'zod'
 import { answer, type CommandStrings, defineCommand, type PlanContext, planAction } from '../src/core/command.ts'
-import { UserError } from '../src/core/errors.ts'
 import type { Language } from '../src/core/language.ts'
 import { commandButton, optionalField } from '../src/core/message.ts'
 import { formatDuration, timestampsAsText } from '../src/core/time.ts'
@@ -173,9 +172,9 @@ export default defineCommand({
     { input: 'page anna', refuses: 'unknown-person-near' },
   ],
   async plan(context) {
-    const { args, caller, channel, translate, services } = context
+    const { args, caller, channel, translate, services, userError } = context
     const { pages, access, strings } = services
-    if (services.student) throw new UserError('no-colleagues')
+    if (services.student) throw userError('no-colleagues')
 
     const incident = await findSubject(context)
     if (args.person === undefined) return offerPeople(context, incident?.id)
@@ -183,7 +182,7 @@ export default defineCommand({
     const { person, reason } = await findRecipient(`${args.person} ${args.text ?? ''}`.trim(), channel, services)
     const personName = access.nameOf(person)
     const reach = pages.reachOf(person)
-    if (!isReachable(reach)) throw new UserError('cannot-be-paged', { person: personName })
+    if (!isReachable(reach)) throw userError('cannot-be-paged', { person: personName })
 
     const text = toPlainText(reason) || undefined
     return planAction({
@@ -195,11 +194,11 @@ export default defineCommand({
         const request: PageRequest = { id, ...sender, person, personName, ...reach, text, incident, atMs: Date.now() }
 
         const admission = await pages.send(request)
-        if (admission.kind === 'repeated') throw new UserError('just-paged', { person: personName })
+        if (admission.kind === 'repeated') throw userError('just-paged', { person: personName })
         if (admission.kind === 'limited') {
           const { count, withinMinutes: minutes } = pageLimit
           const wait = formatDuration(admission.waitMs / 1000)
-          throw new UserError('paged-too-often', { person: personName, count, minutes, wait })
+          throw userError('paged-too-often', { person: personName, count, minutes, wait })
         }
 
         return writeStatusCard(

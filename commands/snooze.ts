@@ -6,7 +6,6 @@
  */
 import { z } from 'zod'
 import { defineCommand, planAction } from '../src/core/command.ts'
-import { UserError } from '../src/core/errors.ts'
 import { readPermissions } from '../src/core/permissions.ts'
 import { timestampMarkup } from '../src/core/time.ts'
 import { arg } from '../src/core/values/args.ts'
@@ -75,7 +74,7 @@ export default defineCommand({
     { input: 'snooze disks pve1', refuses: 'no-such-finding' },
   ],
   async plan(context) {
-    const { args, services, cluster, caller, translate } = context
+    const { args, services, cluster, caller, translate, userError } = context
     const { health } = services
     const report = (await health.report(cluster)) ?? (await checkNow(context))
 
@@ -84,7 +83,7 @@ export default defineCommand({
       ({ check, finding }) => check.id === args.check && (!names || isAbout(finding, names)),
     )
     const [first] = findings
-    if (!first) throw new UserError('no-such-finding', { check: args.check })
+    if (!first) throw userError('no-such-finding', { check: args.check })
 
     const ids = new Set(findings.map(({ id }) => id))
     const values = {

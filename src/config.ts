@@ -17,7 +17,7 @@ import { readEnvFile } from './config/env-file.ts'
 import { examineEnvironment, readEnvironment as read } from './config/environment.ts'
 import { ConfigFaults, createExternalFault, type Fault, type Finding, pathText } from './config/faults.ts'
 import { issueToFaults } from './config/issues.ts'
-import { loadKey as load, locateKey as look } from './config/key.ts'
+import { loadKey as load, locateKey as locate } from './config/key.ts'
 import { type Env, fillReferences } from './config/references.ts'
 import { fileSchema } from './config/schema.ts'
 import type { ProcessRole } from './config/secret-places.ts'
@@ -124,8 +124,8 @@ export const loadKey = ({ env = process.env, dataDir }: { env?: Env | undefined;
   load({ env, dataDir })
 
 /** Says where the key is, without creating one. */
-export const lookAtKey = ({ env = process.env, dataDir }: { env?: Env | undefined; dataDir: string }) =>
-  look({ env, dataDir })
+export const locateKey = ({ env = process.env, dataDir }: { env?: Env | undefined; dataDir: string }) =>
+  locate({ env, dataDir })
 
 /** Adds the variables of quorum.env to the environment of this process. @throws ConfigFaults */
 export function applyEnvFile(): void {

@@ -136,14 +136,14 @@ export default defineCommand({
     { input: 'backup schedule web1 whenever', refuses: 'bad-schedule' },
   ],
   async plan(context) {
-    const { args, proxmox, cluster, translate, services, caller, signal } = context
+    const { args, proxmox, cluster, translate, services, caller, signal, userError } = context
     const strings = services.strings[caller.language]
     const { pool, keep } = args
     const at = args.at && normalizeCalendarEvent(args.at)
     const resources = await readResources(proxmox, signal)
     if (at === undefined) return listJobs(context, resources)
 
-    if (!looksLikeCalendarEvent(at)) throw new UserError('bad-schedule', { arg: 'at', at })
+    if (!looksLikeCalendarEvent(at)) throw userError('bad-schedule', { arg: 'at', at })
     if (pool !== undefined && args.guests !== undefined) {
       throw new UserError('guest-and-filter', { guest: args.guests, filter: filterText({ pool }) })
     }

@@ -1,6 +1,5 @@
 import { z } from 'zod'
 import { defineCommand, planJob } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { pickClockNode } from '../../src/core/evidence/node-liveness.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { shellLine } from '../../src/core/shell.ts'
@@ -46,10 +45,10 @@ export default defineCommand({
     { input: 'backup unschedule other', refuses: 'unknown-backup-job' },
   ],
   async plan(context) {
-    const { args, proxmox, translate, signal } = context
+    const { args, proxmox, translate, signal, userError } = context
     const [jobs, resources] = await Promise.all([proxmox.backupJobs({ signal }), proxmox.resources({ signal })])
     const job = jobs.find(({ id }) => id === args.id)
-    if (!job) throw new UserError('unknown-backup-job', { given: args.id })
+    if (!job) throw userError('unknown-backup-job', { given: args.id })
     const { id, schedule, storage } = job
     return planJob(backupUnschedule.job({ id }), {
       title: translate('title', { id, schedule, storage }),

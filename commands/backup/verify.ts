@@ -20,7 +20,6 @@ import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { freeMemoryOf, readNodesWithoutCaches } from '../../src/cluster/guests/free-memory.ts'
 import { guestCliName } from '../../src/cluster/guests/guest.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { interpolate } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg, MiB } from '../../src/core/values/args.ts'
@@ -93,7 +92,7 @@ export default defineCommand({
     { input: 'backup verify web1', refuses: 'no-backup' },
   ],
   async plan(context) {
-    const { args, translate, services, caller } = context
+    const { args, translate, services, caller, userError } = context
     const strings = services.strings[caller.language]
     const plan = await planRestore(context)
     const { resources, original, title, nameWith, fields, rootOnlyKeys } = plan
@@ -110,7 +109,7 @@ export default defineCommand({
     const needBytes = original?.maxMemory ?? parseConfig(plan.archived).memoryMiB * MiB
     const lacksMemory = target.maxMemory > 0 && freeBytes < needBytes
     if (!usesRoot && lacksMemory) {
-      throw new UserError('no-memory-for-copy', { node: order.node, freeBytes, needBytes, guest: args.guest })
+      throw userError('no-memory-for-copy', { node: order.node, freeBytes, needBytes, guest: args.guest })
     }
 
     const payload = { ...order, name: nameWith('verify'), original: title, timeoutSeconds: args.timeout }

@@ -11,7 +11,6 @@ import { getConfirmedHaState, refuseWithoutQuorum } from '../../src/cluster/gues
 import type { HaChange } from '../../src/cluster/ha/changes.ts'
 import { stopWarnings } from '../../src/cluster/ha/config-plan.ts'
 import { answer, defineCommand, planJob } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { pickClockNode } from '../../src/core/evidence/node-liveness.ts'
 import type { Field } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -69,7 +68,7 @@ export default defineCommand({
     { input: 'blueprint apply lab until:storage', answers: true },
     { input: 'blueprint apply nowhere', refuses: 'blueprint-unknown' },
   ],
-  async plan({ translate, ...context }) {
+  async plan({ translate, userError, ...context }) {
     const { cluster, services } = context
     const { file, strings, blueprint, current, steps, todo, impossible } = await planBlueprint(context)
     refuseWithoutQuorum(current.ha, cluster)
@@ -77,7 +76,7 @@ export default defineCommand({
     const [blocked] = impossible
     if (blocked) {
       const reason = describeReason(blocked.reason, strings)
-      throw new UserError('blueprint-cannot', { file, step: stepTitle(blocked, strings), reason })
+      throw userError('blueprint-cannot', { file, step: stepTitle(blocked, strings), reason })
     }
     if (todo.length === 0) {
       return answer({ title: translate('nothing', { file }), state: 'ok', table: stepsTable(steps, strings) })

@@ -10,7 +10,6 @@
 import { z } from 'zod'
 import { sidOf } from '../../src/cluster/guests/ha-state.ts'
 import { answer, defineCommand, planJob } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { pickClockNode } from '../../src/core/evidence/node-liveness.ts'
 import { findNode } from '../../src/core/guests/find.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -92,13 +91,13 @@ export default defineCommand({
     { input: 'blueprint validate azuay', refuses: 'not-as-planned' },
     { input: 'blueprint validate nowhere', refuses: 'blueprint-unknown' },
   ],
-  async plan({ translate, ...context }) {
+  async plan({ translate, userError, ...context }) {
     const { proxmox, cluster, services, signal } = context
     const { file, strings, blueprint, current, counts } = await planBlueprint(context)
     if (blueprint.validate.length === 0) {
       return answer({ title: translate('none', { file }), text: translate('noneText'), state: 'warning' })
     }
-    if (counts.todo + counts.impossible > 0) throw new UserError('not-as-planned', { file, ...counts })
+    if (counts.todo + counts.impossible > 0) throw userError('not-as-planned', { file, ...counts })
 
     const drills = await Promise.all(blueprint.validate.map(planBlueprintDrill))
     const { nodes } = current.ha
@@ -137,7 +136,7 @@ export default defineCommand({
       const order = { node, kind, accept: [], expectsNothing: expect.length === 0 }
       const plan = planDrill(facts, order)
       const failed = describeChecks(plan.checks, 'fail', order, strings)
-      if (failed.length > 0) throw new UserError('validate-closed', { node, kind, checks: failed.join('\n') })
+      if (failed.length > 0) throw userError('validate-closed', { node, kind, checks: failed.join('\n') })
 
       const warnings: string[] = []
       for (const { sid, name, to } of expect) {

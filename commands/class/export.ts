@@ -1,6 +1,5 @@
 import { z } from 'zod'
 import { answerPrivately, defineCommand } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { isTimeZone } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { classGradesTable, gradeStudent } from '../../src/features/course/classroom/gradebook.ts'
@@ -63,12 +62,12 @@ export default defineCommand({
     { input: 'class export', refuses: 'no-class' },
     { input: 'class export grades', refuses: 'no-class' },
   ],
-  async plan({ args, caller, translate, services }) {
+  async plan({ args, caller, translate, services, userError }) {
     const teaching = await requireTeacher(services, caller)
     const { lessons } = teaching
     const { language } = caller
     const { what, tz = caller.tz } = args
-    if (!isTimeZone(tz)) throw new UserError('unknown-zone', { given: tz })
+    if (!isTimeZone(tz)) throw userError('unknown-zone', { given: tz })
 
     if (what === 'results') {
       const text = resultsCsv(teaching.students(), lessons, language)

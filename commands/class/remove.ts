@@ -1,6 +1,5 @@
 import { z } from 'zod'
 import { defineCommand, planAction } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { requireTeacher, teacherErrors } from '../../src/features/course/classroom/teaching.ts'
 
@@ -42,13 +41,13 @@ export default defineCommand({
     },
   },
   examples: [{ input: 'class remove ana', refuses: 'no-class' }],
-  async plan({ args: { student: typedName }, caller, translate, services }) {
+  async plan({ args: { student: typedName }, caller, translate, services, userError }) {
     const teaching = await requireTeacher(services, caller)
     const students = teaching.students()
     const student =
       students.find(({ identity }) => identity === typedName) ??
       students.find(({ name }) => name.toLowerCase() === typedName.toLowerCase())
-    if (!student) throw new UserError('unknown-student', { given: typedName })
+    if (!student) throw userError('unknown-student', { given: typedName })
 
     const { name, identity } = student
     return planAction({

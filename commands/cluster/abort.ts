@@ -6,7 +6,6 @@
  */
 import { z } from 'zod'
 import { defineCommand, planAction } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { abortShortcut } from '../../src/features/power/answers/countdown-words.ts'
 
 export default defineCommand({
@@ -34,10 +33,10 @@ export default defineCommand({
   },
   shortcut: abortShortcut,
   examples: [{ input: 'cluster abort', refuses: 'no-countdown' }],
-  async plan({ cluster, channel, caller, translate, services }) {
+  async plan({ cluster, channel, caller, translate, services, userError }) {
     const { upsCountdowns } = services
     const beganAtMs = await upsCountdowns.findOutage(cluster)
-    if (beganAtMs === undefined) throw new UserError('no-countdown')
+    if (beganAtMs === undefined) throw userError('no-countdown')
 
     return planAction({
       title: translate('title', { cluster }),

@@ -102,7 +102,7 @@ export default defineCommand({
     { input: 'cluster create pvecluster first:pve1', refuses: 'own-cluster' },
     { input: 'cluster create name-that-is-too-long first:pve1', refuses: 'long-name' },
   ],
-  async plan({ args, proxmox, cluster, translate, services, signal }) {
+  async plan({ args, proxmox, cluster, translate, services, signal, userError }) {
     const { name, link0, link1 } = args
     const status = await proxmox.clusterStatus({ signal })
     const localNode = status.members.find((member) => member.local)
@@ -111,10 +111,10 @@ export default defineCommand({
 
     if (name.length > maxNameLength) {
       const shorter = name.slice(0, maxNameLength).replace(/-+$/, '')
-      throw new UserError('long-name', { name, first, shorter, most: maxNameLength, length: name.length })
+      throw userError('long-name', { name, first, shorter, most: maxNameLength, length: name.length })
     }
     if (status.cluster) throw new UserError('own-cluster', { node: here, cluster: status.cluster.name })
-    if (first !== here) throw new UserError('other-first', { cluster, here, first, name })
+    if (first !== here) throw userError('other-first', { cluster, here, first, name })
     services.refuseAmbiguousHost?.(first, 'member')
 
     const addresses = await proxmox.addresses(first, { signal })

@@ -71,14 +71,14 @@ export default defineCommand({
     es: ['forzar el quórum'],
   },
   examples: [{ input: 'cluster expect', refuses: 'has-quorum' }],
-  async plan({ proxmox, cluster, translate, services, caller, signal }) {
+  async plan({ proxmox, cluster, translate, services, caller, signal, userError }) {
     // Both reads wait for the dead nodes. They run in parallel, because the last node may reset itself a minute after
     // it lost quorum.
     const [voters, answering] = await Promise.all([
       readVoters(proxmox, { signal }),
       readAnsweringNodes(proxmox, signal),
     ])
-    if (voters.quorate) throw new UserError('has-quorum', { cluster })
+    if (voters.quorate) throw userError('has-quorum', { cluster })
 
     const { expected, present, needed, offline: unsorted } = computeQuorum(voters)
     const offline = unsorted.toSorted()

@@ -8,7 +8,6 @@
 import { z } from 'zod'
 import { checkRemoval } from '../../src/cluster/nodes/membership/leave-rules.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { spellNodeName } from '../../src/core/guests/find.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
@@ -88,11 +87,11 @@ export default defineCommand({
     { input: 'cluster remove pve3 unplugged:no', refuses: 'not-unplugged' },
     { input: 'cluster remove pve3', asks: true },
   ],
-  async plan({ args, proxmox, translate, services, signal }) {
+  async plan({ args, proxmox, translate, services, signal, userError }) {
     const { unplugged, replication } = args
     const { members } = await proxmox.clusterStatus({ signal, avoid: [args.node] })
     const node = spellNodeName(members, args.node)
-    if (!unplugged) throw new UserError('not-unplugged', { node })
+    if (!unplugged) throw userError('not-unplugged', { node })
 
     const removal = await checkRemoval(proxmox, node, { signal, replication })
     const { cluster, witnesses, votes, storages, replicationJobs } = removal

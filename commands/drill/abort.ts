@@ -6,7 +6,6 @@
  */
 import { z } from 'zod'
 import { defineCommand, planAction } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { findRunningDrill } from '../../src/features/drills/find.ts'
 
 export default defineCommand({
@@ -45,9 +44,9 @@ export default defineCommand({
     es: ['(abortar|detener) el simulacro'],
   },
   examples: [{ input: 'drill abort', refuses: 'no-drill' }],
-  async plan({ cluster, translate, services, caller }) {
+  async plan({ cluster, translate, services, caller, userError }) {
     const running = await findRunningDrill(services, cluster)
-    if (!running) throw new UserError('no-drill', { cluster })
+    if (!running) throw userError('no-drill', { cluster })
 
     const { job, id } = running
     return planAction({
@@ -57,7 +56,7 @@ export default defineCommand({
       explain: { shell: [], clicks: [] },
       async act() {
         const result = await services.jobs.cancel(job.id, caller.identity)
-        if (result === 'ended') throw new UserError('no-drill', { cluster })
+        if (result === 'ended') throw userError('no-drill', { cluster })
         return {
           state: 'ok',
           title: translate('done', { id }),

@@ -7,7 +7,6 @@
  */
 import { z } from 'zod'
 import { defineCommand, planAction } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { findRunningDrill } from '../../src/features/drills/find.ts'
 
 export default defineCommand({
@@ -54,9 +53,9 @@ export default defineCommand({
     es: ['simulacro listo'],
   },
   examples: [{ input: 'drill done', refuses: 'no-drill' }],
-  async plan({ cluster, translate, services, caller }) {
+  async plan({ cluster, translate, services, caller, userError }) {
     const running = await findRunningDrill(services, cluster)
-    if (!running) throw new UserError('no-drill', { cluster })
+    if (!running) throw userError('no-drill', { cluster })
 
     const { id, job } = running
     return planAction({
@@ -66,7 +65,7 @@ export default defineCommand({
       explain: { shell: [], clicks: [] },
       async act() {
         const result = await services.drills.markHandled(id, caller.identity)
-        if (result === 'not-asked') throw new UserError('not-waiting', { id, job: job.id })
+        if (result === 'not-asked') throw userError('not-waiting', { id, job: job.id })
         return { state: 'ok', title: translate('done', { id }), text: translate('text') }
       },
     })

@@ -1,6 +1,5 @@
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { reportCard, reportFiles } from '../../src/features/drills/report/report-card.ts'
 import { describePicture, drillPicture } from '../../src/features/drills/report/report-picture.ts'
@@ -39,12 +38,12 @@ export default defineCommand({
     { input: 'drill report', refuses: 'no-report' },
     { input: 'drill report j-0000', refuses: 'unknown-drill' },
   ],
-  async plan({ args, cluster, services, caller }) {
+  async plan({ args, cluster, services, caller, userError }) {
     const reports = await services.drills.list(cluster)
     const report = args.drill === undefined ? reports[0] : chooseById(reports, args.drill, 'drill history')
     if (!report) {
-      if (args.drill === undefined) throw new UserError('no-report', { cluster })
-      throw new UserError('unknown-drill', { given: args.drill })
+      if (args.drill === undefined) throw userError('no-report', { cluster })
+      throw userError('unknown-drill', { given: args.drill })
     }
 
     const strings = services.strings[caller.language]

@@ -7,7 +7,6 @@
  */
 import { z } from 'zod'
 import { defineCommand, planJob } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { formatDuration } from '../../src/core/time.ts'
 import {
@@ -97,13 +96,13 @@ export default defineCommand({
     { input: 'drill run pve9', refuses: 'unknown-node' },
   ],
   async plan(context) {
-    const { args, translate, services, caller } = context
+    const { args, translate, services, caller, userError } = context
     const strings = services.strings[caller.language]
     const { order, plan, otherNode, storages } = await planTypedDrill(args, context)
     const { node, kind } = order
 
     const failure = describeFailure(plan.checks, order, strings)
-    if (failure) throw new UserError('checks-failed', failure)
+    if (failure) throw userError('checks-failed', failure)
 
     const fields = planFields(plan, order, strings)
     if (kind !== 'storage') fields.push({ name: translate('within'), value: formatDuration(plan.withinSeconds) })

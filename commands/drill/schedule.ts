@@ -156,7 +156,7 @@ export default defineCommand({
     { input: 'drill schedule pve1 every monday 10:00', refuses: 'checks-failed' },
   ],
   async plan(context) {
-    const { args, translate, services, caller } = context
+    const { args, translate, services, caller, userError } = context
     const { when, notice, window, tz = caller.tz } = args
     const strings = services.strings[caller.language]
 
@@ -173,7 +173,7 @@ export default defineCommand({
 
     const lastingChecks = plan.checks.filter(({ code }) => !transientChecks.includes(code))
     const failure = describeFailure(lastingChecks, order, strings)
-    if (failure) throw new UserError('checks-failed', failure)
+    if (failure) throw userError('checks-failed', failure)
 
     const approved = extractApprovedEffects(plan)
     const texts = strings.ha.drill.schedule

@@ -47,10 +47,10 @@ export default defineCommand({
     es: ['saltar el próximo simulacro'],
   },
   examples: [{ input: 'drill skip zz0000', refuses: 'no-schedule' }],
-  async plan({ args, cluster, translate, services, caller }) {
+  async plan({ args, cluster, translate, services, caller, userError }) {
     const schedule = await findSchedule(services, { cluster, given: args.schedule, path: 'drill skip' })
     const at = nextOpenRun(schedule, Date.now())
-    if (at === undefined) throw new UserError('nothing-next', { id: schedule.id })
+    if (at === undefined) throw userError('nothing-next', { id: schedule.id })
 
     const node = nameFaultTarget(schedule.order)
     return planAction({

@@ -8,7 +8,6 @@
 import { z } from 'zod'
 import { refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { pickClockNode } from '../../src/core/evidence/node-liveness.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import haArm from '../../workers/ha/ha-arm.ts'
@@ -60,15 +59,15 @@ export default defineCommand({
     es: ['activar ha'],
   },
   examples: [{ input: 'ha arm', refuses: 'is-armed' }],
-  async plan({ proxmox, cluster, translate, services, caller, signal }) {
+  async plan({ proxmox, cluster, translate, services, caller, signal, userError }) {
     const { ha } = services.strings[caller.language]
     const [entries, { nodes }] = await Promise.all([proxmox.haStatus({ signal }), proxmox.resources({ signal })])
     refuseWithoutQuorum({ entries }, cluster)
 
     const fencing = entries.find(({ type }) => type === 'fencing')
-    if (!fencing) throw new UserError('cannot-disarm')
+    if (!fencing) throw userError('cannot-disarm')
     const state = fencing.armedState ?? ''
-    if (state !== 'disarmed' && state !== 'disarming') throw new UserError('is-armed')
+    if (state !== 'disarmed' && state !== 'disarming') throw userError('is-armed')
 
     return planJob(haArm.job({ to: 'armed' }), {
       title: translate('title'),

@@ -11,7 +11,6 @@
 import { z } from 'zod'
 import { refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { pickClockNode } from '../../src/core/evidence/node-liveness.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
@@ -72,15 +71,15 @@ export default defineCommand({
     { input: 'ha disarm', plans: 'ha-arm' },
     { input: 'ha disarm mode:ignore', plans: 'ha-arm' },
   ],
-  async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
+  async plan({ args, proxmox, cluster, translate, services, caller, signal, userError }) {
     const { ha, common: commonStrings } = services.strings[caller.language]
     const [entries, { nodes }] = await Promise.all([proxmox.haStatus({ signal }), proxmox.resources({ signal })])
     refuseWithoutQuorum({ entries }, cluster)
 
     const fencing = entries.find(({ type }) => type === 'fencing')
-    if (!fencing) throw new UserError('cannot-disarm')
+    if (!fencing) throw userError('cannot-disarm')
     const state = fencing.armedState ?? ''
-    if (state.startsWith('disarm')) throw new UserError('is-disarmed', { mode: fencing.resourceMode ?? '' })
+    if (state.startsWith('disarm')) throw userError('is-disarmed', { mode: fencing.resourceMode ?? '' })
 
     const sids = entries.filter(({ type }) => type === 'service').map(({ sid = '' }) => sid)
     const { mode } = args

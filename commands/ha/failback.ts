@@ -15,7 +15,6 @@ import { type FailbackReason, type LeftGuest, planFailback } from '../../src/clu
 import { readMigrationFacts } from '../../src/cluster/ha/migration.ts'
 import { describeMove, describeStay, kindOfMove, moveLine } from '../../src/cluster/nodes/maintenance/move-guests.ts'
 import { type Answer, answer, defineCommand, planJob } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { findAnyNode } from '../../src/core/guests/find.ts'
 import { interpolate } from '../../src/core/language.ts'
 import { commandButton, type Field } from '../../src/core/message.ts'
@@ -137,12 +136,12 @@ export default defineCommand({
     { input: 'ha failback pve9', refuses: 'unknown-node' },
   ],
   async plan(context) {
-    const { args, proxmox, cluster, translate, services, caller, signal } = context
+    const { args, proxmox, cluster, translate, services, caller, signal, userError } = context
     const strings = services.strings[caller.language]
 
     const namedIncident = args.incident === undefined ? undefined : await findIncident(context, args.incident)
     if (namedIncident && namedIncident.cluster !== cluster) {
-      throw new UserError('incident-elsewhere', { incident: namedIncident.id, other: namedIncident.cluster })
+      throw userError('incident-elsewhere', { incident: namedIncident.id, other: namedIncident.cluster })
     }
     const { nodes } = await proxmox.resources({ signal })
     const choice = { incident: namedIncident?.id, node: args.node && findAnyNode(nodes, args.node, cluster).name }

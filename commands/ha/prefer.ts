@@ -112,7 +112,7 @@ export default defineCommand({
     { input: 'ha prefer grupoHA pve1:high', refuses: 'ha-bad-nodes' },
     { input: 'ha prefer grupoHA pve9', refuses: 'ha-unknown-node' },
   ],
-  async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
+  async plan({ args, proxmox, cluster, translate, services, caller, signal, userError }) {
     const strings = services.strings[caller.language]
     const rule = parseRuleName(args.name)
     const typedNodes = parseNodes(args.order)
@@ -126,9 +126,8 @@ export default defineCommand({
     const isResourceAffinity = snapshot.rules?.some(
       (other) => other.rule === rule && other.type === 'resource-affinity',
     )
-    if (isResourceAffinity) throw new UserError('is-a-bond', { rule })
-    if (snapshot.rules && failback !== undefined)
-      throw new UserError('failback-of-guest', { failback: String(failback) })
+    if (isResourceAffinity) throw userError('is-a-bond', { rule })
+    if (snapshot.rules && failback !== undefined) throw userError('failback-of-guest', { failback: String(failback) })
 
     const sids = args.guests === undefined ? [] : findNamedGuests(snapshot, args.guests, cluster).map(sidOf)
     const request = { rule, nodes, strict, failback, sids }

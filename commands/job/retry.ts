@@ -46,13 +46,13 @@ export default defineCommand({
     es: ['reintenta el trabajo'],
   },
   examples: [{ input: 'job retry j-4f2a9c', refuses: 'unknown-job' }],
-  async plan({ args, channel, caller, translate, services, path }) {
+  async plan({ args, channel, caller, translate, services, path, userError }) {
     const lookup = { services, caller, channel }
     const job = await findJob(lookup, args.job)
     await requireJobOperator(lookup, job, path)
 
     if (job.endedAt === undefined) throw new UserError('not-ended', { job: job.id })
-    if (job.state === 'ok') throw new UserError('went-well', { job: job.id })
+    if (job.state === 'ok') throw userError('went-well', { job: job.id })
 
     const title = translate('title', { title: job.title })
     return planAction({

@@ -5,7 +5,6 @@
  */
 import { z } from 'zod'
 import { defineCommand } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { draw } from '../../src/features/charts/draw.ts'
 import { changeLab } from '../../src/features/course/plans.ts'
@@ -82,8 +81,8 @@ export default defineCommand({
     },
   },
   examples: [{ input: 'learn compare installation:5 scalability:0', answers: true }],
-  plan({ args: weights, caller: { language }, translate, services: { student } }) {
-    if (criteria.every((criterion) => weights[criterion] === 0)) throw new UserError('no-weights')
+  plan({ args: weights, caller: { language }, translate, services: { student }, userError }) {
+    if (criteria.every((criterion) => weights[criterion] === 0)) throw userError('no-weights')
 
     const winners = findWinners(weights)
     const title = translate(winners.length === 1 ? 'winner' : 'tie', {

@@ -1,6 +1,5 @@
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { findRunningAttempt, isHandedIn } from '../../src/features/course/exam/attempt.ts'
 import { examPart } from '../../src/features/course/exam/exam-part.ts'
@@ -59,7 +58,7 @@ export default defineCommand({
     { input: 'learn exam finish', refuses: 'course-off' },
   ],
   plan(context) {
-    const { args, caller, services } = context
+    const { args, caller, services, userError } = context
     const progress = requireStudent(services).progress()
     const running = findRunningAttempt(progress)
 
@@ -68,7 +67,7 @@ export default defineCommand({
 
     const { exams = [] } = progress
     if (exams.some(isHandedIn)) return answer(resultCard(exams, caller.language))
-    if (running) throw new UserError('exam-not-handed-in')
-    throw new UserError('no-result')
+    if (running) throw userError('exam-not-handed-in')
+    throw userError('no-result')
   },
 })

@@ -5,7 +5,6 @@
  */
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { learnButtons } from '../../src/features/course/cards.ts'
 import { guidedQuestionCard, planLesson } from '../../src/features/course/parts/guided.ts'
 import {
@@ -70,7 +69,7 @@ export default defineCommand({
   },
   examples: [{ input: 'learn next', refuses: 'course-off' }],
   plan(context) {
-    const { translate, services } = context
+    const { translate, services, userError } = context
     const { language } = context.caller
     const student = requireStudent(services)
     const { lessons } = student
@@ -82,7 +81,7 @@ export default defineCommand({
       // After an exam the cluster is no longer that of the lesson.
       if (progress.part === 'exam') return planLesson(openLesson, context)
       if (resultOf(progress, openLesson).isTaskDone) return answer(guidedQuestionCard(openLesson, lessons, language))
-      throw new UserError('lesson-not-passed', { number: lessonNumber(openLesson, lessons) })
+      throw userError('lesson-not-passed', { number: lessonNumber(openLesson, lessons) })
     }
 
     const nextLesson = findNextLesson(progress, lessons)

@@ -7,7 +7,6 @@
  */
 import { z } from 'zod'
 import { defineCommand } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { interpolate } from '../../src/core/language.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { findRunningAttempt, saveAttempt } from '../../src/features/course/exam/attempt.ts'
@@ -73,26 +72,26 @@ export default defineCommand({
   },
   phrases: { en: ['report a fault in the exam'], es: ['reportar una falla del examen'], isChange: true },
   examples: [{ input: 'learn report frozen web1', refuses: 'course-off' }],
-  plan({ args: { cause, name }, caller: { language }, services }) {
+  plan({ args: { cause, name }, caller: { language }, services, userError }) {
     const student = requireStudent(services)
     const attempt = findRunningAttempt(student.progress())
-    if (!attempt) throw new UserError('no-exam')
+    if (!attempt) throw userError('no-exam')
 
     const allSubjects = listSubjects(drawExamScenario(attempt.seed))
     const subjects = allSubjects.filter(({ kind }) => cause === 'none' || subjectKinds[cause].includes(kind))
     const subject = findSubject(subjects, name)?.name
     if (subject === undefined) {
       const names = subjects.map((candidate) => candidate.name).join(', ')
-      throw new UserError('not-a-subject', { arg: 'name', given: name, names })
+      throw userError('not-a-subject', { arg: 'name', given: name, names })
     }
 
     const earlier = attempt.diagnoses?.find((diagnosis) => diagnosis.subject === subject)
     const changed = cause === 'none' ? earlier : { cause, subject }
-    if (!changed) throw new UserError('not-reported', { name: subject })
+    if (!changed) throw userError('not-reported', { name: subject })
 
     const diagnoses = (attempt.diagnoses ?? []).filter((diagnosis) => diagnosis !== earlier)
     if (cause !== 'none') diagnoses.push(changed)
-    if (diagnoses.length > maxDiagnoses) throw new UserError('too-many-reports', { max: maxDiagnoses })
+    if (diagnoses.length > maxDiagnoses) throw userError('too-many-reports', { max: maxDiagnoses })
 
     const { noted, withdrawn } = examTexts[language].sheet
     const title = interpolate(cause === 'none' ? withdrawn : noted, { diagnosis: describeDiagnosis(changed, language) })

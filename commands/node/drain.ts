@@ -16,7 +16,6 @@ import { readMigrationFacts } from '../../src/cluster/ha/migration.ts'
 import { failbackLine, findFailbacksToDisable } from '../../src/cluster/nodes/maintenance/failback.ts'
 import { describeMove, describeStay, moveLine } from '../../src/cluster/nodes/maintenance/move-guests.ts'
 import { answer, defineCommand, planJob } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { findNode, readResources } from '../../src/core/guests/find.ts'
 import { interpolate } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -104,7 +103,7 @@ export default defineCommand({
     { input: 'node drain pve1 local:true', plans: 'node-drain' },
     { input: 'node drain pve9', refuses: 'unknown-node' },
   ],
-  async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
+  async plan({ args, proxmox, cluster, translate, services, caller, signal, userError }) {
     const strings = services.strings[caller.language]
     const { nodes } = await readResources(proxmox, signal)
     const drainedNodes = (await services.drains.list(cluster)).map((drain) => drain.node)
@@ -130,7 +129,7 @@ export default defineCommand({
       const wouldCopyingHelp = !args.local && stays.some(({ why }) => why === 'local-disk')
       const next = wouldCopyingHelp ? `node drain ${node} local:true` : `node status ${node}`
       const reasons = stayFields.map(({ name, value }) => `${name} ${value}`).join('; ')
-      throw new UserError('nothing-moves', { node, stays: reasons, next })
+      throw userError('nothing-moves', { node, stays: reasons, next })
     }
 
     const failbacks = findFailbacksToDisable(ha, moves)

@@ -16,7 +16,6 @@ import {
   formatTokenId,
 } from '../../src/cluster/nodes/logs/show-log.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { findNode, readResources } from '../../src/core/guests/find.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { formatDuration } from '../../src/core/time.ts'
@@ -126,18 +125,18 @@ export default defineCommand({
     { input: 'node log pve1 boot:previous', answers: true },
     { input: 'node log pve1 since:30d', refuses: 'log-too-far' },
   ],
-  async plan({ args, proxmox, cluster, translate, caller, signal }) {
+  async plan({ args, proxmox, cluster, translate, caller, signal, userError }) {
     const { nodes } = await readResources(proxmox, signal)
     const node = findNode(nodes, args.node, cluster).name
     const { since = defaultSeconds, service, search, boot } = args
 
-    if (since > maxSeconds) throw new UserError('log-too-far', { node })
-    if (boot === 'previous' && args.since !== undefined) throw new UserError('log-since-and-boot', { node })
+    if (since > maxSeconds) throw userError('log-too-far', { node })
+    if (boot === 'previous' && args.since !== undefined) throw userError('log-since-and-boot', { node })
     if (service !== undefined && !/^\w[\w@.:-]*$/.test(service))
-      throw new UserError('log-service', { node, given: service })
+      throw userError('log-service', { node, given: service })
 
     const log = await readLog(proxmox, node, { since, service, boot }, signal)
-    if (log.outcome === 'no-answer') throw new UserError('log-no-answer', { node })
+    if (log.outcome === 'no-answer') throw userError('log-no-answer', { node })
     if (log.outcome === 'no-privilege') {
       const fields = describeMissingPrivilege(formatTokenId(proxmox.identity), caller.language)
       return answer({ title: translate('denied', { node }), state: 'warning', fields })

@@ -165,15 +165,15 @@ export default defineCommand({
     { input: 'node prepare pve4 open:off', answers: true },
     { input: 'node prepare nobody open:30m', refuses: 'not-installable' },
   ],
-  plan({ args, translate, services, caller, channel }) {
+  plan({ args, translate, services, caller, channel, userError }) {
     const { installs } = services
-    if (installs.url === undefined) throw new UserError('no-install-listener')
+    if (installs.url === undefined) throw userError('no-install-listener')
 
     const installableHosts = installs.list()
     const machine = installableHosts.find(({ name }) => name.toLowerCase() === args.host.toLowerCase())
     if (!machine) {
       const names = installableHosts.map(({ name }) => name).join(', ') || '-'
-      throw new UserError('not-installable', { given: args.host, names })
+      throw userError('not-installable', { given: args.host, names })
     }
 
     const { name: host, disk, serial, mac, filesystem } = machine
@@ -209,7 +209,7 @@ export default defineCommand({
 
     if (missingKeys.length > 0) {
       const line = suggestLine(args, missingKeys)
-      throw new UserError('install-missing', { host, missing: missingKeys.join(', '), line })
+      throw userError('install-missing', { host, missing: missingKeys.join(', '), line })
     }
 
     const duration = args.open

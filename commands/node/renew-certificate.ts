@@ -6,7 +6,6 @@
  */
 import { z } from 'zod'
 import { defineCommand, planJob } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { findNode } from '../../src/core/guests/find.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
@@ -59,13 +58,12 @@ export default defineCommand({
     { input: 'node renew-certificate pve2', plans: 'certificate-renew' },
     { input: 'node renew-certificate pve1', refuses: 'no-acme' },
   ],
-  async plan({ args, proxmox, cluster, translate, signal }) {
+  async plan({ args, proxmox, cluster, translate, signal, userError }) {
     const { nodes } = await proxmox.resources({ signal })
     const node = findNode(nodes, args.node, cluster).name
 
     const oldEndSeconds = await readProxyCertificateEnd(proxmox, node)
-    if (oldEndSeconds === undefined || !(await proxmox.usesAcme(node, { signal })))
-      throw new UserError('no-acme', { node })
+    if (oldEndSeconds === undefined || !(await proxmox.usesAcme(node, { signal }))) throw userError('no-acme', { node })
 
     return planJob(certificateRenew.job({ node, oldEndSeconds }), {
       title: translate('title', { node }),

@@ -126,7 +126,7 @@ export default defineCommand({
     es: ['rescatar las máquinas de {node}'],
   },
   examples: [{ input: 'node rescue pve1', refuses: 'rescue-online' }],
-  async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
+  async plan({ args, proxmox, cluster, translate, services, caller, signal, userError }) {
     const [snapshot, status, drains] = await Promise.all([
       readHa(proxmox, signal),
       proxmox.clusterStatus({ signal }),
@@ -134,15 +134,15 @@ export default defineCommand({
     ])
 
     const { name: node, online } = findAnyNode(status.members, args.node, cluster)
-    if (online) throw new UserError('rescue-online', { node })
-    if (!status.cluster?.quorate) throw new UserError('rescue-no-quorum', { node })
+    if (online) throw userError('rescue-online', { node })
+    if (!status.cluster?.quorate) throw userError('rescue-no-quorum', { node })
 
     const heldGuests = findHeldGuests(snapshot, node)
     const namedGuests = args.guests === undefined ? undefined : findNamedGuests(snapshot, args.guests, cluster)
     const wanted = namedGuests ?? findStrandedGuests(snapshot, node)
     const blockingGuests = wanted.length === 0 ? heldGuests : heldGuests.filter(({ guest }) => wanted.includes(guest))
     refuseHeldGuests(blockingGuests, node)
-    if (wanted.length === 0) throw new UserError('rescue-nothing', { node })
+    if (wanted.length === 0) throw userError('rescue-nothing', { node })
     refuseOtherGuests(snapshot, node, wanted)
 
     const drainedNodes = drains.map((drain) => drain.node)
@@ -150,7 +150,7 @@ export default defineCommand({
     const wantedTarget = args.target ?? chooseTarget(await readNodesWithoutCaches(proxmox, snapshot), closed)
     const target = findNode(snapshot.nodes, wantedTarget, cluster).name
     const isClosedByHa = closed.has(target) && closed.get(target) !== 'drained'
-    if (args.target === undefined && isClosedByHa) throw new UserError('rescue-closed-target', { node, target })
+    if (args.target === undefined && isClosedByHa) throw userError('rescue-closed-target', { node, target })
 
     const storages = snapshot.storages.filter(
       (storage) => storage.node === target && storage.content.some(isDiskContent),
@@ -169,7 +169,7 @@ export default defineCommand({
     const stayingValues = { target, guests: staying.map(guestTitle).join(', '), first: staying[0]?.vmid }
     if (movable.length === 0 && unread.size > 0)
       throw new UserError('storages-unread', { storages: [...unread.keys()].join(', ') })
-    if (movable.length === 0) throw new UserError('rescue-no-disks', stayingValues)
+    if (movable.length === 0) throw userError('rescue-no-disks', stayingValues)
 
     const guests = movable.slice(0, maxGuestCount)
     const warnings = [

@@ -6,7 +6,6 @@
  */
 import { z } from 'zod'
 import { defineCommand, planJob } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { findNode } from '../../src/core/guests/find.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
@@ -47,12 +46,12 @@ export default defineCommand({
     { input: 'node revert-network pve2', plans: 'node-revert-network' },
     { input: 'node revert-network pve3', refuses: 'nothing-pending' },
   ],
-  async plan({ args, proxmox, cluster, translate, signal }) {
+  async plan({ args, proxmox, cluster, translate, signal, userError }) {
     const { nodes } = await proxmox.resources({ signal })
     const node = findNode(nodes, args.node, cluster).name
 
     const { changes } = await proxmox.hostNetwork(node, { signal })
-    if (changes === undefined) throw new UserError('nothing-pending', { node })
+    if (changes === undefined) throw userError('nothing-pending', { node })
 
     // The header of the diff has only file names and times.
     const diff = changes.replace(/^--- .*\n\+\+\+ .*\n/, '')

@@ -8,7 +8,6 @@
 import { z } from 'zod'
 import { findCephRelease } from '../../src/cluster/hosts/packages/repositories.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { findNode } from '../../src/core/guests/find.ts'
 import type { Field } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -81,10 +80,10 @@ export default defineCommand({
     { input: 'node set pve3 wakeonlan:eno1', refuses: 'bad-mac' },
     { input: 'node set pve3', refuses: 'no-setting' },
   ],
-  async plan({ args, proxmox, cluster, translate, signal }) {
+  async plan({ args, proxmox, cluster, translate, signal, userError }) {
     const { wakeonlan, repository } = args
-    if (!wakeonlan && !repository) throw new UserError('no-setting')
-    if (wakeonlan && !macAddress.test(wakeonlan)) throw new UserError('bad-mac', { given: wakeonlan })
+    if (!wakeonlan && !repository) throw userError('no-setting')
+    if (wakeonlan && !macAddress.test(wakeonlan)) throw userError('bad-mac', { given: wakeonlan })
 
     const { nodes } = await proxmox.resources({ signal })
     const node = findNode(nodes, args.node, cluster).name

@@ -86,7 +86,7 @@ export default defineCommand({
     ],
   },
   examples: [{ input: 'node undrain pve3', refuses: 'not-drained' }],
-  async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
+  async plan({ args, proxmox, cluster, translate, services, caller, signal, userError }) {
     const strings = services.strings[caller.language]
     const drains = await services.drains.list(cluster)
     const drain = drains.find(({ node }) => node.toLowerCase() === args.node.toLowerCase())
@@ -98,11 +98,11 @@ export default defineCommand({
 
     const node = findNode(snapshot.nodes, args.node, cluster).name
     const { failbacks, failbackSids } = findDisabledFailbacks(snapshot, node)
-    if (!drain && failbacks.length === 0) throw new UserError('not-drained', { node })
+    if (!drain && failbacks.length === 0) throw userError('not-drained', { node })
 
     // The job forgets which guests belong here, so it must not run while none of them can return.
     const { moves, stays } = planReturn(facts, { node, sids, failbackSids })
-    if (stays.some(({ why }) => why === 'maintenance')) throw new UserError('undrain-in-maintenance', { node })
+    if (stays.some(({ why }) => why === 'maintenance')) throw userError('undrain-in-maintenance', { node })
     if (stays.some(({ why }) => why === 'not-ready')) throw new UserError('ha-node-not-ready', { node })
 
     const ids = failbacks.map(({ id }) => id)

@@ -117,13 +117,13 @@ export default defineCommand({
     { input: 'node update pve3', plans: 'node-update' },
     { input: 'node update pve9', refuses: 'unknown-node' },
   ],
-  async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
+  async plan({ args, proxmox, cluster, translate, services, caller, signal, userError }) {
     const { members } = await proxmox.clusterStatus({ signal })
     const chosenMembers = args.node === undefined ? members : [findAnyNode(members, args.node, cluster)]
 
     const liveJobs = await services.jobs.list({ cluster, live: true, limit: 1000 })
     const runningUpdate = liveJobs.find(({ worker }) => worker === 'node-update')
-    if (runningUpdate) throw new UserError('update-running', { job: runningUpdate.id })
+    if (runningUpdate) throw userError('update-running', { job: runningUpdate.id })
 
     // A node at which an earlier update has stopped is finished before another one is touched.
     const drained = (await services.drains.list(cluster)).map(({ node }) => node)

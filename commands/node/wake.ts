@@ -8,7 +8,6 @@
 import { z } from 'zod'
 import { hasPowerDevice, refuseAmbiguousDevice } from '../../src/cluster/nodes/power-device.ts'
 import { defineCommand, type Plan, planJob } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { isUp } from '../../src/core/evidence/node-liveness.ts'
 import { findAnyNode } from '../../src/core/guests/find.ts'
 import { noNode } from '../../src/core/order.ts'
@@ -85,7 +84,7 @@ export default defineCommand({
     es: ['encender {node}'],
   },
   examples: [{ input: 'node wake pve3', refuses: 'host-is-on' }],
-  async plan({ args, proxmox, cluster, translate, services, signal }) {
+  async plan({ args, proxmox, cluster, translate, services, signal, userError }) {
     const { drills } = services
     const planByDevice = (payload: { node: string; isClusterSilent?: true }, via: string): Plan => {
       const { node } = payload
@@ -109,12 +108,12 @@ export default defineCommand({
 
     const target = findAnyNode(resources.nodes, args.node, cluster)
     const node = target.name
-    if (isUp(target)) throw new UserError('host-is-on', { node })
+    if (isUp(target)) throw userError('host-is-on', { node })
 
     const sender = resources.nodes.find(isUp)?.name
     const powerControl = drills.powerControl(node)
     if (hasPowerDevice(powerControl)) return planByDevice({ node }, sender ?? noNode)
-    if (sender === undefined) throw new UserError('nobody-wakes', { node })
+    if (sender === undefined) throw userError('nobody-wakes', { node })
     refuseAmbiguousDevice(powerControl)
 
     // An address may have been added in a shell since the node was last read.
@@ -122,7 +121,7 @@ export default defineCommand({
     return planJob(nodeWake.job({ node }), {
       title: translate('title', { node }),
       node: sender,
-      obstacle: isManual ? new UserError('power-on-by-hand', { node }) : undefined,
+      obstacle: isManual ? userError('power-on-by-hand', { node }) : undefined,
       fields: [{ name: translate('by'), value: sender }],
       explain: { shell: [`pvenode wakeonlan ${node}   # ${sender}`], clicks: [translate('click', { node })] },
     })

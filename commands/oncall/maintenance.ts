@@ -5,7 +5,6 @@
  */
 import { z } from 'zod'
 import { answer, defineCommand, planAction } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { spellNodeName } from '../../src/core/guests/find.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { timestampMarkup } from '../../src/core/time.ts'
@@ -101,7 +100,7 @@ export default defineCommand({
     { input: 'oncall maintenance pve9', refuses: 'no-such-node' },
     { input: 'oncall maintenance end:w-0', refuses: 'unknown-window' },
   ],
-  async plan({ args, caller, translate, services: { oncall }, cluster, proxmox, signal }) {
+  async plan({ args, caller, translate, services: { oncall }, cluster, proxmox, signal, userError }) {
     const from = oncall.now()
     const formatTime = (at: number) => timestampMarkup(at, caller)
     const windows = await oncall.windows()
@@ -111,14 +110,14 @@ export default defineCommand({
 
     if (end !== undefined) {
       const window = open.find(({ id }) => id === end)
-      if (!window) throw new UserError('unknown-window', { given: end })
+      if (!window) throw userError('unknown-window', { given: end })
       return planAction({
         title: translate('ending', { id: end }),
         fields: [{ name: translate('node'), value: window.node ?? cluster }],
         explain,
         async act() {
           const result = await oncall.endWindow(end, caller.identity)
-          if (result === 'not-open') throw new UserError('unknown-window', { given: end })
+          if (result === 'not-open') throw userError('unknown-window', { given: end })
           return { state: 'ok', title: translate('ended', { id: end }) }
         },
       })
@@ -138,7 +137,7 @@ export default defineCommand({
     const node = spellNodeName(resources.nodes, args.node)
     const nodes = resources.nodes.map(({ name }) => name)
     if (!nodes.includes(node)) {
-      throw new UserError('no-such-node', { cluster, given: node, nodes: nodes.join(', '), first: nodes[0] ?? '' })
+      throw userError('no-such-node', { cluster, given: node, nodes: nodes.join(', '), first: nodes[0] ?? '' })
     }
 
     const until = from + hoursByChoice[args.for] * 3_600_000

@@ -9,7 +9,6 @@ import { z } from 'zod'
 import type { WeeklyRotation } from '../../src/cluster/access/oncall-plan.ts'
 import { personErrors } from '../../src/cluster/access/team-errors.ts'
 import { answer, defineCommand, planAction } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
 import type { Field } from '../../src/core/message.ts'
 import { timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
@@ -112,7 +111,7 @@ export default defineCommand({
     { input: 'oncall rotation ana web:operator handoff:"fri 17:00"', answers: true },
     { input: 'oncall rotation ana pedro', refuses: 'not-in-team' },
   ],
-  async plan({ args, caller, channel, translate, services }) {
+  async plan({ args, caller, channel, translate, services, userError }) {
     const { access, oncall, team } = services
     const { tz, rotation: current } = team.oncall
     const now = oncall.now()
@@ -137,7 +136,7 @@ export default defineCommand({
     }
 
     const isChange = args.people !== undefined || args.handoff !== undefined
-    if (args.reset && isChange) throw new UserError('reset-alone')
+    if (args.reset && isChange) throw userError('reset-alone')
     if (args.reset) {
       const fields = describe(team.configuredRotation)
       return planAction({

@@ -1,6 +1,5 @@
 import { z } from 'zod'
 import { defineCommand, planAction } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { listEscalationOrder } from '../../src/features/incidents/oncall/rotation.ts'
@@ -61,7 +60,7 @@ export default defineCommand({
     { input: 'oncall set luis for:8h', answers: true },
     { input: 'oncall set pedro', refuses: 'not-in-rotation' },
   ],
-  async plan({ args, caller, channel, translate, services }) {
+  async plan({ args, caller, channel, translate, services, userError }) {
     const { oncall } = services
     const { plan } = oncall
     const person = await findInRotation(args.person, channel, services)
@@ -69,7 +68,7 @@ export default defineCommand({
       const everyone = plan.rotation?.everyone ?? []
       const people = everyone.join(', ') || translate('none')
       const suggestion = everyone[0] === undefined ? 'oncall who' : `oncall set ${everyone[0]}`
-      throw new UserError('not-in-rotation', { given: args.person, people, next: suggestion })
+      throw userError('not-in-rotation', { given: args.person, people, next: suggestion })
     }
 
     const from = oncall.now()

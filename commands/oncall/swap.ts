@@ -1,7 +1,6 @@
 import { z } from 'zod'
 import type { WeeklyRotation } from '../../src/cluster/access/oncall-plan.ts'
 import { defineCommand, planAction } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { turnAt } from '../../src/features/incidents/oncall/rotation.ts'
@@ -50,14 +49,14 @@ export default defineCommand({
     { input: 'oncall swap ana luis', answers: true },
     { input: 'oncall swap ana ana', refuses: 'no-such-pair' },
   ],
-  async plan({ args, caller, channel, translate, services }) {
+  async plan({ args, caller, channel, translate, services, userError }) {
     const { oncall } = services
     const { plan } = oncall
     const one = await findInRotation(args.one, channel, services)
     const other = await findInRotation(args.other, channel, services)
     if (!plan.rotation || one === undefined || other === undefined || one === other) {
       const people = plan.rotation?.everyone.join(', ') ?? ''
-      throw new UserError('no-such-pair', { one: args.one, other: args.other, people })
+      throw userError('no-such-pair', { one: args.one, other: args.other, people })
     }
 
     const now = oncall.now()

@@ -242,11 +242,11 @@ export default defineCommand({
     { input: 'storage add data type:zfspool pool:tank vg:data', refuses: 'not-of-type' },
   ],
   async plan(context) {
-    const { args, proxmox, cluster, translate, services, caller, signal } = context
+    const { args, proxmox, cluster, translate, services, caller, signal, userError } = context
     const { id, type, base, vg } = args
-    if (!isStorageId(id)) throw new UserError('bad-id', { id, type })
+    if (!isStorageId(id)) throw userError('bad-id', { id, type })
     const unsupportedArgs = dependentStorageArgs(type).hidden.filter((name) => args[name] !== undefined)
-    if (unsupportedArgs.length > 0) throw new UserError('not-of-type', { type, args: unsupportedArgs.join(', ') })
+    if (unsupportedArgs.length > 0) throw userError('not-of-type', { type, args: unsupportedArgs.join(', ') })
 
     const [sections, { nodes }] = await Promise.all([proxmox.storageConfig({ signal }), proxmox.resources({ signal })])
     const settings = parseSettings(args, nodes, cluster)
@@ -259,12 +259,12 @@ export default defineCommand({
       .filter((section) => hasSameData(section, { type, options: params }))
       .map(({ storage }) => storage)
     if (type === 'iscsi' && sameDataAs.length > 0) {
-      throw new UserError('target-taken', { storage: sameDataAs[0], target: args.target })
+      throw userError('target-taken', { storage: sameDataAs[0], target: args.target })
     }
 
     const allowedNodes = nodes.filter(({ name }) => settings.nodes?.includes(name) ?? true)
     const node = allowedNodes.find(isUp)?.name
-    if (node === undefined) throw new UserError('no-node')
+    if (node === undefined) throw userError('no-node')
 
     const lun = base === undefined ? undefined : await inspectLun(proxmox, { base, vg: vg!, node, signal })
     const wipesLun = lun?.holds === 'unproved'

@@ -153,7 +153,7 @@ export default defineCommand({
     { input: 'storage download https://example.com/a.iso storage:Storage', refuses: 'not-taken' },
   ],
   async plan(context) {
-    const { args, proxmox, cluster, translate, services, caller, signal } = context
+    const { args, proxmox, cluster, translate, services, caller, signal, userError } = context
     const { labels } = services.strings[caller.language]
     const { storages, nodes } = await proxmox.resources({ signal })
     const namedNode = args.node === undefined ? undefined : findNode(nodes, args.node, cluster).name
@@ -166,7 +166,7 @@ export default defineCommand({
       ? chooseFileName(address, args.name)
       : await requireTemplate(context, url, namedNode ?? onlineNode)
     const content = address ? detectContentType(name) : 'vztmpl'
-    if (!content) throw new UserError('what-content', { name, url })
+    if (!content) throw userError('what-content', { name, url })
     const checksum = args.checksum === undefined ? undefined : requireChecksum(args.checksum, url)
 
     const candidates = markOfflineStorages(storages, nodes)
@@ -175,7 +175,7 @@ export default defineCommand({
       .sort(compareSharedFirst)
     const { storage, node, total, used = 0 } = chooseStorage(candidates, { storage: args.storage, content, url })
     const volid = `${storage}:${content}/${name}`
-    if (await findVolume(proxmox, node, volid)) throw new UserError('file-there', { volid, storage })
+    if (await findVolume(proxmox, node, volid)) throw userError('file-there', { volid, storage })
 
     const fields = [
       { name: translate('file'), value: volid },

@@ -10,7 +10,6 @@ import { refuseUsedStorage } from '../../src/cluster/guests/storage-users.ts'
 import { findStorage } from '../../src/cluster/storage/find-storage.ts'
 import { isOnLunOf } from '../../src/cluster/storage/lun.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { pickClockNode } from '../../src/core/evidence/node-liveness.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
@@ -64,13 +63,13 @@ export default defineCommand({
     { input: 'storage remove NASAcess', refuses: 'no-storage-near' },
     { input: 'storage remove local-lvm', refuses: 'storage-used' },
   ],
-  async plan({ args, proxmox, cluster, translate, signal }) {
+  async plan({ args, proxmox, cluster, translate, signal, userError }) {
     const [sections, { nodes }] = await Promise.all([proxmox.storageConfig({ signal }), proxmox.resources({ signal })])
     const section = findStorage(sections, args.storage, cluster)
     const { storage: id, type, options } = section
 
     const dependent = sections.find((other) => isOnLunOf(id, other))
-    if (dependent) throw new UserError('is-base', { storage: id, used: dependent.storage })
+    if (dependent) throw userError('is-base', { storage: id, used: dependent.storage })
     await refuseUsedStorage(proxmox, id, { signal })
 
     const content = section.content.join(',')

@@ -18,7 +18,6 @@ import { type ChangedSettings, changedSettings } from '../../src/cluster/storage
 import { sharingSupport } from '../../src/cluster/storage/storage-features.ts'
 import { parseSettings } from '../../src/cluster/storage/storage-params.ts'
 import { answer, defineCommand, planJob } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { pickClockNode } from '../../src/core/evidence/node-liveness.ts'
 import { withTextForPrograms } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -112,7 +111,7 @@ export default defineCommand({
     { input: 'storage update NASAcess disabled:true', refuses: 'no-storage-near' },
   ],
   async plan(context) {
-    const { args, proxmox, cluster, translate, services, caller, signal } = context
+    const { args, proxmox, cluster, translate, services, caller, signal, userError } = context
     const strings = services.strings[caller.language]
     const [sections, snapshot] = await Promise.all([proxmox.storageConfig({ signal }), readHa(proxmox, signal)])
     const current = findStorage(sections, args.storage, cluster)
@@ -120,8 +119,8 @@ export default defineCommand({
 
     const { shared, disabled } = args
     const wanted = { ...parseSettings(args, snapshot.nodes, cluster), shared, disabled }
-    if (Object.values(wanted).every((value) => value === undefined)) throw new UserError('nothing-given', { storage })
-    if (shared !== undefined && sharingSupport(type) !== 'possible') throw new UserError('shared-by-type', { type })
+    if (Object.values(wanted).every((value) => value === undefined)) throw userError('nothing-given', { storage })
+    if (shared !== undefined && sharingSupport(type) !== 'possible') throw userError('shared-by-type', { type })
 
     const changed = changedSettings(current, wanted)
     if (Object.keys(changed).length === 0)

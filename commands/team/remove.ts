@@ -13,7 +13,6 @@ import {
 } from '../../src/cluster/access/find-colleague.ts'
 import { grantedInFile, memberErrors } from '../../src/cluster/access/team-errors.ts'
 import { defineCommand, planAction } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
 import type { Field } from '../../src/core/message.ts'
 import { arg } from '../../src/core/values/args.ts'
 
@@ -79,7 +78,7 @@ export default defineCommand({
     { input: 'team remove web:pedro', refuses: 'not-in-team' },
     { input: 'team remove web:operator', refuses: 'granted-in-file' },
   ],
-  async plan({ args, channel, translate, services }) {
+  async plan({ args, channel, translate, services, userError }) {
     const { team } = services
     const colleague = await findColleague(args.person, channel, services)
     const { person } = colleague
@@ -89,9 +88,9 @@ export default defineCommand({
     const members = team.membersOf(person)
 
     if (!person || members.length === 0) {
-      throw fileGrants.length > 0 ? grantedInFile(name, fileGrants) : new UserError('not-in-team', { name })
+      throw fileGrants.length > 0 ? grantedInFile(name, fileGrants) : userError('not-in-team', { name })
     }
-    if (!team.hasAdminBesides(person)) throw new UserError('last-admin', { name })
+    if (!team.hasAdminBesides(person)) throw userError('last-admin', { name })
 
     const roleBefore = highestRole(grants)
     const fileRole = highestRole(fileGrants)

@@ -158,12 +158,12 @@ export default defineCommand({
     { input: 'vm cdrom db1', asks: true },
   ],
   async plan(context) {
-    const { args, proxmox, cluster, translate, services, caller, signal } = context
+    const { args, proxmox, cluster, translate, services, caller, signal, userError } = context
     const { labels, guestStates } = services.strings[caller.language]
     const facts = await readGuest(proxmox, args.guest, cluster, signal)
     const { guest, config, state } = facts
     const { name, vmid, node } = guest
-    if (guest.kind === 'lxc') throw new UserError('is-container', { name, vmid })
+    if (guest.kind === 'lxc') throw userError('is-container', { name, vmid })
 
     const isEject = args.disc.toLowerCase() === 'eject'
     const iso = isEject ? undefined : findIso(await isosOn(proxmox, facts.storages, node, signal), args.disc, node)
@@ -181,7 +181,7 @@ export default defineCommand({
 
     refuseLocked(facts)
     const drive = existing?.key ?? args.drive?.trim().toLowerCase() ?? findFreeCdromSlot(config)
-    if (drive === undefined) throw new UserError('no-place', { name, vmid })
+    if (drive === undefined) throw userError('no-place', { name, vmid })
     const addsToBootOrder = isMissingFromBootOrder(config, drive, newDisc)
     const boot = addsToBootOrder ? bootOrderWith(config, drive) : undefined
 

@@ -36,7 +36,6 @@ import { guestsEn, guestsEs } from '../../src/cluster/guests/texts.ts'
 import { findDrivers, type Iso } from '../../src/cluster/storage/iso.ts'
 import { prefersQcow2 } from '../../src/cluster/storage/storage-features.ts'
 import { defineCommand, type Plan, planJob } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg, formatSize, GiB, MiB } from '../../src/core/values/args.ts'
@@ -265,18 +264,18 @@ export default defineCommand({
     { input: 'vm create', asks: true },
   ],
   async plan(context) {
-    const { args } = context
+    const { args, userError } = context
     const { preset, image, template } = args
     const namesInstallation = args.iso !== undefined || preset !== 'linux'
 
     if (template !== undefined) {
-      if (image !== undefined || namesInstallation) throw new UserError('template-and-system')
+      if (image !== undefined || namesInstallation) throw userError('template-and-system')
       return planFromTemplate(context, template, vmFromTemplate)
     }
 
     const cloudInitArg = imageArgs.find((name) => args[name])
-    if (image === undefined && cloudInitArg) throw new UserError('needs-image', { arg: cloudInitArg })
-    if (image !== undefined && namesInstallation) throw new UserError('image-and-iso')
+    if (image === undefined && cloudInitArg) throw userError('needs-image', { arg: cloudInitArg })
+    if (image !== undefined && namesInstallation) throw userError('image-and-iso')
 
     const defaults = presetDefaults[preset]
     const planned = await planNewGuest(context, 'qemu', {

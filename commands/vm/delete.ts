@@ -105,16 +105,16 @@ export default defineCommand({
     { input: 'vm delete web1', refuses: 'is-running' },
   ],
   async plan(context) {
-    const { args, proxmox, cluster, translate, services, caller, signal } = context
+    const { args, proxmox, cluster, translate, services, caller, signal, userError } = context
     const { labels } = services.strings[caller.language]
     const facts = await readGuest(proxmox, args.guest, cluster, signal)
     const { guest, state, config, tool, called } = facts
     const { name, vmid, node, kind } = guest
 
-    if (state.haManaged) throw new UserError('under-ha', { name, vmid, state: guest.haState ?? state.status })
-    if (state.status !== 'stopped') throw new UserError('is-running', { name, called })
+    if (state.haManaged) throw userError('under-ha', { name, vmid, state: guest.haState ?? state.status })
+    if (state.status !== 'stopped') throw userError('is-running', { name, called })
     const { isProtected, disks, unusedDisks, hostPaths } = parseConfig(config)
-    if (isProtected) throw new UserError('is-protected', { name, vmid, tool })
+    if (isProtected) throw userError('is-protected', { name, vmid, tool })
     refuseLocked(facts)
     const unread = guest.template ? await refuseIfLinkedClones(services.volumes(cluster), facts, signal) : []
 

@@ -229,7 +229,7 @@ export default defineCommand({
     { input: 'vm migrate web1 pve1', answers: true },
   ],
   async plan(context) {
-    const { args, proxmox, cluster, translate, services, caller, signal } = context
+    const { args, proxmox, cluster, translate, services, caller, signal, userError } = context
     const facts = await readUnlockedGuest(context, args.guest)
     const { guest, state, sid, nodes } = facts
     const { vmid, kind } = guest
@@ -265,7 +265,7 @@ export default defineCommand({
       (managed) => managed.sid === sid && managed.wanted !== 'ignored',
     )
     if (isMovedByHa) {
-      if (storage !== undefined) throw new UserError('storage-under-ha', { vmid, storage })
+      if (storage !== undefined) throw userError('storage-under-ha', { vmid, storage })
       const { strings } = haMigrate.text[caller.language]
       return haMigrate.plan({
         ...context,

@@ -9,7 +9,6 @@ import { z } from 'zod'
 import { guestCommandDefaults, planGuestJob, readUnlockedGuest } from '../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
 import { defineCommand } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { shellLine } from '../../src/core/shell.ts'
 import { arg } from '../../src/core/values/args.ts'
 import guestReplicate from '../../workers/guests/guest-replicate.ts'
@@ -76,7 +75,7 @@ export default defineCommand({
     { input: 'vm replicate web1 pve2', refuses: 'no-replication' },
   ],
   async plan(context) {
-    const { args, proxmox, signal } = context
+    const { args, proxmox, signal, userError } = context
     const facts = await readUnlockedGuest(context, args.guest)
     const { vmid, node } = facts.guest
 
@@ -85,8 +84,8 @@ export default defineCommand({
       .filter((run) => run.vmid === vmid)
       .filter(({ target }) => (args.to ?? target).toLowerCase() === target.toLowerCase())
       .sort((a, b) => a.lastSyncSeconds - b.lastSyncSeconds)
-    if (!oldest) throw new UserError('no-replication', { vmid })
-    if (oldest.isDisabled && !args.enable) throw new UserError('replication-disabled', { vmid, target: oldest.target })
+    if (!oldest) throw userError('no-replication', { vmid })
+    if (oldest.isDisabled && !args.enable) throw userError('replication-disabled', { vmid, target: oldest.target })
 
     const shellPrefix = args.enable ? shellLine`pvesr enable ${oldest.id} && ` : ''
     const job = guestReplicate.job({ ...toGuestId(facts.guest), replication: oldest.id, mayEnable: args.enable })

@@ -61,14 +61,14 @@ export default defineCommand({
     { input: 'vm template web1', refuses: 'must-be-stopped' },
   ],
   async plan(context) {
-    const { args, translate, proxmox, signal } = context
+    const { args, translate, proxmox, signal, userError } = context
     const facts = await readUnlockedGuest(context, args.guest)
     const { guest, state, tool } = facts
     const { vmid } = guest
     if (guest.template) return answer({ title: translate('already', { guest: guestTitle(guest) }), state: 'ok' })
 
     refuseRunning(facts)
-    if (state.haManaged) throw new UserError('template-under-ha', { vmid })
+    if (state.haManaged) throw userError('template-under-ha', { vmid })
     if ((await proxmox.snapshots(guest, { signal })).length > 0) throw new UserError('has-snapshots', { vmid })
 
     return planGuestJob(context, facts, guestTemplate.job(toGuestId(guest)), {

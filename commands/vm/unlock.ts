@@ -11,7 +11,6 @@ import { guestCommandDefaults, planGuestJob } from '../../src/cluster/guests/gue
 import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
 import { findLockTask } from '../../src/cluster/guests/lock-task.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { arg } from '../../src/core/values/args.ts'
 import guestUnset from '../../workers/guests/guest-unset.ts'
 
@@ -75,22 +74,22 @@ export default defineCommand({
   },
   examples: [{ input: 'vm unlock web1', answers: true }],
   async plan(context) {
-    const { args, proxmox, cluster, translate, signal } = context
+    const { args, proxmox, cluster, translate, signal, userError } = context
     const facts = await readGuest(proxmox, args.guest, cluster, signal)
     const { guest, config } = facts
     const { vmid, node } = guest
     const { lock, digest } = config
 
     if (lock === undefined) return answer({ title: translate('notLocked', { guest: guestTitle(guest) }), state: 'ok' })
-    if (lock === 'suspended') throw new UserError('is-hibernated', { vmid })
+    if (lock === 'suspended') throw userError('is-hibernated', { vmid })
 
     const taskLists = await Promise.all([
       proxmox.tasks(node, { source: 'active' }, { signal }),
       proxmox.clusterTasks({ signal }),
     ])
     const task = findLockTask(guest, lock, taskLists.flat())
-    if (task) throw new UserError('lock-in-use', { type: task.type, node: task.node, vmid })
-    if (guest.kind === 'lxc') throw new UserError('container-lock', { vmid, node })
+    if (task) throw userError('lock-in-use', { type: task.type, node: task.node, vmid })
+    if (guest.kind === 'lxc') throw userError('container-lock', { vmid, node })
 
     return planGuestJob(context, facts, guestUnset.job({ ...toGuestId(guest), key: 'lock', digest }), {
       warnings: [translate('unfinished', { lock })],

@@ -11,7 +11,7 @@
 import { join } from 'node:path'
 import type { Head } from '../core/audit.ts'
 import { CardStage } from '../core/cards/outbox.ts'
-import { interpolate } from '../core/language.ts'
+import { defineTexts, interpolate } from '../core/language.ts'
 import type { Message } from '../core/message.ts'
 import type { Access } from '../core/roles.ts'
 import { steadyNow } from '../core/time.ts'
@@ -30,7 +30,7 @@ import { es } from '../text/es.ts'
 import { postWarning } from './post-warning.ts'
 import type { Runtime } from './runtime.ts'
 
-const texts = { en: en.audit, es: es.audit }
+const texts = defineTexts({ en: en.audit, es: es.audit })
 
 /**
  * The audit trail, a signed chain: `log` writes it to Redis, `archive` has it in files on this host, and `trail` reads both.

@@ -19,8 +19,9 @@ import { InstallWindows, installToken, type State } from '../cluster/nodes/insta
 import { installEn, installEs } from '../cluster/nodes/install/texts.ts'
 import type { Config } from '../config.ts'
 import { UserError } from '../core/errors.ts'
-import { interpolate, type Values } from '../core/language.ts'
+import { defineTexts, interpolate } from '../core/language.ts'
 import type { Message } from '../core/message.ts'
+import type { Values } from '../core/placeholders.ts'
 import { shellLine } from '../core/shell.ts'
 import type { RecordCrypto } from '../engine/store/record-crypto.ts'
 import type { Runtime } from './runtime.ts'
@@ -30,7 +31,7 @@ type InstallableHost = Config['hosts'][number] & {
   mac: string
 }
 
-const texts = { en: installEn, es: installEs }
+const texts = defineTexts({ en: installEn, es: installEs })
 
 const listInstallableHosts = ({ hosts }: Config): InstallableHost[] =>
   hosts.filter((host): host is InstallableHost => host.install?.passwordHash !== undefined && host.mac !== undefined)

@@ -9,6 +9,7 @@
  * down. `loadStore` then waits for it and migrates its data. Each student of a class gets a runtime too, from
  * `createRuntime`.
  */
+
 import { randomBytes, randomUUID } from 'node:crypto'
 import { readdirSync } from 'node:fs'
 import { basename, join } from 'node:path'
@@ -17,6 +18,7 @@ import type { Logger } from 'pino'
 import { Team } from '../cluster/access/team.ts'
 import type { Config, Environment } from '../config.ts'
 import type { Command, Group } from '../core/command.ts'
+import { defineTexts } from '../core/language.ts'
 import { Access, type Membership } from '../core/roles.ts'
 import type { Worker } from '../core/worker.ts'
 import { EndedJobs } from '../engine/jobs/ended-jobs.ts'
@@ -45,7 +47,7 @@ import { migrateStore, UnreadableRecords } from './store.ts'
 import { openTeamStore, withTeam } from './team.ts'
 
 /** Every text in both languages. */
-export const strings = { en, es }
+export const strings = defineTexts({ en, es })
 
 let catalogueOfProcess: Promise<Catalogue> | undefined
 

@@ -4,13 +4,13 @@
  * Each record is checked against its schema when it is read. One that fails, for example because another version of
  * Quorum wrote it, is skipped, so that it does not stop the work on all others.
  */
-import { interpolate } from '../core/language.ts'
+import { defineTexts, interpolate } from '../core/language.ts'
 import { openStore } from '../engine/store/open-store.ts'
 import type { UnreadableRecord } from '../engine/store/records.ts'
 import { postWarning } from './post-warning.ts'
 import type { Runtime } from './runtime.ts'
 
-const texts = {
+const texts = defineTexts({
   en: {
     title: 'A stored record cannot be read',
     text: 'Quorum skips a record of the kind `{kind}` and goes on with all others. Its log has the id and the reason. Check that all processes run the same version: `quorum --version` on each server.',
@@ -19,7 +19,7 @@ const texts = {
     title: 'No se puede leer un registro guardado',
     text: 'Quorum omite un registro de tipo `{kind}` y continúa con todos los demás. Su log tiene el id y el motivo. Revisa que todos los procesos tengan la misma versión: `quorum --version` en cada servidor.',
   },
-}
+})
 
 /** Each kind is posted once in this time, whatever the number of records and processes. */
 const noticeIntervalSeconds = 24 * 3600

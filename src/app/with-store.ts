@@ -5,12 +5,12 @@
  * unchanged.
  */
 import { loadConfig, readEnvironment } from '../config.ts'
-import type { Language } from '../core/language.ts'
+import { defineTexts, type Language } from '../core/language.ts'
 import type { StoreLocation } from '../engine/store/backup.ts'
 import { connectOnce } from '../engine/store/redis.ts'
 import { CliError } from './cli-error.ts'
 
-const texts = {
+const texts = defineTexts({
   en: {
     noRedis: 'There is no data here. Set REDIS_URL, or run this in the folder in which quorum start runs.',
     noAnswer: 'Redis does not answer at REDIS_URL. Nothing was changed. Check it with: quorum doctor',
@@ -19,7 +19,7 @@ const texts = {
     noRedis: 'Aquí no hay datos. Define REDIS_URL, o ejecuta esto en la carpeta donde se ejecuta quorum start.',
     noAnswer: 'Redis no responde en REDIS_URL. No se cambió nada. Revísalo con: quorum doctor',
   },
-}
+})
 
 /** Gives `work` the data as it is: nothing is migrated, and no key is created. */
 export async function withStore(language: Language, work: (store: StoreLocation) => Promise<void>): Promise<void> {

@@ -7,7 +7,7 @@
  * cards, which retries a failed post unless the error is `gone`.
  */
 import type { Card } from '../core/cards/outbox.ts'
-import type { Language } from '../core/language.ts'
+import { defineTexts, type Language } from '../core/language.ts'
 import type { AttachedFile, Field, Message, Progress, State } from '../core/message.ts'
 import { isShellLine } from '../core/shell.ts'
 import { en } from '../text/en.ts'
@@ -51,10 +51,10 @@ const transientStates: readonly State[] = ['queued', 'running', 'stale']
 /** Whether another state follows soon: its edit may wait while final states are sent. */
 export const isTransientState = ({ message }: { message: Message }): boolean => transientStates.includes(message.state)
 
-const strings = {
+const strings = defineTexts({
   en: { more: (count: number) => `and ${count} more`, earlier: (count: number) => `(${count} earlier lines)` },
   es: { more: (count: number) => `y ${count} más`, earlier: (count: number) => `(${count} líneas anteriores)` },
-}
+})
 
 /** Stands for the rows or fields that a platform has no room for. */
 export const andMore = (count: number, language: Language): string => strings[language].more(count)

@@ -1,4 +1,4 @@
-import { type Bilingual, type Language, pickLanguage } from '../core/language.ts'
+import { defineTexts, type Language, pickLanguage } from '../core/language.ts'
 import type { Message } from '../core/message.ts'
 
 const en = {
@@ -46,9 +46,9 @@ const en = {
   allowDirectMessages:
     'It is private, and Quorum could not send you a direct message. Allow direct messages from Quorum, then ask again.',
   seeDirectMessages: 'Progress, the result and any files are in your direct messages with Quorum.',
-}
+} as const
 
-const strings: Bilingual<typeof en> = {
+const strings = defineTexts({
   en,
   es: {
     notStored:
@@ -98,7 +98,7 @@ const strings: Bilingual<typeof en> = {
       'Es privada, y Quorum no pudo enviarte un mensaje directo. Permite los mensajes directos de Quorum y pídela de nuevo.',
     seeDirectMessages: 'El progreso, el resultado y los archivos están en tus mensajes directos con Quorum.',
   },
-}
+})
 
 /** Texts that a platform adapter shows itself, since no card can be stored. */
 export const translate = (key: keyof typeof en, locales: readonly string[]): string =>

@@ -1,6 +1,11 @@
+/**
+ * The contract of the files in commands/. A command never changes a cluster: it reads it and returns a plan, which is an answer,
+ * a job for a worker, or a small change of Quorum's own data. Roles, confirmations and approvals are applied to that plan by
+ * src/orders/, the same way for every command. The plan may be made several times, such as again before its job starts.
+ */
 import type { z } from 'zod'
-import type { ErrorText, UserError } from './errors.ts'
-import type { Bilingual, Language, Locale, Translation, Values } from './language.ts'
+import type { ErrorText, UserError, UserErrorFactory } from './errors.ts'
+import type { Bilingual, Language, Locale, Translate, WrittenTexts } from './language.ts'
 import type { Field, Message } from './message.ts'
 import type { Permission } from './permissions.ts'
 import type { ProxmoxPort } from './ports.ts'
@@ -161,11 +166,16 @@ export interface PlanContext<A, E extends CommandStrings> {
   /** The command as it was found: `ct start` runs the file of `vm start`. */
   path: string
   /** The command's own words in the asker's language. */
-  translate: (key: keyof E['strings'] & string, values?: Values) => string
+  translate: Translate<E['strings']>
+  /** Makes one of the command's own errors. */
+  userError: UserErrorFactory<E['errors']>
   /** Jobs, people, and what Quorum keeps about the cluster. */
   services: Services
   signal: AbortSignal
 }
+
+/** The context of any command, for shared code that uses none of that command's own texts. */
+export type CommonPlanContext<Args = unknown> = Omit<PlanContext<Args, CommandStrings>, 'translate' | 'userError'>
 
 /** src/app/services.ts lists them. */
 export type Services = import('./services.ts').Services
@@ -266,13 +276,14 @@ export function approvalClasses(
 export type Aliases = { readonly [L in Language]?: readonly string[] }
 
 /**
- * Defines one chat command. Its file's path is its name. The Spanish words must have the keys of the English ones, and
- * `text.args` must name each argument: both are compile errors otherwise.
+ * Defines one chat command. Its file's path is its name. The Spanish texts must have the keys and placeholders of the English
+ * ones, and `text.args` must name each argument: both are compile errors otherwise.
  */
 export function defineCommand<
   S extends z.ZodObject,
   const E extends CommandStrings & { args: Record<keyof z.output<S> & string, string> },
->(command: Omit<Command<S, E>, 'text'> & { text: { en: E; es: Translation<NoInfer<E>> } }): Command {
+  const Es,
+>(command: Omit<Command<S, E>, 'text'> & { text: WrittenTexts<E, Es> }): Command {
   return command as unknown as Command
 }
 

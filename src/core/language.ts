@@ -1,3 +1,14 @@
+/**
+ * The two languages of the chat, and how a text gets its values.
+ *
+ * Texts are tables of templates, English beside Spanish. The types of placeholders.ts make a missing translation, another
+ * placeholder in Spanish and a missing value compile errors.
+ *
+ * @example
+ * const texts = defineTexts({ en: { off: '{node} is off' }, es: { off: '{node} está apagado' } })
+ * interpolate(texts[language].off, { node: 'pve1' })
+ */
+import type { Matching, Translation, ValueArguments, Values, ValuesOf } from './placeholders.ts'
 import { agreeWithCounts } from './plural.ts'
 
 export const languages = ['en', 'es'] as const
@@ -10,27 +21,57 @@ export interface Locale {
   tz: string
 }
 
-/** Has the same keys as `T` with any texts, so that a missing translation is a type error. */
-export type Translation<T> = T extends string
-  ? string
-  : T extends readonly string[]
-    ? readonly string[]
-    : { readonly [K in keyof T]: Translation<T[K]> }
+/** A table of texts in both languages. Make it with `defineTexts`, because an annotation alone does not check the Spanish. */
+export type Bilingual<En> = Readonly<Record<Language, Translation<En>>>
 
-/** Both languages; the second has exactly the keys of the first. */
-export interface Bilingual<E> {
-  readonly en: E
-  readonly es: Translation<E>
+/** Both languages as they are written. The Spanish must have the keys and the placeholders of the English. */
+export interface WrittenTexts<En, Es> {
+  en: En
+  es: Es & NoInfer<Matching<En, Es>>
 }
 
-export type Values = Readonly<Record<string, string | number | undefined>>
+export function defineTexts<const En, const Es>(texts: WrittenTexts<En, Es>): Bilingual<En> {
+  return texts as unknown as Bilingual<En>
+}
 
-/** Puts values in the places `{name}` of a template; a place without a value stays visible as `{name}`. */
-export function interpolate(template: string, values: Values = {}): string {
-  return agreeWithCounts(template, values).replace(/\{(\w+)\}/g, (whole, key: string) => {
-    const value = values[key]
-    return value === undefined ? whole : String(value)
+/** The same check for a Spanish table that stands apart from the English one. */
+export function defineTranslation<const En, const Es>(_en: En, es: WrittenTexts<En, Es>['es']): Translation<En> {
+  return es as unknown as Translation<En>
+}
+
+/** Puts values in the placeholders of a text. A missing value is a compile error. */
+export function interpolate<Text extends string>(text: Text, ...[values]: ValueArguments<NoInfer<Text>>): string {
+  return interpolateUnchecked(text, values as Values | undefined)
+}
+
+/** For a text that is only known at run time, such as one of a lesson file. A placeholder without a value stays visible. */
+export function interpolateUnchecked(text: string, values: Values = {}): string {
+  return agreeWithCounts(text, values).replace(/\{(\w+)\}/g, (placeholder, name: string) => {
+    const value = values[name]
+    return value === undefined ? placeholder : String(value)
   })
+}
+
+/** Gives the text with this key, filled with its values. */
+export type Translate<Table> = <Key extends keyof Table & string>(
+  key: Key,
+  ...values: ValueArguments<Table[Key]>
+) => string
+
+/**
+ * For shared code that uses the texts of whoever calls it. A caller's `translate` fits if it has these keys, and their texts
+ * need no value but the `Supplied` ones.
+ */
+export type TranslateWith<Key extends string, Supplied extends string = never> = (
+  key: Key,
+  values: ValuesOf<Supplied>,
+) => string
+
+/** A key that the table lacks is shown as `{key}`. Only code that handles any command or worker can meet one. */
+export function createTranslate<Table extends Readonly<Record<string, string>> | undefined>(
+  table: Table,
+): Translate<Table> {
+  return (key, ...[values]) => interpolateUnchecked(table?.[key] ?? `{${key}}`, values as Values | undefined)
 }
 
 /** Finds the first supported language among BCP 47 tags, such as `es-419`, `es_EC` or `en-US`. */

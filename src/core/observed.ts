@@ -8,7 +8,7 @@
  *     if (!tasks.isKnown) return describeReason(tasks.reason, language) // 'the token lacks Sys.Audit (/). …'
  */
 import { Cancelled, LostJob, UserError } from './errors.ts'
-import { type Bilingual, interpolate, type Language } from './language.ts'
+import { defineTexts, interpolate, type Language } from './language.ts'
 import { redact } from './redact.ts'
 
 export interface Reason {
@@ -89,7 +89,7 @@ export const quote = (text: string): string =>
     .trim()
     .slice(0, maxQuoteLength)
 
-export const reasonTexts: Bilingual<Record<Reason['kind'], string>> = {
+export const reasonTexts = defineTexts({
   en: {
     privilege: 'the token lacks {detail}. See `/pve doctor`',
     offline: 'the node is offline.',
@@ -104,7 +104,7 @@ export const reasonTexts: Bilingual<Record<Reason['kind'], string>> = {
     error: 'Proxmox respondió «{detail}».',
     unfamiliar: 'Proxmox informa «{detail}», un estado que Quorum no conoce.',
   },
-}
+})
 
 /** Gives the end of a sentence, to follow a colon. */
 export const describeReason = ({ kind, detail }: Reason, language: Language): string =>

@@ -4,8 +4,8 @@
  * The steps of part 2 are stored under names such as `2/create`. Each part's worker is asked with its own results,
  * without that prefix, as if it had run alone.
  */
-import { interpolate } from './language.ts'
-import { type JobRequest, partJobId, type Results, type Worker, type WorkerStrings } from './worker.ts'
+import { createTranslate } from './language.ts'
+import { type JobRequest, partJobId, type Worker } from './worker.ts'
 
 type LeftoversContext = Parameters<NonNullable<Worker['leftovers']>>[0]
 
@@ -15,10 +15,9 @@ export async function listLeftoversOfParts(
   { job, results, ...rest }: Omit<LeftoversContext, 'payload'>,
 ) {
   const leftoversByPart = parts.map(async ({ worker, payload }, i) => {
-    const partResults = selectPartResults(results, i + 1)
-    if (Object.keys(partResults).length === 0) return []
-    const strings: WorkerStrings['strings'] = worker.text[job.language].strings
-    const translate: LeftoversContext['translate'] = (key, values) => interpolate(strings?.[key] ?? `{${key}}`, values)
+    const partResults = results.child(i + 1).asOwnJob()
+    if (partResults.isEmpty) return []
+    const translate = createTranslate(worker.text[job.language].strings)
     const id = partJobId(job.id, i + 1)
     const leftovers =
       (await worker.leftovers?.({ ...rest, payload, job: { ...job, id }, translate, results: partResults })) ?? []
@@ -28,11 +27,3 @@ export async function listLeftoversOfParts(
   })
   return (await Promise.all(leftoversByPart)).flat()
 }
-
-/** The steps of one part, under its own names. */
-const selectPartResults = (results: Results, n: number): Results =>
-  Object.fromEntries(
-    Object.entries(results).flatMap(([name, value]) =>
-      name.startsWith(`${n}/`) ? [[name.slice(`${n}/`.length), value]] : [],
-    ),
-  )

@@ -4,7 +4,8 @@
  * Their values, such as the name of a volume, come from the chat or from Proxmox. So each is quoted, and cannot add a
  * command of its own.
  */
-import { interpolate, type Values } from './language.ts'
+import { interpolate } from './language.ts'
+import type { Values } from './placeholders.ts'
 
 /** One word of a shell line that people paste. Single quotes also prevent the history expansion of `!`. */
 export function quoteForShell(value: string): string {

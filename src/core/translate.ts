@@ -1,14 +1,21 @@
 import type { ErrorText } from './errors.ts'
-import type { Translation } from './language.ts'
+import type { Matching, Translation } from './placeholders.ts'
 
-/** The errors in a second language. For most of them a text is enough: the next step is the same command. */
-export const translateErrors = <E extends Readonly<Record<string, ErrorText>>>(
-  errors: E,
-  texts: { readonly [Code in keyof E]: string | ErrorText },
-): Translation<E> =>
-  Object.fromEntries(
-    Object.entries(texts).map(([code, text]: [string, string | ErrorText]) => [
-      code,
-      typeof text === 'string' ? { says: text, hint: errors[code]!.hint } : text,
-    ]),
-  ) as Translation<E>
+/** A plain text translates only `says`. Its next step is a command, which is the same in both languages. */
+type MatchingErrors<En extends Readonly<Record<string, ErrorText>>, Es> = {
+  readonly [Code in keyof En]: Es[Code & keyof Es] extends string
+    ? Matching<En[Code]['says'], Es[Code & keyof Es]>
+    : Matching<En[Code], Es[Code & keyof Es]>
+} & { readonly [Code in Exclude<keyof Es, keyof En>]: never }
+
+/** Gives a table of errors in Spanish. Like `defineTranslation`, it demands the codes and placeholders of the English one. */
+export function translateErrors<const En extends Readonly<Record<string, ErrorText>>, const Es extends object>(
+  en: En,
+  es: Es & NoInfer<MatchingErrors<En, Es>>,
+): Translation<En> {
+  const entries = Object.entries<string | ErrorText>(es).map(([code, text]) => [
+    code,
+    typeof text === 'string' ? { says: text, hint: en[code]!.hint } : text,
+  ])
+  return Object.fromEntries(entries)
+}

@@ -1,17 +1,24 @@
 /**
- * The contract of the files in workers/. A worker runs one kind of job, and may be killed at any line. The next process runs it
- * again from the start, and `runStep`, `startTaskOnce` and `applyOnce` return what was stored, so that Proxmox gets no call twice.
+ * The contract of the files in workers/. A worker runs one kind of job, and its process may be killed at any line.
+ *
+ * The next process calls `run` again from the top. A finished step returns its stored result, an unfinished one runs again, and
+ * `startTaskOnce` and `applyOnce` look for their write on the cluster before they send it. So code outside a step must be safe
+ * to repeat, and a value that must stay the same, such as a chosen VMID, belongs in a step. See "Replay" in
+ * docs/develop/architecture.md.
  */
+
 import type { z } from 'zod'
-import type { ErrorText } from './errors.ts'
+import type { ErrorText, UserErrorFactory } from './errors.ts'
 import type { ExpectationLimit, ExpectedChange } from './expected.ts'
-import type { Bilingual, Language, Translation, Values } from './language.ts'
+import type { Bilingual, Language, Translate, WrittenTexts } from './language.ts'
 import type { Action, Field, Message, MessageError, Progress, Target } from './message.ts'
 import type { Observed } from './observed.ts'
 import type { Permission } from './permissions.ts'
+import type { Values } from './placeholders.ts'
 import type { ProxmoxAccessPort, ProxmoxPort, ProxmoxRootPort, ProxmoxWriterPort, Strings } from './ports.ts'
 import type { Identity, PoolScope } from './roles.ts'
 import type { Secret } from './secret.ts'
+import type { Step, StoredSteps } from './steps.ts'
 
 /** The texts of a worker in one language: a label for each step in their order, and `done` as the title of a success. */
 export interface WorkerStrings {
@@ -48,6 +55,13 @@ export interface TaskEffect {
   send: () => Promise<string>
 }
 
+/** Takes the name of a step, or a step from `defineStep` if other code reads its result. */
+export type RunStep<Name extends string> = <Result>(
+  step: Name | Step<Name, Result>,
+  work: () => Promise<Result>,
+  iteration?: number,
+) => Promise<Result>
+
 /** What workers may use beyond Proxmox. */
 // biome-ignore lint/suspicious/noEmptyInterface: src/app/services.ts declares the members.
 export interface RunServices {}
@@ -79,11 +93,11 @@ export interface RunContext<P, E extends WorkerStrings> extends RunServices {
   access: ProxmoxAccessPort
 
   /**
-   * Runs `work` once and stores its result, which a later attempt gets without running it again. `work` must not change the
-   * cluster: `startTaskOnce` and `applyOnce` do that.
+   * Runs `work` and stores its result, which a later attempt gets instead. If it is interrupted it runs again, so it must not
+   * change the cluster: `startTaskOnce` and `applyOnce` do that.
    * @param iteration counts the repetitions of a step that needs a new result, such as a VMID that was taken meanwhile
    */
-  runStep<T>(name: keyof E['steps'] & string, work: () => Promise<T>, iteration?: number): Promise<T>
+  runStep: RunStep<keyof E['steps'] & string>
   /**
    * Starts one Proxmox task at most once, and returns its UPID. It stores the intent, searches for the task in case an earlier
    * attempt has started it, and only then sends the call.
@@ -136,9 +150,13 @@ export interface RunContext<P, E extends WorkerStrings> extends RunServices {
   runChild(place: { n: number; of: number }, job: JobRequest): Promise<Outcome>
   /**
    * Runs jobs as parts of this one, `atOnce` at a time. One that fails does not stop the others. The result of part `n` is
-   * stored as round `n` of the step.
+   * stored as iteration `n` of the step.
    */
-  runChildren(name: keyof E['steps'] & string, jobs: readonly JobRequest[], atOnce: number): Promise<PartResult[]>
+  runChildren(
+    step: Step<keyof E['steps'] & string, PartResult>,
+    jobs: readonly JobRequest[],
+    atOnce: number,
+  ): Promise<PartResult[]>
 
   /** Shows more on the card, such as the VMID once it is chosen. */
   addCardFields(fields: Field[]): Promise<void>
@@ -149,7 +167,9 @@ export interface RunContext<P, E extends WorkerStrings> extends RunServices {
   postInThread(name: string, message: Message, options?: { isReminder: boolean }): Promise<void>
   /** The words shared by all, in the language of the job. */
   strings: Strings
-  translate(key: keyof E['strings'] & string, values?: Values): string
+  translate: Translate<E['strings']>
+  /** Makes one of the worker's own errors. */
+  userError: UserErrorFactory<E['errors']>
   signal: AbortSignal
 }
 
@@ -191,7 +211,7 @@ export interface Outcome {
   isSkipped?: true
 }
 
-/** Says that a reading has shown nothing to remain of the writes of a step: of one round, or else of all. */
+/** Says that a reading has shown nothing to remain of the writes of a step: of one iteration, or else of all. */
 export interface Undone {
   undone: string
   iteration?: number
@@ -220,7 +240,7 @@ export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerStrings
   /** Names of what only one job may touch at a time: `guest:100`, `cluster`. */
   locks(payload: z.output<S>): string[]
   /** The workers whose jobs may run although this job holds their locks, given the steps that it has stored so far. */
-  sharesLocksWith?(results: Results): readonly string[]
+  sharesLocksWith?(results: StoredSteps<keyof E['steps'] & string>): readonly string[]
   text: Bilingual<E>
   run(context: RunContext<z.output<S>, E>): Promise<Outcome>
   /** Asked when Redis may have lost the job's steps: true if the cluster proves that it has made its change. It then keeps its plan. */
@@ -228,10 +248,14 @@ export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerStrings
   /** How long that proof may take to appear. @default 30_000 */
   appearTimeoutMs?: number
   /**
-   * Removes what a failed or cancelled job has made for temporary use. Its steps need names or rounds that `run` does not use.
+   * Removes what a failed or cancelled job has made for temporary use. Its steps need names or iterations that `run` does not use.
    * @param upids the tasks that the job has caused
    */
-  cleanUp?(context: RunContext<z.output<S>, E>, upids: readonly string[], results: Results): Promise<void>
+  cleanUp?(
+    context: RunContext<z.output<S>, E>,
+    upids: readonly string[],
+    results: StoredSteps<keyof E['steps'] & string>,
+  ): Promise<void>
   /** Asked before a retry: true if it can finish what the failed run has made. It then keeps its plan. */
   canResume?(context: Pick<RunContext<z.output<S>, E>, 'payload' | 'job' | 'proxmox'>): Promise<boolean>
   /**
@@ -240,7 +264,7 @@ export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerStrings
    */
   leftovers?(
     context: Pick<RunContext<z.output<S>, E>, 'payload' | 'job' | 'proxmox' | 'translate' | 'strings'> & {
-      results: Results
+      results: StoredSteps<keyof E['steps'] & string>
     },
   ): Promise<Leftover[]>
   /** A request for this worker. Made of plain JSON; never a secret. */
@@ -252,12 +276,6 @@ export const wholeJobId = (id: string): string => id.replace(/\.\d{3}$/, '')
 
 /** The id of a part of a job. No part's id begins with another's, since both mark what they make on the cluster. */
 export const partJobId = (job: string, n: number): string => `${job}.${String(n).padStart(3, '0')}`
-
-/** What the steps of a job have stored so far, by name (`choose`, and `choose#2` for a second round). */
-export type Results = Readonly<Record<string, unknown>>
-
-/** The name under which a round of a step is stored. */
-export const toStepId = (name: string, iteration = 1): string => (iteration === 1 ? name : `${name}#${iteration}`)
 
 export interface JobRequest {
   worker: Worker
@@ -272,8 +290,8 @@ export const mustRestore = ({ worker, payload }: JobRequest): boolean =>
  * Defines one kind of job. Its file's name is the job's name. A wrong payload, a missing language or a step without a
  * label is a compile error.
  */
-export function defineWorker<S extends z.ZodType, const E extends WorkerStrings>(
-  worker: Omit<Worker<S, E>, 'job' | 'text'> & { text: { en: E; es: Translation<NoInfer<E>> } },
+export function defineWorker<S extends z.ZodType, const E extends WorkerStrings, const Es>(
+  worker: Omit<Worker<S, E>, 'job' | 'text'> & { text: WrittenTexts<E, Es> },
 ): Worker<S, E> {
   const defined = {
     ...worker,

@@ -3,16 +3,16 @@
  * pressing a button. Its end is a click on Confirm that waits in the inbox, so it survives a restart and passes the same checks.
  */
 
-import { type Bilingual, interpolate } from '../core/language.ts'
+import { defineTexts, interpolate } from '../core/language.ts'
 import type { PendingOrder } from '../core/order.ts'
 import type { Click, DispatchServices } from './events.ts'
 
 const countdownSeconds = 30
 
-const texts: Bilingual<{ goesAhead: string }> = {
+const texts = defineTexts({
   en: { goesAhead: 'Nothing has been done yet. This goes ahead in {seconds} s unless you cancel it.' },
   es: { goesAhead: 'Todavía no se hizo nada. Se hará en {seconds} s, a menos que lo canceles.' },
-}
+})
 
 export const describeCountdown = ({ order }: PendingOrder): string =>
   interpolate(texts[order.language].goesAhead, { seconds: countdownSeconds })

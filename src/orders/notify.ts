@@ -6,7 +6,7 @@
  * repeating a call after a crash notifies nobody twice.
  */
 import { type Card, CardStage, type Outbox } from '../core/cards/outbox.ts'
-import { type Bilingual, interpolate } from '../core/language.ts'
+import { defineTexts, interpolate } from '../core/language.ts'
 import { commandButton, type Message, type Target } from '../core/message.ts'
 import type { Order, OrderedJob } from '../core/order.ts'
 import type { Identity } from '../core/roles.ts'
@@ -17,7 +17,7 @@ import { toRoleScope } from './rights.ts'
 import { formatDueTime } from './schedule.ts'
 import { scheduleTexts } from './schedule-texts.ts'
 
-const texts: Bilingual<{ approve: string; confirmAgain: string; failed: string }> = {
+const texts = defineTexts({
   en: {
     approve: '{asker} needs your approval: {title}',
     confirmAgain: 'The plan has changed and needs your confirmation: {title}',
@@ -28,7 +28,7 @@ const texts: Bilingual<{ approve: string; confirmAgain: string; failed: string }
     confirmAgain: 'El plan cambió y necesita tu confirmación: {title}',
     failed: 'Falló: {title}',
   },
-}
+})
 
 /** `slack:*` and `discord:*` stand for everybody, who is never mentioned. The web chat has no notifications. */
 export function canMention(identity: Identity, target: Target): boolean {

@@ -7,14 +7,15 @@
  * Proxmox's list of guests lags by some seconds, and silently omits what the token may not see. The command gets a
  * client that makes up for both, so that no command has to.
  */
+
 import type { AuditEntry } from '../core/audit.ts'
 import { CardStage } from '../core/cards/outbox.ts'
 import type { Answer, ChangePlan, Plan, RunPlan } from '../core/command.ts'
-import { Unavailable } from '../core/errors.ts'
+import { Unavailable, UserError } from '../core/errors.ts'
 import { type HiddenList, judgesWholeLists, noteHiddenLists, withHiddenLists } from '../core/evidence/hidden-lists.ts'
 import { withCurrentGuests } from '../core/guests/current-guests.ts'
 import { retryWithCurrentNames } from '../core/guests/renamed-guests.ts'
-import { interpolate } from '../core/language.ts'
+import { createTranslate, interpolate } from '../core/language.ts'
 import type { Field } from '../core/message.ts'
 import { withField } from '../core/message.ts'
 import { noNode, type Order } from '../core/order.ts'
@@ -56,7 +57,8 @@ export async function planOrder(order: Order, services: DispatchServices): Promi
       thread: order.thread,
       isForLater: isBeforeDue(order, services.now()),
       path,
-      translate: (key, values) => interpolate(strings?.[key] ?? `{${key}}`, values),
+      translate: createTranslate(strings),
+      userError: UserError.unchecked,
       services: services.entriesOf && cluster !== '' ? { ...services, ...services.entriesOf(cluster) } : services,
       signal,
     })

@@ -1,4 +1,4 @@
-import type { Language } from '../core/language.ts'
+import { defineTexts, defineTranslation } from '../core/language.ts'
 
 const en = {
   dueField: 'Scheduled for',
@@ -21,9 +21,9 @@ const en = {
   changes: 'Changed: {changes}.',
   confirmNow: '{asker} can confirm until {until} to run it at once.',
   checkedNow: 'Nothing was scheduled: a command with `at:` must also be possible now.',
-}
+} as const
 
-const es: typeof en = {
+const es = defineTranslation(en, {
   dueField: 'Programado para',
   scheduledTitle: 'Programado: {title}',
   scheduledText: 'Se ejecuta el {time}. Quorum revisa el plan en ese momento y te pregunta si cambió.',
@@ -44,6 +44,6 @@ const es: typeof en = {
   changes: 'Cambió: {changes}.',
   confirmNow: '{asker} puede confirmar hasta el {until} para ejecutarlo de inmediato.',
   checkedNow: 'No se programó nada: un comando con `at:` también debe ser posible ahora.',
-}
+})
 
-export const scheduleTexts: Record<Language, typeof en> = { en, es }
+export const scheduleTexts = defineTexts({ en, es })

@@ -5,7 +5,7 @@
  * Without the refusal, the request would wait unseen until it expires.
  */
 import { CardStage } from '../core/cards/outbox.ts'
-import type { Bilingual } from '../core/language.ts'
+import { defineTexts } from '../core/language.ts'
 import { bestEffort } from '../core/observed.ts'
 import { approvalsNeeded, mayDecideAlone } from './approvals.ts'
 import type { DispatchServices } from './events.ts'
@@ -14,7 +14,7 @@ import { auditOrder, planOrder } from './planning.ts'
 
 const code = 'approval-unseen'
 
-const texts: Bilingual<{ says: string; hint: string }> = {
+const texts = defineTexts({
   en: {
     says: 'Another person must approve this, but nobody else can see the request here. Nothing was done.',
     hint: 'Send the command again in a channel that Quorum has joined.',
@@ -23,7 +23,7 @@ const texts: Bilingual<{ says: string; hint: string }> = {
     says: 'Otra persona debe aprobar esto, pero nadie más puede ver la solicitud aquí. No se hizo nada.',
     hint: 'Envía el comando de nuevo en un canal del que Quorum sea miembro.',
   },
-}
+})
 
 /**
  * Checks a card that only its requester can see. Its order is refused if it needs an approval that no other channel would ask for.

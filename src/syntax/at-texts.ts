@@ -1,18 +1,18 @@
-import type { Bilingual, Translation } from '../core/language.ts'
+import { defineTexts, defineTranslation } from '../core/language.ts'
 
 const en = {
   description: 'Run it later, at this time',
   examples: ['tonight', '22:00', 'in 2h', 'tomorrow 06:00', 'sat 22:00'] as readonly string[],
-}
+} as const
 
 /** What completion says of `at:`. */
-export const atStrings: Bilingual<typeof en> = {
+export const atStrings = defineTexts({
   en,
   es: {
     description: 'Ejecutarlo más tarde, a esta hora',
     examples: ['esta noche', '22:00', 'en 2h', 'mañana 06:00', 'sáb 22:00'],
   },
-}
+})
 
 /** Why a line with `at:` is refused. `{bare}` is the line without its time. */
 export const atErrorsEn = {
@@ -60,9 +60,9 @@ export const atErrorsEn = {
     says: '{command} takes its time as `when:`. Nothing was changed.',
     hint: 'help {command}',
   },
-}
+} as const
 
-export const atErrorsEs: Translation<typeof atErrorsEn> = {
+export const atErrorsEs = defineTranslation(atErrorsEn, {
   'at-unreadable': {
     says: '«{given}» no es una hora que yo pueda leer. No se programó nada.',
     hint: 'Escríbela como `02:00`, `sáb 22:00`, `en 2h` o `2027-01-03 02:00`.',
@@ -107,4 +107,4 @@ export const atErrorsEs: Translation<typeof atErrorsEn> = {
     says: '`{command}` recibe su horario en `when:`. No cambió nada.',
     hint: 'help {command}',
   },
-}
+})

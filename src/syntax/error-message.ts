@@ -2,8 +2,9 @@
 
 import type { ErrorText } from '../core/errors.ts'
 import { type Unavailable, UserError } from '../core/errors.ts'
-import { interpolate, type Language, pickLanguage, type Values } from '../core/language.ts'
+import { interpolate, type Language, pickLanguage } from '../core/language.ts'
 import { type Action, commandButton, type Message, type MessageError } from '../core/message.ts'
+import type { Values } from '../core/placeholders.ts'
 import type { Strings } from '../core/ports.ts'
 import { interpolateHint } from '../core/shell.ts'
 import { formatSize } from '../core/values/args.ts'

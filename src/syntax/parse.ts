@@ -8,7 +8,7 @@
 import { z } from 'zod'
 import type { Command } from '../core/command.ts'
 import { refuseAll, UserError } from '../core/errors.ts'
-import type { Values } from '../core/language.ts'
+import type { Values } from '../core/placeholders.ts'
 import { describeArg, findArg } from '../core/values/args.ts'
 import { findAmbiguousNumber } from '../core/values/number.ts'
 import { Assignment, type GivenArguments, type ReadArguments, unknownArgument } from './assignment.ts'

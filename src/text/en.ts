@@ -360,6 +360,6 @@ export const en = {
 
 declare module '../core/ports.ts' {
   interface Ports {
-    strings: import('../core/language.ts').Translation<typeof en>
+    strings: import('../core/placeholders.ts').Translation<typeof en>
   }
 }

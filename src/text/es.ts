@@ -8,16 +8,16 @@ import { haErrorsEs, haEs } from '../cluster/ha/texts.ts'
 import { clusterErrorsEs } from '../cluster/nodes/membership/texts.ts'
 import { hostsEs } from '../cluster/nodes/texts.ts'
 import { storageErrorsEs, storageEs } from '../cluster/storage/texts.ts'
-import type { Translation } from '../core/language.ts'
+import { defineTranslation } from '../core/language.ts'
 import { blueprintErrorsEs, blueprintEs } from '../features/blueprints/texts.ts'
 import { lessonErrorsEs } from '../features/course/texts.ts'
 import { drillEs } from '../features/drills/texts.ts'
 import { incidentsEs } from '../features/incidents/texts.ts'
 import { atErrorsEs } from '../syntax/at-texts.ts'
-import type { en } from './en.ts'
+import { en } from './en.ts'
 import { errorsEs } from './errors-es.ts'
 
-export const es: Translation<typeof en> = {
+export const es = defineTranslation(en, {
   language: 'es',
   states: {
     info: 'información',
@@ -352,4 +352,4 @@ export const es: Translation<typeof en> = {
     ...errorsEs,
     'ambiguous-id': { says: 'Varios ID coinciden con «{given}». Usa uno de ellos: {ids}', hint: '{list}' },
   },
-}
+})

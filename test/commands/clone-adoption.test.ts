@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { jobMarker } from '../../src/cluster/guests/create/create-guest.ts'
+import { UserError } from '../../src/core/errors.ts'
 import type { RunContext, TaskEffect } from '../../src/core/worker.ts'
 import vmClone from '../../workers/guests/vm-clone.ts'
 import { CommandHarness } from './fixtures/harness.ts'
@@ -50,6 +51,7 @@ async function upToEffect(job: string, at: number, claimedByOthers: string[] = [
     },
     addCardFields: async () => {},
     translate: (key: string) => key,
+    userError: UserError.unchecked,
   } as unknown as RunContext<unknown, never>
   await expect(vmClone.run(context as never)).rejects.toBeInstanceOf(Stopped)
   return { chosen, look: look! }

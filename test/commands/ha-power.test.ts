@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
+import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import type { RunContext, TaskEffect } from '../../src/core/worker.ts'
 import guestPower from '../../workers/guests/guest-power.ts'
@@ -36,6 +37,7 @@ async function start(patience: RunContext<unknown, never>['pollUntil']) {
     pollUntil: patience,
     strings: strings.en,
     translate: (key: string, values?: object) => (values ? `${key} ${JSON.stringify(values)}` : key),
+    userError: UserError.unchecked,
   } as unknown as RunContext<unknown, never>
   return guestPower.run(context as never)
 }

@@ -53,7 +53,7 @@ export function exampleLine({ command, path, file }: Entry): string {
 
 /** The real dispatch over all commands, with a cluster that refuses every call with the code `reached`. */
 export function startDispatch() {
-  const reached = new UserError('reached')
+  const reached = UserError.unchecked('reached')
   const touch = () => Promise.reject(reached)
   const proxmox = new Proxy({} as ProxmoxPort, {
     get: (_own, name) => (name === 'nodeReadWithoutQuorum' ? undefined : touch),

@@ -179,6 +179,7 @@ async function runToRefusal(site: Site, job: Enqueued, { meanwhile, atStep }: Gu
     runChild: (_place, request) => run(request),
     secret: async () => new Secret(harness.sim.root.password),
     translate: (key) => key,
+    userError: UserError.unchecked,
     addCardFields: async () => {},
     expectChanges: async () => {},
     postInThread: async () => {},

@@ -57,7 +57,7 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload, job, access, runStep, secret, applyOnce, translate }) {
+  async run({ payload, job, access, runStep, secret, applyOnce, translate, userError }) {
     const { realm, type, params, node, tries: testsConnection } = payload
     const client = accessClient(access, job.cluster)
     const server = String(params.server1 ?? '')
@@ -70,7 +70,7 @@ export default defineWorker({
 
       const options = await client.realmOptions(realm)
       const isSameRealm = existingRealm.type === type && options.server1 === server
-      if (!isSameRealm) throw new UserError('realm-other', { realm, type: existingRealm.type })
+      if (!isSameRealm) throw userError('realm-other', { realm, type: existingRealm.type })
       return true
     }
 

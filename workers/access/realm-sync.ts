@@ -121,7 +121,7 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload, job, proxmox, access, runStep, startTaskOnce, waitForTask, strings, translate }) {
+  async run({ payload, job, proxmox, access, runStep, startTaskOnce, waitForTask, strings, translate, userError }) {
     const { realm, node, remove, enable, seen } = payload
     const client = accessClient(access, job.cluster)
     const more = syncArgs(payload)
@@ -132,7 +132,7 @@ export default defineWorker({
       const dryRunChanges = parseRealmChanges((await proxmox.taskLog(dryRunUpid, { start: 0, limit: 0 })).lines)
       await refuseOwnAccount(dryRunChanges)
       if (seen !== undefined && seen !== changesId(dryRunChanges)) {
-        throw new UserError('realm-changed', { realm, more, ...countChanges(dryRunChanges) })
+        throw userError('realm-changed', { realm, more, ...countChanges(dryRunChanges) })
       }
       return dryRunChanges
     })
@@ -154,10 +154,10 @@ export default defineWorker({
       const [users, groups] = await Promise.all([client.users(), client.accessGroups()])
       const existing = [...users.map(({ id }) => `user ${id}`), ...groups.map(({ group }) => `group ${group}`)]
       const missing = changes.adds.find((account) => !existing.includes(account))
-      if (missing !== undefined) throw new UserError('realm-not-there', { who: missing })
+      if (missing !== undefined) throw userError('realm-not-there', { who: missing })
 
       const remaining = changes.removes.find((account) => existing.includes(account))
-      if (remaining !== undefined) throw new UserError('realm-still-there', { who: remaining })
+      if (remaining !== undefined) throw userError('realm-still-there', { who: remaining })
 
       return {
         verified: known({ accountCount: existing.length }),
@@ -191,7 +191,7 @@ export default defineWorker({
       const who = lost.find((name) =>
         affectsQuorumItself({ type: name.includes('@') ? 'user' : 'group', who: name }, ownTokens, groups),
       )
-      if (who !== undefined) throw new UserError('realm-ours', { realm, who })
+      if (who !== undefined) throw userError('realm-ours', { realm, who })
     }
 
     function listChanges({ adds, removes, purges, overwrites }: RealmChanges): Field[] {

@@ -4,7 +4,6 @@
  * After a crash the list of backup jobs is read again, and the request is sent only if this one is still there.
  */
 import { z } from 'zod'
-import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
@@ -26,7 +25,7 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload: { id }, proxmox, runStep, applyOnce }) {
+  async run({ payload: { id }, proxmox, runStep, applyOnce, userError }) {
     const isDone = async () => (await proxmox.backupJobs()).every((job) => job.id !== id)
     await applyOnce('remove', {
       call: 'DELETE /cluster/backup/{id}',
@@ -35,7 +34,7 @@ export default defineWorker({
       send: () => proxmox.deleteBackupJob(id),
     })
     const isRemoved = await runStep('check', isDone)
-    if (!isRemoved) throw new UserError('still-scheduled', { id })
+    if (!isRemoved) throw userError('still-scheduled', { id })
     return { verified: known({ isRemoved }), values: { id } }
   },
 })

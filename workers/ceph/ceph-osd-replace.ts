@@ -135,8 +135,8 @@ export default defineWorker({
     }
   },
   async cleanUp(context, upids, results) {
-    const hasBegun = 'out' in results || context.job.mayHaveActed
-    const isDestroyed = 'destroy' in results || upids.some((upid) => upid.includes(':cephdestroyosd:'))
+    const hasBegun = results.has('out') || context.job.mayHaveActed
+    const isDestroyed = results.has('destroy') || upids.some((upid) => upid.includes(':cephdestroyosd:'))
     if (context.payload.wasWorking && hasBegun && !isDestroyed) await restoreOsd(context)
   },
   async leftovers({ payload: { node, osdId }, proxmox, job, results, translate, strings }) {
@@ -146,9 +146,9 @@ export default defineWorker({
     const redundancy = describeRedundancy(facts.status, job.language)
     const osd = facts.osds.find(({ id }) => id === osdId)
     // Ceph gives the id of a destroyed OSD to the next new one.
-    if (!osd || 'destroy' in results) return [translate('destroyed', { osdId }), redundancy]
+    if (!osd || results.has('destroy')) return [translate('destroyed', { osdId }), redundancy]
 
     const oldOsdLine = translate('kept', { osdId, up: osd.isUp ? 'up' : 'down', in: osd.isIn ? 'in' : 'out' })
-    return 'addFirst' in results ? [oldOsdLine, translate('added'), redundancy] : [oldOsdLine, redundancy]
+    return results.has('addFirst') ? [oldOsdLine, translate('added'), redundancy] : [oldOsdLine, redundancy]
   },
 })

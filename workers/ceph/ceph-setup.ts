@@ -152,7 +152,7 @@ export default defineWorker({
     })
   },
   async leftovers({ proxmox, results, translate }) {
-    if (!('check' in results)) return []
+    if (!results.has('check')) return []
 
     // The cluster lists the versions of Ceph only once it is initialized, so each node is asked.
     const { members } = await proxmox.clusterStatus()

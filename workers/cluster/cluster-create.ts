@@ -94,6 +94,7 @@ export default defineWorker({
     pollUntil,
     translate,
     expectChanges,
+    userError,
   }) {
     const { name, first, link0, link1 } = payload
 
@@ -122,14 +123,14 @@ export default defineWorker({
         if (cluster?.quorate && cluster.name === name) return true
 
         const failure = await readFailure(host, upid)
-        if (failure !== undefined) throw new UserError('create-failed', { name, first }, { raw: failure })
+        if (failure !== undefined) throw userError('create-failed', { name, first }, { raw: failure })
         return undefined
       }
 
       return await runStep('quorum', async () => {
         const isQuorate = await pollUntil(checkQuorum, { intervalMs: 1000, timeoutMs: quorumTimeoutMs })
         if (status?.isKnown === false) return { verified: status }
-        if (!isQuorate) throw new UserError('create-no-quorum', { name, first, seconds: quorumTimeoutMs / 1000 })
+        if (!isQuorate) throw userError('create-no-quorum', { name, first, seconds: quorumTimeoutMs / 1000 })
 
         return {
           verified: known({ isQuorate }),

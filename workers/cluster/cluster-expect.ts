@@ -11,7 +11,6 @@
 import { z } from 'zod'
 import { askToPaste } from '../../src/cluster/hosts/paste.ts'
 import { pastePolling, refuseIfPowered, warnOfUnreadBmcs } from '../../src/cluster/nodes/membership/dead-nodes.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { isUp, listUpNodes } from '../../src/core/evidence/node-liveness.ts'
 import { commandButton } from '../../src/core/message.ts'
 import { known } from '../../src/core/observed.ts'
@@ -59,14 +58,14 @@ export default defineWorker({
     },
   },
   async run(context) {
-    const { payload, proxmox, drills, runStep, pollUntil, translate } = context
+    const { payload, proxmox, drills, runStep, pollUntil, translate, userError } = context
     const { node, voteCount, offline } = payload
     const unreadNodes = await runStep('check', () => refuseIfPowered(drills, offline))
 
     const findQuorum = async (): Promise<ClusterStatus | undefined> => {
       const status = await proxmox.clusterStatus({ avoid: offline })
       const returned = status.members.find((member) => isUp(member) && offline.includes(member.name))
-      if (returned) throw new UserError('votes-changed', { node: returned.name })
+      if (returned) throw userError('votes-changed', { node: returned.name })
       return status.cluster?.quorate ? status : undefined
     }
 
@@ -78,7 +77,7 @@ export default defineWorker({
         () => pollUntil(findQuorum, pastePolling),
         warnOfUnreadBmcs(unreadNodes, context.job.language),
       )
-      if (!status) throw new UserError('still-no-quorum')
+      if (!status) throw userError('still-no-quorum')
 
       const online = listUpNodes(status.members)
       return {

@@ -9,6 +9,7 @@
  * After a crash the host's name comes from the stored step `identify`. Passwords are kept in memory only, so those that
  * are still needed are asked for again.
  */
+
 import { z } from 'zod'
 import { logInAsRoot, readRootPassword } from '../../src/cluster/hosts/root-login.ts'
 import { formatAddress, ipOf, isNodeName, NewHost } from '../../src/cluster/nodes/membership/join-address.ts'
@@ -19,10 +20,14 @@ import type { ErrorText } from '../../src/core/errors.ts'
 import { UserError } from '../../src/core/errors.ts'
 import type { ProxmoxPort } from '../../src/core/ports.ts'
 import type { Secret } from '../../src/core/secret.ts'
+import { defineStep } from '../../src/core/steps.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { CertificateMismatch } from '../../src/proxmox/errors/errors.ts'
 import { isProxmoxVe } from '../../src/proxmox/http/login.ts'
 import clusterJoin from './cluster-join.ts'
+
+/** Returns the name of the host at the address. */
+const identifyHost = defineStep('identify').returning<string>()
 
 const { en, es } = clusterJoin.text
 
@@ -58,7 +63,7 @@ export default defineWorker({
     let password: Secret | undefined
 
     try {
-      const name = await runStep('identify', identify)
+      const name = await runStep(identifyHost, identify)
       const root = openNewHostAccess(payload, proxmox, { name, password })
       return await clusterJoin.run({ ...context, root, payload: { ...payload, host: name } })
     } catch (error) {
@@ -78,7 +83,7 @@ export default defineWorker({
     }
   },
   async leftovers(context) {
-    const host = (context.results.identify as { result: string } | undefined)?.result
+    const host = context.results.get(identifyHost)
     if (host === undefined) return []
     return clusterJoin.leftovers!({ ...context, payload: { ...context.payload, host } })
   },

@@ -11,7 +11,6 @@
 import { z } from 'zod'
 import { logInAsRoot, readRootPassword } from '../../src/cluster/hosts/root-login.ts'
 import { checkRemoval } from '../../src/cluster/nodes/membership/leave-rules.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { membershipChanges, membershipTimeoutMs } from '../../src/core/expected.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
@@ -68,7 +67,20 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload, proxmox, root, strings, job, runStep, applyOnce, secret, pollUntil, translate, expectChanges }) {
+  async run({
+    payload,
+    proxmox,
+    root,
+    strings,
+    job,
+    runStep,
+    applyOnce,
+    secret,
+    pollUntil,
+    translate,
+    expectChanges,
+    userError,
+  }) {
     const { node, replication } = payload
     const { cluster, witnesses, replicationJobs } = await runStep('look', () =>
       checkRemoval(proxmox, node, { replication }),
@@ -102,7 +114,7 @@ export default defineWorker({
     return runStep('check', async () => {
       const checkGone = async () => (await isGone([node, actingNode])) || undefined
       const isRemoved = await pollUntil(checkGone, { intervalMs: 1000, timeoutMs: goneTimeoutMs })
-      if (!isRemoved) throw new UserError('still-listed', { node, by: confirmingNode, seconds: goneTimeoutMs / 1000 })
+      if (!isRemoved) throw userError('still-listed', { node, by: confirmingNode, seconds: goneTimeoutMs / 1000 })
       return {
         verified: known({ isRemoved }),
         values: { node, cluster },

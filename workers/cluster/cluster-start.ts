@@ -70,7 +70,7 @@ export default defineWorker({
   },
   async cleanUp(context, _upids, results) {
     // Somebody who cancels the start before there is quorum wants the cluster to stay off.
-    const isCancelledEarly = !('nodes' in results) && (await context.readStopRequest()) !== undefined
+    const isCancelledEarly = !results.has('nodes') && (await context.readStopRequest()) !== undefined
     if (isCancelledEarly) await expectClusterToStayOff(context)
   },
   async leftovers({ proxmox, translate }) {

@@ -17,7 +17,7 @@ import { defineWorker } from '../../src/core/worker.ts'
 import { armDeadManSwitch } from '../../src/features/drills/job/dead-man-switch.ts'
 import { findEarlyStop, injectFault, undoUnrecordedFault } from '../../src/features/drills/job/inject-fault.ts'
 import { measure } from '../../src/features/drills/job/measure.ts'
-import { type Drill, type Prepared, prepareDrill } from '../../src/features/drills/job/prepare.ts'
+import { checkStep, type Drill, prepareDrill } from '../../src/features/drills/job/prepare.ts'
 import { listLeftovers } from '../../src/features/drills/job/remains.ts'
 import { restore } from '../../src/features/drills/job/restore.ts'
 import { drillJobTexts } from '../../src/features/drills/job/texts.ts'
@@ -51,8 +51,8 @@ export default defineWorker({
 
       if (result.restored?.node === 'still-down') {
         const { node, storage } = context.payload
-        if (storage === undefined) throw new UserError('never-back', { node })
-        throw new UserError('still-cut', { node, storage })
+        if (storage === undefined) throw context.userError('never-back', { node })
+        throw context.userError('still-cut', { node, storage })
       }
 
       const { fields = [], warnings = [], ...outcome } = reportOutcome(report, context.strings)
@@ -66,9 +66,9 @@ export default defineWorker({
   cleanUp: cleanUpNoout,
 
   async leftovers({ results, ...context }) {
-    const prepared = results.check as { result: Prepared } | undefined
+    const prepared = results.get(checkStep)
     const noout = await listNooutLeftovers(context.proxmox, results, context.job.language)
-    return [...(await listLeftovers(context, prepared?.result)), ...noout]
+    return [...(await listLeftovers(context, prepared)), ...noout]
   },
 })
 

@@ -8,6 +8,7 @@
  * The result of each child is stored, including a failure. After a crash only the unfinished children run, each from
  * its own stored steps.
  */
+
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { listGuestLocks } from '../../src/cluster/guests/guest-job.ts'
 import { BulkOrder, listNames } from '../../src/cluster/guests/selection.ts'
@@ -16,12 +17,15 @@ import { type MessageError, optionalField } from '../../src/core/message.ts'
 import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { Strings } from '../../src/core/ports.ts'
-import { defineWorker, type JobRequest, type Outcome, type PartResult, toStepId } from '../../src/core/worker.ts'
+import { defineStep } from '../../src/core/steps.ts'
+import { defineWorker, type JobRequest, type Outcome, type PartResult } from '../../src/core/worker.ts'
 import backupRun from '../backups/backup-run.ts'
 import guestKeep from './guest-keep.ts'
 import guestPower from './guest-power.ts'
 import snapshotCreate from './snapshot-create.ts'
 import snapshotDelete from './snapshot-delete.ts'
+
+const runEach = defineStep('each').returning<PartResult>()
 
 const workers = {
   'guest-power': guestPower,
@@ -97,7 +101,7 @@ export default defineWorker({
   },
   async run({ payload, runChildren, translate, strings }) {
     const { guests, title, limit } = payload
-    const results = await runChildren('each', listParts(payload), limit)
+    const results = await runChildren(runEach, listParts(payload), limit)
 
     const errors = results.flatMap(({ error }) => error ?? [])
     if (errors.length === guests.length) throw explainTotalFailure(guests, errors, strings)
@@ -123,9 +127,9 @@ export default defineWorker({
   },
   async leftovers({ payload, results, translate, strings }) {
     const findPartState = (n: number) => {
-      const stored = results[toStepId('each', n)] as { result: PartResult } | undefined
-      if (stored) return stored.result.error ? 'leftFailed' : 'leftDone'
-      return `${n}/find` in results ? 'leftBegun' : 'leftWaiting'
+      const stored = results.get(runEach.forIteration(n))
+      if (stored) return stored.error ? 'leftFailed' : 'leftDone'
+      return results.child(n).has('find') ? 'leftBegun' : 'leftWaiting'
     }
 
     return (['leftDone', 'leftFailed', 'leftBegun', 'leftWaiting'] as const).flatMap((state) => {

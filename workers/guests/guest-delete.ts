@@ -9,7 +9,6 @@
  */
 import { z } from 'zod'
 import { findSameGuest, guestTitle } from '../../src/cluster/guests/guest.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
@@ -60,13 +59,13 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload, proxmox, job, runStep, startTaskOnce, waitForTask, pollUntil }) {
+  async run({ payload, proxmox, job, runStep, startTaskOnce, waitForTask, pollUntil, userError }) {
     const { vmid, kind, name, digest } = payload
     const { node } = await runStep('find', async () => {
       const guest = await findSameGuest(proxmox, payload, job.cluster)
       const [config, state] = await Promise.all([proxmox.guestConfig(guest), proxmox.guestState(guest)])
-      if (config.digest !== digest || state.haManaged) throw new UserError('changed-since', { name, vmid })
-      if (state.status !== 'stopped') throw new UserError('still-running', { name, vmid })
+      if (config.digest !== digest || state.haManaged) throw userError('changed-since', { name, vmid })
+      if (state.status !== 'stopped') throw userError('still-running', { name, vmid })
       return { node: guest.node }
     })
 
@@ -86,7 +85,7 @@ export default defineWorker({
         return isListed ? undefined : true
       }
       const isDeleted = await pollUntil(isGone, { intervalMs: 1000, timeoutMs: goneTimeoutMs })
-      if (!isDeleted) throw new UserError('still-there', { name, vmid })
+      if (!isDeleted) throw userError('still-there', { name, vmid })
 
       return { verified: known({ isDeleted }), values: { guest: guestTitle(payload) } }
     })

@@ -107,7 +107,7 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload, proxmox, job, runStep, startTaskOnce, waitForTask, pollUntil, translate, strings }) {
+  async run({ payload, proxmox, job, runStep, startTaskOnce, waitForTask, pollUntil, translate, strings, userError }) {
     const { vmid, kind, name, action, timeoutSeconds, force } = payload
 
     const guest = guestTitle(payload)
@@ -200,7 +200,7 @@ export default defineWorker({
       }
 
       const reading = await pollUntil(findRestart, { intervalMs: 1000, timeoutMs: rebootTimeoutMs })
-      if (!reading) throw new UserError('not-back', { name, vmid })
+      if (!reading) throw userError('not-back', { name, vmid })
       return reading
     }
 
@@ -208,7 +208,7 @@ export default defineWorker({
       const findFreeze = async () =>
         judgeGuest(await proxmox.guestState({ node, kind, vmid })) === 'frozen' || undefined
       const isFrozen = await pollUntil(findFreeze, { intervalMs: 1000, timeoutMs: freezesAgainMs })
-      if (isFrozen) throw new UserError('frozen-again', { name, vmid })
+      if (isFrozen) throw userError('frozen-again', { name, vmid })
     }
 
     async function checkState(): Promise<ConditionReading> {

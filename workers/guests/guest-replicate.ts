@@ -65,7 +65,7 @@ export default defineWorker({
     },
   },
   async run(context) {
-    const { payload, proxmox, job, runStep, applyOnce, pollUntil } = context
+    const { payload, proxmox, job, runStep, applyOnce, pollUntil, userError } = context
     const { replication: id } = payload
     const { node } = await locateGuest(context)
     const readRun = async (): Promise<ReplicationRun> => {
@@ -100,8 +100,8 @@ export default defineWorker({
         return hasBegun(run) && !run.isRunning ? run : undefined
       }
       const ended = await pollUntil(findEnded, { intervalMs: 2000, timeoutMs: waitMinutes * 60_000 })
-      if (!ended) throw new UserError('replication-slow', { minutes: waitMinutes })
-      if (ended.hasFailed) throw new UserError('replication-failed', { node, id }, { raw: ended.error })
+      if (!ended) throw userError('replication-slow', { minutes: waitMinutes })
+      if (ended.hasFailed) throw userError('replication-failed', { node, id }, { raw: ended.error })
 
       return { verified: known(ended.lastTrySeconds), values: { guest: guestTitle(payload), target: ended.target } }
     })

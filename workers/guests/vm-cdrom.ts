@@ -79,7 +79,7 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload, proxmox, job, runStep, applyOnce, translate, strings }) {
+  async run({ payload, proxmox, job, runStep, applyOnce, translate, strings, userError }) {
     const { vmid, name, drive, was: oldDisc, to: newDisc, addsToBootOrder } = payload
 
     const describeDisc = (disc: string | undefined) => {
@@ -105,7 +105,7 @@ export default defineWorker({
         const holdsOtherDevice = currentDisc === undefined && config[drive] !== undefined
         if (currentDisc !== oldDisc || holdsOtherDevice) {
           const now = holdsOtherDevice ? config[drive]! : describeDisc(currentDisc)
-          throw new UserError('disc-changed', { vmid, name, drive, now })
+          throw userError('disc-changed', { vmid, name, drive, now })
         }
 
         const boot = addsToBootOrder ? bootOrderWith(config, drive) : undefined

@@ -105,7 +105,7 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload, job, proxmox, drafts, applyOnce, runStep, pollUntil, translate, strings }) {
+  async run({ payload, job, proxmox, drafts, applyOnce, runStep, pollUntil, translate, strings, userError }) {
     const { changes, awaits, savedDrafts = [], deletedDrafts = [] } = payload
 
     for (const [index, haChange] of changes.entries()) {
@@ -118,7 +118,7 @@ export default defineWorker({
       await applyOnce('change', request, index + 1)
     }
 
-    const notSavedError = new UserError('ha-not-saved', { what: changes.map(({ id }) => id).join(', ') })
+    const notSavedError = userError('ha-not-saved', { what: changes.map(({ id }) => id).join(', ') })
     const verified = await confirmChange(
       { runStep, pollUntil },
       'change',
@@ -150,7 +150,7 @@ export default defineWorker({
         const warning = translate('notYet', { state: service?.state ?? '?', guest: vmidOfSid(sid) })
         return { verified, values: writtenValues, warnings: [warning] }
       }
-      if (outcome.state === 'error') throw new UserError('in-error', { name, guest: vmidOfSid(sid) })
+      if (outcome.state === 'error') throw userError('in-error', { name, guest: vmidOfSid(sid) })
 
       // HA reports `started` for every guest that has a process, even if it does not work.
       const startedGuests = outcome.state === 'started' ? [{ name, vmid: vmidOfSid(sid) }] : []

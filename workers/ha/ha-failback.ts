@@ -11,7 +11,6 @@ import { z } from 'zod'
 import { sidOf, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { type MoveFromNode, moveSchema } from '../../src/cluster/ha/planned-move.ts'
 import { moveGuests, moveTimeoutMs, warnOfMovedGuests } from '../../src/cluster/nodes/maintenance/move-guests.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { ProxmoxPort } from '../../src/core/ports.ts'
@@ -71,7 +70,7 @@ export default defineWorker({
     },
   },
   async run(context) {
-    const { proxmox, runStep, translate, expectChanges } = context
+    const { proxmox, runStep, translate, expectChanges, userError } = context
     const { moves } = context.payload
     await expectChanges(expectMoves(moves.map(({ sid }) => sid)), { forMs: moveTimeoutMs })
 
@@ -83,7 +82,7 @@ export default defineWorker({
       const warnings = away.map((move) =>
         translate('away', { ...toTextValues(move), why: failures.get(move.sid) ?? translate('elsewhere') }),
       )
-      if (returned.length === 0) throw new UserError('none-returned', { reasons: warnings.join('\n') })
+      if (returned.length === 0) throw userError('none-returned', { reasons: warnings.join('\n') })
 
       warnings.push(...(await warnOfMovedGuests(context, returned)))
 

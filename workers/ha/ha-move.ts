@@ -12,7 +12,6 @@ import { z } from 'zod'
 import { titleOfSid, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { warnUnlessWorking } from '../../src/cluster/guests/read-condition.ts'
 import { readHaPlace } from '../../src/cluster/ha/place.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { hasFailed } from '../../src/core/evidence/task-exit.ts'
 import { bestEffort, known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -106,6 +105,7 @@ export default defineWorker({
     translate,
     strings,
     expectChanges,
+    userError,
   }) {
     const { sid, name, how, from, target, along, failsBack } = payload
     const guest = vmidOfSid(sid)
@@ -120,7 +120,7 @@ export default defineWorker({
       send: async () => {
         const { comigrated, blocking } = await proxmox.moveHaResource(sid, how, target)
         const blockingSids = blocking.map((resource) => resource.sid).join(', ')
-        if (blocking.length > 0) throw new UserError('was-blocked', { ...values, blocking: blockingSids })
+        if (blocking.length > 0) throw userError('was-blocked', { ...values, blocking: blockingSids })
         if (comigrated.length > 0) await addCardFields([{ name: translate('along'), value: comigrated.join(', ') }])
       },
       appearTimeoutMs: beginTimeoutMs,
@@ -132,7 +132,7 @@ export default defineWorker({
 
       const migrations = await bestEffort(readMigrations(proxmox, guest, job.ordered.at), 'it only adds a quote')
       const raw = findTaskError(migrations?.at(-1))
-      throw new UserError('not-taken', values, { raw })
+      throw userError('not-taken', values, { raw })
     })
 
     return runStep('moved', async () => {
@@ -147,19 +147,19 @@ export default defineWorker({
         const isLeaving = async () => ((await readLocation())?.heading === target ? undefined : true)
         if (await pollUntil(isLeaving, { intervalMs: 1000, timeoutMs: beginTimeoutMs })) end = await waitForEnd()
       }
-      if (!end) throw new UserError('still-moving', values)
+      if (!end) throw userError('still-moving', values)
 
       const { node } = end
       const hasArrived = node === target && end.state !== 'error'
       const migrations = hasArrived ? [] : await readMigrations(proxmox, guest, job.ordered.at)
       const raw = findTaskError(migrations.at(-1))
-      if (end.state === 'error') throw new UserError('in-error', values, { raw })
+      if (end.state === 'error') throw userError('in-error', values, { raw })
 
       const hasLeftSource = migrations.some(
         (task) => task.node === from && task.exit !== undefined && !findTaskError(task),
       )
       const reachedTarget = node === target || hasLeftSource
-      if (!reachedTarget) throw new UserError('move-failed', { ...values, node }, { raw })
+      if (!reachedTarget) throw userError('move-failed', { ...values, node }, { raw })
 
       // HA reports `started` for every guest that has a process, even if it does not work.
       const startedGuests = end.state === 'started' ? [{ name, vmid: guest }] : []

@@ -38,7 +38,7 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload, proxmox, applyOnce, runStep, pollUntil }) {
+  async run({ payload, proxmox, applyOnce, runStep, pollUntil, userError }) {
     const { was, to } = payload
     const readPolicy = async () => (await proxmox.clusterOptions()).shutdownPolicy ?? 'conditional'
     const isDone = async () => (await readPolicy()) === to
@@ -52,12 +52,7 @@ export default defineWorker({
       },
     })
 
-    const verified = await confirmChange(
-      { runStep, pollUntil },
-      'set',
-      isDone,
-      new UserError('policy-not-saved', { to }),
-    )
+    const verified = await confirmChange({ runStep, pollUntil }, 'set', isDone, userError('policy-not-saved', { to }))
     return { verified, values: { to } }
   },
 })

@@ -125,6 +125,6 @@ export default defineWorker({
       failbacks.map((failback) => isFailbackDisabledByDrain(proxmox, failback, node)),
     )
     const lines = failbacks.filter((_, i) => areDrained[i]).map(({ id }) => translate('failbackLeft', { id, node }))
-    return 'mark' in results ? [interpolate(strings.hosts.drained, { node }), ...lines] : lines
+    return results.has('mark') ? [interpolate(strings.hosts.drained, { node }), ...lines] : lines
   },
 })

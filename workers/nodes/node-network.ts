@@ -23,7 +23,7 @@ import { membershipChanges } from '../../src/core/expected.ts'
 import { bestEffort, describeReason, known, observe } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { ProxmoxWriterPort } from '../../src/core/ports.ts'
-import { defineWorker, toStepId } from '../../src/core/worker.ts'
+import { defineWorker } from '../../src/core/worker.ts'
 import { readTaskError } from '../../src/proxmox/tasks/task-error.ts'
 
 const rejoinTimeoutMs = 180_000
@@ -137,14 +137,14 @@ export default defineWorker({
     return { verified: known(settings), values: { iface, nodes: nodes.map(({ node }) => node).join(', ') } }
   },
   async leftovers({ payload: { nodes, change }, proxmox, job, results, translate }) {
-    const begunNodes = nodes.filter((_, index) => toStepId('before', index + 1) in results)
+    const begunNodes = nodes.filter((_, index) => results.has('before', index + 1))
     const lines = begunNodes.map(async ({ node, was }, index) => {
       const network = await observe(readInterface(proxmox, { node, settings: change }))
       if (!network.isKnown) return [translate('unread', { node, reason: describeReason(network.reason, job.language) })]
       if (network.value.hasPendingChanges) return [translate('pending', { node })]
 
       // Proxmox saves the file before it reloads, so the change stays also if the reload fails.
-      const isSaved = toStepId('show', index + 1) in results && describeInterface(network.value.current) !== was
+      const isSaved = results.has('show', index + 1) && describeInterface(network.value.current) !== was
       if (!isSaved) return []
 
       const values = { node, iface: change.iface, was }

@@ -138,7 +138,8 @@ export default defineWorker({
     },
   },
   async run(context) {
-    const { payload, job, proxmox, runStep, applyOnce, pollUntil, translate, expectChanges, signal } = context
+    const { payload, job, proxmox, runStep, applyOnce, pollUntil, translate, expectChanges, signal, userError } =
+      context
     const { node, action } = payload
 
     const prediction = await runStep('predict', () => predictImpact(proxmox, payload, signal))
@@ -150,7 +151,7 @@ export default defineWorker({
     const readState = async () => {
       const state = await readNodeState(proxmox, node, { isAlone: payload.lone || prediction.isOnlyWayIn })
       const hasRebooted = state.uptime !== undefined && (await hasBootedSince(proxmox, command, state.uptime))
-      if (hasRebooted && action === 'shutdown') throw new UserError('booted-since', { node })
+      if (hasRebooted && action === 'shutdown') throw userError('booted-since', { node })
 
       return { ...state, hasRebooted, isDown: hasRebooted || !isAlive(state.liveness) }
     }
@@ -201,7 +202,7 @@ export default defineWorker({
     await expectOutage(downTimeoutMs)
     const { seenBy } = await runStep('down', async () => {
       const state = await waitFor(({ isDown }) => isDown, downTimeoutMs)
-      if (!state) throw new UserError('still-up', { node })
+      if (!state) throw userError('still-up', { node })
       return { seenBy: state.seenBy }
     })
 
@@ -244,7 +245,7 @@ export default defineWorker({
       if (state) return { values: { node, now: translate('back', { votes: state.votes, expected: state.expected }) } }
 
       if (lacksApi(await readState())) throw new UserError('node-without-api', { node })
-      throw new UserError('not-back', { node })
+      throw userError('not-back', { node })
     })
 
     await expectWhileRunning(bootTimeoutMs)

@@ -20,7 +20,6 @@ import {
   refuseIfPowered,
   warnOfUnreadBmcs,
 } from '../../src/cluster/nodes/membership/dead-nodes.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { listRemainingNodes } from '../../src/core/evidence/node-liveness.ts'
 import { commandButton } from '../../src/core/message.ts'
 import { known } from '../../src/core/observed.ts'
@@ -91,7 +90,7 @@ export default defineWorker({
     },
   },
   async run(context) {
-    const { payload, proxmox, drills, runStep, pollUntil, translate, signal } = context
+    const { payload, proxmox, drills, runStep, pollUntil, translate, signal, userError } = context
     const { node, target, guests } = payload
 
     // A guest that HA is told to ignore stays in its manager's state until the next round, and would stay frozen there.
@@ -109,7 +108,7 @@ export default defineWorker({
       const current = await proxmox.resources({ avoid: [node] })
       moved = guests.filter(({ vmid }) => current.guests.some((guest) => guest.vmid === vmid && guest.node === target))
       if (moved.length === guests.length) return true
-      if (listRemainingNodes(current.nodes).includes(node)) throw new UserError('node-returned', { node })
+      if (listRemainingNodes(current.nodes).includes(node)) throw userError('node-returned', { node })
       return undefined
     }
     const arrived = await runStep('wait', async () => {
@@ -123,7 +122,7 @@ export default defineWorker({
       )
       return moved
     })
-    if (arrived.length === 0) throw new UserError('not-rescued', { node, target })
+    if (arrived.length === 0) throw userError('not-rescued', { node, target })
 
     return runStep('verify', async () => {
       const configuredGuests = await requestEach(arrived, async (guest) => ({

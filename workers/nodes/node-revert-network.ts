@@ -5,7 +5,6 @@
  * After a crash the request is sent only if the node still has pending changes.
  */
 import { z } from 'zod'
-import { UserError } from '../../src/core/errors.ts'
 import { confirmChange } from '../../src/core/evidence/confirm-change.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
@@ -35,7 +34,7 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload: { node }, proxmox, applyOnce, runStep, pollUntil }) {
+  async run({ payload: { node }, proxmox, applyOnce, runStep, pollUntil, userError }) {
     const isDone = async () => (await proxmox.hostNetwork(node)).changes === undefined
     await applyOnce('revert', {
       call: `DELETE /nodes/${node}/network`,
@@ -47,7 +46,7 @@ export default defineWorker({
       { runStep, pollUntil },
       'revert',
       isDone,
-      new UserError('network-still-pending', { node }),
+      userError('network-still-pending', { node }),
     )
     return { verified, values: { node } }
   },

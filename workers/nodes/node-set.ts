@@ -8,7 +8,6 @@
  * step reads all of them again.
  */
 import { z } from 'zod'
-import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
@@ -61,7 +60,7 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload, proxmox, applyOnce, runStep, drills, job }) {
+  async run({ payload, proxmox, applyOnce, runStep, drills, job, userError }) {
     const { node, wakeonlan, repository, cephRepositories = [], disable } = payload
 
     const checks: { what: string; isDone(): Promise<boolean> }[] = []
@@ -95,7 +94,7 @@ export default defineWorker({
 
     return runStep('check', async () => {
       for (const { what, isDone } of checks) {
-        if (!(await isDone())) throw new UserError('node-not-saved', { node, what })
+        if (!(await isDone())) throw userError('node-not-saved', { node, what })
       }
       return { verified: known(checks.map(({ what }) => what)), values: { node } }
     })

@@ -5,7 +5,6 @@
  * for the same restart task.
  */
 import { z } from 'zod'
-import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
@@ -35,12 +34,12 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload: { node }, proxmox, runStep, startTaskOnce, waitForTask }) {
+  async run({ payload: { node }, proxmox, runStep, startTaskOnce, waitForTask, userError }) {
     const send = () => proxmox.restartChrony(node)
     await waitForTask('restart', await startTaskOnce('restart', { node, types: ['srvrestart'], id: 'chrony', send }))
 
     const state = await runStep('check', () => proxmox.chronyState(node))
-    if (state !== 'running') throw new UserError('chrony-not-running', { node, state })
+    if (state !== 'running') throw userError('chrony-not-running', { node, state })
     return { verified: known(state), values: { node } }
   },
 })

@@ -19,7 +19,6 @@ import {
   setFailback,
 } from '../../src/cluster/nodes/maintenance/failback.ts'
 import { moveGuests, moveTimeoutMs, warnOfMovedGuests } from '../../src/cluster/nodes/maintenance/move-guests.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -85,7 +84,7 @@ export default defineWorker({
     },
   },
   async run(context) {
-    const { proxmox, job, drains, applyOnce, runStep, translate, expectChanges } = context
+    const { proxmox, job, drains, applyOnce, runStep, translate, expectChanges, userError } = context
     const { node, failbacks, moves = [] } = context.payload
     await expectChanges(expectMoves(moves.map(({ sid }) => sid)), { forMs: moveTimeoutMs })
 
@@ -100,7 +99,7 @@ export default defineWorker({
         },
         async send() {
           const comment = removeDrainMark((await readFailback(proxmox, failback)).comment, node)
-          if (comment === undefined) throw new UserError('comment-gone', { id })
+          if (comment === undefined) throw userError('comment-gone', { id })
           await setFailback(proxmox, failback, { isOn: true, comment })
         },
       }

@@ -93,7 +93,7 @@ const update: Worker<typeof updateOrder, typeof updateTexts.en> = defineWorker({
 
     // `mark` is the first step of a drain, and `check` is the step that ends an undrain.
     const hasStep = (node: string, phase: 'drain' | 'undrain', step: string): boolean =>
-      `${partNumber(payload.nodes, node, phase)}/${step}` in results
+      results.child(partNumber(payload.nodes, node, phase)).has(step)
     const drained = payload.nodes.filter((node) => hasStep(node, 'drain', 'mark') && !hasStep(node, 'undrain', 'check'))
     const stopped = guests.filter((guest) => payload.stayingSids.includes(sidOf(guest)) && !isWorking(guest))
     return [

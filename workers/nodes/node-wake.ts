@@ -86,6 +86,7 @@ export default defineWorker({
     addCardFields,
     translate,
     strings,
+    userError,
   }) {
     const powerControl = drills.powerControl(node)
     const hasDevice = hasPowerDevice(powerControl)
@@ -105,7 +106,7 @@ export default defineWorker({
 
         await proxmox.wakeHost(node, { avoid: [node] }).catch(async (error: unknown) => {
           if (!/no wake on lan mac/i.test(String(error))) throw error
-          if (powerControl.restore !== 'lab') throw new UserError('no-wake-address', { node })
+          if (powerControl.restore !== 'lab') throw userError('no-wake-address', { node })
           // A simulated node has no shell in which a student could add the address.
           await drills.power(node, 'on')
           await addCardFields([{ name: 'Wake-on-LAN', value: translate('byLab', { node }) }])
@@ -123,7 +124,7 @@ export default defineWorker({
 
       const onlineState = await pollUntil(findOnlineState, { intervalMs: 2000, timeoutMs: returnTimeoutMs })
       if (!onlineState && lacksApi(await readState())) throw new UserError('node-without-api', { node })
-      if (!onlineState) throw new UserError('not-woken', { node })
+      if (!onlineState) throw userError('not-woken', { node })
       return {
         verified: known(onlineState.liveness),
         values: { node, votes: onlineState.votes, expected: onlineState.expected },

@@ -9,7 +9,6 @@ import { z } from 'zod'
 import { listGuestLocks } from '../../src/cluster/guests/guest-job.ts'
 import { refuseUsedVolume } from '../../src/cluster/guests/storage-users.ts'
 import { findVolume } from '../../src/cluster/storage/volumes.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
@@ -60,7 +59,7 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload, proxmox, runStep, applyOnce, startTaskOnce, waitForTask }) {
+  async run({ payload, proxmox, runStep, applyOnce, startTaskOnce, waitForTask, userError }) {
     const { node, storage, volid, vmid, isDisk } = payload
     await runStep('users', () => refuseUsedVolume(proxmox, { volid, vmid: isDisk ? vmid : undefined }))
 
@@ -83,7 +82,7 @@ export default defineWorker({
 
     return runStep('check', async () => {
       const isListed = (await findVolume(proxmox, node, volid)) !== undefined
-      if (isListed) throw new UserError('volume-still-there', { volid, storage })
+      if (isListed) throw userError('volume-still-there', { volid, storage })
       return { verified: known({ isListed }), values: { volid } }
     })
   },

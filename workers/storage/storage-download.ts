@@ -101,14 +101,14 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload, proxmox, runStep, startTaskOnce, waitForTask, addCardFields, strings, translate }) {
+  async run({ payload, proxmox, runStep, startTaskOnce, waitForTask, addCardFields, strings, translate, userError }) {
     const { node, storage, content, name, checksum, from } = payload
     const volid = `${storage}:${content}/${name}`
 
     await runStep('look', async () => {
       if (!('url' in from)) return
       const { mime, size } = await proxmox.urlFacts(node, from.url)
-      if (mime !== undefined && /^(text\/html|application\/xhtml)/i.test(mime)) throw new UserError('is-html', { mime })
+      if (mime !== undefined && /^(text\/html|application\/xhtml)/i.test(mime)) throw userError('is-html', { mime })
       if (size === undefined) return
       await addCardFields([{ name: strings.labels.size, value: formatSize(size) }])
 
@@ -116,7 +116,7 @@ export default defineWorker({
       const target = storages.find((entry) => entry.storage === storage && entry.node === node)
       const freeBytes = target?.total === undefined ? undefined : target.total - (target.used ?? 0)
       if (freeBytes !== undefined && freeBytes < size) {
-        throw new UserError('too-big', { size: formatSize(size), free: formatSize(freeBytes), storage })
+        throw userError('too-big', { size: formatSize(size), free: formatSize(freeBytes), storage })
       }
     })
 

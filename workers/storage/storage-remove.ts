@@ -45,7 +45,7 @@ export default defineWorker({
       strings: { left: 'El almacenamiento {id} todavía existe en storage.cfg' },
     },
   },
-  async run({ payload, proxmox, applyOnce, runStep, pollUntil }) {
+  async run({ payload, proxmox, applyOnce, runStep, pollUntil, userError }) {
     const { id, type, params } = payload
     const isRemoved = async (): Promise<boolean> => {
       if (params) return !(await isStorageThere(proxmox, { id, type, params }))
@@ -68,7 +68,7 @@ export default defineWorker({
       { runStep, pollUntil },
       'remove',
       isRemoved,
-      new UserError('storage-still-there', { id }),
+      userError('storage-still-there', { id }),
     )
     return { verified, values: { id } }
   },

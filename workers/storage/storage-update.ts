@@ -11,7 +11,6 @@ import { refuseUsedStorage } from '../../src/cluster/guests/storage-users.ts'
 import { readStorage } from '../../src/cluster/storage/find-storage.ts'
 import { changedSettings } from '../../src/cluster/storage/storage-compare.ts'
 import { checkEveryNode } from '../../src/cluster/storage/storage-reach.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
@@ -57,7 +56,7 @@ export default defineWorker({
       },
     },
   },
-  async run({ payload, proxmox, runStep, applyOnce, pollUntil, strings }) {
+  async run({ payload, proxmox, runStep, applyOnce, pollUntil, strings, userError }) {
     const { storage, set, digest, node } = payload
     const params = {
       content: set.content?.join(','),
@@ -80,7 +79,7 @@ export default defineWorker({
       send: () => proxmox.updateStorage(storage, params, { prefer: node }),
     })
     return runStep('reach', async () => {
-      if (!(await hasWantedSettings())) throw new UserError('storage-not-saved', { storage })
+      if (!(await hasWantedSettings())) throw userError('storage-not-saved', { storage })
 
       const { summary, fields, warnings } = await checkEveryNode(storage, { proxmox, strings, pollUntil })
       return { verified: known(summary), values: { storage, nodes: summary }, fields, warnings }

@@ -8,7 +8,6 @@
 import { z } from 'zod'
 import { tokenWarnings } from '../../../src/cluster/access/describe.ts'
 import { defineCommand, planJob } from '../../../src/core/command.ts'
-import { UserError } from '../../../src/core/errors.ts'
 import { pickClockNode } from '../../../src/core/evidence/node-liveness.ts'
 import { readPermissions } from '../../../src/core/permissions.ts'
 import { shellOptions } from '../../../src/core/shell.ts'
@@ -145,10 +144,10 @@ export default defineCommand({
     { input: 'access realm add pve type:ad server:dc1.lab.test domain:lab.test', refuses: 'realm-name' },
     { input: 'access realm add school type:ldap server:10.0.0.5', asks: true },
   ],
-  async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
+  async plan({ args, proxmox, cluster, translate, services, caller, signal, userError }) {
     const { realm, type, server } = args
     const isValidName = /^[a-z][\w.-]{1,31}$/i.test(realm) && !builtInRealms.includes(realm)
-    if (!isValidName) throw new UserError('realm-name', { given: realm })
+    if (!isValidName) throw userError('realm-name', { given: realm })
 
     const [realms, quorumTokens, { nodes }, version] = await Promise.all([
       proxmox.accessRealms({ signal }),
@@ -157,7 +156,7 @@ export default defineCommand({
       proxmox.version({ signal }),
     ])
     const existingRealm = realms.find((candidate) => candidate.realm === realm)
-    if (existingRealm) throw new UserError('realm-taken', { realm, type: existingRealm.type })
+    if (existingRealm) throw userError('realm-taken', { realm, type: existingRealm.type })
 
     const isEncrypted = args.mode !== 'ldap'
     const needsPassword = args.bind !== undefined

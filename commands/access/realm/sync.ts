@@ -10,7 +10,6 @@ import { tokenWarnings } from '../../../src/cluster/access/describe.ts'
 import { syncArgs } from '../../../src/cluster/access/realms.ts'
 import { planSync, syncText } from '../../../src/cluster/access/sync-plan.ts'
 import { defineCommand, planJob } from '../../../src/core/command.ts'
-import { UserError } from '../../../src/core/errors.ts'
 import { readPermissions } from '../../../src/core/permissions.ts'
 import { arg } from '../../../src/core/values/args.ts'
 import realmSync from '../../../workers/access/realm-sync.ts'
@@ -75,14 +74,14 @@ export default defineCommand({
     { input: 'access realm sync campus', refuses: 'realm-look-first' },
     { input: 'access realm sync campus seen:1k2j3h4g5f', plans: 'realm-sync' },
   ],
-  async plan({ translate, ...context }) {
+  async plan({ translate, userError, ...context }) {
     const { args, cluster, services, caller } = context
     const { remove, enable, seen } = args
     const [{ realm, ...plan }, quorumTokens] = await Promise.all([
       planSync(context, { dry: false }),
       services.ownTokens(cluster),
     ])
-    if (seen === undefined) throw new UserError('realm-look-first', { realm, more: syncArgs(args) })
+    if (seen === undefined) throw userError('realm-look-first', { realm, more: syncArgs(args) })
 
     const warnings = [translate('rightless'), ...tokenWarnings(quorumTokens.access, caller.language)]
     if (remove) warnings.unshift(translate('removes'))

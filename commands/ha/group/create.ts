@@ -82,10 +82,10 @@ export default defineCommand({
   ],
   async plan(context) {
     const name = parseRuleName(context.args.name)
-    if (name.toLowerCase() === 'none') throw new UserError('ha-group-reserved')
+    if (name.toLowerCase() === 'none') throw context.userError('ha-group-reserved')
 
     const facts = await readGroupFacts(context)
-    if (findGroup(facts.groups, name)) throw new UserError('ha-group-exists', { group: name })
+    if (findGroup(facts.groups, name)) throw context.userError('ha-group-exists', { group: name })
     if (facts.snapshot.rules?.some(({ rule }) => rule === name)) throw new UserError('ha-name-taken', { rule: name })
 
     const emptyGroup = { name, nodes: [], strict: false, nofailback: false, sids: [] }

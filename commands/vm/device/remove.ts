@@ -8,7 +8,6 @@ import { parseConfig } from '../../../src/cluster/guests/config/parse.ts'
 import { guestCommandDefaults, planGuestJob, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../../src/cluster/guests/guest-job.ts'
 import { defineCommand } from '../../../src/core/command.ts'
-import { UserError } from '../../../src/core/errors.ts'
 import { arg } from '../../../src/core/values/args.ts'
 import guestUnset from '../../../workers/guests/guest-unset.ts'
 
@@ -52,7 +51,7 @@ export default defineCommand({
     const { guest, config, tool } = facts
     const key = context.args.device
     if (!parseConfig(config).devices.some((device) => device.key === key))
-      throw new UserError('unknown-device', { key, vmid: guest.vmid })
+      throw context.userError('unknown-device', { key, vmid: guest.vmid })
     return planGuestJob(context, facts, guestUnset.job({ ...toGuestId(guest), key, digest: config.digest }), {
       values: { key },
       fields: [{ name: key, value: `${config[key]} → -` }],

@@ -73,14 +73,14 @@ export default defineCommand({
     { input: 'vm disk delete db1 scsi0', refuses: 'disk-attached' },
   ],
   async plan(context) {
-    const { args, proxmox, translate, signal } = context
+    const { args, proxmox, translate, signal, userError } = context
     const facts = await readUnlockedGuest(context, args.guest)
     const { guest, config, tool } = facts
     const { vmid } = guest
     const { disks, isProtected } = parseConfig(config)
 
     const isAttached = disks.some(({ key }) => key === args.disk && key !== 'rootfs')
-    if (isAttached) throw new UserError('disk-attached', { vmid, disk: args.disk })
+    if (isAttached) throw userError('disk-attached', { vmid, disk: args.disk })
 
     const disk = findUnusedDisk(facts, args.disk)
     const { key, volid } = disk
@@ -94,7 +94,7 @@ export default defineCommand({
       const used = parseConfig(other.config).drives.find(
         (drive) => drive.kind !== 'unused' && sourceOf(drive) === volid,
       )
-      if (used) throw new UserError('disk-used-elsewhere', { volid, other: other.guest.vmid, disk: used.key })
+      if (used) throw userError('disk-used-elsewhere', { volid, other: other.guest.vmid, disk: used.key })
     }
 
     const warnings = [translate('forGood')]

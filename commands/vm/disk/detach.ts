@@ -82,7 +82,7 @@ export default defineCommand({
     { input: 'ct disk detach dns1 rootfs', refuses: 'is-root-disk' },
   ],
   async plan(context) {
-    const { args, translate } = context
+    const { args, translate, userError } = context
     const facts = await readUnlockedGuest(context, args.guest)
     const { guest, config, state, tool } = facts
     const { vmid } = guest
@@ -90,8 +90,8 @@ export default defineCommand({
 
     const drive = findDisk(facts, args.disk)
     const { key, kind } = drive
-    if (key === 'rootfs') throw new UserError('is-root-disk', { vmid })
-    if (kind === 'unused' || kind === 'cloud-init') throw new UserError('not-detachable', { vmid, disk: key })
+    if (key === 'rootfs') throw userError('is-root-disk', { vmid })
+    if (kind === 'unused' || kind === 'cloud-init') throw userError('not-detachable', { vmid, disk: key })
     if (isProtected) throw new UserError('guest-protected', { vmid })
 
     const becomesUnused = 'volid' in drive && (await readOwnership(context, guest, drive)) === 'own'

@@ -109,7 +109,7 @@ export default defineCommand({
     { input: 'vm disk move app1 storage:Storage', refuses: 'has-snapshots' },
   ],
   async plan(context) {
-    const { args, translate, services, caller } = context
+    const { args, translate, services, caller, userError } = context
     const { labels } = services.strings[caller.language]
     const facts = await readUnlockedGuest(context, args.guest)
     const { guest, config, storages } = facts
@@ -127,7 +127,7 @@ export default defineCommand({
     const isCloudInit = drive.kind === 'cloud-init'
     const oldFormat = formatOf(drive)
     const keepsFormat = isCloudInit || (args.format ?? oldFormat) === oldFormat
-    if (storage === oldStorage && keepsFormat) throw new UserError('same-storage', { disk, storage })
+    if (storage === oldStorage && keepsFormat) throw userError('same-storage', { disk, storage })
     const hasFormatChoice = kind === 'qemu' && !isCloudInit
     const format = hasFormatChoice ? await chooseFormat(context, disk, target, args.format) : undefined
 

@@ -89,20 +89,20 @@ export default defineCommand({
     { input: 'vm disk resize web1 512M', refuses: 'not-larger' },
   ],
   async plan(context) {
-    const { args } = context
+    const { args, userError } = context
     const facts = await readUnlockedGuest(context, args.guest)
     const { guest, config, storages, tool } = facts
 
     const drive = findVolumeDrive(facts, args.disk)
     const { key: disk, storage } = drive
     if (drive.kind === 'unused') throw new UserError('disk-unused', { vmid: guest.vmid, disk })
-    if (drive.kind !== 'disk') throw new UserError('fixed-size', { vmid: guest.vmid, disk })
+    if (drive.kind !== 'disk') throw userError('fixed-size', { vmid: guest.vmid, disk })
 
     const oldBytes = await readDiskBytes(context, guest, drive)
-    if (oldBytes === 0 && guest.kind === 'lxc') throw new UserError('no-size-limit', { disk, storage })
+    if (oldBytes === 0 && guest.kind === 'lxc') throw userError('no-size-limit', { disk, storage })
     const typedBytes = args.size.isRelative ? oldBytes + args.size.bytes : args.size.bytes
     const bytes = Math.ceil(typedBytes / MiB) * MiB
-    if (bytes <= oldBytes) throw new UserError('not-larger', { vmid: guest.vmid, disk, size: formatSize(oldBytes) })
+    if (bytes <= oldBytes) throw userError('not-larger', { vmid: guest.vmid, disk, size: formatSize(oldBytes) })
 
     const onNode = findStorage(storages, guest.node, storage)
     if (onNode) refuseUnfitStorage(onNode, bytes - oldBytes, guest.kind)

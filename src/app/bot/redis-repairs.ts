@@ -6,14 +6,14 @@
  * this loop.
  */
 import { resolve } from 'node:path'
-import { interpolate } from '../../core/language.ts'
+import { defineTexts, interpolate } from '../../core/language.ts'
 import { repeat } from '../../core/repeat.ts'
 import { announceRepairs } from '../../engine/store/aof-repair.ts'
 import { hasPrivateRedisData } from '../../engine/store/private-redis.ts'
 import { postWarning } from '../post-warning.ts'
 import type { Runtime } from '../runtime.ts'
 
-const texts = {
+const texts = defineTexts({
   en: {
     title: 'Quorum has repaired its Redis file',
     text: 'The end of the file was damaged, which a power cut can cause, and was cut off. What Quorum stored last may be missing: check `job list` and `incident list`. A copy of the damaged file is `{copyPath}`.',
@@ -22,7 +22,7 @@ const texts = {
     title: 'Quorum reparó su archivo de Redis',
     text: 'El final del archivo estaba dañado, lo que puede pasar con un corte de luz, y se recortó. Puede faltar lo último que Quorum guardó: revisa `job list` e `incident list`. Hay una copia del archivo dañado en `{copyPath}`.',
   },
-}
+})
 
 const checkIntervalMs = 5000
 

@@ -6,7 +6,7 @@
  */
 import { isAnswer } from '../../chat/cards.ts'
 import { type Card, CardStage } from '../../core/cards/outbox.ts'
-import { type Bilingual, interpolate, type Language } from '../../core/language.ts'
+import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import type { Message, Target } from '../../core/message.ts'
 import type { Identity } from '../../core/roles.ts'
 import type { ChatSender } from '../../engine/messaging/delivery.ts'
@@ -26,9 +26,9 @@ const en = {
     'Allow Quorum View Channel and Send Messages in that channel. If it is a forum or its id is wrong, correct `channels` in quorum.yaml.',
   person:
     'This person misses their alerts. They must allow direct messages from Quorum; also check their id in quorum.yaml.',
-}
+} as const
 
-const strings: Bilingual<typeof en> = {
+const strings = defineTexts({
   en,
   es: {
     title: 'Los mensajes para {target} no se entregan',
@@ -41,7 +41,7 @@ const strings: Bilingual<typeof en> = {
     person:
       'Esta persona no recibe sus alertas. Debe permitir los mensajes directos de Quorum; revisa también su id en quorum.yaml.',
   },
-}
+})
 
 /** Makes a sender report the alerts that their channel or recipient refuses. */
 export const withUndeliveredReports = (sender: ChatSender, runtime: Runtime): ChatSender =>

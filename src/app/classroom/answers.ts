@@ -1,7 +1,8 @@
 /** Answers and refusals that the class gives by itself, without starting a student's lab. */
 import { CardStage } from '../../core/cards/outbox.ts'
-import type { Language, Values } from '../../core/language.ts'
+import type { Language } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
+import type { Values } from '../../core/placeholders.ts'
 import { guessCommand, readLocaleForLine } from '../../dialog/resolver/guess-line.ts'
 import { type NoticeCode, refusal } from '../../features/course/classroom/notices.ts'
 import type { Click, DispatchServices, TypedLine } from '../../orders/events.ts'

@@ -7,8 +7,8 @@
 import { existsSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Command } from 'commander'
-import { loadKey, lookAtKey } from '../../config.ts'
-import { interpolate, type Language } from '../../core/language.ts'
+import { loadKey, locateKey } from '../../config.ts'
+import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import { quoteForShell } from '../../core/shell.ts'
 import { type StoreLocation, takeBackup } from '../../engine/store/backup.ts'
 import { writeBackupFile } from '../../engine/store/backup-file.ts'
@@ -18,7 +18,7 @@ import { CliError } from '../cli-error.ts'
 import { datedFileName, withStore } from '../with-store.ts'
 import { languageOption } from './terminal-language.ts'
 
-const texts = {
+const texts = defineTexts({
   en: {
     exists: '{path} exists already. Give another name, or a folder.',
     otherKey:
@@ -46,7 +46,7 @@ const texts = {
       'El respaldo no se puede restaurar sin la clave, que está en {place}. Guarda una copia de ella o usa --with-key.',
     settings: 'quorum.yaml y quorum.env no están incluidos.',
   },
-}
+})
 
 interface Options {
   withKey: boolean
@@ -71,7 +71,7 @@ async function backUp(store: StoreLocation, fileOrFolder: string, { withKey, lan
   if (existsSync(path)) throw new CliError(interpolate(strings.exists, { path }))
 
   await refuseNewerFormat(redis, prefix)
-  const keyPlace = lookAtKey({ dataDir })
+  const keyPlace = locateKey({ dataDir })
   if (keyPlace.kind === 'none') throw new CliError(interpolate(strings.otherKey, { dataDir }))
   const key = loadKey({ dataDir })
   if ((await checkKeyFit({ redis, prefix, key })) === 'other-key')

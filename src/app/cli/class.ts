@@ -11,14 +11,14 @@ import { type Command, InvalidArgumentError } from 'commander'
 import { isLinkLocal, isLoopback } from '../../config/address.ts'
 import { classSizes } from '../../config/schema.ts'
 import { parseRedisUrl, readEnvironment } from '../../config.ts'
-import { interpolate, type Language } from '../../core/language.ts'
+import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import type { LoadedLessons } from '../classroom/load-lessons.ts'
 import { CliError } from '../cli-error.ts'
 import { superviseRedis } from '../supervise-redis.ts'
 import { runUntilSignal } from './run-until-signal.ts'
 import { languageOption } from './terminal-language.ts'
 
-const texts = {
+const texts = defineTexts({
   en: {
     ready: `The class is ready, with room for {size} students. All its clusters are SIMULATED.
   Students  {url}/join
@@ -54,7 +54,7 @@ const texts = {
     EACCES: 'No puedes usar el puerto {port}. Elige uno mayor que 1023 con --port.',
     address: '{address} no es una dirección de este equipo. Elige una de estas: {addresses}',
   },
-}
+})
 
 interface Options {
   address: string

@@ -8,7 +8,7 @@ import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import type { Command } from 'commander'
 import { Team } from '../../cluster/access/team.ts'
-import { type Config, ConfigFaults, type Env, loadConfig, loadKey, lookAtKey, readEnvironment } from '../../config.ts'
+import { type Config, ConfigFaults, type Env, loadConfig, loadKey, locateKey, readEnvironment } from '../../config.ts'
 import type { Language } from '../../core/language.ts'
 import { checkKeyFit } from '../../engine/store/key-fit.ts'
 import { RecordCrypto } from '../../engine/store/record-crypto.ts'
@@ -146,7 +146,7 @@ function catchConfigFaults<T>(read: () => T): T | ConfigFaults {
 /** Finds the key without creating one. Another check reports a key that is missing or wrong. */
 function findKey(dataDir: string, env: Env | undefined): Buffer | undefined {
   const key = catchConfigFaults(() =>
-    lookAtKey({ env, dataDir }).kind === 'none' ? undefined : loadKey({ env, dataDir }),
+    locateKey({ env, dataDir }).kind === 'none' ? undefined : loadKey({ env, dataDir }),
   )
   return key instanceof ConfigFaults ? undefined : key
 }

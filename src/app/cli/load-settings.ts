@@ -1,5 +1,5 @@
 import type { Command } from 'commander'
-import { loadConfig, loadKey, lookAtKey, type ProcessRole, readDataDir, readEnvironment } from '../../config.ts'
+import { loadConfig, loadKey, locateKey, type ProcessRole, readDataDir, readEnvironment } from '../../config.ts'
 import { CliError } from '../cli-error.ts'
 import { localMembership } from '../membership.ts'
 
@@ -19,7 +19,7 @@ export function loadSettings(role: ProcessRole) {
 /** Where the disk does not last, each start would create another key and could read nothing that was stored. */
 export function addRequireKeyOption(command: Command): Command {
   return command.option('--require-key', 'refuse to start without QUORUM_KEY').hook('preAction', () => {
-    if (!command.opts().requireKey || lookAtKey({ dataDir: readDataDir() }).kind === 'given') return
+    if (!command.opts().requireKey || locateKey({ dataDir: readDataDir() }).kind === 'given') return
     throw new CliError('QUORUM_KEY is not set: give every process the same one. Make it with: openssl rand -hex 32')
   })
 }

@@ -2,7 +2,7 @@
 import { Argument, type Command } from 'commander'
 import { newAppLink, manifest as slackManifest } from '../../chat/slack/manifest.ts'
 import { type Config, ConfigFaults, loadConfig } from '../../config.ts'
-import { type Bilingual, interpolate, type Language } from '../../core/language.ts'
+import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import { languageOption } from './terminal-language.ts'
 
 /** Links go to stdout, so that they can be piped; instructions go to stderr. */
@@ -50,9 +50,9 @@ For an app that exists already: quorum register slack --manifest, and paste it u
     'The bot is not in server {places} yet. It registers its commands there when it starts after you have added it.',
   failed: 'Commands NOT registered in server {place}: {why}.',
   everywhere: '* (all)',
-}
+} as const
 
-const texts: Bilingual<typeof en> = {
+const texts = defineTexts({
   en,
   es: {
     slackNext: `Abre este enlace, elige el workspace y presiona «Create». Luego, en la app nueva:
@@ -70,7 +70,7 @@ Para una app que ya existe: quorum register slack --manifest, y pégalo en App M
     failed: 'Comandos NO registrados en el servidor {place}: {why}.',
     everywhere: '* (todos)',
   },
-}
+})
 
 type Texts = typeof en
 

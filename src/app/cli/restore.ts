@@ -7,8 +7,8 @@
 import { mkdir, rename, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Command } from 'commander'
-import { loadKey, lookAtKey } from '../../config.ts'
-import { interpolate, type Language } from '../../core/language.ts'
+import { loadKey, locateKey } from '../../config.ts'
+import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import { quoteForShell } from '../../core/shell.ts'
 import { restoreBackup, type StoreLocation, takeBackup } from '../../engine/store/backup.ts'
 import { NewerBackup, readBackupFile, type SignedBackup, writeBackupFile } from '../../engine/store/backup-file.ts'
@@ -18,7 +18,7 @@ import { CliError } from '../cli-error.ts'
 import { datedFileName, withStore } from '../with-store.ts'
 import { languageOption } from './terminal-language.ts'
 
-const texts = {
+const texts = defineTexts({
   en: {
     unreadable: '{path} cannot be read ({code}). Give the path of a file that quorum backup wrote.',
     damaged: '{path} is damaged, or is not a backup of Quorum. Nothing was changed. Use another backup.',
@@ -47,7 +47,7 @@ const texts = {
     keySaved: 'La clave que había aquí quedó guardada en {path}.',
     done: 'Se restauró el respaldo del {createdAt}. Inicia Quorum y revisa `job list` y `drill schedule` en el chat: están como estaban entonces.',
   },
-}
+})
 type Texts = typeof texts.en
 
 interface Options {
@@ -70,7 +70,7 @@ async function restore(store: StoreLocation, path: string, { replace, language }
   const backup = await readBackup(path, strings)
   if (backup.prefix !== prefix) throw new CliError(interpolate(strings.otherPrefix, { prefix: backup.prefix }))
 
-  const keyPlace = lookAtKey({ dataDir }).kind
+  const keyPlace = locateKey({ dataDir }).kind
   const presentKey = keyPlace === 'none' ? undefined : loadKey({ dataDir })
   // QUORUM_KEY wins over the key file at every start, so a key from the backup would not be used.
   const key = backup.keyHex && keyPlace !== 'given' ? Buffer.from(backup.keyHex, 'hex') : presentKey

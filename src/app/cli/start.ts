@@ -6,13 +6,13 @@
  */
 import type { Command } from 'commander'
 import { hasRedisUrl, loadConfig, readDataDir, setRedisUrl } from '../../config.ts'
-import { interpolate, type Language } from '../../core/language.ts'
+import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import { superviseRedis } from '../supervise-redis.ts'
 import { loadSettings } from './load-settings.ts'
 import { runUntilSignal } from './run-until-signal.ts'
 import { languageOption } from './terminal-language.ts'
 
-const texts = {
+const texts = defineTexts({
   en: {
     ready: 'Quorum is ready. Its data folder is {dataDir}. Check it with: quorum doctor. Stop it with Ctrl-C.',
     web: 'Web chat: {url}',
@@ -21,7 +21,7 @@ const texts = {
     ready: 'Quorum está listo. Su carpeta de datos es {dataDir}. Revísalo con: quorum doctor. Detenlo con Ctrl-C.',
     web: 'Chat web: {url}',
   },
-}
+})
 
 export function configure(command: Command): void {
   command

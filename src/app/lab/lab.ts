@@ -11,7 +11,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
 import { join } from 'node:path'
 import { loadConfig, readEnvironment } from '../../config.ts'
-import { interpolate, type Language } from '../../core/language.ts'
+import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import { startPrivateRedis } from '../../engine/store/private-redis.ts'
 import { nextUpdates } from '../../simulator/model/packages.ts'
 import type { UpsSettings } from '../../simulator/model/ups.ts'
@@ -29,7 +29,7 @@ interface LabOptions {
   print: (line: string) => void
 }
 
-const texts = {
+const texts = defineTexts({
   en: {
     welcome: `Quorum lab is ready: a SIMULATED Proxmox VE {version} cluster.
   Open     {chatUrl}
@@ -62,7 +62,7 @@ const texts = {
       cluster: 'cluster crear oficina',
     },
   },
-}
+})
 
 const upsRule = { runtimeLeftMs: 600_000, countdownMs: 30_000, forceAfterMs: 60_000, stableForMs: 20_000 }
 

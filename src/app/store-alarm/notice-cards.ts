@@ -5,7 +5,7 @@
  * a person does it. They begin with the guests under HA, Proxmox's service that restarts the guests of a failed node
  * elsewhere.
  */
-import { type Bilingual, interpolate, type Language } from '../../core/language.ts'
+import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import type { Field, Message } from '../../core/message.ts'
 import { describeBattery } from '../../features/power/nut/texts.ts'
 import type { Notice } from './store-outage.ts'
@@ -55,9 +55,9 @@ const en = {
     restoreHa: 'After the next boot, on the node of step 1',
   },
   nodes: 'Nodes',
-}
+} as const
 
-const texts: Bilingual<typeof en> = {
+const texts = defineTexts({
   en,
   es: {
     title: 'Quorum no puede guardar nada: {reason}',
@@ -105,7 +105,7 @@ const texts: Bilingual<typeof en> = {
     },
     nodes: 'Nodos',
   },
-}
+})
 
 /**
  * These lines need no reading of the cluster, and contain nobody's text. HA's guests stop first, because a node that loses

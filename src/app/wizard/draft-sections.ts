@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { dirname, join } from 'node:path'
 import { readEnvFile } from '../../config/env-file.ts'
-import { loadKey, lookAtKey, readEnvironment } from '../../config.ts'
+import { loadKey, locateKey, readEnvironment } from '../../config.ts'
 import { Secret } from '../../core/secret.ts'
 import type { ChatAnswers } from './chat-answers.ts'
 import type { SetupContext } from './context.ts'
@@ -90,7 +90,7 @@ export function draftKey(draft: Draft, { installation, dialog, translate }: Setu
   if (readEnvFile({ QUORUM_CONFIG: configPath }).QUORUM_KEY) return
 
   const place = { env, dataDir: readEnvironment(env).dataDir }
-  if (lookAtKey(place).kind !== 'none') {
+  if (locateKey(place).kind !== 'none') {
     draft.variables.QUORUM_KEY = loadKey(place).toString('hex')
   } else if (config.clusters.length > 0) {
     // A container or a service may have run with this configuration and a key in its own data folder.

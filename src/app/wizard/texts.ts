@@ -1,4 +1,5 @@
-import { interpolate, type Language, type Translation, type Values } from '../../core/language.ts'
+import { defineTranslation, interpolate, type Language } from '../../core/language.ts'
+import type { Values } from '../../core/placeholders.ts'
 
 const en = {
   intro: 'Quorum setup. Nothing is saved before the last question.',
@@ -126,9 +127,9 @@ const en = {
   rolesComment: 'viewer, operator or admin. Admins add more people in the chat: team add',
   oncallComment: 'The person on call gets a direct message about each critical incident.',
   approvalsComment: 'While nobody else could approve a deletion or a drill, you confirm it twice, this far apart.',
-}
+} as const
 
-const es: Translation<typeof en> = {
+const es = defineTranslation(en, {
   intro: 'Configuración de Quorum. No se guarda nada antes de la última pregunta.',
   yes: 'Sí',
   cancelled: 'Cancelado.',
@@ -259,7 +260,7 @@ const es: Translation<typeof en> = {
   oncallComment: 'La persona de guardia recibe un mensaje directo por cada incidente crítico.',
   approvalsComment:
     'Mientras nadie más pueda aprobar un borrado o un simulacro, lo confirmas dos veces con esta espera.',
-}
+})
 
 export type TextName = keyof typeof en
 export type Translate = (name: TextName, values?: Values) => string

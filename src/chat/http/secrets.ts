@@ -7,7 +7,7 @@
  */
 import { type Context, Hono } from 'hono'
 import { bodyLimit } from 'hono/body-limit'
-import { acceptLanguage, interpolate, type Language, pickLanguage } from '../../core/language.ts'
+import { acceptLanguage, defineTexts, interpolate, type Language, pickLanguage } from '../../core/language.ts'
 import { en } from '../../text/en.ts'
 import { es } from '../../text/es.ts'
 import { isOurHost, isOurOrigin } from './origin.ts'
@@ -15,7 +15,7 @@ import { escaped, plainPage, plainPageHeaders } from './plain-page.ts'
 
 const maxBodyBytes = 32 * 1024
 
-const texts = { en: en.pages, es: es.pages }
+const texts = defineTexts({ en: en.pages, es: es.pages })
 
 interface SecretRequest {
   label: string

@@ -4,11 +4,12 @@
  */
 import type { Context } from 'hono'
 import type { Unavailable, UserError } from '../../core/errors.ts'
-import { acceptLanguage, interpolate, pickLanguage, type Values } from '../../core/language.ts'
+import { acceptLanguage, defineTexts, interpolate, pickLanguage } from '../../core/language.ts'
+import type { Values } from '../../core/placeholders.ts'
 import { en } from '../../text/en.ts'
 import { es } from '../../text/es.ts'
 
-const strings = { en, es }
+const strings = defineTexts({ en, es })
 
 /** Errors of the API: HTTP status, then what happened and the next step. */
 const faults = {

@@ -7,7 +7,7 @@
  */
 import { getConnInfo } from '@hono/node-server/conninfo'
 import { type Context, Hono } from 'hono'
-import { type Bilingual, interpolate, type Language, pickLanguage } from '../../core/language.ts'
+import { defineTexts, interpolate, type Language, pickLanguage } from '../../core/language.ts'
 import { steadyNow } from '../../core/time.ts'
 import { escaped, plainPage } from '../http/plain-page.ts'
 import { localesOf } from './api-fault.ts'
@@ -43,9 +43,9 @@ const en = {
     'too-many-tries': 'Too many wrong PINs. Wait a minute, then try again.',
     starting: 'The class is starting. Try again in ten seconds.',
   },
-}
+} as const
 
-const texts: Bilingual<typeof en> = {
+const texts = defineTexts({
   en,
   es: {
     title: 'Entrar a la clase',
@@ -66,7 +66,7 @@ const texts: Bilingual<typeof en> = {
       starting: 'La clase está iniciando. Inténtalo otra vez en diez segundos.',
     },
   },
-}
+})
 
 const statusByRefusal = {
   'wrong-pin': 403,

@@ -7,13 +7,13 @@
  */
 import { type Context, Hono } from 'hono'
 import { deleteCookie, getCookie, setCookie } from 'hono/cookie'
-import { acceptLanguage, interpolate, type Language, pickLanguage } from '../../core/language.ts'
+import { acceptLanguage, defineTexts, interpolate, type Language, pickLanguage } from '../../core/language.ts'
 import { en } from '../../text/en.ts'
 import { es } from '../../text/es.ts'
 import { isPublicHost } from '../http/origin.ts'
 import { escaped, plainPage, plainPageHeaders } from '../http/plain-page.ts'
 
-const texts = { en: en.pages, es: es.pages }
+const texts = defineTexts({ en: en.pages, es: es.pages })
 
 interface Session {
   identity: string

@@ -2,7 +2,7 @@
  * Texts that the `access` commands share. They show a change of Proxmox's permissions by its effect: the roles that
  * somebody has on a path before and after, with where each comes from, and the privileges that they gain or lose.
  */
-import { type Bilingual, interpolate, type Language } from '../../core/language.ts'
+import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
 import type { Difference, EntryChange, HeldRole } from './granting.ts'
 
@@ -33,7 +33,7 @@ const en = {
   noToken: 'No worker has reported a token for access management (tokens.access) recently.',
 } as const
 
-const texts = {
+const texts = defineTexts({
   en,
   es: {
     who: 'Quién',
@@ -48,7 +48,7 @@ const texts = {
     noToken:
       'Ningún worker ha informado en los últimos minutos que tiene un token para administrar accesos (tokens.access).',
   },
-} satisfies Bilingual<typeof en>
+})
 
 /**
  * `PVEVMUser (from /pool/web), PVEAuditor (from /, through group staff)`.

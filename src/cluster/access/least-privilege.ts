@@ -7,6 +7,7 @@
  * `access`. A token with `--privsep 1` has only the permissions given to it; with `--privsep 0` it has all those of its
  * user.
  */
+import { defineTexts } from '../../core/language.ts'
 import { privilegesByPath } from '../../core/permissions.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
 import { listAllPrivileges, permissionsOf } from '../../syntax/command-permissions.ts'
@@ -61,7 +62,7 @@ clusters:
       act: { id: quorum@pve!act, secret: \${PVE_ACT_SECRET} }
 \`\`\``
 
-const pageTexts = {
+const pageTexts = defineTexts({
   en: {
     title: '# Least privilege',
     intro:
@@ -96,7 +97,7 @@ const pageTexts = {
       'Los comandos `access` (permisos y dominios) usan un token propio, que solo tienen los workers, en `tokens: { access: { id: quorum-access@pve!access, secret: … } }`. Sin él se rechazan. `Permissions.Modify` en `/` puede dar cualquier permiso a cualquiera, también a esta misma cuenta. Ejecuta estas líneas solo si quieres eso desde el chat, o da el rol en `/pool/NOMBRE` para limitarlo a ese pool.',
     root: 'Proxmox rechaza algunas llamadas a todo token, incluso a uno de root. Necesitan `quorum start --root` o `quorum worker --root`. Eso incluye restaurar un guest con bind mounts, ajustes `lxc.*` o dispositivos USB o PCI, y estas:',
   },
-}
+})
 
 /** The text of docs/reference/least-privilege.md, in both languages. */
 export function renderLeastPrivilegePage(catalogue: Catalogue): string {

@@ -1,5 +1,5 @@
 import { UserError } from '../../core/errors.ts'
-import type { Bilingual } from '../../core/language.ts'
+import { defineTexts } from '../../core/language.ts'
 import type { Grant } from '../../core/roles.ts'
 import { highestRole } from './find-colleague.ts'
 
@@ -16,10 +16,10 @@ const personEn = {
     says: 'Several accounts are named {given}: {accounts}.',
     hint: 'Write the identity that `whoami` shows the person.',
   },
-}
+} as const
 
 /** For the commands that call `findColleague`. */
-export const personErrors: Bilingual<typeof personEn> = {
+export const personErrors = defineTexts({
   en: personEn,
   es: {
     'is-a-group': {
@@ -35,7 +35,7 @@ export const personErrors: Bilingual<typeof personEn> = {
       hint: 'Escribe la identidad que `whoami` le muestra a la persona.',
     },
   },
-}
+})
 
 const memberEn = {
   ...personEn,
@@ -48,10 +48,10 @@ const memberEn = {
     hint: 'First make somebody else an admin: `team add NAME admin`',
   },
   'team-changed': { says: 'Somebody changed the team at the same moment, so nothing was done.', hint: 'team list' },
-}
+} as const
 
 /** For `team add` and `team remove`. */
-export const memberErrors: Bilingual<typeof memberEn> = {
+export const memberErrors = defineTexts({
   en: memberEn,
   es: {
     ...personErrors.es,
@@ -65,7 +65,7 @@ export const memberErrors: Bilingual<typeof memberEn> = {
     },
     'team-changed': { says: 'Alguien cambió el equipo al mismo tiempo, así que no se hizo nada.', hint: 'team list' },
   },
-}
+})
 
 /** The refusal that names the entry of quorum.yaml with the highest of these roles. */
 export function grantedInFile(name: string, fileGrants: readonly Grant[]): UserError {

@@ -4,7 +4,7 @@
  * Proxmox gives the same 401 for a token that has expired or was deleted, and for one whose user is disabled or has expired. So
  * the repair has a line for each.
  */
-import { type Bilingual, interpolate, type Language } from '../../core/language.ts'
+import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import { shellLine } from '../../core/shell.ts'
 import type { ProxmoxUser } from '../../proxmox/port.ts'
 
@@ -32,9 +32,9 @@ const en = {
   repair:
     'On a node, if the token has expired: `{extend}`\nIf its user is disabled or has expired: `{enable}`\nIf it was deleted, run `quorum setup` and restart Quorum.',
   noShutdown: 'Do not count on Quorum until its token works again: shut the cluster down by hand.',
-}
+} as const
 
-export const tokenTexts: Bilingual<typeof en> = {
+export const tokenTexts = defineTexts({
   en,
   es: {
     refused: 'Proxmox rechaza el token {token}.',
@@ -53,7 +53,7 @@ export const tokenTexts: Bilingual<typeof en> = {
       'En un nodo, si el token venció: `{extend}`\nSi su usuario está desactivado o venció: `{enable}`\nSi se borró, ejecuta `quorum setup` y reinicia Quorum.',
     noShutdown: 'No cuentes con Quorum hasta que su token vuelva a funcionar: apaga el clúster a mano.',
   },
-}
+})
 
 /** What is wrong, what that stops, and the lines that repair it. */
 export function describeTokenFault({ kind, token, lacks }: TokenFault, language: Language): string {

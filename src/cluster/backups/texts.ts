@@ -1,3 +1,5 @@
+import { defineTranslation } from '../../core/language.ts'
+
 /** The texts that the commands and workers for backups share. */
 export const backupsEn = {
   damaged: 'verification failed',
@@ -15,9 +17,9 @@ export const backupsEn = {
   notStarted: 'The copy will not be started: it would use the same {keys} as the original.',
   emptyMounts: 'These mount points are not in the backup and will be empty: {keys}.',
   notRestored: 'These settings of the backup were not restored: {keys}.',
-}
+} as const
 
-export const backupsEs: typeof backupsEn = {
+export const backupsEs = defineTranslation(backupsEn, {
   damaged: 'verificación fallida',
   ofEarlierGuest: 'Este respaldo es de un guest eliminado que tenía el VMID {vmid}, no de {guest}.',
   isDamaged: 'Este respaldo falló la verificación en el servidor de respaldos. Puede que no se pueda restaurar.',
@@ -34,7 +36,7 @@ export const backupsEs: typeof backupsEn = {
   notStarted: 'La copia no se iniciará: compartiría {keys} con el original.',
   emptyMounts: 'Estos puntos de montaje no están en el respaldo y quedarán vacíos: {keys}.',
   notRestored: 'No se restauraron estos ajustes del respaldo: {keys}.',
-}
+})
 
 export const backupErrorsEn = {
   'another-snapshot': {

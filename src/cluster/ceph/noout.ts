@@ -5,15 +5,16 @@
  * flag is global and has no owner, so the job stores who set it. For example, `node reboot pve2` leaves the flag alone
  * if an admin had set it before. Jobs that use the flag hold the lock `ha`, so they never overlap.
  *
- * After a crash the job reads the stored owner, not the flag, so it never mistakes its own flag for the admin's. Step
- * results are stored as `name#iteration`, after a prefix such as `2/` in a child job; the cleanup searches those keys.
+ * After a crash the job reads the stored owner, not the flag, so it never mistakes its own flag for the admin's.
  */
+
 import { isUp } from '../../core/evidence/node-liveness.ts'
-import { interpolate, type Language } from '../../core/language.ts'
+import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import { bestEffort, observe } from '../../core/observed.ts'
 import type { Permission } from '../../core/permissions.ts'
 import type { ProxmoxWriterPort } from '../../core/ports.ts'
-import type { Leftover, Outcome, Results, RunContext, WorkerStrings } from '../../core/worker.ts'
+import { defineStep, type StoredSteps } from '../../core/steps.ts'
+import type { Leftover, Outcome, RunContext, WorkerStrings } from '../../core/worker.ts'
 import { readPresence } from '../hosts/node-presence.ts'
 import { buildFlagChange } from './flags.ts'
 import { readCeph } from './read.ts'
@@ -23,7 +24,7 @@ import { statusTexts } from './status/texts.ts'
 export const nooutPermission: Permission = { path: '/', privileges: ['Sys.Modify'] }
 
 /** `noout` and `redundancy` are the labels of the two steps that a worker lists. */
-export const nooutTexts = {
+export const nooutTexts = defineTexts({
   en: {
     noout: 'Set the Ceph flag noout',
     redundancy: 'Wait for Ceph and remove noout',
@@ -40,7 +41,7 @@ export const nooutTexts = {
     left: 'El indicador noout de Ceph puede seguir activo. Para quitarlo, ejecuta en un nodo: `pvesh set /cluster/ceph/flags/noout --value 0`',
     kept: 'El indicador noout de Ceph sigue activo, para que Ceph no reconstruya los datos de {node} mientras no está. No se quita solo. Cuando el nodo vuelva, o si no va a volver, ejecuta en un nodo: `pvesh set /cluster/ceph/flags/noout --value 0`',
   },
-}
+})
 
 type Context = Pick<
   RunContext<{ node: string }, { steps: { noout: string; redundancy: string }; done: string }>,
@@ -56,7 +57,9 @@ const recoveryPolling = { intervalMs: 2000, timeoutMs: 10 * 60_000 }
 const electionPolling = { intervalMs: 2000, timeoutMs: 60_000 }
 
 /** Each step name covers several stored results. Running jobs have stored these numbers, so they must not change. */
-const iterations = { setFlag: 2, rememberNode: 3, clearFlag: 2, recheckFlag: 0, clearFlagAfterFailure: 3 }
+const iterations = { setFlag: 2, clearFlag: 2, recheckFlag: 0, clearFlagAfterFailure: 3 }
+const findOwner = defineStep('noout').returning<NooutOwner>()
+const rememberNode = defineStep('noout', 3).returning<string>()
 
 const isFlagSet = async (proxmox: ProxmoxWriterPort): Promise<boolean> => (await proxmox.cephFlags()).includes('noout')
 
@@ -67,10 +70,10 @@ async function mayFlagBeSet(proxmox: ProxmoxWriterPort): Promise<boolean> {
 
 /** Call this before the node goes down. The worker must also use `cleanUpNoout` and `listNooutLeftovers`. */
 export async function setNoout({ payload, proxmox, runStep, applyOnce }: Context): Promise<NooutOwner> {
-  const owner = await runStep<NooutOwner>('noout', async () => ((await isFlagSet(proxmox)) ? 'person' : 'job'))
+  const owner = await runStep(findOwner, async () => ((await isFlagSet(proxmox)) ? 'person' : 'job'))
   if (owner === 'person') return owner
 
-  await runStep('noout', async () => payload.node, iterations.rememberNode)
+  await runStep(rememberNode, async () => payload.node)
   await applyOnce('noout', buildFlagChange(proxmox, 'noout', 'set'), iterations.setFlag)
   return owner
 }
@@ -115,23 +118,18 @@ async function waitForRedundancy({
   return latest
 }
 
-/** The prefix of the steps of the job or child job that may have set the flag and has not removed it. */
-function findFlagHolderPrefix(results: Results): string | undefined {
-  for (const [name, stored] of Object.entries(results)) {
-    const prefix = /^((?:\d+\/)*)noout$/.exec(name)?.[1]
-    if (prefix === undefined || `${prefix}redundancy#2` in results) continue
-    if ((stored as { result: NooutOwner }).result === 'job') return prefix
-  }
-  return undefined
+/** Finds the job or child job that may have set the flag and has not cleared it. `node update` has a child for each reboot. */
+function findFlagHolder(results: StoredSteps): StoredSteps | undefined {
+  return results.listJobs().find((job) => job.get(findOwner) === 'job' && !job.has('redundancy', iterations.clearFlag))
 }
 
 /** The node for which the flag was set, unless the cluster shows that it is there. */
 async function findAbsentNode(
   proxmox: ProxmoxWriterPort,
-  results: Results,
-  prefix: string,
+  results: StoredSteps,
+  holder: StoredSteps,
 ): Promise<string | undefined> {
-  const node = (results[`${prefix}noout#3`] as { result: string } | undefined)?.result
+  const node = holder.get(rememberNode)
   // A job of an earlier release has not stored its node.
   if (node === undefined) return (await proxmox.clusterStatus()).members.find((member) => !isUp(member))?.name
 
@@ -142,10 +140,10 @@ async function findAbsentNode(
 export async function cleanUpNoout(
   { proxmox, applyOnce, pollUntil }: Pick<RunContext<unknown, WorkerStrings>, 'proxmox' | 'applyOnce' | 'pollUntil'>,
   _upids: readonly string[],
-  results: Results,
+  results: StoredSteps,
 ): Promise<void> {
-  const prefix = findFlagHolderPrefix(results)
-  if (prefix === undefined || (await findAbsentNode(proxmox, results, prefix)) !== undefined) return
+  const holder = findFlagHolder(results)
+  if (!holder || (await findAbsentNode(proxmox, results, holder)) !== undefined) return
 
   // Any answer, true or false, shows that the election is over.
   await pollUntil(() => isFlagSet(proxmox), electionPolling)
@@ -155,14 +153,14 @@ export async function cleanUpNoout(
 /** A line for the card if the job has left its flag, on purpose or not. */
 export async function listNooutLeftovers(
   proxmox: ProxmoxWriterPort,
-  results: Results,
+  results: StoredSteps,
   language: Language,
 ): Promise<Leftover[]> {
-  const prefix = findFlagHolderPrefix(results)
-  if (prefix === undefined) return []
+  const holder = findFlagHolder(results)
+  if (!holder) return []
   if (!(await mayFlagBeSet(proxmox)))
-    return [`${prefix}noout`, `${prefix}redundancy`, 'redundancy'].map((undone) => ({ undone }))
+    return [`${holder.prefix}noout`, `${holder.prefix}redundancy`, 'redundancy'].map((undone) => ({ undone }))
 
-  const node = await bestEffort(findAbsentNode(proxmox, results, prefix), 'the flag is named in any case')
+  const node = await bestEffort(findAbsentNode(proxmox, results, holder), 'the flag is named in any case')
   return [node === undefined ? nooutTexts[language].left : interpolate(nooutTexts[language].kept, { node })]
 }

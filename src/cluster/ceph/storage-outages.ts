@@ -7,7 +7,7 @@
  * Ceph is asked directly, because its storage can still be listed as active when too few copies are left to serve I/O.
  */
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
-import { type Bilingual, interpolate, type Language } from '../../core/language.ts'
+import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import type { CallOptions } from '../../proxmox/http/call-options.ts'
 import type { Resources } from '../../proxmox/port.ts'
 import { listProblems } from './problems.ts'
@@ -28,9 +28,9 @@ const en = {
   cephUnknown: 'state of Ceph unknown',
   storage: 'storage {storages} cannot be read',
   cause: 'Storage {storages} cannot be read on {nodes}. Guests with disks on it may hang.',
-}
+} as const
 
-const texts: Bilingual<typeof en> = {
+const texts = defineTexts({
   en,
   es: {
     ceph: 'Ceph no está disponible',
@@ -38,7 +38,7 @@ const texts: Bilingual<typeof en> = {
     storage: 'el almacenamiento {storages} no se puede leer',
     cause: 'El almacenamiento {storages} no se puede leer en {nodes}. Los guests con discos en él pueden bloquearse.',
   },
-}
+})
 
 export function findCephOutage(reading: CephReading, language: Language): StorageOutage | undefined {
   const servesData = reading.state === 'running' && judgeRedundancy(reading.status) !== 'unavailable'

@@ -1,4 +1,4 @@
-import type { Language, Translation } from '../../core/language.ts'
+import { defineTexts, defineTranslation, type Language } from '../../core/language.ts'
 
 /** Explanations of what Proxmox refuses about Ceph. */
 export const cephErrorsEn = {
@@ -281,9 +281,9 @@ const en = {
     'It is unknown on which node of the cluster {osd} runs, and so what remains without {target}. Check its hostname with `/usr/bin/ceph osd metadata {osd}`; a restart of the OSD renews it.',
   'shared-machine': `The CRUSH rule {rule} can put several copies or chunks of the Ceph pool {pool} on {node}, so it is unknown what remains without {target}. Give the pool a rule with one for each node (failure domain host). ${byHand.en}`,
   'unknown-coding': `The Ceph pool {pool} is erasure-coded, and Proxmox does not report its k and m. Without {target}, {left} of {size} chunks remain, which may leave no redundancy. ${byHand.en}`,
-}
+} as const
 
-const es: Translation<typeof en> = {
+const es = defineTranslation(en, {
   'no-data': 'Con {target} no se detiene ningún OSD activo con datos.',
   recovers:
     'Sin {target} quedan {left} de {size} copias y los discos siguen funcionando. A los 10 minutos Ceph reconstruye las copias que faltan en otros OSD, si tienen espacio y noout no está activo.',
@@ -303,9 +303,9 @@ const es: Translation<typeof en> = {
     'No se sabe en qué nodo del clúster se ejecuta {osd}, ni por tanto qué queda sin {target}. Revisa su hostname con `/usr/bin/ceph osd metadata {osd}`; se actualiza al reiniciar el OSD.',
   'shared-machine': `La regla CRUSH {rule} puede poner varias copias o fragmentos del pool {pool} de Ceph en {node}, así que no se sabe qué queda sin {target}. Asigna al pool una regla con uno por nodo (dominio de falla host). ${byHand.es}`,
   'unknown-coding': `El pool {pool} de Ceph usa erasure coding, y Proxmox no informa sus valores k y m. Sin {target} quedan {left} de {size} fragmentos, lo que puede dejarlo sin redundancia. ${byHand.es}`,
-}
+})
 
-export const lossTexts: Record<Language, typeof en> = { en, es }
+export const lossTexts = defineTexts({ en, es })
 
 const erasureEn = {
   recovers:
@@ -316,9 +316,9 @@ const erasureEn = {
     'Without {target}, the erasure-coded Ceph pool {pool} has {left} of {size} chunks and needs {minSize}: guests that use it would hang.',
   'last-copy':
     'Without {target}, the erasure-coded Ceph pool {pool} has {left} of {size} chunks and no redundancy: one failed disk would then lose data.',
-}
+} as const
 
-const erasureEs: Translation<typeof erasureEn> = {
+const erasureEs = defineTranslation(erasureEn, {
   recovers:
     'Sin {target}, el pool {pool} (erasure coding) tiene {left} de {size} fragmentos, {spare} más de lo que necesitan sus datos, y los discos siguen funcionando. A los 10 minutos Ceph reconstruye los fragmentos que faltan en otros OSD, si tienen espacio y noout no está activo.',
   'stays-degraded':
@@ -327,16 +327,16 @@ const erasureEs: Translation<typeof erasureEn> = {
     'Sin {target}, el pool {pool} de Ceph (erasure coding) tiene {left} de {size} fragmentos y necesita {minSize}: los guests que lo usan se bloquearían.',
   'last-copy':
     'Sin {target}, el pool {pool} de Ceph (erasure coding) tiene {left} de {size} fragmentos y ninguna redundancia: si entonces falla un disco, se pierden datos.',
-}
+})
 
 /** They replace the texts of the same verdicts for an erasure-coded pool. */
-export const erasureTexts: Record<Language, typeof erasureEn> = { en: erasureEn, es: erasureEs }
+export const erasureTexts = defineTexts({ en: erasureEn, es: erasureEs })
 
 /** For the `errors` of each command and worker that calls `requireSafeLoss`. */
-export const lossErrors = {
+export const lossErrors = defineTexts({
   en: { 'ceph-unsafe': { says: '{reason}', hint: 'ceph status', button: 'Ceph status' } },
   es: { 'ceph-unsafe': { says: '{reason}', hint: 'ceph status', button: 'Estado de Ceph' } },
-}
+})
 
 export const impactCaveats: Record<Language, string> = {
   en: 'Guests with disks on Ceph are at risk on every node, whatever HA does. See: `ceph status`',

@@ -5,18 +5,12 @@
  * card (chat message), and the equivalent shell line and clicks for `--explain`. The plan also records the guest's
  * state, so that the person is asked again if the guest changes between their confirmation and the job.
  */
-import {
-  type CommandStrings,
-  type Plan,
-  type PlanContext,
-  planJob,
-  type Risk,
-  type RunPlan,
-} from '../../core/command.ts'
+import { type CommonPlanContext, type Plan, planJob, type Risk, type RunPlan } from '../../core/command.ts'
 import { findVmidsByName } from '../../core/guests/find.ts'
-import { interpolate, type Values } from '../../core/language.ts'
+import { interpolate, type TranslateWith } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
 import { readPermissions } from '../../core/permissions.ts'
+import type { Values } from '../../core/placeholders.ts'
 import type { Strings } from '../../core/ports.ts'
 import type { JobRequest } from '../../core/worker.ts'
 import type { Guest } from '../../proxmox/port.ts'
@@ -31,9 +25,13 @@ export const guestCommandDefaults = {
   permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
 } as const
 
-/** The context of any command whose texts have these keys. */
-export type WithStrings<Key extends string, Args = unknown> = Omit<PlanContext<Args, CommandStrings>, 'translate'> & {
-  translate: (key: Key, values?: Values) => string
+/** The context of any command that has these texts, if they need no value but the `Supplied` ones. */
+export type WithStrings<
+  Key extends string,
+  Supplied extends string = never,
+  Args = unknown,
+> = CommonPlanContext<Args> & {
+  translate: TranslateWith<Key, Supplied>
 }
 
 /** What a plan says about its job: the card, the equivalent shell lines and clicks, and its risk. */

@@ -333,7 +333,7 @@ const en = {
       hint: 'why {vmid}',
     },
   },
-}
+} as const
 
 const es = {
   guest: 'Nombre o VMID',
@@ -368,4 +368,4 @@ const es = {
       hint: 'why {vmid}',
     },
   },
-}
+} as const

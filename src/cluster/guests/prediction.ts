@@ -6,9 +6,10 @@
  * guests' configurations. Each configuration is a request of its own, so the caller selects the guests that matter. One
  * that cannot be read is left out, and its guest is then predicted as unknown.
  */
-import { interpolate, type Values } from '../../core/language.ts'
+import { interpolate } from '../../core/language.ts'
 import { observe, type Reason } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
+import type { Values } from '../../core/placeholders.ts'
 import type { Strings } from '../../core/ports.ts'
 import type { ClusterOptions, ClusterStatus, Guest, GuestConfig, Proxmox } from '../../proxmox/port.ts'
 import type { Voters } from '../hosts/quorum.ts'

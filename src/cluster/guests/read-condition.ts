@@ -8,7 +8,7 @@
  * task shows that, so the node's tasks are read too.
  */
 import { type GuestCondition, judgeGuest, markOpenStarts } from '../../core/evidence/guest-condition.ts'
-import { type Bilingual, interpolate } from '../../core/language.ts'
+import { defineTexts, interpolate } from '../../core/language.ts'
 import { describeReason, type Observed, observe } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { RunContext } from '../../core/worker.ts'
@@ -35,7 +35,7 @@ const maxReadAttempts = 3
 /** A guest's uptime and its node's clock are read one after the other, and a silent QEMU delays the first by 3 s. */
 const clockSlackSeconds = 5
 
-const texts: Bilingual<Record<'state' | 'start-failed' | 'starting' | 'unread', string>> = {
+const texts = defineTexts({
   en: {
     state: '{name} ({vmid}) is not running normally. Its state: {status}. See `why {vmid}`',
     'start-failed': '{name} ({vmid}) has a process, but its start task failed. See `why {vmid}`',
@@ -48,7 +48,7 @@ const texts: Bilingual<Record<'state' | 'start-failed' | 'starting' | 'unread', 
     starting: '{name} ({vmid}) no ha terminado de iniciar. Consulta `why {vmid}`',
     unread: 'No se sabe si {name} ({vmid}) está en ejecución: {reason}',
   },
-}
+})
 
 /** The state alone is enough right after a task of the job has made QEMU answer, such as its own start. */
 export const judgeState = ({ status }: { status: string }): ConditionReading => ({

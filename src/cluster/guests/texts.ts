@@ -1,4 +1,4 @@
-import type { Translation } from '../../core/language.ts'
+import { defineTranslation } from '../../core/language.ts'
 import { translateErrors } from '../../core/translate.ts'
 
 /** Texts that the commands and jobs for VMs, containers and backups share. */
@@ -97,7 +97,7 @@ export const guestsEn = {
   },
 } as const
 
-export const guestsEs: Translation<typeof guestsEn> = {
+export const guestsEs = defineTranslation(guestsEn, {
   clickSelect: 'Selecciona {vmid} ({name}) bajo el nodo {node} en el árbol de la izquierda',
   clickEach: 'Selecciona cada guest en el árbol de la izquierda',
   alreadySet: '{guest} ya tiene esa configuración',
@@ -190,7 +190,7 @@ export const guestsEs: Translation<typeof guestsEn> = {
     dns: 'Servidor DNS. Por defecto: el del nodo',
     start: 'Iniciar. Por defecto: true',
   },
-}
+})
 
 export const guestErrorsEn = {
   'guest-and-filter': {

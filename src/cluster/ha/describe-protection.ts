@@ -6,8 +6,9 @@
  * carry it out. If either is dead, Proxmox still lists the guests as `started`, although nothing would restart them.
  */
 import { type HaGap, type HaVerdict, hasGap, listDeadLrmNodes } from '../../core/evidence/ha-protection.ts'
-import { type Bilingual, interpolate, type Language, type Values } from '../../core/language.ts'
+import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import { describeReason, type Reason } from '../../core/observed.ts'
+import type { Values } from '../../core/placeholders.ts'
 
 export interface HaFault {
   /** A part of a title. */
@@ -15,7 +16,7 @@ export interface HaFault {
   text: string
 }
 
-const texts: Bilingual<Record<'no-manager' | 'dead-lrm' | 'frozen' | 'not-found' | 'unknown', HaFault>> = {
+const texts = defineTexts({
   en: {
     'no-manager': {
       summary: 'HA has no manager',
@@ -45,7 +46,7 @@ const texts: Bilingual<Record<'no-manager' | 'dead-lrm' | 'frozen' | 'not-found'
     'not-found': { summary: 'HA no encuentra {count} guests', text: 'HA administra un guest que ya no existe.' },
     unknown: { summary: 'estado de HA desconocido', text: 'No se sabe si HA protege a sus guests: {reason}' },
   },
-}
+})
 
 export const listGuestsWithGap = ({ guests }: HaVerdict, gap: HaGap): string[] =>
   [...guests].filter(([, protection]) => hasGap(protection, gap)).map(([sid]) => sid)

@@ -229,7 +229,7 @@ const en = {
     failsBack:
       'Affinity rule {rule} prefers {preferred}: HA fails it back there at once. To keep it on {node}: ha set {vmid} failback:false',
   },
-}
+} as const
 
 const es = {
   args: { guest: 'Nombre o VMID', node: 'El nodo de destino' },
@@ -238,4 +238,4 @@ const es = {
     failsBack:
       'La regla de afinidad {rule} prefiere {preferred}: HA devuelve el guest ahí enseguida (failback). Para dejarlo en {node}: ha set {vmid} failback:false',
   },
-}
+} as const

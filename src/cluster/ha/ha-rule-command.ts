@@ -151,7 +151,7 @@ const en = {
       hint: 'ha status   # try again in a minute',
     },
   },
-}
+} as const
 
 const es = {
   args: {
@@ -164,4 +164,4 @@ const es = {
       hint: 'ha status   # intenta otra vez en un minuto',
     },
   },
-}
+} as const

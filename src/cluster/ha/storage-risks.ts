@@ -10,7 +10,8 @@
  * storage.cfg.
  */
 import { isUp } from '../../core/evidence/node-liveness.ts'
-import { interpolate, type Values } from '../../core/language.ts'
+import { interpolate } from '../../core/language.ts'
+import type { Values } from '../../core/placeholders.ts'
 import type { Strings } from '../../core/ports.ts'
 import type { Guest, GuestConfig, Node, Proxmox, StorageConfig, StorageOnNode } from '../../proxmox/port.ts'
 import { storagesInUse } from '../guests/config/parse.ts'

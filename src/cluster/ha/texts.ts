@@ -1,4 +1,5 @@
-import type { Translation } from '../../core/language.ts'
+import { defineTranslation } from '../../core/language.ts'
+import type { Translation } from '../../core/placeholders.ts'
 import { outlookEn, outlookEs } from './prediction/outlook-texts.ts'
 import { impactEn, impactEs } from './prediction/texts.ts'
 import { reasonsEn, reasonsEs } from './why/texts.ts'
@@ -133,7 +134,7 @@ export const haEn = {
   },
 } as const
 
-export const haEs: Translation<typeof haEn> = {
+export const haEs = defineTranslation(haEn, {
   states: {
     queued: 'en cola: el gestor de HA todavía no lo tomó',
     starting: 'iniciando',
@@ -251,7 +252,7 @@ export const haEs: Translation<typeof haEn> = {
     onShutdown: 'Al apagar',
     onReboot: 'Al reiniciar',
   },
-}
+})
 
 export const haErrorsEn = {
   'ha-not-under': { says: '{name} is not managed by HA.', hint: 'ha add {guest}' },

@@ -9,12 +9,14 @@
  * command of the first attempt, `act#3` says that it was not sent, and `down` and `back` are the worker's waits for the
  * node.
  */
+
 import { Cancelled, LostJob } from '../../core/errors.ts'
 import { isAlive } from '../../core/evidence/node-liveness.ts'
-import { interpolate, type Language } from '../../core/language.ts'
+import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import { observe } from '../../core/observed.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
-import type { Results, RunContext } from '../../core/worker.ts'
+import { defineStep, type StoredSteps } from '../../core/steps.ts'
+import type { RunContext } from '../../core/worker.ts'
 import { readNodeState } from './node-state.ts'
 
 export interface PowerCommand {
@@ -27,6 +29,8 @@ export interface PowerCommand {
 /** `going-down`: it has the command, and has neither left the cluster nor booted since. */
 export type Presence = 'present' | 'going-down' | 'without-api' | 'offline' | 'unknown'
 
+const storeCommand = defineStep('act').returning<PowerCommand>()
+
 type Context = Pick<RunContext<unknown, { steps: { act: string }; done: string }>, 'job' | 'runStep'>
 
 /**
@@ -38,7 +42,7 @@ export async function sendPowerCommand(
   command: PowerCommand,
   send: () => Promise<unknown>,
 ): Promise<void> {
-  await runStep('act', async () => command, 2 * job.attempt)
+  await runStep(storeCommand.forIteration(2 * job.attempt), async () => command)
   try {
     await send()
   } catch (error) {
@@ -53,18 +57,16 @@ export function mayHaveArrived(error: unknown): boolean {
 }
 
 /** The command of a job, or of one of its parts, whose node has not been seen back. */
-export function findOpenCommand(results: Results): PowerCommand | undefined {
-  for (const [name, stored] of Object.entries(results)) {
-    // A result is named `STEP#ITERATION`, after a prefix such as `2/` if it belongs to a child job.
-    const [, prefix, iteration] = /^((?:\d+\/)*)act#(\d*[02468])$/.exec(name) ?? []
-    if (prefix === undefined) continue
+export function findOpenCommand(results: StoredSteps): PowerCommand | undefined {
+  for (const job of results.listJobs()) {
+    if (job.has('back')) continue
 
-    const wasNotSent = `${prefix}act#${Number(iteration) + 1}` in results
-    const isNodeBack = `${prefix}back` in results
-    if (wasNotSent || isNodeBack) continue
-
-    const { result } = stored as { result?: Partial<PowerCommand> }
-    if (result?.since !== undefined) return result as PowerCommand
+    for (const iteration of job.listIterations('act')) {
+      const isSentCommand = iteration % 2 === 0 && !job.has('act', iteration + 1)
+      const command = isSentCommand ? job.get(storeCommand.forIteration(iteration)) : undefined
+      // An earlier release may have stored something else under this id.
+      if (command?.since !== undefined) return command
+    }
   }
   return undefined
 }
@@ -73,10 +75,8 @@ export function findOpenCommand(results: Results): PowerCommand | undefined {
  * The `sharesLocksWith` of a worker that reboots nodes. While a node is down, people must be able to power it on, and to take its
  * frozen guests out of HA.
  */
-export function listWorkersForAbsentNode(results: Results): string[] {
-  const isWaiting = Object.keys(results).some(
-    (name) => /^(?:\d+\/)*down$/.test(name) && !(name.replace(/down$/, 'back') in results),
-  )
+export function listWorkersForAbsentNode(results: StoredSteps): string[] {
+  const isWaiting = results.listJobs().some((job) => job.has('down') && !job.has('back'))
   return isWaiting ? ['ha-config', 'node-wake'] : []
 }
 
@@ -94,7 +94,7 @@ export async function hasBootedSince(
 }
 
 /** Never throws: it is asked when a job has failed, often because the cluster does not answer. */
-export async function readPresence(proxmox: ProxmoxPort, node: string, results: Results): Promise<Presence> {
+export async function readPresence(proxmox: ProxmoxPort, node: string, results: StoredSteps): Promise<Presence> {
   const state = await observe(readNodeState(proxmox, node))
   if (!state.isKnown) return 'unknown'
 
@@ -109,7 +109,7 @@ export async function readPresence(proxmox: ProxmoxPort, node: string, results: 
   return hasBooted.isKnown && hasBooted.value ? 'present' : 'going-down'
 }
 
-const presenceTexts = {
+const presenceTexts = defineTexts({
   en: {
     present: 'Node {node} is online.',
     'going-down': 'Node {node} still answers.',
@@ -130,13 +130,13 @@ const presenceTexts = {
     shutdown: 'Se está apagando: la orden no se puede retirar.',
     notBack: 'Aún no ha vuelto de su reinicio. Si no vuelve: `node recover {node}`',
   },
-}
+})
 
 /** Describes the state in which an unfinished job has left the node. */
 export async function describePresence(
   proxmox: ProxmoxPort,
   node: string,
-  results: Results,
+  results: StoredSteps,
   language: Language,
 ): Promise<string> {
   const texts = presenceTexts[language]

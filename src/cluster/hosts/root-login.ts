@@ -6,8 +6,9 @@
  */
 import { UserError } from '../../core/errors.ts'
 import { hasFailed } from '../../core/evidence/task-exit.ts'
-import { interpolate, type Values } from '../../core/language.ts'
+import { interpolate } from '../../core/language.ts'
 import { bestEffort } from '../../core/observed.ts'
+import type { Values } from '../../core/placeholders.ts'
 import type { ProxmoxRootPort, Strings } from '../../core/ports.ts'
 import type { Secret } from '../../core/secret.ts'
 

@@ -13,7 +13,7 @@ import { asDetail } from '../../core/cards/marks.ts'
 import { type Aliases, type Command, defineCommand, type Phrases, planJob } from '../../core/command.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import { findNode, readResources } from '../../core/guests/find.ts'
-import { interpolate, type Language } from '../../core/language.ts'
+import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import { readPermissions } from '../../core/permissions.ts'
@@ -33,7 +33,7 @@ import { hasPowerDevice } from './power-device.ts'
 type Action = 'shutdown' | 'reboot'
 
 /** Ceph cannot spare a second node, but it can stop as a whole. */
-const shutdownErrors = {
+const shutdownErrors = defineTexts({
   en: {
     'ceph-unsafe': {
       ...lossErrors.en['ceph-unsafe'],
@@ -46,7 +46,7 @@ const shutdownErrors = {
       hint: 'Mira `ceph status`. Para apagar todos los nodos: `cluster shutdown`',
     },
   },
-}
+})
 
 const listGuests = (guests: readonly { name: string; sid: string }[]): string =>
   guests.map(({ name, sid }) => `${name} (${sid})`).join(', ')

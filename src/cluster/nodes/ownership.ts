@@ -5,7 +5,9 @@
  * cluster: `power: { test/pve2: … }`. One that does not is used only while no other cluster may have that name. Otherwise it
  * is ambiguous, and never used: it could lead to a machine of the other cluster.
  */
+
 import { UserError } from '../../core/errors.ts'
+import { defineTranslation } from '../../core/language.ts'
 
 export interface EntryName {
   /** The name of a node, or a guest as `vm:100`. */
@@ -104,9 +106,9 @@ export const ownershipErrorsEn = {
     says: 'The root login could not prove that it has reached {service}, so it was not used.',
     hint: 'Try again in half a minute. If it fails again, check `endpoint:` under `hosts:` in quorum.yaml.',
   },
-}
+} as const
 
-export const ownershipErrorsEs: typeof ownershipErrorsEn = {
+export const ownershipErrorsEs = defineTranslation(ownershipErrorsEn, {
   'ambiguous-entry': {
     says: 'La entrada {name} bajo `{section}:` en quorum.yaml no indica su clúster. Puede ser de {others}, así que no se usa para {cluster}.',
     hint: 'Agrega su clúster, `{otherLine}` o `{line}`, y reinicia Quorum.',
@@ -115,4 +117,4 @@ export const ownershipErrorsEs: typeof ownershipErrorsEn = {
     says: 'La sesión de root no pudo comprobar que llegó a {service}, así que no se usó.',
     hint: 'Inténtalo de nuevo en medio minuto. Si vuelve a fallar, revisa `endpoint:` bajo `hosts:` en quorum.yaml.',
   },
-}
+})

@@ -1,3 +1,4 @@
+import { defineTranslation } from '../../core/language.ts'
 import type { Topic } from './node-check.ts'
 
 interface Wanted {
@@ -199,9 +200,9 @@ export const hostsEn = {
       'no other node reports enough free memory, but ZFS has an unknown part of it as cache. Migrate it yourself if there is room',
     'no-node': 'no other node that is online and not drained can run it',
   },
-}
+} as const
 
-export const hostsEs: typeof hostsEn = {
+export const hostsEs = defineTranslation(hostsEn, {
   topics: {
     reach: { name: 'En línea', minimum: 'sí', optimal: 'sí' },
     architecture: { name: 'Arquitectura', minimum: '64 bits (x86_64)', optimal: 'Intel EM64T o AMD64' },
@@ -384,4 +385,4 @@ export const hostsEs: typeof hostsEn = {
       'ningún otro nodo informa suficiente memoria libre, pero ZFS usa una parte desconocida como caché. Mígralo tú si hay lugar',
     'no-node': 'ningún otro nodo en línea y sin vaciar puede ejecutarlo',
   },
-}
+})

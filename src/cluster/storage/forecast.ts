@@ -4,7 +4,7 @@
  * A straight line is fitted through the last two weeks. For example, a storage with 100 GiB free that has grown by 5
  * GiB a day fills in 20 days. With less than two days of history there is no forecast.
  */
-import { interpolate, type Locale } from '../../core/language.ts'
+import { defineTexts, interpolate, type Locale } from '../../core/language.ts'
 import { formatDay } from '../../core/time.ts'
 import { formatSize } from '../../core/values/args.ts'
 import type { CallOptions } from '../../proxmox/http/call-options.ts'
@@ -67,7 +67,7 @@ function fitBytesPerSecond(samples: readonly StorageSample[]): number {
   return covariance / variance
 }
 
-const texts = {
+const texts = defineTexts({
   en: {
     fills: 'full around {day} if it keeps growing by {size} a day',
     full: 'full',
@@ -82,7 +82,7 @@ const texts = {
     'short-history': 'aún sin pronóstico: hacen falta 2 días de estadísticas',
     unreadable: 'sin pronóstico: no se pueden leer sus estadísticas',
   },
-}
+})
 
 /** A part of a sentence, to follow the name or the usage of the storage. */
 export function describeForecast(forecast: Forecast, locale: Locale): string {

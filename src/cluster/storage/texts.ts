@@ -1,4 +1,4 @@
-import type { Translation } from '../../core/language.ts'
+import { defineTranslation } from '../../core/language.ts'
 import { translateErrors } from '../../core/translate.ts'
 
 /** Texts about storages that several commands share. */
@@ -29,9 +29,9 @@ export const storageEn = {
       'The volume group {vg} on {node} spans {count} disks without redundancy: if one fails, {storage} is lost, unless each disk is a RAID. Disks: {disks}',
     unlooked: 'The disk redundancy of {storage} could not be read on {nodes}.',
   },
-}
+} as const
 
-export const storageEs: Translation<typeof storageEn> = {
+export const storageEs = defineTranslation(storageEn, {
   active: 'activo',
   room: 'activo, {free} de {total} libres',
   inactive: 'NO disponible: {line}',
@@ -59,7 +59,7 @@ export const storageEs: Translation<typeof storageEn> = {
       'El grupo de volúmenes {vg} en {node} ocupa {count} discos sin redundancia: si falla uno, se pierde {storage}, salvo que cada disco sea un RAID. Discos: {disks}',
     unlooked: 'No se pudo leer en {nodes} la redundancia de los discos de {storage}.',
   },
-}
+})
 
 export const storageErrorsEn = {
   'no-such-base': {
@@ -196,7 +196,7 @@ export const storageErrorsEn = {
     says: 'The node could not download the URL: it does not exist, or the node cannot reach it.',
     hint: 'job log {job}',
   },
-}
+} as const
 
 export const storageErrorsEs = translateErrors(storageErrorsEn, {
   'no-such-base': {

@@ -7,7 +7,7 @@
  */
 
 import type { Command, Plan } from '../command.ts'
-import { type Bilingual, interpolate, type Language } from '../language.ts'
+import { defineTexts, interpolate, type Language } from '../language.ts'
 import type { Field } from '../message.ts'
 import { withField } from '../message.ts'
 import { describeReason, type Observed, observe, type Reason } from '../observed.ts'
@@ -64,9 +64,9 @@ const en = {
   label: 'Hidden',
   guests: 'Guests are hidden from Quorum, and may be missing here: {reason}',
   storages: 'Storages are hidden from Quorum, and may be missing here: {reason}',
-}
+} as const
 
-const texts: Bilingual<typeof en> = {
+const texts = defineTexts({
   en,
   es: {
     title: 'Quorum no puede ver todo el clúster {cluster}',
@@ -74,7 +74,7 @@ const texts: Bilingual<typeof en> = {
     guests: 'Hay guests ocultos para Quorum, que pueden faltar aquí: {reason}',
     storages: 'Hay almacenamientos ocultos para Quorum, que pueden faltar aquí: {reason}',
   },
-}
+})
 
 /** Names the hidden lists on which the command depends. A green answer loses its colour, and its title, which is its verdict. */
 export function noteHiddenLists(

@@ -1,6 +1,7 @@
 /** What the help cards know about their reader: language, chat platform, and the commands that their role allows. */
 import type { Aliases } from '../../core/command.ts'
-import type { Language, Values } from '../../core/language.ts'
+import type { Language } from '../../core/language.ts'
+import type { Values } from '../../core/placeholders.ts'
 import { isRoleAtLeast, type Role, type RoleScope } from '../../core/roles.ts'
 import type { Services } from '../../core/services.ts'
 import type { Entry } from '../../syntax/catalogue.ts'

@@ -1,4 +1,4 @@
-import type { Bilingual } from '../../core/language.ts'
+import { defineTexts } from '../../core/language.ts'
 
 const en = {
   exactLine: 'Command: `/pve {line}`',
@@ -17,9 +17,9 @@ const en = {
   showIncident: 'Show the incident',
   confirmed: 'Confirmed: {title}',
   cancelled: 'Cancelled: {title}',
-}
+} as const
 
-export const resolverTexts: Bilingual<typeof en> = {
+export const resolverTexts = defineTexts({
   en,
   es: {
     exactLine: 'Comando: `/pve {line}`',
@@ -39,4 +39,4 @@ export const resolverTexts: Bilingual<typeof en> = {
     confirmed: 'Confirmado: {title}',
     cancelled: 'Cancelado: {title}',
   },
-}
+})

@@ -6,13 +6,15 @@
  *     Steps done: Prepare the change (vmbr1)           (from the journal)
  *     Perhaps done, result unknown: Apply it (pve2)
  */
+
 import { Unavailable } from '../../core/errors.ts'
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import { interpolate } from '../../core/language.ts'
 import { observe, quote, reasonTexts } from '../../core/observed.ts'
 import { jobIdOf } from '../../core/order.ts'
 import type { Strings } from '../../core/ports.ts'
-import { type Leftover, type RunContext, toStepId, type WorkerStrings } from '../../core/worker.ts'
+import { toStepId } from '../../core/steps.ts'
+import type { Leftover, RunContext, WorkerStrings } from '../../core/worker.ts'
 import { isJournalComplete, listWrites, type Write } from './journal.ts'
 import type { RunOptions } from './run-options.ts'
 import type { JobRecord } from './runs.ts'

@@ -2,7 +2,7 @@
 import type { WriteAudit } from '../../core/audit.ts'
 import type { Outbox } from '../../core/cards/outbox.ts'
 import type { Unavailable, UserError } from '../../core/errors.ts'
-import type { Values } from '../../core/language.ts'
+import type { Values } from '../../core/placeholders.ts'
 import type { ProxmoxAccessPort, ProxmoxRootPort, ProxmoxWriterPort, Strings } from '../../core/ports.ts'
 import type { Identity } from '../../core/roles.ts'
 import type { Secrets } from '../../core/secrets.ts'

@@ -8,7 +8,7 @@
  * so one that has ended, even with an error, is not entered again.
  */
 import { type Unavailable, UserError } from '../../core/errors.ts'
-import { interpolate } from '../../core/language.ts'
+import { createTranslate } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
 import type { Unobserved } from '../../core/observed.ts'
 import { mapParallel } from '../../core/parallel.ts'
@@ -111,14 +111,17 @@ function createPartContext({ record, card, contextFor }: Parent, n: number, requ
   return {
     ...context,
     job: { ...context.job, id: partJobId(record.id, n) },
-    runStep: (name, work, iteration) => context.runStep(inPart(name), work, iteration),
+    runStep: (step, work, iteration) =>
+      typeof step === 'string'
+        ? context.runStep(inPart(step), work, iteration)
+        : context.runStep(inPart(step.name), work, step.iteration),
     startTaskOnce: (name, effect, iteration) => context.startTaskOnce(inPart(name), effect, iteration),
     applyOnce: (name, effect, iteration) => context.applyOnce(inPart(name), effect, iteration),
     secret: (name, ask) => context.secret(inPart(name), ask),
     waitForTask: (name, upid) => context.waitForTask(inPart(name), upid),
     addCardFields: (fields) => context.addCardFields(numberFields(n, fields)),
     postInThread: (name, message, options) => context.postInThread(inPart(name), message, options),
-    translate: (key, values) => interpolate(texts.strings?.[key] ?? `{${key}}`, values),
+    translate: createTranslate(texts.strings),
   }
 }
 

@@ -8,16 +8,18 @@
  * A run is aborted when its job is cancelled or another process takes it over. The worker notices that at its next
  * step, which throws.
  */
+
 import type { AuditEntry } from '../../core/audit.ts'
 import { Cancelled, type LostJob, UserError } from '../../core/errors.ts'
 import type { ExpectationLimit, ExpectedChange } from '../../core/expected.ts'
 import { readButtonTimestamp, requireSameGuests } from '../../core/guests/guest-identity.ts'
-import { interpolate, type Values } from '../../core/language.ts'
+import { createTranslate, interpolate } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
 import type { Unobserved } from '../../core/observed.ts'
 import { redact } from '../../core/redact.ts'
 import type { Identity } from '../../core/roles.ts'
 import type { Secret } from '../../core/secret.ts'
+import { toStepId } from '../../core/steps.ts'
 import {
   type ChangeEffect,
   type JobRequest,
@@ -27,7 +29,6 @@ import {
   type StopRequest,
   type TaskEffect,
   type TaskEnd,
-  toStepId,
   type WorkerStrings,
 } from '../../core/worker.ts'
 import { guestsOfJob } from '../../orders/order-guests.ts'
@@ -227,7 +228,12 @@ export class Run {
   /** Says what exists on the cluster because of this job. */
   leftovers(): Promise<string> {
     const seen = { exitsByUpid: this.#tasks.exitsByUpid, labelOf: this.card.labelOf }
-    return describeLeftovers({ ...this.#options, ...seen, job: this.#describeJob(0), translate: this.#translate })
+    return describeLeftovers({
+      ...this.#options,
+      ...seen,
+      job: this.#describeJob(0),
+      translate: createTranslate(this.#strings.strings),
+    })
   }
 
   get #request(): JobRequest {
@@ -240,8 +246,6 @@ export class Run {
     const mayHaveActed = this.hasBegun || run > 0 || this.#options.stored.lossAt !== undefined
     return { id, cluster, requester, language, tz, card, target, attempt, ordered: { node, at: since }, mayHaveActed }
   }
-
-  #translate = (key: string, values?: Values): string => interpolate(this.#strings.strings?.[key] ?? `{${key}}`, values)
 
   #createContext(attempt: number, request: JobRequest): RunContext<unknown, WorkerStrings> {
     const { record, signal } = this
@@ -263,7 +267,10 @@ export class Run {
       proxmox: proxmox(),
       root: grantRoot(request, { ...this.#options, ports: clusterPorts }),
       access: grantAccess(request, this.#options),
-      runStep: (name, work, iteration) => this.#runStep(name, work, iteration),
+      runStep: (step, work, iteration) =>
+        typeof step === 'string'
+          ? this.#runStep(step, work, iteration)
+          : this.#runStep(step.name, work, step.iteration),
       startTaskOnce: (name, effect, iteration) => this.#startTaskOnce(name, effect, iteration),
       applyOnce: (name, effect, iteration) =>
         this.#runStep(
@@ -282,7 +289,7 @@ export class Run {
       waitForTask: (name, upid) => this.#waitForTask(name, upid),
       saveTaskLog: (upid, lines) => this.#saveTaskLog(upid, lines),
       runChild: (place, job) => runPart(parent, place, job),
-      runChildren: (name, jobs, atOnce) => runParallelParts(parent, name, jobs, atOnce),
+      runChildren: ({ name }, jobs, atOnce) => runParallelParts(parent, name, jobs, atOnce),
       addCardFields: async (fields) => this.card.addFields(fields),
       postInThread: async (name, message, options) => {
         const asksToPaste = message.state === 'waiting' && message.log !== undefined
@@ -291,7 +298,8 @@ export class Run {
       },
       strings: ports.strings[record.language],
       ...clusterPorts.services,
-      translate: this.#translate,
+      translate: createTranslate(this.#strings.strings),
+      userError: UserError.unchecked,
       signal,
     }
   }

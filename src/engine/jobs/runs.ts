@@ -9,11 +9,13 @@
  * A process that was frozen may continue after another one has taken its job. So results are written by Lua scripts
  * that first compare the caller's `token` with BullMQ's lock of the job.
  */
+
 import { type Card, stageOf } from '../../core/cards/outbox.ts'
 import { LostJob } from '../../core/errors.ts'
 import type { Message } from '../../core/message.ts'
 import type { OrderedJob } from '../../core/order.ts'
 import { type Identity, upsRule } from '../../core/roles.ts'
+import { type StoredResults, StoredSteps } from '../../core/steps.ts'
 import type { JobView } from '../../core/worker.ts'
 import type { PlannedJob } from '../../orders/replan.ts'
 import { describeRequest } from '../../orders/request.ts'
@@ -325,14 +327,14 @@ export class Runs {
   }
 
   /** The results of all steps, by the name of the step. */
-  async results(id: string): Promise<Record<string, unknown>> {
+  async results(id: string): Promise<StoredSteps> {
     const fields = (await this.redis.hkeys(this.#runKey(id))).filter((field) => field.startsWith('step:'))
     const entries = await Promise.all(
       fields.map(
         async (field) => [field.slice('step:'.length), await this.read(id, field as `step:${string}`)] as const,
       ),
     )
-    return Object.fromEntries(entries)
+    return new StoredSteps(Object.fromEntries(entries) as StoredResults)
   }
 
   async upids(id: string): Promise<string[]> {

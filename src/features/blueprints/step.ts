@@ -5,7 +5,7 @@
  * other settings is `impossible` rather than changed, because it may hold data.
  */
 import type { UserError } from '../../core/errors.ts'
-import type { Values } from '../../core/language.ts'
+import type { Values } from '../../core/placeholders.ts'
 import type { blueprintEn } from './texts.ts'
 
 type Texts = typeof blueprintEn

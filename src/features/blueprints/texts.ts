@@ -1,4 +1,4 @@
-import type { Translation } from '../../core/language.ts'
+import { defineTranslation } from '../../core/language.ts'
 import { translateErrors } from '../../core/translate.ts'
 
 /** Texts of the `blueprint` commands. */
@@ -106,7 +106,7 @@ export const blueprintEn = {
   },
 } as const
 
-export const blueprintEs: Translation<typeof blueprintEn> = {
+export const blueprintEs = defineTranslation(blueprintEn, {
   step: 'Paso',
   state: 'Estado',
   detail: 'Motivo o comando',
@@ -206,7 +206,7 @@ export const blueprintEs: Translation<typeof blueprintEn> = {
     file: 'un nombre de archivo que termine en .iso, .img, .tar.zst, .qcow2 o similar',
     checksum: 'una suma de verificación md5, sha1, sha256 o sha512',
   },
-}
+})
 
 export const blueprintErrorsEn = {
   'blueprint-no-folder': {

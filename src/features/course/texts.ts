@@ -1,4 +1,4 @@
-import type { Bilingual, Translation } from '../../core/language.ts'
+import { defineTexts, defineTranslation } from '../../core/language.ts'
 
 /** The texts that several `learn` commands and the page share. */
 
@@ -75,9 +75,9 @@ const en = {
     next: 'Next lesson',
     progress: 'My progress',
   },
-}
+} as const
 
-export const courseTexts: Bilingual<typeof en> = {
+export const courseTexts = defineTexts({
   en,
   es: {
     title: 'Lección {number} de {count}: {title}',
@@ -153,7 +153,7 @@ export const courseTexts: Bilingual<typeof en> = {
       progress: 'Mi progreso',
     },
   },
-}
+})
 
 export const lessonErrorsEn = {
   'course-off': {
@@ -186,9 +186,9 @@ export const lessonErrorsEn = {
     says: 'Your exam is still open, and this would replace its cluster.',
     hint: 'Go on with `learn exam`, or hand it in with `learn exam finish`.',
   },
-}
+} as const
 
-export const lessonErrorsEs: Translation<typeof lessonErrorsEn> = {
+export const lessonErrorsEs = defineTranslation(lessonErrorsEn, {
   'course-off': {
     says: 'El curso no está activado en esta instalación.',
     hint: 'Pide a un administrador que agregue la sección «classroom» a la configuración, o abre una clase en tu computadora: consulta docs/es/teaching.md.',
@@ -219,4 +219,4 @@ export const lessonErrorsEs: Translation<typeof lessonErrorsEn> = {
     hint: 'Continúa con `learn exam`, o entrégalo con `learn exam finish`.',
   },
   'no-lesson': { says: 'Todavía no empiezas el curso.', hint: 'aprender empezar', button: 'Empezar el curso' },
-}
+})

@@ -1,5 +1,6 @@
 /** What all checks of `doctor` share: their texts in the reader's language, and the form of a result. */
-import { interpolate, type Language, type Values } from '../../core/language.ts'
+import { interpolate, type Language } from '../../core/language.ts'
+import type { Values } from '../../core/placeholders.ts'
 import type { Check, Verdict } from './port.ts'
 import { strings, type Word } from './texts.ts'
 

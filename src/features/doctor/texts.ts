@@ -1,4 +1,4 @@
-import type { Bilingual } from '../../core/language.ts'
+import { defineTexts } from '../../core/language.ts'
 
 const en = {
   config: 'Configuration',
@@ -171,7 +171,7 @@ const en = {
   theAccess: 'the token `access` of a worker',
 } as const
 
-export const strings = {
+export const strings = defineTexts({
   en,
   es: {
     config: 'Configuración',
@@ -350,6 +350,6 @@ export const strings = {
     theReading: 'el token `read`',
     theAccess: 'el token `access` de un worker',
   },
-} satisfies Bilingual<typeof en>
+})
 
 export type Word = keyof typeof en

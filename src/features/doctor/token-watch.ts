@@ -11,7 +11,7 @@
 import { getPrivilegeCoverage, readTokenRights, type TokenRights, tokenIdOf } from '../../cluster/access/rights.ts'
 import { describeTokenFault, type TokenFault } from '../../cluster/access/token-faults.ts'
 import { CardStage } from '../../core/cards/outbox.ts'
-import { type Bilingual, interpolate, type Language } from '../../core/language.ts'
+import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
 import { type Permission, readPermissions } from '../../core/permissions.ts'
 import type { DispatchServices } from '../../orders/events.ts'
@@ -37,14 +37,14 @@ type Verdict = TokenFault | 'works' | 'unknown'
 const en = {
   fails: 'The token "{kind}" of cluster {cluster} does not work',
   works: 'The token "{kind}" of cluster {cluster} works again',
-}
-const titles: Bilingual<typeof en> = {
+} as const
+const titles = defineTexts({
   en,
   es: {
     fails: 'El token «{kind}» del clúster {cluster} no funciona',
     works: 'El token «{kind}» del clúster {cluster} vuelve a funcionar',
   },
-}
+})
 
 const essentialPermissions: Record<WatchedToken, readonly Permission[]> = {
   read: [readPermissions.cluster, readPermissions.guests],

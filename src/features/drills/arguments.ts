@@ -5,11 +5,13 @@
  * down, so each must be named in `accept:`. For example, `pve1 kind:power accept:db` cuts the power of pve1 and accepts
  * that `db` is down meanwhile.
  */
+
 import { type DrillKind, drillKinds } from '../../cluster/ha/prediction/impact.ts'
 import { findStorage } from '../../cluster/storage/find-storage.ts'
 import type { CommandStrings, PlanContext } from '../../core/command.ts'
 import { UserError } from '../../core/errors.ts'
 import { findNode } from '../../core/guests/find.ts'
+import { defineTexts } from '../../core/language.ts'
 import { arg } from '../../core/values/args.ts'
 import type { DrillOrder } from './order.ts'
 import { findOtherNode, planDrill, readDrillFacts } from './predict.ts'
@@ -23,7 +25,7 @@ export const drillArguments = {
   expect: arg.choice(['moves', 'nothing']).prefault('moves'),
 }
 
-export const drillArgumentTexts = {
+export const drillArgumentTexts = defineTexts({
   en: {
     node: 'The node that fails',
     kind: 'How it fails',
@@ -38,7 +40,7 @@ export const drillArgumentTexts = {
     accept: 'Guests sin HA que también pueden apagarse',
     expect: 'Si HA debe mover algo',
   },
-}
+})
 
 /** `kind:storage` needs the argument `storage`; the other kinds do not take it. */
 export const requiredArguments = ({ kind }: Readonly<Record<string, string>>) =>

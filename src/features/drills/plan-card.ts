@@ -4,8 +4,9 @@
  */
 import { describePrediction } from '../../cluster/guests/prediction.ts'
 import type { Prediction } from '../../cluster/ha/prediction/impact.ts'
-import { interpolate, type Values } from '../../core/language.ts'
+import { interpolate } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
+import type { Values } from '../../core/placeholders.ts'
 import type { Strings } from '../../core/ports.ts'
 import { formatDuration } from '../../core/time.ts'
 import { type Check, describeCheck } from './check.ts'

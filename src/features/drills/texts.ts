@@ -1,5 +1,5 @@
 import type { DrillKind } from '../../cluster/ha/prediction/impact.ts'
-import type { Translation } from '../../core/language.ts'
+import { defineTranslation } from '../../core/language.ts'
 import type { SkipCode } from './schedules/schedule.ts'
 
 /** What cards and commands say about drills. The texts of their job are in `job/texts.ts`. */
@@ -21,7 +21,7 @@ export const drillEn = {
       'Tests that a node without network resets itself, and that its guests then start elsewhere and never run twice. Downtime is 2 to 4 minutes.',
     storage:
       'Shows that HA does not react to a lost storage: it watches nodes and processes. A guest without its disk hangs, but stays in the state "started". Only a probe of the guest can measure for how long. It does not test a failed node, nor a storage that fails for all nodes.',
-  } satisfies Record<DrillKind, string>,
+  } as const satisfies Record<DrillKind, string>,
   checks: {
     quorum: 'The cluster keeps quorum without {node}.',
     margin: 'Without {node} the cluster can lose 1 more node and keep quorum.',
@@ -136,7 +136,7 @@ export const drillEn = {
     power: 'node {node} lost power',
     network: 'node {node} lost its network',
     storage: 'node {node} lost storage {storage}',
-  } satisfies Record<DrillKind, string>,
+  } as const satisfies Record<DrillKind, string>,
   details: {
     recovered: '{name} recovered in {time}',
     containerRecovered: '{name} recovered in {time}',
@@ -159,7 +159,7 @@ export const drillEn = {
       'A node without network resets itself. HA starts its guests on other nodes only when its lock has expired, after 120 s, so that they never run twice.',
     storage:
       'HA watches nodes and processes, not storages: guests that lose their disk hang until it is back. The watcher opens an incident for a lost storage.',
-  } satisfies Record<DrillKind, string>,
+  } as const satisfies Record<DrillKind, string>,
   verdicts: {
     'as-predicted': 'as predicted',
     elsewhere: 'not the predicted node',
@@ -262,12 +262,12 @@ export const drillEn = {
       incident: 'an incident is open: {about}',
       maintenance: 'there is a maintenance window: {about}',
       unreachable: 'the cluster cannot be read: {about}',
-    } satisfies Record<SkipCode, string>,
+    } as const satisfies Record<SkipCode, string>,
     outcomes: { started: 'started: {job}', skipped: 'skipped: {why}', cancelled: 'cancelled by {who}' },
   },
-}
+} as const
 
-export const drillEs: Translation<typeof drillEn> = {
+export const drillEs = defineTranslation(drillEn, {
   down: 'se apaga con {node}',
   again: 'se apaga con {node}; el simulacro la inicia otra vez al final',
   alone: 'No tiene HA: tras una falla real nada la inicia. Para cambiarlo: ha add {guest}',
@@ -526,4 +526,4 @@ export const drillEs: Translation<typeof drillEn> = {
     },
     outcomes: { started: 'iniciado: {job}', skipped: 'omitido: {why}', cancelled: 'cancelado por {who}' },
   },
-}
+})

@@ -2,11 +2,11 @@
 import type { FindingKind } from './check.ts'
 
 const fixMany = (vmids: string[]): string => `backup run vmids:${vmids.join(',')}`
-const en = { button: 'Back up', advice: 'A backup needs its node online, no lock, and a storage for backups.' }
+const en = { button: 'Back up', advice: 'A backup needs its node online, no lock, and a storage for backups.' } as const
 const es = {
   button: 'Respaldar',
   advice: 'Un respaldo necesita su nodo en línea, ningún bloqueo y un almacenamiento para respaldos.',
-}
+} as const
 
 export const backupKinds = {
   failed: {

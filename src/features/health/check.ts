@@ -6,7 +6,8 @@
  * `disk-worn` with the subject `pve1/sda`. What it cannot judge, it returns as `Unknown`, so that this is not mistaken
  * for a good result.
  */
-import type { Language, Values } from '../../core/language.ts'
+import type { Language } from '../../core/language.ts'
+import type { Values } from '../../core/placeholders.ts'
 import type { Services } from '../../core/services.ts'
 import type { Guest, GuestConfig, GuestSnapshot, Proxmox, Resources } from '../../proxmox/port.ts'
 import type { Unknown } from './unknown.ts'

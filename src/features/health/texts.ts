@@ -1,4 +1,4 @@
-import type { Bilingual } from '../../core/language.ts'
+import { defineTexts } from '../../core/language.ts'
 import { reasonTexts } from '../../core/observed.ts'
 
 const en = {
@@ -43,9 +43,9 @@ const en = {
     'unread-placement': 'the replication job or the resource mapping (Mapping.Audit) cannot be read.',
     'reused-vmid': 'the notes of the backup do not name the guest, so it may be of an earlier guest with that VMID.',
   },
-}
+} as const
 
-export const texts: Bilingual<typeof en> = {
+export const texts = defineTexts({
   en,
   es: {
     health: 'Salud',
@@ -91,4 +91,4 @@ export const texts: Bilingual<typeof en> = {
       'reused-vmid': 'las notas del respaldo no nombran al guest, así que puede ser de un guest anterior con ese VMID.',
     },
   },
-}
+})

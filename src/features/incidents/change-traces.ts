@@ -7,7 +7,7 @@
  * channel, so repeating `begin` after a crash posts no second one.
  */
 import { isDirectMessage } from '../../core/direct-messages.ts'
-import { type Bilingual, interpolate } from '../../core/language.ts'
+import { defineTexts, interpolate } from '../../core/language.ts'
 import type { Message, State, Target } from '../../core/message.ts'
 import type { Order } from '../../core/order.ts'
 import type { StoredCard } from '../../engine/messaging/outbox.ts'
@@ -27,7 +27,7 @@ interface TraceStrings {
   outcomes: Partial<Record<State, string>>
 }
 
-const strings: Bilingual<TraceStrings> = {
+const strings = defineTexts({
   en: {
     title: '{by}, in a direct message: {line}',
     outcomes: {
@@ -50,7 +50,7 @@ const strings: Bilingual<TraceStrings> = {
       refused: 'No se hizo: {title}',
     },
   },
-}
+})
 
 const traceKey = (card: string, target: Target): string => `trace-${card}.${target.replace(':', '.')}`
 

@@ -6,7 +6,7 @@
  * notifies people. The "UPS rule" is the configured automation that shuts the cluster down in time; it supplies the
  * text and buttons of the incident's chat card.
  */
-import type { Bilingual, Language } from '../../core/language.ts'
+import { defineTexts, type Language } from '../../core/language.ts'
 import type { Field, Message } from '../../core/message.ts'
 import { splitTimestamps, timestampMarkup } from '../../core/time.ts'
 import type { RenderContext } from './cards/incident-lines.ts'
@@ -75,10 +75,10 @@ export function addPowerCut(card: Message, incident: Incident, context: RenderCo
   return countdownEndsAt === undefined ? mergedCard : { ...mergedCard, countdownEndsAt }
 }
 
-const oncallTexts: Bilingual<{ name: string; nobody: string }> = {
+const oncallTexts = defineTexts({
   en: { name: 'On call', nobody: 'Nobody has been notified.' },
   es: { name: 'De guardia', nobody: 'No se ha avisado a nadie.' },
-}
+})
 
 /** Before a shutdown, the channel must see whether anybody was woken. Programs read this field by its name. */
 export function buildOncallField(incident: Incident, notified: string, { language }: RenderContext): Field {
@@ -99,9 +99,9 @@ const en = {
   'ups.back': '{cluster} has mains power again',
   'ups.ordered': 'NUT ordered a shutdown of {cluster}',
   'ups.order-ended': "NUT's order to shut down {cluster} no longer applies",
-}
+} as const
 
-export const powerEventTexts: Bilingual<typeof en> = {
+export const powerEventTexts = defineTexts({
   en,
   es: {
     'ups.on-battery': 'Falló la energía en {cluster}',
@@ -112,4 +112,4 @@ export const powerEventTexts: Bilingual<typeof en> = {
     'ups.ordered': 'NUT ordenó apagar {cluster}',
     'ups.order-ended': 'La orden de NUT de apagar {cluster} ya no se aplica',
   },
-}
+})

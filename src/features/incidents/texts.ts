@@ -1,4 +1,4 @@
-import type { Translation } from '../../core/language.ts'
+import { defineTranslation } from '../../core/language.ts'
 import { cephEventTexts } from '../watch/ceph/texts.ts'
 import { faultTexts } from './faults/texts.ts'
 import { powerEventTexts } from './power-cut.ts'
@@ -329,7 +329,7 @@ export const incidentsEn = {
   timeline: { time: 'Time', event: 'Event', omitted: '… {count} entries omitted' },
 } as const
 
-export const incidentsEs: Translation<typeof incidentsEn> = {
+export const incidentsEs = defineTranslation(incidentsEn, {
   lines: {
     'quorum.lost': 'El clúster {cluster} perdió el quórum: está en solo lectura',
     'quorum.back': 'El clúster {cluster} tiene quórum otra vez',
@@ -657,4 +657,4 @@ export const incidentsEs: Translation<typeof incidentsEn> = {
   noteAsk: 'Nota para el incidente {incident}: {title}',
   pressButton: 'Presiona «{label}» en su tarjeta',
   timeline: { time: 'Hora', event: 'Evento', omitted: '… {count} entradas omitidas' },
-}
+})

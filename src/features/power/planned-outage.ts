@@ -8,7 +8,7 @@
  */
 import type { ErrorText } from '../../core/errors.ts'
 import { Unavailable, type UserError } from '../../core/errors.ts'
-import { interpolate, type Locale } from '../../core/language.ts'
+import { defineTranslation, interpolate, type Locale } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
 import { timestampMarkup } from '../../core/time.ts'
 import type { OwnErrors } from '../../syntax/error-message.ts'
@@ -22,16 +22,16 @@ const en = {
   nut: 'Cluster {cluster} does not answer because Quorum shut it down on {time}: NUT had ordered it (FSD).',
   hint: 'To bring it back as it was: `cluster start`',
   button: 'Start the cluster',
-}
+} as const
 
-const es: typeof en = {
+const es = defineTranslation(en, {
   title: 'El clúster {cluster} está apagado',
   person: 'El clúster {cluster} no responde porque alguien pidió apagarlo, el {time}.',
   ups: 'El clúster {cluster} no responde porque Quorum lo apagó el {time}: su UPS funcionaba con batería.',
   nut: 'El clúster {cluster} no responde porque Quorum lo apagó el {time}: NUT lo había ordenado (FSD).',
   hint: 'Para dejarlo como estaba: `cluster start`',
   button: 'Encender el clúster',
-}
+})
 
 export const isPowerJob = ({ worker }: { worker: string }): boolean =>
   worker === 'cluster-shutdown' || worker === 'cluster-start'

@@ -1,4 +1,4 @@
-import type { Bilingual } from '../../core/language.ts'
+import { defineTexts } from '../../core/language.ts'
 
 const en = {
   title: '{subject} since {since}: {verdict}',
@@ -127,9 +127,9 @@ const en = {
     yourTurn: 'You are on call since {since}, after {from}',
     whereToRead: 'For what happened and what is still open: `recap since:7d`',
   },
-}
+} as const
 
-export const texts: Bilingual<typeof en> = {
+export const texts = defineTexts({
   en,
   es: {
     title: '{subject} desde el {since}: {verdict}',
@@ -262,4 +262,4 @@ export const texts: Bilingual<typeof en> = {
       whereToRead: 'Para ver qué pasó y qué sigue abierto: `recap since:7d`',
     },
   },
-}
+})

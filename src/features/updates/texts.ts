@@ -1,7 +1,8 @@
 import { lossErrors } from '../../cluster/ceph/texts.ts'
 import { installErrors } from '../../cluster/hosts/packages/texts.ts'
+import { defineTexts } from '../../core/language.ts'
 
-export const updateTexts = {
+export const updateTexts = defineTexts({
   en: {
     steps: {
       refresh: 'Look for updates',
@@ -207,4 +208,4 @@ export const updateTexts = {
       },
     },
   },
-}
+})

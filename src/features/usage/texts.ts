@@ -1,4 +1,4 @@
-import type { Bilingual } from '../../core/language.ts'
+import { defineTexts } from '../../core/language.ts'
 
 const en = {
   resources: { cpu: 'CPU', memory: 'Memory', disk: 'Disk', network: 'Network' },
@@ -100,11 +100,11 @@ const en = {
     tasks: 'Grey: backup, migration or copy',
   },
   picture: 'The load of {guest} in the last hour',
-}
+} as const
 
 export type UsageTexts = typeof en
 
-export const usageTexts: Bilingual<UsageTexts> = {
+export const usageTexts = defineTexts({
   en,
   es: {
     resources: { cpu: 'CPU', memory: 'Memoria', disk: 'Disco', network: 'Red' },
@@ -214,4 +214,4 @@ export const usageTexts: Bilingual<UsageTexts> = {
     },
     picture: 'La carga de {guest} en la última hora',
   },
-}
+})

@@ -4,7 +4,7 @@
  * Events of that period were missed, so the text says what the uptimes reveal: which nodes and guests have restarted
  * since. It says that nothing has restarted only about what could be read.
  */
-import { type Bilingual, interpolate, type Locale } from '../../core/language.ts'
+import { defineTexts, interpolate, type Locale } from '../../core/language.ts'
 import { commandButton, type Message } from '../../core/message.ts'
 import { formatDuration, timestampMarkup } from '../../core/time.ts'
 import type { NameSample, UnwatchedPeriod } from './unwatched.ts'
@@ -23,9 +23,9 @@ const en = {
   stopped: 'Ran before, and found stopped: {names}.',
   more: '{names} and {count} more',
   recap: 'What happened',
-}
+} as const
 
-const texts: Bilingual<typeof en> = {
+const texts = defineTexts({
   en,
   es: {
     title: 'Quorum no vigiló el clúster {cluster} durante {duration}',
@@ -42,7 +42,7 @@ const texts: Bilingual<typeof en> = {
     more: '{names} y {count} más',
     recap: 'Qué pasó',
   },
-}
+})
 
 /** One sentence for the period, and one for each kind of restart. */
 export function describeUnwatched({ fromMs, untilMs, restarts }: UnwatchedPeriod, locale: Locale): string[] {

@@ -8,7 +8,7 @@
  * `VM is locked (backup)` becomes the code `guest-locked` with the value `lock: 'backup'`.
  */
 import { Unavailable, UserError } from '../../core/errors.ts'
-import type { Values } from '../../core/language.ts'
+import type { Values } from '../../core/placeholders.ts'
 import {
   BadReply,
   CertificateMismatch,

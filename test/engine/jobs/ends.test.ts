@@ -61,7 +61,7 @@ describe.concurrent('a job that meets', () => {
     const { worker, order, ended, card } = installationWith({
       look: () => {
         tries += 1
-        throw new UserError('no-such', { vmid: 100 })
+        throw UserError.unchecked('no-such', { vmid: 100 })
       },
     })
     worker()
@@ -198,7 +198,7 @@ describe.concurrent('a job whose process', () => {
         looks += 1
         if (looks > 1) return
         await frozen.pass()
-        throw new UserError('no-such', { vmid: 100 })
+        throw UserError.unchecked('no-such', { vmid: 100 })
       },
     })
     worker()

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { LostJob } from '../../../src/core/errors.ts'
+import { defineStep } from '../../../src/core/steps.ts'
 import type { JobRecord } from '../../../src/engine/jobs/runs.ts'
 import { OutcomeUnknown } from '../../../src/proxmox/errors/errors.ts'
 import { Catalogue } from '../../../src/syntax/catalogue.ts'
@@ -32,7 +33,9 @@ describe.concurrent('what a job stores', () => {
     await redis.del(lock)
     await expect(runs.write('j1', 'mine', 'step:a', { result: 3 })).rejects.toThrow(LostJob)
     expect(await runs.read('j1', 'step:a')).toEqual({ result: 1 })
-    expect(await runs.results('j1')).toEqual({ a: { result: 1 } })
+    const results = await runs.results('j1')
+    expect(results.get(defineStep('a').returning<number>())).toBe(1)
+    expect(results.has('b')).toBe(false)
   })
 
   test('counts as begun only if it is signed, so that a forged step does not skip the second plan', async () => {

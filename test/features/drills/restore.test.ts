@@ -1,5 +1,6 @@
 import { afterEach, expect, test, vi } from 'vitest'
 import type { PowerControl } from '../../../src/cluster/nodes/power-device.ts'
+import { UserError } from '../../../src/core/errors.ts'
 import { restoreWhileRedisFails } from '../../../src/features/drills/job/dead-man-switch.ts'
 import type { Measurements } from '../../../src/features/drills/job/measure.ts'
 import type { Snapshot } from '../../../src/features/drills/job/observe.ts'
@@ -26,6 +27,7 @@ async function restoreAfter(kind: string, means: PowerControl['restore'], looks:
       }
     },
     translate: (key: string) => key,
+    userError: UserError.unchecked,
     postInThread: async (_: string, { title }: { title: string }) => void asked.push(title),
     endExpectation: async () => {},
     drills: {

@@ -13,7 +13,7 @@ import { networkInterfaces } from 'node:os'
 import { dirname } from 'node:path'
 import { readTokenRights, type TokenInspection } from '../../../cluster/access/rights.ts'
 import { listOwnHosts } from '../../../cluster/nodes/ownership.ts'
-import { type Config, type Env, type Environment, lookAtKey } from '../../../config.ts'
+import { type Config, type Env, type Environment, locateKey } from '../../../config.ts'
 import { bestEffort, observe } from '../../../core/observed.ts'
 import type { ProxmoxAccessPort } from '../../../core/ports.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
@@ -155,7 +155,7 @@ export function inspectInstallation(
     clusters: config.clusters.length,
     clustersWithoutChannel: findClustersWithoutChannel(config),
     data: { dir, why: findWriteError(dir) },
-    key: lookAtKey({ env, dataDir: dir }),
+    key: locateKey({ env, dataDir: dir }),
     oncall: labControl === undefined ? inspectOncall(config, { isBot }) : undefined,
   }
 }

@@ -7,7 +7,7 @@
  */
 import { randomUUID } from 'node:crypto'
 import { CardStage, type Outbox } from '../../../core/cards/outbox.ts'
-import { interpolate } from '../../../core/language.ts'
+import { defineTexts, interpolate } from '../../../core/language.ts'
 import type { Message } from '../../../core/message.ts'
 import type { Redis } from '../../../engine/store/redis.ts'
 import type { IncidentChannel } from '../../../features/incidents/cards/post-incident.ts'
@@ -16,7 +16,7 @@ import type { IncidentChannel } from '../../../features/incidents/cards/post-inc
 export type Loop = 'watcher' | 'incidents'
 const loops: readonly Loop[] = ['watcher', 'incidents']
 
-const texts = {
+const texts = defineTexts({
   en: {
     watcher: { failing: 'Quorum is not watching {cluster}', working: 'Quorum is watching {cluster} again' },
     incidents: {
@@ -35,7 +35,7 @@ const texts = {
     advice:
       'Puede que las fallas no se anuncien. Revisa que haya un worker en ejecución y lee su log. Mientras tanto, revisa tú el clúster: `status cluster:{cluster}`',
   },
-}
+})
 
 interface WatchedCluster {
   redis: Redis

@@ -1,4 +1,4 @@
-import type { Translation } from '../../../core/language.ts'
+import type { Translation } from '../../../core/placeholders.ts'
 import { translateErrors } from '../../../core/translate.ts'
 
 export type SetupTexts = Translation<typeof cephSetupEn>
@@ -83,7 +83,7 @@ export const cephSetupEn = {
     'Ceph overwrites the disks {disks}. They are checked after the hosts have joined; the job stops if one has data.',
   takesAllDisks:
     'Ceph overwrites every empty disk that it finds after the hosts have joined. Disks with partitions or data are not touched.',
-}
+} as const
 
 export const cephSetupEs: SetupTexts = {
   args: {
@@ -286,7 +286,7 @@ export const cephSetupErrorsEn = {
     says: '{osd} is removed, but no new empty disk appeared on {node} within 7 days. Insert one, then add it.',
     hint: 'ceph setup',
   },
-}
+} as const
 
 export const cephSetupErrorsEs = translateErrors(cephSetupErrorsEn, {
   'ceph-few-nodes': 'Ceph necesita al menos 3 nodos, no {count}: con menos, una falla detiene todos sus discos.',

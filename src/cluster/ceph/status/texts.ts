@@ -1,4 +1,4 @@
-import type { Language, Translation } from '../../../core/language.ts'
+import { defineTexts, defineTranslation } from '../../../core/language.ts'
 
 const statusEn = {
   health: { ok: 'healthy', warning: 'needs attention', failed: 'critical' },
@@ -31,9 +31,9 @@ const statusEn = {
   mutedButShown: 'This is muted in Ceph, but counts because it decides whether a node may stop.',
   osdsUp: '{up} of {count} OSDs up',
   unnamed: 'see `/usr/bin/ceph health detail` on a node',
-}
+} as const
 
-const statusEs: Translation<typeof statusEn> = {
+const statusEs = defineTranslation(statusEn, {
   health: { ok: 'funciona bien', warning: 'necesita atención', failed: 'estado crítico' },
   redundancy: {
     whole: 'La redundancia está completa: todos los datos tienen todas sus copias.',
@@ -65,9 +65,9 @@ const statusEs: Translation<typeof statusEn> = {
   mutedButShown: 'Está silenciado en Ceph, pero cuenta porque decide si un nodo puede detenerse.',
   osdsUp: '{up} de {count} OSD activos',
   unnamed: 'mira `/usr/bin/ceph health detail` en un nodo',
-}
+})
 
-export const statusTexts: Record<Language, typeof statusEn> = { en: statusEn, es: statusEs }
+export const statusTexts = defineTexts({ en: statusEn, es: statusEs })
 
 /** The cause and the next step for each health check of Ceph. `{names}` are the OSDs, hosts, monitors or pools that it names. */
 const checkEn = {
@@ -175,9 +175,9 @@ const checkEn = {
     cause: 'Ceph reports: {summary}',
     next: 'For the details, run on a node: `/usr/bin/ceph health detail`',
   },
-}
+} as const
 
-const checkEs: Translation<typeof checkEn> = {
+const checkEs = defineTranslation(checkEn, {
   AUTH_INSECURE_GLOBAL_ID_RECLAIM_ALLOWED: {
     cause: 'Los monitores aún aceptan el inicio de sesión inseguro de clientes antiguos.',
     next: 'Con todos los clientes actualizados, ejecuta en un nodo: `/usr/bin/ceph config set mon auth_allow_insecure_global_id_reclaim false`',
@@ -284,6 +284,6 @@ const checkEs: Translation<typeof checkEn> = {
     cause: 'Ceph informa: {summary}',
     next: 'Para ver los detalles, ejecuta en un nodo: `/usr/bin/ceph health detail`',
   },
-}
+})
 
-export const checkTexts: Record<Language, typeof checkEn> = { en: checkEn, es: checkEs }
+export const checkTexts = defineTexts({ en: checkEn, es: checkEs })

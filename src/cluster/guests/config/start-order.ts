@@ -6,12 +6,12 @@
  * `up=10` is merged with the stored parts here.
  */
 import { UserError } from '../../../core/errors.ts'
-import { type Bilingual, interpolate, type Language } from '../../../core/language.ts'
+import { defineTexts, interpolate, type Language } from '../../../core/language.ts'
 import { normalizeWord } from '../../../core/normalize-word.ts'
 import { parseOptions, printOptions } from './grammar.ts'
 import { parseStartup } from './startup.ts'
 
-const partTexts: Bilingual<Record<'order' | 'up' | 'down', string>> = {
+const partTexts = defineTexts({
   en: {
     order: 'order {order}',
     up: 'the next guest starts {seconds} s later',
@@ -22,7 +22,7 @@ const partTexts: Bilingual<Record<'order' | 'up' | 'down', string>> = {
     up: 'el siguiente guest inicia {seconds} s después',
     down: 'hasta {seconds} s para apagarse',
   },
-}
+})
 
 const nonePattern = /^(?:none|ningun[oa])$/
 const partPattern = /^(?:(?<name>order|orden|up|down)=)?(?<value>\w+)$/

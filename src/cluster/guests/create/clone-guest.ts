@@ -16,7 +16,15 @@ import type { GuestRef, Proxmox, Task } from '../../../proxmox/port.ts'
 import { computeExpiry, withExpiry } from '../expiry/expiry.ts'
 import { nameKey } from '../guest.ts'
 import { taskType, type WithSteps } from '../guest-job.ts'
-import { checkNewGuest, chooseVmid, isCreatedBy, jobMarker, listOwnTasks, retryTakenVmid } from './create-guest.ts'
+import {
+  checkNewGuest,
+  chooseGuest,
+  chooseVmid,
+  isCreatedBy,
+  jobMarker,
+  listOwnTasks,
+  retryTakenVmid,
+} from './create-guest.ts'
 
 export const CloneOrder = z.object({
   /** VMID of the VM or template to clone. */
@@ -75,7 +83,7 @@ export async function cloneGuest(context: CloneContext): Promise<GuestRef> {
 
   return retryTakenVmid(
     context,
-    (iteration) => runStep('choose', () => choose(iteration), iteration),
+    (iteration) => runStep(chooseGuest.forIteration(iteration), () => choose(iteration)),
     async ({ vmid }, iteration) => {
       const cloneTask = {
         node: sourceLocation.node,

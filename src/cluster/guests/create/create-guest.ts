@@ -9,10 +9,12 @@
  * Proxmox writes the description last, so a guest that is still being created is recognized by its lock and its running
  * task.
  */
+
 import { UserError } from '../../../core/errors.ts'
 import { interpolate } from '../../../core/language.ts'
 import { requestEach } from '../../../core/parallel.ts'
-import type { Leftover, Results, RunContext } from '../../../core/worker.ts'
+import { defineStep, type StoredSteps } from '../../../core/steps.ts'
+import type { Leftover, RunContext } from '../../../core/worker.ts'
 import { firstJobOf } from '../../../engine/jobs/runs.ts'
 import type { TaskFilter } from '../../../proxmox/calls/task.ts'
 import { PveError } from '../../../proxmox/errors/errors.ts'
@@ -22,6 +24,11 @@ import { describeLeftDisks } from '../disks/left-disks.ts'
 import { computeExpiry, withExpiry } from '../expiry/expiry.ts'
 import { guestTitle, isUnnamed, nameKey } from '../guest.ts'
 import { taskType, type WithSteps } from '../guest-job.ts'
+
+/** It has one iteration for each VMID that the job tries. */
+export const chooseGuest = defineStep('choose').returning<NewGuest>()
+/** A retry stores what the failed run has left as the iteration before those. */
+const findEarlierGuest = defineStep('choose', 0).returning<GuestRef | null>()
 
 /** The description that a job gives to the VM that it creates. After a crash it proves whose VM that is. */
 export const jobMarker = (job: string): string => `Quorum job ${job}`
@@ -135,7 +142,7 @@ export function createGuest(
     }
   return retryTakenVmid(
     context,
-    (iteration) => runStep('choose', () => choose(iteration), iteration),
+    (iteration) => runStep(chooseGuest.forIteration(iteration), () => choose(iteration)),
     async ({ vmid, node }, iteration) => {
       const guest = { node, kind, vmid }
       const createTask = {
@@ -190,7 +197,7 @@ export async function resumeOrCreate(
   const { job, runStep } = context
   const isRetry = job.id !== firstJobOf(job.id)
   if (!isRetry) return create()
-  return (await runStep('choose', () => findGuestOfEarlierRun(context), 0)) ?? create()
+  return (await runStep(findEarlierGuest, () => findGuestOfEarlierRun(context))) ?? create()
 }
 
 /** The guest with the mark of this job, or else one that a task of this type is still restoring: the description comes last. */
@@ -249,16 +256,12 @@ async function readConfig(proxmox: Proxmox, guest: GuestRef) {
   }
 }
 
-/** The guests that a job has chosen in its step `choose`, the newest last. Steps are stored as `{ result }`. */
-function listChosenGuests(results: Results): NewGuest[] {
-  const parseIteration = (step: string) => Number(step.split('#')[1] ?? 1)
-  const chosen = Object.entries(results).filter(([step]) => /^choose(?:#\d+)?$/.test(step))
-  return chosen
-    .sort(([a], [b]) => parseIteration(a) - parseIteration(b))
-    .flatMap(([, stored]) => (stored as { result: NewGuest | null }).result ?? [])
+/** The guests that a job has chosen, the newest last. */
+function listChosenGuests(results: StoredSteps): NewGuest[] {
+  return results.listIterations('choose').flatMap((iteration) => results.get(chooseGuest.forIteration(iteration)) ?? [])
 }
 
-export const chosenVmids = (results: Results): number[] => listChosenGuests(results).map(({ vmid }) => vmid)
+export const chosenVmids = (results: StoredSteps): number[] => listChosenGuests(results).map(({ vmid }) => vmid)
 
 interface FailedOrder {
   name: string
@@ -269,7 +272,9 @@ interface FailedOrder {
   mounts?: object | undefined
 }
 
-type FailedJob = Pick<RunContext<FailedOrder, never>, 'payload' | 'proxmox' | 'job' | 'strings'> & { results: Results }
+type FailedJob = Pick<RunContext<FailedOrder, never>, 'payload' | 'proxmox' | 'job' | 'strings'> & {
+  results: StoredSteps
+}
 
 /** The steps that write only to the new guest, so that nothing but its disks can remain of them without it. */
 const newGuestSteps = ['create', 'clone', 'configure', 'resize', 'isolate', 'start', 'stop', 'delete']

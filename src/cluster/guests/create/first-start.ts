@@ -5,13 +5,15 @@
  * its own start for somebody else's, and waits for that task. The stored answer also tells a failed job that only the
  * start is missing.
  */
+
 import { UserError } from '../../../core/errors.ts'
 import { interpolate } from '../../../core/language.ts'
 import { optionalField } from '../../../core/message.ts'
 import { known } from '../../../core/observed.ts'
 import type { Strings } from '../../../core/ports.ts'
 import { quoteForShell } from '../../../core/shell.ts'
-import { type Outcome, type Results, toStepId } from '../../../core/worker.ts'
+import type { StoredSteps } from '../../../core/steps.ts'
+import type { Outcome } from '../../../core/worker.ts'
 import type { GuestRef } from '../../../proxmox/port.ts'
 import { describeStatus } from '../describe-guest.ts'
 import { runTask, taskType, type WithSteps } from '../guest-job.ts'
@@ -79,7 +81,7 @@ export async function describeStartedGuest(
 }
 
 /** Tells the user that only the start is missing if a job failed after creating the guest, so that they do not create it again. */
-export function describeMissingStart(results: Results, strings: Strings): string[] {
+export function describeMissingStart(results: StoredSteps, strings: Strings): string[] {
   const vmid = chosenVmids(results).at(-1)
-  return toStepId('start', precheckIteration) in results ? [interpolate(strings.newGuest.onlyStartLeft, { vmid })] : []
+  return results.has('start', precheckIteration) ? [interpolate(strings.newGuest.onlyStartLeft, { vmid })] : []
 }

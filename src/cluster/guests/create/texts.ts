@@ -1,4 +1,5 @@
-import type { Translation } from '../../../core/language.ts'
+import { defineTranslation } from '../../../core/language.ts'
+import type { Translation } from '../../../core/placeholders.ts'
 import { translateErrors } from '../../../core/translate.ts'
 
 /** Texts that the commands which create or clone a guest share. */
@@ -17,7 +18,7 @@ export const newGuestEn = {
   onlyStartLeft: 'It is complete. If it is not running: `vm start {vmid}`',
 } as const
 
-export const newGuestEs: Translation<typeof newGuestEn> = {
+export const newGuestEs = defineTranslation(newGuestEn, {
   bridgesUnknown:
     'El nodo {node} no le muestra ningún bridge a Quorum. Si no tiene {bridge}, el guest no podrá iniciar.',
   lacksMemory: 'El nodo {node} tiene menos memoria libre de la que puede usar este guest.',
@@ -31,7 +32,7 @@ export const newGuestEs: Translation<typeof newGuestEn> = {
   noAddress:
     'No informó ninguna dirección IP en un minuto. Busca {name} en tu servidor DHCP, o asigna una: `vm nic set {vmid} ip:DIRECCIÓN gateway:DIRECCIÓN`',
   onlyStartLeft: 'La creación terminó. Si no está en ejecución: `vm start {vmid}`',
-}
+})
 
 /** Refusals about finding, creating and cloning guests. */
 export const newGuestErrorsEn = {

@@ -5,7 +5,7 @@
  * mentions, and that takes up space unnoticed. So the volumes of that VMID are compared with the guest's configuration
  * and snapshots. Nothing is deleted here, and a storage that cannot be read is reported as unknown.
  */
-import { type Bilingual, interpolate, type Language } from '../../../core/language.ts'
+import { defineTexts, interpolate, type Language } from '../../../core/language.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { RunContext } from '../../../core/worker.ts'
 import type { GuestConfig, Proxmox } from '../../../proxmox/port.ts'
@@ -16,16 +16,16 @@ const en = {
   detached: 'Disk {volid}, which is not in the configuration of its guest',
   orphaned: 'Disk {volid}, which belongs to no guest. To remove it: `storage delete {volid} node:{node}`',
   unread: 'unknown whether a disk is left: {storages} could not be read',
-}
+} as const
 
-const texts: Bilingual<typeof en> = {
+const texts = defineTexts({
   en,
   es: {
     detached: 'Disco {volid}, que no está en la configuración de su guest',
     orphaned: 'Disco {volid}, que no pertenece a ningún guest. Para eliminarlo: `storage delete {volid} node:{node}`',
     unread: 'se desconoce si quedó un disco: no se pudo leer {storages}',
   },
-}
+})
 
 interface DiskSearch {
   vmid: number

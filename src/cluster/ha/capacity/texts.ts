@@ -1,4 +1,4 @@
-import type { Bilingual } from '../../../core/language.ts'
+import { type Bilingual, defineTexts } from '../../../core/language.ts'
 
 const en = {
   title: '{cluster} uses {percent} % of its memory',
@@ -98,11 +98,11 @@ const en = {
     create: 'Create VM',
   },
   showImpact: 'If {node} fails',
-}
+} as const
 
 export type CapacityTexts = Bilingual<typeof en>['es']
 
-export const capacityTexts: Bilingual<typeof en> = {
+export const capacityTexts = defineTexts({
   en,
   es: {
     title: '{cluster} usa el {percent} % de su memoria',
@@ -204,4 +204,4 @@ export const capacityTexts: Bilingual<typeof en> = {
     },
     showImpact: 'Si falla {node}',
   },
-}
+})

@@ -7,7 +7,7 @@
  */
 import type { Answer } from '../../../core/command.ts'
 import { listAbsentNodes } from '../../../core/evidence/node-liveness.ts'
-import { type Bilingual, interpolate } from '../../../core/language.ts'
+import { defineTexts, interpolate } from '../../../core/language.ts'
 import { commandButton, type Field } from '../../../core/message.ts'
 import type { NodeStop } from '../node-stop.ts'
 import { listVerdicts, type NodeFacts, rateSurvival } from './impact-card.ts'
@@ -24,9 +24,9 @@ const en = {
   onlyNode: 'there is no other node',
   nobody: 'no guest is affected',
   details: 'Details: {node}',
-}
+} as const
 
-const texts: Bilingual<typeof en> = {
+const texts = defineTexts({
   en,
   es: {
     survives: 'El clúster sobrevive a la pérdida de cualquier nodo: ningún guest queda caído',
@@ -40,7 +40,7 @@ const texts: Bilingual<typeof en> = {
     nobody: 'ningún guest se ve afectado',
     details: 'Detalles: {node}',
   },
-}
+})
 
 const rankByState = { failed: 0, warning: 1, ok: 2 }
 const toneByState = { failed: 'bad', warning: 'warning', ok: 'good' } as const

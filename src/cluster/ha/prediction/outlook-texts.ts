@@ -1,4 +1,4 @@
-import type { Translation } from '../../../core/language.ts'
+import { defineTranslation } from '../../../core/language.ts'
 import { reasonTexts } from '../../../core/observed.ts'
 
 /** What happens to guests after a failure, and what to do about it. */
@@ -89,9 +89,9 @@ export const outlookEn = {
       'If {node} stays offline, end the maintenance mode of another node: ha-manager crm-command node-maintenance disable NODE',
     frozen: 'If {node} is not back in 10 minutes, power it on.',
   },
-}
+} as const
 
-export const outlookEs: Translation<typeof outlookEn> = {
+export const outlookEs = defineTranslation(outlookEn, {
   labels: { next: 'Qué pasará', action: 'Qué hacer' },
   down: '{guests} no funciona.',
   downMany: '{guests} no funcionan.',
@@ -178,4 +178,4 @@ export const outlookEs: Translation<typeof outlookEn> = {
       'Si {node} no vuelve, termina el modo de mantenimiento de otro nodo: ha-manager crm-command node-maintenance disable NODE',
     frozen: 'Si {node} no vuelve en 10 minutos, enciéndelo.',
   },
-}
+})

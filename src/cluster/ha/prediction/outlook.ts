@@ -8,9 +8,10 @@
  *
  * "Nothing to do" is said only if everything could be read.
  */
-import { interpolate, type Language, type Values } from '../../../core/language.ts'
+import { interpolate, type Language } from '../../../core/language.ts'
 import type { Field } from '../../../core/message.ts'
 import { conclude, known } from '../../../core/observed.ts'
+import type { Values } from '../../../core/placeholders.ts'
 import type { Strings } from '../../../core/ports.ts'
 import { describeUnread } from '../../guests/prediction.ts'
 import type { Quorum } from '../../hosts/quorum.ts'

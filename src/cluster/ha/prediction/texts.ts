@@ -1,4 +1,4 @@
-import type { Translation } from '../../../core/language.ts'
+import { defineTranslation } from '../../../core/language.ts'
 import type { DrillKind, Outcome } from './impact.ts'
 
 /** What is predicted for a guest when its node fails, and why. */
@@ -13,7 +13,7 @@ export const impactEn = {
     stalls: 'hangs on {node}, but is shown as running',
     stays: 'keeps running',
     unknown: 'unknown',
-  } satisfies Record<Outcome, string>,
+  } as const satisfies Record<Outcome, string>,
   predictions: {
     recovered: 'HA recovers it on {to}, the node with the fewest HA guests.',
     'recovered-only': 'HA recovers it on {to}, the only node that can take it.',
@@ -77,7 +77,7 @@ export const impactEn = {
     power: 'power loss',
     network: 'network cut',
     storage: 'storage cut',
-  } satisfies Record<DrillKind, string>,
+  } as const satisfies Record<DrillKind, string>,
   replicas: {
     synced: 'It starts from a replica and loses what was written since the last sync.',
     stale: 'It starts from a replica whose job is failing or disabled, and loses everything since the last sync.',
@@ -135,9 +135,9 @@ export const impactEn = {
       'Only this node is affected: HA neither fences nor moves anything. This is a prediction. To test it: drill plan {node} kind:storage storage:{storage}',
     storageHint: 'HA does not help: no other node can reach the storage, so guests cannot start there either.',
   },
-}
+} as const
 
-export const impactEs: Translation<typeof impactEn> = {
+export const impactEs = defineTranslation(impactEn, {
   outcomes: {
     moves: 'se reinicia en {to}',
     migrates: 'migra en caliente a {to}',
@@ -271,4 +271,4 @@ export const impactEs: Translation<typeof impactEn> = {
     storageHint:
       'HA no ayuda: ningún otro nodo llega al almacenamiento, así que los guests tampoco se pueden iniciar ahí.',
   },
-}
+})

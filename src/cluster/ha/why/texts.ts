@@ -1,4 +1,4 @@
-import type { Translation } from '../../../core/language.ts'
+import { defineTranslation } from '../../../core/language.ts'
 
 /** Why a guest is in its state, or on its node. What happens next and what to do is in `../prediction/outlook-texts.ts`. */
 export const reasonsEn = {
@@ -82,9 +82,9 @@ export const reasonsEn = {
   'start-unknown': 'Whether it can run on {nodes} is unknown: the details of {key} cannot be read.',
   locked: 'It is locked ({lock}): a task is working on it, or was interrupted.',
   'last-failure': 'Its last task failed: {type} on {node}. {cause}',
-}
+} as const
 
-export const reasonsEs: Translation<typeof reasonsEn> = {
+export const reasonsEs = defineTranslation(reasonsEn, {
   'no-guest': '{sid} no existe en este clúster.',
   'no-quorum':
     'El nodo {node}, que respondió, no tiene quórum. Nada se inicia, se migra ni se cambia hasta que el clúster vuelva a tener quórum. Mira: quorum',
@@ -166,4 +166,4 @@ export const reasonsEs: Translation<typeof reasonsEn> = {
   'start-unknown': 'No se sabe si se puede iniciar en {nodes}: no se pueden leer los detalles de {key}.',
   locked: 'Está bloqueada ({lock}): una tarea trabaja en ella, o se interrumpió.',
   'last-failure': 'Su última tarea falló: {type} en {node}. {cause}',
-}
+})

@@ -7,7 +7,7 @@
  * bring nothing for Proxmox itself.
  */
 import { UserError } from '../../../core/errors.ts'
-import { interpolate, type Language } from '../../../core/language.ts'
+import { defineTexts, interpolate, type Language } from '../../../core/language.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { CallOptions } from '../../../proxmox/http/call-options.ts'
 import type { Proxmox } from '../../../proxmox/port.ts'
@@ -61,7 +61,7 @@ export async function readRepositoryVerdict(
   return judgeRepositories(sources, needsSubscription ? await proxmox.subscription(node, options) : 'unknown')
 }
 
-const texts = {
+const texts = defineTexts({
   en: {
     unsubscribed: '{node} has no active subscription, so it cannot read {uris} and its updates fail.',
     malformed: '{node} cannot read the repository file {paths}. Correct the file on the node.',
@@ -72,7 +72,7 @@ const texts = {
     malformed: '{node} no puede leer el archivo de repositorios {paths}. Corrige el archivo en el nodo.',
     missing: '{node} no tiene activado ningún repositorio de Proxmox VE, así que ahí Proxmox VE no se actualiza.',
   },
-}
+})
 
 /** For the texts of a command that calls `requireRepositories`. */
 export const repositoryErrors = { 'update-repositories': { says: '{reason}', hint: '{next}' } }

@@ -1,3 +1,5 @@
+import { defineTexts } from '../../../core/language.ts'
+
 /** The refusals of `installAsRoot` and `installByPaste`, for the texts of the workers that use them. */
 const hint = '{retryLine}'
 
@@ -6,7 +8,7 @@ const restartLine =
   'pkill -x dpkg; while pidof -q apt-get; do sleep 1; done; dpkg --configure -a; apt-get -f dist-upgrade'
 
 /** A field of the card, for an apt that may outlive the job. */
-export const aptStateTexts = {
+export const aptStateTexts = defineTexts({
   en: {
     name: 'apt on {node}',
     running: 'Still running ({holder}). It holds the lock of dpkg.',
@@ -19,9 +21,9 @@ export const aptStateTexts = {
     ended: 'Ya no está en ejecución.',
     unknown: 'Desconocido. apt y dpkg pueden seguir en ejecución y tener su bloqueo.',
   },
-}
+})
 
-export const installErrors = {
+export const installErrors = defineTexts({
   en: {
     'apt-failed': {
       says: 'apt failed on {node}. Fix the cause in its shell and run `apt-get -f install` there, then continue.',
@@ -90,4 +92,4 @@ export const installErrors = {
       hint,
     },
   },
-}
+})

@@ -1,4 +1,4 @@
-import type { Translation } from '../../../core/language.ts'
+import { defineTranslation } from '../../../core/language.ts'
 
 /** Messages about unattended installations. */
 export const installEn = {
@@ -17,9 +17,9 @@ export const installEn = {
   again: 'To allow another request: `node prepare {host} open:30m`',
   done: '{host} is installed',
   doneText: 'After its first boot it answers at {address}. Next step: `node check`, then `cluster join {host}`',
-}
+} as const
 
-export const installEs: Translation<typeof installEn> = {
+export const installEs = defineTranslation(installEn, {
   served: 'Comenzó la instalación de {host}: se está borrando el disco {disk}',
   servedText:
     'El equipo en {from} descargó su archivo de respuestas con el token, el número de serie DMI y la MAC correctos.',
@@ -38,4 +38,4 @@ export const installEs: Translation<typeof installEn> = {
   done: '{host} está instalado',
   doneText:
     'Después de su primer arranque responde en {address}. Siguiente paso: `node check`, después `cluster join {host}`',
-}
+})

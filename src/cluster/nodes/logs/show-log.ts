@@ -1,12 +1,12 @@
 /** The parts of a card that show lines of a node's log, or say why there are none. */
 import { asDetail } from '../../../core/cards/marks.ts'
-import { interpolate, type Language, type Locale } from '../../../core/language.ts'
+import { defineTexts, interpolate, type Language, type Locale } from '../../../core/language.ts'
 import type { Field } from '../../../core/message.ts'
 import type { Proxmox } from '../../../proxmox/port.ts'
 import { listLogGrantLines } from '../../access/log-access.ts'
 import type { LogLine } from './parse-log.ts'
 
-const texts = {
+const texts = defineTexts({
   en: {
     timeZone: 'Times in the log',
     missing: 'Missing privilege',
@@ -21,7 +21,7 @@ const texts = {
       'El token {token} necesita Sys.Syslog para leer los registros de los nodos. Ejecuta quorum setup otra vez e inicia sesión, o pega estas líneas.',
     asRoot: 'Como root en cualquier nodo',
   },
-}
+})
 
 /** For `Message.log`, which every chat shows as a code block. A line with `node` says whose log it is from. */
 export function formatLogLines(lines: readonly (LogLine & { node?: string })[], { tz }: Pick<Locale, 'tz'>): string[] {

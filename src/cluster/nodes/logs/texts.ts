@@ -1,4 +1,4 @@
-import type { Bilingual } from '../../../core/language.ts'
+import { defineTexts, defineTranslation } from '../../../core/language.ts'
 import type { Cause, Requester } from './verdict.ts'
 
 const en = {
@@ -17,7 +17,7 @@ const en = {
     'no-log': '{node} booted, cause unknown: its log has nothing from before',
     'no-privilege': '{node} booted, cause unknown: Quorum may not read its log',
     unread: '{node} booted, cause unknown: it did not deliver its log',
-  } satisfies Record<Cause, string>,
+  } as const satisfies Record<Cause, string>,
   likelyFenced: '{node} probably reset itself (self-fencing) after it lost its corosync links',
   requesters: {
     'power-key': 'with the power button',
@@ -26,7 +26,7 @@ const en = {
     'open-shell': 'while {user} had a shell open',
     service: 'by the service {unit}',
     quorum: 'by {person} through Quorum',
-  } satisfies Record<Requester['via'], string>,
+  } as const satisfies Record<Requester['via'], string>,
   byShellUser: 'by {user} from a shell',
   afterHang: ', after its network card {nic} hung',
   lastLine: 'Last line: {at}.',
@@ -53,9 +53,9 @@ const en = {
   },
   basis: 'Basis',
   untested: 'Patterns from the source of these programs, not tested on real hardware.',
-}
+} as const
 
-const es: Bilingual<typeof en>['es'] = {
+const es = defineTranslation(en, {
   causes: {
     'self-fenced': '{node} se reinició solo (self-fencing) tras perder sus enlaces de corosync',
     watchdog: '{node} fue reiniciado por el watchdog de HA',
@@ -111,6 +111,6 @@ const es: Bilingual<typeof en>['es'] = {
   },
   basis: 'Base',
   untested: 'Patrones tomados del código de estos programas, sin probar en hardware real.',
-}
+})
 
-export const verdictTexts: Bilingual<typeof en> = { en, es }
+export const verdictTexts = defineTexts({ en, es })

@@ -7,7 +7,7 @@
  * `ignored` first.
  */
 import { UserError } from '../../../core/errors.ts'
-import { interpolate, type Language } from '../../../core/language.ts'
+import { defineTexts, defineTranslation, interpolate, type Language } from '../../../core/language.ts'
 import type { Field } from '../../../core/message.ts'
 import type { Guest, HaResource } from '../../../proxmox/port.ts'
 import { guestTitle } from '../../guests/guest.ts'
@@ -31,9 +31,9 @@ const en = {
   disarmed: { name: 'Free the guests of the disarmed HA', why: 'HA recovers nothing while it is disarmed.' },
   more: 'The same for {count} more: ha status',
   rescue: 'Then move them: node rescue {node}',
-}
+} as const
 
-const es: typeof en = {
+const es = defineTranslation(en, {
   frozen: {
     name: 'Liberar los guests que HA congeló',
     why: 'HA los congeló por un reinicio o apagado, y espera a {node}.',
@@ -46,9 +46,9 @@ const es: typeof en = {
   disarmed: { name: 'Liberar los guests de HA desarmada', why: 'HA no recupera nada mientras está desarmada.' },
   more: 'Lo mismo para {count} más: ha status',
   rescue: 'Después muévelos: node rescue {node}',
-}
+})
 
-const texts: Record<Language, typeof en> = { en, es }
+const texts = defineTexts({ en, es })
 
 /** The lines of this many guests fit into one field on every chat platform. */
 const maxListedCount = 5

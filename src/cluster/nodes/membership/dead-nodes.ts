@@ -6,7 +6,7 @@
  * answers Quorum directly, and whether its BMC (the management controller of a server) reports that it has power.
  */
 import { UserError } from '../../../core/errors.ts'
-import { type Bilingual, interpolate, type Language } from '../../../core/language.ts'
+import { defineTexts, interpolate, type Language } from '../../../core/language.ts'
 import type { Guest, Proxmox } from '../../../proxmox/port.ts'
 import { type HaSnapshot, sidOf } from '../../guests/ha-state.ts'
 import type { PowerReader } from '../power-device.ts'
@@ -44,10 +44,10 @@ export async function refuseIfAnswering(
   if (node !== undefined) throw new UserError('node-still-answers', { node })
 }
 
-const unreadBmcTexts: Bilingual<string> = {
+const unreadBmcTexts = defineTexts({
   en: 'The BMC of {node} could not be read, so it is unknown whether the node is off. Make sure of that first.',
   es: 'No se pudo leer el BMC de {node}, así que no se sabe si el nodo está apagado. Asegúrate de eso primero.',
-}
+})
 
 /** @param nodes the result of `refuseIfPowered`, which a job of an earlier release has not stored */
 export const warnOfUnreadBmcs = (nodes: readonly string[] | undefined, language: Language): string[] =>

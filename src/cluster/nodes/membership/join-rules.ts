@@ -9,7 +9,7 @@
  * A join that fails halfway needs repairs by hand, which is why these checks come first.
  */
 import { UserError } from '../../../core/errors.ts'
-import type { Values } from '../../../core/language.ts'
+import type { Values } from '../../../core/placeholders.ts'
 import { isInNetwork } from '../../hosts/ipv4.ts'
 import type { Links } from './links.ts'
 

@@ -1,4 +1,5 @@
-import { interpolate, type Values } from '../../../core/language.ts'
+import { interpolate } from '../../../core/language.ts'
+import type { Values } from '../../../core/placeholders.ts'
 import type { Text } from '../lesson.ts'
 import { findingTexts } from './texts.ts'
 

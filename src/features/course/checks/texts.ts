@@ -1,4 +1,4 @@
-import type { Bilingual } from '../../../core/language.ts'
+import { defineTexts } from '../../../core/language.ts'
 
 /** What a check says is missing. */
 const en = {
@@ -66,9 +66,9 @@ const en = {
   degraded:
     'Some data still lacks its third copy. Ceph waits ten simulated minutes before it rebuilds it: `/pve ceph status`',
   noComparison: 'A comparison that the goal asks for is missing.',
-}
+} as const
 
-export const findingTexts: Bilingual<typeof en> = {
+export const findingTexts = defineTexts({
   en,
   es: {
     unreadable:
@@ -138,4 +138,4 @@ export const findingTexts: Bilingual<typeof en> = {
       'A algunos datos todavía les falta su tercera copia. Ceph espera diez minutos simulados antes de rehacerla: `/pve ceph estado`',
     noComparison: 'Falta una comparación que pide la meta.',
   },
-}
+})

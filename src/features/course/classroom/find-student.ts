@@ -1,4 +1,5 @@
 import { UserError } from '../../../core/errors.ts'
+import { defineTexts } from '../../../core/language.ts'
 import { normalizeWord } from '../../../core/normalize-word.ts'
 import type { StudentRecord } from './student-files.ts'
 import { type Teaching, teacherErrors } from './teaching.ts'
@@ -24,7 +25,7 @@ export function findStudent(teaching: Teaching, given: string): StudentRecord {
   throw new UserError('several-students', { given, names: names.join(', ') })
 }
 
-export const studentErrors = {
+export const studentErrors = defineTexts({
   en: {
     ...teacherErrors.en,
     'unknown-student': { says: 'The class has no student {given}.', hint: '/pve class progress' },
@@ -41,4 +42,4 @@ export const studentErrors = {
       hint: 'Indica el nombre completo o la cuenta.',
     },
   },
-}
+})

@@ -5,7 +5,7 @@
  * A lesson has a guided part, which is passed without a grade, and usually a challenge, which is graded from 0 to 10.
  * Until there is a grade, a cell shows a sign for the stage, such as `✓` for a passed guided part.
  */
-import type { Language } from '../../../core/language.ts'
+import { defineTexts, type Language } from '../../../core/language.ts'
 import type { Table } from '../../../core/message.ts'
 import { averageGrade, type Marks, markExam, markLesson } from '../grades.ts'
 import type { Lesson } from '../lesson.ts'
@@ -34,7 +34,7 @@ export interface GradebookRow {
   mean: number
 }
 
-export const gradebookStrings = {
+export const gradebookStrings = defineTexts({
   en: {
     student: 'Student',
     lesson: 'Lesson',
@@ -73,7 +73,7 @@ export const gradebookStrings = {
       passed: 'aprobada (la lección no tiene reto)',
     },
   },
-}
+})
 
 const notBegun: Entry = { stage: 'not-begun', hintCount: 0, wrongAnswerCount: 0, minutes: 0, grade: undefined }
 

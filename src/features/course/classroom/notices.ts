@@ -1,6 +1,7 @@
 /** What the classroom says by itself, outside of any command. */
-import { type Bilingual, interpolate, type Language, type Values } from '../../../core/language.ts'
+import { defineTexts, interpolate, type Language } from '../../../core/language.ts'
 import type { Message } from '../../../core/message.ts'
+import type { Values } from '../../../core/placeholders.ts'
 
 const en = {
   'moved-to-channel': {
@@ -65,9 +66,9 @@ const en = {
     hint: 'Your practice cluster and your progress are deleted. Direct messages to Quorum are no longer simulated.',
   },
   'cluster-replaced': { says: 'Ended: the practice cluster was reset', hint: '' },
-}
+} as const
 
-const texts: Bilingual<typeof en> = {
+const texts = defineTexts({
   en,
   es: {
     'moved-to-channel': {
@@ -133,7 +134,7 @@ const texts: Bilingual<typeof en> = {
     },
     'cluster-replaced': { says: 'Terminó: se restableció el clúster de práctica', hint: '' },
   },
-}
+})
 
 export type NoticeCode = keyof typeof en
 

@@ -3,7 +3,7 @@
  *
  * Students choose their own names, so the CSV guards each name against being read as a formula, a number or a date.
  */
-import { interpolate, type Language } from '../../../core/language.ts'
+import { defineTexts, interpolate, type Language } from '../../../core/language.ts'
 import type { Table } from '../../../core/message.ts'
 import { type Cell, tableOf } from '../../../core/table.ts'
 import { countChallengeHints } from '../grades.ts'
@@ -23,7 +23,7 @@ const columns = {
   },
 }
 
-const strings = {
+const strings = defineTexts({
   en: {
     guided: 'guided',
     challenge: 'challenge',
@@ -40,7 +40,7 @@ const strings = {
     recovered: 'recuperado',
     replaced: 'clúster nuevo',
   },
-}
+})
 
 export const countRequired = (lessons: readonly Lesson[]): number =>
   lessons.filter(({ isOptional }) => !isOptional).length

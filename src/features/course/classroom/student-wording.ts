@@ -6,7 +6,7 @@
  * sentence by sentence. For example, when no node answers, the student is told to use `learn restore`, since they have
  * probably cut the power.
  */
-import type { Bilingual, Language } from '../../../core/language.ts'
+import { defineTexts, type Language } from '../../../core/language.ts'
 import { type Action, commandButton, type Message, type MessageError, rewriteParts } from '../../../core/message.ts'
 
 const en = {
@@ -17,11 +17,11 @@ const en = {
   reset: 'To get a new one: `learn reset`.',
   askTeacher: 'Send the command again. If it still fails, show this card to your teacher.',
   fromProxmox: 'The line above is from Proxmox. To see the state of your cluster: `status`.',
-}
+} as const
 
 type Texts = typeof en
 
-const texts: Bilingual<Texts> = {
+const texts = defineTexts({
   en,
   es: {
     restore: 'Si un nodo está apagado o sin red, reconéctalo con `learn restore`. Para empezar de cero: `learn reset`.',
@@ -32,7 +32,7 @@ const texts: Bilingual<Texts> = {
     askTeacher: 'Envía el comando otra vez. Si sigue fallando, muestra esta tarjeta a tu docente.',
     fromProxmox: 'La línea de arriba es de Proxmox. Para ver el estado de tu clúster: `status`.',
   },
-}
+})
 
 type ErrorWording = { says?: keyof Texts; hint: keyof Texts }
 

@@ -1,9 +1,9 @@
 /** The cards that students get when their teacher does something to the whole class. */
-import { interpolate, type Language } from '../../../core/language.ts'
+import { defineTexts, interpolate, type Language } from '../../../core/language.ts'
 import type { Message } from '../../../core/message.ts'
 import type { ClassSwitch } from './teaching.ts'
 
-const texts = {
+const texts = defineTexts({
   en: {
     unnamed: 'your teacher',
     message: 'Message from {teacher}',
@@ -26,7 +26,7 @@ const texts = {
     restore:
       'Un nodo tarda unos segundos en volver. Obsérvalo con `/pve status`. Si sigue fuera de línea: `/pve learn restore {node}`.',
   },
-}
+})
 
 /** The teacher of `quorum class` has no name. */
 export type TeacherCard = (language: Language, teacherName: string | undefined) => Message

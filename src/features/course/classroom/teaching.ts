@@ -2,8 +2,10 @@
  * The service through which the teacher's `class` commands reach all students of the course, and their check that the
  * caller is a teacher.
  */
+
 import type { Caller, Services } from '../../../core/command.ts'
 import { UserError } from '../../../core/errors.ts'
+import { defineTexts } from '../../../core/language.ts'
 import type { ListedMessage } from '../../../core/message.ts'
 import type { Identity } from '../../../core/roles.ts'
 import type { Lesson } from '../lesson.ts'
@@ -52,7 +54,7 @@ export async function requireTeacher({ teaching }: Services, { identity }: Calle
   return teaching
 }
 
-export const teacherErrors = {
+export const teacherErrors = defineTexts({
   en: {
     'no-class': {
       says: 'The course is switched off.',
@@ -73,4 +75,4 @@ export const teacherErrors = {
       hint: 'Un administrador puede agregar {identity} a classroom.teachers en quorum.yaml.',
     },
   },
-}
+})

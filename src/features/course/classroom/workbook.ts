@@ -3,16 +3,16 @@
  * their computer, and a spreadsheet guesses the type of each cell. A workbook states the types.
  */
 import type { Cell, Row } from 'write-excel-file/node'
-import { interpolate, type Locale } from '../../../core/language.ts'
+import { defineTexts, interpolate, type Locale } from '../../../core/language.ts'
 import { toWallClock } from '../../../core/values/wall-clock.ts'
 import type { Lesson } from '../lesson.ts'
 import { type Entry, type GradebookRow, gradebookStrings } from './gradebook.ts'
 import { numberTitles } from './results.ts'
 
-const sheetStrings = {
+const sheetStrings = defineTexts({
   en: { details: 'Details', account: 'Account', stage: 'State', passedAt: 'Guided part passed ({tz})' },
   es: { details: 'Detalle', account: 'Cuenta', stage: 'Estado', passedAt: 'Parte guiada aprobada ({tz})' },
-}
+})
 
 /** The first sheet has a row of grades for each student. The second has a row for each student and lesson. */
 export async function writeWorkbook(

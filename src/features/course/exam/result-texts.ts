@@ -1,4 +1,4 @@
-import type { Bilingual } from '../../../core/language.ts'
+import { defineTexts } from '../../../core/language.ts'
 
 /** The texts of an exam's result. Those of each fault are in its recipe. */
 
@@ -41,9 +41,9 @@ const en = {
     locked: '{subject} was left locked',
     unreachable: '{subject} could not be reached',
   },
-}
+} as const
 
-export const resultTexts: Bilingual<typeof en> = {
+export const resultTexts = defineTexts({
   en,
   es: {
     title: 'Resultado del examen: {grade} de 10',
@@ -85,4 +85,4 @@ export const resultTexts: Bilingual<typeof en> = {
       unreachable: 'no se pudo llegar a {subject}',
     },
   },
-}
+})

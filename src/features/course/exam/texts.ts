@@ -1,4 +1,4 @@
-import type { Bilingual } from '../../../core/language.ts'
+import { defineTexts } from '../../../core/language.ts'
 
 /** The texts of the exam until it is handed in. None of them may say which faults were drawn. */
 
@@ -91,9 +91,9 @@ const en = {
     result: 'My result',
     progress: 'My progress',
   },
-}
+} as const
 
-export const examTexts: Bilingual<typeof en> = {
+export const examTexts = defineTexts({
   en,
   es: {
     title: 'Examen: una noche de guardia',
@@ -187,4 +187,4 @@ export const examTexts: Bilingual<typeof en> = {
       progress: 'Mi progreso',
     },
   },
-}
+})

@@ -1,4 +1,4 @@
-import type { Bilingual } from '../../../core/language.ts'
+import { defineTexts } from '../../../core/language.ts'
 
 /** What is wrong with a value of a lesson file. Each text follows the name of its key. */
 const en = {
@@ -23,11 +23,11 @@ const en = {
   'too-many-lessons': 'the course is full: the limit is {limit} lessons',
   'no-folder': 'the folder cannot be read: check its path and permissions',
   'no-files': 'the folder has no file that ends in .yaml or .yml',
-}
+} as const
 
 export type LessonFaultCode = keyof typeof en
 
-export const lessonFaultTexts: Bilingual<typeof en> = {
+export const lessonFaultTexts = defineTexts({
   en,
   es: {
     missing: 'falta',
@@ -52,4 +52,4 @@ export const lessonFaultTexts: Bilingual<typeof en> = {
     'no-folder': 'no se puede leer la carpeta: revisa su ruta y sus permisos',
     'no-files': 'la carpeta no tiene ningún archivo que termine en .yaml o .yml',
   },
-}
+})

@@ -6,7 +6,8 @@
  * transforms where zod's unions would report one vague error.
  */
 import { z } from 'zod'
-import { interpolate, languages, type Values } from '../../../core/language.ts'
+import { interpolate, languages } from '../../../core/language.ts'
+import type { Values } from '../../../core/placeholders.ts'
 import { map } from '../../blueprints/schema.ts'
 import type { Text } from '../lesson.ts'
 import { nodeNames } from '../starting-steps.ts'

@@ -1,9 +1,9 @@
 /** The lesson picture of how Ceph rebuilds the data of a lost disk. Coordinates are SVG units, 400 across. */
-import type { Language } from '../../../core/language.ts'
+import { defineTexts, type Language } from '../../../core/language.ts'
 import { type DiskState, disk, node, verdict } from './shapes.ts'
 import { arrow, colors, type Drawing, heading, text } from './svg.ts'
 
-const texts = {
+const texts = defineTexts({
   en: {
     alt: 'Ceph keeps three copies of all data, one on each node. When a disk of pve2 is lost, Ceph rebuilds its copy on the other disk of pve2, from the copies that are left.',
     healthy: 'Three copies, one on each node',
@@ -18,7 +18,7 @@ const texts = {
     rebuilt: 'a los 10 min',
     verdict: 'Otra vez hay tres copias',
   },
-}
+})
 
 const healthyDisks: DiskState[] = ['filled', 'empty']
 

@@ -4,10 +4,10 @@
  * The last is the longest because of fencing: HA must be sure that the lost node has stopped the VM before it starts it
  * elsewhere. Coordinates are SVG units, 400 across, and one second is 2.2 units.
  */
-import type { Language } from '../../../core/language.ts'
+import { defineTexts, type Language } from '../../../core/language.ts'
 import { box, centerX, circle, colors, type Drawing, heading, type Point, path, text } from './svg.ts'
 
-const texts = {
+const texts = defineTexts({
   en: {
     alt: 'Downtimes measured on one real cluster: 7 to 26 ms for a live migration, about a minute for an orderly shutdown, and 128 to 147 s for a node that was cut off from the network. After a power or network cut, the watchdog resets the node at 60 s if it is still on, its lock expires at 120 s, and only then does HA start the VM on another node.',
     heading: 'How long is the VM down?',
@@ -34,7 +34,7 @@ const texts = {
     running: 'funciona',
     source: 'Caídas medidas en un clúster real',
   },
-}
+})
 
 /**
  * Measured on three nodes with Proxmox VE 9.2. The shutdown counts from when the node was offline. The cut was one of

@@ -1,9 +1,9 @@
 /** The lesson picture of a live migration. Coordinates are SVG units, 400 across. */
-import type { Language } from '../../../core/language.ts'
+import { defineTexts, type Language } from '../../../core/language.ts'
 import { node, verdict, vm } from './shapes.ts'
 import { arrow, centerX, colors, type Drawing, heading, text } from './svg.ts'
 
-const texts = {
+const texts = defineTexts({
   en: {
     alt: 'The VM web1 migrates from the node pve1 to the node pve2 while it runs. The website stays up.',
     heading: 'web1 moves while it runs',
@@ -20,7 +20,7 @@ const texts = {
     after: 'después',
     verdict: 'El sitio web sigue disponible',
   },
-}
+})
 
 export function layOutMigration(language: Language): Drawing {
   const strings = texts[language]

@@ -2,11 +2,11 @@
  * The lesson picture of three nodes with separate networks for the cluster and for the VMs. Coordinates are SVG units,
  * 400 across.
  */
-import type { Language } from '../../../core/language.ts'
+import { defineTexts, type Language } from '../../../core/language.ts'
 import { node } from './shapes.ts'
 import { box, centerOf, colors, type Drawing, path, text } from './svg.ts'
 
-const texts = {
+const texts = defineTexts({
   en: {
     alt: 'Each node has two separate networks. The card eno1 serves the bridge vmbr0, with the address of the node and Corosync. The card eno2 serves the bridge vmbr1, with the VMs.',
     nodes: 'Nodes’ network',
@@ -23,7 +23,7 @@ const texts = {
     ownCable: 'con cable propio',
     vms: 'las VM',
   },
-}
+})
 
 const nodes = [
   { name: 'pve1', address: '172.16.1.103', y: 62 },

@@ -1,9 +1,9 @@
 /** The lesson picture of how HA chooses a node by its priority. Coordinates are SVG units, 400 across. */
-import type { Language } from '../../../core/language.ts'
+import { defineTexts, type Language } from '../../../core/language.ts'
 import { type NodeState, node, verdict, vm } from './shapes.ts'
 import { arrow, box, colors, type Drawing, heading, text } from './svg.ts'
 
-const texts = {
+const texts = defineTexts({
   en: {
     alt: 'pve1 has priority 3, pve2 has 2 and pve3 has 1. When pve1 fails, HA starts web1 on pve2, which has the highest priority that is left.',
     heading: 'Where does web1 go if pve1 fails?',
@@ -16,7 +16,7 @@ const texts = {
     priority: 'prioridad',
     verdict: 'A la mayor prioridad que queda',
   },
-}
+})
 
 const nodes: { name: string; priority: number; state: NodeState; x: number }[] = [
   { name: 'pve1', priority: 3, state: 'failed', x: 13 },

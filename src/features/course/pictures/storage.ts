@@ -1,9 +1,9 @@
 /** The lesson picture of why failover needs shared storage. Coordinates are SVG units, 400 across. */
-import type { Language } from '../../../core/language.ts'
+import { defineTexts, type Language } from '../../../core/language.ts'
 import { badge, disk, node, verdict, vm } from './shapes.ts'
 import { arrow, centerX, colors, type Drawing, heading, path, text } from './svg.ts'
 
-const texts = {
+const texts = defineTexts({
   en: {
     alt: 'When pve1 fails, a disk on its local-lvm is out of reach, and web1 cannot start on another node. A disk on the NAS can still be reached, so web1 can start on pve2.',
     local: 'Disk on local-lvm, and pve1 fails',
@@ -18,7 +18,7 @@ const texts = {
     shared: 'Disco en el NAS, y falla pve1',
     withinReach: 'web1 puede iniciar en pve2',
   },
-}
+})
 
 export function layOutStorage(language: Language): Drawing {
   const strings = texts[language]

@@ -1,9 +1,9 @@
 /** The lesson picture of which clusters have quorum, one per row. Coordinates are SVG units, 400 across. */
-import type { Language } from '../../../core/language.ts'
+import { defineTexts, type Language } from '../../../core/language.ts'
 import { badge, type NodeState, nodePaints, outcomeColors } from './shapes.ts'
 import { box, circle, colors, type Drawing, heading, type Point, path, text } from './svg.ts'
 
-const texts = {
+const texts = defineTexts({
   en: {
     alt: 'Quorum takes more than half of all votes. Three of three and two of three have quorum. One of three and one of two do not.',
     heading: 'Quorum: more than half',
@@ -18,7 +18,7 @@ const texts = {
     good: 'Hay quórum',
     bad: 'Sin quórum',
   },
-}
+})
 
 const clusters: NodeState[][] = [
   ['online', 'online', 'online'],

@@ -8,6 +8,7 @@
  * The baseline is stored as a step. After a crash the job compares with the cluster as it was before the fault, and
  * does not repeat checks that its own fault would fail.
  */
+
 import { reducesCopies } from '../../../cluster/ceph/loss.ts'
 import { type NooutOwner, setNoout } from '../../../cluster/ceph/noout.ts'
 import { sidOf, vmidOfSid } from '../../../cluster/guests/ha-state.ts'
@@ -18,6 +19,7 @@ import { UserError } from '../../../core/errors.ts'
 import { isWorking } from '../../../core/evidence/guest-condition.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { withCurrentGuests } from '../../../core/guests/current-guests.ts'
+import { defineStep } from '../../../core/steps.ts'
 import type { RunContext } from '../../../core/worker.ts'
 import { expectNodeLoss } from '../../incidents/separate-expected.ts'
 import { describeCheck, listStartedAtBoot } from '../check.ts'
@@ -66,6 +68,8 @@ export interface Prepared {
   onbootVmids?: number[]
 }
 
+export const checkStep = defineStep('check').returning<Awaited<ReturnType<typeof readBaseline>>>()
+
 /** What each phase of a running drill works with. */
 export interface Drill extends Prepared {
   context: DrillContext
@@ -85,7 +89,7 @@ const expectedForMs = 3600_000
  */
 export async function prepareDrill(context: DrillContext): Promise<Drill> {
   const { payload, job, runStep, drills } = context
-  const { changes, stopsOsds, ...prepared } = await runStep('check', () => readBaseline(context))
+  const { changes, stopsOsds, ...prepared } = await runStep(checkStep, () => readBaseline(context))
   const { baseline, guests } = prepared
 
   const nooutOwner = stopsOsds ? await setNoout(context) : 'nobody'

@@ -1,8 +1,9 @@
 import { nooutTexts } from '../../../cluster/ceph/noout.ts'
 import { lossErrors } from '../../../cluster/ceph/texts.ts'
+import { defineTexts } from '../../../core/language.ts'
 
 /** What the job of a drill says: its steps, what it asks people to do, and why it fails. */
-export const drillJobTexts = {
+export const drillJobTexts = defineTexts({
   en: {
     title: 'Drill on {node} ({kind})',
     steps: {
@@ -139,4 +140,4 @@ export const drillJobTexts = {
       },
     },
   },
-}
+})

@@ -16,8 +16,8 @@ function isEndingSoon(filename: string, secondsLeft: number): boolean {
   return secondsLeft < (filename === 'pve-ssl.pem' ? warnBeforeSecondsForNodeCertificate : warnBeforeSeconds)
 }
 
-const en = { button: 'Renew', advice: 'Replace it on the node with `{tool}`.' }
-const es = { button: 'Renovar', advice: 'Reemplázalo en el nodo con `{tool}`.' }
+const en = { button: 'Renew', advice: 'Replace it on the node with `{tool}`.' } as const
+const es = { button: 'Renovar', advice: 'Reemplázalo en el nodo con `{tool}`.' } as const
 const expired: FindingKind = {
   id: 'certificate-expired',
   severity: 'critical',

@@ -12,8 +12,8 @@ import { unknown, unknownAfter } from '../unknown.ts'
 
 const limits = { critical: { percent: 95, days: 3 }, warning: { percent: 85, days: 30 } }
 
-const adviceEn = { advice: 'Free some space: `/pve storage contents {storage} node:{node}`' }
-const adviceEs = { advice: 'Libera espacio: `/pve storage contents {storage} node:{node}`' }
+const adviceEn = { advice: 'Free some space: `/pve storage contents {storage} node:{node}`' } as const
+const adviceEs = { advice: 'Libera espacio: `/pve storage contents {storage} node:{node}`' } as const
 
 const filling: FindingKind = {
   id: 'storage-filling',

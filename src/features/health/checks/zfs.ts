@@ -34,8 +34,8 @@ const dataErrors: FindingKind = {
     advice: 'En el nodo, `zpool status -v {pool}` indica qué restaurar de un respaldo.',
   },
 }
-const en = { advice: 'On the node, `zpool status {pool}` says what to do.' }
-const es = { advice: 'En el nodo, `zpool status {pool}` indica qué hacer.' }
+const en = { advice: 'On the node, `zpool status {pool}` says what to do.' } as const
+const es = { advice: 'En el nodo, `zpool status {pool}` indica qué hacer.' } as const
 const diskFaults: FindingKind = {
   id: 'zfs-disk-faults',
   severity: 'warning',

@@ -5,7 +5,7 @@
  * A VM reveals them only through the QEMU guest agent, which many do not have. Without these sentences, a report
  * without findings would suggest that no guest is running out of space.
  */
-import { type Bilingual, interpolate, type Locale } from '../../../core/language.ts'
+import { defineTexts, interpolate, type Locale } from '../../../core/language.ts'
 import { timestampMarkup } from '../../../core/time.ts'
 import { type FileSystemReadings, type Gap, gaps } from '../report.ts'
 
@@ -44,10 +44,10 @@ const en = {
     'no-figures': { brief: 'without usable figures', explained: 'no usable figures were reported.' },
     'not-running': { brief: 'paused or in an unknown state', explained: 'paused, or in an unknown state.' },
     'unread-node': { brief: 'whose node does not answer', explained: 'the node does not answer.' },
-  } satisfies Record<Gap, GapStrings>,
-}
+  } as const satisfies Record<Gap, GapStrings>,
+} as const
 
-const texts: Bilingual<typeof en> = {
+const texts = defineTexts({
   en,
   es: {
     checked: 'Los sistemas de archivos se comprobaron en {checkedCount} de {count} guests en ejecución.',
@@ -82,7 +82,7 @@ const texts: Bilingual<typeof en> = {
       'unread-node': { brief: 'cuyo nodo no responde', explained: 'el nodo no responde.' },
     },
   },
-}
+})
 
 /** `web1 (100)` for the key of a reading. */
 function formatGuestName(key: string): string {

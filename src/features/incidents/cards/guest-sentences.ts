@@ -4,7 +4,8 @@
  * They claim only what was seen. A guest is called stopped only if its node has said so; a guest on a node that does
  * not answer is called unreachable, since it may still be running. Guests in the same situation share a sentence.
  */
-import { interpolate, type Values } from '../../../core/language.ts'
+import { interpolate } from '../../../core/language.ts'
+import type { Values } from '../../../core/placeholders.ts'
 import { guestsStillDown } from '../affected.ts'
 import { describeMoment, formatDowntime } from '../faults/time-ranges.ts'
 import type { AffectedGuest, Incident } from '../incidents.ts'

@@ -6,8 +6,9 @@
  * similar events share one reply, which then shows their count and lists them as a log.
  */
 import { summarizeVerdict, verdictMessage } from '../../../cluster/nodes/logs/describe-verdict.ts'
-import { interpolate, type Language, type Locale, type Values } from '../../../core/language.ts'
+import { interpolate, type Language, type Locale } from '../../../core/language.ts'
 import type { Message, State } from '../../../core/message.ts'
+import type { Values } from '../../../core/placeholders.ts'
 import type { Strings } from '../../../core/ports.ts'
 import type { Access, Identity } from '../../../core/roles.ts'
 import { formatDuration, timestampMarkup } from '../../../core/time.ts'

@@ -8,8 +8,9 @@
  * once.
  */
 import { percentOf } from '../../../core/cards/marks.ts'
-import { interpolate, type Values } from '../../../core/language.ts'
+import { interpolate } from '../../../core/language.ts'
 import { commandButton, lineOfAction } from '../../../core/message.ts'
+import type { Values } from '../../../core/placeholders.ts'
 import { formatSize } from '../../../core/values/args.ts'
 import { formatGuestSentence, getGuestName, joinSentences, listNames } from '../cards/guest-sentences.ts'
 import { guestTitle, plural, type RenderContext } from '../cards/incident-lines.ts'

@@ -1,4 +1,4 @@
-import type { Translation } from '../../../core/language.ts'
+import { defineTexts, defineTranslation } from '../../../core/language.ts'
 
 /** What cards say of guests that died or froze. With two texts, the first is for one guest and the second for several. */
 const en = {
@@ -100,7 +100,7 @@ const en = {
   incident: 'Incident',
 } as const
 
-const es: Translation<typeof en> = {
+const es = defineTranslation(en, {
   lines: {
     'guest.died': [
       '{guest} se detuvo en {node} y ninguna tarea lo explica',
@@ -211,6 +211,6 @@ const es: Translation<typeof en> = {
   stopped: ['{guests} se detuvo.', '{guests} se detuvieron.'],
   downtimes: 'Caída aproximada: {guests}.',
   incident: 'Incidente',
-}
+})
 
-export const faultTexts = { en, es }
+export const faultTexts = defineTexts({ en, es })

@@ -4,21 +4,21 @@
  * An event has the time at which it was noticed. If that was the first look after a time in which nobody watched, the change may
  * be as old as that time: a node that is found off at 09:00 has been off "since some time between 06:00 and 09:00".
  */
-import { type Bilingual, interpolate, type Locale } from '../../../core/language.ts'
+import { defineTexts, interpolate, type Locale } from '../../../core/language.ts'
 import { formatDuration, timestampMarkup } from '../../../core/time.ts'
 import type { AffectedGuest, Incident } from '../incidents.ts'
 
 const en = {
   between: 'some time between {from} and {until}',
   began: 'It began at {range}, while Quorum was not watching.',
-}
-const texts: Bilingual<typeof en> = {
+} as const
+const texts = defineTexts({
   en,
   es: {
     between: 'algún momento entre el {from} y el {until}',
     began: 'Empezó en {range}, mientras Quorum no vigilaba.',
   },
-}
+})
 
 type History = Pick<Incident, 'timeline'>
 

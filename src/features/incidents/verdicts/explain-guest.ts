@@ -28,7 +28,7 @@ import type { Who } from '../../../core/audit.ts'
 import type { Answer } from '../../../core/command.ts'
 import { type GuestCondition, isWorking, judgeGuest } from '../../../core/evidence/guest-condition.ts'
 import { findGuest } from '../../../core/guests/find.ts'
-import { type Bilingual, interpolate } from '../../../core/language.ts'
+import { defineTexts, interpolate } from '../../../core/language.ts'
 import { commandButton, type Field, type State } from '../../../core/message.ts'
 import { bestEffort, observe, type Reason } from '../../../core/observed.ts'
 import type { Guest } from '../../../proxmox/port.ts'
@@ -75,9 +75,9 @@ const en = {
   also: 'Also',
   unknown: 'The reason is unknown: neither HA nor its last tasks say anything about it. See: vm show {vmid}',
   isSlow: 'Slow? Show its load',
-}
+} as const
 
-const texts: Bilingual<typeof en> = {
+const texts = defineTexts({
   en,
   es: {
     running: '{guest} está en ejecución en {node}',
@@ -96,7 +96,7 @@ const texts: Bilingual<typeof en> = {
     unknown: 'El motivo es desconocido: ni HA ni sus últimas tareas dicen nada. Mira: vm show {vmid}',
     isSlow: '¿Hay lentitud? Ver su carga',
   },
-}
+})
 
 type Context = Pick<WithStrings<never>, 'proxmox' | 'cluster' | 'services' | 'caller' | 'signal'>
 

@@ -18,7 +18,7 @@ import {
 import { describeLogZone, describeMissingPrivilege, formatLogLines } from '../../../cluster/nodes/logs/show-log.ts'
 import { hasRebooted } from '../../../cluster/nodes/logs/verdict.ts'
 import type { Answer } from '../../../core/command.ts'
-import { type Bilingual, interpolate } from '../../../core/language.ts'
+import { defineTexts, interpolate } from '../../../core/language.ts'
 import { commandButton, type Field } from '../../../core/message.ts'
 import type { Reason } from '../../../core/observed.ts'
 import { isRoleAtLeast, type Role } from '../../../core/roles.ts'
@@ -51,9 +51,9 @@ const en = {
   announced: '{survivor} saw it leave the cluster in an orderly way ({at}), as it does in a shutdown.',
   unknownYet: 'Unknown so far.',
   logLater: 'Its own log can be read when it is back: ask again then.',
-}
+} as const
 
-const texts: Bilingual<typeof en> = {
+const texts = defineTexts({
   en,
   es: {
     online: 'El nodo {node} está en línea',
@@ -78,7 +78,7 @@ const texts: Bilingual<typeof en> = {
     unknownYet: 'Desconocida por ahora.',
     logLater: 'Su propio registro se puede leer cuando vuelva: pregunta otra vez entonces.',
   },
-}
+})
 
 interface NodeFacts {
   name: string

@@ -1,4 +1,4 @@
-import type { Bilingual } from '../../../core/language.ts'
+import { defineTexts } from '../../../core/language.ts'
 
 const en = {
   titles: {
@@ -25,9 +25,9 @@ const en = {
   field: 'UPS of {cluster}',
   blind: 'Quorum would not notice a power cut. See `ups`',
   lowOnMains: 'The battery is low, and would not last in a power cut.',
-}
+} as const
 
-export const leadTexts: Bilingual<typeof en> = {
+export const leadTexts = defineTexts({
   en,
   es: {
     titles: {
@@ -55,4 +55,4 @@ export const leadTexts: Bilingual<typeof en> = {
     blind: 'Quorum no notaría un corte de energía. Consulta `ups`',
     lowOnMains: 'La batería está baja y no alcanzaría en un corte de energía.',
   },
-}
+})

@@ -5,7 +5,7 @@
  * `silent-1700000000000`. The outbox recognises a message by that name, so it posts it once and edits it afterwards. An
  * edit notifies nobody, so a UPS that answers again also gets a second message.
  */
-import { type Bilingual, interpolate } from '../../../core/language.ts'
+import { defineTexts, interpolate } from '../../../core/language.ts'
 import { commandButton, type Message } from '../../../core/message.ts'
 import { timestampMarkup } from '../../../core/time.ts'
 import type { RenderContext } from '../../incidents/cards/incident-lines.ts'
@@ -24,9 +24,9 @@ const en = {
   over: 'A warning of the UPS of {cluster} has ended',
   overText: 'Until {time}, it was: {warning}',
   show: 'Show the UPS',
-}
+} as const
 
-const texts: Bilingual<typeof en> = {
+const texts = defineTexts({
   en,
   es: {
     silent: 'El UPS de {cluster} no informa su estado',
@@ -41,7 +41,7 @@ const texts: Bilingual<typeof en> = {
     overText: 'Hasta las {time} era: {warning}',
     show: 'Ver el UPS',
   },
-}
+})
 
 type MessagesByName = Record<string, Message>
 

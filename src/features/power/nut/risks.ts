@@ -9,7 +9,7 @@
  *
  * For example, `runtimeLeft: 10m` and `battery.runtime.low: 300` leave them five minutes.
  */
-import { type Bilingual, interpolate, type Language } from '../../../core/language.ts'
+import { defineTexts, interpolate, type Language } from '../../../core/language.ts'
 import { formatDuration } from '../../../core/time.ts'
 import { findNeededTime, type NeededTime, type ShutdownSources } from '../needed-time.ts'
 import type { UpsRule, UpsStatus } from '../power.ts'
@@ -142,9 +142,9 @@ const en = {
     'shorten-shutdown':
       'The battery is too small for a runtimeLeft that is long enough. Shorten `countdown` or `forceAfter` in quorum.yaml, or take load off the UPS.',
   },
-}
+} as const
 
-const texts: Bilingual<typeof en> = {
+const texts = defineTexts({
   en,
   es: {
     risks: {
@@ -171,7 +171,7 @@ const texts: Bilingual<typeof en> = {
         'La batería es muy pequeña para un runtimeLeft suficiente. Acorta `countdown` o `forceAfter` en quorum.yaml, o quítale carga al UPS.',
     },
   },
-}
+})
 
 export function describeUpsRisk({ kind, needed, threshold, remedy }: UpsRisk, language: Language): string {
   const { risks, estimate } = texts[language]

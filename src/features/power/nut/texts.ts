@@ -1,5 +1,5 @@
 /** The one wording of what a UPS reports, for every card that tells of it. */
-import { type Bilingual, interpolate, type Language } from '../../../core/language.ts'
+import { defineTexts, interpolate, type Language } from '../../../core/language.ts'
 import { formatDuration } from '../../../core/time.ts'
 import type { UpsFault, UpsStatus, UpsWarning } from '../power.ts'
 
@@ -60,9 +60,9 @@ const en = {
       hint: 'Check that ups.address is a NUT server, and look at ups.status with upsc.',
     },
   },
-}
+} as const
 
-const texts: Bilingual<typeof en> = {
+const texts = defineTexts({
   en,
   es: {
     sources: {
@@ -122,7 +122,7 @@ const texts: Bilingual<typeof en> = {
       },
     },
   },
-}
+})
 
 /** `The UPS is on battery.` */
 export function describeUpsSource({ source, isForcedShutdown }: UpsStatus, language: Language): string {

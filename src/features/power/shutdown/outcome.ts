@@ -5,18 +5,20 @@
  * management controller reports it off, it has stopped answering, or it still runs. The title names the nodes that
  * somebody should check, because they may still be on when the power is cut.
  */
+
 import { listNames } from '../../../cluster/guests/selection.ts'
 import { findArming } from '../../../cluster/ha/arming.ts'
 import { asDetail } from '../../../core/cards/marks.ts'
 import { withCurrentGuests } from '../../../core/guests/current-guests.ts'
 import { commandButton, type Field, type Tone } from '../../../core/message.ts'
 import { bestEffort, known, observe } from '../../../core/observed.ts'
+import type { StoredSteps } from '../../../core/steps.ts'
 import { formatDuration } from '../../../core/time.ts'
-import type { Outcome, Results } from '../../../core/worker.ts'
+import type { Outcome } from '../../../core/worker.ts'
 import type { ShutdownRecord } from '../shutdown-record.ts'
 import { shutdownFlags } from './ceph-flags.ts'
 import { clusterButton, questionLine } from './force-question.ts'
-import type { EndedEarly, ShutdownContext } from './shutdown-job.ts'
+import { type EndedEarly, rememberStep, type ShutdownContext } from './shutdown-job.ts'
 import type { NodeEnd } from './stop-nodes.ts'
 
 interface ShutdownResult {
@@ -167,10 +169,10 @@ export async function offerNextSteps(context: ShutdownContext): Promise<void> {
 
 /** Reads what an unfinished shutdown has left. What cannot be read is said to be unknown. */
 export async function listLeftovers(
-  context: Pick<ShutdownContext, 'proxmox' | 'translate' | 'strings'> & { results: Results },
+  context: Pick<ShutdownContext, 'proxmox' | 'translate' | 'strings'> & { results: StoredSteps },
 ): Promise<string[]> {
   const { proxmox, translate, strings, results } = context
-  const beginning = results.remember as { result: { runningVmids: number[] } } | undefined
+  const beginning = results.get(rememberStep)
   if (!beginning) return []
 
   const [resources, entries, flags] = await Promise.all([
@@ -178,7 +180,7 @@ export async function listLeftovers(
     observe(proxmox.haStatus({ timeoutMs })),
     bestEffort(proxmox.cephFlags({ timeoutMs }), 'it fails without Ceph, and the journal lists the writes'),
   ])
-  const ranVmids = new Set(beginning.result.runningVmids)
+  const ranVmids = new Set(beginning.runningVmids)
   const guests = resources.isKnown ? resources.value.guests : []
   const off = guests.filter(({ vmid, status }) => ranVmids.has(vmid) && status === 'stopped')
   const setFlags = shutdownFlags.filter((flag) => flags?.includes(flag))
@@ -187,11 +189,11 @@ export async function listLeftovers(
   const ignored = entries.isKnown ? entries.value.filter(({ requestState }) => requestState === 'ignored') : []
   if (!resources.isKnown || !entries.isKnown) lines.push(translate('leftUnknown'))
   if (off.length > 0) lines.push(translate('leftOff', { guests: listNames(off, strings) }))
-  if ('ha' in results && !('guests' in results)) lines.push(translate('leftStopping'))
+  if (results.has('ha') && !results.has('guests')) lines.push(translate('leftStopping'))
   if (entries.isKnown && findArming(entries.value).mode !== undefined) lines.push(translate('leftDisarmed'))
   if (ignored.length > 0) lines.push(translate('leftIgnored', { count: ignored.length }))
-  if ('guests' in results && setFlags.length > 0)
+  if (results.has('guests') && setFlags.length > 0)
     lines.push(`Ceph: ${translate('flagsSet', { flags: setFlags.join(', ') })}`)
-  if ('nodes' in results) lines.push(translate('leftNodes'))
+  if (results.has('nodes')) lines.push(translate('leftNodes'))
   return [...lines, translate('nextSteps')]
 }

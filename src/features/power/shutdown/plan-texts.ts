@@ -1,4 +1,4 @@
-import type { Translation } from '../../../core/language.ts'
+import { defineTexts, defineTranslation } from '../../../core/language.ts'
 
 const en = {
   title: 'Shut down the whole cluster {cluster}',
@@ -41,9 +41,9 @@ const en = {
   clickGuests: 'On each node: Bulk Actions → Bulk Shutdown',
   clickCeph: 'On a node: Ceph → OSD → Manage Global Flags',
   clickNodes: 'On each node: Shutdown',
-}
+} as const
 
-const es: Translation<typeof en> = {
+const es = defineTranslation(en, {
   title: 'Apagar todo el clúster {cluster}',
   running: 'Apagando el clúster {cluster}',
   guestPlan: 'En ejecución: {count}. Se apagan en orden inverso al de inicio, y `cluster start` los inicia otra vez.',
@@ -84,8 +84,8 @@ const es: Translation<typeof en> = {
   clickGuests: 'En cada nodo: Bulk Actions → Bulk Shutdown',
   clickCeph: 'En un nodo: Ceph → OSD → Manage Global Flags',
   clickNodes: 'En cada nodo: Shutdown',
-}
+})
 
-export const planStrings = { en, es }
+export const planStrings = defineTexts({ en, es })
 
 export type TranslateInPlan = (key: keyof typeof en, values?: Record<string, string | number>) => string

@@ -26,18 +26,9 @@ import { describeEarlyEnd, describeShutdown } from './outcome.ts'
 import { type RunningGuest, surveyGuests, takesRequests } from './read-guests.ts'
 import { type HaRoute, releaseHa, waitUntilHaRests } from './release-ha.ts'
 import { addLateGuests, openRecord } from './remember.ts'
-import { EndedEarly, type ShutdownContext, ShutdownJob } from './shutdown-job.ts'
+import { type Beginning, EndedEarly, rememberStep, type ShutdownContext, ShutdownJob } from './shutdown-job.ts'
 import { GuestStopper, type StoppedGuests } from './stop-guests.ts'
-import { NodeStopper, requireSameBoot, type SeenNode } from './stop-nodes.ts'
-
-/** The result of the step `remember`. */
-interface Beginning {
-  beganAtMs: number
-  nodes: SeenNode[]
-  runningVmids: number[]
-  /** The nodes outside the cluster, which get no command. Earlier releases did not store them. */
-  absentNodes?: string[]
-}
+import { NodeStopper, requireSameBoot } from './stop-nodes.ts'
 
 /** Further passes stop what somebody, or HA, has started meanwhile. */
 const maxPasses = 3
@@ -136,7 +127,7 @@ async function begin(context: ShutdownContext): Promise<{ shutdown: ShutdownJob;
   const hasStartBegun = isResumed && (earlier.phase === 'starting' || earlier.phase === 'started')
   if (hasStartBegun || (isResumed && new ShutdownJob(context, earlier).isStale)) throw new EndedEarly('stale')
 
-  const beginning = await runStep('remember', () => remember(context, earlier, reading))
+  const beginning = await runStep(rememberStep, () => remember(context, earlier, reading))
   const record = await power.readShutdown(job.cluster)
   if (record?.shown.job !== job.id) throw new EndedEarly('stale')
   if (isResumed) await requireSameBoot(context, beginning.nodes)

@@ -5,19 +5,33 @@
  * its waits keep reading the UPS. And any shutdown ends after an interruption of more than 15 minutes, such as a crash
  * of the worker. To notice that, the job saves its record about once a minute as a heartbeat.
  */
+
 import { z } from 'zod'
 import { Unavailable, UserError } from '../../../core/errors.ts'
+import { defineStep } from '../../../core/steps.ts'
 import { steadyNow } from '../../../core/time.ts'
 import type { RunContext } from '../../../core/worker.ts'
 import { OutcomeUnknown, PveError } from '../../../proxmox/errors/errors.ts'
 import type { UpsReading, UpsStatus } from '../power.ts'
 import type { ShutdownRecord } from '../shutdown-record.ts'
 import { findUpsStatus } from './battery.ts'
+import type { SeenNode } from './stop-nodes.ts'
 import type { shutdownTexts } from './texts.ts'
 
 export const ShutdownOrder = z.object({ orderedBy: z.enum(['person', 'ups']) })
 
 export type ShutdownContext = RunContext<z.output<typeof ShutdownOrder>, typeof shutdownTexts.en>
+
+/** The cluster as it was when the shutdown began. */
+export interface Beginning {
+  beganAtMs: number
+  nodes: SeenNode[]
+  runningVmids: number[]
+  /** The nodes outside the cluster, which get no command. Earlier releases did not store them. */
+  absentNodes?: string[]
+}
+
+export const rememberStep = defineStep('remember').returning<Beginning>()
 
 /** The shutdown must not go on, although nothing has failed. */
 export class EndedEarly extends Error {

@@ -1,4 +1,4 @@
-import type { Translation } from '../../../core/language.ts'
+import { defineTexts, defineTranslation } from '../../../core/language.ts'
 
 const en = {
   steps: {
@@ -116,9 +116,9 @@ const en = {
       hint: 'cluster start',
     },
   },
-}
+} as const
 
-const es: Translation<typeof en> = {
+const es = defineTranslation(en, {
   steps: {
     remember: 'Anotar qué está en ejecución',
     ha: 'Preparar HA',
@@ -233,7 +233,7 @@ const es: Translation<typeof en> = {
       hint: 'cluster start',
     },
   },
-}
+})
 
 /** The texts of the worker. */
-export const shutdownTexts = { en, es }
+export const shutdownTexts = defineTexts({ en, es })

@@ -7,7 +7,7 @@
  * once.
  */
 import { type Card, CardStage } from '../../../core/cards/outbox.ts'
-import { interpolate } from '../../../core/language.ts'
+import { defineTranslation, interpolate } from '../../../core/language.ts'
 import { commandButton } from '../../../core/message.ts'
 import type { DispatchServices } from '../../../orders/events.ts'
 import type { EventLog } from '../../watch/event-log.ts'
@@ -21,14 +21,14 @@ const en = {
   text: 'Until you start the cluster, only guests with onboot run again, and HA and the Ceph flags stay as the shutdown left them.',
   textOfLateNode: 'The last start could not finish. Start the cluster again to put back the rest.',
   button: 'Start the cluster',
-}
+} as const
 
-const es: typeof en = {
+const es = defineTranslation(en, {
   title: 'El clúster {cluster} espera su encendido: ya hay respuesta de {nodes}',
   text: 'Hasta que enciendas el clúster, solo vuelven los guests con onboot, y HA y los indicadores de Ceph siguen como los dejó el apagado.',
   textOfLateNode: 'El último encendido no pudo terminar. Enciende el clúster otra vez para restablecer el resto.',
   button: 'Encender el clúster',
-}
+})
 
 type Services = Pick<DispatchServices, 'power' | 'jobs' | 'outbox' | 'clusters' | 'hash'>
 type Watch = Pick<EventLog<WatchState>, 'view' | 'loadState'>

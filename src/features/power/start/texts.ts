@@ -1,5 +1,5 @@
 /** The texts of the job that starts a cluster. */
-import type { Translation } from '../../../core/language.ts'
+import { defineTexts, defineTranslation } from '../../../core/language.ts'
 
 const en = {
   steps: {
@@ -80,7 +80,7 @@ const en = {
   },
 } as const
 
-const es: Translation<typeof en> = {
+const es = defineTranslation(en, {
   steps: {
     read: 'Leer lo que cambió el apagado',
     nodes: 'Encender los nodos y esperar el quórum',
@@ -159,6 +159,6 @@ const es: Translation<typeof en> = {
       hint: 'Cuando vuelva la energía: cluster start',
     },
   },
-}
+})
 
-export const startTexts = { en, es }
+export const startTexts = defineTexts({ en, es })

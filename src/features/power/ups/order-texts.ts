@@ -1,5 +1,5 @@
 /** NUT's forced shutdown (FSD) on mains goes through the stages of an outage. These texts replace those that say that the power failed. */
-import type { Bilingual, Language } from '../../../core/language.ts'
+import { defineTexts, type Language } from '../../../core/language.ts'
 import type { Outage } from './outage.ts'
 import { upsTexts } from './texts.ts'
 
@@ -33,9 +33,9 @@ const en = {
   },
   shutdown: { plan: "Shut down {cluster} on NUT's order", reason: "Somebody has set NUT's forced shutdown (FSD)." },
   start: { plan: "Start {cluster} after NUT's order", reason: "NUT's order no longer applies." },
-}
+} as const
 
-const orderTexts: Bilingual<typeof en> = {
+const orderTexts = defineTexts({
   en,
   es: {
     titles: {
@@ -68,7 +68,7 @@ const orderTexts: Bilingual<typeof en> = {
     shutdown: { plan: 'Apagar {cluster} por orden de NUT', reason: 'Alguien activó el apagado forzado de NUT (FSD).' },
     start: { plan: 'Iniciar {cluster} tras la orden de NUT', reason: 'La orden de NUT ya no se aplica.' },
   },
-}
+})
 
 export function chooseOutageTexts({ isOrderedOnMains }: Outage, language: Language): (typeof upsTexts)['es'] {
   const usual = upsTexts[language]

@@ -1,4 +1,4 @@
-import type { Bilingual } from '../../../core/language.ts'
+import { defineTexts } from '../../../core/language.ts'
 
 const en = {
   titles: {
@@ -98,9 +98,9 @@ const en = {
     },
     reason: 'Reason',
   },
-}
+} as const
 
-export const upsTexts: Bilingual<typeof en> = {
+export const upsTexts = defineTexts({
   en,
   es: {
     titles: {
@@ -201,4 +201,4 @@ export const upsTexts: Bilingual<typeof en> = {
       reason: 'Motivo',
     },
   },
-}
+})

@@ -1,4 +1,4 @@
-import type { Language, Translation } from '../../../core/language.ts'
+import { defineTexts, defineTranslation } from '../../../core/language.ts'
 
 const en = {
   lines: {
@@ -53,9 +53,9 @@ const en = {
   startMonitors:
     'The monitors of Ceph have no quorum: start those that are stopped, or their nodes. See `ceph status`. Do not destroy any OSD.',
   statusButton: 'Ceph status',
-}
+} as const
 
-const es: Translation<typeof en> = {
+const es = defineTranslation(en, {
   lines: {
     'ceph.unavailable': 'Hay datos no disponibles en Ceph: los guests que los usan se bloquean',
     'ceph.available': 'Los datos en Ceph vuelven a estar disponibles',
@@ -107,6 +107,6 @@ const es: Translation<typeof en> = {
   startMonitors:
     'Los monitores de Ceph no tienen quórum: inicia los que están detenidos, o sus nodos. Consulta `ceph status`. No destruyas ningún OSD.',
   statusButton: 'Estado de Ceph',
-}
+})
 
-export const cephEventTexts: Record<Language, Translation<typeof en>> = { en, es }
+export const cephEventTexts = defineTexts({ en, es })

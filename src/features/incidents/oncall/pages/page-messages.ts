@@ -5,7 +5,7 @@
  * The sender sees a line for each way of delivery. The page counts as failed only when all of them have failed and none
  * is still being retried.
  */
-import { interpolate, type Language } from '../../../../core/language.ts'
+import { defineTexts, defineTranslation, interpolate, type Language } from '../../../../core/language.ts'
 import { type Action, commandButton, type Field, type Message, optionalField } from '../../../../core/message.ts'
 import type { Strings } from '../../../../core/ports.ts'
 import { formatDuration } from '../../../../core/time.ts'
@@ -32,9 +32,9 @@ const en = {
   incident: 'Incident',
   delivery: 'Delivery',
   showIncident: 'Show incident',
-}
+} as const
 
-const es: typeof en = {
+const es = defineTranslation(en, {
   waiting: 'Avisando a {person}: aún no responde',
   acknowledged: '{person} reconoció el aviso',
   failed: 'No se pudo avisar a {person}',
@@ -51,9 +51,9 @@ const es: typeof en = {
   incident: 'Incidente',
   delivery: 'Entrega',
   showIncident: 'Ver incidente',
-}
+})
 
-const texts = { en, es }
+const texts = defineTexts({ en, es })
 
 interface RenderContext {
   language: Language

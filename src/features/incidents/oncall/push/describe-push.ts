@@ -1,5 +1,5 @@
 /** Describes for the chat what became of a push notification to a phone, sent through the service ntfy or Pushover. */
-import { type Bilingual, interpolate, type Language } from '../../../../core/language.ts'
+import { defineTexts, interpolate, type Language } from '../../../../core/language.ts'
 import type { PushFault, PushProblem, PushService } from './push.ts'
 
 export const serviceNames: Record<PushService, string> = { ntfy: 'ntfy', pushover: 'Pushover' }
@@ -13,7 +13,7 @@ interface Texts {
 }
 
 /** A server's answer does not prove that a phone has rung, so no text says so. */
-const texts: Bilingual<Texts> = {
+const texts = defineTexts({
   en: {
     accepted: 'Sent to {to} ({service}): accepted by the server',
     retried: 'NOT sent yet to {to} ({service}): {why}. Trying again',
@@ -56,7 +56,7 @@ const texts: Bilingual<Texts> = {
       'not-needed': 'ya no hace falta',
     },
   },
-}
+})
 
 /** What became of a push notification. Without a problem, its server has accepted it. */
 export function describePush(
