@@ -9,6 +9,7 @@
  * configured machine, only once, and only within the time (the window) that `node prepare` has opened. If the answer is
  * lost after the window was used up, the file is not served again.
  */
+
 import { X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { serveHttp } from '../chat/http/serve.ts'
@@ -19,9 +20,8 @@ import { InstallWindows, installToken, type State } from '../cluster/nodes/insta
 import { installEn, installEs } from '../cluster/nodes/install/texts.ts'
 import type { Config } from '../config.ts'
 import { UserError } from '../core/errors.ts'
-import { defineTexts, interpolate } from '../core/language.ts'
+import { defineTexts, interpolate, interpolateUnchecked } from '../core/language.ts'
 import type { Message } from '../core/message.ts'
-import type { Values } from '../core/placeholders.ts'
 import { shellLine } from '../core/shell.ts'
 import type { RecordCrypto } from '../engine/store/record-crypto.ts'
 import type { Runtime } from './runtime.ts'
@@ -184,7 +184,7 @@ class AnswerFileService {
 
   async #postMisfit(host: InstallableHost, state: State, { code, values }: UserError): Promise<void> {
     const { misfit, why } = texts[state.window.language]
-    const text = interpolate(why[code as 'installer-too-old' | 'answer-misfit'], values)
+    const text = interpolateUnchecked(why[code as 'installer-too-old' | 'answer-misfit'], values)
     await this.#post(host, state, 'misfit', { title: interpolate(misfit, { host: host.name }), state: 'warning', text })
   }
 
@@ -195,7 +195,7 @@ class AnswerFileService {
   async #postRefusal(host: InstallableHost, state: State, why: Refusal, machine: Machine, from: string): Promise<void> {
     const strings = texts[state.window.language]
     const count = await this.#windows.countRefusal(host.name)
-    const values: Values = { host: host.name, count, from, serial: machine.serial, macs: machine.macs.join(', ') }
+    const values = { host: host.name, count, from, serial: machine.serial, macs: machine.macs.join(', ') }
     const text = `${interpolate(strings.why[why as Exclude<Refusal, 'misfit'>], values)}\n${interpolate(strings.again, values)}`
     await this.#post(
       host,

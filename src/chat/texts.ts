@@ -101,8 +101,10 @@ const strings = defineTexts({
 })
 
 /** Texts that a platform adapter shows itself, since no card can be stored. */
-export const translate = (key: keyof typeof en, locales: readonly string[]): string =>
-  strings[pickLanguage(...locales) ?? 'en'][key]
+export const translate = <Key extends keyof typeof en>(
+  key: Key,
+  locales: readonly string[],
+): (typeof strings.en)[Key] => strings[pickLanguage(...locales) ?? 'en'][key]
 
 /** Stands in for a private answer that cannot reach its reader. It says nothing of that answer, since others may see it. */
 export const describeUnsentAnswer = (language: Language): Message => ({

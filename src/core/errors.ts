@@ -107,7 +107,7 @@ export class Unavailable extends Error {
   readonly service: string
   readonly retryAfterMs: number | undefined
 
-  constructor(code: string, options: { service: string; retryAfterMs?: number | undefined; cause?: unknown }) {
+  constructor(code: SharedErrorCode, options: { service: string; retryAfterMs?: number | undefined; cause?: unknown }) {
     super(`${code}: ${options.service}`, { cause: options.cause })
     this.code = code
     this.service = options.service

@@ -71,9 +71,11 @@ export type Matching<En, Es> = [En] extends [string]
     ? readonly Matching<En[number], Es extends readonly (infer Item)[] ? Item : never>[]
     : [En] extends [(...args: never[]) => unknown]
       ? En
-      : { readonly [Key in keyof En]: Matching<En[Key], Es[Key & keyof Es]> } & {
-          readonly [Key in Exclude<keyof Es, keyof En>]: never
-        }
+      : string extends keyof En
+        ? En
+        : { readonly [Key in keyof En]: Matching<En[Key], Es[Key & keyof Es]> } & {
+            readonly [Key in Exclude<keyof Es, keyof En>]: never
+          }
 
 type HasSamePlaceholders<En, Es> = [Placeholders<En>, Placeholders<Es>] extends [Placeholders<Es>, Placeholders<En>]
   ? true

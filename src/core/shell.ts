@@ -4,7 +4,7 @@
  * Their values, such as the name of a volume, come from the chat or from Proxmox. So each is quoted, and cannot add a
  * command of its own.
  */
-import { interpolate } from './language.ts'
+import { interpolateUnchecked } from './language.ts'
 import type { Values } from './placeholders.ts'
 
 /** One word of a shell line that people paste. Single quotes also prevent the history expansion of `!`. */
@@ -30,7 +30,7 @@ export function interpolateHint(template: string, values: Values): string {
   const quoted = Object.fromEntries(definedValues.map(([key, value]) => [key, quoteForShell(String(value))]))
   return template
     .split(/(`|(?<! ) {2,}# )/)
-    .map((part) => interpolate(part, isShellLine(part) ? quoted : values))
+    .map((part) => interpolateUnchecked(part, isShellLine(part) ? quoted : values))
     .join('')
 }
 

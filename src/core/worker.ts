@@ -12,9 +12,9 @@ import type { ErrorText, UserErrorFactory } from './errors.ts'
 import type { ExpectationLimit, ExpectedChange } from './expected.ts'
 import type { Bilingual, Language, Translate, WrittenTexts } from './language.ts'
 import type { Action, Field, Message, MessageError, Progress, Target } from './message.ts'
-import type { Observed } from './observed.ts'
+import type { Observed, Unobserved } from './observed.ts'
 import type { Permission } from './permissions.ts'
-import type { Values } from './placeholders.ts'
+import type { Placeholders, Values, ValuesOf } from './placeholders.ts'
 import type { ProxmoxAccessPort, ProxmoxPort, ProxmoxRootPort, ProxmoxWriterPort, Strings } from './ports.ts'
 import type { Identity, PoolScope } from './roles.ts'
 import type { Secret } from './secret.ts'
@@ -211,6 +211,14 @@ export interface Outcome {
   isSkipped?: true
 }
 
+/**
+ * An outcome that can fill a `done` text with the placeholders `Name`. It needs no values if `done` is not shown. A function that
+ * builds the outcome for `run` returns, for example, `OutcomeWith<'node'>`.
+ */
+export type OutcomeWith<Name extends string> = [Name] extends [never]
+  ? Outcome
+  : Outcome & ({ values: ValuesOf<Name> } | { title: string } | { verified: Unobserved })
+
 /** Says that a reading has shown nothing to remain of the writes of a step: of one iteration, or else of all. */
 export interface Undone {
   undone: string
@@ -242,7 +250,7 @@ export interface Worker<S extends z.ZodType = z.ZodType, E extends WorkerStrings
   /** The workers whose jobs may run although this job holds their locks, given the steps that it has stored so far. */
   sharesLocksWith?(results: StoredSteps<keyof E['steps'] & string>): readonly string[]
   text: Bilingual<E>
-  run(context: RunContext<z.output<S>, E>): Promise<Outcome>
+  run(context: RunContext<z.output<S>, E>): Promise<OutcomeWith<Placeholders<E['done']>>>
   /** Asked when Redis may have lost the job's steps: true if the cluster proves that it has made its change. It then keeps its plan. */
   hasActed?(context: Pick<RunContext<z.output<S>, E>, 'payload' | 'job' | 'proxmox'>): Promise<boolean>
   /** How long that proof may take to appear. @default 30_000 */

@@ -94,7 +94,7 @@ export class Forms {
     const [first, ...others] = argumentFaults({ values: Object.fromEntries(filled) }, command)
     if (!first) return {}
 
-    const refused = new UserError(first.code, first.values, { others })
+    const refused = UserError.unchecked(first.code, first.values, { others })
     const refusalTexts = command.text[order.language].errors
     return toMessageError(this.#services.strings[order.language], refusalTexts, refused).fields ?? {}
   }

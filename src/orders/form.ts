@@ -79,7 +79,7 @@ export async function formCard(
 
   const [first, ...others] = faults
   if (first) {
-    const refusal = new UserError(first.code, first.values, { others })
+    const refusal = UserError.unchecked(first.code, first.values, { others })
     card.error = toMessageError(strings, command.text[language].errors, refusal, { command: path })
   }
   return card

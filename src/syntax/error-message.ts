@@ -2,7 +2,7 @@
 
 import type { ErrorText } from '../core/errors.ts'
 import { type Unavailable, UserError } from '../core/errors.ts'
-import { interpolate, type Language, pickLanguage } from '../core/language.ts'
+import { interpolateUnchecked, type Language, pickLanguage } from '../core/language.ts'
 import { type Action, commandButton, type Message, type MessageError } from '../core/message.ts'
 import type { Values } from '../core/placeholders.ts'
 import type { Strings } from '../core/ports.ts'
@@ -23,7 +23,7 @@ const findErrorText = (strings: Strings, ownErrors: OwnErrors, code: string): Er
 export function describeExpectedValue(strings: Strings, values: Values): string {
   const kind = (strings.kinds as Record<string, string>)[String(values.kind)] ?? strings.kinds.text
   const options = spellList(values.options, (option) => spellOption(option, readLanguage(strings)))
-  return interpolate(kind, { ...values, options })
+  return interpolateUnchecked(kind, { ...values, options })
 }
 
 const readLanguage = (strings: Strings): Language => pickLanguage(strings.language) ?? 'en'
@@ -67,14 +67,14 @@ export function toMessageError(
   const faults = error instanceof UserError ? [error, ...error.others] : []
   const describeFault = (fault: UserError) => {
     const faultValues = addReadableValues(strings, { ...context, ...spellKeys(strings, fault) })
-    return interpolate(findErrorText(strings, ownErrors, fault.code).says, faultValues)
+    return interpolateUnchecked(findErrorText(strings, ownErrors, fault.code).says, faultValues)
   }
 
   const hasSeveralFaults = faults.length > 1
   const nextStep = hasSeveralFaults && button === undefined ? strings.errors['bad-argument'].hint : hint
   const described: MessageError = {
     code: error.code,
-    says: hasSeveralFaults ? faults.map(describeFault).join('\n') : interpolate(says, values),
+    says: hasSeveralFaults ? faults.map(describeFault).join('\n') : interpolateUnchecked(says, values),
     hint: readHint(interpolateHint(nextStep, values)),
   }
 

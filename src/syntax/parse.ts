@@ -74,7 +74,11 @@ function explainBadValue(arg: string, typed: string, schema: z.ZodType): UserErr
     return new UserError('ambiguous-number', { arg, number, whole })
   }
 
-  const values: Record<string, Values[string]> = { arg, given: typed.slice(0, 80), kind }
+  const values: Record<string, Values[string]> & Record<'arg' | 'given' | 'kind', string> = {
+    arg,
+    given: typed.slice(0, 80),
+    kind,
+  }
   if (min !== undefined) values.min = min
   if (max !== undefined) values.max = max
   if (options !== undefined) values.options = options.join(', ')

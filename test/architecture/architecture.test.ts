@@ -115,6 +115,9 @@ const broken: Record<string, Project[]> = {
     { 'src/engine/jobs/wait.ts': 'class Wait { #beganAtMs = Date.now() }' },
     { 'src/app/bot/pace.ts': 'const pace = new Pace(() => Date.now() * tempo)' },
   ],
+  'a table of texts is checked by defineTexts or defineTranslation': [
+    { 'src/cluster/ha/texts.ts': `const texts: Bilingual<typeof en> = { en, es }` },
+  ],
   'no folder is named utils': [{ 'src/engine/jobs/utils/sleep.ts': '' }, { 'test/util/ports.ts': '' }],
   'a relative import ends in .ts': [
     { 'src/engine/jobs/queue.ts': `import { lock } from './lock.js'` },

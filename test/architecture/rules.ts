@@ -170,6 +170,9 @@ const nodeStatusComparison = /\bstatus [!=]== '(?:online|offline)'/
 /** A time in a private field or a deadline stays in its process, so it needs no time of day. */
 const wallClockWait = /(?:#\w+|\bdeadline\w*) (?:\?\?)?= Date\.now\(\)|Date\.now\(\) \*/
 
+/** Any string fits such an annotation, so it would let a Spanish text with other placeholders through. */
+const annotatedTexts = /\bconst \w+: (?:Translation|Bilingual)<.*> = \{/
+
 /** These read no cluster, or are the judges themselves. */
 const needsNoEvidence = /^(?:test\/|src\/(?:simulator\/|chat\/web\/page\/|core\/evidence\/|core\/observed\.ts$))/
 
@@ -200,6 +203,7 @@ export const rules: readonly Rule[] = [
   { says: 'a failure becomes a value only through observe or bestEffort', faults: findInProduct(droppedError) },
   { says: 'only judgeLiveness compares the status of a node', faults: findInProduct(nodeStatusComparison) },
   { says: 'a wait inside a process is measured with steadyNow', faults: findInProduct(wallClockWait) },
+  { says: 'a table of texts is checked by defineTexts or defineTranslation', faults: findInProduct(annotatedTexts) },
   { says: 'our files import each other in no circle', faults: circles },
 ]
 

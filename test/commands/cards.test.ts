@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { timeCells } from '../../src/core/cards/marks.ts'
-import { interpolate } from '../../src/core/language.ts'
+import { interpolateUnchecked } from '../../src/core/language.ts'
 import type { Message } from '../../src/core/message.ts'
 import { arrangeTable } from '../../src/core/table.ts'
 import { timestampsAsText } from '../../src/core/time.ts'
@@ -115,7 +115,7 @@ test.each([
   ['{count} of {total} nodes', '1 of 2 nodes'],
   ['{count} {name}', '1 warnings'],
 ])('"%s" agrees with its numbers, and leaves names alone', (template, text) => {
-  expect(interpolate(template, { count: 1, total: 2, name: 'warnings' })).toBe(text)
+  expect(interpolateUnchecked(template, { count: 1, total: 2, name: 'warnings' })).toBe(text)
 })
 
 test('rows show their date only when the day changes in the zone of the reader', () => {

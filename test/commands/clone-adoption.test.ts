@@ -32,9 +32,9 @@ async function upToEffect(job: string, at: number, claimedByOthers: string[] = [
     payload: vmClone.payload.parse({ source: 9000, name: job, node: 'pve1', full: true }),
     job: { id: job, cluster: 'main', ordered: { node: 'pve1', at }, mayHaveActed: true },
     proxmox: harness.proxmox,
-    async runStep(name: string, work: () => Promise<unknown>) {
+    async runStep(step: string | { name: string }, work: () => Promise<unknown>) {
       const result = await work()
-      if (name === 'choose') chosen = (result as { vmid: number }).vmid
+      if (typeof step !== 'string' && step.name === 'choose') chosen = (result as { vmid: number }).vmid
       return result
     },
     async startTaskOnce(_: string, found: TaskEffect) {

@@ -131,15 +131,15 @@ describe.each(pieces.filter(({ name }) => !name.endsWith('/group')))('$name', ({
   const own = text.en as { errors?: object; strings?: object }
 
   test('has words for every refusal that it throws', () => {
-    const thrown = [...code.matchAll(/new UserError\(\s*'([\w-]+)'/g)].map(([, refusal]) => refusal!)
+    const thrown = [...code.matchAll(/(?:new User|\b[a-z]\w*)Error\(\s*'([\w-]+)'/g)].map(([, refusal]) => refusal!)
     for (const refusal of thrown) expect(Object.keys({ ...en.errors, ...own.errors })).toContain(refusal)
   })
 
   test('throws every refusal and says every word that it has', () => {
     // Thrown by what follows: new UserError(`migrate-${why}`).
-    const prefix = /UserError\(`([\w-]+)\$\{/.exec(code)?.[1]
+    const prefix = /Error\(`([\w-]+)\$\{/.exec(code)?.[1]
     for (const refusal of Object.keys(own.errors ?? {}).filter((one) => !prefix || !one.startsWith(prefix)))
-      expect(code).toMatch(new RegExp(`UserError\\(\\s*'${refusal}'`))
+      expect(code).toMatch(new RegExp(`Error\\(\\s*'${refusal}'`))
     // Said by what follows: translate(`how-${restore}`).
     const begun = [...code.matchAll(/translate\(`([\w-]+)\$\{/g)].map(([, start]) => start!)
     // `help` says a risk by its name.

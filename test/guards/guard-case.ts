@@ -164,7 +164,8 @@ async function runToRefusal(site: Site, job: Enqueued, { meanwhile, atStep }: Gu
       await site.wait(secondsBetweenReads)
       return { upid, exit: 'OK', log: [], starttime: job.since }
     },
-    async runStep(name, work) {
+    async runStep(step, work) {
+      const name = typeof step === 'string' ? step : step.name
       if (name === atStep) await changeOnce()
       return work()
     },
@@ -178,7 +179,7 @@ async function runToRefusal(site: Site, job: Enqueued, { meanwhile, atStep }: Gu
     },
     runChild: (_place, request) => run(request),
     secret: async () => new Secret(harness.sim.root.password),
-    translate: (key) => key,
+    translate: (key, ..._values) => key,
     userError: UserError.unchecked,
     addCardFields: async () => {},
     expectChanges: async () => {},

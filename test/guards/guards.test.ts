@@ -34,9 +34,9 @@ const changingFolders = [
   'src/features/updates',
 ]
 
-/** Finds the literal codes of `new UserError(…)`, also both of `kind === 'vm' ? 'one' : 'other'`. */
+/** Finds the literal codes of `new UserError(…)` and of factories such as `userError(…)`, also both of `kind === 'vm' ? 'one' : 'other'`. */
 function findCodes(source: string): string[] {
-  const firstArguments = source.match(/new UserError\([^,)]*/g) ?? []
+  const firstArguments = source.match(/(?:new User|\b[a-z]\w*)Error\([^,)]*/g) ?? []
   return firstArguments.flatMap((argument) => argument.match(/(?<=[(?:]\s*')[\w-]+/g) ?? [])
 }
 

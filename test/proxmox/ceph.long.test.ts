@@ -101,7 +101,7 @@ function explanationOf(one: Recording) {
   const exit = (dataOf(one) as { exitstatus?: string } | null)?.exitstatus ?? 'OK'
   if (exit === 'OK') return undefined
   const cause = explainLine(exit)
-  return new UserError(cause?.code ?? 'proxmox-refused', cause?.values)
+  return UserError.unchecked(cause?.code ?? 'proxmox-refused', cause?.values)
 }
 
 test('every recorded refusal and failed task has its cause and a next step in both languages', () => {

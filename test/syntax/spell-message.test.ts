@@ -52,7 +52,7 @@ describe('a card for a Spanish reader', () => {
 
     for (const errors of [strings.es.errors, ...new Set(ownRefusals)]) {
       for (const code of Object.keys(errors)) {
-        const english = withCommands(toMessageError(strings.es, errors, new UserError(code, values)), catalogue)
+        const english = withCommands(toMessageError(strings.es, errors, UserError.unchecked(code, values)), catalogue)
         const { hint, commands = [] } = spell({ error: english }).error!
         for (const line of commands) {
           expect(hint, code).toContain(line)
@@ -64,7 +64,7 @@ describe('a card for a Spanish reader', () => {
 
   test('a refusal names keys and options in Spanish', () => {
     const tell = (code: string, values: Record<string, string>) =>
-      toMessageError(strings.es, undefined, new UserError(code, values)).says
+      toMessageError(strings.es, undefined, UserError.unchecked(code, values)).says
 
     expect(tell('unknown-argument-near', { command: 'x', given: 'memria', near: 'memory' })).toContain('decir memoria?')
     expect(tell('bad-argument', { arg: 'type', given: 'x', kind: 'choice', options: 'bridge, bond' })).toMatch(

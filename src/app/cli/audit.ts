@@ -3,10 +3,11 @@
  *
  * It needs no running bot. Anyone who can read the installation's key may read the whole trail here, without a role.
  */
+
 import type { Command } from 'commander'
 import { describeAuditVerdict, type EntryFilter, matchesEntry, type ReadEntry } from '../../core/audit.ts'
 import { UserError } from '../../core/errors.ts'
-import { interpolate } from '../../core/language.ts'
+import { interpolateUnchecked } from '../../core/language.ts'
 import { describeEntry, toJson } from '../../engine/audit/entry-text.ts'
 import { en } from '../../text/en.ts'
 import type { Audit } from '../audit.ts'
@@ -57,7 +58,9 @@ async function withAudit(work: (audit: Audit) => Promise<void>): Promise<void> {
 
 async function verify({ trail }: Audit, heads: string[]): Promise<void> {
   const verdict = await trail.verify(heads).catch((error) => {
-    throw error instanceof UserError ? new CliError(interpolate(en.errors['bad-head'].says, error.values)) : error
+    throw error instanceof UserError
+      ? new CliError(interpolateUnchecked(en.errors['bad-head'].says, error.values))
+      : error
   })
   const { title, lines } = describeAuditVerdict(verdict, en)
   console.log([title, ...lines].join('\n'))

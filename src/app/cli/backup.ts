@@ -80,8 +80,8 @@ async function backUp(store: StoreLocation, fileOrFolder: string, { withKey, lan
   const backup = await takeBackup(store)
   if (backup.keys.length === 0) throw new CliError(interpolate(strings.empty, { prefix }))
   if (withKey) backup.keyHex = key.toString('hex')
-  await writeBackupFile(path, backup, key).catch(({ code }: NodeJS.ErrnoException) => {
-    throw new CliError(interpolate(strings.unwritable, { path, code }))
+  await writeBackupFile(path, backup, key).catch(({ code, message }: NodeJS.ErrnoException) => {
+    throw new CliError(interpolate(strings.unwritable, { path, code: code ?? message }))
   })
 
   console.log(

@@ -72,7 +72,7 @@ Para una app que ya existe: quorum register slack --manifest, y pégalo en App M
   },
 })
 
-type Texts = typeof en
+type Texts = typeof texts.en
 
 /** The names of Slack's pages are not translated. */
 const createAppToken = 'Basic Information → App-Level Tokens → Generate → connections:write → SLACK_APP_TOKEN (xapp-…)'
@@ -155,7 +155,7 @@ async function registerCommands(texts: Texts, access: DiscordAccess): Promise<bo
   const describeServer = (id = 'everywhere') => (id === 'everywhere' ? texts.everywhere : id)
   const log = {
     info: () => {},
-    error: ({ server, error }: { server?: string; error?: string }) =>
+    error: ({ server, error = '' }: { server?: string; error?: string }) =>
       console.error(interpolate(texts.failed, { place: describeServer(server), why: error })),
   }
 

@@ -103,7 +103,7 @@ async function restore(store: StoreLocation, path: string, { replace, language }
 
 function readBackup(path: string, texts: Texts): Promise<SignedBackup> {
   return readBackupFile(path).catch((error: NodeJS.ErrnoException) => {
-    if (error.syscall) throw new CliError(interpolate(texts.unreadable, { path, code: error.code }))
+    if (error.syscall) throw new CliError(interpolate(texts.unreadable, { path, code: error.code ?? error.message }))
     throw new CliError(interpolate(error instanceof NewerBackup ? texts.newer : texts.damaged, { path }))
   })
 }

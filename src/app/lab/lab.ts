@@ -118,7 +118,8 @@ export async function runLab(options: LabOptions): Promise<{ close(): Promise<vo
   })
 
   const [chatUrl] = await Promise.all([bot.ready, worker.ready])
-  printWelcome(options, sim, chatUrl, logFile)
+  // The lab always configures the web chat, so its bot reports an address.
+  printWelcome(options, sim, chatUrl!, logFile)
 
   const restartChildren = (): void => {
     options.print(texts[options.language].newBuild)
@@ -155,7 +156,7 @@ function suggestFirstLine(sim: RunningSim, { simulator, language }: LabOptions):
   return isClustered(sim) ? firstLines.vm : firstLines.cluster
 }
 
-function printWelcome(options: LabOptions, sim: RunningSim, chatUrl: string | undefined, logFile: string): void {
+function printWelcome(options: LabOptions, sim: RunningSim, chatUrl: string, logFile: string): void {
   const welcome = interpolate(texts[options.language].welcome, {
     version: sim.cluster.pve.full,
     chatUrl,

@@ -97,7 +97,11 @@ export function readApiUrl(url: string, ending: '/api/' | '/api', translate: Tra
   return parsed.data
 }
 
-export function requireAllGranted({ held, wanted }: ChatRights, refusal: TextName, translate: Translate): void {
+export function requireAllGranted(
+  { held, wanted }: ChatRights,
+  refusal: TextName<'missing'>,
+  translate: Translate,
+): void {
   const missing = wanted.filter((right) => !held.includes(right)).join(', ')
   if (missing) throw new CliError(translate(refusal, { missing }))
 }

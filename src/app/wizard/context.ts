@@ -42,7 +42,7 @@ export interface SetupContext {
 
 /** For `catch`: turns the failure of a request into a text, whose `{why}` is the service's own reason. */
 export const refuseWith =
-  (translate: Translate, text: TextName) =>
+  (translate: Translate, text: TextName<'why'>) =>
   (error: unknown): never => {
     throw new CliError(translate(text, { why: summarizeError(error) }))
   }

@@ -18,7 +18,7 @@ export async function askForDiscord(context: SetupContext): Promise<ChatAnswers>
   const { dialog, translate, installation } = context
   const access = await askForToken(context)
   const server = await askForServer(access, context)
-  dialog.success(translate('discordConnected', { server: server.names[0] }))
+  dialog.success(translate('discordConnected', { server: server.names[0] ?? server.id }))
 
   const people = await askForPeople('discord', context, async (nameOrId) => {
     const members = await searchMembers(access, server.id, nameOrId).catch(refuseWith(translate, 'memberUnread'))

@@ -22,7 +22,7 @@ export function draftTeam(draft: Draft, { platform, admin, colleagues }: ChatAns
     if (!hasRole) draft.append(['roles'], { role: member.role, who: [name] })
     if (isRoleAtLeast(member.role, 'operator')) responders.push(name)
 
-    const values = { name: member.names[0], id: member.id, role: member.role }
+    const values = { name: member.names[0] ?? member.id, id: member.id, role: member.role }
     dialog.info(translate(member.id === admin.id ? 'planAdmin' : 'planColleague', values))
   }
 

@@ -144,6 +144,6 @@ export async function requireReadAccess(node: TrustedNode, token: ApiToken, tran
 const isUnauthorized = (error: unknown): boolean => error instanceof PveError && error.status === 401
 
 const explainRefusal =
-  (translate: Translate, unauthorized: TextName) =>
+  (translate: Translate, unauthorized: TextName<'why'>) =>
   (error: unknown): never =>
     refuseWith(translate, isUnauthorized(error) ? unauthorized : 'proxmoxFailed')(error)

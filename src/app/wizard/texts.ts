@@ -1,5 +1,10 @@
-import { defineTranslation, interpolate, type Language } from '../../core/language.ts'
-import type { Values } from '../../core/placeholders.ts'
+import {
+  createTranslate,
+  defineTranslation,
+  type Language,
+  type Translate as TranslateTable,
+} from '../../core/language.ts'
+import type { Placeholders } from '../../core/placeholders.ts'
 
 const en = {
   intro: 'Quorum setup. Nothing is saved before the last question.',
@@ -262,10 +267,11 @@ const es = defineTranslation(en, {
     'Mientras nadie más pueda aprobar un borrado o un simulacro, lo confirmas dos veces con esta espera.',
 })
 
-export type TextName = keyof typeof en
-export type Translate = (name: TextName, values?: Values) => string
+export type Translate = TranslateTable<typeof es>
 
-export const textsIn =
-  (language: Language): Translate =>
-  (name, values) =>
-    interpolate({ en, es }[language][name], values)
+/** The names of the texts that need no value but the `Supplied` ones. */
+export type TextName<Supplied extends string> = {
+  [Name in keyof typeof es]: Placeholders<(typeof es)[Name]> extends Supplied ? Name : never
+}[keyof typeof es]
+
+export const textsIn = (language: Language): Translate => createTranslate<typeof es>({ en, es }[language])

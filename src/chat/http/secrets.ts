@@ -26,7 +26,7 @@ interface SecretRequest {
 
 interface SecretPorts {
   box: {
-    look(handle: string): Promise<SecretRequest | undefined>
+    findPrompt(handle: string): Promise<SecretRequest | undefined>
     give(handle: string, code: string, secret: string): Promise<'given' | 'gone' | 'unfit' | { triesLeft: number }>
   }
   publicUrl: string
@@ -45,13 +45,13 @@ export function secretPages(ports: SecretPorts): Hono {
   app.use('/secret/*', bodyLimit({ maxSize: maxBodyBytes, onError: (c) => c.text('', 413) }))
 
   app.get('/secret/:handle', async (c) => {
-    const request = await ports.box.look(c.req.param('handle'))
+    const request = await ports.box.findPrompt(c.req.param('handle'))
     return request ? sendPage(c, 200, request.language, buildFormPage(request)) : sendGonePage(c)
   })
 
   app.post('/secret/:handle', async (c) => {
     const handle = c.req.param('handle')
-    const request = await ports.box.look(handle)
+    const request = await ports.box.findPrompt(handle)
     if (!request) return sendGonePage(c)
 
     const { code, secret } = await c.req.parseBody()

@@ -2,9 +2,10 @@
  * The error answers of the web chat's API. Each is JSON with a stable `code`, what happened (`says`) and the next step
  * (`hint`), in the language of the browser. An unexpected error is logged, and the answer has only the id of its entry.
  */
+
 import type { Context } from 'hono'
 import type { Unavailable, UserError } from '../../core/errors.ts'
-import { acceptLanguage, defineTexts, interpolate, pickLanguage } from '../../core/language.ts'
+import { acceptLanguage, defineTexts, interpolateUnchecked, pickLanguage } from '../../core/language.ts'
 import type { Values } from '../../core/placeholders.ts'
 import { en } from '../../text/en.ts'
 import { es } from '../../text/es.ts'
@@ -125,7 +126,7 @@ export const localesOf = (c: Context): string[] => acceptLanguage(c.req.header('
 export function answerError(error: unknown, c: Context, { explain, report }: FaultPorts): Response {
   const language = pickLanguage(...localesOf(c)) ?? 'en'
   const sendError = (code: string, texts: readonly [string, string], values: Values, status: number) => {
-    const [says, hint] = texts.map((text) => interpolate(text, values))
+    const [says, hint] = texts.map((text) => interpolateUnchecked(text, values))
     return c.json({ error: { code, says, hint } }, status as 400)
   }
 

@@ -21,7 +21,10 @@ export interface Applicant {
   language: Language
 }
 
-export type Admission = { identity: string } | { refused: keyof typeof en.errors; limit?: number }
+export type Admission =
+  | { identity: string }
+  | { refused: Exclude<keyof typeof en.errors, 'class-full' | 'bad-name'> }
+  | { refused: 'class-full' | 'bad-name'; limit: number }
 
 export type Admit = (applicant: Applicant) => Promise<Admission>
 
@@ -85,7 +88,7 @@ export function joinPages(admit: Admit, sessions: Sessions, publicUrl: string | 
   const admitFrom = limitWrongPins(admit)
 
   app.get('/', async (c, next) => {
-    const session = await sessions.who(sessionCookie(c, publicUrl))
+    const session = await sessions.readSession(sessionCookie(c, publicUrl))
     return session ? next() : c.redirect('join')
   })
   app.get('/join', (c) => c.body(joinPage(chooseLanguage(c), '', ''), 200, formHeaders))
@@ -98,7 +101,10 @@ export function joinPages(admit: Admit, sessions: Sessions, publicUrl: string | 
 
     const admission = await admitFrom(getConnInfo(c).remote.address ?? '', applicant)
     if ('refused' in admission) {
-      const alert = `<p role="alert">${interpolate(texts[language].errors[admission.refused], admission)}</p>`
+      const { errors } = texts[language]
+      const reason =
+        'limit' in admission ? interpolate(errors[admission.refused], admission) : errors[admission.refused]
+      const alert = `<p role="alert">${reason}</p>`
       return c.body(joinPage(language, applicant.name, alert), statusByRefusal[admission.refused], formHeaders)
     }
 

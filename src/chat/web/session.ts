@@ -18,7 +18,7 @@ export interface SessionPorts {
 
 /** @throws ApiFault `sign-in` */
 export async function requireSession(c: Context<SessionEnv>, { sessions, publicUrl }: SessionPorts): Promise<void> {
-  const session = await sessions?.who(sessionCookie(c, publicUrl))
+  const session = await sessions?.readSession(sessionCookie(c, publicUrl))
   if (!session) throw new ApiFault('sign-in')
   c.set('session', session)
 }

@@ -26,11 +26,11 @@ type LinkFailure = 'gone' | 'slow'
 
 /** One-time links and the sessions that they open. `look` does not use a link up; `redeem` does. */
 export interface Sessions {
-  look(token: string): Promise<{ identity: string } | LinkFailure>
+  checkLink(token: string): Promise<{ identity: string } | LinkFailure>
   redeem(token: string): Promise<(Session & { cookie: string }) | LinkFailure>
   open(identity: string): Promise<Session & { cookie: string }>
   /** Finds the session of a cookie. One that is forged, expired or signed out has none. */
-  who(cookie: string | undefined): Promise<Session | undefined>
+  readSession(cookie: string | undefined): Promise<Session | undefined>
   end(cookie: string | undefined): Promise<void>
 }
 
@@ -63,7 +63,7 @@ export function signInPages(sessions: Sessions, publicUrl: string | undefined): 
 
   app.get('/sign-in', async (c) => {
     const link = c.req.query('link') ?? ''
-    const linkStatus = await sessions.look(link)
+    const linkStatus = await sessions.checkLink(link)
     return typeof linkStatus === 'string'
       ? sendLinkFailure(c, linkStatus)
       : sendSignInPage(c, link, linkStatus.identity)

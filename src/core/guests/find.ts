@@ -83,7 +83,7 @@ const maxListedVmids = 20
 function refuseUnknownNames(guests: readonly Named[], given: string, similarNames: readonly string[]): void {
   const unnamed = guests.filter(isNameUnknown)
   const [first] = unnamed
-  if (!first) return
+  if (first?.node === undefined) return
 
   const vmids = unnamed.slice(0, maxListedVmids).map(({ vmid }) => String(vmid))
   if (unnamed.length > maxListedVmids) vmids.push('…')

@@ -4,9 +4,11 @@
  * A question is answered at once, with the exact command below the answer so that people learn it. A change is only
  * offered: the card shows its command and a button, and nothing runs until that is clicked.
  */
+
 import type { Answer } from '../../core/command.ts'
 import { interpolate, type Language } from '../../core/language.ts'
 import { type Abridged, type Action, commandButton, type Message, offerCode } from '../../core/message.ts'
+import type { Template } from '../../core/placeholders.ts'
 import { shortTitle } from '../../orders/order-card.ts'
 import { formatDueTime } from '../../orders/schedule.ts'
 import type { Preview } from './preview.ts'
@@ -67,7 +69,10 @@ export function offerCard(offers: readonly Offer[], clusterArgument: string, lan
 }
 
 /** The offer of a change for later says when that is. */
-function phraseOffer({ order }: Offer, language: Language): { question: string; says: string; label: string } {
+function phraseOffer(
+  { order }: Offer,
+  language: Language,
+): { question: Template<'title'>; says: string; label: string } {
   const texts = resolverTexts[language]
   if (order.dueAtMs === undefined) return { question: texts.question, says: texts.notRun, label: texts.run }
 

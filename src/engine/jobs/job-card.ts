@@ -5,9 +5,10 @@
  * replaces a higher one, so a late update cannot hide the result. The texts come from the job's worker and command, in
  * the requester's language.
  */
+
 import { type Card, CardStage } from '../../core/cards/outbox.ts'
 import { type Unavailable, UserError } from '../../core/errors.ts'
-import { interpolate } from '../../core/language.ts'
+import { interpolate, interpolateUnchecked } from '../../core/language.ts'
 import type { Message, State } from '../../core/message.ts'
 import type { Strings } from '../../core/ports.ts'
 import type { WorkerStrings } from '../../core/worker.ts'
@@ -69,7 +70,7 @@ export function buildJobCard(state: ShownState, context: CardContext): Card {
       const warningFields = warnings.map((value) => ({ name: common.warning, value }))
 
       const result: Partial<Message> = {
-        title: state.outcome.title ?? interpolate(done, values),
+        title: state.outcome.title ?? interpolateUnchecked(done, values),
         fields: [...planFields, ...warningFields],
       }
       if (table) result.table = table

@@ -12,6 +12,7 @@ import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import { interpolate } from '../../core/language.ts'
 import { observe, quote, reasonTexts } from '../../core/observed.ts'
 import { jobIdOf } from '../../core/order.ts'
+import type { Template } from '../../core/placeholders.ts'
 import type { Strings } from '../../core/ports.ts'
 import { toStepId } from '../../core/steps.ts'
 import type { Leftover, RunContext, WorkerStrings } from '../../core/worker.ts'
@@ -122,7 +123,7 @@ function provesUndone(entry: Leftover, { step, state }: Write): boolean {
 }
 
 function describeWrites(writes: readonly Write[], run: EndedRun, { common }: Strings): string[] {
-  const describe = (text: string, ...states: Write['state'][]): string[] => {
+  const describe = (text: Template<'steps'>, ...states: Write['state'][]): string[] => {
     const matching = writes.filter(({ state }) => states.includes(state))
     return matching.length === 0 ? [] : [interpolate(text, { steps: listSteps(matching, run) })]
   }

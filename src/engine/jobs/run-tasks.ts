@@ -65,7 +65,7 @@ export class RunTasks {
     const raw = await readTaskError(proxmox(), upid, exit)
     const cause = ports.explainLine(raw)
     const values = { type, job: record.id, vmid, cluster: record.cluster, ...cause?.values }
-    return new UserError(cause?.code ?? 'task-failed', values, { raw })
+    return UserError.unchecked(cause?.code ?? 'task-failed', values, { raw })
   }
 
   /** Returns the warnings of the steps with this prefix once, so that those of a part are not repeated for the whole job. */

@@ -96,8 +96,9 @@ export class SecretBox implements Secrets {
     if (publicUrl !== undefined) access.url = `${publicUrl}/secret/${handle}`
 
     const { cardByLink, cardByHand } = this.#options.strings[ask.language].pages
-    const template = publicUrl === undefined ? cardByHand : cardByLink
-    const text = interpolate(template, { ...access, code, minutes: requestTtlMs / 60_000 })
+    const { cli, url } = access
+    const values = { cli, code, minutes: requestTtlMs / 60_000 }
+    const text = url === undefined ? interpolate(cardByHand, values) : interpolate(cardByLink, { ...values, url })
     await this.#show(handle, request, CardStage.waiting, 'waiting', text)
     return access
   }

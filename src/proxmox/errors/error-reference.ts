@@ -21,7 +21,7 @@ const pageHeadings = {
 /** The known errors of Proxmox as a page of Markdown. */
 export function errorReference(language: Language, strings: Strings): string {
   const rows = knownErrors.map(([, code, example]) => {
-    const { says, hint } = toMessageError(strings, undefined, new UserError(code, explainLine(example)?.values))
+    const { says, hint } = toMessageError(strings, undefined, UserError.unchecked(code, explainLine(example)?.values))
     return `| \`${example}\` | ${says} | ${hint} |`.replace(/\{(\w+)\}/g, (_, name: string) => name.toUpperCase())
   })
   return `${[pageHeadings[language], '|---|---|---|', ...rows].join('\n')}\n`

@@ -7,6 +7,7 @@
  * Proxmox answers nearly every refusal with status 500, so most causes are recognised by the message. For example,
  * `VM is locked (backup)` becomes the code `guest-locked` with the value `lock: 'backup'`.
  */
+import type { SharedErrorCode } from '../../core/errors.ts'
 import { Unavailable, UserError } from '../../core/errors.ts'
 import type { Values } from '../../core/placeholders.ts'
 import {
@@ -30,7 +31,7 @@ interface Caller {
 }
 
 /** Looks up a message of Proxmox among the known errors. Of an unknown one, only the message itself can be shown. */
-export function explainLine(text: string): { code: string; values?: Values } | undefined {
+export function explainLine(text: string): { code: SharedErrorCode; values?: Values } | undefined {
   for (const [message, code] of knownErrors) {
     const match = message.exec(text)
     if (!match) continue
@@ -57,7 +58,7 @@ export function explain(error: unknown, caller: Caller): UserError | Unavailable
 }
 
 /** Problems of a certificate that the cluster's CA file would not solve. */
-const certificateCodes: Readonly<Record<string, string>> = {
+const certificateCodes: Readonly<Record<string, 'certificate-expired' | 'certificate-name'>> = {
   CERT_HAS_EXPIRED: 'certificate-expired',
   ERR_TLS_CERT_ALTNAME_INVALID: 'certificate-name',
 }
@@ -76,7 +77,7 @@ const isStorageTimeout = ({ method, path, status, text }: PveError): boolean =>
   method === 'GET' && path.endsWith('/content') && status === 596 && text === 'Connection timed out'
 
 /** Finds the code of an error that may pass by itself, so that the call is worth repeating. */
-function findOutageCode(error: PveError): string | undefined {
+function findOutageCode(error: PveError): SharedErrorCode | undefined {
   if (isStorageTimeout(error)) return 'storage-timeout'
   // A read may be repeated after the monitors' election. A write may have arrived, so it is refused.
   if (isCephTimeout(error)) return error.method === 'GET' ? 'pve-ceph-no-answer' : undefined
@@ -92,8 +93,8 @@ function explainPveError(error: PveError, service: string, caller: Caller): User
   const raw = `${error.status} ${error.text || error.reason}`.trim()
   const vmid = /\/(?:qemu|lxc)\/(\d+)/.exec(error.path)?.[1]
   const guestValues: Values = vmid === undefined ? {} : { vmid }
-  const toUserError = (code: string, values: Values = {}): UserError =>
-    new UserError(
+  const toUserError = (code: SharedErrorCode, values: Values = {}): UserError =>
+    UserError.unchecked(
       code,
       { cluster: caller.cluster, user: caller.user, service, ...guestValues, ...values },
       { raw, cause: error },
@@ -111,7 +112,8 @@ function explainPveError(error: PveError, service: string, caller: Caller): User
 
   const parameterErrors = Object.entries(error.fields)
   const hotplug = parameterErrors.find(([, text]) => explainLine(text)?.code === 'hotplug-failed')
-  if (hotplug) return new UserError('hotplug-failed', guestValues, { raw: hotplug.join(': ').trim(), cause: error })
+  if (hotplug)
+    return UserError.unchecked('hotplug-failed', guestValues, { raw: hotplug.join(': ').trim(), cause: error })
   if (parameterErrors.length > 0) {
     const fields = parameterErrors.map(([name, text]) => `${name}: ${text.trim()}`).join('; ')
     return toUserError('rejected-parameters', { fields })

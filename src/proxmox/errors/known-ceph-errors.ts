@@ -1,5 +1,6 @@
 /** The part of `knownErrors` about Ceph and its disks. */
-export const knownCephErrors: readonly [message: RegExp, code: string, example: string][] = [
+import type { SharedErrorCode } from '../../core/errors.ts'
+export const knownCephErrors: readonly [message: RegExp, code: SharedErrorCode, example: string][] = [
   [
     /binary not installed: \S*ceph|Ceph \w+ required - please run/,
     'pve-ceph-not-installed',

@@ -1,10 +1,11 @@
+import type { SharedErrorCode } from '../../core/errors.ts'
 import { knownCephErrors } from './known-ceph-errors.ts'
 
 /**
  * Messages of Proxmox's API and task logs, the code of our explanation, and an example. The first match wins. Named groups become
  * the values of the text. docs/reference/errors.md is made from this table.
  */
-export const knownErrors: readonly [message: RegExp, code: string, example: string][] = [
+export const knownErrors: readonly [message: RegExp, code: SharedErrorCode, example: string][] = [
   ...knownCephErrors,
   [
     /unable to create (?:VM|CT) (?<vmid>\d+)[\s\S]*already exists/i,

@@ -5,10 +5,12 @@
  * `pve1-6b2e238d-107b`; or by the hash that Quorum shows, such as `t-4f2a9c`. The first two contain the node and the
  * start time, so one request finds the task. The hash does not, so the histories of all nodes are searched.
  */
+
 import { createHash } from 'node:crypto'
-import { UserError } from '../../core/errors.ts'
+import { createErrorFactory, UserError } from '../../core/errors.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import { findGuest, findNode } from '../../core/guests/find.ts'
+import { defineTexts } from '../../core/language.ts'
 import { observe } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { Strings } from '../../core/ports.ts'
@@ -70,6 +72,20 @@ export async function readTasks(
   }
 }
 
+/** For the `errors` of each command that calls `findTask`. */
+export const taskErrors = defineTexts({
+  en: {
+    'unknown-task': { says: 'There is no task "{given}".', hint: 'task list' },
+    'no-tasks': { says: 'No such task was found on the nodes that answer.', hint: 'task list' },
+  },
+  es: {
+    'unknown-task': { says: 'No existe la tarea «{given}».', hint: 'task list' },
+    'no-tasks': { says: 'No se encontró ninguna tarea así en los nodos que responden.', hint: 'task list' },
+  },
+})
+
+export const taskError = createErrorFactory(taskErrors.en)
+
 export const isTaskId = (input: string): boolean =>
   /^UPID:/i.test(input) || shortIdPattern.test(input) || shownIdPattern.test(input)
 
@@ -79,14 +95,14 @@ export async function findTask(proxmox: Proxmox, nodes: readonly Node[], input: 
 
   const shortId = (isUpid(input) ? toShortTaskId(input) : input).toLowerCase()
   const [, nodeName, hexTime] = shortIdPattern.exec(shortId) ?? []
-  if (nodeName === undefined || hexTime === undefined) throw new UserError('unknown-task', { given: input })
+  if (nodeName === undefined || hexTime === undefined) throw taskError('unknown-task', { given: input })
 
   const startSeconds = Number.parseInt(hexTime, 16)
   const node = findNode(nodes, nodeName, proxmox.cluster).name
   const tasks = await proxmox.tasks(node, { source: 'all', since: startSeconds, until: startSeconds, limit: 1000 })
 
   const task = tasks.find(({ upid }) => toShortTaskId(upid).toLowerCase() === shortId)
-  if (!task) throw new UserError('unknown-task', { given: input })
+  if (!task) throw taskError('unknown-task', { given: input })
   return task
 }
 
@@ -95,8 +111,8 @@ async function findByShownId(proxmox: Proxmox, nodes: readonly Node[], input: st
   const matches = tasks.filter(({ upid }) => shownTaskId(upid) === input.toLowerCase())
 
   const [task] = matches
-  if (!task && unreadNodes.length > 0) throw new UserError('no-tasks')
-  if (!task) throw new UserError('unknown-task', { given: input })
+  if (!task && unreadNodes.length > 0) throw taskError('no-tasks')
+  if (!task) throw taskError('unknown-task', { given: input })
   if (matches.length === 1) return task
 
   const ids = matches.map(({ upid }) => toShortTaskId(upid)).join(', ')

@@ -2,8 +2,10 @@
  * Turns Proxmox's task types into titles for people. A task names its guest only by VMID, and VMIDs are used again, so
  * an old task must not get the name of the guest that has the number today.
  */
+
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import { interpolate } from '../../core/language.ts'
+import type { Template } from '../../core/placeholders.ts'
 import type { Strings } from '../../core/ports.ts'
 import type { Guest, Task } from '../port.ts'
 
@@ -15,11 +17,11 @@ const guestTaskPattern = /^(?:qm|vz|ha)(.+)$/
  * @param guests those that the task may be about
  */
 export function describeTask({ type, id }: Task, guests: readonly Guest[], { taskTypes }: Strings): string {
-  const texts: Record<string, string> = taskTypes
+  const texts: Record<string, Template<'subject'>> = taskTypes
   const name = guests.find(({ vmid }) => String(vmid) === id)?.name
   const subject = name === undefined || name.endsWith(` ${id}`) ? id : `${name} (${id})`
-  const text = texts[type] ?? texts[guestTaskPattern.exec(type)?.[1] ?? type] ?? `${type} {subject}`
-  return interpolate(text, { subject }).trim()
+  const text = texts[type] ?? texts[guestTaskPattern.exec(type)?.[1] ?? type]
+  return (text === undefined ? `${type} ${subject}` : interpolate(text, { subject })).trim()
 }
 
 /** The guests that have had their VMID since before this task, as far as the listed tasks tell. */

@@ -408,7 +408,7 @@ describe('errors, in the language of the reader', () => {
     // The same end as another reader has it.
     const { error } = await installation.runs.view(id)
     const own = (catalogue.worker(order.worker) as Worker).text.en.errors
-    const told = toMessageError(strings.en, own, new UserError(error!.code, error!.values), { job: id })
+    const told = toMessageError(strings.en, own, UserError.unchecked(error!.code, error!.values), { job: id })
     expect(told.says).toMatch(en)
     expect(told.hint).toMatch(hint)
     expect(section('bad')).toBeUndefined()

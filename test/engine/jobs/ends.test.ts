@@ -301,7 +301,7 @@ describe.concurrent('the retry button', () => {
 test('as soon as a card says that its job failed, the job no longer counts as running and can be retried', async () => {
   const { worker, order, jobService, ended, waitForCardText } = installationWith({
     look: () => {
-      throw new UserError('unknown-node')
+      throw UserError.unchecked('unknown-node')
     },
   })
   // The worker stands still between storing the card and storing the end of the job.

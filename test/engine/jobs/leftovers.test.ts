@@ -3,6 +3,8 @@ import { z } from 'zod'
 import { PowerDeviceError, switchOnByDevice } from '../../../src/cluster/nodes/power-device.ts'
 import { UserError } from '../../../src/core/errors.ts'
 import { known, unobserved } from '../../../src/core/observed.ts'
+import { defineStep } from '../../../src/core/steps.ts'
+import type { PartResult } from '../../../src/core/worker.ts'
 import { type ChangeEffect, defineWorker, type Worker, type WorkerStrings } from '../../../src/core/worker.ts'
 import { recordLoss } from '../../../src/engine/store/data-loss.ts'
 import { OutcomeUnknown, PveError } from '../../../src/proxmox/errors/errors.ts'
@@ -23,7 +25,8 @@ afterAll(() => testRedis.close())
 type Context = Parameters<Worker['run']>[0]
 type Installation = ReturnType<typeof toyInstallation>
 
-const texts: WorkerStrings = { steps: { set: 'Set it' }, done: 'It is set' }
+const texts: Pick<WorkerStrings, 'steps' | 'done'> = { steps: { set: 'Set it' }, done: 'It is set' }
+const setEach = defineStep('set').returning<PartResult>()
 const call = { method: 'PUT', path: '/setting' } as const
 const lostAnswer = new OutcomeUnknown(call, 'https://pve1', new Error('hang up'))
 const refusal = new UserError('not-there-after', { what: 'it' })
@@ -114,7 +117,7 @@ describe.concurrent('the card of a failed job', () => {
 
   test('lists the tasks of its parts by their own labels', async () => {
     const starts = [100, 101].map((vmid) => startGuestWorker().job({ vmid }))
-    expect(await readLeft(({ runChildren }) => runChildren('set', starts, 1))).toBe('Steps done: Act (100, 101)')
+    expect(await readLeft(({ runChildren }) => runChildren(setEach, starts, 1))).toBe('Steps done: Act (100, 101)')
   })
 
   test('lists a change that an earlier release sent before a crash', async () => {
@@ -163,7 +166,7 @@ describe.concurrent('a result that could not be read back', () => {
 
   test('by one of several parallel parts is a warning of that part', async () => {
     const bulk = toWorker(async ({ runChildren }) => {
-      const [result] = await runChildren('set', [unverified.job({})], 1)
+      const [result] = await runChildren(setEach, [unverified.job({})], 1)
       return { ...result, verified: known(result) }
     })
     expect(await (await runJob(bulk)).readCard()).toMatchObject({ state: 'warning', fields: [warning] })

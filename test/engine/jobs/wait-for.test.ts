@@ -38,7 +38,7 @@ test('a wait whose last read succeeded ends without the earlier error', async ()
 
 test.each([
   ['a missing privilege', answered(403, 'Permission check failed (/nodes/pve1, Sys.Audit)')],
-  ['a refusal of the worker', new UserError('unknown-node')],
+  ['a refusal of the worker', UserError.unchecked('unknown-node')],
   ['a bug', new TypeError('not a function')],
 ])('%s ends the wait at once', async (_, error) => {
   await expect(waitThrough([error, 'back'])).rejects.toBe(error)
