@@ -4,7 +4,6 @@ import { isWorking } from '../src/core/evidence/guest-condition.ts'
 import { listUpNodes } from '../src/core/evidence/node-liveness.ts'
 import { bestEffort } from '../src/core/observed.ts'
 import { readPermissions } from '../src/core/permissions.ts'
-import type { Values } from '../src/core/placeholders.ts'
 import type { ProxmoxPort } from '../src/core/ports.ts'
 import { isRoleAtLeast } from '../src/core/roles.ts'
 import { arg } from '../src/core/values/args.ts'
@@ -64,17 +63,19 @@ export default defineCommand({
     // The greeting also works for people without a role, and while the cluster does not answer.
     const state = isRoleAtLeast(caller.role, 'viewer') && cluster !== '' ? await readState(proxmox, signal) : undefined
 
-    const isLoneHost = state?.node !== undefined
+    const isLoneHost = state !== undefined && 'node' in state
     const lines: string[] = []
-    if (state) lines.push(isLoneHost ? translate('host', state) : translate('cluster', { cluster, ...state }))
+    if (state) lines.push('node' in state ? translate('host', state) : translate('cluster', { cluster, ...state }))
     lines.push(translate(isLoneHost ? 'tryHosts' : 'tryCluster'))
 
     return answer(withInvitation({ title, text: lines.join('\n') }, services, caller.language))
   },
 })
 
+type ClusterState = { node: string } | { online: number; nodes: number; running: number }
+
 /** Counts the nodes and guests, if Proxmox answers. A host that is in no cluster gives only its name, as `node`. */
-async function readState(proxmox: ProxmoxPort, signal: AbortSignal): Promise<(Values & { node?: string }) | undefined> {
+async function readState(proxmox: ProxmoxPort, signal: AbortSignal): Promise<ClusterState | undefined> {
   const requests = Promise.all([proxmox.resources({ signal }), proxmox.clusterStatus({ signal })])
   const replies = await bestEffort(requests, 'The greeting then says nothing about the cluster.')
   if (!replies) return undefined

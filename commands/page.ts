@@ -6,8 +6,8 @@
  * when it is planned.
  */
 import { z } from 'zod'
-import { answer, type CommandStrings, defineCommand, type PlanContext, planAction } from '../src/core/command.ts'
-import type { Language } from '../src/core/language.ts'
+import { answer, defineCommand, type PlanContext, planAction } from '../src/core/command.ts'
+import { defineTexts, type Language } from '../src/core/language.ts'
 import { commandButton, optionalField } from '../src/core/message.ts'
 import { formatDuration, timestampsAsText } from '../src/core/time.ts'
 import { arg } from '../src/core/values/args.ts'
@@ -20,6 +20,7 @@ import {
   listOncall,
   toPlainText,
 } from '../src/features/incidents/oncall/pages/find-recipient.ts'
+import { pageErrors } from '../src/features/incidents/oncall/pages/page-errors.ts'
 import { writeStatusCard } from '../src/features/incidents/oncall/pages/page-messages.ts'
 import { isReachable, type PageRequest, pageLimit } from '../src/features/incidents/oncall/pages/pages.ts'
 import { nameClusterInTitle } from '../src/orders/name-cluster.ts'
@@ -31,12 +32,46 @@ const args = z.object({
   incident: arg.incident().optional(),
 })
 
-type Context = PlanContext<
-  z.output<typeof args>,
-  CommandStrings & { strings: Record<'whom' | 'noOncall' | 'how' | 'title' | 'oncall', string> }
->
-
 const maxOffered = 4
+
+const text = defineTexts({
+  en: {
+    summary: 'Wake a colleague by direct message and push notification, also in quiet hours',
+    args: {
+      person: 'A name, a mention, or oncall for the person on call',
+      text: 'Why you need them, in at most 300 characters',
+      incident: 'Id. Default: the incident in whose thread you write',
+    },
+    strings: {
+      title: 'Page {person}',
+      reason: 'Reason',
+      whom: 'Whom do you want to page?',
+      oncall: '{person} is on call.',
+      noOncall: 'Nobody is on call.',
+      how: 'To page somebody and say why, write `page NAME` and the reason.',
+    },
+    errors: pageErrors.en,
+  },
+  es: {
+    summary: 'Despertar a un colega con un mensaje directo y una notificación push, aun en horas de silencio',
+    args: {
+      person: 'Un nombre, una mención, o guardia para quien está de guardia',
+      text: 'Para qué lo necesitas, en 300 caracteres como máximo',
+      incident: 'Id. Por defecto: el incidente en cuyo hilo escribes',
+    },
+    strings: {
+      title: 'Avisar a {person}',
+      reason: 'Motivo',
+      whom: '¿A quién quieres avisar?',
+      oncall: '{person} está de guardia.',
+      noOncall: 'Nadie está de guardia.',
+      how: 'Para avisar a alguien y decirle por qué, escribe `page NAME` y el motivo.',
+    },
+    errors: pageErrors.es,
+  },
+})
+
+type Context = PlanContext<z.output<typeof args>, typeof text.en>
 
 export default defineCommand({
   aliases: { es: ['avisar'] },
@@ -45,108 +80,7 @@ export default defineCommand({
   cluster: false,
   args,
   positionals: ['person', 'text'],
-  text: {
-    en: {
-      summary: 'Wake a colleague by direct message and push notification, also in quiet hours',
-      args: {
-        person: 'A name, a mention, or oncall for the person on call',
-        text: 'Why you need them, in at most 300 characters',
-        incident: 'Id. Default: the incident in whose thread you write',
-      },
-      strings: {
-        title: 'Page {person}',
-        reason: 'Reason',
-        whom: 'Whom do you want to page?',
-        oncall: '{person} is on call.',
-        noOncall: 'Nobody is on call.',
-        how: 'To page somebody and say why, write `page NAME` and the reason.',
-      },
-      errors: {
-        'unknown-person': { says: 'Nobody in the team is named {given}, so nobody was paged.', hint: 'page' },
-        'unknown-person-near': {
-          says: 'Nobody in the team is named {given}, so nobody was paged. Similar names: {names}.',
-          hint: 'page',
-        },
-        'has-no-role': { says: '{person} is not in the team, and so cannot be paged.', hint: 'page' },
-        'is-a-group': { says: '{given} is a group, and a page goes to one person.', hint: 'page' },
-        'ambiguous-person': {
-          says: 'Several accounts are named {given}: {accounts}.',
-          hint: 'Write one of these accounts in place of the name.',
-        },
-        'nobody-on-call': {
-          says: 'Nobody is on call, since there is no rotation.',
-          hint: 'Page somebody by name. `team list` shows the team.',
-        },
-        'cannot-be-paged': {
-          says: '{person} has no account in a connected chat, and no ntfy or Pushover contact.',
-          hint: 'Call {person} by phone. An admin adds contacts under people in quorum.yaml.',
-        },
-        'just-paged': {
-          says: 'You sent {person} this same page less than a minute ago, so it was not sent again.',
-          hint: 'Its card shows when it is acknowledged.',
-        },
-        'paged-too-often': {
-          says: '{person} was paged {count} times in {minutes} minutes, which is the limit. The next page is possible in {wait}.',
-          hint: 'Call by phone, or see who else is on call with `oncall who`.',
-        },
-        'not-your-page': {
-          says: 'Only {person} can acknowledge this page.',
-          hint: 'Wait for the answer, or call by phone.',
-        },
-        'no-colleagues': { says: 'Your practice cluster has no colleagues to page.', hint: 'status' },
-      },
-    },
-    es: {
-      summary: 'Despertar a un colega con un mensaje directo y una notificación push, aun en horas de silencio',
-      args: {
-        person: 'Un nombre, una mención, o guardia para quien está de guardia',
-        text: 'Para qué lo necesitas, en 300 caracteres como máximo',
-        incident: 'Id. Por defecto: el incidente en cuyo hilo escribes',
-      },
-      strings: {
-        title: 'Avisar a {person}',
-        reason: 'Motivo',
-        whom: '¿A quién quieres avisar?',
-        oncall: '{person} está de guardia.',
-        noOncall: 'Nadie está de guardia.',
-        how: 'Para avisar a alguien y decirle por qué, escribe `page NAME` y el motivo.',
-      },
-      errors: {
-        'unknown-person': { says: 'Nadie del equipo se llama {given}, así que no se avisó a nadie.', hint: 'page' },
-        'unknown-person-near': {
-          says: 'Nadie del equipo se llama {given}, así que no se avisó a nadie. Nombres parecidos: {names}.',
-          hint: 'page',
-        },
-        'has-no-role': { says: '{person} no está en el equipo, así que no se le puede avisar.', hint: 'page' },
-        'is-a-group': { says: '{given} es un grupo, y un aviso es para una sola persona.', hint: 'page' },
-        'ambiguous-person': {
-          says: 'Varias cuentas se llaman {given}: {accounts}.',
-          hint: 'Escribe una de estas cuentas en lugar del nombre.',
-        },
-        'nobody-on-call': {
-          says: 'Nadie está de guardia, porque no hay rotación.',
-          hint: 'Avisa a alguien por su nombre. `team list` muestra el equipo.',
-        },
-        'cannot-be-paged': {
-          says: '{person} no tiene cuenta en un chat conectado, ni contacto de ntfy o Pushover.',
-          hint: 'Llama a {person} por teléfono. Un administrador agrega contactos bajo people en quorum.yaml.',
-        },
-        'just-paged': {
-          says: 'Le enviaste a {person} este mismo aviso hace menos de un minuto, así que no se repitió.',
-          hint: 'Su tarjeta muestra cuándo lo reconoce.',
-        },
-        'paged-too-often': {
-          says: '{person} recibió {count} avisos en {minutes} minutos, que es el límite. Podrás enviar otro en {wait}.',
-          hint: 'Llama por teléfono, o mira quién más está de guardia con `oncall who`.',
-        },
-        'not-your-page': {
-          says: 'Solo {person} puede reconocer este aviso.',
-          hint: 'Espera su respuesta, o llama por teléfono.',
-        },
-        'no-colleagues': { says: 'Tu clúster de práctica no tiene colegas a quienes avisar.', hint: 'status' },
-      },
-    },
-  },
+  text,
   phrases: {
     en: [
       ['(notify|call|wake up|escalate to) {person}', 'person:{person}'],
@@ -184,14 +118,23 @@ export default defineCommand({
     const reach = pages.reachOf(person)
     if (!isReachable(reach)) throw userError('cannot-be-paged', { person: personName })
 
-    const text = toPlainText(reason) || undefined
+    const shownReason = toPlainText(reason) || undefined
     return planAction({
       title: translate('title', { person: personName }),
-      fields: optionalField(translate('reason'), text),
+      fields: optionalField(translate('reason'), shownReason),
       explain: { shell: [], clicks: [] },
       async act(id) {
         const sender = { by: caller.identity, byName: access.nameOf(caller.identity) }
-        const request: PageRequest = { id, ...sender, person, personName, ...reach, text, incident, atMs: Date.now() }
+        const request: PageRequest = {
+          id,
+          ...sender,
+          person,
+          personName,
+          ...reach,
+          text: shownReason,
+          incident,
+          atMs: Date.now(),
+        }
 
         const admission = await pages.send(request)
         if (admission.kind === 'repeated') throw userError('just-paged', { person: personName })

@@ -1,7 +1,7 @@
 import { z } from 'zod'
 import { answer, defineCommand } from '../src/core/command.ts'
-import { UserError } from '../src/core/errors.ts'
-import type { Locale } from '../src/core/language.ts'
+import { createErrorFactory } from '../src/core/errors.ts'
+import { defineTexts, type Locale } from '../src/core/language.ts'
 import { readPermissions } from '../src/core/permissions.ts'
 import { arg } from '../src/core/values/args.ts'
 import { createRenderContext } from '../src/features/incidents/cards/incident-lines.ts'
@@ -11,6 +11,46 @@ import { recapCard } from '../src/features/recap/recap-card.ts'
 import { maxDays, parseSince } from '../src/features/recap/since.ts'
 
 const dayMs = 86_400_000
+
+const text = defineTexts({
+  en: {
+    summary: 'Tell what happened: incidents, who changed what, and failed backups',
+    args: {
+      guest: 'Only this VM, container or node',
+      since: 'Such as 8h, 2d, yesterday, 22:00, mon or 2026-12-24. Default: 24h. At most 30 days',
+      all: 'Attach every line as a file',
+    },
+    errors: {
+      'bad-since': {
+        says: '"{given}" is no time. Give one such as 8h, 2d, yesterday, 22:00, mon or 2026-12-24.',
+        hint: 'recap {subject}since:yesterday',
+      },
+      'since-in-future': { says: '"{given}" is in the future.', hint: 'recap {subject}since:24h' },
+      'since-too-early': { says: 'A recap goes back {days} days at most.', hint: 'recap {subject}since:{days}d' },
+    },
+  },
+  es: {
+    summary: 'Contar qué pasó: incidentes, quién cambió qué y respaldos fallidos',
+    args: {
+      guest: 'Solo esta VM, este contenedor o este nodo',
+      since: 'Como 8h, 2d, ayer, 22:00, lunes o 2026-12-24. Por defecto: 24h. Máximo 30 días',
+      all: 'Adjuntar todas las líneas en un archivo',
+    },
+    errors: {
+      'bad-since': {
+        says: '«{given}» no es un momento. Indica uno como 8h, 2d, ayer, 22:00, lunes o 2026-12-24.',
+        hint: 'recap {subject}since:ayer',
+      },
+      'since-in-future': { says: '«{given}» está en el futuro.', hint: 'recap {subject}since:24h' },
+      'since-too-early': {
+        says: 'Un recuento abarca {days} días como máximo.',
+        hint: 'recap {subject}since:{days}d',
+      },
+    },
+  },
+})
+
+const userError = createErrorFactory(text.en.errors)
 
 /**
  * What happened: incidents, changes with their person, and failed backups. A viewer sees the same in `incident list`, `job list`
@@ -27,43 +67,7 @@ export default defineCommand({
     all: arg.boolean().prefault('false'),
   }),
   positionals: ['guest', 'since'],
-  text: {
-    en: {
-      summary: 'Tell what happened: incidents, who changed what, and failed backups',
-      args: {
-        guest: 'Only this VM, container or node',
-        since: 'Such as 8h, 2d, yesterday, 22:00, mon or 2026-12-24. Default: 24h. At most 30 days',
-        all: 'Attach every line as a file',
-      },
-      errors: {
-        'bad-since': {
-          says: '"{given}" is no time. Give one such as 8h, 2d, yesterday, 22:00, mon or 2026-12-24.',
-          hint: 'recap {subject}since:yesterday',
-        },
-        'since-in-future': { says: '"{given}" is in the future.', hint: 'recap {subject}since:24h' },
-        'since-too-early': { says: 'A recap goes back {days} days at most.', hint: 'recap {subject}since:{days}d' },
-      },
-    },
-    es: {
-      summary: 'Contar qué pasó: incidentes, quién cambió qué y respaldos fallidos',
-      args: {
-        guest: 'Solo esta VM, este contenedor o este nodo',
-        since: 'Como 8h, 2d, ayer, 22:00, lunes o 2026-12-24. Por defecto: 24h. Máximo 30 días',
-        all: 'Adjuntar todas las líneas en un archivo',
-      },
-      errors: {
-        'bad-since': {
-          says: '«{given}» no es un momento. Indica uno como 8h, 2d, ayer, 22:00, lunes o 2026-12-24.',
-          hint: 'recap {subject}since:ayer',
-        },
-        'since-in-future': { says: '«{given}» está en el futuro.', hint: 'recap {subject}since:24h' },
-        'since-too-early': {
-          says: 'Un recuento abarca {days} días como máximo.',
-          hint: 'recap {subject}since:{days}d',
-        },
-      },
-    },
-  },
+  text,
   phrases: {
     en: [
       '(what happened|what did I miss) (|last night|over the weekend)',
@@ -142,10 +146,10 @@ function requireSince({ guest, since = '24h' }: Request, nowMs: number, locale: 
   const values = { arg: 'since', given: since, subject, days: maxDays }
 
   const sinceMs = parseSince(since, nowMs, locale)
-  if (sinceMs === undefined) throw new UserError('bad-since', values)
-  if (sinceMs > nowMs) throw new UserError('since-in-future', values)
+  if (sinceMs === undefined) throw userError('bad-since', values)
+  if (sinceMs > nowMs) throw userError('since-in-future', values)
 
   // The date of 30 days ago is accepted from its beginning.
-  if (sinceMs < nowMs - (maxDays + 1) * dayMs) throw new UserError('since-too-early', values)
+  if (sinceMs < nowMs - (maxDays + 1) * dayMs) throw userError('since-too-early', values)
   return sinceMs
 }

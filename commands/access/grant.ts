@@ -25,8 +25,9 @@ import {
 import { findWantedAccess, smallestRole } from '../../src/cluster/access/least-access.ts'
 import { collectionOf } from '../../src/cluster/access/rights.ts'
 import { answer, defineCommand, planJob } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
+import { createErrorFactory } from '../../src/core/errors.ts'
 import { pickClockNode } from '../../src/core/evidence/node-liveness.ts'
+import { defineTexts } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { shellLine } from '../../src/core/shell.ts'
 import { arg } from '../../src/core/values/args.ts'
@@ -35,6 +36,69 @@ import accessChange from '../../workers/access/access-change.ts'
 
 /** The names of the dialogs in the web interface. */
 const dialogs = { user: 'User Permission', group: 'Group Permission', token: 'API Token Permission' }
+
+const text = defineTexts({
+  en: {
+    summary: 'Give a user, group or token a role on a path',
+    args: {
+      ...accessArgs.en,
+      role: 'A role of Proxmox',
+      may: 'Instead of a role: what they may do (see, power, console, snapshot, …) or a command (vm start)',
+      propagate: 'Apply it below the path too',
+      everything: 'Yes: confirm full control of the cluster',
+    },
+    strings: {
+      title: 'Give {who} the role {role} on {path}',
+      so: '{who} already has the role {role} on {path}',
+      smallest: 'Smallest role',
+      smallestText: '{role} is the smallest role with {wanted}',
+      surplus: '{role} also includes: {surplus}. To create a role with only what you need: {line}',
+      elsewhere: '{access} also needs {privileges} on {path}: {line}',
+      shadows: 'This entry replaces inherited roles: {roles} will no longer apply on {path}.',
+      gives: '{role} includes Permissions.Modify: {who} can then give permissions on {path} to anybody.',
+      token: 'A token never has more permissions than its user: {user} needs this role too.',
+      ours: "This changes Quorum's own permissions.",
+      clickFill: 'Path {path}, {who}, role {role}, propagate {propagate}; then Add',
+    },
+    errors: {
+      'access-no-role': {
+        says: 'No role includes all of {wanted}.',
+        hint: '{line}   # then: access grant … role:{name}',
+      },
+    },
+  },
+  es: {
+    summary: 'Dar a un usuario, grupo o token un rol en una ruta',
+    args: {
+      ...accessArgs.es,
+      role: 'Un rol de Proxmox',
+      may: 'En vez de un rol: lo que podrá hacer (see, power, console, snapshot, …) o un comando (vm start)',
+      propagate: 'Aplicarlo también debajo de la ruta',
+      everything: 'Sí: confirma el control total del clúster',
+    },
+    strings: {
+      title: 'Dar a {who} el rol {role} en {path}',
+      so: '{who} ya tiene el rol {role} en {path}',
+      smallest: 'El rol más pequeño',
+      smallestText: '{role} es el rol más pequeño con {wanted}',
+      surplus: '{role} también incluye: {surplus}. Para crear un rol solo con lo necesario: {line}',
+      elsewhere: '{access} también necesita {privileges} en {path}: {line}',
+      shadows: 'Esta entrada reemplaza los roles heredados: {roles} ya no se aplicarán en {path}.',
+      gives: '{role} incluye Permissions.Modify: {who} podrá dar permisos en {path} a cualquiera.',
+      token: 'Un token nunca tiene más permisos que su usuario: {user} también necesita este rol.',
+      ours: 'Esto cambia los permisos del propio Quorum.',
+      clickFill: 'Path {path}, {who}, rol {role}, propagate {propagate}; después Add',
+    },
+    errors: {
+      'access-no-role': {
+        says: 'Ningún rol incluye todo esto: {wanted}.',
+        hint: '{line}   # después: access grant … role:{name}',
+      },
+    },
+  },
+})
+
+const userError = createErrorFactory(text.en.errors)
 
 export default defineCommand({
   aliases: { es: ['otorgar'] },
@@ -61,66 +125,7 @@ export default defineCommand({
     if (may === undefined) return { required: ['role'], hidden: [] }
     return { required: [], hidden: role === undefined ? ['role'] : [] }
   },
-  text: {
-    en: {
-      summary: 'Give a user, group or token a role on a path',
-      args: {
-        ...accessArgs.en,
-        role: 'A role of Proxmox',
-        may: 'Instead of a role: what they may do (see, power, console, snapshot, …) or a command (vm start)',
-        propagate: 'Apply it below the path too',
-        everything: 'Yes: confirm full control of the cluster',
-      },
-      strings: {
-        title: 'Give {who} the role {role} on {path}',
-        so: '{who} already has the role {role} on {path}',
-        smallest: 'Smallest role',
-        smallestText: '{role} is the smallest role with {wanted}',
-        surplus: '{role} also includes: {surplus}. To create a role with only what you need: {line}',
-        elsewhere: '{access} also needs {privileges} on {path}: {line}',
-        shadows: 'This entry replaces inherited roles: {roles} will no longer apply on {path}.',
-        gives: '{role} includes Permissions.Modify: {who} can then give permissions on {path} to anybody.',
-        token: 'A token never has more permissions than its user: {user} needs this role too.',
-        ours: "This changes Quorum's own permissions.",
-        clickFill: 'Path {path}, {who}, role {role}, propagate {propagate}; then Add',
-      },
-      errors: {
-        'access-no-role': {
-          says: 'No role includes all of {wanted}.',
-          hint: '{line}   # then: access grant … role:{name}',
-        },
-      },
-    },
-    es: {
-      summary: 'Dar a un usuario, grupo o token un rol en una ruta',
-      args: {
-        ...accessArgs.es,
-        role: 'Un rol de Proxmox',
-        may: 'En vez de un rol: lo que podrá hacer (see, power, console, snapshot, …) o un comando (vm start)',
-        propagate: 'Aplicarlo también debajo de la ruta',
-        everything: 'Sí: confirma el control total del clúster',
-      },
-      strings: {
-        title: 'Dar a {who} el rol {role} en {path}',
-        so: '{who} ya tiene el rol {role} en {path}',
-        smallest: 'El rol más pequeño',
-        smallestText: '{role} es el rol más pequeño con {wanted}',
-        surplus: '{role} también incluye: {surplus}. Para crear un rol solo con lo necesario: {line}',
-        elsewhere: '{access} también necesita {privileges} en {path}: {line}',
-        shadows: 'Esta entrada reemplaza los roles heredados: {roles} ya no se aplicarán en {path}.',
-        gives: '{role} incluye Permissions.Modify: {who} podrá dar permisos en {path} a cualquiera.',
-        token: 'Un token nunca tiene más permisos que su usuario: {user} también necesita este rol.',
-        ours: 'Esto cambia los permisos del propio Quorum.',
-        clickFill: 'Path {path}, {who}, rol {role}, propagate {propagate}; después Add',
-      },
-      errors: {
-        'access-no-role': {
-          says: 'Ningún rol incluye todo esto: {wanted}.',
-          hint: '{line}   # después: access grant … role:{name}',
-        },
-      },
-    },
-  },
+  text,
   phrases: {
     en: ['(give|grant) proxmox (access|permissions)'],
     es: ['dar (acceso|permisos) en proxmox'],
@@ -180,11 +185,13 @@ export default defineCommand({
         translate('surplus', { role: role.name, surplus: choice.surplus.join(', '), line: choice.addRoleLine }),
       )
     }
-    for (const permission of access?.elsewhere ?? []) {
-      const otherPath = collectionOf(permission.path)
-      const otherLine = `access grant ${who} may:"${activity}" path:${otherPath}`
-      const privileges = permission.privileges.join(', ')
-      warnings.push(translate('elsewhere', { access: activity, privileges, path: otherPath, line: otherLine }))
+    if (access && activity !== undefined) {
+      for (const permission of access.elsewhere) {
+        const otherPath = collectionOf(permission.path)
+        const otherLine = `access grant ${who} may:"${activity}" path:${otherPath}`
+        const privileges = permission.privileges.join(', ')
+        warnings.push(translate('elsewhere', { access: activity, privileges, path: otherPath, line: otherLine }))
+      }
     }
     if (type === 'token') warnings.push(translate('token', { user: who.split('!')[0]! }))
     warnings.push(...tokenWarnings(quorumTokens.access, language))
@@ -219,7 +226,7 @@ function chooseSmallestRole(roles: readonly AccessRole[], privileges: string[], 
   const addRoleLine = `pveum role add ${newRoleName} --privs "${privileges.join(',')}"`
 
   const smallest = smallestRole(roles, privileges)
-  if (!smallest) throw new UserError('access-no-role', { wanted, line: addRoleLine, name: newRoleName })
+  if (!smallest) throw userError('access-no-role', { wanted, line: addRoleLine, name: newRoleName })
   return { ...smallest, wanted, addRoleLine }
 }
 

@@ -17,12 +17,54 @@ import {
   refuseUnconfirmed,
 } from '../../src/cluster/access/granting.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
+import { createErrorFactory } from '../../src/core/errors.ts'
 import { pickClockNode } from '../../src/core/evidence/node-liveness.ts'
+import { defineTexts } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { shellLine } from '../../src/core/shell.ts'
 import { arg } from '../../src/core/values/args.ts'
 import accessChange from '../../workers/access/access-change.ts'
+
+const text = defineTexts({
+  en: {
+    summary: 'Remove a role of a user, group or token on a path',
+    args: { ...accessArgs.en, role: 'One role. Default: all that they have there' },
+    strings: {
+      title: 'Remove {roles} of {who} on {path}',
+      ours: "These are Quorum's own permissions: commands that need them will fail.",
+      above: 'Inherited roles then apply on this path again: {roles}.',
+      nothingLost: '{who} keeps the same privileges through {roles}.',
+      clickSelect: 'Datacenter → Permissions: select the entry {path}, {who}, {role}',
+      clickRemove: 'Click "Remove", and confirm',
+    },
+    errors: {
+      'access-not-there': {
+        says: '{who} has no such entry on {path}. Entries of {who}: {there}.',
+        hint: 'access list {who}',
+      },
+    },
+  },
+  es: {
+    summary: 'Quitar un rol de un usuario, grupo o token en una ruta',
+    args: { ...accessArgs.es, role: 'Un rol. Por defecto: todos los que tiene ahí' },
+    strings: {
+      title: 'Quitar {roles} de {who} en {path}',
+      ours: 'Son los permisos del propio Quorum: los comandos que los necesitan fallarán.',
+      above: 'En esta ruta se vuelven a aplicar los roles heredados: {roles}.',
+      nothingLost: '{who} conserva los mismos privilegios por {roles}.',
+      clickSelect: 'Datacenter → Permissions: selecciona la entrada {path}, {who}, {role}',
+      clickRemove: 'Clic en «Remove», y confirma',
+    },
+    errors: {
+      'access-not-there': {
+        says: '{who} no tiene esa entrada en {path}. Entradas de {who}: {there}.',
+        hint: 'access list {who}',
+      },
+    },
+  },
+})
+
+const userError = createErrorFactory(text.en.errors)
 
 export default defineCommand({
   aliases: { es: ['revocar'] },
@@ -37,44 +79,7 @@ export default defineCommand({
     ours: arg.boolean().default(false),
   }),
   positionals: ['who'],
-  text: {
-    en: {
-      summary: 'Remove a role of a user, group or token on a path',
-      args: { ...accessArgs.en, role: 'One role. Default: all that they have there' },
-      strings: {
-        title: 'Remove {roles} of {who} on {path}',
-        ours: "These are Quorum's own permissions: commands that need them will fail.",
-        above: 'Inherited roles then apply on this path again: {roles}.',
-        nothingLost: '{who} keeps the same privileges through {roles}.',
-        clickSelect: 'Datacenter → Permissions: select the entry {path}, {who}, {role}',
-        clickRemove: 'Click "Remove", and confirm',
-      },
-      errors: {
-        'access-not-there': {
-          says: '{who} has no such entry on {path}. Entries of {who}: {there}.',
-          hint: 'access list {who}',
-        },
-      },
-    },
-    es: {
-      summary: 'Quitar un rol de un usuario, grupo o token en una ruta',
-      args: { ...accessArgs.es, role: 'Un rol. Por defecto: todos los que tiene ahí' },
-      strings: {
-        title: 'Quitar {roles} de {who} en {path}',
-        ours: 'Son los permisos del propio Quorum: los comandos que los necesitan fallarán.',
-        above: 'En esta ruta se vuelven a aplicar los roles heredados: {roles}.',
-        nothingLost: '{who} conserva los mismos privilegios por {roles}.',
-        clickSelect: 'Datacenter → Permissions: selecciona la entrada {path}, {who}, {role}',
-        clickRemove: 'Clic en «Remove», y confirma',
-      },
-      errors: {
-        'access-not-there': {
-          says: '{who} no tiene esa entrada en {path}. Entradas de {who}: {there}.',
-          hint: 'access list {who}',
-        },
-      },
-    },
-  },
+  text,
   phrases: {
     en: ['(revoke|remove) proxmox (access|permissions)'],
     es: ['revocar acceso en proxmox'],
@@ -143,5 +148,5 @@ function selectRoles(
   if (roles.length > 0) return roles
 
   const existingEntries = entries.map((entry) => `${entry.role} (${entry.path})`).join(', ') || '-'
-  throw new UserError('access-not-there', { who, path, there: existingEntries })
+  throw userError('access-not-there', { who, path, there: existingEntries })
 }

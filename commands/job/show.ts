@@ -81,9 +81,9 @@ export default defineCommand({
     const job = await findJob({ services, caller, channel }, args.job)
 
     const lockName = (name: string) => name.slice(job.cluster.length + 1)
-    const waits = job.locks
-      .filter(({ owner }) => owner !== undefined && owner !== job.id)
-      .map(({ owner, name }) => translate('waitsFor', { owner, lock: lockName(name) }))
+    const waits = job.locks.flatMap(({ owner, name }) =>
+      owner === undefined || owner === job.id ? [] : translate('waitsFor', { owner, lock: lockName(name) }),
+    )
     const heldLocks = job.locks.filter(({ owner }) => owner === job.id).map(({ name }) => lockName(name))
     // The duration of a scheduled job counts from its due time, unless the job ended before that time.
     const { createdAt, dueAtMs = createdAt, endedAt = 0 } = job
@@ -125,7 +125,7 @@ export default defineCommand({
 
     function describeError({ code, values, raw }: NonNullable<JobView['error']>) {
       const workerErrors = services.catalogue.worker(job.worker)?.text[caller.language].errors
-      const error = toMessageError(strings, workerErrors, new UserError(code, values, { raw }), {
+      const error = toMessageError(strings, workerErrors, UserError.unchecked(code, values, { raw }), {
         job: job.id,
         command: '',
         line: '',

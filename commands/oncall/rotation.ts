@@ -13,7 +13,7 @@ import type { Field } from '../../src/core/message.ts'
 import { timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { listEscalationOrder, turnAt } from '../../src/features/incidents/oncall/rotation.ts'
-import { describeHandoff, readRotation } from '../../src/features/incidents/oncall/typed-rotation.ts'
+import { describeHandoff, readRotation, rotationErrors } from '../../src/features/incidents/oncall/typed-rotation.ts'
 
 export default defineCommand({
   aliases: { es: ['rotación', 'turnos'] },
@@ -50,16 +50,7 @@ export default defineCommand({
       },
       errors: {
         ...personErrors.en,
-        'not-in-team': {
-          says: '{name} has no role, and alerts go only to the team.',
-          hint: 'team add {account} operator',
-        },
-        'twice-in-rotation': { says: '{name} is named twice. Each person has one turn.', hint: 'oncall rotation' },
-        'no-people': { says: 'The rotation needs at least one person.', hint: 'oncall rotation NAME NAME' },
-        'bad-handoff': {
-          says: 'The handoff is a weekday and a time, not "{given}".',
-          hint: 'oncall rotation handoff:"mon 09:00"',
-        },
+        ...rotationErrors.en,
         'reset-alone': { says: 'reset takes neither people nor a handoff.', hint: 'oncall rotation reset:true' },
       },
     },
@@ -85,19 +76,7 @@ export default defineCommand({
       },
       errors: {
         ...personErrors.es,
-        'not-in-team': {
-          says: '{name} no tiene ningún rol, y las alertas solo van al equipo.',
-          hint: 'team add {account} operator',
-        },
-        'twice-in-rotation': {
-          says: '{name} aparece dos veces. Cada persona tiene un turno.',
-          hint: 'oncall rotation',
-        },
-        'no-people': { says: 'La rotación necesita al menos una persona.', hint: 'oncall rotation NOMBRE NOMBRE' },
-        'bad-handoff': {
-          says: 'El relevo es un día de la semana y una hora, no «{given}».',
-          hint: 'oncall rotation handoff:"lunes 09:00"',
-        },
+        ...rotationErrors.es,
         'reset-alone': { says: 'reset no admite personas ni relevo.', hint: 'oncall rotation reset:true' },
       },
     },

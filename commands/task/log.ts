@@ -7,7 +7,6 @@
 import { z } from 'zod'
 import { asDetail } from '../../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { findNode, findVmidsByName, readResources } from '../../src/core/guests/find.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -22,6 +21,8 @@ import {
   isTaskId,
   readTasks,
   shownTaskId,
+  taskError,
+  taskErrors,
   taskResult,
   taskTone,
   taskUser,
@@ -60,10 +61,7 @@ export default defineCommand({
         lastLines: 'the last {count} of {total}',
         failedParts: 'Proxmox ended the task with OK, but its log reports a failure.',
       },
-      errors: {
-        'unknown-task': { says: 'There is no task "{given}".', hint: 'task list' },
-        'no-tasks': { says: 'No such task was found on the nodes that answer.', hint: 'task list' },
-      },
+      errors: taskErrors.en,
     },
     es: {
       summary: 'Mostrar el registro de una tarea de Proxmox',
@@ -85,10 +83,7 @@ export default defineCommand({
         lastLines: 'las últimas {count} de {total}',
         failedParts: 'Proxmox terminó la tarea con OK, pero su registro informa de una falla.',
       },
-      errors: {
-        'unknown-task': { says: 'No existe la tarea «{given}».', hint: 'task list' },
-        'no-tasks': { says: 'No se encontró ninguna tarea así en los nodos que responden.', hint: 'task list' },
-      },
+      errors: taskErrors.es,
     },
   },
   phrases: {
@@ -157,7 +152,7 @@ async function chooseTask(proxmox: Proxmox, resources: Resources, typed: string 
 
 async function findNewestTask(proxmox: Proxmox, { nodes }: Resources, filter: TaskFilter): Promise<Task> {
   const [newest] = (await readTasks(proxmox, nodes, filter)).tasks
-  if (!newest) throw new UserError('no-tasks')
+  if (!newest) throw taskError('no-tasks')
   return newest
 }
 

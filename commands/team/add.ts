@@ -8,7 +8,7 @@
 import { z } from 'zod'
 import { findColleague } from '../../src/cluster/access/find-colleague.ts'
 import { planMember } from '../../src/cluster/access/plan-member.ts'
-import { memberErrors } from '../../src/cluster/access/team-errors.ts'
+import { memberErrors, nameErrors } from '../../src/cluster/access/team-errors.ts'
 import { answer, defineCommand, planAction } from '../../src/core/command.ts'
 import type { Field } from '../../src/core/message.ts'
 import { isRoleAtLeast, roles } from '../../src/core/roles.ts'
@@ -48,18 +48,7 @@ export default defineCommand({
         sharesRole: 'Anybody who uses {account} acts as {name}, with the same role.',
         signIn: 'For a link to the web chat, run this where Quorum runs: `quorum web-login {login}`',
       },
-      errors: {
-        ...memberErrors.en,
-        'bad-name': {
-          says: 'A name has only letters, digits, spaces, dots, hyphens and underscores.',
-          hint: 'help team add',
-        },
-        'has-name': { says: '{account} already belongs to {name}.', hint: 'Leave out the name, or see `team list`.' },
-        'name-taken': {
-          says: 'The team already has somebody named {name}, and {account} is not one of their accounts.',
-          hint: 'For the same person: `{add} name:{quoted}`. For somebody else: `{add} name:NAME`',
-        },
-      },
+      errors: { ...memberErrors.en, ...nameErrors.en },
     },
     es: {
       summary: 'Dar un rol a una persona, o cambiarlo',
@@ -82,18 +71,7 @@ export default defineCommand({
         sharesRole: 'Quien use {account} actúa como {name}, con el mismo rol.',
         signIn: 'Para obtener un enlace al chat web, ejecuta esto donde corre Quorum: `quorum web-login {login}`',
       },
-      errors: {
-        ...memberErrors.es,
-        'bad-name': {
-          says: 'Un nombre solo lleva letras, dígitos, espacios, puntos, guiones y guiones bajos.',
-          hint: 'help team add',
-        },
-        'has-name': { says: '{account} ya es de {name}.', hint: 'Omite el nombre, o revisa `team list`.' },
-        'name-taken': {
-          says: 'En el equipo ya hay alguien con el nombre {name}, y {account} no es una de sus cuentas.',
-          hint: 'Si es la misma persona: `{add} name:{quoted}`. Si es otra: `{add} name:NOMBRE`',
-        },
-      },
+      errors: { ...memberErrors.es, ...nameErrors.es },
     },
   },
   phrases: {
@@ -123,8 +101,13 @@ export default defineCommand({
     const request = { colleague, role: args.role, name: args.name, by: caller.identity }
     const { member, before, accounts, roleBefore, roleAfter, kind, needsApproval } = await planMember(request, services)
     const { account } = colleague
-    const values = { name: member.name, account, role: roleAfter }
-    if (kind === 'unchanged') return answer({ title: translate(roleAfter ? 'unchanged' : 'unchangedLimited', values) })
+    const values = { name: member.name, account }
+    if (kind === 'unchanged') {
+      const title = roleAfter
+        ? translate('unchanged', { ...values, role: roleAfter })
+        : translate('unchangedLimited', values)
+      return answer({ title })
+    }
 
     const fields: Field[] = [{ name: translate('accounts'), value: accounts.join(', ') }]
     if (roleAfter) fields.push({ name: services.strings[caller.language].labels.role, value: roleAfter })
@@ -134,9 +117,10 @@ export default defineCommand({
     if (kind === 'second-account') warnings.push(translate('sharesRole', values))
     if (isRoleAtLeast(roleAfter, 'operator') && roleAfter !== roleBefore) warnings.push(translate('approver', values))
 
-    const titles = { role: 'giveRole', 'second-account': 'addAccount', name: 'giveName' } as const
+    const withNewRole = kind === 'role' && roleAfter && { ...values, role: roleAfter }
+    const accountTitle = translate(kind === 'name' ? 'giveName' : 'addAccount', values)
     return planAction({
-      title: translate(titles[kind], values),
+      title: withNewRole ? translate('giveRole', withNewRole) : accountTitle,
       fields,
       warnings,
       explain: { shell: [], clicks: [] },
@@ -145,7 +129,10 @@ export default defineCommand({
       async act() {
         await services.team.saveMember(member, before)
 
-        const done = { title: translate(kind === 'role' ? 'hasRole' : 'hasAccount', values), fields }
+        const done = {
+          title: withNewRole ? translate('hasRole', withNewRole) : translate('hasAccount', values),
+          fields,
+        }
         const isNewInWebChat = !colleague.person && account.startsWith('web:')
         return isNewInWebChat
           ? { state: 'ok', ...done, text: translate('signIn', { login: account }) }

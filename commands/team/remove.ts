@@ -11,7 +11,8 @@ import {
   highestRole,
   nameOfColleague,
 } from '../../src/cluster/access/find-colleague.ts'
-import { grantedInFile, memberErrors } from '../../src/cluster/access/team-errors.ts'
+import { grantedInFile } from '../../src/cluster/access/plan-member.ts'
+import { memberErrors } from '../../src/cluster/access/team-errors.ts'
 import { defineCommand, planAction } from '../../src/core/command.ts'
 import type { Field } from '../../src/core/message.ts'
 import { arg } from '../../src/core/values/args.ts'

@@ -6,10 +6,10 @@
  * names match, and a name that fits several accounts is refused instead of guessed.
  */
 import { identity, name as personName } from '../../config/people-kinds.ts'
-import { UserError } from '../../core/errors.ts'
 import type { Target } from '../../core/message.ts'
 import { type Grant, type Identity, type Person, type Role, roles } from '../../core/roles.ts'
 import type { Services } from '../../core/services.ts'
+import { personError } from './team-errors.ts'
 import { isSameName } from './team-record.ts'
 
 /** An account in Slack or Discord. The first name is the user name. */
@@ -44,7 +44,7 @@ const groupMention = /^(?:<@&|<!|@(?:everyone|here|channel)$|(?:slack|discord|we
 export async function findColleague(typed: string, channel: Target, directory: Directory): Promise<Colleague> {
   const { access } = directory
   const shownInput = typed.slice(0, maxShownInputLength)
-  if (groupMention.test(typed)) throw new UserError('is-a-group', { given: shownInput })
+  if (groupMention.test(typed)) throw personError('is-a-group', { given: shownInput })
 
   const mentioned = parseAccount(typed)
   if (mentioned) return { ...mentioned, person: access.person(mentioned.account) }
@@ -63,10 +63,10 @@ export async function findColleague(typed: string, channel: Target, directory: D
 
   const [account, ...others] = await findAccountsNamed(name, platform, directory)
   if (others.length > 0)
-    throw new UserError('ambiguous-person', { given: shownInput, accounts: [account, ...others].join(', ') })
+    throw personError('ambiguous-person', { given: shownInput, accounts: [account, ...others].join(', ') })
   if (account) return { account, person: access.person(account), label: name }
   if (teamMatch) return teamMatch
-  throw new UserError('unknown-person', { given: shownInput })
+  throw personError('unknown-person', { given: shownInput })
 }
 
 function parseAccount(typed: string): Omit<Colleague, 'person'> | undefined {

@@ -159,5 +159,5 @@ const listRootCalls = (catalogue: Catalogue): string[] =>
     ),
   )
 
-const formatTable = (columns: string[], lines: string[][]): string =>
+const formatTable = (columns: readonly string[], lines: string[][]): string =>
   [columns, columns.map(() => '---'), ...lines].map((cells) => `| ${cells.join(' | ')} |`).join('\n')

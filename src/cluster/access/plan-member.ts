@@ -8,11 +8,12 @@
  * Some changes need another admin's approval. That includes names and second accounts, because approvals count people:
  * an admin whose second account passed for somebody else could approve their own requests.
  */
-import { UserError } from '../../core/errors.ts'
+
+import type { UserError } from '../../core/errors.ts'
 import { type Grant, type Identity, isRoleAtLeast, isUnlimited, type Person, type Role } from '../../core/roles.ts'
 import type { Services } from '../../core/services.ts'
 import { type Colleague, grantsOfAccounts, highestRole, isPersonName, suggestName } from './find-colleague.ts'
-import { grantedInFile } from './team-errors.ts'
+import { memberError, nameError } from './team-errors.ts'
 import { isSameName, type Member } from './team-record.ts'
 
 /** What `team add` would change. */
@@ -61,7 +62,7 @@ export async function planMember(request: Request, services: Services): Promise<
     chatRole = isGivenByFile ? undefined : request.role
   }
   const losesAdmin = chatRoleBefore === 'admin' && chatRole !== 'admin'
-  if (person && losesAdmin && !team.hasAdminBesides(person)) throw new UserError('last-admin', { name })
+  if (person && losesAdmin && !team.hasAdminBesides(person)) throw memberError('last-admin', { name })
 
   let kind: MemberPlan['kind'] = chatRole === chatRoleBefore ? 'unchanged' : 'role'
   if (!colleague.person && person) kind = 'second-account'
@@ -90,17 +91,17 @@ async function choosePerson(
   const { account, person } = colleague
   if (person) {
     const isRenamed = typedName !== undefined && !isSameName(typedName, person.name)
-    if (isRenamed) throw new UserError('has-name', { account, name: person.name })
+    if (isRenamed) throw nameError('has-name', { account, name: person.name })
     return { name: person.name, person }
   }
 
-  if (typedName !== undefined && !isPersonName(typedName)) throw new UserError('bad-name', { arg: 'name' })
+  if (typedName !== undefined && !isPersonName(typedName)) throw nameError('bad-name', { arg: 'name' })
   const name = typedName ?? (await suggestName(colleague, services))
   const namesake = services.access.people.find((other) => isSameName(other.name, name))
   if (namesake && typedName === undefined) {
     const line = ['team add', account, role].filter(Boolean).join(' ')
     const quoted = namesake.name.includes(' ') ? `"${namesake.name}"` : namesake.name
-    throw new UserError('name-taken', { account, name: namesake.name, add: line, quoted })
+    throw nameError('name-taken', { account, name: namesake.name, add: line, quoted })
   }
   return { name: namesake?.name ?? name, person: namesake }
 }
@@ -108,3 +109,10 @@ async function choosePerson(
 /** A role that comes from a group ends when the person leaves the group, so it does not replace one of their own. */
 const namesPerson = (grants: readonly Grant[], role: Role, names: readonly string[]): boolean =>
   grants.some((grant) => grant.role === role && grant.who.some((who) => names.includes(who)))
+
+/** The refusal that names the entry of quorum.yaml with the highest of these roles. */
+export function grantedInFile(name: string, fileGrants: readonly Grant[]): UserError {
+  const role = highestRole(fileGrants)!
+  const who = fileGrants.filter((grant) => grant.role === role).flatMap((grant) => grant.who)
+  return memberError('granted-in-file', { name, role, who: who.join(', ') })
+}

@@ -2,9 +2,9 @@
  * The part of the plan that `access realm test` and `access realm sync` share. Both copy users and groups from an
  * Active Directory or LDAP server into a Proxmox realm; the test only as a dry run.
  */
-import type { CommandStrings, PlanContext } from '../../core/command.ts'
+import type { CommonPlanContext } from '../../core/command.ts'
 import { pickClockNode } from '../../core/evidence/node-liveness.ts'
-import { type Bilingual, interpolate } from '../../core/language.ts'
+import { defineTexts, interpolate } from '../../core/language.ts'
 import { shellOptions } from '../../core/shell.ts'
 import { findDirectory, syncParams } from './realms.ts'
 
@@ -21,7 +21,7 @@ const en = {
   click: 'Datacenter → Permissions → Realms: select {realm}, click "Sync", choose the same options, then "{button}"',
 } as const
 
-export const syncText = {
+export const syncText = defineTexts({
   en,
   es: {
     args: {
@@ -36,18 +36,15 @@ export const syncText = {
     click:
       'Datacenter → Permissions → Realms: selecciona {realm}, clic en «Sync», elige las mismas opciones, después «{button}»',
   },
-} satisfies Bilingual<typeof en>
+})
 
-type Context = PlanContext<{ realm: string; remove: boolean; enable: boolean }, CommandStrings>
+type Context = CommonPlanContext<{ realm: string; remove: boolean; enable: boolean }>
 
 /**
  * The plan of a realm sync. `dry`: it is only tested, and nothing is changed.
  * @throws UserError as `findDirectory`
  */
-export async function planSync(
-  { args, proxmox, caller, signal }: Omit<Context, 'translate'>,
-  { dry }: { dry: boolean },
-) {
+export async function planSync({ args, proxmox, caller, signal }: Context, { dry }: { dry: boolean }) {
   const texts = syncText[caller.language]
   const [realms, { nodes }, version] = await Promise.all([
     proxmox.accessRealms({ signal }),

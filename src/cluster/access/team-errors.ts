@@ -1,7 +1,5 @@
-import { UserError } from '../../core/errors.ts'
+import { createErrorFactory } from '../../core/errors.ts'
 import { defineTexts } from '../../core/language.ts'
-import type { Grant } from '../../core/roles.ts'
-import { highestRole } from './find-colleague.ts'
 
 const personEn = {
   'is-a-group': {
@@ -67,9 +65,32 @@ export const memberErrors = defineTexts({
   },
 })
 
-/** The refusal that names the entry of quorum.yaml with the highest of these roles. */
-export function grantedInFile(name: string, fileGrants: readonly Grant[]): UserError {
-  const role = highestRole(fileGrants)!
-  const who = fileGrants.filter((grant) => grant.role === role).flatMap((grant) => grant.who)
-  return new UserError('granted-in-file', { name, role, who: who.join(', ') })
-}
+/** For `team add`, which also names people. */
+export const nameErrors = defineTexts({
+  en: {
+    'bad-name': {
+      says: 'A name has only letters, digits, spaces, dots, hyphens and underscores.',
+      hint: 'help team add',
+    },
+    'has-name': { says: '{account} already belongs to {name}.', hint: 'Leave out the name, or see `team list`.' },
+    'name-taken': {
+      says: 'The team already has somebody named {name}, and {account} is not one of their accounts.',
+      hint: 'For the same person: `{add} name:{quoted}`. For somebody else: `{add} name:NAME`',
+    },
+  },
+  es: {
+    'bad-name': {
+      says: 'Un nombre solo lleva letras, dígitos, espacios, puntos, guiones y guiones bajos.',
+      hint: 'help team add',
+    },
+    'has-name': { says: '{account} ya es de {name}.', hint: 'Omite el nombre, o revisa `team list`.' },
+    'name-taken': {
+      says: 'En el equipo ya hay alguien con el nombre {name}, y {account} no es una de sus cuentas.',
+      hint: 'Si es la misma persona: `{add} name:{quoted}`. Si es otra: `{add} name:NOMBRE`',
+    },
+  },
+})
+
+export const personError = createErrorFactory(personErrors.en)
+export const memberError = createErrorFactory(memberErrors.en)
+export const nameError = createErrorFactory(nameErrors.en)

@@ -8,9 +8,9 @@
  * plan saw (`before`), and fails with `team-changed` if they differ by now, or if no admin would be left.
  */
 import { canonical } from '../../core/canonical.ts'
-import { UserError } from '../../core/errors.ts'
 import { type ChatTeam, type Grant, type Identity, isUnlimited, type Person } from '../../core/roles.ts'
 import type { OncallPlan, WeeklyRotation } from './oncall-plan.ts'
+import { memberError } from './team-errors.ts'
 import {
   buildRoster,
   type ConfiguredTeam,
@@ -119,7 +119,7 @@ export class Team implements ChatTeam {
       const isTaken = others.some(
         ({ name, accounts }) => isSameName(name, member.name) || accounts.some((id) => member.accounts.includes(id)),
       )
-      if (isTaken) throw new UserError('team-changed')
+      if (isTaken) throw memberError('team-changed')
       return { ...record, members: [...others, member] }
     })
   }
@@ -153,7 +153,7 @@ export class Team implements ChatTeam {
   #membersWithout(before: readonly Member[], name: string, record: TeamRecord): Member[] {
     const roster = buildRoster(this.#configured.people, record.members)
     const current = findMembersNamed(name, roster)
-    if (canonical(current) !== canonical(before)) throw new UserError('team-changed')
+    if (canonical(current) !== canonical(before)) throw memberError('team-changed')
     return [...roster.names.keys()].filter((member) => !current.includes(member))
   }
 
@@ -162,7 +162,7 @@ export class Team implements ChatTeam {
     const stored = await this.#store.update((current) => {
       const next = change(current ?? emptyRecord)
       const { grants } = buildRoster(this.#configured.people, next.members)
-      if (!this.#hasAdmin(grants)) throw new UserError('team-changed')
+      if (!this.#hasAdmin(grants)) throw memberError('team-changed')
       return next
     })
     this.use(stored)

@@ -172,7 +172,7 @@ function checkTokenExpiry(what: string, { token, expiry = 'unknown' }: TokenRigh
   if (expiry === 'never') return result('pass', what, translate('tokenPass', { token }))
   if (expiry === 'unknown') return result('pass', what, translate('tokenUndated', { token }))
 
-  const message = translate('tokenUntil', { token, day: new Date(expiry.atSeconds * 1000).toISOString().split('T')[0] })
+  const message = translate('tokenUntil', { token, day: new Date(expiry.atSeconds * 1000).toISOString().slice(0, 10) })
   const endsSoon = expiry.atSeconds - Date.now() / 1000 < warnBeforeExpirySeconds
   return endsSoon ? result('warn', what, message, expiry.line) : result('pass', what, message)
 }

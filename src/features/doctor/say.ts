@@ -1,18 +1,14 @@
 /** What all checks of `doctor` share: their texts in the reader's language, and the form of a result. */
-import { interpolate, type Language } from '../../core/language.ts'
-import type { Values } from '../../core/placeholders.ts'
+import { createTranslate, type Language, type Translate as TranslateTable } from '../../core/language.ts'
 import type { Check, Verdict } from './port.ts'
-import { strings, type Word } from './texts.ts'
+import { strings } from './texts.ts'
 
-export type Translate = (word: Word, values?: Values) => string
+export type Translate = TranslateTable<typeof strings.en>
 
 /** A check without its area and cluster. */
 export type CheckResult = Omit<Check, 'area' | 'cluster'>
 
-export const createTranslator =
-  (language: Language): Translate =>
-  (word, values) =>
-    interpolate(strings[language][word], values)
+export const createTranslator = (language: Language): Translate => createTranslate(strings[language])
 
 /** One row of the report: what was checked, what was found, and the next steps that fix it. */
 export function result(verdict: Verdict, what: string, found: string, ...next: string[]): CheckResult {

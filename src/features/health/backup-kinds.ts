@@ -1,5 +1,5 @@
 /** The findings that the health check of backups can report, with their severities and texts. */
-import type { FindingKind } from './check.ts'
+import { defineFindingKind } from './check.ts'
 
 const fixMany = (vmids: string[]): string => `backup run vmids:${vmids.join(',')}`
 const en = { button: 'Back up', advice: 'A backup needs its node online, no lock, and a storage for backups.' } as const
@@ -9,14 +9,14 @@ const es = {
 } as const
 
 export const backupKinds = {
-  failed: {
+  failed: defineFindingKind({
     id: 'backup-failed',
     severity: 'critical',
     isPostedElsewhere: true,
     en: { ...en, says: 'The last backup of {guest} failed on {day}: {error}.' },
     es: { ...es, says: 'El último respaldo de {guest} falló el {day}: {error}.' },
-  },
-  jobFailed: {
+  }),
+  jobFailed: defineFindingKind({
     id: 'backup-job-failed',
     severity: 'critical',
     isPostedElsewhere: true,
@@ -25,21 +25,21 @@ export const backupKinds = {
       says: 'El último trabajo de respaldo en {node} falló el {day}: {error}.',
       advice: 'Su registro: `/pve task log {task}`',
     },
-  },
-  damaged: {
+  }),
+  damaged: defineFindingKind({
     id: 'backup-damaged',
     severity: 'critical',
     en: { ...en, says: 'The newest backup of {guest} failed its verification.' },
     es: { ...es, says: 'El respaldo más reciente de {guest} no pasó la verificación.' },
-  },
-  missing: {
+  }),
+  missing: defineFindingKind({
     id: 'backup-missing',
     severity: 'warning',
     fixMany,
     en: { ...en, says: '{guest} has no backup.', saysOfMany: '{count} guests have no backup: {names}.' },
     es: { ...es, says: '{guest} no tiene respaldo.', saysOfMany: '{count} guests no tienen respaldo: {names}.' },
-  },
-  old: {
+  }),
+  old: defineFindingKind({
     id: 'backup-old',
     severity: 'warning',
     fixMany,
@@ -53,5 +53,5 @@ export const backupKinds = {
       says: 'El respaldo más reciente de {guest} tiene {days} días.',
       saysOfMany: '{count} guests solo tienen respaldos antiguos: {names}.',
     },
-  },
-} satisfies Record<string, FindingKind>
+  }),
+}

@@ -6,8 +6,8 @@
  * `disk-worn` with the subject `pve1/sda`. What it cannot judge, it returns as `Unknown`, so that this is not mistaken
  * for a good result.
  */
-import type { Language } from '../../core/language.ts'
-import type { Values } from '../../core/placeholders.ts'
+import { type Bilingual, defineTexts, type Language, type WrittenTexts } from '../../core/language.ts'
+import type { Placeholders, Template, Values, ValuesOf } from '../../core/placeholders.ts'
 import type { Services } from '../../core/services.ts'
 import type { Guest, GuestConfig, GuestSnapshot, Proxmox, Resources } from '../../proxmox/port.ts'
 import type { Unknown } from './unknown.ts'
@@ -24,7 +24,7 @@ interface KindStrings {
   /** What to do about a finding that no command fixes. */
   advice?: string
   /** Replaces `says` on a line for many findings, with `{count}` and `{names}`. */
-  saysOfMany?: string
+  saysOfMany?: Template<'count' | 'names'>
 }
 
 /** One thing that can be wrong. Its id is stored, so it must not change. */
@@ -36,6 +36,20 @@ export interface FindingKind extends Record<Language, KindStrings> {
   /** One command that fixes the findings of all these subjects. */
   fixMany?(subjects: string[]): string
 }
+
+/** Checks the Spanish texts against the English ones, and keeps their placeholders for `finding`. */
+export function defineFindingKind<const En extends KindStrings, const Es>(
+  kind: Omit<FindingKind, Language> & WrittenTexts<En, Es>,
+): Omit<FindingKind, Language> & Bilingual<En> {
+  return { ...kind, ...defineTexts<En, Es>(kind) }
+}
+
+/** The values that a text needs. `{day}` and `{time}` are made from `atSeconds`. */
+type FindingValues<Text, Name = Placeholders<Text>> = ValuesOf<
+  Name extends 'day' | 'time' ? 'atSeconds' : Name & string
+>
+
+type SaysOrAdvice<Texts> = Texts extends KindStrings ? Texts[keyof Texts & ('says' | 'advice')] : never
 
 export interface Finding {
   kind: string
@@ -85,11 +99,23 @@ export interface Check {
   checkGuests?(context: CheckContext, guests: readonly InspectedGuest[]): Promise<Result[]> | Result[]
 }
 
-export const finding = ({ id }: FindingKind, subject: string | number, values: Values): Finding => ({
+export const finding = <Kind extends FindingKind>(
+  { id }: Kind,
+  subject: string | number,
+  values: FindingValues<SaysOrAdvice<NoInfer<Kind>['en']>>,
+): Finding => ({
   kind: id,
   subject: String(subject),
   values,
 })
+
+/** The command `fix` is shown in place of the advice, whose values are therefore not needed. */
+export const findingWithFix = <Kind extends FindingKind>(
+  { id }: Kind,
+  subject: string,
+  values: FindingValues<NoInfer<Kind>['en']['says']>,
+  fix: string,
+): Finding => ({ kind: id, subject, values, fix })
 
 export const findingId = ({ kind, subject }: Finding): string => `${kind} ${subject}`
 

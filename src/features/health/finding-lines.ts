@@ -4,7 +4,7 @@
  * A cluster can have thousands of findings, and a message has room for 2,400 characters of them. So findings that one
  * command can fix share a line, as in "12 guests have no backup", and the kinds take turns for the remaining room.
  */
-import { interpolate, type Locale } from '../../core/language.ts'
+import { interpolate, interpolateUnchecked, type Locale } from '../../core/language.ts'
 import { type Action, commandButton, type Field } from '../../core/message.ts'
 import { formatDay, timestampMarkup } from '../../core/time.ts'
 import { groupFindings, type ListedFinding } from './report.ts'
@@ -38,10 +38,11 @@ export function describeFinding({ finding, kind, readAtMs }: ListedFinding, cont
   if (says.includes('{day}')) values.day = formatDay(Number(values.atSeconds) * 1000, context)
   if (says.includes('{time}')) values.time = timestampMarkup(Number(values.atSeconds) * 1000, context)
 
-  const sentences = [interpolate(says, values)]
+  // The values are those of a stored finding. `finding` has checked them.
+  const sentences = [interpolateUnchecked(says, values)]
   if (readAtMs < context.checkedAtMs)
     sentences.push(interpolate(texts[context.language].readAt, { time: timestampMarkup(readAtMs, context) }))
-  sentences.push(finding.fix === undefined ? interpolate(advice, values) : `\`/pve ${finding.fix}\``)
+  sentences.push(finding.fix === undefined ? interpolateUnchecked(advice, values) : `\`/pve ${finding.fix}\``)
   return sentences.join(' ')
 }
 

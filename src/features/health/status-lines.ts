@@ -17,10 +17,9 @@ import { isWorking, judgeGuest } from '../../core/evidence/guest-condition.ts'
 import { judgeHa } from '../../core/evidence/ha-protection.ts'
 import { hasLeftCluster, listAbsentNodes } from '../../core/evidence/node-liveness.ts'
 import { shortJobId } from '../../core/job-id.ts'
-import { interpolate, type Language, type Locale } from '../../core/language.ts'
+import { interpolate, type Language, type Locale, type Translate } from '../../core/language.ts'
 import type { Field, State, Tone } from '../../core/message.ts'
 import { describeReason, type Observed, type Unobserved } from '../../core/observed.ts'
-import type { Values } from '../../core/placeholders.ts'
 import type { Strings } from '../../core/ports.ts'
 import { timestampMarkup } from '../../core/time.ts'
 import { formatSize } from '../../core/values/args.ts'
@@ -33,13 +32,14 @@ import type { RenderContext } from '../incidents/cards/incident-lines.ts'
 import type { Incident } from '../incidents/incidents.ts'
 import { isPowerJob } from '../power/planned-outage.ts'
 import type { ShutdownRecord } from '../power/shutdown-record.ts'
+import type { statusTexts } from './status-texts.ts'
 
 const maxNodesInTitle = 3
 export const maxTasks = 5
 const maxNamedGuests = 3
 
 export interface Texts {
-  translate(key: string, values?: Values): string
+  translate: Translate<typeof statusTexts.en>
   strings: Strings
   language: Language
 }
@@ -104,7 +104,8 @@ export function troubleLines(
 ): Line[] {
   const troubled = guests.filter((guest) => findTrouble(guest) !== 'none' && !downNodes.has(guest.node))
 
-  return Object.entries(troubles).flatMap(([trouble, { state, inTitle }]) => {
+  return (Object.keys(troubles) as (keyof typeof troubles)[]).flatMap((trouble) => {
+    const { state, inTitle } = troubles[trouble]
     const group = troubled.filter((guest) => findTrouble(guest) === trouble)
     if (group.length === 0) return []
 

@@ -6,7 +6,7 @@
  * there; while Ceph serves no data at all, Ceph's does. An "outlook" is the card's summary: what is broken, what
  * happens next, and what to do.
  */
-import { interpolate } from '../../core/language.ts'
+import { interpolate, interpolateUnchecked } from '../../core/language.ts'
 import { formatDay, formatDuration } from '../../core/time.ts'
 import { endKinds, type ProblemKind } from '../watch/ceph/findings.ts'
 import { cephEventTexts } from '../watch/ceph/texts.ts'
@@ -107,7 +107,7 @@ export function cephOutlook(incident: Incident, context: RenderContext): Inciden
   return {
     broken: sentences.join(' '),
     next,
-    action: interpolate(action, getEventTemplateValues(worst, incident, context)),
+    action: interpolateUnchecked(action, getEventTemplateValues(worst, incident, context)),
     commands,
   }
 }

@@ -10,6 +10,7 @@ import { isDirectMessage } from '../../core/direct-messages.ts'
 import { defineTexts, interpolate } from '../../core/language.ts'
 import type { Message, State, Target } from '../../core/message.ts'
 import type { Order } from '../../core/order.ts'
+import type { Template } from '../../core/placeholders.ts'
 import type { StoredCard } from '../../engine/messaging/outbox.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { shortTitle } from '../../orders/order-card.ts'
@@ -21,11 +22,8 @@ interface Options extends Pick<DispatchServices, 'catalogue' | 'channels' | 'out
   threads: Pick<AlertThreads, 'incidentOfChange'>
 }
 
-interface TraceStrings {
-  title: string
-  /** The title of a card in any other state tells the outcome by itself. */
-  outcomes: Partial<Record<State, string>>
-}
+/** The title of a card in any other state tells the outcome by itself. */
+type Outcomes = Partial<Record<State, Template<'title'>>>
 
 const strings = defineTexts({
   en: {
@@ -93,7 +91,9 @@ export class ChangeTraces {
       if (!trace) continue
 
       const { language = 'en' } = trace
-      const outcome = interpolate(strings[language].outcomes[message.state] ?? '{title}', { title: message.title })
+      const outcomes: Outcomes = strings[language].outcomes
+      const template = outcomes[message.state]
+      const outcome = template === undefined ? message.title : interpolate(template, { title: message.title })
       const text = [outcome, message.error?.says].filter(Boolean).join('\n')
       const updatedMessage: Message = { ...trace.message, state: message.state, text }
       const thread = trace.thread!

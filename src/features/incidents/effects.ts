@@ -6,7 +6,7 @@
  * so the loss of that storage on a second node is another problem in the same incident.
  */
 import type { ClusterEvent, EventKind } from '../../core/cluster-events.ts'
-import { interpolate } from '../../core/language.ts'
+import { interpolateUnchecked } from '../../core/language.ts'
 import { readFault } from './faults/guest-fault.ts'
 import type { Problem } from './incidents.ts'
 
@@ -130,7 +130,7 @@ const placeholderValues = ({ node, from, guest, storage, cluster, upid, key, val
 })
 
 export const getIncidentSubject = (event: ClusterEvent): string =>
-  interpolate(findEffect(event).subject, placeholderValues(event))
+  interpolateUnchecked(findEffect(event).subject, placeholderValues(event))
 
 export const isHarmless = (event: ClusterEvent): boolean =>
   event.severity === 'info' || findEffect(event).isHarmless === true
@@ -141,7 +141,7 @@ export function toProblem(event: ClusterEvent): Problem | undefined {
   const { begins } = findEffect(event)
   if (begins === undefined) return undefined
   const byHand = kind === 'backup.failed' && guest === undefined ? true : undefined
-  const key = interpolate(begins, placeholderValues(event))
+  const key = interpolateUnchecked(begins, placeholderValues(event))
   return { key, kind, at, node: event.node ?? event.from, byHand, fault: readFault(event) }
 }
 
@@ -150,7 +150,7 @@ const nodeFailureKinds = ['guest.frozen', 'storage.lost', 'lrm.dead']
 /** Returns whether a problem is over according to the event. */
 export function matchEndedProblems(event: ClusterEvent): (problem: Pick<Problem, 'key' | 'kind' | 'node'>) => boolean {
   const { ends = [], endsNodeFailure } = findEffect(event)
-  const keys = ends.map((key) => interpolate(key, placeholderValues(event)))
+  const keys = ends.map((key) => interpolateUnchecked(key, placeholderValues(event)))
   return ({ key, kind, node }) =>
     keys.includes(key) || (endsNodeFailure === true && node === event.node && nodeFailureKinds.includes(kind))
 }

@@ -62,9 +62,8 @@ function nameActor(actor: Actor, context: RenderContext): string {
   if (actor.kind === 'person') return getPersonName(actor.who, context)
 
   const { actors } = texts[context.language]
-  return actor.kind === 'proxmox'
-    ? interpolate(actors.proxmox, { user: toQuote(actor.user) })
-    : interpolate(actors[actor.kind], actor)
+  if (actor.kind === 'proxmox') return interpolate(actors.proxmox, { user: toQuote(actor.user) })
+  return actor.kind === 'node' ? interpolate(actors.node, actor) : actors[actor.kind]
 }
 
 export function describeChanges(group: Group<Change>, recap: Recap, context: RenderContext): string {
@@ -77,12 +76,12 @@ export function describeChanges(group: Group<Change>, recap: Recap, context: Ren
   const isRepeated = group.length > 1 && !(deed.kind === 'guests' && isOfSeveralGuests)
 
   const what = describeObject(first, nameGuests(guests, recap, context), context)
-  const [did = '', toDo = ''] = strings.verbs['verb' in deed ? deed.verb : deed.kind]
+  const [did, toDo] = strings.verbs['verb' in deed ? deed.verb : deed.kind]
   const sentence = interpolate(strings.outcomes[outcome], {
     when: describeTime(first.atMs, recap, context),
     who: nameActor(first.actor, context),
-    did: interpolate(did, { what }),
-    do: interpolate(toDo, { what }),
+    did: did ? interpolate(did, { what }) : '',
+    do: toDo ? interpolate(toDo, { what }) : '',
     times: isRepeated ? interpolate(strings.times, { count: group.length }) : '',
     reason: describeReason(first.error),
   })
@@ -105,12 +104,16 @@ function describeObject({ deed, actor, nodes, order }: Change, guests: string, c
   const strings = texts[context.language]
   if (deed.kind === 'abort') return ''
   if (deed.kind === 'node') return deed.node
-  if (deed.kind === 'task') return interpolate(strings.onNode, { guests: toQuote(deed.title), node: nodes[0] })
+
+  const [node] = nodes
+  const withNode = (what: string): string =>
+    node === undefined ? what : interpolate(strings.onNode, { guests: what, node })
+  if (deed.kind === 'task') return withNode(toQuote(deed.title))
 
   if (deed.kind === 'guests') {
     if (deed.destination !== undefined) return interpolate(strings.toNode, { guests, node: deed.destination })
     const isStartByHa = (actor.kind === 'ha' || actor.kind === 'haOrRoot') && deed.verb === 'start'
-    return isStartByHa ? interpolate(strings.onNode, { guests, node: nodes[0] }) : guests
+    return isStartByHa ? withNode(guests) : guests
   }
 
   // The title is what `job list` shows to viewers. The typed line is for admins, in `audit list`.
@@ -141,11 +144,10 @@ export function describeOpenIncident(incident: Incident, recap: Recap, context: 
   const strings = texts[context.language].incident
   const openedMs = Date.parse(incident.openedAt)
   const unseenBeginning = describeUnseenBeginning(incident, context)
-  const beginning = interpolate(unseenBeginning ? '{title}.' : strings.open, {
-    title: incidentTitle(incident, context),
-    when: describeTimeWithin(openedMs, recap, context),
-    time: formatDuration((recap.nowMs - openedMs) / 1000),
-  })
+  const title = incidentTitle(incident, context)
+  const when = describeTimeWithin(openedMs, recap, context)
+  const time = formatDuration((recap.nowMs - openedMs) / 1000)
+  const beginning = unseenBeginning ? `${title}.` : interpolate(strings.open, { title, when, time })
 
   let response = strings.unacknowledged
   if (incident.ack) {
@@ -178,7 +180,8 @@ function describeProblem(incident: Incident, recap: Recap, context: RenderContex
 
   const isNodeLoss = mainEvent(incident)?.kind === 'node.lost'
   const timeOffline = isNodeLoss ? formatProblemDuration(incident, `node ${node}`) : undefined
-  if (timeOffline !== undefined) return interpolate(strings.pastOfNode, { when, node, time: timeOffline })
+  if (node !== undefined && timeOffline !== undefined)
+    return interpolate(strings.pastOfNode, { when, node, time: timeOffline })
 
   // A person can resolve an incident long after its problems have ended, and also before.
   const title = nameProblem(incident, context)
@@ -191,10 +194,11 @@ function describeProblem(incident: Incident, recap: Recap, context: RenderContex
   }
 
   const overMs = problems.reduce((latestMs, { over = '' }) => Math.max(latestMs, Date.parse(over)), 0)
-  if (isPowerCut(incident)) {
+  const timeWithoutPower = isPowerCut(incident) ? formatProblemDuration(incident, 'power') : undefined
+  if (timeWithoutPower !== undefined) {
     const backMs = Date.parse(problems.findLast(({ key }) => key === 'power')?.over ?? openedAt)
     const end = describeTimeWithin(backMs, recap, context)
-    return interpolate(strings.pastPowerCut, { when, title, end, time: formatProblemDuration(incident, 'power') })
+    return interpolate(strings.pastPowerCut, { when, title, end, time: timeWithoutPower })
   }
   const time = formatSpan((overMs - openedMs) / 1000, { at: openedAt, over: new Date(overMs).toISOString() }, incident)
   return interpolate(strings.past, { when, title, time })
@@ -231,7 +235,11 @@ function describeCause(incident: Incident, { subject }: Recap, context: RenderCo
 export function describeGap(gap: Gap, context: RenderContext): string {
   if (gap.kind === 'unwatched') return describeUnwatched(gap.period, context).join(' ')
 
-  const nodes = 'nodes' in gap ? listNames(gap.nodes, context) : undefined
-  const before = 'beforeMs' in gap ? timestampMarkup(gap.beforeMs, context) : undefined
-  return interpolate(texts[context.language].gaps[gap.kind], { nodes, before })
+  const { gaps } = texts[context.language]
+  if (gap.kind === 'nodes') return interpolate(gaps.nodes, { nodes: listNames(gap.nodes, context) })
+  if (!('beforeMs' in gap)) return gaps[gap.kind]
+
+  const before = timestampMarkup(gap.beforeMs, context)
+  if (gap.kind === 'oldTasks') return interpolate(gaps.oldTasks, { nodes: listNames(gap.nodes, context), before })
+  return interpolate(gaps[gap.kind], { before })
 }

@@ -56,8 +56,11 @@ export function describeFinding(
   tense: Partial<UsageTexts['now']>,
   { texts }: RenderContext,
 ): string {
+  const template = tense[sign]
+  if (template === undefined) return ''
+
   const formattedValue = sign === 'traffic' ? formatRate(value) : formatPercent(value)
-  return interpolate(tense[sign] ?? '', { name, value: formattedValue, object: texts.objects[resource] })
+  return interpolate(template, { name, value: formattedValue, object: texts.objects[resource] })
 }
 
 /** A finding of a node, with what is uncertain about it. */

@@ -1,4 +1,5 @@
 import { defineTexts } from '../../core/language.ts'
+import type { Translation } from '../../core/placeholders.ts'
 
 const en = {
   resources: { cpu: 'CPU', memory: 'Memory', disk: 'Disk', network: 'Network' },
@@ -102,7 +103,7 @@ const en = {
   picture: 'The load of {guest} in the last hour',
 } as const
 
-export type UsageTexts = typeof en
+export type UsageTexts = Translation<typeof en>
 
 export const usageTexts = defineTexts({
   en,

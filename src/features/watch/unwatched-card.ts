@@ -6,6 +6,7 @@
  */
 import { defineTexts, interpolate, type Locale } from '../../core/language.ts'
 import { commandButton, type Message } from '../../core/message.ts'
+import type { Template } from '../../core/placeholders.ts'
 import { formatDuration, timestampMarkup } from '../../core/time.ts'
 import type { NameSample, UnwatchedPeriod } from './unwatched.ts'
 
@@ -53,7 +54,7 @@ export function describeUnwatched({ fromMs, untilMs, restarts }: UnwatchedPeriod
   if (typeof restarts === 'string') return [...sentences, strings.unknown]
 
   const addSentence = (
-    template: string,
+    template: Template<'names'>,
     { names, count = names.length }: Pick<NameSample, 'names'> & Partial<NameSample>,
   ) => {
     let nameList = names.join(', ')

@@ -7,6 +7,7 @@ import { readCeph } from '../../../cluster/ceph/read.ts'
 import { type Check, type FindingKind, finding } from '../check.ts'
 import { hasPrivilege, unknown } from '../unknown.ts'
 
+/** Each language has its own placeholder, which `defineFindingKind` would refuse. */
 const warning: FindingKind = {
   id: 'ceph-warning',
   severity: 'warning',

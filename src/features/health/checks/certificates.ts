@@ -5,7 +5,7 @@
  * that it signs. Any other was ordered through ACME (such as Let's Encrypt) or uploaded by an admin. Proxmox renews
  * node and ACME certificates by itself, so the warnings begin only after that should have happened.
  */
-import { type Check, daySeconds, type Finding, type FindingKind, finding } from '../check.ts'
+import { type Check, daySeconds, defineFindingKind, type Finding, finding, findingWithFix } from '../check.ts'
 
 /** Proxmox renews an ACME certificate 30 days before its end, so by now that has failed for more than a week. */
 const warnBeforeSeconds = 21 * daySeconds
@@ -18,19 +18,19 @@ function isEndingSoon(filename: string, secondsLeft: number): boolean {
 
 const en = { button: 'Renew', advice: 'Replace it on the node with `{tool}`.' } as const
 const es = { button: 'Renovar', advice: 'Reemplázalo en el nodo con `{tool}`.' } as const
-const expired: FindingKind = {
+const expired = defineFindingKind({
   id: 'certificate-expired',
   severity: 'critical',
   en: { ...en, says: 'Certificate {filename} of {node} expired on {day}.' },
   es: { ...es, says: 'El certificado {filename} de {node} venció el {day}.' },
-}
-const expiring: FindingKind = {
+})
+const expiring = defineFindingKind({
   id: 'certificate-expiring',
   severity: 'warning',
   en: { ...en, says: 'Certificate {filename} of {node} expires on {day}.' },
   es: { ...es, says: 'El certificado {filename} de {node} vence el {day}.' },
-}
-const authority: FindingKind = {
+})
+const authority = defineFindingKind({
   id: 'authority-expiring',
   severity: 'critical',
   en: {
@@ -41,7 +41,7 @@ const authority: FindingKind = {
     says: 'La autoridad certificadora del clúster solo es válida hasta el {day}.',
     advice: 'Hay que crearla de nuevo, y con ella el certificado de cada nodo.',
   },
-}
+})
 
 export const certificates: Check = {
   id: 'certificates',
@@ -56,8 +56,7 @@ export const certificates: Check = {
       const values = { node, filename, atSeconds }
       if (filename === 'pve-ssl.pem')
         return finding(kind, subject, { ...values, tool: 'pvecm updatecerts --force && systemctl restart pveproxy' })
-      if (await proxmox.usesAcme(node))
-        return { ...finding(kind, subject, values), fix: `node renew-certificate ${node}` }
+      if (await proxmox.usesAcme(node)) return findingWithFix(kind, subject, values, `node renew-certificate ${node}`)
       return finding(kind, subject, { ...values, tool: 'pvenode cert set' })
     }
 

@@ -8,14 +8,14 @@
 import { classifySmartHealth } from '../../../cluster/hosts/smart.ts'
 import { quote } from '../../../core/observed.ts'
 import type { DiskHealth } from '../../../proxmox/replies/health.ts'
-import { type Check, type FindingKind, finding, type Result } from '../check.ts'
+import { type Check, defineFindingKind, finding, type Result } from '../check.ts'
 import { unknown } from '../unknown.ts'
 
 const wornAtPercentLeft = 10
 /** Proxmox reports 100 minus the percentage that the disk has used, which NVMe and SAS disks count up to 255. */
 const lowestWearout = -155
 
-const failing: FindingKind = {
+const failing = defineFindingKind({
   id: 'disk-failing',
   severity: 'critical',
   en: { says: 'SMART reports {health} for {disk} on {node}.', advice: 'Replace the disk (serial number {serial}).' },
@@ -23,14 +23,14 @@ const failing: FindingKind = {
     says: 'SMART indica {health} para {disk} en {node}.',
     advice: 'Reemplaza el disco (número de serie {serial}).',
   },
-}
-const warned: FindingKind = {
+})
+const warned = defineFindingKind({
   id: 'disk-warning',
   severity: 'warning',
   en: { says: failing.en.says, advice: 'On the node, `smartctl -a {disk}` has the details.' },
   es: { says: failing.es.says, advice: 'En el nodo, `smartctl -a {disk}` muestra los detalles.' },
-}
-const worn: FindingKind = {
+})
+const worn = defineFindingKind({
   id: 'disk-worn',
   severity: 'warning',
   en: {
@@ -41,7 +41,7 @@ const worn: FindingKind = {
     says: '{disk} en {node} está desgastado: le queda el {percentLeft} % de vida útil.',
     advice: 'Planifica su reemplazo (número de serie {serial}).',
   },
-}
+})
 
 export const disks: Check = {
   id: 'disks',

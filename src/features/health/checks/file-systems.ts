@@ -10,7 +10,7 @@ import { quote } from '../../../core/observed.ts'
 import { formatSize, GiB } from '../../../core/values/args.ts'
 import type { Guest } from '../../../proxmox/port.ts'
 import type { AgentFileSystem } from '../../../proxmox/replies/health.ts'
-import { type Check, type Finding, type FindingKind, finding } from '../check.ts'
+import { type Check, defineFindingKind, type Finding, finding } from '../check.ts'
 
 const limitPercent = { critical: 95, warning: 90 }
 /** A finding lasts until the usage is this far below its limit, so that it does not come and go. */
@@ -19,7 +19,7 @@ const maxFindingsPerGuest = 3
 const maxMountPointLength = 60
 const maxGrowthGiB = 100
 
-const vmNearlyFull: FindingKind = {
+const vmNearlyFull = defineFindingKind({
   id: 'vm-file-system-nearly-full',
   severity: 'warning',
   en: {
@@ -32,10 +32,10 @@ const vmNearlyFull: FindingKind = {
     button: 'Ampliar disco',
     advice: '`/pve vm disk resize {vmid} size:+10G`',
   },
-}
-const vmFull: FindingKind = { ...vmNearlyFull, id: 'vm-file-system-full', severity: 'critical' }
+})
+const vmFull = defineFindingKind({ ...vmNearlyFull, id: 'vm-file-system-full', severity: 'critical' })
 
-const containerNearlyFull: FindingKind = {
+const containerNearlyFull = defineFindingKind({
   id: 'container-root-nearly-full',
   severity: 'warning',
   en: {
@@ -46,8 +46,10 @@ const containerNearlyFull: FindingKind = {
     says: 'El sistema de archivos raíz de {guest} está al {percent} % ({used} de {total}). Libera espacio o amplía su disco.',
     button: 'Ampliar disco',
   },
-}
-const containerFull: FindingKind = { ...containerNearlyFull, id: 'container-root-full', severity: 'critical' }
+})
+const containerFull = defineFindingKind({ ...containerNearlyFull, id: 'container-root-full', severity: 'critical' })
+
+type UsageKind = typeof vmFull | typeof containerFull
 
 const kindsByGuest = {
   qemu: { critical: vmFull, warning: vmNearlyFull },
@@ -100,7 +102,7 @@ export function findFullFileSystems(guest: Guest, usages: readonly Usage[], earl
   return [...bySubject.values()]
 }
 
-function chooseKind(guest: Guest, percent: number, earlierKindId: string | undefined): FindingKind | undefined {
+function chooseKind(guest: Guest, percent: number, earlierKindId: string | undefined): UsageKind | undefined {
   const { critical, warning } = kindsByGuest[guest.kind]
   const criticalFrom = limitPercent.critical - (earlierKindId === critical.id ? hysteresisPercent : 0)
   const warningFrom = limitPercent.warning - (earlierKindId === undefined ? 0 : hysteresisPercent)
@@ -128,7 +130,7 @@ function sanitizeMountPoint(mountPoint: string): string {
   return /[\\/]$/.test(text) ? text : `${text}/`
 }
 
-function describeUsage(kind: FindingKind, guest: Guest, usage: Usage): Finding {
+function describeUsage(kind: UsageKind, guest: Guest, usage: Usage): Finding {
   const { vmid, name } = guest
   const usageFinding = finding(kind, toSubject(guest, usage), {
     guest: guestTitle(guest),

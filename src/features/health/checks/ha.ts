@@ -18,10 +18,10 @@ import { findUnknownReason, listGuestsWithGap } from '../../../cluster/ha/descri
 import { judgeHa } from '../../../core/evidence/ha-protection.ts'
 import { listAbsentNodes } from '../../../core/evidence/node-liveness.ts'
 import type { Proxmox, Resources, StorageOnNode } from '../../../proxmox/port.ts'
-import { type Check, type FindingKind, finding, type InspectedGuest, type Result } from '../check.ts'
+import { type Check, defineFindingKind, finding, type InspectedGuest, type Result } from '../check.ts'
 import { unknown } from '../unknown.ts'
 
-const localDisk: FindingKind = {
+const localDisk = defineFindingKind({
   id: 'ha-local-disk',
   severity: 'warning',
   en: {
@@ -34,8 +34,8 @@ const localDisk: FindingKind = {
     button: 'Mover disco',
     advice: 'Mueve el disco a un almacenamiento compartido, o replícalo con ZFS.',
   },
-}
-const blocked: FindingKind = {
+})
+const blocked = defineFindingKind({
   id: 'ha-blocked',
   severity: 'warning',
   en: {
@@ -48,41 +48,41 @@ const blocked: FindingKind = {
     button: 'Expulsar',
     advice: 'Detalles: `/pve impact {node}`',
   },
-}
-const pinned: FindingKind = {
+})
+const pinned = defineFindingKind({
   id: 'ha-pinned',
   severity: 'notice',
   en: { says: 'HA may run {guest} only on {node}.', advice: 'Add another node to its rule: `/pve ha rules`' },
   es: { says: 'HA solo puede ejecutar {guest} en {node}.', advice: 'Agrega otro nodo a su regla: `/pve ha rules`' },
-}
-const noManager: FindingKind = {
+})
+const noManager = defineFindingKind({
   id: 'ha-no-manager',
   severity: 'warning',
   isPostedElsewhere: true,
   en: { says: 'HA has no working manager, so it recovers nothing.', advice: 'Details: `/pve ha status`' },
   es: { says: 'HA no tiene un gestor que funcione, así que no recupera nada.', advice: 'Detalles: `/pve ha status`' },
-}
-const deadLrm: FindingKind = {
+})
+const deadLrm = defineFindingKind({
   id: 'ha-dead-lrm',
   severity: 'warning',
   isPostedElsewhere: true,
   en: { says: 'HA starts nothing on {node}: its HA service does not work.', advice: 'Details: `/pve ha status`' },
   es: { says: 'HA no inicia nada en {node}: su servicio de HA no funciona.', advice: 'Detalles: `/pve ha status`' },
-}
-const disarmed: FindingKind = {
+})
+const disarmed = defineFindingKind({
   id: 'ha-disarmed',
   severity: 'warning',
   isPostedElsewhere: true,
   en: { says: 'HA is disarmed, so it recovers nothing.', advice: 'Details: `/pve ha status`' },
   es: { says: 'HA está desarmada, así que no recupera nada.', advice: 'Detalles: `/pve ha status`' },
-}
-const inError: FindingKind = {
+})
+const inError = defineFindingKind({
   id: 'ha-error',
   severity: 'warning',
   isPostedElsewhere: true,
   en: { says: 'HA does nothing for {count} guests in the state "error".', advice: 'Details: `/pve ha status`' },
   es: { says: 'HA no hace nada por {count} guests en el estado «error».', advice: 'Detalles: `/pve ha status`' },
-}
+})
 
 const maxNamedNodes = 4
 

@@ -7,11 +7,11 @@
  */
 import { guestTitle } from '../../../cluster/guests/guest.ts'
 import { findLockTask } from '../../../cluster/guests/lock-task.ts'
-import { type Check, type Finding, type FindingKind, finding } from '../check.ts'
+import { type Check, defineFindingKind, type Finding, finding } from '../check.ts'
 
 const maxConfirmedPerNode = 20
 
-const stale: FindingKind = {
+const stale = defineFindingKind({
   id: 'lock-stale',
   severity: 'warning',
   en: {
@@ -24,7 +24,7 @@ const stale: FindingKind = {
     button: 'Desbloquear',
     advice: 'Ejecuta `pct unlock {vmid}` en {node}.',
   },
-}
+})
 
 export const locks: Check = {
   id: 'locks',
@@ -43,6 +43,8 @@ export const locks: Check = {
     const findings: Finding[] = []
     for (const [index, guest] of suspects.entries()) {
       const { vmid, name, kind, lock } = guest
+      if (lock === undefined) continue
+
       // The list of guests still shows a lock for some seconds after its task has ended.
       if (index < maxConfirmedPerNode) {
         const config = await proxmox.guestConfig(guest)

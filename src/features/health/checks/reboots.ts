@@ -3,9 +3,9 @@
  * reboot.
  */
 import { findPendingKernel } from '../../updates/pending-reboot.ts'
-import { type Check, type FindingKind, finding } from '../check.ts'
+import { type Check, defineFindingKind, findingWithFix } from '../check.ts'
 
-const pending: FindingKind = {
+const pending = defineFindingKind({
   id: 'reboot-pending',
   severity: 'warning',
   en: {
@@ -16,7 +16,7 @@ const pending: FindingKind = {
     says: '{node} necesita un reinicio: usa el kernel {running} y tiene instalado el {installed}.',
     button: 'Actualizar y reiniciar',
   },
-}
+})
 
 export const reboots: Check = {
   id: 'reboots',
@@ -27,6 +27,6 @@ export const reboots: Check = {
     const { kernel: running } = await proxmox.hostStatus(node)
     const installed = findPendingKernel(running, await proxmox.installedPackages(node))
     if (installed === undefined) return []
-    return [{ ...finding(pending, node, { node, running, installed }), fix: `node update ${node}` }]
+    return [findingWithFix(pending, node, { node, running, installed }, `node update ${node}`)]
   },
 }

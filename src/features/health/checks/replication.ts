@@ -7,25 +7,25 @@
 import { guestTitle } from '../../../cluster/guests/guest.ts'
 import { quote } from '../../../core/observed.ts'
 import type { ReplicationRun } from '../../../proxmox/replies/health.ts'
-import { type Check, type FindingKind, finding } from '../check.ts'
+import { type Check, defineFindingKind, findingWithFix } from '../check.ts'
 
 /** A node runs its jobs one after the other, so a job can be a little late. */
 const toleratedDelaySeconds = 3600
 
-const failed: FindingKind = {
+const failed = defineFindingKind({
   id: 'replication-failed',
   severity: 'critical',
   isPostedElsewhere: true,
   en: { says: 'Replication of {guest} to {target} fails: {error}.', button: 'Replicate' },
   es: { says: 'La replicación de {guest} a {target} falla: {error}.', button: 'Replicar' },
-}
-const late: FindingKind = {
+})
+const late = defineFindingKind({
   id: 'replication-late',
   severity: 'warning',
   en: { says: 'Replication of {guest} to {target} is late: the replica is from {time}.', button: 'Replicate' },
   es: { says: 'La replicación de {guest} a {target} está atrasada: la réplica es del {time}.', button: 'Replicar' },
-}
-const disabled: FindingKind = {
+})
+const disabled = defineFindingKind({
   id: 'replication-disabled',
   severity: 'notice',
   en: {
@@ -36,7 +36,7 @@ const disabled: FindingKind = {
     says: 'La replicación de {guest} a {target} está desactivada.',
     button: 'Activar',
   },
-}
+})
 
 export const replication: Check = {
   id: 'replication',
@@ -53,9 +53,9 @@ export const replication: Check = {
       const values = { guest: guestTitle(guest), name: guest.name, target, error: quote(error), atSeconds }
       const fix = `vm replicate ${vmid} ${target}`
 
-      if (run.isDisabled) return { ...finding(disabled, subject, values), fix: `${fix} enable:true` }
-      if (run.hasFailed) return { ...finding(failed, subject, values), fix }
-      return isLate(run, nowSeconds) ? { ...finding(late, subject, values), fix } : []
+      if (run.isDisabled) return findingWithFix(disabled, subject, values, `${fix} enable:true`)
+      if (run.hasFailed) return findingWithFix(failed, subject, values, fix)
+      return isLate(run, nowSeconds) ? findingWithFix(late, subject, values, fix) : []
     })
   },
 }

@@ -4,9 +4,9 @@
  */
 import { readRepositoryVerdict } from '../../../cluster/hosts/packages/repositories.ts'
 import { quote } from '../../../core/observed.ts'
-import { type Check, type FindingKind, finding } from '../check.ts'
+import { type Check, defineFindingKind, finding, findingWithFix } from '../check.ts'
 
-const malformed: FindingKind = {
+const malformed = defineFindingKind({
   id: 'repository-malformed',
   severity: 'warning',
   en: { says: '{node} cannot read the repository file {path}: {error}.', advice: 'Correct the file on the node.' },
@@ -14,8 +14,8 @@ const malformed: FindingKind = {
     says: '{node} no puede leer el archivo de repositorios {path}: {error}.',
     advice: 'Corrige el archivo en el nodo.',
   },
-}
-const unsubscribed: FindingKind = {
+})
+const unsubscribed = defineFindingKind({
   id: 'repository-unsubscribed',
   severity: 'warning',
   en: {
@@ -26,13 +26,13 @@ const unsubscribed: FindingKind = {
     says: '{node} usa un repositorio enterprise sin suscripción activa, así que sus actualizaciones fallan.',
     button: 'Usar no-subscription',
   },
-}
-const missing: FindingKind = {
+})
+const missing = defineFindingKind({
   id: 'repository-missing',
   severity: 'warning',
   en: { says: '{node} has no Proxmox VE repository enabled.', button: 'Use no-subscription' },
   es: { says: '{node} no tiene activado ningún repositorio de Proxmox VE.', button: 'Usar no-subscription' },
-}
+})
 
 export const repositories: Check = {
   id: 'repositories',
@@ -48,6 +48,6 @@ export const repositories: Check = {
     }
 
     const kind = verdict.state === 'missing' ? missing : unsubscribed
-    return [{ ...finding(kind, node, { node }), fix: `node set ${node} repository:no-subscription` }]
+    return [findingWithFix(kind, node, { node }, `node set ${node} repository:no-subscription`)]
   },
 }

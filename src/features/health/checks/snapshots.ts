@@ -4,16 +4,16 @@
  */
 import { parseExpiry } from '../../../cluster/guests/expiry/expiry.ts'
 import { guestTitle } from '../../../cluster/guests/guest.ts'
-import { type Check, daySeconds, type FindingKind, finding } from '../check.ts'
+import { type Check, daySeconds, defineFindingKind, finding } from '../check.ts'
 
 const oldAfterDays = 30
 
-const old: FindingKind = {
+const old = defineFindingKind({
   id: 'snapshot-old',
   severity: 'notice',
   en: { says: 'Snapshot {snapshot} of {guest} is {days} days old.', button: 'Delete snapshot' },
   es: { says: 'El snapshot {snapshot} de {guest} tiene {days} días.', button: 'Eliminar snapshot' },
-}
+})
 
 export const snapshots: Check = {
   id: 'snapshots',

@@ -7,7 +7,7 @@
 import { readForecast } from '../../../cluster/storage/forecast.ts'
 import { storageLabel } from '../../../cluster/storage/volumes.ts'
 import type { StorageOnNode } from '../../../proxmox/port.ts'
-import { type Check, type CheckContext, type FindingKind, finding, type Result } from '../check.ts'
+import { type Check, type CheckContext, defineFindingKind, finding, type Result } from '../check.ts'
 import { unknown, unknownAfter } from '../unknown.ts'
 
 const limits = { critical: { percent: 95, days: 3 }, warning: { percent: 85, days: 30 } }
@@ -15,22 +15,22 @@ const limits = { critical: { percent: 95, days: 3 }, warning: { percent: 85, day
 const adviceEn = { advice: 'Free some space: `/pve storage contents {storage} node:{node}`' } as const
 const adviceEs = { advice: 'Libera espacio: `/pve storage contents {storage} node:{node}`' } as const
 
-const filling: FindingKind = {
+const filling = defineFindingKind({
   id: 'storage-filling',
   severity: 'warning',
   en: { ...adviceEn, says: '{label} is at {percent} % and will be full around {day}.' },
   es: { ...adviceEs, says: '{label} está al {percent} % y se llenará hacia el {day}.' },
-}
-const nearlyFull: FindingKind = {
+})
+const nearlyFull = defineFindingKind({
   id: 'storage-nearly-full',
   severity: 'warning',
   en: { ...adviceEn, says: '{label} is {percent} % full.' },
   es: { ...adviceEs, says: '{label} está al {percent} %.' },
-}
-const fullSoon: FindingKind = { ...filling, id: 'storage-full-soon', severity: 'critical' }
-const full: FindingKind = { ...nearlyFull, id: 'storage-full', severity: 'critical' }
+})
+const fullSoon = defineFindingKind({ ...filling, id: 'storage-full-soon', severity: 'critical' })
+const full = defineFindingKind({ ...nearlyFull, id: 'storage-full', severity: 'critical' })
 
-const metadataNearlyFull: FindingKind = {
+const metadataNearlyFull = defineFindingKind({
   id: 'thin-metadata-nearly-full',
   severity: 'warning',
   en: {
@@ -41,8 +41,8 @@ const metadataNearlyFull: FindingKind = {
     says: 'Los metadatos del thin pool {pool} en {node} están al {percent} %. Al 100 % el pool falla, aunque tenga espacio libre.',
     advice: 'Amplíalos en el nodo: `lvextend --poolmetadatasize +1G {pool}`',
   },
-}
-const metadataFull: FindingKind = { ...metadataNearlyFull, id: 'thin-metadata-full', severity: 'critical' }
+})
+const metadataFull = defineFindingKind({ ...metadataNearlyFull, id: 'thin-metadata-full', severity: 'critical' })
 
 export const storage: Check = {
   id: 'storage',

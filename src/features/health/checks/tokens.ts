@@ -5,7 +5,7 @@ import {
   type TokenFault,
   warnBeforeExpirySeconds,
 } from '../../../cluster/access/token-faults.ts'
-import { type Check, type Finding, type FindingKind, finding } from '../check.ts'
+import { type Check, defineFindingKind, type Finding, type FindingKind, finding } from '../check.ts'
 
 /** Its findings have their whole text in each language, the same as the message about the token. */
 export const failingToken: FindingKind = {
@@ -15,12 +15,12 @@ export const failingToken: FindingKind = {
   en: { says: '{en}' },
   es: { says: '{es}' },
 }
-const expiring: FindingKind = {
+const expiring = defineFindingKind({
   id: 'token-expiring',
   severity: 'warning',
   en: { says: "Quorum's token {token} is valid only until {day}.", advice: 'On a node: `{line}`' },
   es: { says: 'El token {token} de Quorum solo es válido hasta el {day}.', advice: 'En un nodo: `{line}`' },
-}
+})
 
 export const toTokenFinding = (fault: TokenFault): Finding =>
   finding(failingToken, fault.kind, { en: describeTokenFault(fault, 'en'), es: describeTokenFault(fault, 'es') })

@@ -4,9 +4,9 @@
  */
 import { parseConfig } from '../../../cluster/guests/config/parse.ts'
 import { guestTitle } from '../../../cluster/guests/guest.ts'
-import { type Check, type FindingKind, finding } from '../check.ts'
+import { type Check, defineFindingKind, finding } from '../check.ts'
 
-const unused: FindingKind = {
+const unused = defineFindingKind({
   id: 'disk-unused',
   severity: 'notice',
   en: {
@@ -19,7 +19,7 @@ const unused: FindingKind = {
     button: 'Eliminar disco',
     advice: 'No se puede eliminar mientras el guest esté protegido.',
   },
-}
+})
 
 export const unusedDisks: Check = {
   id: 'unused-disks',

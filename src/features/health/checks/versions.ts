@@ -3,10 +3,10 @@
  * only within the same major version.
  */
 import { requestEach } from '../../../core/parallel.ts'
-import { type Check, type FindingKind, finding, type Result } from '../check.ts'
+import { type Check, defineFindingKind, finding, type Result } from '../check.ts'
 import { unknownAfter } from '../unknown.ts'
 
-const behind: FindingKind = {
+const behind = defineFindingKind({
   id: 'version-behind',
   severity: 'warning',
   en: {
@@ -19,7 +19,7 @@ const behind: FindingKind = {
     button: 'Actualizar',
     advice: 'Para una nueva versión mayor, sigue la guía de actualización de Proxmox.',
   },
-}
+})
 
 const parseMajorVersion = (version: string): number => Number.parseInt(version, 10)
 

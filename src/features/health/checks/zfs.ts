@@ -7,10 +7,10 @@
 import { quote } from '../../../core/observed.ts'
 import { PveError } from '../../../proxmox/errors/errors.ts'
 import type { ZfsDetails, ZfsRow } from '../../../proxmox/replies/health.ts'
-import { type Check, type Finding, type FindingKind, finding, type Result } from '../check.ts'
+import { type Check, defineFindingKind, type Finding, finding, type Result } from '../check.ts'
 import { unknown, unknownAfter } from '../unknown.ts'
 
-const unhealthy: FindingKind = {
+const unhealthy = defineFindingKind({
   id: 'zfs-unhealthy',
   severity: 'critical',
   en: {
@@ -21,8 +21,8 @@ const unhealthy: FindingKind = {
     says: 'El pool ZFS {pool} en {node} está {health}.',
     advice: 'En el nodo, `zpool status -x` indica qué disco reemplazar.',
   },
-}
-const dataErrors: FindingKind = {
+})
+const dataErrors = defineFindingKind({
   id: 'zfs-data-errors',
   severity: 'critical',
   en: {
@@ -33,21 +33,21 @@ const dataErrors: FindingKind = {
     says: 'El pool ZFS {pool} en {node} tiene datos dañados.',
     advice: 'En el nodo, `zpool status -v {pool}` indica qué restaurar de un respaldo.',
   },
-}
+})
 const en = { advice: 'On the node, `zpool status {pool}` says what to do.' } as const
 const es = { advice: 'En el nodo, `zpool status {pool}` indica qué hacer.' } as const
-const diskFaults: FindingKind = {
+const diskFaults = defineFindingKind({
   id: 'zfs-disk-faults',
   severity: 'warning',
   en: { ...en, says: 'ZFS pool {pool} on {node} is online, but has errors or uses a spare: {disks}.' },
   es: { ...es, says: 'El pool ZFS {pool} en {node} está en línea, pero tiene errores o usa un repuesto: {disks}.' },
-}
-const statusMessage: FindingKind = {
+})
+const statusMessage = defineFindingKind({
   id: 'zfs-status',
   severity: 'warning',
   en: { ...en, says: 'ZFS pool {pool} on {node} reports: "{status}".' },
   es: { ...es, says: 'El pool ZFS {pool} en {node} informa: «{status}».' },
-}
+})
 
 /** Messages about features, the format or the block size of a pool. Every other one counts as a fault. */
 const harmlessStatus = /features are (?:not )?enabled|on-disk format|compatibility list|non-native block size/i

@@ -4,8 +4,8 @@
  * They claim only what was seen. A guest is called stopped only if its node has said so; a guest on a node that does
  * not answer is called unreachable, since it may still be running. Guests in the same situation share a sentence.
  */
-import { interpolate } from '../../../core/language.ts'
-import type { Values } from '../../../core/placeholders.ts'
+import { interpolate, interpolateUnchecked } from '../../../core/language.ts'
+import type { Placeholders, Template, Unchecked, ValueArguments, Values } from '../../../core/placeholders.ts'
 import { guestsStillDown } from '../affected.ts'
 import { describeMoment, formatDowntime } from '../faults/time-ranges.ts'
 import type { AffectedGuest, Incident } from '../incidents.ts'
@@ -23,18 +23,22 @@ export function listNames(names: readonly string[], { strings, language }: Rende
   return `${names.slice(0, maxNames).join(', ')} ${interpolate(strings.incidents.moreGuests, { count: restCount })}`
 }
 
+/** A text whose `{guests}` is filled in already. */
+type WithoutGuests<Text> = Template<Exclude<Placeholders<Text>, 'guests'>> | Unchecked<Text>
+
 /**
  * A sentence about some guests; empty if there are none.
  * @param texts the text for one guest, and the one for several
  */
-export function formatGuestSentence(
-  texts: readonly string[],
+export function formatGuestSentence<Text extends string>(
+  texts: readonly Text[],
   guests: readonly Pick<AffectedGuest, 'guest' | 'name'>[],
   context: RenderContext,
-  values: Values = {},
+  ...[values]: ValueArguments<WithoutGuests<NoInfer<Text>>>
 ): string {
   if (guests.length === 0) return ''
-  return interpolate(plural(texts, guests.length), { ...values, guests: listNames(guests.map(getGuestName), context) })
+  const names = listNames(guests.map(getGuestName), context)
+  return interpolateUnchecked(plural(texts, guests.length), { ...(values as Values | undefined), guests: names })
 }
 
 export const joinSentences = (sentences: readonly (string | false | undefined)[]): string =>
@@ -60,7 +64,8 @@ function describeTroubles(guests: readonly AffectedGuest[], context: RenderConte
   return [...distinct].flatMap(([key, trouble]) => {
     if (!trouble) return []
     const guestsWithTrouble = guests.filter((guest) => JSON.stringify(guest.trouble) === key)
-    return formatGuestSentence(troubles[trouble.kind], guestsWithTrouble, context, trouble)
+    if (trouble.kind === 'state') return formatGuestSentence(troubles.state, guestsWithTrouble, context, trouble)
+    return formatGuestSentence(troubles[trouble.kind], guestsWithTrouble, context)
   })
 }
 

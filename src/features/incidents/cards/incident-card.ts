@@ -10,6 +10,7 @@ import { asDetail } from '../../../core/cards/marks.ts'
 import { interpolate } from '../../../core/language.ts'
 import { type Action, type Field, type Message, runAction, type State } from '../../../core/message.ts'
 import { describeReason } from '../../../core/observed.ts'
+import type { Template } from '../../../core/placeholders.ts'
 import { formatDuration } from '../../../core/time.ts'
 import { guestsStillDown } from '../affected.ts'
 import { cephTitle, describeDegradedTime, isCephIncident } from '../ceph-card.ts'
@@ -74,8 +75,8 @@ export const eventCard = (event: IncidentEvent, context: RenderContext): Message
 /** An event that a job has announced. A join takes the quorum away for seconds, which must not read like a failure. */
 export function expectedEventCard(event: IncidentEvent, context: RenderContext): Message {
   const card = eventCard(event, context)
-  const { expected } = context.strings.incidents
-  const template = (expected as Record<string, string>)[event.kind]
+  const expected: Partial<Record<string, Template<'cluster'>>> = context.strings.incidents.expected
+  const template = expected[event.kind]
   return template === undefined ? card : { ...card, title: interpolate(template, { cluster: event.cluster }) }
 }
 
@@ -99,7 +100,8 @@ export function incidentTitle(incident: Incident, context: RenderContext): strin
 
   const backups = incident.kind === 'backup.failed' ? failedBackupsOf(incident) : []
   if (backups.length > 0) {
-    return interpolate(more.backups, { guests: listNames(backups.map(guestTitle), context), node: event?.node })
+    const node = event?.node ?? context.strings.common.unknown
+    return interpolate(more.backups, { guests: listNames(backups.map(guestTitle), context), node })
   }
   return incident.affected.length > 1 ? `${line}: ${countGuests(incident.affected, context)}` : line
 }
@@ -108,7 +110,7 @@ function buildResolvedTitle(incident: Incident, line: string, context: RenderCon
   const texts = context.strings.incidents
   const { node, cluster } = incident
 
-  if (mainEvent(incident)?.kind === 'node.lost') {
+  if (mainEvent(incident)?.kind === 'node.lost' && node !== undefined) {
     const timeOffline = formatProblemDuration(incident, `node ${node}`)
     if (timeOffline !== undefined) return interpolate(texts.node.resolved, { node, time: timeOffline })
   }
@@ -138,8 +140,9 @@ function buildNodeTitle(incident: Incident, offlineTitle: string, context: Rende
   const down = guestsStillDown(incident)
   const guests = countGuests(down, context)
 
-  if (describeFailedNode(incident).state === 'online') {
-    const online = interpolate(titles.online, { node: incident.node })
+  const node = describeFailedNode(incident)
+  if (node.state === 'online') {
+    const online = interpolate(titles.online, { node: node.name })
     if (cephOutageOf(incident)) return `${online}: ${titles.cephUnavailable}`
 
     const template = down.every(({ stopped }) => stopped) ? titles.stopped : titles.notRunning
@@ -319,8 +322,9 @@ function listFields(incident: Incident, outlook: IncidentOutlook | undefined, co
 function describeMaintenance({ announced: window }: Incident, context: RenderContext): string {
   if (!window) return ''
   const texts = context.strings.incidents
-  const template = window.why === undefined ? texts.announced : texts.announcedWhy
-  return interpolate(template, { ...window, until: formatIsoTime(window.until, context) })
+  const { id, why } = window
+  const values = { id, until: formatIsoTime(window.until, context) }
+  return why === undefined ? interpolate(texts.announced, values) : interpolate(texts.announcedWhy, { ...values, why })
 }
 
 const maxNotified = 6

@@ -6,7 +6,7 @@
  * similar events share one reply, which then shows their count and lists them as a log.
  */
 import { summarizeVerdict, verdictMessage } from '../../../cluster/nodes/logs/describe-verdict.ts'
-import { interpolate, type Language, type Locale } from '../../../core/language.ts'
+import { interpolate, interpolateUnchecked, type Language, type Locale } from '../../../core/language.ts'
 import type { Message, State } from '../../../core/message.ts'
 import type { Values } from '../../../core/placeholders.ts'
 import type { Strings } from '../../../core/ports.ts'
@@ -52,7 +52,8 @@ export function guestTitle({ guest, name }: Pick<AffectedGuest, 'guest' | 'name'
 }
 
 /** Of two texts, the one for a single thing or the one for several. */
-export const plural = ([one, many]: readonly string[], count: number): string => (count === 1 ? one! : many!)
+export const plural = <Text extends string>([one, many]: readonly Text[], count: number): Text =>
+  count === 1 ? one! : many!
 
 /** An ISO 8601 time, shown in each reader's time zone. */
 export const formatIsoTime = (at: string, context: RenderContext): string => timestampMarkup(Date.parse(at), context)
@@ -161,15 +162,16 @@ export function eventText(
   context: RenderContext,
 ): string {
   const { more } = context.strings.incidents
-  const line = interpolate(
+  const line = interpolateUnchecked(
     chooseTemplate(event, incident, context.strings),
     getEventTemplateValues(event, incident, context),
   )
 
   const { downSeconds, uncertaintySeconds } = event
   if (downSeconds === undefined) return line
-  const template = uncertaintySeconds === undefined ? more.down : more.downAbout
-  return interpolate(template, { line, down: formatDuration(downSeconds), uncertainty: uncertaintySeconds })
+  const values = { line, down: formatDuration(downSeconds) }
+  if (uncertaintySeconds === undefined) return interpolate(more.down, values)
+  return interpolate(more.downAbout, { ...values, uncertainty: uncertaintySeconds })
 }
 
 function chooseTemplate(event: IncidentEvent, { node }: Pick<Incident, 'node'>, { incidents }: Strings): string {
@@ -218,7 +220,9 @@ export function getEventTemplateValues(
 function describeSharedLine(event: IncidentEvent, count: number, incident: Incident, context: RenderContext): string {
   const [, many] = findTemplates(event.kind, context.strings.incidents)
   const { times } = context.strings.incidents.more
-  return many ? interpolate(many, { count }) : interpolate(times, { count, line: eventText(event, incident, context) })
+  return many
+    ? interpolateUnchecked(many, { count })
+    : interpolate(times, { count, line: eventText(event, incident, context) })
 }
 
 function describeAct({ kind, by, from, text, until }: Act, context: RenderContext): string {
@@ -227,7 +231,11 @@ function describeAct({ kind, by, from, text, until }: Act, context: RenderContex
   if (from !== undefined)
     return interpolate(acts.take, { who, from: context.nameOf(from), until: formatIsoTime(until!, context) })
   const template = kind === 'resolve' && text !== undefined ? acts.resolveWhy : acts[kind]
-  return interpolate(template, { who, text, until: until === undefined ? undefined : formatIsoTime(until, context) })
+  return interpolate(template, {
+    who,
+    text: text ?? '',
+    until: until === undefined ? '' : formatIsoTime(until, context),
+  })
 }
 
 export function notificationText(

@@ -7,9 +7,11 @@
  * is back. Without quorum (a majority of votes) HA recovers nothing, and nodes that run HA guests reset themselves.
  */
 import { describeTokenRepair } from '../../../cluster/access/token-faults.ts'
+import { vmidOfSid } from '../../../cluster/guests/ha-state.ts'
 import { isManagedState, type OutlookNode } from '../../../cluster/ha/prediction/forecast.ts'
 import { describeOutlook } from '../../../cluster/ha/prediction/outlook.ts'
-import { interpolate } from '../../../core/language.ts'
+import { interpolate, interpolateUnchecked } from '../../../core/language.ts'
+import type { Template } from '../../../core/placeholders.ts'
 import { guestsStillDown } from '../affected.ts'
 import { cephOutlook, isCephIncident, withCeph } from '../ceph-card.ts'
 import { faultIncidentOutlook, isFaultIncident } from '../faults/fault-card.ts'
@@ -129,7 +131,7 @@ function describeGuestsWithQuorum(
 function adviseOn(guest: AffectedGuest, { strings }: RenderContext): string {
   const { checkToken, askWhy } = strings.incidents
   if (guest.trouble?.kind === 'unlisted') return checkToken
-  return interpolate(askWhy, { guest: getGuestName(guest), vmid: guest.guest.split(':')[1] })
+  return interpolate(askWhy, { guest: getGuestName(guest), vmid: vmidOfSid(guest.guest) })
 }
 
 function describeNodes(
@@ -228,13 +230,16 @@ function describeLostQuorum(incident: Incident, missing: readonly string[], cont
 }
 
 /** A sentence about some nodes; empty if there are none. */
-const formatNodeSentence = (texts: readonly string[], nodes: readonly string[], context: RenderContext): string =>
-  nodes.length === 0 ? '' : interpolate(plural(texts, nodes.length), { nodes: listNames(nodes, context) })
+const formatNodeSentence = (
+  texts: readonly Template<'nodes'>[],
+  nodes: readonly string[],
+  context: RenderContext,
+): string => (nodes.length === 0 ? '' : interpolate(plural(texts, nodes.length), { nodes: listNames(nodes, context) }))
 
 /** Only commands that do no harm get a button; the text shows the others. */
 function createButton(line: string, { affected }: Incident, { strings }: RenderContext): IncidentOutlook['commands'] {
   const { start, powerOn, staysDown } = strings.incidents
-  const [type, verb, subject] = line.split(' ')
+  const [type, verb, subject = ''] = line.split(' ')
   if (verb === 'wake') return [{ line, label: interpolate(powerOn, { node: subject }) }]
   if (verb === 'recover') return [{ line, label: interpolate(staysDown, { node: subject }) }]
   if (verb !== 'start') return []
@@ -259,6 +264,6 @@ function describeStandardAdvice(incident: Incident, context: RenderContext): Inc
   // The title names only the first of several guests.
   const isSeveral = incident.affected.length > 1 && commands.length === 0
   const broken = isSeveral ? formatGuestSentence(context.strings.incidents.affected, incident.affected, context) : ''
-  const next = event.cause === 'unfamiliar' ? '' : interpolate(advice.next, values)
-  return { broken, next, action: interpolate(advice.action, values), commands }
+  const next = event.cause === 'unfamiliar' ? '' : interpolateUnchecked(advice.next, values)
+  return { broken, next, action: interpolateUnchecked(advice.action, values), commands }
 }

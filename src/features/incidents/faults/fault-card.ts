@@ -8,9 +8,9 @@
  * once.
  */
 import { percentOf } from '../../../core/cards/marks.ts'
-import { interpolate } from '../../../core/language.ts'
+import { interpolate, interpolateUnchecked } from '../../../core/language.ts'
 import { commandButton, lineOfAction } from '../../../core/message.ts'
-import type { Values } from '../../../core/placeholders.ts'
+import type { Template, Values } from '../../../core/placeholders.ts'
 import { formatSize } from '../../../core/values/args.ts'
 import { formatGuestSentence, getGuestName, joinSentences, listNames } from '../cards/guest-sentences.ts'
 import { guestTitle, plural, type RenderContext } from '../cards/incident-lines.ts'
@@ -57,8 +57,11 @@ export function faultIncidentTitle(incident: Incident, context: RenderContext): 
   return interpolate(context.strings.incidents.resolvedTitle, { line })
 }
 
-const formatFaultTitle = (texts: readonly string[], faults: readonly FaultProblem[]): string =>
-  interpolate(plural(texts, faults.length), { count: faults.length, guest: faults[0] && guestTitle(faults[0].fault) })
+const formatFaultTitle = (texts: readonly Template<'count' | 'guest'>[], faults: readonly FaultProblem[]): string =>
+  interpolate(plural(texts, faults.length), {
+    count: faults.length,
+    guest: faults[0] ? guestTitle(faults[0].fault) : '',
+  })
 
 /** `VM 100 (web1) stopped, cause unknown`. A cause is named only if it holds for all guests. */
 export function faultTitle(faults: readonly FaultProblem[], { language }: RenderContext): string {
@@ -72,15 +75,16 @@ export function faultTitle(faults: readonly FaultProblem[], { language }: Render
       const code = getCause(problem)?.code
       if (code === undefined) return 'checking'
       return code in shortCauses
-        ? interpolate(shortCauses[code as keyof typeof shortCauses], getTemplateValues(problem))
+        ? interpolateUnchecked(shortCauses[code as keyof typeof shortCauses], getTemplateValues(problem))
         : 'unknown'
     }),
   )
   const [cause] = causes
-  if (causes.size !== 1 || cause === 'checking') return title
+  if (cause === undefined || causes.size > 1 || cause === 'checking') return title
   return interpolate(cause === 'unknown' ? titles.unknown : titles.known, { title, cause })
 }
 
+/** Which values there are depends on the stored cause, so the texts of causes are filled unchecked. */
 function getTemplateValues(problem: FaultProblem): Values {
   const { node } = problem
   const cause = getCause(problem)
@@ -105,7 +109,7 @@ function groupFaults(faults: readonly FaultProblem[], describe: (problem: FaultP
 }
 
 const describeCause = (problem: FaultProblem, { language }: RenderContext): string =>
-  interpolate(faultTexts[language].causes[getCause(problem)?.code ?? 'checking'], getTemplateValues(problem))
+  interpolateUnchecked(faultTexts[language].causes[getCause(problem)?.code ?? 'checking'], getTemplateValues(problem))
 
 /** The cause that all guests have in common, or else a line for each cause. */
 export function describeCauses(faults: readonly FaultProblem[], context: RenderContext): string {
@@ -165,7 +169,7 @@ export function faultOutlook(faults: readonly FaultProblem[], context: RenderCon
 }
 
 function describeSince(
-  texts: readonly string[],
+  texts: readonly Template<'guests' | 'nodes' | 'since'>[],
   faults: readonly FaultProblem[],
   incident: Incident,
   context: RenderContext,
@@ -215,12 +219,14 @@ function describeActions(faults: readonly FaultProblem[], context: RenderContext
     const code = getCause(problem)?.code
     const action = (code && actionsByCause[code]) ?? (isFreeze(problem) ? 'checkStorage' : 'startOrResolve')
     // The placeholder for the guests is kept, and is filled in once they are grouped.
-    return interpolate(actions[action], { ...getTemplateValues(problem), guests: '{guests}' })
+    return interpolateUnchecked(actions[action], { ...getTemplateValues(problem), guests: '{guests}' })
   })
 
   const sentences = groups
     .slice(0, maxCauses)
-    .map(([text, group]) => formatGuestSentence([text, text], listGuests(group), context))
+    .map(([text, group]) =>
+      interpolateUnchecked(text, { guests: listNames(listGuests(group).map(getGuestName), context) }),
+    )
   return joinSentences(sentences)
 }
 

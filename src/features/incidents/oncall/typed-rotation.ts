@@ -15,8 +15,8 @@ import {
 import type { WeeklyRotation } from '../../../cluster/access/oncall-plan.ts'
 import { isSameName } from '../../../cluster/access/team-record.ts'
 import { handoff as handoffKind } from '../../../config/people-kinds.ts'
-import { UserError } from '../../../core/errors.ts'
-import type { Language } from '../../../core/language.ts'
+import { createErrorFactory, UserError } from '../../../core/errors.ts'
+import { defineTexts, type Language } from '../../../core/language.ts'
 import type { Target } from '../../../core/message.ts'
 import type { Identity, Person } from '../../../core/roles.ts'
 import type { Services } from '../../../core/services.ts'
@@ -33,6 +33,39 @@ interface Participant {
   name: string
   account: Identity
 }
+
+/** For the command that calls `readRotation`. */
+export const rotationErrors = defineTexts({
+  en: {
+    'not-in-team': {
+      says: '{name} has no role, and alerts go only to the team.',
+      hint: 'team add {account} operator',
+    },
+    'twice-in-rotation': { says: '{name} is named twice. Each person has one turn.', hint: 'oncall rotation' },
+    'no-people': { says: 'The rotation needs at least one person.', hint: 'oncall rotation NAME NAME' },
+    'bad-handoff': {
+      says: 'The handoff is a weekday and a time, not "{given}".',
+      hint: 'oncall rotation handoff:"mon 09:00"',
+    },
+  },
+  es: {
+    'not-in-team': {
+      says: '{name} no tiene ningún rol, y las alertas solo van al equipo.',
+      hint: 'team add {account} operator',
+    },
+    'twice-in-rotation': {
+      says: '{name} aparece dos veces. Cada persona tiene un turno.',
+      hint: 'oncall rotation',
+    },
+    'no-people': { says: 'La rotación necesita al menos una persona.', hint: 'oncall rotation NOMBRE NOMBRE' },
+    'bad-handoff': {
+      says: 'El relevo es un día de la semana y una hora, no «{given}».',
+      hint: 'oncall rotation handoff:"lunes 09:00"',
+    },
+  },
+})
+
+const rotationError = createErrorFactory(rotationErrors.en)
 
 const defaultHandoff: Handoff = { weekday: 1, minute: 9 * 60 }
 const maxWordsInName = 4
@@ -59,7 +92,7 @@ export async function readRotation(
     // Somebody who has only a push contact has no account that could hold a role.
     const withoutAccount = services.access.people.find(({ name, ids }) => ids.length === 0 && isSameName(name, word))
     if (withoutAccount) {
-      if (names.includes(withoutAccount.name)) throw new UserError('twice-in-rotation', { name: withoutAccount.name })
+      if (names.includes(withoutAccount.name)) throw rotationError('twice-in-rotation', { name: withoutAccount.name })
       names.push(withoutAccount.name)
       continue
     }
@@ -67,8 +100,8 @@ export async function readRotation(
     const colleague = await findColleague(word, channel, services)
     const participant = { name: nameOfColleague(colleague), account: colleague.account }
     const role = highestRole(await grantsOfAccounts(colleague.person?.ids ?? [colleague.account], services))
-    if (role === undefined) throw new UserError('not-in-team', participant)
-    if (names.includes(participant.name)) throw new UserError('twice-in-rotation', participant)
+    if (role === undefined) throw rotationError('not-in-team', participant)
+    if (names.includes(participant.name)) throw rotationError('twice-in-rotation', participant)
 
     names.push(participant.name)
     if (role === 'viewer') viewers.push(participant)
@@ -76,7 +109,7 @@ export async function readRotation(
 
   const keepsPeople = people.trim() === '' && typedHandoff !== undefined
   const everyone = keepsPeople ? listEscalationOrder(now, plan, []) : names
-  if (everyone.length === 0) throw new UserError('no-people')
+  if (everyone.length === 0) throw rotationError('no-people')
   return { turns: startingWith({ everyone, handoff }, now, plan.tz), viewers }
 }
 
@@ -93,7 +126,7 @@ function readHandoff(typed: string | undefined, current: Handoff): Handoff {
 
   const handoff =
     handoffKind.safeParse(typed).data ?? handoffKind.safeParse(`${typed} ${formatTimeOfDay(current)}`).data
-  if (!handoff) throw new UserError('bad-handoff', { given: typed })
+  if (!handoff) throw rotationError('bad-handoff', { given: typed })
   return handoff
 }
 

@@ -28,7 +28,7 @@ import type { Who } from '../../../core/audit.ts'
 import type { Answer } from '../../../core/command.ts'
 import { type GuestCondition, isWorking, judgeGuest } from '../../../core/evidence/guest-condition.ts'
 import { findGuest } from '../../../core/guests/find.ts'
-import { defineTexts, interpolate } from '../../../core/language.ts'
+import { defineTexts, interpolate, interpolateUnchecked } from '../../../core/language.ts'
 import { commandButton, type Field, type State } from '../../../core/message.ts'
 import { bestEffort, observe, type Reason } from '../../../core/observed.ts'
 import type { Guest } from '../../../proxmox/port.ts'
@@ -181,7 +181,7 @@ function describeGuest(
   const { strings, language } = context
   const guestTexts = texts[language]
   const reasons = findReasons(facts).map(({ code, values, raw }) => {
-    const sentence = interpolate(strings.ha.reasons[code], { ...values, vmid }).trim()
+    const sentence = interpolateUnchecked(strings.ha.reasons[code], { ...values, vmid }).trim()
     return { code, text: raw ? `${sentence}\n${raw}` : sentence }
   })
   const [mainReason, ...otherReasons] = reasons
@@ -259,11 +259,13 @@ function describeGuest(
   return card
 }
 
+type TitleKey = 'running' | 'notRunning' | 'notWorking' | 'diskLost' | 'paused' | 'busy' | 'isTemplate' | 'unclear'
+
 function chooseTitle(
   guest: Guest,
   node: OutlookNode,
   { isDown, hasLostDisk }: { isDown: boolean; hasLostDisk: boolean },
-): keyof typeof en {
+): TitleKey {
   if (guest.template) return 'isTemplate'
   // A node without a network can go on running its guests.
   if (node.state !== 'online') return isDown && !node.isOff ? 'unclear' : 'notRunning'
@@ -272,7 +274,7 @@ function chooseTitle(
   return titleByCondition[condition]
 }
 
-const titleByCondition: Record<GuestCondition, keyof typeof en> = {
+const titleByCondition: Record<GuestCondition, TitleKey> = {
   works: 'running',
   stopped: 'notRunning',
   paused: 'paused',

@@ -209,7 +209,7 @@ function describeOffline(
   const strings = texts[context.language]
   const departureText = departure
     ? interpolate(strings[departure.manner], {
-        survivor: departure.evidence[0]?.node,
+        survivor: departure.evidence[0]?.node ?? context.strings.common.unknown,
         at: timestampMarkup(departure.atSeconds * 1000, context),
       })
     : strings.unknownYet

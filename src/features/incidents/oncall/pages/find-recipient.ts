@@ -15,6 +15,7 @@ import { redact } from '../../../../core/redact.ts'
 import type { Identity } from '../../../../core/roles.ts'
 import type { Services } from '../../../../core/services.ts'
 import { listEscalationOrder } from '../rotation.ts'
+import { pageError } from './page-errors.ts'
 import { isReachable } from './pages.ts'
 
 const maxQuotedNameLength = 80
@@ -44,7 +45,7 @@ export async function findRecipient(typed: string, channel: Target, services: Se
 
   if (oncallPattern.test(withoutArticles)) {
     const [person] = await listOncall(services)
-    if (person === undefined) throw new UserError('nobody-on-call')
+    if (person === undefined) throw pageError('nobody-on-call')
     return { person, reason: withoutArticles.replace(oncallPattern, '') }
   }
 
@@ -113,7 +114,7 @@ async function findByAccount(word: string, channel: Target, services: Services):
   }
 
   const grants = await access.grantsOf(colleague.account)
-  if (grants.length === 0) throw new UserError('has-no-role', { person: access.nameOf(colleague.account) })
+  if (grants.length === 0) throw pageError('has-no-role', { person: access.nameOf(colleague.account) })
   return colleague.account
 }
 
@@ -121,8 +122,8 @@ function createUnknownPersonError(word: string, { access }: Services): UserError
   const typedName = toPlainText(word).slice(0, maxQuotedNameLength)
   const names = access.people.map(({ name }) => name)
   const nearNames = closestMatches(typedName.replace(/^@/, ''), names)
-  if (nearNames.length === 0) return new UserError('unknown-person', { given: typedName })
-  return new UserError('unknown-person-near', { given: typedName, names: nearNames.join(', ') })
+  if (nearNames.length === 0) return pageError('unknown-person', { given: typedName })
+  return pageError('unknown-person-near', { given: typedName, names: nearNames.join(', ') })
 }
 
 /** One line without secrets, control characters, or the marks that make code, a button or the end of a quotation. */

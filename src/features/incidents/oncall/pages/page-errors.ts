@@ -1,0 +1,76 @@
+import { createErrorFactory } from '../../../../core/errors.ts'
+import { defineTexts } from '../../../../core/language.ts'
+
+/** The errors of the command `page`, and of the button of a page. */
+export const pageErrors = defineTexts({
+  en: {
+    'unknown-person': { says: 'Nobody in the team is named {given}, so nobody was paged.', hint: 'page' },
+    'unknown-person-near': {
+      says: 'Nobody in the team is named {given}, so nobody was paged. Similar names: {names}.',
+      hint: 'page',
+    },
+    'has-no-role': { says: '{person} is not in the team, and so cannot be paged.', hint: 'page' },
+    'is-a-group': { says: '{given} is a group, and a page goes to one person.', hint: 'page' },
+    'ambiguous-person': {
+      says: 'Several accounts are named {given}: {accounts}.',
+      hint: 'Write one of these accounts in place of the name.',
+    },
+    'nobody-on-call': {
+      says: 'Nobody is on call, since there is no rotation.',
+      hint: 'Page somebody by name. `team list` shows the team.',
+    },
+    'cannot-be-paged': {
+      says: '{person} has no account in a connected chat, and no ntfy or Pushover contact.',
+      hint: 'Call {person} by phone. An admin adds contacts under people in quorum.yaml.',
+    },
+    'just-paged': {
+      says: 'You sent {person} this same page less than a minute ago, so it was not sent again.',
+      hint: 'Its card shows when it is acknowledged.',
+    },
+    'paged-too-often': {
+      says: '{person} was paged {count} times in {minutes} minutes, which is the limit. The next page is possible in {wait}.',
+      hint: 'Call by phone, or see who else is on call with `oncall who`.',
+    },
+    'not-your-page': {
+      says: 'Only {person} can acknowledge this page.',
+      hint: 'Wait for the answer, or call by phone.',
+    },
+    'no-colleagues': { says: 'Your practice cluster has no colleagues to page.', hint: 'status' },
+  },
+  es: {
+    'unknown-person': { says: 'Nadie del equipo se llama {given}, así que no se avisó a nadie.', hint: 'page' },
+    'unknown-person-near': {
+      says: 'Nadie del equipo se llama {given}, así que no se avisó a nadie. Nombres parecidos: {names}.',
+      hint: 'page',
+    },
+    'has-no-role': { says: '{person} no está en el equipo, así que no se le puede avisar.', hint: 'page' },
+    'is-a-group': { says: '{given} es un grupo, y un aviso es para una sola persona.', hint: 'page' },
+    'ambiguous-person': {
+      says: 'Varias cuentas se llaman {given}: {accounts}.',
+      hint: 'Escribe una de estas cuentas en lugar del nombre.',
+    },
+    'nobody-on-call': {
+      says: 'Nadie está de guardia, porque no hay rotación.',
+      hint: 'Avisa a alguien por su nombre. `team list` muestra el equipo.',
+    },
+    'cannot-be-paged': {
+      says: '{person} no tiene cuenta en un chat conectado, ni contacto de ntfy o Pushover.',
+      hint: 'Llama a {person} por teléfono. Un administrador agrega contactos bajo people en quorum.yaml.',
+    },
+    'just-paged': {
+      says: 'Le enviaste a {person} este mismo aviso hace menos de un minuto, así que no se repitió.',
+      hint: 'Su tarjeta muestra cuándo lo reconoce.',
+    },
+    'paged-too-often': {
+      says: '{person} recibió {count} avisos en {minutes} minutos, que es el límite. Podrás enviar otro en {wait}.',
+      hint: 'Llama por teléfono, o mira quién más está de guardia con `oncall who`.',
+    },
+    'not-your-page': {
+      says: 'Solo {person} puede reconocer este aviso.',
+      hint: 'Espera su respuesta, o llama por teléfono.',
+    },
+    'no-colleagues': { says: 'Tu clúster de práctica no tiene colegas a quienes avisar.', hint: 'status' },
+  },
+})
+
+export const pageError = createErrorFactory(pageErrors.en)
