@@ -177,7 +177,7 @@ export interface PlanContext<A, E extends CommandStrings> {
 /** The context of any command, for shared code that uses none of that command's own texts. */
 export type CommonPlanContext<Args = unknown> = Omit<PlanContext<Args, CommandStrings>, 'translate' | 'userError'>
 
-/** src/app/services.ts lists them. */
+/** src/app/services.ts and the modules in src/app/features/ list them. */
 export type Services = import('./services.ts').Services
 
 /** Returns the card with what its reader must know first. It asks nothing of Proxmox. See orders/lead.ts. */

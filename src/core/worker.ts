@@ -63,7 +63,7 @@ export type RunStep<Name extends string> = <Result>(
 ) => Promise<Result>
 
 /** What workers may use beyond Proxmox. */
-// biome-ignore lint/suspicious/noEmptyInterface: src/app/services.ts declares the members.
+// biome-ignore lint/suspicious/noEmptyInterface: src/app/services.ts and the modules in src/app/features/ declare the members.
 export interface RunServices {}
 
 export interface RunContext<P, E extends WorkerStrings> extends RunServices {
