@@ -1,11 +1,13 @@
 /** Lets a teacher fail the same node in the simulated cluster of every student. `class restore` undoes it. */
+
+import { defineTexts } from '../../src/core/language.ts'
 import { defineSwitchCommand } from '../../src/features/course/classroom/switch-command.ts'
 
 export default defineSwitchCommand({
   verb: 'cut',
   opposite: 'restore',
   spanishVerb: 'cortar',
-  text: {
+  text: defineTexts({
     en: {
       summary: 'Cut the power or the network of a node in every practice cluster',
       'plan-power': 'Cut the power of {node} for {count} students',
@@ -22,5 +24,5 @@ export default defineSwitchCommand({
       network: 'Red de {node} cortada para la clase',
       button: 'Restaurar',
     },
-  },
+  }),
 })

@@ -1,10 +1,11 @@
+import { defineTexts } from '../../src/core/language.ts'
 import { defineSwitchCommand } from '../../src/features/course/classroom/switch-command.ts'
 
 export default defineSwitchCommand({
   verb: 'restore',
   opposite: 'cut',
   spanishVerb: 'restaurar',
-  text: {
+  text: defineTexts({
     en: {
       summary: 'Restore the power or the network of a node in every practice cluster',
       'plan-power': 'Restore the power of {node} for {count} students',
@@ -21,5 +22,5 @@ export default defineSwitchCommand({
       network: 'Red de {node} restaurada para la clase',
       button: 'Cortar otra vez',
     },
-  },
+  }),
 })

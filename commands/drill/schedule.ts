@@ -6,7 +6,8 @@
  */
 import { z } from 'zod'
 import { answer, defineCommand, planJob } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
+import type { UserErrorFactory } from '../../src/core/errors.ts'
+import { defineTexts } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { formatDuration, isTimeZone } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
@@ -42,6 +43,79 @@ const transientChecks: readonly CheckCode[] = [
   'armed',
 ]
 
+const text = defineTexts({
+  en: {
+    summary: 'Run a drill regularly; without a node, list the schedules',
+    args: {
+      ...drillArgumentTexts.en,
+      when: 'When: every month first tuesday 10:00, every monday 03:00, or cron',
+      notice: 'How long before each drill it is announced',
+      window: 'How much later it may start if something is in its way',
+      tz: 'Time zone. Default: yours',
+    },
+    strings: {
+      title: 'Schedule drills on {node}, {when}?',
+      next: 'Next drills',
+      clicks:
+        'Not possible in the web interface. Put it in a calendar, and each time select node {node}, then Shutdown.',
+      lasts: 'The approval is valid for one year. A drill that would do more than this is skipped.',
+    },
+    errors: {
+      'no-time': {
+        says: 'Unknown time: "{given}". Give days and a time, or cron: when:"0 10 * * 2#1".',
+        hint: 'drill schedule {node} every month first tuesday 10:00',
+      },
+      'too-often': {
+        says: '"{given}" is more than once an hour.',
+        hint: 'drill schedule {node} every monday 10:00',
+      },
+      'no-zone': {
+        says: 'Unknown time zone: "{given}"',
+        hint: 'drill schedule {node} when:"{when}" tz:America/Guayaquil',
+      },
+      'checks-failed': {
+        says: 'Drills on {node} cannot be scheduled yet:\n{checks}',
+        hint: 'drill plan {node} kind:{options}',
+      },
+    },
+  },
+  es: {
+    summary: 'Ejecutar un simulacro con regularidad; sin nodo, mostrar los programas',
+    args: {
+      ...drillArgumentTexts.es,
+      when: 'Cuándo: cada mes primer martes 10:00, cada lunes 03:00, o cron',
+      notice: 'Cuánto antes de cada simulacro se anuncia',
+      window: 'Cuánto más tarde puede empezar si algo lo impide',
+      tz: 'Zona horaria. Por defecto: la tuya',
+    },
+    strings: {
+      title: '¿Programar simulacros en {node}, {when}?',
+      next: 'Próximos simulacros',
+      clicks:
+        'No es posible en la interfaz web. Anótalo en un calendario, y cada vez selecciona el nodo {node}, luego Shutdown.',
+      lasts: 'La aprobación vale por un año. Un simulacro que haría más que esto se omite.',
+    },
+    errors: {
+      'no-time': {
+        says: 'Hora desconocida: "{given}". Indica días y una hora, o cron: when:"0 10 * * 2#1".',
+        hint: 'drill schedule {node} cada mes primer martes 10:00',
+      },
+      'too-often': {
+        says: '"{given}" es más de una vez por hora.',
+        hint: 'drill schedule {node} cada lunes 10:00',
+      },
+      'no-zone': {
+        says: 'Zona horaria desconocida: "{given}"',
+        hint: 'drill schedule {node} when:"{when}" tz:America/Guayaquil',
+      },
+      'checks-failed': {
+        says: 'En {node} todavía no se pueden programar simulacros:\n{checks}',
+        hint: 'drill plan {node} kind:{options}',
+      },
+    },
+  },
+})
+
 export default defineCommand({
   aliases: { es: ['programar'] },
   role: 'operator',
@@ -62,78 +136,7 @@ export default defineCommand({
     const { required, hidden } = requiredArguments(values)
     return { required: ['when', ...required], hidden }
   },
-  text: {
-    en: {
-      summary: 'Run a drill regularly; without a node, list the schedules',
-      args: {
-        ...drillArgumentTexts.en,
-        when: 'When: every month first tuesday 10:00, every monday 03:00, or cron',
-        notice: 'How long before each drill it is announced',
-        window: 'How much later it may start if something is in its way',
-        tz: 'Time zone. Default: yours',
-      },
-      strings: {
-        title: 'Schedule drills on {node}, {when}?',
-        next: 'Next drills',
-        clicks:
-          'Not possible in the web interface. Put it in a calendar, and each time select node {node}, then Shutdown.',
-        lasts: 'The approval is valid for one year. A drill that would do more than this is skipped.',
-      },
-      errors: {
-        'no-time': {
-          says: 'Unknown time: "{given}". Give days and a time, or cron: when:"0 10 * * 2#1".',
-          hint: 'drill schedule {node} every month first tuesday 10:00',
-        },
-        'too-often': {
-          says: '"{given}" is more than once an hour.',
-          hint: 'drill schedule {node} every monday 10:00',
-        },
-        'no-zone': {
-          says: 'Unknown time zone: "{given}"',
-          hint: 'drill schedule {node} when:"{when}" tz:America/Guayaquil',
-        },
-        'checks-failed': {
-          says: 'Drills on {node} cannot be scheduled yet:\n{checks}',
-          hint: 'drill plan {node} kind:{options}',
-        },
-      },
-    },
-    es: {
-      summary: 'Ejecutar un simulacro con regularidad; sin nodo, mostrar los programas',
-      args: {
-        ...drillArgumentTexts.es,
-        when: 'Cuándo: cada mes primer martes 10:00, cada lunes 03:00, o cron',
-        notice: 'Cuánto antes de cada simulacro se anuncia',
-        window: 'Cuánto más tarde puede empezar si algo lo impide',
-        tz: 'Zona horaria. Por defecto: la tuya',
-      },
-      strings: {
-        title: '¿Programar simulacros en {node}, {when}?',
-        next: 'Próximos simulacros',
-        clicks:
-          'No es posible en la interfaz web. Anótalo en un calendario, y cada vez selecciona el nodo {node}, luego Shutdown.',
-        lasts: 'La aprobación vale por un año. Un simulacro que haría más que esto se omite.',
-      },
-      errors: {
-        'no-time': {
-          says: 'Hora desconocida: "{given}". Indica días y una hora, o cron: when:"0 10 * * 2#1".',
-          hint: 'drill schedule {node} cada mes primer martes 10:00',
-        },
-        'too-often': {
-          says: '"{given}" es más de una vez por hora.',
-          hint: 'drill schedule {node} cada lunes 10:00',
-        },
-        'no-zone': {
-          says: 'Zona horaria desconocida: "{given}"',
-          hint: 'drill schedule {node} when:"{when}" tz:America/Guayaquil',
-        },
-        'checks-failed': {
-          says: 'En {node} todavía no se pueden programar simulacros:\n{checks}',
-          hint: 'drill plan {node} kind:{options}',
-        },
-      },
-    },
-  },
+  text,
   phrases: {
     en: [
       'schedule a (drill|failover test) {node}',
@@ -169,7 +172,7 @@ export default defineCommand({
     const { node } = order
     const noticeMs = minutesByNotice[notice] * minuteMs
     const withinMs = minutesByWindow[window] * minuteMs
-    const { pattern, next } = readTimes({ node, when, tz, noticeMs })
+    const { pattern, next } = readTimes({ node, when, tz, noticeMs }, userError)
 
     const lastingChecks = plan.checks.filter(({ code }) => !transientChecks.includes(code))
     const failure = describeFailure(lastingChecks, order, strings)
@@ -194,8 +197,11 @@ export default defineCommand({
 })
 
 /** The cron pattern of a typed time, and its next three runs. */
-function readTimes({ node, when, tz, noticeMs }: { node: string; when: string; tz: string; noticeMs: number }) {
-  if (!isTimeZone(tz)) throw new UserError('no-zone', { given: tz, node, when })
+function readTimes(
+  { node, when, tz, noticeMs }: { node: string; when: string; tz: string; noticeMs: number },
+  userError: UserErrorFactory<typeof text.en.errors>,
+) {
+  if (!isTimeZone(tz)) throw userError('no-zone', { given: tz, node, when })
 
   const pattern = parseSchedule(when)
   const next: number[] = []
@@ -206,7 +212,7 @@ function readTimes({ node, when, tz, noticeMs }: { node: string; when: string; t
   }
 
   const [first, second] = next
-  if (pattern === undefined || first === undefined) throw new UserError('no-time', { given: when, node })
-  if (second !== undefined && second - first < minIntervalMs) throw new UserError('too-often', { given: when, node })
+  if (pattern === undefined || first === undefined) throw userError('no-time', { given: when, node })
+  if (second !== undefined && second - first < minIntervalMs) throw userError('too-often', { given: when, node })
   return { pattern, next }
 }

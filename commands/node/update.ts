@@ -17,14 +17,13 @@ import { kindOfMove, moveLine } from '../../src/cluster/nodes/maintenance/move-g
 import { requireRootAccess } from '../../src/cluster/nodes/root-access.ts'
 import { asDetail } from '../../src/core/cards/marks.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
 import { findAnyNode } from '../../src/core/guests/find.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { Strings } from '../../src/core/ports.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { requireHealthy } from '../../src/features/updates/cluster-checks.ts'
 import { listStays, readRunningFacts } from '../../src/features/updates/node-guests.ts'
-import { updateTexts } from '../../src/features/updates/texts.ts'
+import { updateError, updateTexts } from '../../src/features/updates/texts.ts'
 import { listBriefly, listGuests } from '../../src/features/updates/update-job.ts'
 import nodeUpdate from '../../workers/nodes/node-update.ts'
 
@@ -202,14 +201,14 @@ function requireDrainable(
   if (!args.shutdown) {
     const wouldCopyingHelp = !args.local && stays.some(({ why }) => why === 'local-disk')
     const next = formatUpdateCommand(wouldCopyingHelp ? { ...args, local: true } : { ...args, shutdown: true })
-    throw new UserError('update-cannot-drain', { node, stays: listStays(stays, node, strings), next })
+    throw updateError('update-cannot-drain', { node, stays: listStays(stays, node, strings), next })
   }
 
   const stayingHaGuest = stays.find(({ sid }) =>
     managed.some((resource) => resource.sid === sid && resource.wanted !== 'ignored'),
   )
   if (stayingHaGuest && (policy === 'migrate' || policy === 'failover')) {
-    throw new UserError('update-ha-policy', { name: stayingHaGuest.name, guest: vmidOfSid(stayingHaGuest.sid), policy })
+    throw updateError('update-ha-policy', { name: stayingHaGuest.name, guest: vmidOfSid(stayingHaGuest.sid), policy })
   }
 }
 

@@ -10,7 +10,7 @@
  */
 import { z } from 'zod'
 import { findVolume } from '../../src/cluster/storage/volumes.ts'
-import { interpolate } from '../../src/core/language.ts'
+import { interpolateUnchecked } from '../../src/core/language.ts'
 import { known } from '../../src/core/observed.ts'
 import { listLeftoversOfParts } from '../../src/core/parts.ts'
 import { defineWorker, type JobRequest, type Outcome, type Worker } from '../../src/core/worker.ts'
@@ -78,7 +78,8 @@ export default defineWorker({
 
       const request = toJobRequest(current)
       const outcome = await runChild({ n: i + 1, of: payload.parts.length }, request)
-      const done = interpolate(request.worker.text[job.language].done, outcome.values)
+      // The payload chooses the worker, so its text is only known at run time.
+      const done = interpolateUnchecked(request.worker.text[job.language].done, outcome.values)
       // A part whose result is unknown has a title that says so.
       await addCardFields([{ name, value: outcome.title ?? `${translate('done')}: ${done}` }])
       readings.push(outcome.verified)

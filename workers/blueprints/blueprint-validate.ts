@@ -105,10 +105,10 @@ export default defineWorker({
         const observed = report?.guests.find((guest) => guest.sid === sid)
         const node = observed?.to
         const seconds = observed?.downSeconds
-        const values = { name, to, within, seconds }
+        const values = { name, to, within }
 
         const isInTime = seconds !== undefined && seconds <= within
-        if (node === to && isInTime) return { isMet: true, line: translate('met', values) }
+        if (node === to && isInTime) return { isMet: true, line: translate('met', { ...values, seconds }) }
 
         const seen = node === undefined ? translate('nowhere') : translate('ran', { node, seconds: seconds ?? '?' })
         return { isMet: false, line: translate('missed', { ...values, seen }) }

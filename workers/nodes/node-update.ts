@@ -122,7 +122,10 @@ async function updateNode(context: UpdateContext, work: NodeWork): Promise<NodeR
   }
 }
 
-function summarize({ translate }: UpdateContext, results: readonly NodeResult[]): Omit<Outcome, 'verified'> {
+function summarize(
+  { translate }: UpdateContext,
+  results: readonly NodeResult[],
+): Omit<Outcome, 'verified'> & { values: { result: string } } {
   if (results.length === 0) return { values: { result: translate('nothingToDo') } }
 
   const outcome = {

@@ -8,11 +8,46 @@
  * After a crash each node's refresh task is found again, and its log is read again for errors of apt.
  */
 import { z } from 'zod'
+import { defineTexts, type Translate } from '../../src/core/language.ts'
 import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import { refreshPackageLists } from '../../src/features/updates/refresh-lists.ts'
 
 const maxListedPackages = 6
+
+const text = defineTexts({
+  en: {
+    steps: { refresh: 'Refresh the package lists', list: 'List the updates' },
+    done: 'Updates available: {count}',
+    strings: {
+      unknown: 'unknown',
+      atLeast: 'at least {updates}',
+      skipped: '{node} is not online and was not checked.',
+      none: 'up to date',
+      some: '{count}: {names}',
+      more: 'and {count} more',
+      kernel: '{node} has a new kernel and needs a reboot after the update. This does both: node update {node}',
+      failed: '{node} could not refresh its package lists ({reason}). Check its repositories: node check {node}',
+      unequal: 'After these updates the nodes would have different versions. Update all of them.',
+    },
+  },
+  es: {
+    steps: { refresh: 'Actualizar las listas de paquetes', list: 'Listar las actualizaciones' },
+    done: 'Actualizaciones disponibles: {count}',
+    strings: {
+      unknown: 'no se sabe',
+      atLeast: 'al menos {updates}',
+      skipped: '{node} no está en línea y no se revisó.',
+      none: 'al día',
+      some: '{count}: {names}',
+      more: 'y {count} más',
+      kernel:
+        '{node} recibe un kernel nuevo y hay que reiniciarlo después de actualizar. Para hacer ambas cosas: node update {node}',
+      failed: '{node} no pudo actualizar sus listas de paquetes ({reason}). Revisa sus repositorios: node check {node}',
+      unequal: 'Después de estas actualizaciones los nodos tendrían versiones distintas. Actualízalos todos.',
+    },
+  },
+})
 
 export default defineWorker({
   payload: z.object({
@@ -22,40 +57,7 @@ export default defineWorker({
   }),
   permissions: [{ path: '/nodes/{node}', privileges: ['Sys.Modify'] }],
   locks: ({ nodes }) => nodes.map((node) => `apt:${node}`),
-  text: {
-    en: {
-      steps: { refresh: 'Refresh the package lists', list: 'List the updates' },
-      done: 'Updates available: {count}',
-      strings: {
-        unknown: 'unknown',
-        atLeast: 'at least {updates}',
-        skipped: '{node} is not online and was not checked.',
-        none: 'up to date',
-        some: '{count}: {names}',
-        more: 'and {count} more',
-        kernel: '{node} has a new kernel and needs a reboot after the update. This does both: node update {node}',
-        failed: '{node} could not refresh its package lists ({reason}). Check its repositories: node check {node}',
-        unequal: 'After these updates the nodes would have different versions. Update all of them.',
-      },
-    },
-    es: {
-      steps: { refresh: 'Actualizar las listas de paquetes', list: 'Listar las actualizaciones' },
-      done: 'Actualizaciones disponibles: {count}',
-      strings: {
-        unknown: 'no se sabe',
-        atLeast: 'al menos {updates}',
-        skipped: '{node} no está en línea y no se revisó.',
-        none: 'al día',
-        some: '{count}: {names}',
-        more: 'y {count} más',
-        kernel:
-          '{node} recibe un kernel nuevo y hay que reiniciarlo después de actualizar. Para hacer ambas cosas: node update {node}',
-        failed:
-          '{node} no pudo actualizar sus listas de paquetes ({reason}). Revisa sus repositorios: node check {node}',
-        unequal: 'Después de estas actualizaciones los nodos tendrían versiones distintas. Actualízalos todos.',
-      },
-    },
-  },
+  text,
   async run({ payload: { nodes, skipped = [] }, proxmox, runStep, startTaskOnce, waitForTask, translate }) {
     const failures = new Map<string, string>()
     for (const [i, node] of nodes.entries()) {
@@ -103,7 +105,7 @@ export default defineWorker({
 /** Proxmox packages first, then the others. */
 function describeUpdates(
   list: readonly { name: string; from?: string; to: string; origin?: string }[],
-  translate: (key: 'none' | 'some' | 'more', values?: Record<string, string | number>) => string,
+  translate: Translate<typeof text.en.strings>,
 ): string {
   if (list.length === 0) return translate('none')
   const sorted = [...list].sort((a, b) => Number(b.origin === 'Proxmox') - Number(a.origin === 'Proxmox'))

@@ -16,12 +16,12 @@ import {
   type Blueprint,
   type BlueprintFault,
   blueprintSchema,
-  type FaultCode,
   findCrossFaults,
   type Issue,
+  type PlainFaultCode,
 } from './schema.ts'
 
-const faultCodes: Partial<Record<SyntaxCause, FaultCode>> = {
+const faultCodes: Partial<Record<SyntaxCause, PlainFaultCode>> = {
   DUPLICATE_KEY: 'duplicate-key',
   MULTIPLE_DOCS: 'second-document',
   RESOURCE_EXHAUSTION: 'too-deep',
@@ -39,7 +39,7 @@ const faultCodes: Partial<Record<SyntaxCause, FaultCode>> = {
 }
 
 /** A fault of the file as a whole. */
-export const refuseFile = (code: FaultCode): { faults: BlueprintFault[] } => ({
+export const refuseFile = (code: PlainFaultCode): { faults: BlueprintFault[] } => ({
   faults: [{ line: 1, column: 1, path: '', code }],
 })
 

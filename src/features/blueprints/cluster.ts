@@ -59,7 +59,8 @@ function planCreation(
   { alone, status }: ClusterFacts,
 ): Step {
   const { name, first, join } = cluster
-  if (alone?.name !== first) return impossible(title, 'other-first', { first, here: alone?.name })
+  if (!alone) throw new Error('The facts of a host in no cluster lack its name')
+  if (alone.name !== first) return impossible(title, 'other-first', { first, here: alone.name })
 
   const chosenLinks: Links = {}
   for (const link of ['link0', 'link1'] as const) {

@@ -6,7 +6,7 @@
  */
 import { yamlLimits } from '../../config/yaml-limits.ts'
 import { UserError } from '../../core/errors.ts'
-import { interpolate } from '../../core/language.ts'
+import { interpolate, interpolateUnchecked } from '../../core/language.ts'
 import type { Strings } from '../../core/ports.ts'
 import { allowedWordsByKind, type Blueprint, type BlueprintFault, type Blueprints } from './schema.ts'
 import type { Reason, Step } from './step.ts'
@@ -43,27 +43,29 @@ export async function readBlueprint(blueprints: Blueprints, given: string) {
   throw new UserError('blueprint-unknown', { given, files: files.join(', ') || '-', first: files[0] ?? 'azuay.yaml' })
 }
 
-export function describeFault(
-  { code, expects, near }: BlueprintFault,
-  { blueprint: strings }: Pick<Strings, 'blueprint'>,
-): string {
-  const expectation =
-    expects && interpolate(strings.expects[expects], { words: allowedWordsByKind[expects]?.join(', ') })
-  return interpolate(strings.faults[code], { ...yamlLimits, near, expects: expectation })
+export function describeFault(fault: BlueprintFault, { blueprint: strings }: Pick<Strings, 'blueprint'>): string {
+  if (fault.code === 'wrong') {
+    const words = (allowedWordsByKind[fault.expects] ?? []).join(', ')
+    return interpolate(strings.faults.wrong, { expects: interpolate(strings.expects[fault.expects], { words }) })
+  }
+  if (fault.near !== undefined) return interpolate(strings.faults[fault.code], { near: fault.near })
+  return interpolate(strings.faults[fault.code], { ...yamlLimits })
 }
 
+/** `StepTitle` has checked the values against the text of their kind. */
 export const stepTitle = ({ title: { kind, values } }: Pick<Step, 'title'>, { blueprint: texts }: Strings): string =>
-  interpolate(texts.steps[kind], values)
+  interpolateUnchecked(texts.steps[kind], values)
 
 export function describeReason({ code, values, settings = [], refused }: Reason, strings: Strings): string {
   const { reasons, difference } = strings.blueprint
   if (!refused) {
     const differs = settings.map(([name, is = '-', to = '-']) => interpolate(difference, { name, is, to })).join('; ')
-    return interpolate(reasons[code], { differs, ...values })
+    // `Reason` has checked the values against the text of their code.
+    return interpolateUnchecked(reasons[code], { differs, ...values })
   }
 
   const errors = strings.errors as Record<string, { says: string; hint: string }>
-  return interpolate(errors[refused.code]?.says ?? refused.code, refused.values)
+  return interpolateUnchecked(errors[refused.code]?.says ?? refused.code, refused.values)
 }
 
 /** A step or drill with its number, as on the card of a job. */

@@ -60,7 +60,7 @@ function planVm(vm: BlueprintVm, blueprint: Blueprint, current: ClusterFacts): S
 
   const obstacle =
     checkNode(vm, blueprint, current) ?? checkDisk(vm, blueprint, current) ?? checkIso(vm, blueprint, current)
-  if (obstacle) return impossible(title, obstacle.code, obstacle.values)
+  if (obstacle) return { title, state: 'impossible', reason: obstacle }
 
   const payload = buildPayload(vm, blueprint, current)
   const shell = createLine(id, {

@@ -4,7 +4,7 @@
  * Each item of the file becomes a step that is `done`, `todo` or `impossible`. Nothing is stored about earlier runs:
  * after a failure, planning again finds the finished steps done, and so continues where the last run stopped.
  */
-import type { CommandStrings, PlanContext } from '../../core/command.ts'
+import type { CommonPlanContext } from '../../core/command.ts'
 import { cephSteps } from './ceph.ts'
 import { clusterSteps } from './cluster.ts'
 import { readClusterFacts } from './cluster-facts.ts'
@@ -16,14 +16,14 @@ import { respellNodes } from './node-names.ts'
 import { type Section, sectionOf, sections } from './step.ts'
 import { storageSteps } from './storages.ts'
 
-type Context = PlanContext<{ file: string; until?: Section | undefined }, CommandStrings>
+type Context = CommonPlanContext<{ file: string; until?: Section | undefined }>
 
 /**
  * Compares the cluster with a blueprint. The steps are in the order in which they must be applied, up to the section
  * `until`.
  * @throws UserError as `findBlueprint`
  */
-export async function planBlueprint({ args, proxmox, cluster, services, caller, signal }: Omit<Context, 'translate'>) {
+export async function planBlueprint({ args, proxmox, cluster, services, caller, signal }: Context) {
   const { language } = caller
   const strings = services.strings[language]
   const file = shortName(args.file)

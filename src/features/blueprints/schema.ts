@@ -24,16 +24,11 @@ import { cleanName } from '../../syntax/pasted.ts'
 import type { blueprintEn } from './texts.ts'
 
 /** A mistake in a blueprint, and its position in the file. */
-export interface BlueprintFault {
+export type BlueprintFault = Issue & {
   line: number
   column: number
   /** Such as `guests[0].disk`. */
   path: string
-  code: FaultCode
-  /** For `wrong`: the expected value. */
-  expects?: Expected
-  /** A similar key, or the keys that exist. */
-  near?: string
 }
 
 export type FaultCode = keyof (typeof blueprintEn)['faults']
@@ -114,11 +109,17 @@ export const allowedWordsByKind: Partial<Record<Expected, readonly string[]>> = 
   boolean: ['true', 'false'],
 }
 
-export interface Issue {
-  code: FaultCode
-  expects?: Expected
-  near?: string
-}
+type CodeWithNear = 'ambiguous-number' | 'unknown-key' | 'unknown-name'
+
+/** The faults whose texts need no value but the limits of a YAML file. */
+export type PlainFaultCode = Exclude<FaultCode, 'wrong' | CodeWithNear>
+
+/** What is wrong, with the values that its text shows. */
+export type Issue =
+  | { code: 'wrong'; expects: Expected; near?: undefined }
+  /** `near` is the ambiguous number, a similar key, or the keys that exist. */
+  | { code: CodeWithNear; near: string; expects?: undefined }
+  | { code: PlainFaultCode; expects?: undefined; near?: undefined }
 
 /** Paths and addresses can have any dash; in a name it is a hyphen that was autocorrected. */
 const clean = (text: string): string => (text.includes('/') ? text : cleanName(text).trim())
@@ -248,9 +249,7 @@ export const blueprintSchema = map({
 
 export type Blueprint = z.output<typeof blueprintSchema>
 
-interface CrossFault extends Issue {
-  path: (string | number)[]
-}
+type CrossFault = Issue & { path: (string | number)[] }
 
 /** Errors between several values: duplicate names, and references to names that do not exist. */
 export function findCrossFaults({ storage, guests, ha }: Blueprint): CrossFault[] {

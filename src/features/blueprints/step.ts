@@ -5,7 +5,7 @@
  * other settings is `impossible` rather than changed, because it may hold data.
  */
 import type { UserError } from '../../core/errors.ts'
-import type { Values } from '../../core/placeholders.ts'
+import type { Placeholders, ValuesOf } from '../../core/placeholders.ts'
 import type { blueprintEn } from './texts.ts'
 
 type Texts = typeof blueprintEn
@@ -26,10 +26,9 @@ export const sectionOf: Readonly<Record<keyof Texts['steps'], Section>> = {
 }
 
 /** The kind of a step, which is the key of its title in the texts, and the values in that title. */
-export interface StepTitle {
-  kind: keyof Texts['steps']
-  values: Values
-}
+export type StepTitle = {
+  [Kind in keyof Texts['steps']]: { kind: Kind; values: ValuesOf<Placeholders<Texts['steps'][Kind]>> }
+}[keyof Texts['steps']]
 
 /** A step of a blueprint: already `done`, still `todo` by its job, or `impossible` for a reason. */
 export type Step = { title: StepTitle } & (
@@ -62,9 +61,12 @@ export interface Job {
 /** A setting of something that exists: its name, its value on the cluster, and its value in the blueprint. */
 export type Setting = [name: string, current: string | number | undefined, wanted: string | number | undefined]
 
-export interface Reason {
-  code: keyof Texts['reasons']
-  values: Values
+type ReasonCode = keyof Texts['reasons']
+
+/** `{differs}` is made from the settings. */
+type ReasonValues<Code extends ReasonCode> = ValuesOf<Exclude<Placeholders<Texts['reasons'][Code]>, 'differs'>>
+
+export type Reason = { [Code in ReasonCode]: { code: Code; values: ReasonValues<Code> } }[ReasonCode] & {
   /** For `differs`. */
   settings?: Setting[]
   /** For `refused`: the error of the step's own command. */
@@ -73,10 +75,15 @@ export interface Reason {
 
 export const done = (title: StepTitle): Step => ({ title, state: 'done' })
 export const todo = (title: StepTitle, job: Job): Step => ({ title, state: 'todo', job })
-export const impossible = (title: StepTitle, code: Reason['code'], values: Values = {}): Step => ({
+export const impossible = <Code extends ReasonCode>(
+  title: StepTitle,
+  code: Code,
+  values: ReasonValues<Code>,
+): Step => ({
   title,
   state: 'impossible',
-  reason: { code, values },
+  // The compiler does not see that a generic code and its values are one member of the union.
+  reason: { code, values } as Reason,
 })
 
 /** What exists is compared with the blueprint and never changed. */

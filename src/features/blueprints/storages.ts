@@ -52,7 +52,7 @@ function planNewStorage(wanted: BlueprintStorage, blueprint: Blueprint, current:
 
   if (lun?.holds === 'unproved' && !wanted.wipe) {
     const command = `${formatChatCommand(wanted)} wipe:true`
-    return impossible(title, 'wipes', { base, size: formatSize(lun.size), command })
+    return impossible(title, 'wipes', { base: lun.volid, size: formatSize(lun.size), command })
   }
 
   return todo(title, buildJob(wanted, chooseNode(wanted, blueprint, current), lun))

@@ -42,8 +42,9 @@ export function describeOpenChallenges(progress: Progress, lessons: readonly Les
     (lesson) =>
       lesson.drawChallenge && hasPassed(progress, lesson) && !resultOf(progress, lesson).challenge?.firstAnswer,
   )
-  if (ungraded.length === 0) return []
-
   const numbers = ungraded.map((lesson) => lessons.indexOf(lesson) + 1)
-  return [interpolate(courseTexts[language].summary.openChallenges, { numbers: numbers.join(', '), first: numbers[0] })]
+  const [first] = numbers
+  if (first === undefined) return []
+
+  return [interpolate(courseTexts[language].summary.openChallenges, { numbers: numbers.join(', '), first })]
 }

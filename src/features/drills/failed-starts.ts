@@ -40,7 +40,7 @@ export class FailedStarts {
     if (this.#lines.has(key)) return
 
     const { translate, postInThread, addCardFields, strings } = this.#context
-    const name = this.#baseline.impact.predictions.find((prediction) => prediction.sid === sid)?.name
+    const name = this.#baseline.impact.predictions.find((prediction) => prediction.sid === sid)?.name ?? sid
     const title = translate('startFailed', { name, sid, node })
     const text = translate('startFailedText', { reason, guest: vmidOfSid(sid) })
     await postInThread(key, { title, state: 'failed', text })

@@ -2,11 +2,13 @@
  * Puts the plan of a drill (a node failure on purpose) into words for the card, the chat message that people confirm:
  * what the drill tests, what is predicted for each guest, and which safety checks warn or fail.
  */
+
+import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { describePrediction } from '../../cluster/guests/prediction.ts'
 import type { Prediction } from '../../cluster/ha/prediction/impact.ts'
 import { interpolate } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
-import type { Values } from '../../core/placeholders.ts'
+import type { ValuesOf } from '../../core/placeholders.ts'
 import type { Strings } from '../../core/ports.ts'
 import { formatDuration } from '../../core/time.ts'
 import { type Check, describeCheck } from './check.ts'
@@ -30,7 +32,7 @@ export function planFields({ impact }: DrillPlan, { kind }: DrillOrder, strings:
 /** What happens to a guest and why. Unlike a real failure, a drill starts the guests again that HA does not manage. */
 export function describeInDrill(prediction: Prediction, strings: Strings): { outcome: string; reason: string } {
   const texts = strings.ha.drill
-  const values = { ...prediction.values, node: prediction.from }
+  const values = { ...prediction.values, node: prediction.from, guest: vmidOfSid(prediction.sid) }
   if (prediction.code === 'not-ha')
     return { outcome: interpolate(texts.again, values), reason: interpolate(texts.alone, values) }
 
@@ -55,7 +57,11 @@ export const describeChecks = (
   checks.filter((check) => check.result === result).map((check) => describeCheck(check, node, strings.ha.drill))
 
 /** The values of the refusal `checks-failed`, if a check failed. They include the options of `drill plan` for the same drill. */
-export function describeFailure(checks: readonly Check[], order: DrillOrder, strings: Strings): Values | undefined {
+export function describeFailure(
+  checks: readonly Check[],
+  order: DrillOrder,
+  strings: Strings,
+): ValuesOf<'node' | 'options' | 'checks'> | undefined {
   const failed = describeChecks(checks, 'fail', order, strings)
   if (failed.length === 0) return undefined
   return { node: order.node, options: formatOptions(acceptAll(order, checks)), checks: failed.join('\n') }

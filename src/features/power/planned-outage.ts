@@ -8,29 +8,30 @@
  */
 import type { ErrorText } from '../../core/errors.ts'
 import { Unavailable, type UserError } from '../../core/errors.ts'
-import { defineTranslation, interpolate, type Locale } from '../../core/language.ts'
+import { defineTexts, interpolate, type Locale } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
 import { timestampMarkup } from '../../core/time.ts'
 import type { OwnErrors } from '../../syntax/error-message.ts'
 import type { Power } from './power.ts'
 import type { ShutdownRecord } from './shutdown-record.ts'
 
-const en = {
-  title: 'Cluster {cluster} is shut down',
-  person: 'Cluster {cluster} does not answer because it was shut down on request, on {time}.',
-  ups: 'Cluster {cluster} does not answer because Quorum shut it down on {time}: its UPS was on battery.',
-  nut: 'Cluster {cluster} does not answer because Quorum shut it down on {time}: NUT had ordered it (FSD).',
-  hint: 'To bring it back as it was: `cluster start`',
-  button: 'Start the cluster',
-} as const
-
-const es = defineTranslation(en, {
-  title: 'El clúster {cluster} está apagado',
-  person: 'El clúster {cluster} no responde porque alguien pidió apagarlo, el {time}.',
-  ups: 'El clúster {cluster} no responde porque Quorum lo apagó el {time}: su UPS funcionaba con batería.',
-  nut: 'El clúster {cluster} no responde porque Quorum lo apagó el {time}: NUT lo había ordenado (FSD).',
-  hint: 'Para dejarlo como estaba: `cluster start`',
-  button: 'Encender el clúster',
+const outageTexts = defineTexts({
+  en: {
+    title: 'Cluster {cluster} is shut down',
+    person: 'Cluster {cluster} does not answer because it was shut down on request, on {time}.',
+    ups: 'Cluster {cluster} does not answer because Quorum shut it down on {time}: its UPS was on battery.',
+    nut: 'Cluster {cluster} does not answer because Quorum shut it down on {time}: NUT had ordered it (FSD).',
+    hint: 'To bring it back as it was: `cluster start`',
+    button: 'Start the cluster',
+  },
+  es: {
+    title: 'El clúster {cluster} está apagado',
+    person: 'El clúster {cluster} no responde porque alguien pidió apagarlo, el {time}.',
+    ups: 'El clúster {cluster} no responde porque Quorum lo apagó el {time}: su UPS funcionaba con batería.',
+    nut: 'El clúster {cluster} no responde porque Quorum lo apagó el {time}: NUT lo había ordenado (FSD).',
+    hint: 'Para dejarlo como estaba: `cluster start`',
+    button: 'Encender el clúster',
+  },
 })
 
 export const isPowerJob = ({ worker }: { worker: string }): boolean =>
@@ -72,7 +73,7 @@ async function describePlannedOutage(
   const { outage } = await power.readUpsState(cluster)
   const orderedBy = record.orderedBy === 'ups' && outage?.isOrderedOnMains ? 'nut' : record.orderedBy
 
-  const texts = { en, es }[locale.language]
+  const texts = outageTexts[locale.language]
   const values = { cluster, time: timestampMarkup(commandedAtMs, locale) }
   const { hint, button } = texts
   return { title: interpolate(texts.title, values), says: interpolate(texts[orderedBy], values), hint, button }

@@ -25,19 +25,13 @@ export interface UpsStatus {
 }
 
 /** Something that a person should look at, and that shuts nothing down. */
-export interface UpsWarning {
-  kind:
-    | 'replace-battery'
-    | 'bypass'
-    | 'overload'
-    | 'output-off'
-    | 'discharging'
-    | 'forced-flag'
-    | 'alarm'
-    | 'unfamiliar'
-  /** The text of the alarm, or the unfamiliar words. */
-  detail?: string
-}
+export type UpsWarning =
+  | {
+      kind: 'replace-battery' | 'bypass' | 'overload' | 'output-off' | 'discharging' | 'forced-flag'
+      detail?: undefined
+    }
+  /** `detail` is the text of the alarm, or the unfamiliar words. */
+  | { kind: 'alarm' | 'unfamiliar'; detail: string }
 
 /** When the UPS calls its battery low, at which NUT's `upsmon` begins a shutdown of its own. */
 export interface UpsThresholds {

@@ -10,13 +10,13 @@ import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { findObjections, findQuorumObjections, isUnsettled } from '../../cluster/ha/node-stop.ts'
 import type { Voters } from '../../cluster/hosts/quorum.ts'
 import { readVoters } from '../../cluster/hosts/voters.ts'
-import { UserError } from '../../core/errors.ts'
 import { isFamiliarHaState, silentAfterSeconds } from '../../core/evidence/ha-protection.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import type { Language } from '../../core/language.ts'
 import { bestEffort } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { ManagerStatus, Proxmox } from '../../proxmox/port.ts'
+import { updateError } from './texts.ts'
 import type { UpdateContext } from './update-job.ts'
 
 /** @throws UserError unless quorum, HA and Ceph can do without each one of `nodes` */
@@ -27,7 +27,7 @@ export async function requireHealthy(proxmox: Proxmox, nodes: readonly string[],
   const manager = await proxmox.managerStatus()
   const services = Object.entries(manager.services).map(([sid, { state }]) => ({ sid, state }))
   const unfamiliar = services.find(({ state = '' }) => !isFamiliarHaState(state))
-  if (unfamiliar) throw new UserError('update-ha-guest', { guest: vmidOfSid(unfamiliar.sid), state: unfamiliar.state })
+  if (unfamiliar) throw updateError('update-ha-guest', { guest: vmidOfSid(unfamiliar.sid), state: unfamiliar.state })
 
   await requestEach(nodes, async (node) => {
     const cephLoss = await readCephLoss(proxmox, { node })
@@ -35,25 +35,25 @@ export async function requireHealthy(proxmox: Proxmox, nodes: readonly string[],
     const objections = findObjections(node, { voters, cephLoss, services, predictions: [] })
     if (objections.includes('ha-unsettled')) {
       const { sid, state } = services.filter(isUnsettled).sort((a, b) => vmidOfSid(a.sid) - vmidOfSid(b.sid))[0]!
-      throw new UserError('update-ha-guest', { guest: vmidOfSid(sid), state })
+      throw updateError('update-ha-guest', { guest: vmidOfSid(sid), state })
     }
     if (objections.includes('ceph-unsafe')) requireSafeLoss(cephLoss, language)
-    if (objections.includes('ceph-degraded')) throw new UserError('update-ceph-degraded')
+    if (objections.includes('ceph-degraded')) throw updateError('update-ceph-degraded')
   })
 
   const unknownToHa = voters.members.find(({ name }) => !isKnownToHa(name, manager))
-  if (unknownToHa && services.length > 0) throw new UserError('update-ha-service', { node: unknownToHa.name })
+  if (unknownToHa && services.length > 0) throw updateError('update-ha-service', { node: unknownToHa.name })
 }
 
 /** @throws UserError unless all nodes are online, and the cluster keeps quorum without each one of `nodes` */
 export function requireSpareVotes(voters: Voters, nodes: readonly string[]): void {
-  if (!voters.quorate) throw new UserError('update-no-quorum')
+  if (!voters.quorate) throw updateError('update-no-quorum')
   const offline = voters.members.find((member) => !isUp(member))
-  if (offline) throw new UserError('update-node-offline', { node: offline.name })
-  if (voters.unread) throw new UserError('update-votes-unread', {}, { raw: voters.unread.detail })
+  if (offline) throw updateError('update-node-offline', { node: offline.name })
+  if (voters.unread) throw updateError('update-votes-unread', {}, { raw: voters.unread.detail })
 
   const essential = nodes.find((node) => findQuorumObjections(node, voters).length > 0)
-  if (essential) throw new UserError('update-loses-quorum', { node: essential })
+  if (essential) throw updateError('update-loses-quorum', { node: essential })
 }
 
 /** After a reboot, the HA service of a node and then the manager need a round each until the node can get its guests back. */
@@ -74,7 +74,7 @@ export async function readActiveStorages(proxmox: Proxmox, node: string): Promis
 export async function requireStorages(proxmox: Proxmox, node: string, storages: readonly string[]): Promise<void> {
   const active = await readActiveStorages(proxmox, node)
   const storage = storages.find((name) => !active.includes(name))
-  if (storage) throw new UserError('update-storage-missing', { node, storage })
+  if (storage) throw updateError('update-storage-missing', { node, storage })
 }
 
 /** Repeats a check until it passes. @throws its last error when the time is over */

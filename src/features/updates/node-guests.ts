@@ -22,13 +22,13 @@ import {
   findFailbacksToDisable,
 } from '../../cluster/nodes/maintenance/failback.ts'
 import { describeStay, moveTimeoutMs } from '../../cluster/nodes/maintenance/move-guests.ts'
-import { UserError } from '../../core/errors.ts'
 import { withCurrentGuests } from '../../core/guests/current-guests.ts'
 import { readFromNodes } from '../../core/guests/find.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { Strings } from '../../core/ports.ts'
 import type { Guest, Proxmox } from '../../proxmox/port.ts'
 import { waitToPass } from './cluster-checks.ts'
+import { updateError } from './texts.ts'
 import { listBriefly, listGuests, type NamedGuest, type UpdateContext } from './update-job.ts'
 
 const startTimeoutMs = 5 * 60_000
@@ -87,7 +87,7 @@ export async function planDeparture(
 
   const unexpected = stays.filter(({ sid }) => !payload.stayingSids.includes(sid))
   if (unexpected.length > 0) {
-    throw new UserError('update-cannot-drain', {
+    throw updateError('update-cannot-drain', {
       node,
       stays: listStays(unexpected, node, strings),
       next: payload.retryLine,
@@ -113,7 +113,7 @@ export async function requireDrained(
   if (!first) return
 
   const reasons = drainWarnings.filter((warning) => remaining.some(({ sid }) => warning.includes(`(${sid})`)))
-  throw new UserError(
+  throw updateError(
     'update-guests-left',
     { node, guests: listGuests(remaining), guest: first.vmid },
     { raw: listBriefly(reasons, '\n') },
@@ -190,7 +190,7 @@ async function findNotWorking(
 export function waitUntilRunning(context: UpdateContext, guests: readonly NamedGuest[]): Promise<void> {
   return waitToPass(context, startTimeoutMs, async () => {
     const down = await findNotWorking(context.proxmox, guests, isOnAnyNode)
-    if (down[0]) throw new UserError('update-guests-down', { guests: listGuests(down), guest: vmidOfSid(down[0].sid) })
+    if (down[0]) throw updateError('update-guests-down', { guests: listGuests(down), guest: vmidOfSid(down[0].sid) })
   })
 }
 
@@ -206,7 +206,7 @@ export function waitUntilBack(context: UpdateContext, node: string, guests: read
     await pollUntil(hasHaFinished, { intervalMs: 3000, timeoutMs: moveTimeoutMs })
     const away = await findNotWorking(proxmox, guests, (guest) => guest.node === node)
     if (away[0])
-      throw new UserError('update-guests-away', { node, guests: listGuests(away), guest: vmidOfSid(away[0].sid) })
+      throw updateError('update-guests-away', { node, guests: listGuests(away), guest: vmidOfSid(away[0].sid) })
   })
 }
 

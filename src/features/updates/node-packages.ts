@@ -15,13 +15,13 @@ import {
   requireAptFinished,
 } from '../../cluster/hosts/packages/install-packages.ts'
 import { readVoters } from '../../cluster/hosts/voters.ts'
-import { UserError } from '../../core/errors.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import { shellLine } from '../../core/shell.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
 import { requireSpareVotes } from './cluster-checks.ts'
 import { findPendingKernel } from './pending-reboot.ts'
 import { refreshPackageLists } from './refresh-lists.ts'
+import { updateError } from './texts.ts'
 import type { UpdateContext } from './update-job.ts'
 
 export interface NodeWork {
@@ -42,12 +42,12 @@ export async function findWork(context: UpdateContext, node: string, iteration: 
   const { proxmox, drains, job, payload } = context
   async function read(): Promise<NodeWork> {
     const aptError = await refreshPackageLists(context, node, iteration)
-    if (aptError !== undefined) throw new UserError('update-repositories', { node }, { raw: aptError })
+    if (aptError !== undefined) throw updateError('update-repositories', { node }, { raw: aptError })
 
     const updates = await proxmox.updates(node)
     const manager = updates.find(({ name }) => name === 'pve-manager')
     if (manager?.from && manager.from.split('.')[0] !== manager.to.split('.')[0]) {
-      throw new UserError('update-major', { node, version: manager.to })
+      throw updateError('update-major', { node, version: manager.to })
     }
     return {
       node,

@@ -1,5 +1,6 @@
 import { lossErrors } from '../../cluster/ceph/texts.ts'
 import { installErrors } from '../../cluster/hosts/packages/texts.ts'
+import { createErrorFactory } from '../../core/errors.ts'
 import { defineTexts } from '../../core/language.ts'
 
 export const updateTexts = defineTexts({
@@ -209,3 +210,5 @@ export const updateTexts = defineTexts({
     },
   },
 })
+
+export const updateError = createErrorFactory(updateTexts.en.errors)

@@ -14,7 +14,6 @@ import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { warnUnlessWorking } from '../../cluster/guests/read-condition.ts'
 import { readVoters } from '../../cluster/hosts/voters.ts'
 import { describeStay } from '../../cluster/nodes/maintenance/move-guests.ts'
-import { UserError } from '../../core/errors.ts'
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import type { Tone } from '../../core/message.ts'
 import { known } from '../../core/observed.ts'
@@ -38,6 +37,7 @@ import {
   upgradeByPaste,
   upgradeLine,
 } from './node-packages.ts'
+import { updateError } from './texts.ts'
 import { listBriefly, type NamedGuest, type UpdateContext } from './update-job.ts'
 
 /** The workers of `node update`, `node drain`, `node reboot` and `node undrain`. */
@@ -129,7 +129,7 @@ export class NodeUpdate {
         await waitUntilBack(context, node, [...returnPlan.returning, ...shutDown])
         const { version, kernel } = await proxmox.hostStatus(node)
         if (isRebooted && kernel !== newKernel)
-          throw new UserError('update-old-kernel', { node, kernel, newKernel, retryLine: payload.retryLine })
+          throw updateError('update-old-kernel', { node, kernel, newKernel, retryLine: payload.retryLine })
 
         const warnings = returnPlan.stays.map((stay) =>
           translate('notReturned', { node, ...describeStay(stay, node, strings) }),

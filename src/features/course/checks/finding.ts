@@ -1,5 +1,5 @@
-import { interpolate } from '../../../core/language.ts'
-import type { Values } from '../../../core/placeholders.ts'
+import { interpolateUnchecked } from '../../../core/language.ts'
+import type { Placeholders, ValuesOf } from '../../../core/placeholders.ts'
 import type { Text } from '../lesson.ts'
 import { findingTexts } from './texts.ts'
 
@@ -10,9 +10,19 @@ export interface Finding {
   commands: readonly string[]
 }
 
-export function missing(code: keyof typeof findingTexts.en, values: Values, ...commands: string[]): Finding {
+type Texts = typeof findingTexts.en
+
+export function missing<Code extends keyof Texts>(
+  code: Code,
+  values: ValuesOf<Placeholders<Texts[Code]>>,
+  ...commands: string[]
+): Finding {
+  // The signature has checked the values against the text of this code.
   return {
-    says: { en: interpolate(findingTexts.en[code], values), es: interpolate(findingTexts.es[code], values) },
+    says: {
+      en: interpolateUnchecked(findingTexts.en[code], values),
+      es: interpolateUnchecked(findingTexts.es[code], values),
+    },
     commands,
   }
 }

@@ -64,7 +64,8 @@ export async function checkCeph(check: CheckOf<'ceph'>, facts: LessonFacts): Pro
   }
   if (check.ceph === 'rebuilt' && !(await hasLostDisk(check.node, lost, facts))) {
     const { node } = check
-    return [missing(node ? 'noDiskLostOn' : 'noDiskLost', { node }, `learn cut ${node ?? 'pve2'} disk`)]
+    const cut = `learn cut ${node ?? 'pve2'} disk`
+    return [node ? missing('noDiskLostOn', { node }, cut) : missing('noDiskLost', {}, cut)]
   }
 
   const withoutSpare = lost.find((osd) => !osds.some(({ node, isUp }) => node === osd.node && isUp))

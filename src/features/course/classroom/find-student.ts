@@ -1,4 +1,4 @@
-import { UserError } from '../../../core/errors.ts'
+import { createErrorFactory } from '../../../core/errors.ts'
 import { defineTexts } from '../../../core/language.ts'
 import { normalizeWord } from '../../../core/normalize-word.ts'
 import type { StudentRecord } from './student-files.ts'
@@ -19,10 +19,10 @@ export function findStudent(teaching: Teaching, given: string): StudentRecord {
   const matches =
     byName.length > 0 ? byName : students.filter(({ name }) => normalizeWord(name).includes(normalizeWord(given)))
   if (matches.length === 1) return matches[0]!
-  if (matches.length === 0) throw new UserError('unknown-student', { given })
+  if (matches.length === 0) throw studentError('unknown-student', { given })
 
   const names = matches.slice(0, maxListedMatches).map(({ name, identity }) => `${name} (${identity})`)
-  throw new UserError('several-students', { given, names: names.join(', ') })
+  throw studentError('several-students', { given, names: names.join(', ') })
 }
 
 export const studentErrors = defineTexts({
@@ -43,3 +43,5 @@ export const studentErrors = defineTexts({
     },
   },
 })
+
+const studentError = createErrorFactory(studentErrors.en)

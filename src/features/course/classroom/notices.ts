@@ -1,7 +1,7 @@
 /** What the classroom says by itself, outside of any command. */
-import { defineTexts, interpolate, type Language } from '../../../core/language.ts'
+import { defineTexts, interpolateUnchecked, type Language } from '../../../core/language.ts'
 import type { Message } from '../../../core/message.ts'
-import type { Values } from '../../../core/placeholders.ts'
+import type { ValueArguments, Values } from '../../../core/placeholders.ts'
 
 const en = {
   'moved-to-channel': {
@@ -138,12 +138,25 @@ const texts = defineTexts({
 
 export type NoticeCode = keyof typeof en
 
-export function notice(code: NoticeCode, language: Language, values: Values = {}): Message & { text: string } {
+/** The arguments that follow the code of a notice: the values that its texts show. */
+export type NoticeArguments<Code extends NoticeCode> = ValueArguments<(typeof en)[Code]['says' | 'hint']>
+
+export function notice<Code extends NoticeCode>(
+  code: Code,
+  language: Language,
+  ...values: NoticeArguments<Code>
+): Message & { text: string }
+export function notice(code: NoticeCode, language: Language, values?: Values): Message & { text: string } {
   const { says, hint } = texts[language][code]
-  return { title: interpolate(says, values), state: 'info', text: interpolate(hint, values) }
+  // The signature has checked the values against the texts of this code.
+  return { title: interpolateUnchecked(says, values), state: 'info', text: interpolateUnchecked(hint, values) }
 }
 
-export function refusal(code: NoticeCode, language: Language, values: Values = {}): Message {
-  const { title, text: hint } = notice(code, language, values)
+export function refusal<Code extends NoticeCode>(
+  code: Code,
+  language: Language,
+  ...values: NoticeArguments<Code>
+): Message {
+  const { title, text: hint } = notice(code, language, ...values)
   return { title, state: 'refused', error: { code, says: title, hint, commands: hint.match(/\/pve [^`]+/g) ?? [] } }
 }

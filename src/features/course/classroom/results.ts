@@ -94,9 +94,9 @@ const recoveryTones = { down: 'bad', recovered: 'good', replaced: 'off' } as con
 
 function describeRecovery(student: StudentRecord, language: Language): Cell | string {
   const recovery = judgeRecovery(student)
-  if (recovery === 'not-cut') return '-'
+  if (!student.classCut || recovery === 'not-cut') return '-'
 
-  const nodes = student.classCut?.downNodes.join(', ')
+  const nodes = student.classCut.downNodes.join(', ')
   return { text: interpolate(strings[language][recovery], { nodes }), tone: recoveryTones[recovery] }
 }
 

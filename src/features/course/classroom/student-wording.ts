@@ -8,6 +8,7 @@
  */
 import { defineTexts, type Language } from '../../../core/language.ts'
 import { type Action, commandButton, type Message, type MessageError, rewriteParts } from '../../../core/message.ts'
+import type { Translation } from '../../../core/placeholders.ts'
 
 const en = {
   restore: 'If a node is off or has no network, bring it back with `learn restore`. To start over: `learn reset`.',
@@ -19,7 +20,7 @@ const en = {
   fromProxmox: 'The line above is from Proxmox. To see the state of your cluster: `status`.',
 } as const
 
-type Texts = typeof en
+type Texts = Translation<typeof en>
 
 const texts = defineTexts({
   en,

@@ -7,8 +7,9 @@
  */
 import { z } from 'zod'
 import { type Command, defineCommand, planAction } from '../../../core/command.ts'
-import type { Bilingual, Language } from '../../../core/language.ts'
+import type { Language } from '../../../core/language.ts'
 import { commandButton, type Field, optionalField } from '../../../core/message.ts'
+import type { Template } from '../../../core/placeholders.ts'
 import { arg } from '../../../core/values/args.ts'
 import type { Lesson } from '../lesson.ts'
 import { isBeingGraded } from './class-cut.ts'
@@ -21,14 +22,17 @@ interface SwitchCommand {
   /** The command of the button on its card. */
   opposite: 'cut' | 'restore'
   spanishVerb: string
-  text: Bilingual<{
-    summary: string
-    'plan-power': string
-    'plan-network': string
-    power: string
-    network: string
-    button: string
-  }>
+  text: Record<
+    Language,
+    {
+      summary: Template<never>
+      'plan-power': Template<'node' | 'count'>
+      'plan-network': Template<'node' | 'count'>
+      power: Template<'node'>
+      network: Template<'node'>
+      button: Template<never>
+    }
+  >
 }
 
 /** `class cut` and `class restore`: they switch the power or the network of one node in the clusters of the class. */

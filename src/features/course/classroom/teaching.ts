@@ -4,7 +4,7 @@
  */
 
 import type { Caller, Services } from '../../../core/command.ts'
-import { UserError } from '../../../core/errors.ts'
+import { createErrorFactory } from '../../../core/errors.ts'
 import { defineTexts } from '../../../core/language.ts'
 import type { ListedMessage } from '../../../core/message.ts'
 import type { Identity } from '../../../core/roles.ts'
@@ -49,8 +49,8 @@ export interface Teaching {
 }
 
 export async function requireTeacher({ teaching }: Services, { identity }: Caller): Promise<Teaching> {
-  if (!teaching) throw new UserError('no-class')
-  if (!(await teaching.isTeacher(identity))) throw new UserError('not-a-teacher', { identity })
+  if (!teaching) throw teacherError('no-class')
+  if (!(await teaching.isTeacher(identity))) throw teacherError('not-a-teacher', { identity })
   return teaching
 }
 
@@ -76,3 +76,5 @@ export const teacherErrors = defineTexts({
     },
   },
 })
+
+const teacherError = createErrorFactory(teacherErrors.en)

@@ -41,7 +41,8 @@ export interface Repair {
 export const findOpenAttempt = ({ part, exams }: Progress): ExamAttempt | undefined =>
   part === 'exam' ? exams?.at(-1) : undefined
 
-export const isHandedIn = ({ grade }: ExamAttempt): boolean => grade !== undefined
+export const isHandedIn = (attempt: ExamAttempt): attempt is ExamAttempt & { grade: number } =>
+  attempt.grade !== undefined
 
 /** Finds the attempt that the student still works on. */
 export function findRunningAttempt(progress: Progress): ExamAttempt | undefined {

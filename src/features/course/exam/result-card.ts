@@ -29,12 +29,13 @@ export function resultCard(exams: readonly ExamAttempt[], language: Language): A
 
   const adjustments = listAdjustments(scenario, attempt, language)
   if (adjustments.length > 0) paragraphs.push(listAsBullets(adjustments))
-  if (isPractice) paragraphs.push(interpolate(texts.gradeStays, { grade: exams[0]!.grade }))
+  // The first attempt that is handed in gives the grade.
+  if (isPractice) paragraphs.push(interpolate(texts.gradeStays, { grade: exams.find(isHandedIn)!.grade }))
   paragraphs.push(texts.again)
 
   return {
     title: interpolate(isPractice ? texts.practiceTitle : texts.title, { grade: attempt.grade }),
-    state: attempt.grade! >= goodGrade ? 'ok' : 'warning',
+    state: attempt.grade >= goodGrade ? 'ok' : 'warning',
     text: paragraphs.join('\n\n'),
     actions: examButtons(['progress'], language),
   }

@@ -12,7 +12,7 @@ import { hasUndecodedBytes, readTextFile, withLineFeeds } from '../../../config/
 import { type Lesson, maxLessons } from '../lesson.ts'
 import { type ParsedLesson, parseLesson, toLessonFault } from './parse-lesson.ts'
 import type { LessonFaultCode } from './texts.ts'
-import { describeLessonFault } from './values.ts'
+import { describeLessonFault, type FaultArguments } from './values.ts'
 
 export const builtInFolder = fileURLToPath(new URL('../syllabus/', import.meta.url))
 
@@ -69,12 +69,12 @@ export function readOwnLessons(folder: string): LessonFileResult[] {
   })
 }
 
-function rejectFile(
+function rejectFile<Code extends LessonFaultCode>(
   file: string,
-  code: LessonFaultCode,
-  values: Record<string, string | number> = {},
+  code: Code,
+  ...values: FaultArguments<Code>
 ): LessonFileResult {
-  return { file, faults: [{ line: 1, path: '', says: describeLessonFault(code, values) }] }
+  return { file, faults: [{ line: 1, path: '', says: describeLessonFault(code, ...values) }] }
 }
 
 function readLessonFile(path: string, identity: Pick<Lesson, 'id' | 'isBuiltIn'>): ParsedLesson {

@@ -6,8 +6,8 @@
  * transforms where zod's unions would report one vague error.
  */
 import { z } from 'zod'
-import { interpolate, languages } from '../../../core/language.ts'
-import type { Values } from '../../../core/placeholders.ts'
+import { createTranslate, interpolateUnchecked, type Language, languages } from '../../../core/language.ts'
+import type { ValueArguments, Values } from '../../../core/placeholders.ts'
 import { map } from '../../blueprints/schema.ts'
 import type { Text } from '../lesson.ts'
 import { nodeNames } from '../starting-steps.ts'
@@ -15,13 +15,26 @@ import { type LessonFaultCode, lessonFaultTexts } from './texts.ts'
 
 type Context = Pick<z.RefinementCtx, 'addIssue' | 'issues'>
 
-export function describeLessonFault(code: LessonFaultCode, values: Values = {}): Text {
-  return { en: interpolate(lessonFaultTexts.en[code], values), es: interpolate(lessonFaultTexts.es[code], values) }
+/** The arguments that follow the code of a fault: the values that its text shows. */
+export type FaultArguments<Code extends LessonFaultCode> = ValueArguments<(typeof lessonFaultTexts.en)[Code]>
+
+export function describeLessonFault<Code extends LessonFaultCode>(code: Code, ...values: FaultArguments<Code>): Text {
+  return {
+    en: createTranslate(lessonFaultTexts.en)(code, ...values),
+    es: createTranslate(lessonFaultTexts.es)(code, ...values),
+  }
 }
 
 /** Reports a fault of the value that is being parsed, or of the one at `path` below it. */
-export function refuse(context: Context, code: LessonFaultCode, values: Values = {}, path: PropertyKey[] = []): never {
-  const params = { code: 'wrong', says: describeLessonFault(code, values) }
+export function refuse<Code extends LessonFaultCode>(
+  context: Context,
+  code: Code,
+  ...rest: [...FaultArguments<Code>, path?: PropertyKey[]]
+): never
+export function refuse(context: Context, code: LessonFaultCode, values?: Values, path: PropertyKey[] = []): never {
+  // The signature has checked the values against the text of this code.
+  const describe = (language: Language) => interpolateUnchecked(lessonFaultTexts[language][code], values)
+  const params = { code: 'wrong', says: { en: describe('en'), es: describe('es') } }
   context.addIssue({ code: 'custom', message: code, path, params })
   return z.NEVER
 }

@@ -42,7 +42,8 @@ export function challengeCard(challenge: Challenge, language: Language): Message
 /** Says how many points can still be reached, or that the grade is final. */
 export function describeStanding({ result }: Challenge, language: Language): string {
   const texts = courseTexts[language].challenge
-  if (result.firstAnswer !== undefined) return interpolate(texts.isGraded, { grade: gradeChallenge(result) })
+  const grade = result.firstAnswer === undefined ? undefined : gradeChallenge(result)
+  if (grade !== undefined) return interpolate(texts.isGraded, { grade })
   return interpolate(texts.standing, { used: countChallengeHints(result), best: scoreGoal(result) + points.question })
 }
 

@@ -124,12 +124,12 @@ async function sendFault(context: DrillContext, { from, isResumed }: Pick<Inject
   }
 }
 
-async function cutOff({ drills, strings, payload: { node, kind, storage } }: DrillContext): Promise<void> {
+async function cutOff({ drills, strings, userError, payload: { node, kind, storage } }: DrillContext): Promise<void> {
   try {
     if (kind === 'power') await drills.power(node, 'off')
     else await drills.network(node, 'cut', storage)
   } catch (error) {
-    throw new UserError('device-failed', { node }, { raw: describeDeviceError(error, strings) })
+    throw userError('device-failed', { node }, { raw: describeDeviceError(error, strings) })
   }
 }
 

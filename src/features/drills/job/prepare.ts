@@ -15,7 +15,6 @@ import { sidOf, vmidOfSid } from '../../../cluster/guests/ha-state.ts'
 import { modelCluster } from '../../../cluster/ha/cluster-model.ts'
 import type { Impact } from '../../../cluster/ha/prediction/impact.ts'
 import { describeDeviceError } from '../../../cluster/nodes/power-device.ts'
-import { UserError } from '../../../core/errors.ts'
 import { isWorking } from '../../../core/evidence/guest-condition.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { withCurrentGuests } from '../../../core/guests/current-guests.ts'
@@ -114,7 +113,7 @@ async function readBaseline(context: DrillContext) {
   const { impact, checks, withinSeconds } = planDrill(facts, payload)
 
   const failure = describeFailure(checks, payload, strings)
-  if (failure) throw new UserError('checks-failed', failure)
+  if (failure) throw context.userError('checks-failed', failure)
   const usesPowerDevice = checks.some(({ code }) => code === 'device')
   if (usesPowerDevice) await testPowerDevice(context)
 
@@ -141,12 +140,12 @@ async function readBaseline(context: DrillContext) {
   return { baseline, guests, withinSeconds, clockNode, onbootVmids, changes, stopsOsds }
 }
 
-async function testPowerDevice({ payload: { node }, drills, strings }: DrillContext): Promise<void> {
+async function testPowerDevice({ payload: { node }, drills, strings, userError }: DrillContext): Promise<void> {
   try {
     await drills.testPower(node)
   } catch (error) {
     const failedCheck = { code: 'device', result: 'fail', about: describeDeviceError(error, strings) } as const
-    throw new UserError('device-test-failed', { node, check: describeCheck(failedCheck, node, strings.ha.drill) })
+    throw userError('device-test-failed', { node, check: describeCheck(failedCheck, node, strings.ha.drill) })
   }
 }
 

@@ -207,7 +207,7 @@ async function askForHelp(context: DrillContext, { iteration, lastUndo, isRemind
   const { node, storage } = payload
   await drills.noteHelpAsked(job.id)
 
-  const values = { node, storage, minutes: ((iteration - 1) * askAgainSeconds) / 60 }
+  const values = { node, minutes: ((iteration - 1) * askAgainSeconds) / 60 }
   let title: string
   let instructions: string
   if (storage === undefined) {
@@ -216,8 +216,8 @@ async function askForHelp(context: DrillContext, { iteration, lastUndo, isRemind
     title = translate(iteration === 1 ? 'person' : 'personAgain', values)
     instructions = translate(`how-${wasWakeRefused ? 'refused' : method}`, values)
   } else {
-    title = translate('giveBack', values)
-    instructions = translate('giveBackText', values)
+    title = translate('giveBack', { ...values, storage })
+    instructions = translate('giveBackText', { ...values, storage })
   }
 
   const text = `${instructions} ${translate('personText')}`

@@ -149,7 +149,7 @@ const describeStoppedAgain = ({ stoppedAgain = [] }: DrillReport, strings: Strin
   optionalField(strings.ha.drill.labels.stoppedAgain, stoppedAgain.join(', '))
 
 /** The end of the job's own card. */
-export function reportOutcome(report: DrillReport, strings: Strings): Outcome {
+export function reportOutcome(report: DrillReport, strings: Strings): Outcome & { values: { title: string } } {
   const fields = report.guests.map(({ name, sid, ...guest }): Field => {
     const parts = [strings.ha.drill.verdicts[guest.verdict], guest.to ?? '', describeDowntime(guest, strings)]
     const field = { name: `${name} (${sid})`, value: parts.filter((part) => part !== '').join(', ') }

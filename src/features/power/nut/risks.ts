@@ -31,12 +31,12 @@ type Remedy =
   | { kind: 'lower-thresholds'; lines: string[] }
   | { kind: 'shorten-shutdown' }
 
-export interface UpsRisk {
-  kind: keyof typeof en.risks
-  needed?: NeededTime
-  threshold?: Threshold
-  remedy?: Remedy
-}
+type ThresholdRiskKind = 'threshold-first' | 'threshold-in-shutdown'
+
+export type UpsRisk = { needed?: NeededTime; remedy?: Remedy } & (
+  | { kind: ThresholdRiskKind; threshold: Threshold }
+  | { kind: Exclude<keyof typeof en.risks, ThresholdRiskKind>; threshold?: undefined }
+)
 
 export async function findUpsRisks(facts: Facts): Promise<UpsRisk[]> {
   const { status, rule } = facts
@@ -173,18 +173,24 @@ const texts = defineTexts({
   },
 })
 
-export function describeUpsRisk({ kind, needed, threshold, remedy }: UpsRisk, language: Language): string {
+export function describeUpsRisk(risk: UpsRisk, language: Language): string {
+  const { needed, remedy } = risk
   const { risks, estimate } = texts[language]
-  const times = { needed: formatDuration(needed?.seconds ?? 0), low: formatDuration(threshold?.seconds ?? 0) }
+  const values = { needed: formatDuration(needed?.seconds ?? 0) }
 
-  const sentences = [interpolate(risks[kind], { ...threshold, ...times })]
+  const sentences = [
+    risk.threshold
+      ? interpolate(risks[risk.kind], { ...risk.threshold, ...values, low: formatDuration(risk.threshold.seconds) })
+      : interpolate(risks[risk.kind], values),
+  ]
   if (needed && needed.basis !== 'measured') sentences.push(estimate)
   if (remedy) sentences.push(describeRemedy(remedy, language))
   return sentences.join(' ')
 }
 
 function describeRemedy(remedy: Remedy, language: Language): string {
-  const template = texts[language].remedies[remedy.kind]
-  if (remedy.kind !== 'lower-thresholds') return interpolate(template, remedy)
-  return interpolate(template, { lines: remedy.lines.map((line) => `\`${line}\``).join(', ') })
+  const { remedies } = texts[language]
+  if (remedy.kind === 'shorten-shutdown') return remedies[remedy.kind]
+  if (remedy.kind === 'raise-rule') return interpolate(remedies[remedy.kind], { minutes: remedy.minutes })
+  return interpolate(remedies[remedy.kind], { lines: remedy.lines.map((line) => `\`${line}\``).join(', ') })
 }

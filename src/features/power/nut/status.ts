@@ -15,7 +15,7 @@ type Variables = ReadonlyMap<string, string>
 type Sign = 'mains' | 'battery' | 'low' | 'charging' | 'discharging' | 'calibrating' | 'waiting'
 
 /** What each word says of the power, and what it warns of. Some drivers send `BYPASS`, `TRIM` or `BOOST` in place of `OL`. */
-const statusWords = new Map<string, { sign?: Sign; warning?: UpsWarning['kind'] }>([
+const statusWords = new Map<string, { sign?: Sign; warning?: Exclude<UpsWarning['kind'], 'unfamiliar'> }>([
   ['OL', { sign: 'mains' }],
   ['OB', { sign: 'battery' }],
   ['LB', { sign: 'low' }],

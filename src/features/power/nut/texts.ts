@@ -132,22 +132,30 @@ export function describeUpsSource({ source, isForcedShutdown }: UpsStatus, langu
 /** `The battery is at 80 % and lasts about 12 min.` */
 export function describeBattery(status: UpsStatus, language: Language): string {
   const { battery } = texts[language]
-  const runtime = formatDuration(status.runtimeSeconds ?? 0)
-  const measures = interpolate(battery[nameMeasures(status)], { percent: status.chargePercent, runtime })
+  const measures = describeMeasures(status, language)
 
   // A forced shutdown only counts as a low battery; the UPS has not said so.
   const isReportedLow = status.isBatteryLow && !status.isForcedShutdown
   return isReportedLow ? `${measures} ${battery.low}` : measures
 }
 
-function nameMeasures({ chargePercent, runtimeSeconds }: UpsStatus): 'both' | 'runtime' | 'charge' | 'neither' {
-  if (runtimeSeconds === undefined) return chargePercent === undefined ? 'neither' : 'charge'
-  return chargePercent === undefined ? 'runtime' : 'both'
+function describeMeasures({ chargePercent: percent, runtimeSeconds }: UpsStatus, language: Language): string {
+  const { battery } = texts[language]
+  if (runtimeSeconds === undefined)
+    return percent === undefined ? battery.neither : interpolate(battery.charge, { percent })
+
+  const runtime = formatDuration(runtimeSeconds)
+  return percent === undefined
+    ? interpolate(battery.runtime, { runtime })
+    : interpolate(battery.both, { percent, runtime })
 }
 
 /** What is wrong, and what to do about it. */
-export const describeUpsWarning = ({ kind, detail }: UpsWarning, language: Language): string =>
-  interpolate(texts[language].warnings[kind], { detail })
+export function describeUpsWarning(warning: UpsWarning, language: Language): string {
+  const { warnings } = texts[language]
+  if (warning.detail === undefined) return interpolate(warnings[warning.kind])
+  return interpolate(warnings[warning.kind], { detail: warning.detail })
+}
 
 /** Why there is no reading, and what to check. */
 export const describeUpsFault = (fault: UpsFault, language: Language): { says: string; hint: string } =>

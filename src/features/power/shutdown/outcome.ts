@@ -14,7 +14,7 @@ import { commandButton, type Field, type Tone } from '../../../core/message.ts'
 import { bestEffort, known, observe } from '../../../core/observed.ts'
 import type { StoredSteps } from '../../../core/steps.ts'
 import { formatDuration } from '../../../core/time.ts'
-import type { Outcome } from '../../../core/worker.ts'
+import type { OutcomeWith } from '../../../core/worker.ts'
 import type { ShutdownRecord } from '../shutdown-record.ts'
 import { shutdownFlags } from './ceph-flags.ts'
 import { clusterButton, questionLine } from './force-question.ts'
@@ -47,7 +47,11 @@ const endTones: Record<NodeEnd, Tone> = {
 
 const timeoutMs = 5000
 
-export function describeShutdown(context: ShutdownContext, record: ShutdownRecord, result: ShutdownResult): Outcome {
+export function describeShutdown(
+  context: ShutdownContext,
+  record: ShutdownRecord,
+  result: ShutdownResult,
+): OutcomeWith<'cluster'> {
   const { translate, job, strings } = context
   const ends = Object.entries(result.ends)
   const listNodes = (...wanted: NodeEnd[]) => ends.filter(([, end]) => wanted.includes(end)).map(([name]) => name)
@@ -87,7 +91,7 @@ export function describeShutdown(context: ShutdownContext, record: ShutdownRecor
   const nodesToCheck = [...new Set([...running, ...unknown, ...resettingNodes])]
   if (nodesToCheck.length > 0) warnings.push(translate('checkNodes', { nodes: nodesToCheck.join(', ') }))
 
-  const outcome: Outcome = {
+  const outcome: OutcomeWith<'cluster'> = {
     verified: known(result.ends),
     values: { cluster: job.cluster },
     fields,
@@ -105,7 +109,7 @@ export async function describeEarlyEnd(
   context: ShutdownContext,
   reason: EndedEarly['reason'],
   record: ShutdownRecord | undefined,
-): Promise<Outcome> {
+): Promise<OutcomeWith<'cluster'>> {
   const { translate, job } = context
   const values = { cluster: job.cluster }
   const title = translate(`title-${reason}`, values)

@@ -1,4 +1,4 @@
-import { defineTexts, defineTranslation } from '../../../core/language.ts'
+import { defineTexts, defineTranslation, type Translate } from '../../../core/language.ts'
 
 const en = {
   title: 'Shut down the whole cluster {cluster}',
@@ -88,4 +88,4 @@ const es = defineTranslation(en, {
 
 export const planStrings = defineTexts({ en, es })
 
-export type TranslateInPlan = (key: keyof typeof en, values?: Record<string, string | number>) => string
+export type TranslateInPlan = Translate<typeof planStrings.en>

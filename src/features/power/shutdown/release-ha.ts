@@ -11,13 +11,13 @@
  */
 import { vmidOfSid } from '../../../cluster/guests/ha-state.ts'
 import { armEffect, disarmEffect, findArming, isDisarmedWith, readArming } from '../../../cluster/ha/arming.ts'
-import { UserError } from '../../../core/errors.ts'
 import { bestEffort, observe } from '../../../core/observed.ts'
 import { steadyNow } from '../../../core/time.ts'
 import type { HaEntry } from '../../../proxmox/port.ts'
 import { isLastMinute } from './battery.ts'
 import { buildStateChange, readHaStates } from './ha-states.ts'
 import { isFailedCall, type ShutdownJob } from './shutdown-job.ts'
+import { shutdownError } from './texts.ts'
 
 /**
  * What becomes of HA in a shutdown. `ignoring`: it is disarmed with `ignore` already. `frozen`: it is disarmed with `freeze`, which
@@ -59,8 +59,8 @@ export function judgeHa(entries: readonly HaEntry[], policy: string | undefined)
 
 /** @throws UserError if somebody has disarmed HA in a way that would harm its guests or nodes */
 export function refuseHarmfulDisarm(haCase: HaCase): asserts haCase is Exclude<HaCase, 'frozen' | 'must-be-armed'> {
-  if (haCase === 'frozen') throw new UserError('ha-frozen')
-  if (haCase === 'must-be-armed') throw new UserError('ha-must-be-armed')
+  if (haCase === 'frozen') throw shutdownError('ha-frozen')
+  if (haCase === 'must-be-armed') throw shutdownError('ha-must-be-armed')
 }
 
 /** @throws UserError if HA cannot be made ready, but never on battery */
@@ -166,7 +166,7 @@ async function waitUntilDisarmed(shutdown: ShutdownJob): Promise<void> {
     return isDisarmedWith('ignore', await readArming(proxmox)) ? 'disarmed' : undefined
   }
   const result = await pollUntil(check, { intervalMs, timeoutMs: disarmTimeoutMs.mains })
-  if (result !== 'disarmed') throw new UserError('ha-not-disarmed')
+  if (result !== 'disarmed') throw shutdownError('ha-not-disarmed')
 }
 
 /**

@@ -14,7 +14,7 @@ import { UserError } from '../../../core/errors.ts'
 import { listAbsentNodes, listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { bestEffort } from '../../../core/observed.ts'
 import { formatDuration } from '../../../core/time.ts'
-import type { Outcome } from '../../../core/worker.ts'
+import type { OutcomeWith } from '../../../core/worker.ts'
 import { expectClusterToStayOff, expectGuestsToStop } from '../expected-events.ts'
 import type { UpsReading } from '../power.ts'
 import type { ShutdownRecord } from '../shutdown-record.ts'
@@ -29,13 +29,14 @@ import { addLateGuests, openRecord } from './remember.ts'
 import { type Beginning, EndedEarly, rememberStep, type ShutdownContext, ShutdownJob } from './shutdown-job.ts'
 import { GuestStopper, type StoppedGuests } from './stop-guests.ts'
 import { NodeStopper, requireSameBoot } from './stop-nodes.ts'
+import { shutdownError } from './texts.ts'
 
 /** Further passes stop what somebody, or HA, has started meanwhile. */
 const maxPasses = 3
 const timeoutMs = 5000
 const upsAnswerTimeoutMs = 10_000
 
-export async function runShutdown(context: ShutdownContext): Promise<Outcome> {
+export async function runShutdown(context: ShutdownContext): Promise<OutcomeWith<'cluster'>> {
   try {
     return await runSteps(context)
   } catch (error) {
@@ -45,13 +46,13 @@ export async function runShutdown(context: ShutdownContext): Promise<Outcome> {
     if (error.reason === 'stale' && payload.orderedBy === 'ups') {
       // The rule orders a failed shutdown again, and the new job begins with the cluster as it is now.
       const reading = await power.readUps(job.cluster)
-      if (isPowerEnding(reading)) throw new UserError('shutdown-interrupted')
+      if (isPowerEnding(reading)) throw shutdownError('shutdown-interrupted')
     }
     return describeEarlyEnd(context, error.reason, await power.readShutdown(job.cluster))
   }
 }
 
-async function runSteps(context: ShutdownContext): Promise<Outcome> {
+async function runSteps(context: ShutdownContext): Promise<OutcomeWith<'cluster'>> {
   const { runStep, job, addCardFields, translate } = context
   const { shutdown, beginning } = await begin(context)
   const { record } = shutdown

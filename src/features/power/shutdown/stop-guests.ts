@@ -14,7 +14,7 @@
 import { groupByStartOrder } from '../../../cluster/guests/config/startup.ts'
 import { sidOf } from '../../../cluster/guests/ha-state.ts'
 import { listNames } from '../../../cluster/guests/selection.ts'
-import { LostJob, UserError } from '../../../core/errors.ts'
+import { LostJob } from '../../../core/errors.ts'
 import { bestEffort } from '../../../core/observed.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import { steadyNow } from '../../../core/time.ts'
@@ -42,6 +42,7 @@ import { type RunningGuest, readGuestObservations, takesRequests } from './read-
 import type { HaRoute } from './release-ha.ts'
 import { EndedEarly, type ShutdownJob } from './shutdown-job.ts'
 import { requireSameBoot, type SeenNode } from './stop-nodes.ts'
+import { shutdownError } from './texts.ts'
 
 export interface StoppedGuests {
   /** The guests that may still run, and go down with their node. */
@@ -152,7 +153,7 @@ export class GuestStopper {
     } catch (error) {
       this.#hasMissedAnswer = true
       if (this.#shutdown.areMainsBack) throw new EndedEarly('mains-back')
-      if (steadyNow() - this.#answeredAtMs > maxSilenceMs) throw new UserError('cluster-fell-silent')
+      if (steadyNow() - this.#answeredAtMs > maxSilenceMs) throw shutdownError('cluster-fell-silent')
       throw error
     }
   }
@@ -302,7 +303,7 @@ export class GuestStopper {
       late.map(({ guest }) => guest),
       context.strings,
     )
-    throw new UserError('guests-still-run', { guests: names })
+    throw shutdownError('guests-still-run', { guests: names })
   }
 
   async #force(late: readonly GuestStop[], nowSeconds: number): Promise<void> {

@@ -1,3 +1,4 @@
+import { createErrorFactory } from '../../../core/errors.ts'
 import { defineTexts, defineTranslation } from '../../../core/language.ts'
 
 const en = {
@@ -237,3 +238,5 @@ const es = defineTranslation(en, {
 
 /** The texts of the worker. */
 export const shutdownTexts = defineTexts({ en, es })
+
+export const shutdownError = createErrorFactory(en.errors)

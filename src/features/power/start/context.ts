@@ -10,7 +10,7 @@ import { UserError } from '../../../core/errors.ts'
 import type { RunContext } from '../../../core/worker.ts'
 import { expectClusterToStayOff } from '../expected-events.ts'
 import type { ShutdownRecord } from '../shutdown-record.ts'
-import type { startTexts } from './texts.ts'
+import { startError, type startTexts } from './texts.ts'
 
 export const StartOrder = z.object({ orderedBy: z.enum(['person', 'ups']) })
 
@@ -37,7 +37,7 @@ export async function requirePower(context: StartContext): Promise<void> {
   if (!(await mustYieldToBattery(context))) return
 
   await expectClusterToStayOff(context)
-  throw new UserError('on-battery')
+  throw startError('on-battery')
 }
 
 export const isOnBattery = (error: unknown): boolean => error instanceof UserError && error.code === 'on-battery'

@@ -9,7 +9,6 @@
  * After a crash the waits begin again. Nodes that are back by then are left alone, and the request to a person is
  * edited, not posted again.
  */
-import { UserError } from '../../../core/errors.ts'
 import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import { bestEffort } from '../../../core/observed.ts'
 import type { ShutdownRecord } from '../shutdown-record.ts'
@@ -17,6 +16,7 @@ import { requirePower, type StartContext, updateRecord, waitUntil } from './cont
 import { NodeSwitch, type PowerOnResult } from './power-on.ts'
 import { type NodeForPerson, PowerRequest } from './power-request.ts'
 import { type ClusterReturn, readClusterReturn } from './returned-nodes.ts'
+import { startError } from './texts.ts'
 
 /** Silent nodes are powered on again this often. All other times in this file are counted in these intervals. */
 const retryIntervalMs = 10_000
@@ -47,7 +47,7 @@ export async function bringNodesBack(context: StartContext, record: ShutdownReco
     ),
   }))
   if (cluster.quorum !== 'quorate') {
-    throw new UserError('no-quorum-yet', { minutes: waitForQuorumMinutes, nodes: missing.join(', ') || '-' })
+    throw startError('no-quorum-yet', { minutes: waitForQuorumMinutes, nodes: missing.join(', ') || '-' })
   }
 
   if (missing.length === 0) await request.withdraw()

@@ -7,7 +7,7 @@
  * once.
  */
 import { type Card, CardStage } from '../../../core/cards/outbox.ts'
-import { defineTranslation, interpolate } from '../../../core/language.ts'
+import { defineTexts, interpolate } from '../../../core/language.ts'
 import { commandButton } from '../../../core/message.ts'
 import type { DispatchServices } from '../../../orders/events.ts'
 import type { EventLog } from '../../watch/event-log.ts'
@@ -16,18 +16,19 @@ import { isPowerJob } from '../planned-outage.ts'
 import type { RecordedNode, ShutdownRecord } from '../shutdown-record.ts'
 import { readClusterReturn } from './returned-nodes.ts'
 
-const en = {
-  title: 'Cluster {cluster} is waiting for its start: {nodes} came back',
-  text: 'Until you start the cluster, only guests with onboot run again, and HA and the Ceph flags stay as the shutdown left them.',
-  textOfLateNode: 'The last start could not finish. Start the cluster again to put back the rest.',
-  button: 'Start the cluster',
-} as const
-
-const es = defineTranslation(en, {
-  title: 'El clúster {cluster} espera su encendido: ya hay respuesta de {nodes}',
-  text: 'Hasta que enciendas el clúster, solo vuelven los guests con onboot, y HA y los indicadores de Ceph siguen como los dejó el apagado.',
-  textOfLateNode: 'El último encendido no pudo terminar. Enciende el clúster otra vez para restablecer el resto.',
-  button: 'Encender el clúster',
+const offerTexts = defineTexts({
+  en: {
+    title: 'Cluster {cluster} is waiting for its start: {nodes} came back',
+    text: 'Until you start the cluster, only guests with onboot run again, and HA and the Ceph flags stay as the shutdown left them.',
+    textOfLateNode: 'The last start could not finish. Start the cluster again to put back the rest.',
+    button: 'Start the cluster',
+  },
+  es: {
+    title: 'El clúster {cluster} espera su encendido: ya hay respuesta de {nodes}',
+    text: 'Hasta que enciendas el clúster, solo vuelven los guests con onboot, y HA y los indicadores de Ceph siguen como los dejó el apagado.',
+    textOfLateNode: 'El último encendido no pudo terminar. Enciende el clúster otra vez para restablecer el resto.',
+    button: 'Encender el clúster',
+  },
 })
 
 type Services = Pick<DispatchServices, 'power' | 'jobs' | 'outbox' | 'clusters' | 'hash'>
@@ -85,7 +86,7 @@ async function isSomebodyElseStarting(
 
 function buildOffer({ phase, shown }: ShutdownRecord, values: { key: string; cluster: string; nodes: string }): Card {
   const { target, language } = shown
-  const texts = { en, es }[language]
+  const texts = offerTexts[language]
 
   return {
     key: values.key,

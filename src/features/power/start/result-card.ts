@@ -20,12 +20,12 @@ type TextContext = Pick<StartContext, 'translate' | 'strings' | 'job'>
 const maxRowCount = 20
 const maxReasonCount = 5
 
-export function describeReport(report: StartReport, context: TextContext): Outcome {
+export function describeReport(report: StartReport, context: TextContext): Outcome & { title: string } {
   const { translate, strings } = context
   const forced = [...report.running, ...report.notRunning].filter(({ wasForced }) => wasForced)
   const moved = report.moved.map(({ name, node }) => ({ name: `${name} (${node})` }))
 
-  const outcome: Outcome = {
+  const outcome: Outcome & { title: string } = {
     verified: known(report.running.length),
     title: describeVerdict(report, context),
     fields: [

@@ -1,4 +1,6 @@
 /** The texts of the job that starts a cluster. */
+
+import { createErrorFactory } from '../../../core/errors.ts'
 import { defineTexts, defineTranslation } from '../../../core/language.ts'
 
 const en = {
@@ -162,3 +164,5 @@ const es = defineTranslation(en, {
 })
 
 export const startTexts = defineTexts({ en, es })
+
+export const startError = createErrorFactory(en.errors)

@@ -89,10 +89,13 @@ function describeOutcome(
   { access, hash }: Dependencies,
 ): Message {
   const texts = upsTexts[language].abort
-  const who = outage?.abortedBy && access.nameOf(outage.abortedBy)
-  const title = interpolate(texts[result], { cluster, who })
+  if (result === 'aborted' || result === 'aborted-before') {
+    if (outage?.abortedBy === undefined) throw new Error('An aborted outage does not say who aborted it')
+    const who = access.nameOf(outage.abortedBy)
+    return { title: interpolate(texts[result], { cluster, who }), state: 'ok' }
+  }
 
-  if (result === 'aborted' || result === 'aborted-before') return { title, state: 'ok' }
+  const title = interpolate(texts[result], { cluster })
   if (result === 'over' || !outage?.order || outage.order.end) return { title, state: 'refused' }
 
   const cancel = commandButton(`job cancel ${nameRuleJob({ cluster, hash }, outage, outage.order)}`, texts.cancelJob)

@@ -6,7 +6,7 @@
  * applies while the UPS gives no status, so that the card does not present an old reading as current.
  */
 import { shortJobId } from '../../../core/job-id.ts'
-import { interpolate } from '../../../core/language.ts'
+import { interpolate, interpolateUnchecked } from '../../../core/language.ts'
 import { type Action, commandButton, type Field, type State } from '../../../core/message.ts'
 import { formatDuration, timestampMarkup } from '../../../core/time.ts'
 import type { RenderContext } from '../../incidents/cards/incident-lines.ts'
@@ -96,9 +96,10 @@ export function buildOutageMessage(outage: Outage, context: OutageContext, rende
   const values = buildPlaceholderValues(outage, context, renderContext)
 
   return {
-    title: interpolate(texts.titles[title], values),
+    title: interpolate(texts.titles[title], { cluster: context.cluster }),
     state,
-    text: interpolate(sentences.join(' '), values),
+    // The stored outage has only the values that the sentences of its stage need.
+    text: interpolateUnchecked(sentences.join(' '), values),
     fields: listFields(outage, context, renderContext),
     actions: buttons.map((button) => createButton(button, context, texts)),
   }

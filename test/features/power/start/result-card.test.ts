@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { strings } from '../../../../src/app/runtime.ts'
-import { interpolate } from '../../../../src/core/language.ts'
+import { createTranslate } from '../../../../src/core/language.ts'
 import type { RunningGuest, StartReport } from '../../../../src/features/power/start/report.ts'
 import { describeReport } from '../../../../src/features/power/start/result-card.ts'
 import { startTexts } from '../../../../src/features/power/start/texts.ts'
@@ -8,7 +8,7 @@ import { startTexts } from '../../../../src/features/power/start/texts.ts'
 type Writer = Parameters<typeof describeReport>[1]
 
 const writer: Writer = {
-  translate: (key, values) => interpolate(startTexts.en.strings[key], values),
+  translate: createTranslate(startTexts.en.strings),
   strings: strings.en,
   job: { cluster: 'main' } as Writer['job'],
 }

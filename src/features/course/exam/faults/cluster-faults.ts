@@ -5,6 +5,8 @@
  * From the cluster, a node without power looks like one without network, so `offline` is a right diagnosis of both. The
  * faults of an attempt are drawn from its seed by position, so the order of these entries must not change.
  */
+
+import { defineTexts } from '../../../../core/language.ts'
 import { call } from '../../starting-steps.ts'
 import { backupStorage } from '../exam-cluster.ts'
 import type { FaultRecipe } from './fault.ts'
@@ -16,7 +18,7 @@ export const clusterFaults = {
     symptoms: ['offline'],
     steps: ({ nodes }) => nodes.map((node) => ({ kind: 'cut-power', node })),
     repairPaths: ['learn restore', 'node wake'],
-    text: {
+    text: defineTexts({
       en: {
         hint: 'Count the nodes and their votes: `/pve quorum`',
         cause:
@@ -29,7 +31,7 @@ export const clusterFaults = {
           '{subject} se había quedado sin energía. HA mueve los servicios críticos de un nodo así, y los demás lo esperan.',
         repair: '`/pve learn restore {subject}`',
       },
-    },
+    }),
   },
   'cut-cable': {
     affects: 'node',
@@ -37,7 +39,7 @@ export const clusterFaults = {
     symptoms: ['offline'],
     steps: ({ nodes }) => nodes.map((node) => ({ kind: 'cut-network', node })),
     repairPaths: ['learn restore'],
-    text: {
+    text: defineTexts({
       en: {
         hint: 'Count the nodes and their votes: `/pve quorum`',
         cause: 'The network cable of {subject} was cut. To the other nodes that looks the same as a power cut.',
@@ -49,7 +51,7 @@ export const clusterFaults = {
           'El cable de red de {subject} estaba cortado. Para los demás nodos eso se ve igual que un corte de energía.',
         repair: '`/pve learn restore {subject}`',
       },
-    },
+    }),
   },
   'lost-quorum': {
     affects: 'two-nodes',
@@ -57,7 +59,7 @@ export const clusterFaults = {
     symptoms: ['offline'],
     steps: ({ nodes }) => nodes.map((node) => ({ kind: 'cut-power', node })),
     repairPaths: ['learn restore', 'node wake'],
-    text: {
+    text: defineTexts({
       en: {
         hint: 'Count the nodes and their votes: `/pve quorum`',
         cause:
@@ -70,7 +72,7 @@ export const clusterFaults = {
           'Dos nodos se habían quedado sin energía ({subject}). Un voto de tres no da quórum, así que nada podía iniciar ni cambiar.',
         repair: '`/pve learn restore`',
       },
-    },
+    }),
   },
   'pulled-disk': {
     affects: 'ceph-disk',
@@ -78,7 +80,7 @@ export const clusterFaults = {
     symptoms: ['osd-down'],
     steps: ({ nodes }) => nodes.map((node) => ({ kind: 'cut-disk', node })),
     repairPaths: ['learn restore'],
-    text: {
+    text: defineTexts({
       en: {
         hint: 'Do all disks of Ceph work? Try `/pve ceph status`.',
         cause: 'A Ceph disk of {subject} was pulled out, so its OSD was down. The VMs went on with the other copies.',
@@ -90,7 +92,7 @@ export const clusterFaults = {
           'Un disco de Ceph de {subject} estaba fuera, así que su OSD estaba caído. Las VM siguieron con las otras copias.',
         repair: '`/pve learn restore {subject}`',
       },
-    },
+    }),
   },
   'full-storage': {
     affects: 'backup-storage',
@@ -99,7 +101,7 @@ export const clusterFaults = {
     symptoms: ['storage-full'],
     steps: () => [{ kind: 'fill-with-backup', node: 'pve1', storage: backupStorage, vmid: 900, notes: 'video-test' }],
     repairPaths: ['storage delete'],
-    text: {
+    text: defineTexts({
       en: {
         hint: 'Could the next backup be written? Try `/pve storage show {subject}`.',
         cause: 'The backup of a test VM that no longer exists had filled {subject}.',
@@ -112,7 +114,7 @@ export const clusterFaults = {
         repair:
           'busca el respaldo de la VM 900 con `/pve storage contents {subject}` y bórralo con `almacenamiento eliminar VOLUMEN`',
       },
-    },
+    }),
   },
   'disabled-storage': {
     affects: 'backup-storage',
@@ -120,7 +122,7 @@ export const clusterFaults = {
     symptoms: ['storage-off'],
     steps: () => [call('PUT', `/storage/${backupStorage}`, { disable: 1 })],
     repairPaths: ['storage update', 'storage add'],
-    text: {
+    text: defineTexts({
       en: {
         hint: 'Could the next backup be written? Try `/pve storage show {subject}`.',
         cause: 'Somebody had disabled {subject}, so no backup could be written or restored.',
@@ -131,6 +133,6 @@ export const clusterFaults = {
         cause: 'Alguien había desactivado {subject}, así que no se podía guardar ni restaurar ningún respaldo.',
         repair: '`/pve storage update {subject} disabled:false`',
       },
-    },
+    }),
   },
 } satisfies Record<string, FaultRecipe>

@@ -1,4 +1,5 @@
 import type { Language } from '../../../../core/language.ts'
+import type { Template } from '../../../../core/placeholders.ts'
 import type { StartingStep } from '../../classroom/starting-state.ts'
 import type { Cause } from '../diagnosis.ts'
 import type { Service } from '../exam-cluster.ts'
@@ -27,6 +28,6 @@ export interface FaultRecipe {
   steps(target: Target): StartingStep[]
   /** The commands that can repair it, such as `vm start`. */
   repairPaths: readonly string[]
-  /** With the places `{subject}`, `{node}` and `{rule}`. A hint says where to look, and the others stand in the result. */
-  text: Record<Language, { hint: string; cause: string; repair: string }>
+  /** A hint says where to look, and the others stand in the result. */
+  text: Record<Language, Record<'hint' | 'cause' | 'repair', Template<'subject' | 'node' | 'rule'>>>
 }

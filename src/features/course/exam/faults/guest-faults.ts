@@ -4,6 +4,8 @@
  *
  * The faults of an attempt are drawn from its seed by position, so the order of these entries must not change.
  */
+
+import { defineTexts } from '../../../../core/language.ts'
 import type { ApiCall } from '../../classroom/starting-state.ts'
 import { call } from '../../starting-steps.ts'
 import type { Service } from '../exam-cluster.ts'
@@ -20,7 +22,7 @@ export const guestFaults = {
     symptoms: ['down', 'stopped'],
     steps: ({ service: { vmid } }) => [{ kind: 'crash-guest', vmid }],
     repairPaths: ['vm start'],
-    text: {
+    text: defineTexts({
       en: {
         hint: 'Does {subject} do its work? Try `/pve why {subject}`.',
         cause: 'The process of {subject} had crashed. Without HA, nothing starts a VM again.',
@@ -31,7 +33,7 @@ export const guestFaults = {
         cause: 'El proceso de {subject} se había caído. Sin HA, nada vuelve a iniciar una VM.',
         repair: '`/pve vm start {subject}`',
       },
-    },
+    }),
   },
   frozen: {
     affects: 'other-service',
@@ -41,7 +43,7 @@ export const guestFaults = {
     symptoms: ['paused', 'stopped'],
     steps: ({ service: { vmid } }) => [{ kind: 'freeze-guest', vmid }],
     repairPaths: ['vm resume', 'vm start', 'vm reset'],
-    text: {
+    text: defineTexts({
       en: {
         hint: 'Does {subject} do its work? Try `/pve why {subject}`.',
         cause: 'QEMU had paused {subject} after a write to its disk failed. It stays so until somebody resumes it.',
@@ -53,7 +55,7 @@ export const guestFaults = {
           'QEMU había pausado {subject} porque falló una escritura en su disco. Sigue así hasta que alguien la reanuda.',
         repair: '`/pve vm resume {subject}`',
       },
-    },
+    }),
   },
   'leftover-lock': {
     affects: 'other-service',
@@ -62,7 +64,7 @@ export const guestFaults = {
     symptoms: ['locked'],
     steps: ({ service }) => [configure(service, { lock: 'backup' })],
     repairPaths: ['vm unlock'],
-    text: {
+    text: defineTexts({
       en: {
         hint: 'Look closely at {subject}: `/pve vm show {subject}`',
         cause: 'An interrupted backup had left its lock on {subject}, so the next backup would have failed.',
@@ -73,7 +75,7 @@ export const guestFaults = {
         cause: 'Un respaldo interrumpido había dejado su bloqueo en {subject}, así que el siguiente habría fallado.',
         repair: '`/pve vm unlock {subject}`',
       },
-    },
+    }),
   },
   'unplugged-nic': {
     affects: 'other-service',
@@ -81,7 +83,7 @@ export const guestFaults = {
     symptoms: ['unplugged'],
     steps: ({ service }) => [configure(service, { net0: 'virtio,bridge=vmbr0,link_down=1' })],
     repairPaths: ['vm nic set', 'vm nic add'],
-    text: {
+    text: defineTexts({
       en: {
         hint: 'Look closely at {subject}: `/pve vm show {subject}`',
         cause: 'The network device of {subject} was disconnected. The VM ran, but nobody could reach it.',
@@ -92,6 +94,6 @@ export const guestFaults = {
         cause: 'La tarjeta de red de {subject} estaba desconectada. La VM funcionaba, pero nadie llegaba a ella.',
         repair: '`/pve vm nic set {subject} net0 connected:true`',
       },
-    },
+    }),
   },
 } satisfies Record<string, FaultRecipe>

@@ -5,6 +5,8 @@
  * Most do no harm until the VM's node fails, so the student finds them only by asking what would happen then. The
  * faults of an attempt are drawn from its seed by position, so the order of these entries must not change.
  */
+
+import { defineTexts } from '../../../../core/language.ts'
 import type { StartingStep } from '../../classroom/starting-state.ts'
 import { call, nodeNames } from '../../starting-steps.ts'
 import { ruleOf, type Service } from '../exam-cluster.ts'
@@ -28,7 +30,7 @@ export const haFaults = {
     symptoms: ['local-iso'],
     steps: ({ service }) => insertLocalIso(service),
     repairPaths: ['vm cdrom', 'vm device remove'],
-    text: {
+    text: defineTexts({
       en: {
         hint: 'Would {subject} survive the loss of its node? Try `/pve impact {node}`.',
         cause:
@@ -41,7 +43,7 @@ export const haFaults = {
           '{subject} tenía en su unidad una imagen ISO del almacenamiento local de {node}, así que ningún otro nodo habría podido iniciarla.',
         repair: '`/pve vm cdrom {subject} eject`',
       },
-    },
+    }),
   },
   'local-disk': {
     affects: 'critical-service',
@@ -52,7 +54,7 @@ export const haFaults = {
       call('POST', `/nodes/${node}/qemu/${vmid}/move_disk`, { disk: 'scsi0', storage: 'local-lvm', delete: 1 }),
     ],
     repairPaths: ['vm disk move'],
-    text: {
+    text: defineTexts({
       en: {
         hint: 'Would {subject} survive the loss of its node? Try `/pve impact {node}`.',
         cause: 'The disk of {subject} was on the local storage of {node}, which no other node can read.',
@@ -63,7 +65,7 @@ export const haFaults = {
         cause: 'El disco de {subject} estaba en el almacenamiento local de {node}, que ningún otro nodo puede leer.',
         repair: '`/pve vm disk move {subject} scsi0 Storage`',
       },
-    },
+    }),
   },
   'strict-rule': {
     affects: 'critical-service',
@@ -72,7 +74,7 @@ export const haFaults = {
     symptoms: ['pinned'],
     steps: ({ service }) => [call('PUT', `/cluster/ha/rules/${ruleOf(service)}`, { type: 'node-affinity', strict: 1 })],
     repairPaths: ['ha group set', 'ha group delete', 'ha prefer', 'ha unrule', 'ha set'],
-    text: {
+    text: defineTexts({
       en: {
         hint: 'Would {subject} survive the loss of its node? Try `/pve impact {node}`.',
         cause: 'The strict rule {rule} allowed {subject} on {node} only, so HA would not have moved it.',
@@ -83,7 +85,7 @@ export const haFaults = {
         cause: 'La regla estricta {rule} solo permitía {subject} en {node}, así que HA no la habría movido.',
         repair: '`/pve ha group set {rule} restricted:false`',
       },
-    },
+    }),
   },
   'not-in-ha': {
     affects: 'critical-service',
@@ -94,7 +96,7 @@ export const haFaults = {
       call('DELETE', `/cluster/ha/resources/vm:${service.vmid}`),
     ],
     repairPaths: ['ha add'],
-    text: {
+    text: defineTexts({
       en: {
         hint: 'Would {subject} survive the loss of its node? Try `/pve impact {node}`.',
         cause: 'Somebody had taken {subject} out of HA, so nothing would have started it after the loss of its node.',
@@ -105,7 +107,7 @@ export const haFaults = {
         cause: 'Alguien había sacado {subject} de HA, así que nada la habría iniciado tras la pérdida de su nodo.',
         repair: '`/pve ha add {subject}`',
       },
-    },
+    }),
   },
   'ha-disabled': {
     affects: 'critical-service',
@@ -113,7 +115,7 @@ export const haFaults = {
     symptoms: ['unprotected', 'down', 'stopped'],
     steps: ({ service }) => [call('PUT', `/cluster/ha/resources/vm:${service.vmid}`, { state: 'disabled' })],
     repairPaths: ['ha set', 'vm start'],
-    text: {
+    text: defineTexts({
       en: {
         hint: 'What is HA asked to do with {subject}? Try `/pve ha status`.',
         cause: 'The HA resource of {subject} was disabled, so HA had stopped the VM and kept it off.',
@@ -124,6 +126,6 @@ export const haFaults = {
         cause: 'El recurso de HA de {subject} estaba desactivado, así que HA detuvo la VM y la mantenía apagada.',
         repair: '`/pve ha set {subject} state:started`',
       },
-    },
+    }),
   },
 } satisfies Record<string, FaultRecipe>
