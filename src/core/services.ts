@@ -56,7 +56,7 @@ export interface KnownHost {
 }
 
 /**
- * What commands may use beyond the cluster that they act on. Its members are all declared in src/app/services.ts, because core
+ * What commands may use beyond the cluster that they act on. Its members are declared in src/app/, because core
  * may not import their types.
  */
 // biome-ignore lint/suspicious/noEmptyInterface: src/app/services.ts and the modules in src/app/features/ declare the members.
