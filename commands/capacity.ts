@@ -14,7 +14,8 @@ import { overviewCard } from '../src/cluster/ha/capacity/overview-card.ts'
 import { capacityTexts } from '../src/cluster/ha/capacity/texts.ts'
 import { findStorage } from '../src/cluster/storage/find-storage.ts'
 import { answer, defineCommand } from '../src/core/command.ts'
-import { UserError } from '../src/core/errors.ts'
+import { UserError, type UserErrorFactory } from '../src/core/errors.ts'
+import { defineTexts } from '../src/core/language.ts'
 import { readPermissions } from '../src/core/permissions.ts'
 import { arg, formatSize, GiB, MiB } from '../src/core/values/args.ts'
 
@@ -32,6 +33,49 @@ const maxMemoryBytes = 8192 * GiB
 /** In a sentence such as "is there room for 3 VMs of 8G", a bare size means the memory. */
 const sizeAndCount = 'memory:{size} count:{number}'
 
+const text = defineTexts({
+  en: {
+    summary: 'How full the cluster is, and whether another VM fits',
+    args: {
+      memory: 'Memory of the new VM. Default: 2G',
+      cores: 'Its CPU cores. Default: 1',
+      disk: 'Its disk size, such as 32G or Storage:32G. Default: 32G',
+      count: 'How many such VMs. Default: 1',
+    },
+    errors: {
+      'too-much-memory': {
+        says: '{given} is over the limit of {most} for one VM. Check the unit.',
+        hint: 'capacity memory:16G',
+      },
+      'needs-size': {
+        says: 'Your role is limited to pools, so you cannot see the whole cluster. You can ask whether a VM fits.',
+        hint: 'capacity memory:4G',
+      },
+    },
+  },
+  es: {
+    summary: 'Qué tan lleno está el clúster, y si cabe otra VM',
+    args: {
+      memory: 'Memoria de la VM nueva. Por defecto: 2G',
+      cores: 'Sus núcleos de CPU. Por defecto: 1',
+      disk: 'Tamaño de su disco, como 32G o Storage:32G. Por defecto: 32G',
+      count: 'Cuántas VM así. Por defecto: 1',
+    },
+    errors: {
+      'too-much-memory': {
+        says: '{given} supera el límite de {most} para una VM. Revisa la unidad.',
+        hint: 'capacity memory:16G',
+      },
+      'needs-size': {
+        says: 'Tu rol está limitado a pools, así que no puedes ver todo el clúster. Puedes preguntar si cabe una VM.',
+        hint: 'capacity memory:4G',
+      },
+    },
+  },
+})
+
+type CommandError = UserErrorFactory<typeof text.en.errors>
+
 export default defineCommand({
   aliases: { es: ['capacidad'] },
   role: 'viewer',
@@ -40,46 +84,7 @@ export default defineCommand({
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: Args,
   positionals: ['memory'],
-  text: {
-    en: {
-      summary: 'How full the cluster is, and whether another VM fits',
-      args: {
-        memory: 'Memory of the new VM. Default: 2G',
-        cores: 'Its CPU cores. Default: 1',
-        disk: 'Its disk size, such as 32G or Storage:32G. Default: 32G',
-        count: 'How many such VMs. Default: 1',
-      },
-      errors: {
-        'too-much-memory': {
-          says: '{given} is over the limit of {most} for one VM. Check the unit.',
-          hint: 'capacity memory:16G',
-        },
-        'needs-size': {
-          says: 'Your role is limited to pools, so you cannot see the whole cluster. You can ask whether a VM fits.',
-          hint: 'capacity memory:4G',
-        },
-      },
-    },
-    es: {
-      summary: 'Qué tan lleno está el clúster, y si cabe otra VM',
-      args: {
-        memory: 'Memoria de la VM nueva. Por defecto: 2G',
-        cores: 'Sus núcleos de CPU. Por defecto: 1',
-        disk: 'Tamaño de su disco, como 32G o Storage:32G. Por defecto: 32G',
-        count: 'Cuántas VM así. Por defecto: 1',
-      },
-      errors: {
-        'too-much-memory': {
-          says: '{given} supera el límite de {most} para una VM. Revisa la unidad.',
-          hint: 'capacity memory:16G',
-        },
-        'needs-size': {
-          says: 'Tu rol está limitado a pools, así que no puedes ver todo el clúster. Puedes preguntar si cabe una VM.',
-          hint: 'capacity memory:4G',
-        },
-      },
-    },
-  },
+  text,
   phrases: {
     en: [
       '(how full is the cluster|cluster capacity|headroom|are we overcommitted|capacity planning)',
@@ -114,7 +119,7 @@ export default defineCommand({
   async plan({ args, proxmox, cluster, services, caller, signal, userError }) {
     const asksAboutNewGuests = Object.values(args).some((value) => value !== undefined)
     if (!asksAboutNewGuests && caller.pools) throw userError('needs-size')
-    refuseAbsurdMemory(args.memory)
+    refuseAbsurdMemory(args.memory, userError)
 
     const drainedNodes = (await services.drains.list(cluster)).map(({ node }) => node)
     const facts = await readCapacityFacts(proxmox, drainedNodes, signal)
@@ -125,11 +130,11 @@ export default defineCommand({
   },
 })
 
-function refuseAbsurdMemory(bytes: number | undefined): void {
+function refuseAbsurdMemory(bytes: number | undefined, userError: CommandError): void {
   if (bytes === undefined) return
   if (bytes < minMemoryBytes) throw new UserError('too-little-memory')
   if (bytes > maxMemoryBytes) {
-    throw new UserError('too-much-memory', { given: formatSize(bytes), most: formatSize(maxMemoryBytes) })
+    throw userError('too-much-memory', { given: formatSize(bytes), most: formatSize(maxMemoryBytes) })
   }
 }
 

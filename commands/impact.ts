@@ -16,12 +16,55 @@ import { drillKinds } from '../src/cluster/ha/prediction/impact.ts'
 import { type NodeFacts, nodeImpactCard, storageImpactCard } from '../src/cluster/ha/prediction/impact-card.ts'
 import { findStorage } from '../src/cluster/storage/find-storage.ts'
 import { closestMatches } from '../src/core/closest-matches.ts'
-import { answer, defineCommand } from '../src/core/command.ts'
-import { UserError } from '../src/core/errors.ts'
+import { answer, defineCommand, type PlanContext } from '../src/core/command.ts'
 import { hasLeftCluster, listRemainingNodes, pickClockNode } from '../src/core/evidence/node-liveness.ts'
+import { defineTexts } from '../src/core/language.ts'
 import { readPermissions } from '../src/core/permissions.ts'
 import { arg } from '../src/core/values/args.ts'
 import type { Guest, StorageConfig } from '../src/proxmox/port.ts'
+
+const text = defineTexts({
+  en: {
+    summary: 'What would happen if this node or storage failed',
+    args: {
+      what: 'A node or a storage. Default: each node, the worst first',
+      kind: 'How the node fails',
+      storage: 'The storage that the node loses (kind:storage)',
+    },
+    errors: {
+      'already-offline': { says: 'Node {node} is already offline.', hint: 'why {node}' },
+      'no-such-subject': {
+        says: '{cluster} has no node or storage {given}. It has: {names}.',
+        hint: 'impact {first}',
+      },
+      'which-storage': {
+        says: 'Which storage does {node} lose? {names}.',
+        hint: 'impact {node} kind:storage storage:{first}',
+      },
+    },
+  },
+  es: {
+    summary: 'Qué pasaría si fallara este nodo o almacenamiento',
+    args: {
+      what: 'Un nodo o un almacenamiento. Por defecto: cada nodo, el peor primero',
+      kind: 'Cómo falla el nodo',
+      storage: 'El almacenamiento que pierde el nodo (kind:storage)',
+    },
+    errors: {
+      'already-offline': { says: 'El nodo {node} ya está fuera de línea.', hint: 'why {node}' },
+      'no-such-subject': {
+        says: '{cluster} no tiene un nodo ni un almacenamiento {given}. Tiene: {names}.',
+        hint: 'impact {first}',
+      },
+      'which-storage': {
+        says: '¿Qué almacenamiento pierde {node}? {names}.',
+        hint: 'impact {node} kind:storage storage:{first}',
+      },
+    },
+  },
+})
+
+type Context = PlanContext<unknown, typeof text.en>
 
 export default defineCommand({
   aliases: { es: ['impacto'] },
@@ -34,46 +77,7 @@ export default defineCommand({
     storage: arg.storage().optional(),
   }),
   positionals: ['what'],
-  text: {
-    en: {
-      summary: 'What would happen if this node or storage failed',
-      args: {
-        what: 'A node or a storage. Default: each node, the worst first',
-        kind: 'How the node fails',
-        storage: 'The storage that the node loses (kind:storage)',
-      },
-      errors: {
-        'already-offline': { says: 'Node {node} is already offline.', hint: 'why {node}' },
-        'no-such-subject': {
-          says: '{cluster} has no node or storage {given}. It has: {names}.',
-          hint: 'impact {first}',
-        },
-        'which-storage': {
-          says: 'Which storage does {node} lose? {names}.',
-          hint: 'impact {node} kind:storage storage:{first}',
-        },
-      },
-    },
-    es: {
-      summary: 'Qué pasaría si fallara este nodo o almacenamiento',
-      args: {
-        what: 'Un nodo o un almacenamiento. Por defecto: cada nodo, el peor primero',
-        kind: 'Cómo falla el nodo',
-        storage: 'El almacenamiento que pierde el nodo (kind:storage)',
-      },
-      errors: {
-        'already-offline': { says: 'El nodo {node} ya está fuera de línea.', hint: 'why {node}' },
-        'no-such-subject': {
-          says: '{cluster} no tiene un nodo ni un almacenamiento {given}. Tiene: {names}.',
-          hint: 'impact {first}',
-        },
-        'which-storage': {
-          says: '¿Qué almacenamiento pierde {node}? {names}.',
-          hint: 'impact {node} kind:storage storage:{first}',
-        },
-      },
-    },
-  },
+  text,
   phrases: {
     en: [
       '(what happens if|what if|if) {node} (|fails|dies|crashes|goes down)',
@@ -158,7 +162,7 @@ export default defineCommand({
     const { name } = node
     if (hasLeftCluster(node)) throw userError('already-offline', { node: name })
     if (args.kind === 'storage') {
-      const lost = chooseLostStorage(args.storage, storages, name, cluster)
+      const lost = chooseLostStorage(args.storage, storages, name, { cluster, userError })
       const placement = await readPlacementFacts(proxmox, (guest) => guest.node === name, signal)
       return answer(storageImpactCard(lost, name, placement, context.strings))
     }
@@ -183,11 +187,11 @@ function chooseLostStorage(
   typedStorage: string | undefined,
   storages: StorageConfig[],
   node: string,
-  cluster: string,
+  { cluster, userError }: Pick<Context, 'cluster' | 'userError'>,
 ): string {
   if (typedStorage !== undefined) return findStorage(storages, typedStorage, cluster).storage
 
   const shared = storages.filter((row) => row.shared && (row.nodes?.includes(node) ?? true))
   const names = shared.map(({ storage }) => storage)
-  throw new UserError('which-storage', { node, names: names.join(', '), first: names[0] ?? '' })
+  throw userError('which-storage', { node, names: names.join(', '), first: names[0] ?? '' })
 }

@@ -27,16 +27,10 @@ import {
 } from '../../src/cluster/nodes/membership/join-rules.ts'
 import { describeLinks, forEachLink, linkNames, linkOptions } from '../../src/cluster/nodes/membership/links.ts'
 import type { NodeFacts } from '../../src/cluster/nodes/node-check.ts'
-import {
-  answer,
-  type CommandStrings,
-  defineCommand,
-  type Plan,
-  type PlanContext,
-  planJob,
-} from '../../src/core/command.ts'
+import { answer, defineCommand, type Plan, type PlanContext, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { spellNodeName } from '../../src/core/guests/find.ts'
+import { defineTexts } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { HostMeasurements } from '../../src/core/services.ts'
 import { arg } from '../../src/core/values/args.ts'
@@ -51,10 +45,97 @@ const argsSchema = z.object({
   fingerprint: arg.text({ longest: 95 }).optional(),
 })
 
-type Context = PlanContext<z.output<typeof argsSchema>, Required<CommandStrings>>
-
 /** An address for each corosync link, as far as it is known. */
 type LinkAddresses = readonly (string | undefined)[]
+
+const text = defineTexts({
+  en: {
+    summary: 'Join a host to the cluster',
+    args: {
+      host: 'Its address, such as 10.0.0.4, or the name of a host that `cluster info` lists',
+      ...forEachLink(
+        (number) => `Address for link ${number}, if the cluster has it. Default: its address in that network`,
+      ),
+      lose: 'yes: users, tokens and storages that only this host has may be lost',
+      fingerprint: 'With an address: SHA-256 of its certificate. Needed if the certificate is your own',
+    },
+    strings: {
+      title: 'Join {host} to cluster {cluster}',
+      repair: 'Complete the join of {host} to cluster {cluster}',
+      noCertificate:
+        '{host} has a vote but no certificate, because its join ended with an error. The job restarts pveproxy on {host}, which creates the certificate.',
+      clickRestart: 'On {host}: {host} → System → pveproxy → "Restart"',
+      there: '{host} is already a member of {cluster}',
+      member: 'Joins through',
+      fingerprint: 'Fingerprint of {member}',
+      hostFingerprint: 'Fingerprint of {host} before the join',
+      endpoint: 'Address of the host',
+      nodes: 'Nodes',
+      links: 'Links',
+      inNetwork: 'its address in the network of {range}',
+      loses:
+        'A join replaces the users, tokens and storages of {host} with those of the cluster. If {host} has others, the job stops and lists them, unless you give lose:yes.',
+      looks:
+        "The job checks {host} first: guests, version, clock, addresses and names. If it cannot join, nothing is changed and root's password of {member} is not used.",
+      readOnly: 'The cluster is read-only for some seconds while {host} joins.',
+      clickInfo: 'On {member}: Datacenter → Cluster → "Join Information" → "Copy Information"',
+      clickJoin: 'On {host}: Datacenter → Cluster → "Join Cluster", paste it, type the password, then "Join"',
+      compare: 'Compare the fingerprint of {host} before you agree. On its console: `pvenode cert info`',
+      receives:
+        "{host} receives root's password of {member}, and with it control of the whole cluster. The requester enters that password and the host's own outside of the chat.",
+    },
+    errors: {
+      'fingerprint-of-listed-host': {
+        says: 'The certificate of {host} is set in quorum.yaml. fingerprint: works only with an address.',
+        hint: 'cluster join {host}',
+      },
+    },
+  },
+  es: {
+    summary: 'Unir un equipo al clúster',
+    args: {
+      host: 'Su dirección, como 10.0.0.4, o el nombre de un equipo que muestra `cluster info`',
+      ...forEachLink(
+        (number) => `Dirección para el enlace ${number}, si el clúster lo tiene. Por defecto: la que tiene en esa red`,
+      ),
+      lose: 'yes: se pueden perder usuarios, tokens y almacenamientos que solo tiene este equipo',
+      fingerprint: 'Con una dirección: SHA-256 de su certificado. Necesario si el certificado es propio',
+    },
+    strings: {
+      title: 'Unir {host} al clúster {cluster}',
+      repair: 'Completar la unión de {host} al clúster {cluster}',
+      noCertificate:
+        '{host} tiene voto pero no certificado, porque su unión terminó con un error. El trabajo reinicia pveproxy en {host}, y eso crea el certificado.',
+      clickRestart: 'En {host}: {host} → System → pveproxy → «Restart»',
+      there: '{host} ya es miembro de {cluster}',
+      member: 'Se une a través de',
+      fingerprint: 'Huella digital de {member}',
+      hostFingerprint: 'Huella digital de {host} antes de unirse',
+      endpoint: 'Dirección del equipo',
+      nodes: 'Nodos',
+      links: 'Enlaces',
+      inNetwork: 'su dirección en la red de {range}',
+      loses:
+        'Al unirse, los usuarios, tokens y almacenamientos de {host} se reemplazan por los del clúster. Si {host} tiene otros, el trabajo se detiene y los muestra, salvo que indiques lose:yes.',
+      looks:
+        'El trabajo revisa {host} primero: guests, versión, reloj, direcciones y nombres. Si no puede unirse, no se cambia nada y no se usa la contraseña de root de {member}.',
+      readOnly: 'El clúster queda en solo lectura unos segundos mientras {host} se une.',
+      clickInfo: 'En {member}: Datacenter → Cluster → «Join Information» → «Copy Information»',
+      clickJoin: 'En {host}: Datacenter → Cluster → «Join Cluster», pégala, escribe la contraseña y luego «Join»',
+      compare: 'Compara la huella digital de {host} antes de aceptar. En su consola: `pvenode cert info`',
+      receives:
+        '{host} recibe la contraseña de root de {member}, y con ella el control de todo el clúster. Quien lo solicita ingresa esa contraseña y la del equipo fuera del chat.',
+    },
+    errors: {
+      'fingerprint-of-listed-host': {
+        says: 'El certificado de {host} se define en quorum.yaml. fingerprint: solo funciona con una dirección.',
+        hint: 'cluster join {host}',
+      },
+    },
+  },
+})
+
+type Context = PlanContext<z.output<typeof argsSchema>, typeof text.en>
 
 export default defineCommand({
   aliases: { es: ['unir'] },
@@ -66,93 +147,7 @@ export default defineCommand({
   args: argsSchema,
   positionals: ['host'],
   mainArguments: ['fingerprint', 'lose'],
-  text: {
-    en: {
-      summary: 'Join a host to the cluster',
-      args: {
-        host: 'Its address, such as 10.0.0.4, or the name of a host that `cluster info` lists',
-        ...forEachLink(
-          (number) => `Address for link ${number}, if the cluster has it. Default: its address in that network`,
-        ),
-        lose: 'yes: users, tokens and storages that only this host has may be lost',
-        fingerprint: 'With an address: SHA-256 of its certificate. Needed if the certificate is your own',
-      },
-      strings: {
-        title: 'Join {host} to cluster {cluster}',
-        repair: 'Complete the join of {host} to cluster {cluster}',
-        noCertificate:
-          '{host} has a vote but no certificate, because its join ended with an error. The job restarts pveproxy on {host}, which creates the certificate.',
-        clickRestart: 'On {host}: {host} → System → pveproxy → "Restart"',
-        there: '{host} is already a member of {cluster}',
-        member: 'Joins through',
-        fingerprint: 'Fingerprint of {member}',
-        hostFingerprint: 'Fingerprint of {host} before the join',
-        endpoint: 'Address of the host',
-        nodes: 'Nodes',
-        links: 'Links',
-        inNetwork: 'its address in the network of {range}',
-        loses:
-          'A join replaces the users, tokens and storages of {host} with those of the cluster. If {host} has others, the job stops and lists them, unless you give lose:yes.',
-        looks:
-          "The job checks {host} first: guests, version, clock, addresses and names. If it cannot join, nothing is changed and root's password of {member} is not used.",
-        readOnly: 'The cluster is read-only for some seconds while {host} joins.',
-        clickInfo: 'On {member}: Datacenter → Cluster → "Join Information" → "Copy Information"',
-        clickJoin: 'On {host}: Datacenter → Cluster → "Join Cluster", paste it, type the password, then "Join"',
-        compare: 'Compare the fingerprint of {host} before you agree. On its console: `pvenode cert info`',
-        receives:
-          "{host} receives root's password of {member}, and with it control of the whole cluster. The requester enters that password and the host's own outside of the chat.",
-      },
-      errors: {
-        'fingerprint-of-listed-host': {
-          says: 'The certificate of {host} is set in quorum.yaml. fingerprint: works only with an address.',
-          hint: 'cluster join {host}',
-        },
-      },
-    },
-    es: {
-      summary: 'Unir un equipo al clúster',
-      args: {
-        host: 'Su dirección, como 10.0.0.4, o el nombre de un equipo que muestra `cluster info`',
-        ...forEachLink(
-          (number) =>
-            `Dirección para el enlace ${number}, si el clúster lo tiene. Por defecto: la que tiene en esa red`,
-        ),
-        lose: 'yes: se pueden perder usuarios, tokens y almacenamientos que solo tiene este equipo',
-        fingerprint: 'Con una dirección: SHA-256 de su certificado. Necesario si el certificado es propio',
-      },
-      strings: {
-        title: 'Unir {host} al clúster {cluster}',
-        repair: 'Completar la unión de {host} al clúster {cluster}',
-        noCertificate:
-          '{host} tiene voto pero no certificado, porque su unión terminó con un error. El trabajo reinicia pveproxy en {host}, y eso crea el certificado.',
-        clickRestart: 'En {host}: {host} → System → pveproxy → «Restart»',
-        there: '{host} ya es miembro de {cluster}',
-        member: 'Se une a través de',
-        fingerprint: 'Huella digital de {member}',
-        hostFingerprint: 'Huella digital de {host} antes de unirse',
-        endpoint: 'Dirección del equipo',
-        nodes: 'Nodos',
-        links: 'Enlaces',
-        inNetwork: 'su dirección en la red de {range}',
-        loses:
-          'Al unirse, los usuarios, tokens y almacenamientos de {host} se reemplazan por los del clúster. Si {host} tiene otros, el trabajo se detiene y los muestra, salvo que indiques lose:yes.',
-        looks:
-          'El trabajo revisa {host} primero: guests, versión, reloj, direcciones y nombres. Si no puede unirse, no se cambia nada y no se usa la contraseña de root de {member}.',
-        readOnly: 'El clúster queda en solo lectura unos segundos mientras {host} se une.',
-        clickInfo: 'En {member}: Datacenter → Cluster → «Join Information» → «Copy Information»',
-        clickJoin: 'En {host}: Datacenter → Cluster → «Join Cluster», pégala, escribe la contraseña y luego «Join»',
-        compare: 'Compara la huella digital de {host} antes de aceptar. En su consola: `pvenode cert info`',
-        receives:
-          '{host} recibe la contraseña de root de {member}, y con ella el control de todo el clúster. Quien lo solicita ingresa esa contraseña y la del equipo fuera del chat.',
-      },
-      errors: {
-        'fingerprint-of-listed-host': {
-          says: 'El certificado de {host} se define en quorum.yaml. fingerprint: solo funciona con una dirección.',
-          hint: 'cluster join {host}',
-        },
-      },
-    },
-  },
+  text,
   phrases: {
     en: [
       '(add|join|add a new|add another) (node|server) (|to the cluster)',
@@ -180,7 +175,7 @@ export default defineCommand({
 })
 
 async function planJoinByName(context: Context, host: string): Promise<Plan> {
-  const { args, proxmox, cluster, translate, services, caller, signal } = context
+  const { args, proxmox, cluster, translate, services, caller, signal, userError } = context
   const { fingerprint, ...joinOptions } = args
   const viaOtherNodes = { signal, avoid: [host] }
 
@@ -197,7 +192,7 @@ async function planJoinByName(context: Context, host: string): Promise<Plan> {
     const hosts = services.hosts.map(({ name }) => name).join(', ') || services.strings[caller.language].common.none
     throw new UserError('unknown-host', { given: host, hosts })
   }
-  if (fingerprint !== undefined) throw new UserError('fingerprint-of-listed-host', { host })
+  if (fingerprint !== undefined) throw userError('fingerprint-of-listed-host', { host })
 
   const [target, info] = await Promise.all([
     readTargetCluster(proxmox, viaOtherNodes),

@@ -35,13 +35,73 @@ import {
 import { survivesOneFailure } from '../../src/cluster/hosts/quorum.ts'
 import { readVoters } from '../../src/cluster/hosts/voters.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
-import { interpolate } from '../../src/core/language.ts'
+import type { UserErrorFactory } from '../../src/core/errors.ts'
+import { defineTexts, interpolate } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { ProxmoxPort } from '../../src/core/ports.ts'
 import { arg } from '../../src/core/values/args.ts'
 import type { StorageConfig } from '../../src/proxmox/port.ts'
 import haConfig, { type HaConfigPayload } from '../../workers/ha/ha-config.ts'
+
+const text = defineTexts({
+  en: {
+    summary: 'Add a VM or container to HA',
+    args: {
+      guest: 'Name or VMID',
+      group: 'Name of an HA group: see ha groups',
+      prefer: 'The same as group',
+      restart: 'How often HA retries a failed start on the same node',
+      relocate: 'How many other nodes HA tries after that',
+      state: 'Requested state: started, stopped (recovered but not started), disabled, ignored',
+      failback: 'From Proxmox VE 9: migrate it back when its preferred node is online again',
+      comment: 'Comment',
+      anyway: 'true: add it although something prevents its start on other nodes',
+    },
+    strings: {
+      title: 'Add {guest} to HA',
+      running: 'Adding {guest} to HA',
+      replica: 'If its node fails, it starts from a replica ({nodes}) and loses what was written since the last sync.',
+      starts: 'It is stopped: HA starts it.',
+      moves: 'HA migrates it from {node} to {target}, which rule {rule} prefers.',
+      tooFewNodes:
+        'The cluster has only {count} nodes. HA needs three, or two and a connected QDevice, so that quorum survives the failure of one.',
+      noFailback: 'Before Proxmox VE 9 failback is a setting of the HA group, so it is ignored here.',
+    },
+    errors: {
+      'ha-already': { says: '{name} is already managed by HA.', hint: '{next}' },
+    },
+  },
+  es: {
+    summary: 'Agregar una VM o un contenedor a HA',
+    args: {
+      guest: 'Nombre o VMID',
+      group: 'Nombre de un grupo de HA: mira ha groups',
+      prefer: 'Lo mismo que group',
+      restart: 'Cuántas veces HA reintenta en el mismo nodo un inicio que falló',
+      relocate: 'Cuántos otros nodos prueba HA después',
+      state: 'Estado solicitado: started, stopped (se recupera, pero no se inicia), disabled, ignored',
+      failback: 'Desde Proxmox VE 9: vuelve a su nodo preferido cuando está otra vez en línea',
+      comment: 'Comentario',
+      anyway: 'true: agregar aunque algo impida su inicio en otros nodos',
+    },
+    strings: {
+      title: 'Agregar {guest} a HA',
+      running: 'Agregando {guest} a HA',
+      replica:
+        'Si falla su nodo, inicia desde una réplica ({nodes}) y pierde lo escrito desde la última sincronización.',
+      starts: 'No está en ejecución: HA hace el inicio.',
+      moves: 'HA hace la migración de {node} a {target}, que la regla {rule} prefiere.',
+      tooFewNodes:
+        'El clúster solo tiene {count} nodos. HA necesita tres, o dos y un QDevice conectado, para que el quórum resista la falla de uno.',
+      noFailback: 'Antes de Proxmox VE 9 el failback es un ajuste del grupo de HA, así que aquí se ignora.',
+    },
+    errors: {
+      'ha-already': { says: '{name} ya tiene HA.', hint: '{next}' },
+    },
+  },
+})
+
+type CommandError = UserErrorFactory<typeof text.en.errors>
 
 export default defineCommand({
   aliases: { es: ['agregar'] },
@@ -61,64 +121,7 @@ export default defineCommand({
   }),
   positionals: ['guest'],
   mainArguments: ['prefer', 'failback', 'state', 'comment'],
-  text: {
-    en: {
-      summary: 'Add a VM or container to HA',
-      args: {
-        guest: 'Name or VMID',
-        group: 'Name of an HA group: see ha groups',
-        prefer: 'The same as group',
-        restart: 'How often HA retries a failed start on the same node',
-        relocate: 'How many other nodes HA tries after that',
-        state: 'Requested state: started, stopped (recovered but not started), disabled, ignored',
-        failback: 'From Proxmox VE 9: migrate it back when its preferred node is online again',
-        comment: 'Comment',
-        anyway: 'true: add it although something prevents its start on other nodes',
-      },
-      strings: {
-        title: 'Add {guest} to HA',
-        running: 'Adding {guest} to HA',
-        replica:
-          'If its node fails, it starts from a replica ({nodes}) and loses what was written since the last sync.',
-        starts: 'It is stopped: HA starts it.',
-        moves: 'HA migrates it from {node} to {target}, which rule {rule} prefers.',
-        tooFewNodes:
-          'The cluster has only {count} nodes. HA needs three, or two and a connected QDevice, so that quorum survives the failure of one.',
-        noFailback: 'Before Proxmox VE 9 failback is a setting of the HA group, so it is ignored here.',
-      },
-      errors: {
-        'ha-already': { says: '{name} is already managed by HA.', hint: '{next}' },
-      },
-    },
-    es: {
-      summary: 'Agregar una VM o un contenedor a HA',
-      args: {
-        guest: 'Nombre o VMID',
-        group: 'Nombre de un grupo de HA: mira ha groups',
-        prefer: 'Lo mismo que group',
-        restart: 'Cuántas veces HA reintenta en el mismo nodo un inicio que falló',
-        relocate: 'Cuántos otros nodos prueba HA después',
-        state: 'Estado solicitado: started, stopped (se recupera, pero no se inicia), disabled, ignored',
-        failback: 'Desde Proxmox VE 9: vuelve a su nodo preferido cuando está otra vez en línea',
-        comment: 'Comentario',
-        anyway: 'true: agregar aunque algo impida su inicio en otros nodos',
-      },
-      strings: {
-        title: 'Agregar {guest} a HA',
-        running: 'Agregando {guest} a HA',
-        replica:
-          'Si falla su nodo, inicia desde una réplica ({nodes}) y pierde lo escrito desde la última sincronización.',
-        starts: 'No está en ejecución: HA hace el inicio.',
-        moves: 'HA hace la migración de {node} a {target}, que la regla {rule} prefiere.',
-        tooFewNodes:
-          'El clúster solo tiene {count} nodos. HA necesita tres, o dos y un QDevice conectado, para que el quórum resista la falla de uno.',
-        noFailback: 'Antes de Proxmox VE 9 el failback es un ajuste del grupo de HA, así que aquí se ignora.',
-      },
-      errors: {
-        'ha-already': { says: '{name} ya tiene HA.', hint: '{next}' },
-      },
-    },
-  },
+  text,
   phrases: {
     en: [
       '(add|put|make) {guest} (to|in) ha',
@@ -139,7 +142,7 @@ export default defineCommand({
     { input: 'ha add 9000', refuses: 'ha-template' },
     { input: 'ha add db1 prefer:nothing', refuses: 'ha-no-rule' },
   ],
-  async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
+  async plan({ args, proxmox, cluster, translate, services, caller, signal, userError }) {
     const strings = services.strings[caller.language]
     const [snapshot, facts, drafts, voters] = await Promise.all([
       readHa(proxmox, signal),
@@ -155,7 +158,7 @@ export default defineCommand({
     const groupName = readGroupArgument(groups, args)
     const rule = groupName === 'none' ? undefined : groupName
     const group = groups.find((candidate) => candidate.name === rule)
-    refuseIfManaged(snapshot, facts, { state: args.state, group })
+    refuseIfManaged(snapshot, facts, { state: args.state, group }, userError)
 
     const failback = args.failback ?? !group?.nofailback
     const settings = buildSettings(snapshot, { ...args, group: rule, failback })
@@ -209,6 +212,7 @@ function refuseIfManaged(
   snapshot: HaSnapshot,
   { sid, guest: { name, vmid } }: GuestFacts,
   { state, group }: { state: ResourceSettings['state']; group: Group | undefined },
+  userError: CommandError,
 ): void {
   const resource = snapshot.managed.find((managed) => managed.sid === sid)
   if (!resource) return
@@ -218,7 +222,7 @@ function refuseIfManaged(
   if (group && !group.sids.includes(sid)) differences.push(`group:${group.name}`)
 
   const next = differences.length > 0 ? `ha set ${vmid} ${differences.join(' ')}` : `why ${vmid}`
-  throw new UserError('ha-already', { name, vmid, next })
+  throw userError('ha-already', { name, vmid, next })
 }
 
 interface RequestedSettings {

@@ -4,12 +4,13 @@
  * This is a negative resource affinity rule of Proxmox VE 9. workers/ha/ha-config.ts saves it.
  */
 import { haRuleCommand } from '../../src/cluster/ha/ha-rule-command.ts'
+import { defineTexts } from '../../src/core/language.ts'
 import haConfig from '../../workers/ha/ha-config.ts'
 
 export default haRuleCommand(haConfig, {
   kind: 'apart',
   aliases: { es: ['separar'] },
-  text: {
+  text: defineTexts({
     en: {
       summary: 'Keep guests on different nodes',
       title: 'Keep {sids} on different nodes',
@@ -23,7 +24,7 @@ export default haRuleCommand(haConfig, {
       effect:
         'HA migra los que comparten un nodo, en caliente si es posible. Con muy pocos nodos en línea, uno queda detenido.',
     },
-  },
+  }),
   phrases: {
     en: ['keep {guest} (apart|separate|on different nodes)', '(separate|anti-affinity) {guest}'],
     es: ['separar {guest}', '{guest} en nodos distintos'],

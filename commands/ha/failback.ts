@@ -9,14 +9,13 @@
  * forbid the move. workers/ha/ha-failback.ts migrates the others one at a time.
  */
 import { z } from 'zod'
-import type { WithStrings } from '../../src/cluster/guests/guest-command.ts'
 import { refuseWithoutQuorum, sidOf, vmidOfSid } from '../../src/cluster/guests/ha-state.ts'
 import { type FailbackReason, type LeftGuest, planFailback } from '../../src/cluster/ha/failback-plan.ts'
 import { readMigrationFacts } from '../../src/cluster/ha/migration.ts'
 import { describeMove, describeStay, kindOfMove, moveLine } from '../../src/cluster/nodes/maintenance/move-guests.ts'
-import { type Answer, answer, defineCommand, planJob } from '../../src/core/command.ts'
+import { type Answer, answer, defineCommand, type PlanContext, planJob } from '../../src/core/command.ts'
 import { findAnyNode } from '../../src/core/guests/find.ts'
-import { interpolate } from '../../src/core/language.ts'
+import { defineTexts, interpolate } from '../../src/core/language.ts'
 import { commandButton, type Field } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { timestampMarkup } from '../../src/core/time.ts'
@@ -24,6 +23,87 @@ import { arg } from '../../src/core/values/args.ts'
 import { type Choice, findAwayGuests } from '../../src/features/incidents/failback/find-homes.ts'
 import { findIncident, visibleIncidents } from '../../src/features/incidents/incident-commands.ts'
 import haFailback from '../../workers/ha/ha-failback.ts'
+
+const text = defineTexts({
+  en: {
+    summary: 'Move guests back to where they ran before an incident',
+    args: {
+      incident: 'Default: the latest one whose guests are still on other nodes',
+      node: 'Only the guests that ran on this node',
+    },
+    strings: {
+      title: 'Move {count} guests back to {nodes}',
+      running: 'Moving {count} guests back to {nodes}',
+      awaySince: 'Displaced since',
+      restarts: 'Containers cannot migrate live, so these are restarted: {names}.',
+      click: 'Select {name} in the tree on the left, click "Migrate", and choose {node}',
+      nothing: 'Nothing to move back',
+      noneMovable: 'No guest can be moved back',
+      noneKnown: 'Quorum knows of no guest that an incident has left on another node.',
+      noneOfIncident: 'Incident {incident} has left no guest on another node, or all are back.',
+      noneOfNode: 'No incident has left a guest of {node} on another node, or all are back.',
+      drained: '{node} is drained. Its guests return with `node undrain {node}`.',
+      undrain: 'Undrain {node}',
+      moved: 'it was migrated after the failure. To move it anyway: vm migrate {guest} {node}',
+      deleted: 'it no longer exists',
+      replaced: 'it no longer exists, and another guest has its VMID',
+      homeOffline: '{node} is offline',
+      homeDrained: '{node} is drained. First: node undrain {node}',
+      byItself: 'HA moves it back to {node} by itself',
+      bounces: 'HA would move it straight back, because it prefers other nodes to {node}. See: ha rules',
+      forbidden: 'a strict affinity rule does not allow {node}. See: ha rules',
+      apart: 'an affinity rule keeps it apart from {others}, which is on {node}',
+      together: 'an affinity rule keeps it together with {others}, which does not return to {node}',
+      localDisk: 'it has a disk on local storage. To copy that too: vm migrate {guest} {node} local:true',
+    },
+    errors: {
+      'incident-elsewhere': {
+        says: 'Incident {incident} belongs to cluster {other}.',
+        hint: 'ha failback {incident} cluster:{other}',
+      },
+    },
+  },
+  es: {
+    summary: 'Regresar los guests a donde estaban antes de un incidente',
+    args: {
+      incident: 'Por defecto: el último cuyos guests siguen en otros nodos',
+      node: 'Solo los guests que estaban en este nodo',
+    },
+    strings: {
+      title: 'Regresar {count} guests a {nodes}',
+      running: 'Regresando {count} guests a {nodes}',
+      awaySince: 'Desplazados desde',
+      restarts: 'Los contenedores no pueden migrar en vivo, así que estos se reinician: {names}.',
+      click: 'Selecciona {name} en el árbol de la izquierda, haz clic en «Migrate» y elige {node}',
+      nothing: 'No hay nada que regresar',
+      noneMovable: 'No se puede regresar ningún guest',
+      noneKnown: 'Quorum no sabe de ningún guest que un incidente haya dejado en otro nodo.',
+      noneOfIncident: 'El incidente {incident} no dejó ningún guest en otro nodo, o ya volvieron todos.',
+      noneOfNode: 'Ningún incidente dejó un guest de {node} en otro nodo, o ya volvieron todos.',
+      drained: '{node} está vaciado. Sus guests vuelven con `node undrain {node}`.',
+      undrain: 'Reactivar {node}',
+      moved: 'se migró después de la falla. Para moverlo igualmente: vm migrate {guest} {node}',
+      deleted: 'ya no existe',
+      replaced: 'ya no existe, y otro guest tiene su VMID',
+      homeOffline: '{node} está fuera de línea',
+      homeDrained: '{node} está vaciado. Primero: node undrain {node}',
+      byItself: 'HA lo regresa a {node} por su cuenta',
+      bounces: 'HA lo devolvería enseguida, porque prefiere otros nodos antes que {node}. Mira: ha rules',
+      forbidden: 'una regla de afinidad estricta no permite {node}. Mira: ha rules',
+      apart: 'una regla de afinidad lo mantiene separado de {others}, que está en {node}',
+      together: 'una regla de afinidad lo mantiene junto a {others}, que no regresa a {node}',
+      localDisk: 'tiene un disco en almacenamiento local. Para copiarlo también: vm migrate {guest} {node} local:true',
+    },
+    errors: {
+      'incident-elsewhere': {
+        says: 'El incidente {incident} es del clúster {other}.',
+        hint: 'ha failback {incident} cluster:{other}',
+      },
+    },
+  },
+})
+
+type Context = PlanContext<unknown, typeof text.en>
 
 export default defineCommand({
   aliases: { es: ['regresar'] },
@@ -34,85 +114,7 @@ export default defineCommand({
   takesIncidentOfThread: true,
   args: z.object({ incident: arg.incident().optional(), node: arg.node().optional() }),
   positionals: ['incident', 'node'],
-  text: {
-    en: {
-      summary: 'Move guests back to where they ran before an incident',
-      args: {
-        incident: 'Default: the latest one whose guests are still on other nodes',
-        node: 'Only the guests that ran on this node',
-      },
-      strings: {
-        title: 'Move {count} guests back to {nodes}',
-        running: 'Moving {count} guests back to {nodes}',
-        awaySince: 'Displaced since',
-        restarts: 'Containers cannot migrate live, so these are restarted: {names}.',
-        click: 'Select {name} in the tree on the left, click "Migrate", and choose {node}',
-        nothing: 'Nothing to move back',
-        noneMovable: 'No guest can be moved back',
-        noneKnown: 'Quorum knows of no guest that an incident has left on another node.',
-        noneOfIncident: 'Incident {incident} has left no guest on another node, or all are back.',
-        noneOfNode: 'No incident has left a guest of {node} on another node, or all are back.',
-        drained: '{node} is drained. Its guests return with `node undrain {node}`.',
-        undrain: 'Undrain {node}',
-        moved: 'it was migrated after the failure. To move it anyway: vm migrate {guest} {node}',
-        deleted: 'it no longer exists',
-        replaced: 'it no longer exists, and another guest has its VMID',
-        homeOffline: '{node} is offline',
-        homeDrained: '{node} is drained. First: node undrain {node}',
-        byItself: 'HA moves it back to {node} by itself',
-        bounces: 'HA would move it straight back, because it prefers other nodes to {node}. See: ha rules',
-        forbidden: 'a strict affinity rule does not allow {node}. See: ha rules',
-        apart: 'an affinity rule keeps it apart from {others}, which is on {node}',
-        together: 'an affinity rule keeps it together with {others}, which does not return to {node}',
-        localDisk: 'it has a disk on local storage. To copy that too: vm migrate {guest} {node} local:true',
-      },
-      errors: {
-        'incident-elsewhere': {
-          says: 'Incident {incident} belongs to cluster {other}.',
-          hint: 'ha failback {incident} cluster:{other}',
-        },
-      },
-    },
-    es: {
-      summary: 'Regresar los guests a donde estaban antes de un incidente',
-      args: {
-        incident: 'Por defecto: el último cuyos guests siguen en otros nodos',
-        node: 'Solo los guests que estaban en este nodo',
-      },
-      strings: {
-        title: 'Regresar {count} guests a {nodes}',
-        running: 'Regresando {count} guests a {nodes}',
-        awaySince: 'Desplazados desde',
-        restarts: 'Los contenedores no pueden migrar en vivo, así que estos se reinician: {names}.',
-        click: 'Selecciona {name} en el árbol de la izquierda, haz clic en «Migrate» y elige {node}',
-        nothing: 'No hay nada que regresar',
-        noneMovable: 'No se puede regresar ningún guest',
-        noneKnown: 'Quorum no sabe de ningún guest que un incidente haya dejado en otro nodo.',
-        noneOfIncident: 'El incidente {incident} no dejó ningún guest en otro nodo, o ya volvieron todos.',
-        noneOfNode: 'Ningún incidente dejó un guest de {node} en otro nodo, o ya volvieron todos.',
-        drained: '{node} está vaciado. Sus guests vuelven con `node undrain {node}`.',
-        undrain: 'Reactivar {node}',
-        moved: 'se migró después de la falla. Para moverlo igualmente: vm migrate {guest} {node}',
-        deleted: 'ya no existe',
-        replaced: 'ya no existe, y otro guest tiene su VMID',
-        homeOffline: '{node} está fuera de línea',
-        homeDrained: '{node} está vaciado. Primero: node undrain {node}',
-        byItself: 'HA lo regresa a {node} por su cuenta',
-        bounces: 'HA lo devolvería enseguida, porque prefiere otros nodos antes que {node}. Mira: ha rules',
-        forbidden: 'una regla de afinidad estricta no permite {node}. Mira: ha rules',
-        apart: 'una regla de afinidad lo mantiene separado de {others}, que está en {node}',
-        together: 'una regla de afinidad lo mantiene junto a {others}, que no regresa a {node}',
-        localDisk:
-          'tiene un disco en almacenamiento local. Para copiarlo también: vm migrate {guest} {node} local:true',
-      },
-      errors: {
-        'incident-elsewhere': {
-          says: 'El incidente {incident} es del clúster {other}.',
-          hint: 'ha failback {incident} cluster:{other}',
-        },
-      },
-    },
-  },
+  text,
   phrases: {
     en: [
       '(move|put) (everything|the vms|all vms) back',
@@ -187,10 +189,7 @@ export default defineCommand({
   },
 })
 
-function explainNothing(
-  { translate }: WithStrings<'noneKnown' | 'noneOfIncident' | 'noneOfNode'>,
-  choice: Choice,
-): string {
+function explainNothing({ translate }: Context, choice: Choice): string {
   if (choice.node !== undefined) return translate('noneOfNode', { node: choice.node })
   if (choice.incident !== undefined) return translate('noneOfIncident', { incident: choice.incident })
   return translate('noneKnown')
@@ -199,11 +198,7 @@ function explainNothing(
 const maxUndrainButtons = 3
 
 /** Somebody who finds nothing to move back may mean the guests of a drained node. */
-function pointToUndrain(
-  { translate }: WithStrings<'drained' | 'undrain'>,
-  card: Answer,
-  drainedNodes: readonly string[],
-): Answer {
+function pointToUndrain({ translate }: Context, card: Answer, drainedNodes: readonly string[]): Answer {
   const nodes = drainedNodes.slice(0, maxUndrainButtons)
   if (nodes.length === 0) return card
 
@@ -215,12 +210,14 @@ function pointToUndrain(
 /** These guests are not where the incident left them, or will not remain there, so "stays" would be wrong. */
 const reasonsWithoutStay: readonly FailbackReason[] = ['deleted', 'replaced', 'byItself']
 
-function describeLeftGuest({ translate, services, caller }: WithStrings<FailbackReason>, guest: LeftGuest): Field {
+function describeLeftGuest({ translate, services, caller }: Context, guest: LeftGuest): Field {
   const strings = services.strings[caller.language]
   const { sid, name, home } = guest
   if ('stay' in guest) return describeStay(guest.stay, home, strings)
 
-  const why = translate(guest.reason, { node: home, guest: vmidOfSid(sid), others: guest.others })
+  const values = { node: home, guest: vmidOfSid(sid) }
+  const why =
+    'others' in guest ? translate(guest.reason, { ...values, others: guest.others }) : translate(guest.reason, values)
   const value = reasonsWithoutStay.includes(guest.reason) ? why : interpolate(strings.hosts.moves.stays, { why })
   return { name: `${name} (${sid})`, value }
 }

@@ -5,12 +5,13 @@
  * workers/ha/ha-move.ts follows the guest and reports where it ends up.
  */
 import { haMoveCommand } from '../../src/cluster/ha/ha-move-command.ts'
+import { defineTexts } from '../../src/core/language.ts'
 import haMove from '../../workers/ha/ha-move.ts'
 
 export default haMoveCommand(haMove, {
   how: 'migrate',
   aliases: { es: ['migrar'] },
-  text: {
+  text: defineTexts({
     en: {
       summary: 'Migrate a guest managed by HA to another node, live if it is a running VM',
       title: 'Migrate {guest} to {node}',
@@ -23,7 +24,7 @@ export default haMoveCommand(haMove, {
       running: 'Migrando {guest} a {node}',
       ct: 'Los contenedores no migran en caliente: se detiene y luego se inicia en {node}.',
     },
-  },
+  }),
   phrases: {
     en: ['ha-manager migrate {guest} {node}'],
     es: ['migrar {guest} con ha a {node}'],

@@ -1,11 +1,12 @@
 import { haMoveCommand } from '../../src/cluster/ha/ha-move-command.ts'
+import { defineTexts } from '../../src/core/language.ts'
 import haMove from '../../workers/ha/ha-move.ts'
 
 /** Has HA stop a guest and start it on another node, for guests that cannot migrate live. */
 export default haMoveCommand(haMove, {
   how: 'relocate',
   aliases: { es: ['reubicar'] },
-  text: {
+  text: defineTexts({
     en: {
       summary: 'Stop a guest managed by HA and start it on another node',
       title: 'Relocate {guest} to {node}',
@@ -20,7 +21,7 @@ export default haMoveCommand(haMove, {
       vm: 'Se detiene y luego se inicia en {node}. Para migrar sin caída: ha migrate',
       ct: 'Se detiene y luego se inicia en {node}.',
     },
-  },
+  }),
   phrases: {
     en: ['(|ha-manager) relocate {guest} {node}'],
     es: ['reubicar {guest} en {node}'],

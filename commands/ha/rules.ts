@@ -8,9 +8,8 @@
 import { z } from 'zod'
 import { readHa, sidOf } from '../../src/cluster/guests/ha-state.ts'
 import { formatRankedNodes, type NodeAffinity, toAffinities } from '../../src/cluster/ha/affinity.ts'
-import { findConflicts } from '../../src/cluster/ha/conflicts.ts'
+import { describeConflict, findConflicts } from '../../src/cluster/ha/conflicts.ts'
 import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
-import { interpolate } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
 
@@ -56,7 +55,8 @@ export default defineCommand({
   },
   examples: [{ input: 'ha rules', answers: true }],
   async plan({ proxmox, cluster, translate, services, caller, signal }) {
-    const { ha, labels, errors, common } = services.strings[caller.language]
+    const strings = services.strings[caller.language]
+    const { ha, labels, common } = strings
     const [snapshot, drafts] = await Promise.all([readHa(proxmox, signal), services.drafts.list(cluster)])
 
     const affinities = toAffinities(snapshot)
@@ -97,7 +97,7 @@ export default defineCommand({
       ...ignored.map(({ rule, errors: ruleErrors }) =>
         translate('ignored', { rule, raw: Object.values(ruleErrors).flat().join('; ') }),
       ),
-      ...conflicts.map(({ code, values }) => interpolate(errors[code].says, values)),
+      ...conflicts.map((conflict) => describeConflict(conflict, strings)),
     ]
 
     const card: Answer = {

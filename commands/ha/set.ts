@@ -22,10 +22,64 @@ import { planChanges, refuseConflicts } from '../../src/cluster/ha/config-plan.t
 import { draftsAfter, failbackAfterJoining, listGroups, readGroupArgument } from '../../src/cluster/ha/groups.ts'
 import { joinNodeAffinity } from '../../src/cluster/ha/rule-members.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
+import { UserError, type UserErrorFactory } from '../../src/core/errors.ts'
+import { defineTexts } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import haConfig, { type HaConfigPayload } from '../../workers/ha/ha-config.ts'
+
+const text = defineTexts({
+  en: {
+    summary: 'Change the HA settings of a guest, or clear its HA state "error"',
+    args: {
+      guest: 'Name or VMID',
+      state: 'started, stopped (recovered but not started), disabled, ignored',
+      restart: 'How often HA retries a failed start on the same node',
+      relocate: 'How many other nodes HA tries after that',
+      failback: 'From Proxmox VE 9: migrate it back when its preferred node is online again',
+      group: 'Name of an HA group, or none',
+      prefer: 'The same as group',
+      comment: 'Comment; none removes it',
+    },
+    strings: {
+      title: 'Change the HA settings of {guest}',
+      running: 'Changing the HA settings of {guest}',
+      out: 'This clears the state "error". When its state is "disabled": ha set {vmid} state:started',
+    },
+    errors: {
+      'ha-no-failback': {
+        says: 'Before Proxmox VE 9 failback is a setting of the HA group.',
+        hint: 'ha prefer {group} {nodes} failback:{failback}',
+      },
+    },
+  },
+  es: {
+    summary: 'Cambiar los ajustes de HA de un guest, o quitar su estado «error» de HA',
+    args: {
+      guest: 'Nombre o VMID',
+      state: 'started, stopped (se recupera, pero no se inicia), disabled, ignored',
+      restart: 'Cuántas veces HA reintenta en el mismo nodo un inicio que falló',
+      relocate: 'Cuántos otros nodos prueba HA después',
+      failback: 'Desde Proxmox VE 9: vuelve a su nodo preferido cuando está otra vez en línea',
+      group: 'Nombre de un grupo de HA, o none',
+      prefer: 'Lo mismo que group',
+      comment: 'Comentario; none lo quita',
+    },
+    strings: {
+      title: 'Cambiar los ajustes de HA de {guest}',
+      running: 'Cambiando los ajustes de HA de {guest}',
+      out: 'Esto quita el estado «error». Cuando su estado sea «disabled»: ha set {vmid} state:started',
+    },
+    errors: {
+      'ha-no-failback': {
+        says: 'Antes de Proxmox VE 9 el failback es un ajuste del grupo de HA.',
+        hint: 'ha prefer {group} {nodes} failback:{failback}',
+      },
+    },
+  },
+})
+
+type CommandError = UserErrorFactory<typeof text.en.errors>
 
 export default defineCommand({
   aliases: { es: ['ajustar'] },
@@ -43,56 +97,7 @@ export default defineCommand({
     group: arg.text().optional(),
   }),
   positionals: ['guest'],
-  text: {
-    en: {
-      summary: 'Change the HA settings of a guest, or clear its HA state "error"',
-      args: {
-        guest: 'Name or VMID',
-        state: 'started, stopped (recovered but not started), disabled, ignored',
-        restart: 'How often HA retries a failed start on the same node',
-        relocate: 'How many other nodes HA tries after that',
-        failback: 'From Proxmox VE 9: migrate it back when its preferred node is online again',
-        group: 'Name of an HA group, or none',
-        prefer: 'The same as group',
-        comment: 'Comment; none removes it',
-      },
-      strings: {
-        title: 'Change the HA settings of {guest}',
-        running: 'Changing the HA settings of {guest}',
-        out: 'This clears the state "error". When its state is "disabled": ha set {vmid} state:started',
-      },
-      errors: {
-        'ha-no-failback': {
-          says: 'Before Proxmox VE 9 failback is a setting of the HA group.',
-          hint: 'ha prefer {group} {nodes} failback:{failback}',
-        },
-      },
-    },
-    es: {
-      summary: 'Cambiar los ajustes de HA de un guest, o quitar su estado «error» de HA',
-      args: {
-        guest: 'Nombre o VMID',
-        state: 'started, stopped (se recupera, pero no se inicia), disabled, ignored',
-        restart: 'Cuántas veces HA reintenta en el mismo nodo un inicio que falló',
-        relocate: 'Cuántos otros nodos prueba HA después',
-        failback: 'Desde Proxmox VE 9: vuelve a su nodo preferido cuando está otra vez en línea',
-        group: 'Nombre de un grupo de HA, o none',
-        prefer: 'Lo mismo que group',
-        comment: 'Comentario; none lo quita',
-      },
-      strings: {
-        title: 'Cambiar los ajustes de HA de {guest}',
-        running: 'Cambiando los ajustes de HA de {guest}',
-        out: 'Esto quita el estado «error». Cuando su estado sea «disabled»: ha set {vmid} state:started',
-      },
-      errors: {
-        'ha-no-failback': {
-          says: 'Antes de Proxmox VE 9 el failback es un ajuste del grupo de HA.',
-          hint: 'ha prefer {group} {nodes} failback:{failback}',
-        },
-      },
-    },
-  },
+  text,
   phrases: {
     en: [
       ['(|make) {guest} prefer {node}', 'prefer:{node}'],
@@ -107,14 +112,15 @@ export default defineCommand({
     { input: 'ha set ha1', refuses: 'ha-nothing-to-change' },
     { input: 'ha set db1 state:stopped', refuses: 'ha-not-under' },
   ],
-  async plan({ args, proxmox, cluster, translate, services, caller, signal }) {
+  async plan({ args, proxmox, cluster, translate, services, caller, signal, userError }) {
     const strings = services.strings[caller.language]
     const [snapshot, drafts] = await Promise.all([readHa(proxmox, signal), services.drafts.list(cluster)])
     refuseWithoutQuorum(snapshot, cluster)
 
     const { sid, name, vmid, title, resource } = findManaged(snapshot, args.guest, cluster)
     const hasRules = snapshot.rules !== undefined
-    if (args.failback !== undefined && !hasRules) refuseFailback(snapshot, resource.group, { failback: args.failback })
+    if (args.failback !== undefined && !hasRules)
+      refuseFailback(snapshot, resource.group, { failback: args.failback }, userError)
 
     // In the state "error" HA accepts only "disabled".
     const entry = snapshot.entries.find((candidate) => candidate.sid === sid)
@@ -159,9 +165,10 @@ function refuseFailback(
   snapshot: HaSnapshot,
   groupName: string | undefined,
   { failback }: { failback: boolean },
+  userError: CommandError,
 ): never {
   const group = snapshot.groups?.find((candidate) => candidate.group === groupName)
-  throw new UserError('ha-no-failback', {
+  throw userError('ha-no-failback', {
     group: group?.group ?? 'GROUP',
     nodes: group ? formatRankedNodes(group.nodes, ' ') : 'NODES',
     failback: String(failback),

@@ -29,11 +29,11 @@ import { isWorking } from '../../src/core/evidence/guest-condition.ts'
 import { type HaVerdict, secondsSinceManagerUpdate, silentAfterSeconds } from '../../src/core/evidence/ha-protection.ts'
 import { hasLeftCluster, listAbsentNodes } from '../../src/core/evidence/node-liveness.ts'
 import { readFromNodes } from '../../src/core/guests/find.ts'
-import { interpolate, type Language } from '../../src/core/language.ts'
+import { defineTexts, interpolate, type Language, type Translate } from '../../src/core/language.ts'
 import type { Field, State, Table, Tone } from '../../src/core/message.ts'
 import { observe } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
-import type { Values } from '../../src/core/placeholders.ts'
+import type { Template } from '../../src/core/placeholders.ts'
 import type { ProxmoxPort, Strings } from '../../src/core/ports.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
 import type { Guest, HaEntry } from '../../src/proxmox/port.ts'
@@ -69,9 +69,77 @@ interface HaStatus {
   hasStorageOutage: boolean
 }
 
+const commandText = defineTexts({
+  en: {
+    summary: 'The state of HA: quorum, manager, fencing, nodes, guests',
+    args: {},
+    strings: {
+      title: 'HA of {cluster}: {verdict}',
+      unused: 'not in use',
+      counted: '{running} of {count} guests running',
+      countedUnknown: '{running} of {count} guests running, {unknownCount} unknown',
+      countedListed: '{running} of {count} guests listed as running',
+      noQuorum: 'no quorum',
+      managerSilent: 'the manager does not respond',
+      inError: '{count} guests in state "error"',
+      nodesOffline: '{nodes} offline',
+      disarmed: 'disarmed',
+      empty: 'HA manages no guests yet. To begin: ha group create NAME nodes:{nodes}, then: ha add GUEST group:NAME',
+      quorum: 'Quorum',
+      has: 'quorate, according to {node}',
+      lost: 'NO QUORUM on {node}, which answered: what it shows is outdated',
+      manager: 'HA manager',
+      noManager: 'none yet; it starts within a minute after the first guest is added',
+      offline: 'was on {node}, which is offline',
+      unknown: 'on {node}, state unknown',
+      lrmDead: 'its HA service does not work',
+      unreachable: 'unknown: {node} does not answer',
+      differs: '{status}; HA still lists it as started',
+      active: 'active on {node}',
+      idle: 'idle on {node}',
+      silent: 'on {node}, NO RESPONSE for {seconds} s; another node takes over after 2 minutes',
+      fencing: 'Fencing',
+      guest: 'Guest',
+    },
+  },
+  es: {
+    summary: 'El estado de HA: quórum, gestor, fencing, nodos, guests',
+    args: {},
+    strings: {
+      title: 'HA de {cluster}: {verdict}',
+      unused: 'sin usar',
+      counted: '{running} de {count} guests en ejecución',
+      countedUnknown: '{running} de {count} guests en ejecución, {unknownCount} en estado desconocido',
+      countedListed: '{running} de {count} guests en ejecución según Proxmox',
+      noQuorum: 'sin quórum',
+      managerSilent: 'el gestor no responde',
+      inError: '{count} guests en estado «error»',
+      nodesOffline: '{nodes} fuera de línea',
+      disarmed: 'desarmado',
+      empty:
+        'HA todavía no administra guests. Para empezar: ha group create NAME nodes:{nodes}, luego: ha add GUEST group:NAME',
+      quorum: 'Quórum',
+      has: 'con quórum, según {node}',
+      lost: 'SIN QUÓRUM en {node}, que respondió: lo que muestra está desactualizado',
+      manager: 'Gestor de HA',
+      noManager: 'todavía ninguno; empieza en menos de un minuto desde que se agrega el primer guest',
+      offline: 'estaba en {node}, que está fuera de línea',
+      unknown: 'en {node}, estado desconocido',
+      lrmDead: 'su servicio de HA no funciona',
+      unreachable: 'desconocido: {node} no responde',
+      differs: '{status}; en HA todavía figura como started',
+      active: 'activo en {node}',
+      idle: 'inactivo en {node}',
+      silent: 'en {node}, SIN RESPUESTA desde hace {seconds} s; a los 2 minutos otro nodo toma su lugar',
+      fencing: 'Fencing',
+      guest: 'Guest',
+    },
+  },
+})
+
 interface Texts {
   strings: Strings
-  translate(key: string, values?: Values): string
+  translate: Translate<typeof commandText.en.strings>
 }
 
 export default defineCommand({
@@ -80,73 +148,7 @@ export default defineCommand({
   risk: 'reads',
   permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
   args: z.object({}),
-  text: {
-    en: {
-      summary: 'The state of HA: quorum, manager, fencing, nodes, guests',
-      args: {},
-      strings: {
-        title: 'HA of {cluster}: {verdict}',
-        unused: 'not in use',
-        counted: '{running} of {count} guests running',
-        countedUnknown: '{running} of {count} guests running, {unknownCount} unknown',
-        countedListed: '{running} of {count} guests listed as running',
-        noQuorum: 'no quorum',
-        managerSilent: 'the manager does not respond',
-        inError: '{count} guests in state "error"',
-        nodesOffline: '{nodes} offline',
-        disarmed: 'disarmed',
-        empty: 'HA manages no guests yet. To begin: ha group create NAME nodes:{nodes}, then: ha add GUEST group:NAME',
-        quorum: 'Quorum',
-        has: 'quorate, according to {node}',
-        lost: 'NO QUORUM on {node}, which answered: what it shows is outdated',
-        manager: 'HA manager',
-        noManager: 'none yet; it starts within a minute after the first guest is added',
-        offline: 'was on {node}, which is offline',
-        unknown: 'on {node}, state unknown',
-        lrmDead: 'its HA service does not work',
-        unreachable: 'unknown: {node} does not answer',
-        differs: '{status}; HA still lists it as started',
-        active: 'active on {node}',
-        idle: 'idle on {node}',
-        silent: 'on {node}, NO RESPONSE for {seconds} s; another node takes over after 2 minutes',
-        fencing: 'Fencing',
-        guest: 'Guest',
-      },
-    },
-    es: {
-      summary: 'El estado de HA: quórum, gestor, fencing, nodos, guests',
-      args: {},
-      strings: {
-        title: 'HA de {cluster}: {verdict}',
-        unused: 'sin usar',
-        counted: '{running} de {count} guests en ejecución',
-        countedUnknown: '{running} de {count} guests en ejecución, {unknownCount} en estado desconocido',
-        countedListed: '{running} de {count} guests en ejecución según Proxmox',
-        noQuorum: 'sin quórum',
-        managerSilent: 'el gestor no responde',
-        inError: '{count} guests en estado «error»',
-        nodesOffline: '{nodes} fuera de línea',
-        disarmed: 'desarmado',
-        empty:
-          'HA todavía no administra guests. Para empezar: ha group create NAME nodes:{nodes}, luego: ha add GUEST group:NAME',
-        quorum: 'Quórum',
-        has: 'con quórum, según {node}',
-        lost: 'SIN QUÓRUM en {node}, que respondió: lo que muestra está desactualizado',
-        manager: 'Gestor de HA',
-        noManager: 'todavía ninguno; empieza en menos de un minuto desde que se agrega el primer guest',
-        offline: 'estaba en {node}, que está fuera de línea',
-        unknown: 'en {node}, estado desconocido',
-        lrmDead: 'su servicio de HA no funciona',
-        unreachable: 'desconocido: {node} no responde',
-        differs: '{status}; en HA todavía figura como started',
-        active: 'activo en {node}',
-        idle: 'inactivo en {node}',
-        silent: 'en {node}, SIN RESPUESTA desde hace {seconds} s; a los 2 minutos otro nodo toma su lugar',
-        fencing: 'Fencing',
-        guest: 'Guest',
-      },
-    },
-  },
+  text: commandText,
   phrases: {
     en: [
       'ha (|ok|health|running|vms|resources|master|services)',
@@ -304,10 +306,12 @@ function describeFencing({ snapshot, haGuests, master }: HaStatus, { strings, tr
 
   // `standby` is normal while HA manages no guests. Otherwise it means that the manager is not working.
   const isManagerDead = armedState === 'standby' && haGuests.length > 0 && master !== undefined
-  const armedTexts: Record<string, string> = strings.ha.armed
+  const armedTexts: Record<string, Template<'mode'>> = strings.ha.armed
   const text = armedTexts[isManagerDead ? 'standbyDead' : armedState] ?? strings.common.unknown
 
-  return { name: translate('fencing'), value: interpolate(text, { mode: fencing?.resourceMode }) }
+  // Proxmox reports the mode whenever HA is disarmed, and only those texts show it.
+  const mode = fencing?.resourceMode ?? strings.common.unknown
+  return { name: translate('fencing'), value: interpolate(text, { mode }) }
 }
 
 function describeNode(
@@ -374,10 +378,12 @@ function describeGuestState(
     if (!isWorking(guest)) return { text: translate('differs', { status: text }), tone: 'warning' }
   }
 
-  return { text: interpolate(translateState(strings.ha.states, state), { guest: vmid }), tone: haTone(state) }
+  const stateTexts: Record<string, Template<'guest'>> = strings.ha.states
+  const stateText = stateTexts[state]
+  return { text: stateText === undefined ? state : interpolate(stateText, { guest: vmid }), tone: haTone(state) }
 }
 
 /** A state without a translation is shown as Proxmox names it. */
-function translateState(translations: Record<string, string>, state: string): string {
+function translateState(translations: Record<string, Template<never>>, state: string): string {
   return translations[state] ?? state
 }

@@ -4,12 +4,13 @@
  * This is a positive resource affinity rule of Proxmox VE 9. workers/ha/ha-config.ts saves it.
  */
 import { haRuleCommand } from '../../src/cluster/ha/ha-rule-command.ts'
+import { defineTexts } from '../../src/core/language.ts'
 import haConfig from '../../workers/ha/ha-config.ts'
 
 export default haRuleCommand(haConfig, {
   kind: 'together',
   aliases: { es: ['juntar'] },
-  text: {
+  text: defineTexts({
     en: {
       summary: 'Keep guests together on one node',
       title: 'Keep {sids} together on one node',
@@ -22,7 +23,7 @@ export default haRuleCommand(haConfig, {
       running: 'Guardando la regla de afinidad {rule}',
       effect: 'HA los migra ahora a un mismo nodo, en caliente si es posible. Desde entonces siempre migran juntos.',
     },
-  },
+  }),
   phrases: {
     en: ['keep {guest} (together|on the same node)'],
     es: ['mantener {guest} juntas'],

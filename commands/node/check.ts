@@ -20,7 +20,7 @@ import { verdictTones } from '../../src/core/cards/marks.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { isUp } from '../../src/core/evidence/node-liveness.ts'
 import { findAnyNode } from '../../src/core/guests/find.ts'
-import { interpolate } from '../../src/core/language.ts'
+import { interpolateUnchecked } from '../../src/core/language.ts'
 import { type Message, withTextForPrograms } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { ProxmoxPort, Strings } from '../../src/core/ports.ts'
@@ -89,7 +89,10 @@ export default defineCommand({
     const counts = { fail: countFindings('fail'), warn: countFindings('warn'), unknown: countFindings('unknown') }
 
     const card: Message = {
-      title: translate(selectedNode === undefined ? 'title' : 'titleOne', { cluster, node: selectedNode, ...counts }),
+      title:
+        selectedNode === undefined
+          ? translate('title', { cluster, ...counts })
+          : translate('titleOne', { node: selectedNode, ...counts }),
       state: rateCounts(counts),
       table: tabulateTopics(findings, standaloneNames, services.strings[caller.language]),
     }
@@ -133,14 +136,14 @@ function rateCounts({
 function tabulateTopics(findings: readonly Finding[], standaloneNames: readonly string[], strings: Strings) {
   const texts = strings.hosts
 
-  const describeResult = (finding: Finding) => fillFinding(texts.found, finding.found, finding)
+  const describeResult = (finding: Finding) => fillFinding(texts.found[finding.found], finding)
 
   function describeAdvice(finding: Finding): string | undefined {
     if (finding.todo === undefined) return undefined
 
     const isStandalone = standaloneNames.includes(finding.node)
     const adviceTexts = isStandalone ? { ...texts.todo, ...texts.todoBeforeJoin } : texts.todo
-    return fillFinding(adviceTexts, finding.todo, finding)
+    return fillFinding(adviceTexts[finding.todo], finding)
   }
 
   const checkedTopics = topics.filter((topic) => findings.some((finding) => finding.topic === topic))
@@ -164,12 +167,13 @@ function tabulateTopics(findings: readonly Finding[], standaloneNames: readonly 
 /** The values of a finding that are numbers of bytes. */
 const sizeKeys = new Set(['total', 'promised', 'wanted', 'size'])
 
-function fillFinding(texts: Record<string, string>, code: string, { node, values }: Finding): string {
+/** node-check.ts has checked the values against the texts of the finding. */
+function fillFinding(text: string, { node, values }: Finding): string {
   const shownValues = { ...values }
   for (const [key, value] of Object.entries(values)) {
     if (sizeKeys.has(key)) shownValues[key] = formatSize(Number(value))
   }
-  return interpolate(texts[code] ?? code, { ...shownValues, node })
+  return interpolateUnchecked(text, { ...shownValues, node })
 }
 
 /** Writes one line for all nodes with the same text, such as `pve1, pve3: x86_64`. */

@@ -17,18 +17,16 @@ import {
   readAddresses,
   splitList,
 } from '../../src/cluster/nodes/network/network-plan.ts'
-import { type Answer, answer, defineCommand, planJob } from '../../src/core/command.ts'
+import { type Answer, answer, defineCommand, type PlanContext, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { listUpNodes } from '../../src/core/evidence/node-liveness.ts'
 import { findNode } from '../../src/core/guests/find.ts'
+import { defineTexts } from '../../src/core/language.ts'
 import type { Field } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
-import type { Values } from '../../src/core/placeholders.ts'
 import type { Strings } from '../../src/core/ports.ts'
 import { arg } from '../../src/core/values/args.ts'
 import nodeNetwork from '../../workers/nodes/node-network.ts'
-
-type Translate = (key: 'list' | 'pending' | 'iface' | 'is' | 'up', values?: Values) => string
 
 const bondModes = [
   'balance-rr',
@@ -39,6 +37,92 @@ const bondModes = [
   'balance-tlb',
   'balance-alb',
 ] as const
+
+const text = defineTexts({
+  en: {
+    summary: 'Show or change the network interfaces of nodes: bridges, bonds and VLANs',
+    args: {
+      nodes: 'Nodes, separated by commas. Default: all, only to show them',
+      iface: 'Interface, such as vmbr1',
+      type: 'Type of a new interface',
+      ports: 'Ports of a bridge or bond, separated by commas',
+      mode: 'Bond mode',
+      vlan: 'VLAN tag',
+      on: 'Interface that carries the VLAN',
+      address: 'IP address with prefix: 172.16.3.103/24',
+      gateway: 'Gateway',
+      mtu: 'MTU',
+      aware: 'Make a bridge VLAN aware',
+      comment: 'Comment',
+      remove: 'Remove the interface',
+      console: 'Somebody is at the console of the node and can revert the change',
+    },
+    strings: {
+      list: 'Network of {nodes}',
+      iface: 'Interface',
+      is: 'Settings',
+      up: 'Active',
+      pending: 'Pending changes on {node}, not applied',
+      title: 'Change {iface} on {nodes}',
+      one: 'Proxmox cannot revert a network change by itself. Nodes are changed one after another; the job stops at the first that does not come back.',
+      carries:
+        '{iface} carries the management or corosync address of {node}. If the change fails, only the console can restore the connection.',
+      watched: 'The HA agent of {node} is active: after 60 s without network the node fences itself (reset).',
+      clickCreate: 'On {node}: System → Network → "Create", name {iface}: {after}; then "Apply Configuration"',
+      clickEdit: 'On {node}: System → Network, select {iface}, "Edit": {after}; then "Apply Configuration"',
+      clickRemove: 'On {node}: System → Network, select {iface}, "Remove"; then "Apply Configuration"',
+    },
+    errors: {
+      'network-gateway-taken': {
+        says: '{node} already has the default gateway {gateway} on {owner}, and a node can have only one.',
+        hint: 'Leave out gateway:.',
+      },
+    },
+  },
+  es: {
+    summary: 'Mostrar o cambiar las interfaces de red de los nodos: bridges, bonds y VLAN',
+    args: {
+      nodes: 'Nodos, separados por comas. Por defecto: todos, solo para mostrarlos',
+      iface: 'Interfaz, por ejemplo vmbr1',
+      type: 'Tipo de una interfaz nueva',
+      ports: 'Puertos de un bridge o bond, separados por comas',
+      mode: 'Modo del bond',
+      vlan: 'Etiqueta de la VLAN',
+      on: 'Interfaz que lleva la VLAN',
+      address: 'Dirección IP con prefijo: 172.16.3.103/24',
+      gateway: 'Puerta de enlace',
+      mtu: 'MTU',
+      aware: 'Hacer que un bridge reconozca VLAN (VLAN aware)',
+      comment: 'Comentario',
+      remove: 'Eliminar la interfaz',
+      console: 'Hay alguien en la consola del nodo que puede revertir el cambio',
+    },
+    strings: {
+      list: 'Red de {nodes}',
+      iface: 'Interfaz',
+      is: 'Ajustes',
+      up: 'Activa',
+      pending: 'Cambios pendientes en {node}, sin aplicar',
+      title: 'Cambiar {iface} en {nodes}',
+      one: 'Proxmox no puede revertir por sí solo un cambio de red. Los nodos se cambian uno tras otro; el trabajo se detiene en el primero que no vuelve.',
+      carries:
+        '{iface} lleva la dirección de administración o de corosync de {node}. Si el cambio falla, solo desde la consola se puede restaurar la conexión.',
+      watched:
+        'El agente de HA de {node} está activo: tras 60 s sin red, el nodo se aísla solo (fencing) y se reinicia.',
+      clickCreate: 'En {node}: System → Network → «Create», nombre {iface}: {after}; luego «Apply Configuration»',
+      clickEdit: 'En {node}: System → Network, selecciona {iface}, «Edit»: {after}; luego «Apply Configuration»',
+      clickRemove: 'En {node}: System → Network, selecciona {iface}, «Remove»; luego «Apply Configuration»',
+    },
+    errors: {
+      'network-gateway-taken': {
+        says: '{node} ya tiene la puerta de enlace predeterminada {gateway} en {owner}, y un nodo solo puede tener una.',
+        hint: 'Omite gateway:.',
+      },
+    },
+  },
+})
+
+type Context = PlanContext<unknown, typeof text.en>
 
 export default defineCommand({
   aliases: { es: ['red'] },
@@ -63,89 +147,7 @@ export default defineCommand({
   }),
   positionals: ['nodes', 'iface'],
   mainArguments: ['nodes', 'iface', 'type', 'ports', 'address'],
-  text: {
-    en: {
-      summary: 'Show or change the network interfaces of nodes: bridges, bonds and VLANs',
-      args: {
-        nodes: 'Nodes, separated by commas. Default: all, only to show them',
-        iface: 'Interface, such as vmbr1',
-        type: 'Type of a new interface',
-        ports: 'Ports of a bridge or bond, separated by commas',
-        mode: 'Bond mode',
-        vlan: 'VLAN tag',
-        on: 'Interface that carries the VLAN',
-        address: 'IP address with prefix: 172.16.3.103/24',
-        gateway: 'Gateway',
-        mtu: 'MTU',
-        aware: 'Make a bridge VLAN aware',
-        comment: 'Comment',
-        remove: 'Remove the interface',
-        console: 'Somebody is at the console of the node and can revert the change',
-      },
-      strings: {
-        list: 'Network of {nodes}',
-        iface: 'Interface',
-        is: 'Settings',
-        up: 'Active',
-        pending: 'Pending changes on {node}, not applied',
-        title: 'Change {iface} on {nodes}',
-        one: 'Proxmox cannot revert a network change by itself. Nodes are changed one after another; the job stops at the first that does not come back.',
-        carries:
-          '{iface} carries the management or corosync address of {node}. If the change fails, only the console can restore the connection.',
-        watched: 'The HA agent of {node} is active: after 60 s without network the node fences itself (reset).',
-        clickCreate: 'On {node}: System → Network → "Create", name {iface}: {after}; then "Apply Configuration"',
-        clickEdit: 'On {node}: System → Network, select {iface}, "Edit": {after}; then "Apply Configuration"',
-        clickRemove: 'On {node}: System → Network, select {iface}, "Remove"; then "Apply Configuration"',
-      },
-      errors: {
-        'network-gateway-taken': {
-          says: '{node} already has the default gateway {gateway} on {owner}, and a node can have only one.',
-          hint: 'Leave out gateway:.',
-        },
-      },
-    },
-    es: {
-      summary: 'Mostrar o cambiar las interfaces de red de los nodos: bridges, bonds y VLAN',
-      args: {
-        nodes: 'Nodos, separados por comas. Por defecto: todos, solo para mostrarlos',
-        iface: 'Interfaz, por ejemplo vmbr1',
-        type: 'Tipo de una interfaz nueva',
-        ports: 'Puertos de un bridge o bond, separados por comas',
-        mode: 'Modo del bond',
-        vlan: 'Etiqueta de la VLAN',
-        on: 'Interfaz que lleva la VLAN',
-        address: 'Dirección IP con prefijo: 172.16.3.103/24',
-        gateway: 'Puerta de enlace',
-        mtu: 'MTU',
-        aware: 'Hacer que un bridge reconozca VLAN (VLAN aware)',
-        comment: 'Comentario',
-        remove: 'Eliminar la interfaz',
-        console: 'Hay alguien en la consola del nodo que puede revertir el cambio',
-      },
-      strings: {
-        list: 'Red de {nodes}',
-        iface: 'Interfaz',
-        is: 'Ajustes',
-        up: 'Activa',
-        pending: 'Cambios pendientes en {node}, sin aplicar',
-        title: 'Cambiar {iface} en {nodes}',
-        one: 'Proxmox no puede revertir por sí solo un cambio de red. Los nodos se cambian uno tras otro; el trabajo se detiene en el primero que no vuelve.',
-        carries:
-          '{iface} lleva la dirección de administración o de corosync de {node}. Si el cambio falla, solo desde la consola se puede restaurar la conexión.',
-        watched:
-          'El agente de HA de {node} está activo: tras 60 s sin red, el nodo se aísla solo (fencing) y se reinicia.',
-        clickCreate: 'En {node}: System → Network → «Create», nombre {iface}: {after}; luego «Apply Configuration»',
-        clickEdit: 'En {node}: System → Network, selecciona {iface}, «Edit»: {after}; luego «Apply Configuration»',
-        clickRemove: 'En {node}: System → Network, selecciona {iface}, «Remove»; luego «Apply Configuration»',
-      },
-      errors: {
-        'network-gateway-taken': {
-          says: '{node} ya tiene la puerta de enlace predeterminada {gateway} en {owner}, y un nodo solo puede tener una.',
-          hint: 'Omite gateway:.',
-        },
-      },
-    },
-  },
+  text,
   phrases: {
     en: ['show the network (|of {node})?', 'show {node} (vlans|nics)?', 'create a (bridge|vlan)'],
     es: ['red de {node}?'],
@@ -160,7 +162,7 @@ export default defineCommand({
     { input: 'node network pve3 vmbr0 mtu:9000', refuses: 'network-carries' },
     { input: 'node network pve3 vmbr7', refuses: 'network-type' },
   ],
-  async plan({ args, proxmox, cluster, translate, caller, services, signal }) {
+  async plan({ args, proxmox, cluster, translate, caller, services, signal, userError }) {
     const { iface, remove } = args
     const ha = await readHa(proxmox, signal)
     const nodes =
@@ -175,7 +177,7 @@ export default defineCommand({
     refuseWithoutQuorum(ha, cluster)
     if (args.nodes === undefined) throw new UserError('network-which')
     if (args.address !== undefined && nodes.length > 1) {
-      throw new UserError('network-one-address', { node: nodes[0], iface, address: args.address })
+      throw new UserError('network-one-address', { node: nodes[0]!, iface, address: args.address })
     }
 
     const settings = {
@@ -195,7 +197,7 @@ export default defineCommand({
     const addressesByNode = await readAddresses(proxmox, signal)
     const nodePlans = networks.map((network) => {
       const nodePlan = planInterface(network, request, addressesByNode.get(network.node) ?? [])
-      if (args.gateway !== undefined) refuseSecondGateway(network, iface)
+      if (args.gateway !== undefined) refuseSecondGateway(network, iface, userError)
       refuseIfHaGuestsRun(ha, network.node)
       return nodePlan
     })
@@ -236,7 +238,7 @@ export default defineCommand({
   },
 })
 
-function listNetworks(networks: readonly NodeNetwork[], translate: Translate, strings: Strings): Answer {
+function listNetworks(networks: readonly NodeNetwork[], translate: Context['translate'], strings: Strings): Answer {
   const fields: Field[] = []
   const rows: string[][] = []
 
@@ -254,9 +256,10 @@ function listNetworks(networks: readonly NodeNetwork[], translate: Translate, st
   }
 }
 
-function refuseSecondGateway({ node, interfaces }: NodeNetwork, iface: string): void {
+function refuseSecondGateway({ node, interfaces }: NodeNetwork, iface: string, userError: Context['userError']): void {
   const owner = interfaces.find((other) => other.iface !== iface && other.gateway !== undefined)
-  if (owner) throw new UserError('network-gateway-taken', { node, owner: owner.iface, gateway: owner.gateway })
+  if (owner?.gateway !== undefined)
+    throw userError('network-gateway-taken', { node, owner: owner.iface, gateway: owner.gateway })
 }
 
 /** HA does not run a guest in these states, so its node may lose the network. */

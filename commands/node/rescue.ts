@@ -27,9 +27,10 @@ import {
 import { findStrandedGuests, moveConfigLine, refuseIfAnswering } from '../../src/cluster/nodes/membership/dead-nodes.ts'
 import { readVolumes } from '../../src/cluster/storage/volumes.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
+import { UserError, type UserErrorFactory } from '../../src/core/errors.ts'
 import { isUp } from '../../src/core/evidence/node-liveness.ts'
 import { findAnyNode, findNode } from '../../src/core/guests/find.ts'
+import { defineTexts } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg, GiB } from '../../src/core/values/args.ts'
 import type { Guest, Node } from '../../src/proxmox/port.ts'
@@ -37,6 +38,83 @@ import nodeRescue from '../../workers/nodes/node-rescue.ts'
 
 /** The lines of this many guests fit into one message on every chat platform. */
 const maxGuestCount = 15
+
+const text = defineTexts({
+  en: {
+    summary: 'Move the guests on shared storage from a dead node to another',
+    args: {
+      node: 'The dead node',
+      target: 'The node that takes them. Default: the one with the most free memory',
+      guests: 'Only these: 100,101. Default: all without HA',
+    },
+    strings: {
+      title: 'Move guests from the dead node {node} to {target}',
+      shared: '→ {target}, disks on {storages}',
+      copy: '→ {target}, from a copy on {storages}: what was written since its last sync is lost',
+      how: 'How',
+      howText:
+        'The API cannot do this. You get lines to run as root on {target}. Quorum then checks which guests can start there.',
+      risk: 'Confirm only if you have seen that the power of {node} is off. If only its network has failed, its guests still run, and a second copy destroys their data.',
+      noDisks: 'Not moved, because {target} sees none of their disks: {guests}. See: backup list {first}',
+      more: '{count} more guests can follow afterwards: node rescue {node}',
+    },
+    errors: {
+      'rescue-online': {
+        says: 'Node {node} is online, so its guests can migrate normally.',
+        hint: 'node drain {node}',
+      },
+      'rescue-no-quorum': { says: 'Without quorum no guest can change its node.', hint: 'node recover {node}' },
+      'rescue-nothing': { says: 'Node {node} has no guests without HA.', hint: 'node recover {node}' },
+      'rescue-other-guest': { says: '{name} is not on {node}, or HA manages it.', hint: 'why {guest}' },
+      'rescue-closed-target': {
+        says: 'Every online node is in maintenance mode or not ready for HA. To use one all the same, name it.',
+        hint: 'node rescue {node} target:{target}',
+      },
+      'rescue-no-disks': {
+        says: '{target} sees no disk of {guests}. Choose a target that has their storage, or restore them from a backup.',
+        hint: 'backup list {first}',
+      },
+    },
+  },
+  es: {
+    summary: 'Pasar los guests en almacenamiento compartido de un nodo caído a otro',
+    args: {
+      node: 'El nodo caído',
+      target: 'El nodo que los recibe. Por defecto: el que tiene más memoria libre',
+      guests: 'Solo estos: 100,101. Por defecto: todos los que no tienen HA',
+    },
+    strings: {
+      title: 'Pasar guests del nodo caído {node} a {target}',
+      shared: '→ {target}, discos en {storages}',
+      copy: '→ {target}, desde una copia en {storages}: se pierde lo escrito desde su última sincronización',
+      how: 'Cómo',
+      howText:
+        'La API no puede hacerlo. Recibes líneas para ejecutar como root en {target}. Después Quorum revisa qué guests pueden iniciar allí.',
+      risk: 'Confirma solo si viste que {node} no tiene energía. Si solo falla su red, sus guests siguen en ejecución, y una segunda copia destruye sus datos.',
+      noDisks: 'Sin mover, porque {target} no ve ninguno de sus discos: {guests}. Mira: backup list {first}',
+      more: 'Después pueden seguir {count} guests más: node rescue {node}',
+    },
+    errors: {
+      'rescue-online': {
+        says: 'El nodo {node} está en línea, así que sus guests pueden migrar normalmente.',
+        hint: 'node drain {node}',
+      },
+      'rescue-no-quorum': { says: 'Sin quórum ningún guest puede cambiar de nodo.', hint: 'node recover {node}' },
+      'rescue-nothing': { says: 'El nodo {node} no tiene guests sin HA.', hint: 'node recover {node}' },
+      'rescue-other-guest': { says: '{name} no está en {node}, o tiene HA.', hint: 'why {guest}' },
+      'rescue-closed-target': {
+        says: 'Todos los nodos en línea están en modo de mantenimiento o no están listos para HA. Para usar uno de todos modos, indícalo.',
+        hint: 'node rescue {node} target:{target}',
+      },
+      'rescue-no-disks': {
+        says: '{target} no ve ningún disco de {guests}. Elige un destino que tenga su almacenamiento, o restáuralos de un respaldo.',
+        hint: 'backup list {first}',
+      },
+    },
+  },
+})
+
+type CommandError = UserErrorFactory<typeof text.en.errors>
 
 export default defineCommand({
   aliases: { es: ['rescatar'] },
@@ -47,80 +125,7 @@ export default defineCommand({
   workers: [nodeRescue],
   args: z.object({ node: arg.node(), target: arg.node().optional(), guests: arg.text().optional() }),
   positionals: ['node', 'target'],
-  text: {
-    en: {
-      summary: 'Move the guests on shared storage from a dead node to another',
-      args: {
-        node: 'The dead node',
-        target: 'The node that takes them. Default: the one with the most free memory',
-        guests: 'Only these: 100,101. Default: all without HA',
-      },
-      strings: {
-        title: 'Move guests from the dead node {node} to {target}',
-        shared: '→ {target}, disks on {storages}',
-        copy: '→ {target}, from a copy on {storages}: what was written since its last sync is lost',
-        how: 'How',
-        howText:
-          'The API cannot do this. You get lines to run as root on {target}. Quorum then checks which guests can start there.',
-        risk: 'Confirm only if you have seen that the power of {node} is off. If only its network has failed, its guests still run, and a second copy destroys their data.',
-        noDisks: 'Not moved, because {target} sees none of their disks: {guests}. See: backup list {first}',
-        more: '{count} more guests can follow afterwards: node rescue {node}',
-      },
-      errors: {
-        'rescue-online': {
-          says: 'Node {node} is online, so its guests can migrate normally.',
-          hint: 'node drain {node}',
-        },
-        'rescue-no-quorum': { says: 'Without quorum no guest can change its node.', hint: 'node recover {node}' },
-        'rescue-nothing': { says: 'Node {node} has no guests without HA.', hint: 'node recover {node}' },
-        'rescue-other-guest': { says: '{name} is not on {node}, or HA manages it.', hint: 'why {guest}' },
-        'rescue-closed-target': {
-          says: 'Every online node is in maintenance mode or not ready for HA. To use one all the same, name it.',
-          hint: 'node rescue {node} target:{target}',
-        },
-        'rescue-no-disks': {
-          says: '{target} sees no disk of {guests}. Choose a target that has their storage, or restore them from a backup.',
-          hint: 'backup list {first}',
-        },
-      },
-    },
-    es: {
-      summary: 'Pasar los guests en almacenamiento compartido de un nodo caído a otro',
-      args: {
-        node: 'El nodo caído',
-        target: 'El nodo que los recibe. Por defecto: el que tiene más memoria libre',
-        guests: 'Solo estos: 100,101. Por defecto: todos los que no tienen HA',
-      },
-      strings: {
-        title: 'Pasar guests del nodo caído {node} a {target}',
-        shared: '→ {target}, discos en {storages}',
-        copy: '→ {target}, desde una copia en {storages}: se pierde lo escrito desde su última sincronización',
-        how: 'Cómo',
-        howText:
-          'La API no puede hacerlo. Recibes líneas para ejecutar como root en {target}. Después Quorum revisa qué guests pueden iniciar allí.',
-        risk: 'Confirma solo si viste que {node} no tiene energía. Si solo falla su red, sus guests siguen en ejecución, y una segunda copia destruye sus datos.',
-        noDisks: 'Sin mover, porque {target} no ve ninguno de sus discos: {guests}. Mira: backup list {first}',
-        more: 'Después pueden seguir {count} guests más: node rescue {node}',
-      },
-      errors: {
-        'rescue-online': {
-          says: 'El nodo {node} está en línea, así que sus guests pueden migrar normalmente.',
-          hint: 'node drain {node}',
-        },
-        'rescue-no-quorum': { says: 'Sin quórum ningún guest puede cambiar de nodo.', hint: 'node recover {node}' },
-        'rescue-nothing': { says: 'El nodo {node} no tiene guests sin HA.', hint: 'node recover {node}' },
-        'rescue-other-guest': { says: '{name} no está en {node}, o tiene HA.', hint: 'why {guest}' },
-        'rescue-closed-target': {
-          says: 'Todos los nodos en línea están en modo de mantenimiento o no están listos para HA. Para usar uno de todos modos, indícalo.',
-          hint: 'node rescue {node} target:{target}',
-        },
-        'rescue-no-disks': {
-          says: '{target} no ve ningún disco de {guests}. Elige un destino que tenga su almacenamiento, o restáuralos de un respaldo.',
-          hint: 'backup list {first}',
-        },
-      },
-    },
-  },
+  text,
   phrases: {
     en: ['rescue (|the vms of) {node}'],
     es: ['rescatar las máquinas de {node}'],
@@ -143,7 +148,7 @@ export default defineCommand({
     const blockingGuests = wanted.length === 0 ? heldGuests : heldGuests.filter(({ guest }) => wanted.includes(guest))
     refuseHeldGuests(blockingGuests, node)
     if (wanted.length === 0) throw userError('rescue-nothing', { node })
-    refuseOtherGuests(snapshot, node, wanted)
+    refuseOtherGuests(snapshot, node, wanted, userError)
 
     const drainedNodes = drains.map((drain) => drain.node)
     const closed = findClosedNodes(snapshot, drainedNodes)
@@ -166,17 +171,17 @@ export default defineCommand({
 
     const movable = wanted.filter((guest) => findDiskStorages(guest).length > 0)
     const staying = wanted.filter((guest) => !movable.includes(guest))
-    const stayingValues = { target, guests: staying.map(guestTitle).join(', '), first: staying[0]?.vmid }
+    const stayingValues = staying[0] && { target, guests: staying.map(guestTitle).join(', '), first: staying[0].vmid }
     if (movable.length === 0 && unread.size > 0)
       throw new UserError('storages-unread', { storages: [...unread.keys()].join(', ') })
-    if (movable.length === 0) throw userError('rescue-no-disks', stayingValues)
+    if (movable.length === 0 && stayingValues) throw userError('rescue-no-disks', stayingValues)
 
     const guests = movable.slice(0, maxGuestCount)
     const warnings = [
       translate('risk', { node }),
       ...warnOfClosedNode(target, closed, services.strings[caller.language]),
     ]
-    if (staying.length > 0) warnings.push(translate('noDisks', stayingValues))
+    if (stayingValues) warnings.push(translate('noDisks', stayingValues))
     if (movable.length > guests.length)
       warnings.push(translate('more', { node, count: movable.length - guests.length }))
 
@@ -206,11 +211,15 @@ export default defineCommand({
 
 const isDiskContent = (content: string): boolean => content === 'images' || content === 'rootdir'
 
-function refuseOtherGuests(snapshot: HaSnapshot, node: string, wanted: readonly Guest[]): void {
+function refuseOtherGuests(
+  snapshot: HaSnapshot,
+  node: string,
+  wanted: readonly Guest[],
+  userError: CommandError,
+): void {
   const stranded = findStrandedGuests(snapshot, node)
   const otherGuest = wanted.find((guest) => !stranded.includes(guest))
-  if (otherGuest)
-    throw new UserError('rescue-other-guest', { name: guestTitle(otherGuest), node, guest: otherGuest.vmid })
+  if (otherGuest) throw userError('rescue-other-guest', { name: guestTitle(otherGuest), node, guest: otherGuest.vmid })
 }
 
 /** Memory counts in whole GiB, since it changes every second and people confirm this choice. */

@@ -22,11 +22,10 @@ import { isWorking } from '../../src/core/evidence/guest-condition.ts'
 import { type HaVerdict, judgeHa } from '../../src/core/evidence/ha-protection.ts'
 import { hasLeftCluster, hasStatistics, listAbsentNodes } from '../../src/core/evidence/node-liveness.ts'
 import { findAnyNode, readFromNodes, readResources } from '../../src/core/guests/find.ts'
-import { interpolate } from '../../src/core/language.ts'
+import { createTranslate, defineTexts, interpolate, type Translate } from '../../src/core/language.ts'
 import { commandButton, type Field } from '../../src/core/message.ts'
 import { type Observed, observe, unobserved } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
-import type { Values } from '../../src/core/placeholders.ts'
 import type { Strings } from '../../src/core/ports.ts'
 import { tableOf } from '../../src/core/table.ts'
 import { formatDuration } from '../../src/core/time.ts'
@@ -36,7 +35,40 @@ import list from './list.ts'
 
 const answerTimeoutMs = 3000
 
-type Translate = (key: 'silent' | 'wake' | 'recover', values?: Values) => string
+const commandText = defineTexts({
+  en: {
+    summary: 'Show a node: state, load, version, storages and guests',
+    args: { node: 'The node. Default: a list of all' },
+    strings: {
+      title: 'Node {node}: {state}',
+      withGuests: '{title}, {running} of {count} guests running',
+      silent:
+        'The cluster cannot reach it, so the state of its guests is unknown. Check its power, its network and its console.',
+      quorum: 'Quorum',
+      version: 'Version',
+      maintenance: 'It is in the maintenance mode of HA.',
+      unprotected: 'HA cannot look after {count} guests on it now. See: ha status',
+      wake: 'Power on {node}',
+      recover: 'If it stays down',
+    },
+  },
+  es: {
+    summary: 'Mostrar un nodo: estado, carga, versión, almacenamientos y guests',
+    args: { node: 'El nodo. Por defecto: una lista de todos' },
+    strings: {
+      title: 'Nodo {node}: {state}',
+      withGuests: '{title}, {running} de {count} guests en ejecución',
+      silent:
+        'El clúster no llega a él, así que el estado de sus guests es desconocido. Revisa su energía, su red y su consola.',
+      quorum: 'Quórum',
+      version: 'Versión',
+      maintenance: 'Está en el modo de mantenimiento de HA.',
+      unprotected: 'Ahora HA no puede atender a {count} guests de este nodo. Mira: ha status',
+      wake: 'Encender {node}',
+      recover: 'Si no vuelve',
+    },
+  },
+})
 
 export default defineCommand({
   aliases: { en: ['show'], es: ['estado', 'ver'] },
@@ -45,40 +77,7 @@ export default defineCommand({
   permissions: [readPermissions.cluster, readPermissions.nodes, readPermissions.guests, readPermissions.storages],
   args: z.object({ node: arg.node().optional() }),
   positionals: ['node'],
-  text: {
-    en: {
-      summary: 'Show a node: state, load, version, storages and guests',
-      args: { node: 'The node. Default: a list of all' },
-      strings: {
-        title: 'Node {node}: {state}',
-        withGuests: '{title}, {running} of {count} guests running',
-        silent:
-          'The cluster cannot reach it, so the state of its guests is unknown. Check its power, its network and its console.',
-        quorum: 'Quorum',
-        version: 'Version',
-        maintenance: 'It is in the maintenance mode of HA.',
-        unprotected: 'HA cannot look after {count} guests on it now. See: ha status',
-        wake: 'Power on {node}',
-        recover: 'If it stays down',
-      },
-    },
-    es: {
-      summary: 'Mostrar un nodo: estado, carga, versión, almacenamientos y guests',
-      args: { node: 'El nodo. Por defecto: una lista de todos' },
-      strings: {
-        title: 'Nodo {node}: {state}',
-        withGuests: '{title}, {running} de {count} guests en ejecución',
-        silent:
-          'El clúster no llega a él, así que el estado de sus guests es desconocido. Revisa su energía, su red y su consola.',
-        quorum: 'Quórum',
-        version: 'Versión',
-        maintenance: 'Está en el modo de mantenimiento de HA.',
-        unprotected: 'Ahora HA no puede atender a {count} guests de este nodo. Mira: ha status',
-        wake: 'Encender {node}',
-        recover: 'Si no vuelve',
-      },
-    },
-  },
+  text: commandText,
   phrases: {
     en: [
       '{node}',
@@ -95,8 +94,7 @@ export default defineCommand({
   async plan(context) {
     const { args, proxmox, cluster, translate, services, caller, signal } = context
     if (args.node === undefined) {
-      const listStrings = list.text[caller.language].strings as Record<string, string>
-      return list.plan({ ...context, translate: (key, values) => interpolate(listStrings[key] ?? key, values) })
+      return list.plan({ ...context, translate: createTranslate(list.text[caller.language].strings) })
     }
 
     const strings = services.strings[caller.language]
@@ -202,7 +200,7 @@ function judgeHaOn(node: string, entries: Observed<HaEntry[]>, nodes: readonly N
 /** @param needsPerson Quorum has no means to power the node on */
 function adviseOnUnreachableNode(
   { node, needsPerson }: { node: string; needsPerson: boolean },
-  translate: Translate,
+  translate: Translate<typeof commandText.en.strings>,
   strings: Strings,
 ) {
   const recoverButton = commandButton(`node recover ${node}`, translate('recover'))

@@ -119,10 +119,10 @@ function rewordError(error: unknown, endpoint: string): unknown {
   if (!(error instanceof UserError)) return error
 
   const { code, values, raw } = error
-  if (code === 'root-password') return new UserError('root-password', { ...values, address }, { raw })
+  if (code === 'root-password') return UserError.unchecked(code, { ...values, address }, { raw })
 
   const hint = (clusterErrorsEn as Record<string, ErrorText>)[code]?.hint ?? ''
   const suggestsRemoval = hint.includes('cluster remove {host}')
   if (suggestsRemoval || !hint.includes('cluster join {host}')) return error
-  return new UserError(code, { ...values, host: address }, { raw })
+  return UserError.unchecked(code, { ...values, host: address }, { raw })
 }

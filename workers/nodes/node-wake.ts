@@ -9,7 +9,7 @@
  */
 import { z } from 'zod'
 import { lacksApi, readNodeState } from '../../src/cluster/hosts/node-state.ts'
-import { hasPowerDevice, switchOnByDevice } from '../../src/cluster/nodes/power-device.ts'
+import { hasPowerDevice, powerDeviceErrors, switchOnByDevice } from '../../src/cluster/nodes/power-device.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -41,10 +41,7 @@ export default defineWorker({
           says: 'Proxmox has no Wake-on-LAN address for {node}. Power it on with its power button or its BMC.',
           hint: 'When it is back, add the address for next time: node set {node} wakeonlan:MAC',
         },
-        'power-device': {
-          says: 'The power device of {node} failed: {why}',
-          hint: 'Check `power:` in quorum.yaml, then: node wake {node}',
-        },
+        ...powerDeviceErrors.en,
         'not-woken': {
           says: 'Node {node} has not come online within 15 minutes. Wake-on-LAN may be disabled in its BIOS, or a cable may be unplugged.',
           hint: 'Try again with `node wake {node}`. If it stays down: `node recover {node}`',
@@ -65,10 +62,7 @@ export default defineWorker({
           says: 'Proxmox no tiene la dirección de Wake-on-LAN de {node}. Enciéndelo con su botón o su BMC.',
           hint: 'Cuando vuelva, agrega la dirección para la próxima vez: node set {node} wakeonlan:MAC',
         },
-        'power-device': {
-          says: 'El dispositivo de encendido de {node} falló: {why}',
-          hint: 'Revisa `power:` en quorum.yaml, después: node wake {node}',
-        },
+        ...powerDeviceErrors.es,
         'not-woken': {
           says: 'El nodo {node} no apareció en línea en 15 minutos. Quizá Wake-on-LAN está desactivado en su BIOS, o hay un cable desconectado.',
           hint: 'Reintenta con `node wake {node}`. Si no vuelve: `node recover {node}`',

@@ -10,9 +10,9 @@
  * A loss counts as safe only if the data stays available and would survive one more failed disk. Whatever cannot be
  * read or understood is not safe.
  */
-import { UserError } from '../../core/errors.ts'
+import { createErrorFactory } from '../../core/errors.ts'
 import { listAbsentNodes } from '../../core/evidence/node-liveness.ts'
-import { interpolate, type Language } from '../../core/language.ts'
+import { interpolateUnchecked, type Language } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
 import type { CallOptions } from '../../proxmox/http/call-options.ts'
 import type { Proxmox } from '../../proxmox/port.ts'
@@ -30,7 +30,7 @@ import {
 } from './placement.ts'
 import { chooseCephNode, readCeph } from './read.ts'
 import { hasPgState, judgeRedundancy } from './redundancy.ts'
-import { erasureTexts, lossTexts } from './texts.ts'
+import { erasureTexts, type LossFinding, lossErrors, lossTexts } from './texts.ts'
 
 type LossTarget = { node: string } | { osdId: number }
 
@@ -107,8 +107,8 @@ export function predictLoss(facts: LossFacts, target: LossTarget): CephLoss {
   const { status, osds, pools, monitors, offlineNodes } = facts
   const redundancy = judgeRedundancy(status)
   const isDegraded = redundancy === 'degraded' || redundancy === 'unavailable'
-  const conclude = (verdict: CephLoss['verdict'], values: CephLoss['values'] = {}): CephLoss => ({
-    verdict,
+  const conclude = ({ reason, values }: LossFinding): CephLoss => ({
+    verdict: reason,
     isDegraded,
     values: { target: describeTarget(target), ...values },
   })
@@ -117,32 +117,33 @@ export function predictLoss(facts: LossFacts, target: LossTarget): CephLoss {
   const isRunning = ({ isUp, node }: CephOsd): boolean => isUp && !offlineNodes.some((name) => name === node)
   const holdsData = (osd: CephOsd): boolean => isRunning(osd) && (osd.isIn || osd.pgCount > 0)
 
-  if (pools.length === 0) return conclude('no-data')
+  if (pools.length === 0) return conclude({ reason: 'no-data' })
 
   const stoppedNodes = 'node' in target ? [...offlineNodes, target.node] : offlineNodes
   const monitorsLeft = monitors.filter(({ node, isInQuorum }) => isInQuorum && !stoppedNodes.includes(node))
   const keepsMonitorQuorum = monitorsLeft.length * 2 > status.monitors.length
-  if (!keepsMonitorQuorum) return conclude('no-quorum', { left: monitorsLeft.length, count: status.monitors.length })
+  if (!keepsMonitorQuorum)
+    return conclude({ reason: 'no-quorum', values: { left: monitorsLeft.length, count: status.monitors.length } })
 
   const unlocated = findUnlocatedOsd(facts)
-  if (unlocated) return conclude(unlocated.reason, unlocated.values)
+  if (unlocated) return conclude(unlocated)
 
   const stoppingOsds = osds.filter((osd) => isTarget(osd) && holdsData(osd))
-  if (stoppingOsds.length === 0) return conclude('no-data')
+  if (stoppingOsds.length === 0) return conclude({ reason: 'no-data' })
 
-  if (redundancy === 'unknown') return conclude('unknown')
+  if (redundancy === 'unknown') return conclude({ reason: 'unknown' })
 
   const stoppedOsds = osds.filter((osd) => !isRunning(osd))
   const stoppedElsewhere = stoppedOsds.filter(({ node }) => node !== stoppingOsds[0]!.node)
-  if (redundancy === 'unavailable' || stoppedElsewhere.some(({ isIn }) => isIn)) return conclude('degraded')
+  if (redundancy === 'unavailable' || stoppedElsewhere.some(({ isIn }) => isIn)) return conclude({ reason: 'degraded' })
 
   // A node may be shut down to swap its own failed disk: the copies that are missing are its own.
   const lacksOwnCopiesOnly =
     stoppedOsds.length > 0 && stoppedElsewhere.length === 0 && !hasPgState(status, ...unsettledPgStates)
-  if (redundancy === 'degraded' && !lacksOwnCopiesOnly) return conclude('degraded')
+  if (redundancy === 'degraded' && !lacksOwnCopiesOnly) return conclude({ reason: 'degraded' })
 
   const affected = findAffectedPools(facts, status, stoppingOsds)
-  if ('reason' in affected) return conclude(affected.reason, affected.values)
+  if ('reason' in affected) return conclude(affected)
 
   const outcomes = affected.map((placement) => {
     const holders = placement.osds.filter(holdsData)
@@ -150,8 +151,8 @@ export function predictLoss(facts: LossFacts, target: LossTarget): CephLoss {
   })
 
   const [worst] = outcomes.sort(compareOutcomes)
-  if (!worst) return conclude('no-data')
-  return { ...conclude(worst.verdict, worst.values), isErasureCoded: worst.isErasureCoded }
+  if (!worst) return conclude({ reason: 'no-data' })
+  return { ...conclude({ reason: worst.verdict, values: worst.values }), isErasureCoded: worst.isErasureCoded }
 }
 
 /** The verdicts on one pool, from worst to best. */
@@ -208,10 +209,14 @@ const unsettledPgStates = [
 export function lossFields({ verdict, isErasureCoded, values }: CephLoss, language: Language): Field[] {
   if (verdict === 'no-ceph') return []
   const texts = isErasureCoded ? { ...lossTexts[language], ...erasureTexts[language] } : lossTexts[language]
-  return [{ name: 'Ceph', value: interpolate(texts[verdict], values) }]
+  // The type `LossFinding` has checked the values against the text.
+  return [{ name: 'Ceph', value: interpolateUnchecked(texts[verdict], values) }]
 }
+
+const lossError = createErrorFactory(lossErrors.en)
 
 /** @throws UserError `ceph-unsafe` unless all data stays available and would survive one more failed disk */
 export function requireSafeLoss(loss: CephLoss, language: Language): void {
-  if (!isSafeLoss(loss)) throw new UserError('ceph-unsafe', { reason: lossFields(loss, language)[0]?.value })
+  const [field] = lossFields(loss, language)
+  if (field && !isSafeLoss(loss)) throw lossError('ceph-unsafe', { reason: field.value })
 }

@@ -14,6 +14,7 @@ import type { CephOsd, CephPool } from '../../proxmox/replies/ceph.ts'
 import type { CrushMap, CrushRule } from '../../proxmox/replies/ceph-crush.ts'
 import type { CephStatus } from '../../proxmox/replies/ceph-status.ts'
 import { hasPgState } from './redundancy.ts'
+import type { LossFinding } from './texts.ts'
 
 export interface CephLayout {
   osds: readonly CephOsd[]
@@ -34,10 +35,7 @@ export interface Placement {
 }
 
 /** Why nothing can be promised about a layout. `lossTexts` explains each reason. */
-export interface LayoutUncertainty {
-  reason: 'unknown-rule' | 'unknown-machine' | 'shared-machine'
-  values: Record<string, string>
-}
+export type LayoutUncertainty = LossFinding<'unknown-rule' | 'unknown-machine' | 'shared-machine'>
 
 /** An OSD whose `hostname` is none of `nodeNames` counts as one on an unknown machine. */
 export async function readLayout(

@@ -1,4 +1,5 @@
-import { defineTexts, defineTranslation, type Language } from '../../core/language.ts'
+import { defineTexts, defineTranslation } from '../../core/language.ts'
+import type { Placeholders } from '../../core/placeholders.ts'
 
 /** Explanations of what Proxmox refuses about Ceph. */
 export const cephErrorsEn = {
@@ -259,7 +260,7 @@ export const cephErrorsEs = {
 const byHand = {
   en: 'If `/usr/bin/ceph osd ok-to-stop` agrees for the OSDs that would stop, do it in Proxmox.',
   es: 'Si `/usr/bin/ceph osd ok-to-stop` lo aprueba para los OSD que se detendrían, hazlo en Proxmox.',
-}
+} as const
 
 const en = {
   'no-data': 'No running OSD with data stops with {target}.',
@@ -332,13 +333,28 @@ const erasureEs = defineTranslation(erasureEn, {
 /** They replace the texts of the same verdicts for an erasure-coded pool. */
 export const erasureTexts = defineTexts({ en: erasureEn, es: erasureEs })
 
+type LossReason = keyof typeof en
+
+/** Whoever words a reason adds `target`. */
+type ValueName<Reason extends LossReason> = Exclude<
+  Placeholders<(typeof en)[Reason] | (typeof erasureEn)[Reason & keyof typeof erasureEn]>,
+  'target'
+>
+
+/** A key of `lossTexts`, with the values that its texts show. */
+export type LossFinding<Reason extends LossReason = LossReason> = {
+  [Key in Reason]: [ValueName<Key>] extends [never]
+    ? { reason: Key; values?: never }
+    : { reason: Key; values: Record<ValueName<Key>, string | number> }
+}[Reason]
+
 /** For the `errors` of each command and worker that calls `requireSafeLoss`. */
 export const lossErrors = defineTexts({
   en: { 'ceph-unsafe': { says: '{reason}', hint: 'ceph status', button: 'Ceph status' } },
   es: { 'ceph-unsafe': { says: '{reason}', hint: 'ceph status', button: 'Estado de Ceph' } },
 })
 
-export const impactCaveats: Record<Language, string> = {
+export const impactCaveats = defineTexts({
   en: 'Guests with disks on Ceph are at risk on every node, whatever HA does. See: `ceph status`',
   es: 'Los guests con discos en Ceph corren riesgo en todos los nodos, haga lo que haga HA. Mira: `ceph status`',
-}
+})

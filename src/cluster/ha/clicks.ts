@@ -11,12 +11,14 @@ export const listClicks = (changes: readonly HaChange[], strings: Strings): stri
 ]
 
 function describeClick(change: HaChange, strings: Strings): string {
-  const { what, id } = change
   const settings = describeChanges([change], strings).map(
-    ({ name, value }) => `${name.replace(`${id}: `, '')} ${value}`,
+    ({ name, value }) => `${name.replace(`${change.id}: `, '')} ${value}`,
   )
-  const template = strings.ha.clicks[what][classifyChange(change)]
-  return interpolate(template, { id, list: nameRuleList(change), settings: settings.join('; ') })
+  const { clicks } = strings.ha
+  const action = classifyChange(change)
+  const values = { id: change.id, settings: settings.join('; ') }
+  if (change.what === 'rule') return interpolate(clicks.rule[action], { ...values, list: nameRuleList(change) })
+  return interpolate(clicks[change.what][action], values)
 }
 
 function classifyChange({ was, to }: HaChange): 'add' | 'edit' | 'remove' {
@@ -25,9 +27,7 @@ function classifyChange({ was, to }: HaChange): 'add' | 'edit' | 'remove' {
 }
 
 /** The page "Affinity Rules" has one list for each type of rule. */
-function nameRuleList(change: HaChange): string | undefined {
-  if (change.what !== 'rule') return undefined
-
+function nameRuleList(change: HaChange & { what: 'rule' }): string {
   const isAboutNodes = (change.to ?? change.was)?.kind === 'prefer'
   return isAboutNodes ? 'HA Node Affinity Rules' : 'HA Resource Affinity Rules'
 }

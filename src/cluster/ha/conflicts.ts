@@ -8,6 +8,10 @@
  * For example, three guests cannot be apart if a strict rule limits them all to pve1 and pve2. A `sid` is the id of a
  * guest in HA, such as `vm:100`.
  */
+
+import { interpolateUnchecked } from '../../core/language.ts'
+import type { Placeholders } from '../../core/placeholders.ts'
+import type { Strings } from '../../core/ports.ts'
 import { vmidOfSid } from '../guests/ha-state.ts'
 import {
   type Affinities,
@@ -73,14 +77,24 @@ export function conflictsWith(conflicts: readonly Conflict[], ruleName: string):
   return conflicts.filter(({ rule, values }) => rule === ruleName || values.other === ruleName)
 }
 
-function createConflict(code: Conflict['code'], rule: string, values: Conflict['values'] = {}): Conflict {
+/** `createConflict` has checked the values against the text. */
+export const describeConflict = ({ code, values }: Conflict, { errors }: Strings): string =>
+  interpolateUnchecked(errors[code].says, values)
+
+type ValueName<Code extends Conflict['code']> = Exclude<Placeholders<Strings['errors'][Code]['says' | 'hint']>, 'rule'>
+
+function createConflict<Code extends Conflict['code']>(
+  code: Code,
+  rule: string,
+  values: Record<ValueName<Code>, string | number> & Conflict['values'],
+): Conflict {
   return { code, rule, values: { rule, ...values } }
 }
 
 function checkNodeAffinity(rule: NodeAffinity, context: RuleContext): Conflict[] {
   const conflicts: Conflict[] = []
-  if (rule.nodes.length === 0) conflicts.push(createConflict('ha-no-nodes', rule.name))
-  if (rule.sids.length === 0 && !context.mayBeEmpty) conflicts.push(createConflict('ha-no-guests', rule.name))
+  if (rule.nodes.length === 0) conflicts.push(createConflict('ha-no-nodes', rule.name, {}))
+  if (rule.sids.length === 0 && !context.mayBeEmpty) conflicts.push(createConflict('ha-no-guests', rule.name, {}))
 
   for (const { node } of rule.nodes) {
     if (context.nodes.includes(node)) continue
@@ -92,7 +106,7 @@ function checkNodeAffinity(rule: NodeAffinity, context: RuleContext): Conflict[]
 
 function checkResourceAffinity(rule: ResourceAffinity, context: RuleContext): Conflict[] {
   const conflicts = checkGuestsAreManaged(rule, context)
-  if (new Set(rule.sids).size < 2) conflicts.unshift(createConflict('ha-needs-two', rule.name))
+  if (new Set(rule.sids).size < 2) conflicts.unshift(createConflict('ha-needs-two', rule.name, {}))
   return conflicts
 }
 

@@ -8,7 +8,6 @@
 import { type HaGap, type HaVerdict, hasGap, listDeadLrmNodes } from '../../core/evidence/ha-protection.ts'
 import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import { describeReason, type Reason } from '../../core/observed.ts'
-import type { Values } from '../../core/placeholders.ts'
 
 export interface HaFault {
   /** A part of a title. */
@@ -59,22 +58,27 @@ export function listHaFaults(ha: HaVerdict, language: Language): HaFault[] {
   if (listGuestsWithGap(ha, 'no-quorum').length > 0) return []
 
   const faults: HaFault[] = []
-  const add = (key: keyof typeof texts.en, values: Values = {}) => {
-    const { summary, text } = texts[language][key]
+  const faultTexts = texts[language]
+
+  if (ha.manager.verdict === 'missing') faults.push({ ...faultTexts['no-manager'] })
+
+  const deadNodes = listDeadLrmNodes(ha)
+  if (deadNodes.length > 0) {
+    const { summary, text } = faultTexts['dead-lrm']
+    const values = { nodes: deadNodes.join(', ') }
     faults.push({ summary: interpolate(summary, values), text: interpolate(text, values) })
   }
 
-  if (ha.manager.verdict === 'missing') add('no-manager')
-
-  const deadNodes = listDeadLrmNodes(ha)
-  if (deadNodes.length > 0) add('dead-lrm', { nodes: deadNodes.join(', ') })
-
   const reason = findUnknownReason(ha)
-  if (reason) add('unknown', { reason: describeReason(reason, language) })
+  if (reason) {
+    const { summary, text } = faultTexts.unknown
+    faults.push({ summary, text: interpolate(text, { reason: describeReason(reason, language) }) })
+  }
 
   for (const gap of ['frozen', 'not-found'] as const) {
+    const { summary, text } = faultTexts[gap]
     const count = listGuestsWithGap(ha, gap).length
-    if (count > 0) add(gap, { count })
+    if (count > 0) faults.push({ summary: interpolate(summary, { count }), text })
   }
   return faults
 }

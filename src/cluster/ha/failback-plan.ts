@@ -39,9 +39,12 @@ export type FailbackReason =
   | 'together'
   | 'localDisk'
 
+/** The reasons that involve no other guest. */
+type OwnReason = Exclude<FailbackReason, 'apart' | 'together'>
+
 /** A guest that is not migrated. `others` are the HA ids of the guests that a rule ties it to. */
 export type LeftGuest = Pick<AwayGuest, 'sid' | 'name' | 'home'> &
-  ({ reason: FailbackReason; others?: string } | { stay: StayingGuest })
+  ({ reason: OwnReason } | { reason: 'apart' | 'together'; others: string } | { stay: StayingGuest })
 
 interface Failback {
   moves: MoveFromNode[]
@@ -84,7 +87,7 @@ function findReasonToSkip(
   { nodes }: ClusterModel,
   { home, since }: AwayGuest,
   drainedNodes: readonly string[],
-): FailbackReason | undefined {
+): OwnReason | undefined {
   if (since !== 'unchanged') return since
   if (!listUpNodes(nodes).includes(home)) return 'homeOffline'
   return drainedNodes.includes(home) ? 'homeDrained' : undefined

@@ -130,7 +130,7 @@ function computeRuleChanges(
 function listWarnings({ strings }: GroupFacts, { nodes, strict, nofailback, sids }: Group): string[] {
   const warnings: string[] = []
   if (sids.length > 0 && !nofailback) warnings.push(strings.ha.groups.moves)
-  if (strict && nodes.length === 1) warnings.push(interpolate(strings.ha.groups.oneNode, { node: nodes[0]?.node }))
+  if (strict && nodes.length === 1) warnings.push(interpolate(strings.ha.groups.oneNode, { node: nodes[0]!.node }))
   return warnings
 }
 

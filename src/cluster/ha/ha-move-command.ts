@@ -20,8 +20,9 @@ import {
 } from '../../core/command.ts'
 import { UserError } from '../../core/errors.ts'
 import { findNode } from '../../core/guests/find.ts'
-import { type Bilingual, interpolate } from '../../core/language.ts'
+import { type Bilingual, defineTexts, interpolate } from '../../core/language.ts'
 import { readPermissions } from '../../core/permissions.ts'
+import type { Template } from '../../core/placeholders.ts'
 import type { ProxmoxPort, Strings } from '../../core/ports.ts'
 import { arg } from '../../core/values/args.ts'
 import type { JobRequest } from '../../core/worker.ts'
@@ -52,12 +53,12 @@ interface MovePayload {
 
 interface MoveText {
   summary: string
-  title: string
-  running: string
+  title: Template<'guest' | 'node'>
+  running: Template<'guest' | 'node'>
   /** A warning that says what the move means for a VM. */
-  vm?: string
+  vm?: Template<'node'>
   /** The same for a container. */
-  ct: string
+  ct: Template<'node'>
 }
 
 interface MoveCommandDefinition {
@@ -87,7 +88,7 @@ export function haMoveCommand(worker: MoveWorker, definition: MoveCommandDefinit
     permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes, readPermissions.storages],
     args: z.object({ guest: arg.guest(), node: arg.node() }),
     positionals: ['guest', 'node'],
-    text: { en: addSharedText(text.en, en), es: addSharedText(text.es, es) },
+    text: { en: addSharedText(text.en, sharedText.en), es: addSharedText(text.es, sharedText.es) },
     phrases,
     examples,
 
@@ -114,8 +115,9 @@ export function haMoveCommand(worker: MoveWorker, definition: MoveCommandDefinit
       if (along.length > 0) fields.push({ name: translate('along'), value: along.join(', ') })
 
       const warnings: string[] = []
+      const vmWarning = text[caller.language].vm
       if (sid.startsWith('ct:')) warnings.push(translate('ct', { node }))
-      else if (text.en.vm) warnings.push(translate('vm', { node }))
+      else if (vmWarning) warnings.push(interpolate(vmWarning, { node }))
       if (failback) warnings.push(translate('failsBack', { ...failback, node, vmid }))
 
       const click =
@@ -209,7 +211,7 @@ function mapGuestsToNodes({ entries, manager }: HaSnapshot): Record<string, stri
 }
 
 /** @throws UserError if an affinity rule keeps the guest, or one that moves with it, away from the node */
-function refuseByRules(effects: MoveEffects, values: Record<string, string | number>): void {
+function refuseByRules(effects: MoveEffects, values: { name: string; guest: number; node: string }): void {
   const [barred] = effects.barred
   if (barred) throw new UserError('ha-not-allowed', { ...values, sid: barred.sid, rule: barred.rule })
 
@@ -217,25 +219,26 @@ function refuseByRules(effects: MoveEffects, values: Record<string, string | num
   if (blocking) throw new UserError('ha-is-blocked', { ...values, sid: blocking.sid, rule: blocking.rule })
 }
 
-function addSharedText({ summary, ...strings }: MoveText, shared: typeof en) {
-  const allStrings = { ...shared.strings, ...strings } as typeof shared.strings & Record<keyof typeof strings, string>
-  return { summary, args: shared.args, strings: allStrings }
+/** The type leaves out `vm`, because `translate` takes only the texts that both commands have. */
+function addSharedText({ summary, ...strings }: Omit<MoveText, 'vm'>, shared: typeof sharedText.en) {
+  return { summary, args: shared.args, strings: { ...shared.strings, ...strings } }
 }
 
-const en = {
-  args: { guest: 'Name or VMID', node: 'The node to move it to' },
-  strings: {
-    along: 'Moves with it',
-    failsBack:
-      'Affinity rule {rule} prefers {preferred}: HA fails it back there at once. To keep it on {node}: ha set {vmid} failback:false',
+const sharedText = defineTexts({
+  en: {
+    args: { guest: 'Name or VMID', node: 'The node to move it to' },
+    strings: {
+      along: 'Moves with it',
+      failsBack:
+        'Affinity rule {rule} prefers {preferred}: HA fails it back there at once. To keep it on {node}: ha set {vmid} failback:false',
+    },
   },
-} as const
-
-const es = {
-  args: { guest: 'Nombre o VMID', node: 'El nodo de destino' },
-  strings: {
-    along: 'Se mueve también',
-    failsBack:
-      'La regla de afinidad {rule} prefiere {preferred}: HA devuelve el guest ahí enseguida (failback). Para dejarlo en {node}: ha set {vmid} failback:false',
+  es: {
+    args: { guest: 'Nombre o VMID', node: 'El nodo de destino' },
+    strings: {
+      along: 'Se mueve también',
+      failsBack:
+        'La regla de afinidad {rule} prefiere {preferred}: HA devuelve el guest ahí enseguida (failback). Para dejarlo en {node}: ha set {vmid} failback:false',
+    },
   },
-} as const
+})

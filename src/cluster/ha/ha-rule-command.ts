@@ -9,9 +9,10 @@
  */
 import { z } from 'zod'
 import { type Aliases, type Command, defineCommand, type Example, type Phrases, planJob } from '../../core/command.ts'
-import { UserError } from '../../core/errors.ts'
-import type { Bilingual } from '../../core/language.ts'
+import { createErrorFactory, UserError } from '../../core/errors.ts'
+import { type Bilingual, defineTexts } from '../../core/language.ts'
 import { readPermissions } from '../../core/permissions.ts'
+import type { Template } from '../../core/placeholders.ts'
 import { arg } from '../../core/values/args.ts'
 import type { JobRequest } from '../../core/worker.ts'
 import {
@@ -41,11 +42,11 @@ interface RuleCommandDefinition {
 interface RuleText {
   summary: string
   /** The title of the plan. */
-  title: string
+  title: Template<'sids'>
   /** The title while the job runs. */
-  running: string
+  running: Template<'rule'>
   /** A warning that says what HA does once the rule exists. */
-  effect: string
+  effect: Template<never>
 }
 
 /** The worker `ha-config`. It is passed in because files in src/ may not import workers. */
@@ -66,7 +67,7 @@ export function haRuleCommand(worker: ConfigWorker, definition: RuleCommandDefin
     permissions: [readPermissions.cluster, readPermissions.guests, readPermissions.nodes],
     args: z.object({ guests: arg.text(), name: arg.text().optional() }),
     positionals: ['guests'],
-    text: { en: addSharedText(text.en, en), es: addSharedText(text.es, es) },
+    text: { en: addSharedText(text.en, sharedText.en), es: addSharedText(text.es, sharedText.es) },
     phrases,
     examples,
 
@@ -135,33 +136,36 @@ function refuseIfManagerKnowsTooFewNodes({ manager, nodes }: HaSnapshot, guestCo
   const knownNodeCount = Object.keys(manager.nodes ?? {}).length
   const isStillLearningNodes = knownNodeCount < nodes.length
   if (isStillLearningNodes && knownNodeCount < guestCount) {
-    throw new UserError('too-early', { count: guestCount, known: knownNodeCount })
+    throw ruleError('too-early', { count: guestCount, known: knownNodeCount })
   }
 }
 
-function addSharedText({ summary, ...strings }: RuleText, { args, errors }: typeof en) {
-  return { summary, args, strings: strings as Record<keyof typeof strings, string>, errors }
+function addSharedText({ summary, ...strings }: RuleText, { args, errors }: typeof sharedText.en) {
+  return { summary, args, strings, errors }
 }
 
-const en = {
-  args: { guests: 'Two or more guests managed by HA: 100 101', name: 'Name of the rule. Default: made of the VMIDs' },
-  errors: {
-    'too-early': {
-      says: 'The HA manager knows only {known} nodes so far, too few to keep {count} guests on separate ones.',
-      hint: 'ha status   # try again in a minute',
+const sharedText = defineTexts({
+  en: {
+    args: { guests: 'Two or more guests managed by HA: 100 101', name: 'Name of the rule. Default: made of the VMIDs' },
+    errors: {
+      'too-early': {
+        says: 'The HA manager knows only {known} nodes so far, too few to keep {count} guests on separate ones.',
+        hint: 'ha status   # try again in a minute',
+      },
     },
   },
-} as const
+  es: {
+    args: {
+      guests: 'Dos o más guests con HA: 100 101',
+      name: 'Nombre de la regla. Por defecto: se forma con los VMID',
+    },
+    errors: {
+      'too-early': {
+        says: 'El gestor de HA solo conoce {known} nodos hasta ahora, muy pocos para mantener {count} guests en nodos distintos.',
+        hint: 'ha status   # intenta otra vez en un minuto',
+      },
+    },
+  },
+})
 
-const es = {
-  args: {
-    guests: 'Dos o más guests con HA: 100 101',
-    name: 'Nombre de la regla. Por defecto: se forma con los VMID',
-  },
-  errors: {
-    'too-early': {
-      says: 'El gestor de HA solo conoce {known} nodos hasta ahora, muy pocos para mantener {count} guests en nodos distintos.',
-      hint: 'ha status   # intenta otra vez en un minuto',
-    },
-  },
-} as const
+const ruleError = createErrorFactory(sharedText.en.errors)

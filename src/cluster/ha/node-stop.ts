@@ -13,7 +13,7 @@ import { type CephLoss, isSafeLoss, readCephLoss, requireSafeLoss } from '../cep
 import { type PlacementFacts, readPlacementFacts } from '../guests/prediction.ts'
 import type { Voters } from '../hosts/quorum.ts'
 import { type ClusterModel, modelCluster, votersOf } from './cluster-model.ts'
-import { type Impact, type LossKind, type Prediction, predictNodeLoss } from './prediction/impact.ts'
+import { type LossKind, type NodeImpact, type Prediction, predictNodeLoss } from './prediction/impact.ts'
 import { predictQuorum } from './prediction/quorum-outcome.ts'
 
 /**
@@ -78,7 +78,7 @@ export const hasNoTarget = ({ code }: Prediction): boolean =>
 
 /** What it means if a node stops, and what speaks against it. */
 export interface NodeStop {
-  impact: Impact
+  impact: NodeImpact
   cephLoss: CephLoss
   objections: Objection[]
 }

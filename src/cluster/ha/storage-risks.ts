@@ -10,8 +10,8 @@
  * storage.cfg.
  */
 import { isUp } from '../../core/evidence/node-liveness.ts'
-import { interpolate } from '../../core/language.ts'
-import type { Values } from '../../core/placeholders.ts'
+import { interpolateUnchecked } from '../../core/language.ts'
+import type { Placeholders, ValuesOf } from '../../core/placeholders.ts'
 import type { Strings } from '../../core/ports.ts'
 import type { Guest, GuestConfig, Node, Proxmox, StorageConfig, StorageOnNode } from '../../proxmox/port.ts'
 import { storagesInUse } from '../guests/config/parse.ts'
@@ -21,15 +21,16 @@ import { readStartFacts, type StartFacts } from '../guests/start-facts.ts'
 import { readConfigs, withoutOfflineNodes } from '../guests/storage-users.ts'
 import { allowedNodesIn } from './affinity.ts'
 
-/** A problem that HA or a disk failure would cause. */
-export interface StorageRisk {
-  code: keyof Strings['storage']['risks']
-  storage: string
-  values: Values
-}
+type RiskTexts = Strings['storage']['risks']
 
+/** A problem that HA or a disk failure would cause. */
+export type StorageRisk = {
+  [Code in keyof RiskTexts]: { code: Code; storage: string; values: ValuesOf<Placeholders<RiskTexts[Code]>> }
+}[keyof RiskTexts]
+
+/** The type `StorageRisk` has checked the values against the text. */
 export const describeRisk = ({ code, values }: StorageRisk, { storage: { risks } }: Strings): string =>
-  interpolate(risks[code], values)
+  interpolateUnchecked(risks[code], values)
 
 type Nodes = readonly Pick<Node, 'name' | 'status'>[]
 
@@ -56,7 +57,9 @@ export async function storageRisks(
 }
 
 /** A disk of an HA guest that is not available on some nodes where HA may start the guest. */
-interface MissingDisk extends Pick<StorageRisk, 'code' | 'storage'> {
+interface MissingDisk {
+  code: 'local' | 'unreplicated' | 'limited' | 'unreached'
+  storage: string
   /** Those nodes, as text. */
   nodes: string
   guest: string
@@ -169,20 +172,16 @@ async function readDiskRisks(
   node: string,
   signal: AbortSignal,
 ): Promise<StorageRisk[]> {
-  const createRisk = (code: StorageRisk['code'], values: Values): StorageRisk => ({
-    code,
-    storage,
-    values: { storage, node, ...values },
-  })
-
+  const place = { storage, node }
   const risks: StorageRisk[] = []
   try {
     if (type === 'zfspool' && options.pool !== undefined) {
       const [pool = ''] = options.pool.split('/')
       const { state, vdevs } = await proxmox.zfsPool(node, pool, { signal })
       const hasBareDisk = vdevs.some(({ isDisk }) => isDisk)
-      if (hasBareDisk) risks.push(createRisk(vdevs.length === 1 ? 'single' : 'striped', { pool, count: vdevs.length }))
-      if (state !== 'ONLINE') risks.push(createRisk('degraded', { pool, state }))
+      const code = vdevs.length === 1 ? 'single' : 'striped'
+      if (hasBareDisk) risks.push({ code, storage, values: { ...place, pool, count: vdevs.length } })
+      if (state !== 'ONLINE') risks.push({ code: 'degraded', storage, values: { ...place, pool, state } })
     }
 
     if (type === 'lvm' || type === 'lvmthin') {
@@ -190,10 +189,14 @@ async function readDiskRisks(
       const groups = await proxmox.volumeGroups(node, { signal })
       const devices = groups.find(({ name }) => name === vg)?.disks.map(({ device }) => device) ?? []
       if (devices.length > 1)
-        risks.push(createRisk('spanned', { vg, count: devices.length, disks: devices.join(', ') }))
+        risks.push({
+          code: 'spanned',
+          storage,
+          values: { ...place, vg, count: devices.length, disks: devices.join(', ') },
+        })
     }
     return risks
   } catch {
-    return [createRisk('unlooked', { nodes: node })]
+    return [{ code: 'unlooked', storage, values: { ...place, nodes: node } }]
   }
 }

@@ -1,5 +1,5 @@
 import { defineTranslation } from '../../core/language.ts'
-import type { Translation } from '../../core/placeholders.ts'
+import { translateErrors } from '../../core/translate.ts'
 import { outlookEn, outlookEs } from './prediction/outlook-texts.ts'
 import { impactEn, impactEs } from './prediction/texts.ts'
 import { reasonsEn, reasonsEs } from './why/texts.ts'
@@ -378,7 +378,7 @@ export const haErrorsEn = {
 } as const
 
 /** Only the text, where the hint is the same command in both languages. */
-const errors: Record<keyof typeof haErrorsEn, string | { says: string; hint: string }> = {
+export const haErrorsEs = translateErrors(haErrorsEn, {
   'ha-not-under': '{name} no tiene HA.',
   'ha-no-nodes': 'La regla {rule} no tiene nodos.',
   'ha-unknown-node': 'La regla {rule} nombra {node}, pero el clúster solo tiene: {nodes}.',
@@ -473,11 +473,4 @@ const errors: Record<keyof typeof haErrorsEn, string | { says: string; hint: str
     says: 'Las reglas que mantienen guests juntos o separados necesitan Proxmox VE 9. Este clúster tiene {version}.',
     hint: 'ha prefer NAME pve1:2 pve2:1 guests:100,101   # les da el mismo nodo preferido',
   },
-}
-
-export const haErrorsEs = Object.fromEntries(
-  Object.entries(haErrorsEn).map(([code, { hint }]) => {
-    const text = errors[code as keyof typeof haErrorsEn]
-    return [code, typeof text === 'string' ? { says: text, hint } : text]
-  }),
-) as Translation<typeof haErrorsEn>
+})

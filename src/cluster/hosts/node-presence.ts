@@ -148,5 +148,5 @@ export async function describePresence(
     if (presence === 'going-down') sentences.push(texts[command.action])
     else if (command.action === 'reboot') sentences.push(texts.notBack)
   }
-  return interpolate(sentences.join(' '), { node })
+  return sentences.map((sentence) => interpolate(sentence, { node })).join(' ')
 }

@@ -8,22 +8,29 @@
  *
  * The topics `links` and `votes` are about corosync, which connects the nodes and needs a majority of their votes.
  */
+
+import type { Placeholders } from '../../core/placeholders.ts'
 import { networkOf } from '../hosts/ipv4.ts'
 import { type AptSources, findStandardUri, judgeRepositories } from '../hosts/packages/repositories.ts'
 import type { Qdevice } from '../hosts/quorum.ts'
 import { classifySmartHealth } from '../hosts/smart.ts'
+import type { hostsEn } from './texts.ts'
 
 export type Verdict = 'pass' | 'warn' | 'fail' | 'unknown'
+
+type Texts = typeof hostsEn
+type Found = keyof Texts['found']
+type Todo = keyof Texts['todo']
 
 export interface Finding {
   topic: Topic
   node: string
   verdict: Verdict
   /** Text of the measured value: a key of `found`. */
-  found: string
+  found: Found
   values: Record<string, string | number>
   /** Text of the next step: a key of `todo`. */
-  todo?: string
+  todo?: Todo
 }
 
 interface Disk {
@@ -93,7 +100,7 @@ const checks = {
     if (standalone === 'no-login') return createResult('unknown', 'no-entry', {}, 'host-password')
     if (standalone === 'other-certificate') return createResult('fail', standalone, {}, 'host-certificate')
     if (standalone === 'other-host') return createResult('fail', standalone, {}, 'host-endpoint')
-    if (online) return createResult('pass', standalone ? 'online-alone' : 'online')
+    if (online) return createResult('pass', standalone ? 'online-alone' : 'online', {})
     return createResult('fail', 'offline', {}, 'switch-on')
   },
   architecture({ status }) {
@@ -106,13 +113,13 @@ const checks = {
   virtualization({ status }) {
     if (!status || status.flags.length === 0) return notReadable
     const flag = status.flags.find((item) => item === 'vmx' || item === 'svm')
-    if (flag) return createResult('pass', flag)
+    if (flag) return createResult('pass', flag, {})
     return createResult('fail', 'no-virtualization', {}, status.flags.includes('hypervisor') ? 'nested' : 'bios')
   },
   passthrough({ cards }) {
     if (!cards || cards.length === 0) return notReadable
     if (cards.every(({ iommuGroup }) => iommuGroup === undefined)) return createResult('warn', 'no-iommu', {}, 'iommu')
-    return createResult('pass', 'iommu')
+    return createResult('pass', 'iommu', {})
   },
   memory: checkMemory,
   'boot-disk': checkBootDisk,
@@ -148,7 +155,7 @@ const checks = {
     if (clockOffset === undefined || hosts.filter(({ online }) => online).length < 2) return notReadable
     const values = { seconds: Math.round(Math.abs(clockOffset)) }
     const found = clockOffset < 0 ? 'behind' : 'ahead'
-    if (values.seconds <= clockOffsetSeconds.warnAbove) return createResult('pass', 'in-step')
+    if (values.seconds <= clockOffsetSeconds.warnAbove) return createResult('pass', 'in-step', {})
     return createResult(values.seconds > clockOffsetSeconds.failAbove ? 'fail' : 'warn', found, values, 'chrony')
   },
   version({ status }, { hosts }) {
@@ -160,9 +167,9 @@ const checks = {
     return createResult(majors.size > 1 ? 'fail' : 'warn', 'version', values, 'same-version')
   },
   updates: checkRepositories,
-} satisfies Record<string, Check>
+} satisfies Record<Topic, Check>
 
-export type Topic = keyof typeof checks
+export type Topic = keyof Texts['topics']
 /** In the order in which they are shown. */
 export const topics = Object.keys(checks) as Topic[]
 
@@ -186,8 +193,18 @@ export const findWorstVerdict = (verdicts: readonly Verdict[]): Verdict =>
 
 const notReadable: Result = { verdict: 'unknown', found: 'unread', values: {} }
 
-const createResult = (verdict: Verdict, found: string, values: Finding['values'] = {}, todo?: string): Result =>
-  todo === undefined ? { verdict, found, values } : { verdict, found, values, todo }
+/** The values that the texts of a result show. The card adds the node. */
+type ResultValues<FoundKey extends Found, TodoKey extends Todo> = Finding['values'] &
+  Record<Exclude<Placeholders<Texts['found'][FoundKey] | Texts['todo'][TodoKey]>, 'node'>, string | number>
+
+function createResult<FoundKey extends Found, TodoKey extends Todo = never>(
+  verdict: Verdict,
+  found: FoundKey,
+  values: NoInfer<ResultValues<FoundKey, TodoKey>>,
+  todo?: TodoKey,
+): Result {
+  return todo === undefined ? { verdict, found, values } : { verdict, found, values, todo }
+}
 
 /** Proxmox VE needs 1 GB; recommended are 2 GB plus 1 GB for each TB of Ceph or ZFS. Guests need theirs in addition. */
 function checkMemory({ status, served, promised }: NodeFacts) {

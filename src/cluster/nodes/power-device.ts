@@ -6,8 +6,8 @@
  * Quorum uses them to power a node on, to confirm that it is off, and in a drill, which rehearses the failure of a
  * node.
  */
-import { UserError } from '../../core/errors.ts'
-import { interpolate } from '../../core/language.ts'
+import { createErrorFactory } from '../../core/errors.ts'
+import { defineTexts, interpolate } from '../../core/language.ts'
 import type { Strings } from '../../core/ports.ts'
 import { type Ambiguity, toAmbiguityError } from './ownership.ts'
 
@@ -82,12 +82,30 @@ export function describeDeviceError(error: unknown, { hosts }: Strings): string 
   return interpolate(hosts.deviceErrors[error.reason], { detail: error.detail })
 }
 
+/** For the `errors` of a worker that lets the error of `switchOnByDevice` end its job. */
+export const powerDeviceErrors = defineTexts({
+  en: {
+    'power-device': {
+      says: 'The power device of {node} failed: {why}',
+      hint: 'Check `power:` in quorum.yaml, then: node wake {node}',
+    },
+  },
+  es: {
+    'power-device': {
+      says: 'El dispositivo de encendido de {node} falló: {why}',
+      hint: 'Revisa `power:` en quorum.yaml, después: node wake {node}',
+    },
+  },
+})
+
+const deviceError = createErrorFactory(powerDeviceErrors.en)
+
 /** @throws UserError `power-device` */
 export async function switchOnByDevice(
   { drills, strings }: { drills: { power(node: string, to: 'on'): Promise<void> }; strings: Strings },
   node: string,
 ): Promise<void> {
   await drills.power(node, 'on').catch((error: unknown) => {
-    throw new UserError('power-device', { node, why: describeDeviceError(error, strings) }, { cause: error })
+    throw deviceError('power-device', { node, why: describeDeviceError(error, strings) }, { cause: error })
   })
 }

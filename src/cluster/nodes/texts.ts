@@ -1,13 +1,6 @@
 import { defineTranslation } from '../../core/language.ts'
-import type { Topic } from './node-check.ts'
 
-interface Wanted {
-  name: string
-  minimum: string
-  optimal: string
-}
-
-const topics: Record<Topic, Wanted> = {
+const topics = {
   reach: { name: 'Online', minimum: 'yes', optimal: 'yes' },
   architecture: { name: 'Architecture', minimum: '64-bit (x86_64)', optimal: 'Intel EM64T or AMD64' },
   virtualization: { name: 'Virtualization', minimum: 'Intel VT or AMD-V', optimal: 'Intel VT or AMD-V' },
@@ -30,7 +23,7 @@ const topics: Record<Topic, Wanted> = {
   clock: { name: 'Clock', minimum: 'less than 2 s difference', optimal: 'less than 2 s difference' },
   version: { name: 'Version', minimum: 'the same on all nodes', optimal: 'the same on all nodes' },
   updates: { name: 'Updates', minimum: 'a working repository', optimal: 'a subscription' },
-}
+} as const
 
 /** Results of `node check` that are the same in all languages. */
 export const sameFound = {
@@ -43,7 +36,7 @@ export const sameFound = {
   links: '{links}',
   version: '{version}',
   'test-repository': '{repositories}',
-}
+} as const
 
 /** Texts of the `node` commands. */
 export const hostsEn = {

@@ -220,7 +220,9 @@ describe('a join', () => {
   test('the Proxmox task fails after the vote: the node gets its certificate, or the card has the commands for it', async () => {
     const { harness, host, join, access, run } = await openSite()
     host('pve2').failsJoin = true
-    const locked = access('pve2', () => ({ restartService: () => Promise.reject(new UserError('root-password', {})) }))
+    const locked = access('pve2', () => ({
+      restartService: () => Promise.reject(new UserError('root-password', { place: 'pve2' })),
+    }))
     const error = await join('pve2', locked)
     expect(textsOf(error, 'en')).toMatchObject({
       code: 'join-without-certificate',

@@ -9,7 +9,7 @@
  * A pool keeps `size` copies and blocks I/O below `minSize`. A placement group (PG) is the unit in which it replicates.
  */
 import { UserError } from '../../../core/errors.ts'
-import { interpolate, type Language } from '../../../core/language.ts'
+import { interpolateUnchecked, type Language } from '../../../core/language.ts'
 import { PveError } from '../../../proxmox/errors/errors.ts'
 import type { CallOptions } from '../../../proxmox/http/call-options.ts'
 import type { Proxmox } from '../../../proxmox/port.ts'
@@ -60,7 +60,11 @@ export async function readOsdFacts(
 export function requirePoolsOn(facts: OsdFacts, osd: CephOsd, language: Language): Placement[] {
   const affected = findUnlocatedOsd(facts) ?? findAffectedPools(facts, facts.status, [osd])
   if (!('reason' in affected)) return affected
-  const reason = interpolate(lossTexts[language][affected.reason], { ...affected.values, target: `osd.${osd.id}` })
+  // The type `LayoutUncertainty` has checked the values against the text.
+  const reason = interpolateUnchecked(lossTexts[language][affected.reason], {
+    ...affected.values,
+    target: `osd.${osd.id}`,
+  })
   throw new UserError('ceph-layout-unknown', { reason })
 }
 

@@ -14,7 +14,7 @@ import { type Action, commandButton, type Field } from '../../../core/message.ts
 import { isRoleAtLeast } from '../../../core/roles.ts'
 import { formatSize, GiB, MiB } from '../../../core/values/args.ts'
 import type { CapacityFacts } from './facts.ts'
-import { type Fit, type NewPlace, placeNewGuests, type WantedGuests } from './new-guests.ts'
+import { type Fit, type NewPlace, placeNewGuests, type Shortage, type WantedGuests } from './new-guests.ts'
 import { judgeNodeLoss, type NodeLoss } from './node-loss.ts'
 import {
   describeLeftOutNodes,
@@ -86,11 +86,13 @@ function chooseTitle({ verdict, places }: Fit, wanted: WantedGuests, texts: Capa
   const { titles } = texts.fit
   const { count, given } = wanted
   const size = describeSize(wanted, given.length > 0 ? given : ['memory'], texts)
-  const values = { count, size, fitting: places.length, node: places[0]?.node }
+  const values = { count, size, fitting: places.length }
+  const [place] = places
 
   if (verdict === 'unknown') return interpolate(titles.unknown, values)
   if (verdict === 'needs-cache') return interpolate(titles.needsCache, values)
-  if (verdict === 'fits') return interpolate(count === 1 ? titles.fits : titles.fitsMany, values)
+  if (verdict === 'fits' && count === 1 && place) return interpolate(titles.fits, { size, node: place.node })
+  if (verdict === 'fits') return interpolate(titles.fitsMany, values)
   if (places.length > 0) return interpolate(titles.fitsSome, values)
   return interpolate(titles.fitsNot, { size: describeSize(wanted, allSizes, texts) })
 }
@@ -111,13 +113,22 @@ function describeSpares({ spareCount, mayFitMore }: Fit, { fit }: CapacityTexts)
 function describeShortage({ shortage, unmeasured }: Fit, texts: CapacityTexts): string[] {
   if (!shortage) return []
 
-  const values: Record<string, string | number> = { ...shortage }
-  if ('freeBytes' in shortage) values.free = formatSize(shortage.freeBytes)
-  if ('mostCores' in shortage) values.cores = shortage.mostCores
-
-  const sentences = [interpolate(texts.fit.shortages[shortage.of], values)]
+  const sentences = [nameShortage(shortage, texts)]
   if (unmeasured.length > 0) sentences.push(interpolate(texts.fit.unmeasured, { names: listNames(unmeasured, texts) }))
   return sentences
+}
+
+function nameShortage(shortage: Shortage, { fit: { shortages } }: CapacityTexts): string {
+  switch (shortage.of) {
+    case 'cores':
+      return interpolate(shortages.cores, { cores: shortage.mostCores })
+    case 'memory':
+      return interpolate(shortages.memory, { node: shortage.node, free: formatSize(shortage.freeBytes) })
+    case 'space':
+      return interpolate(shortages.space, { storage: shortage.storage, free: formatSize(shortage.freeBytes) })
+    default:
+      return interpolate(shortages[shortage.of])
+  }
 }
 
 function listPlaceFields({ places, verdict }: Fit, wanted: WantedGuests, texts: CapacityTexts): Field[] {

@@ -36,7 +36,7 @@ export interface NewPlace {
 }
 
 /** Why one more VM does not fit, with the node or storage that comes closest. */
-type Shortage =
+export type Shortage =
   | { of: 'nodes' }
   | { of: 'cores'; mostCores: number }
   | { of: 'memory'; node: string; freeBytes: number }

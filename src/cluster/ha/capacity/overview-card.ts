@@ -93,10 +93,10 @@ function isShortOfMemory({ name, memory, maxMemory }: Node, { zfsCaches }: Capac
 const sumBy = (nodes: readonly Node[], figure: (node: Node) => number): number =>
   nodes.reduce((sum, node) => sum + figure(node), 0)
 
-function sumMemory(nodes: readonly Node[]): Cell {
+function sumMemory(nodes: readonly Node[]): Cell & { percent: number } {
   const usedBytes = sumBy(nodes, ({ memory }) => memory)
   const totalBytes = sumBy(nodes, ({ maxMemory }) => maxMemory)
-  return usageCell(usedBytes, totalBytes)
+  return { ...usageCell(usedBytes, totalBytes), percent: percentOf(usedBytes, totalBytes) }
 }
 
 function sumCpu(nodes: readonly Node[], texts: CapacityTexts): Cell {

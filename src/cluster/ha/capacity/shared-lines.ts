@@ -31,18 +31,17 @@ export const isLossAWarning = ({ verdict }: NodeLoss, { nodes }: CapacityFacts):
   verdict !== 'fits' && nodes.length > 1
 
 export function describeLoss(loss: NodeLoss, texts: CapacityTexts): string {
-  const sentence = texts.loss[loss.verdict]
-  if (loss.verdict === 'unknown') return sentence
+  if (loss.verdict === 'unknown') return texts.loss.unknown
 
   const { node } = loss
-  if ('names' in loss) return interpolate(sentence, { node, names: listNames(loss.names, texts) })
+  if ('names' in loss) return interpolate(texts.loss[loss.verdict], { node, names: listNames(loss.names, texts) })
   if (loss.verdict === 'overfills') {
-    return interpolate(sentence, { node, target: loss.target, missing: formatSize(loss.missingBytes) })
+    return interpolate(texts.loss.overfills, { node, target: loss.target, missing: formatSize(loss.missingBytes) })
   }
-  if (loss.verdict !== 'fits') return interpolate(sentence, { node })
+  if (loss.verdict !== 'fits') return interpolate(texts.loss[loss.verdict], { node })
   if (loss.guestCount === 0) return interpolate(texts.loss.empty, { node })
 
-  const fits = interpolate(sentence, { node, count: loss.guestCount })
+  const fits = interpolate(texts.loss.fits, { node, count: loss.guestCount })
   if (loss.manualCount === 'unknown') return `${fits} ${texts.loss.haUnknown}`
   if (loss.manualCount === 0) return fits
   if (loss.manualCount === loss.guestCount) return `${fits} ${texts.loss.allManual}`

@@ -79,18 +79,21 @@ export interface Impact {
   down: RecoveryTime
 }
 
+/** The impact of losing a whole node, and not only one of its storages. */
+export type NodeImpact = Impact & { kind: LossKind }
+
 /**
  * Predicts what a failure or shutdown of a node means for votes, guests and memory. It simulates the decisions of the HA
  * manager with the cluster as it is now; at the time of a failure the state may be different.
  */
-export function predictNodeLoss(model: ClusterModel, loss: { node: string; kind: LossKind }): Impact {
+export function predictNodeLoss(model: ClusterModel, loss: { node: string; kind: LossKind }): NodeImpact {
   const { node, kind } = loss
   const voters = votersOf(model)
   const manager = model.nodes.find(({ name, online }) => name === model.master && online)?.name
   const isMaster = manager === node
   const predictions = predictGuests(model, loss)
 
-  const impact: Impact = {
+  const impact: NodeImpact = {
     node,
     kind,
     before: computeQuorum(voters),

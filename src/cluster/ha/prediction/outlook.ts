@@ -11,7 +11,7 @@
 import { interpolate, type Language } from '../../../core/language.ts'
 import type { Field } from '../../../core/message.ts'
 import { conclude, known } from '../../../core/observed.ts'
-import type { Values } from '../../../core/placeholders.ts'
+import type { Template } from '../../../core/placeholders.ts'
 import type { Strings } from '../../../core/ports.ts'
 import { describeUnread } from '../../guests/prediction.ts'
 import type { Quorum } from '../../hosts/quorum.ts'
@@ -104,7 +104,7 @@ function describeDownGuests({ node, guests }: OutlookFacts, context: RenderConte
 function describeGroup({ forecast, target, guests }: ForecastGroup, facts: OutlookFacts, context: RenderContext) {
   const { node, deadLrmNodes = [] } = facts
   const texts = context.strings.ha.outlook
-  const values: Values = {
+  const values = {
     guests: listNames(guests, context),
     node: node.name,
     target: target ?? texts.anotherNode,
@@ -112,20 +112,20 @@ function describeGroup({ forecast, target, guests }: ForecastGroup, facts: Outlo
     when: describeWait(secondsToRecovery(node), context.strings),
   }
 
-  const pluralTexts: Partial<Record<Forecast, string>> = texts.forecastsMany
+  const pluralTexts: Partial<Record<Forecast, Template<keyof typeof values>>> = texts.forecastsMany
   const pluralText = guests.length > 1 ? pluralTexts[forecast] : undefined
   let sentence = interpolate(pluralText ?? texts.forecasts[forecast], values)
 
   const protection = guests[0]?.protection
   if (protection?.verdict === 'unknown') sentence += ` ${describeUnread(protection.reason, context.strings)}`
 
-  const actionTexts: Partial<Record<Forecast, string>> = texts.actions
+  const actionTexts: Partial<Record<Forecast, Template<keyof typeof values>>> = texts.actions
   const actionText = actionTexts[forecast]
   return { sentence, action: actionText === undefined ? undefined : interpolate(actionText, values) }
 }
 
 /** What to type for each guest, in this order. */
-const commandsByForecast: Partial<Record<Forecast, string[]>> = {
+const commandsByForecast = {
   needsStart: ['{type} start {vmid}'],
   needsNode: ['node wake {node}'],
   noTarget: ['node wake {node}'],
@@ -142,12 +142,15 @@ const commandsByForecast: Partial<Record<Forecast, string[]>> = {
   deadTarget: ['ha status'],
   haUnknown: ['ha status'],
   overdue: ['ha status', 'node wake {node}'],
-}
+} as const satisfies Partial<Record<Forecast, readonly string[]>>
+
+type CommandTemplate = (typeof commandsByForecast)[keyof typeof commandsByForecast][number]
 
 function listCommands({ forecast, guests }: ForecastGroup, node: OutlookNode): string[] {
-  const templates = commandsByForecast[forecast] ?? []
+  const templatesByForecast: Partial<Record<Forecast, readonly CommandTemplate[]>> = commandsByForecast
+  const templates = templatesByForecast[forecast] ?? []
   return guests.flatMap(({ guest }) => {
-    const [type, vmid] = guest.split(':')
+    const [type = '', vmid = ''] = guest.split(':')
     return templates.map((template) => interpolate(template, { type, vmid, node: node.name }))
   })
 }
@@ -214,13 +217,13 @@ export function describeQuorum(
   { ha }: Strings,
 ): string {
   const { quorum } = ha.outlook
-  const values = { expected, present, needed, margin }
+  const values = { expected, present, needed }
 
   if (unread) return quorate ? quorum.unread : quorum.lostUnread
   if (!quorate) return interpolate(present < needed ? quorum.lost : quorum.lostUnclear, values)
   if (margin === undefined) return interpolate(quorum.unclear, values)
   if (margin === 0) return interpolate(quorum.canLoseNone, values)
-  return interpolate(margin === 1 ? quorum.canLoseOne : quorum.canLoseMany, values)
+  return interpolate(margin === 1 ? quorum.canLoseOne : quorum.canLoseMany, { ...values, margin })
 }
 
 const maxNameCount = 6

@@ -7,7 +7,7 @@
  * is half installed and the packages are still missing. With pasted lines, a crash only repeats the message and the
  * wait.
  */
-import { UserError } from '../../../core/errors.ts'
+import { createErrorFactory, UserError } from '../../../core/errors.ts'
 import { interpolate } from '../../../core/language.ts'
 import { bestEffort } from '../../../core/observed.ts'
 import type { Permission } from '../../../core/permissions.ts'
@@ -16,12 +16,15 @@ import type { Terminal, TerminalProgram } from '../../../proxmox/calls/terminal.
 import { askToPaste } from '../paste.ts'
 import { logInAsRoot, type RootClient, readRootPassword } from '../root-login.ts'
 import { auditPackages, findLockHolder, followApt } from './apt-dialog.ts'
-import { aptStateTexts } from './texts.ts'
+import { aptStateTexts, installErrors } from './texts.ts'
 
 export const terminalPermission: Permission = { rootOnly: 'POST /nodes/{node}/termproxy cmd' }
 
 /** The worker has a step `install`, which it uses for nothing else. */
-export type InstallContext = Omit<RunContext<unknown, WorkerStrings & { steps: { install: string } }>, 'translate'>
+export type InstallContext = Omit<
+  RunContext<unknown, Omit<WorkerStrings, 'steps'> & { steps: { install: string } }>,
+  'translate'
+>
 
 export interface Installation {
   node: string
@@ -37,6 +40,8 @@ export interface Installation {
   /** Takes the place of `isDone` once the program has ended well in root's terminal. */
   hasEndedWell?(): Promise<boolean>
 }
+
+const installError = createErrorFactory(installErrors.en)
 
 const checkIntervalMs = 3000
 const installTimeoutMs = 3600_000
@@ -112,7 +117,7 @@ async function runProgram(context: InstallContext, { node, program, retryLine }:
       )
       await showRunningApt(context, node, report)
     }
-    throw new UserError(`apt-${end}`, { node, retryLine }, { raw: lastLines.join('\n') })
+    throw installError(`apt-${end}`, { node, retryLine }, { raw: lastLines.join('\n') })
   })
 }
 
@@ -127,10 +132,10 @@ async function showRunningApt(
 ): Promise<void> {
   const texts = aptStateTexts[job.language]
   const holder = findLockHolder(report ?? [])
-  let text = holder === undefined ? texts.ended : texts.running
+  let text = holder === undefined ? texts.ended : interpolate(texts.running, { holder })
   if (report === undefined) text = texts.unknown
 
-  await addCardFields([{ name: interpolate(texts.name, { node }), value: interpolate(text, { holder }) }])
+  await addCardFields([{ name: interpolate(texts.name, { node }), value: text }])
 }
 
 /**
@@ -147,7 +152,7 @@ export async function requireAptFinished(
 
   async function checkUnlocked(terminal: Terminal): Promise<true | undefined> {
     const lines = await auditPackages(terminal)
-    if (!lines) throw new UserError('apt-disconnected', { node, retryLine })
+    if (!lines) throw installError('apt-disconnected', { node, retryLine })
     report = lines
 
     const isLocked = findLockHolder(lines) !== undefined
@@ -163,8 +168,8 @@ export async function requireAptFinished(
   )
 
   const raw = report.join('\n')
-  if (!isUnlocked) throw new UserError('apt-locked', { node, retryLine }, { raw })
-  if (report.length > 0) throw new UserError('apt-unfinished', { node, retryLine }, { raw })
+  if (!isUnlocked) throw installError('apt-locked', { node, retryLine }, { raw })
+  if (report.length > 0) throw installError('apt-unfinished', { node, retryLine }, { raw })
 }
 
 async function withRootClient<T>(
@@ -205,5 +210,5 @@ async function requireDone(
   }
 
   if (!(await pollUntil(checkDone, { intervalMs: checkIntervalMs, timeoutMs })))
-    throw new UserError('packages-not-installed', { node, retryLine })
+    throw installError('packages-not-installed', { node, retryLine })
 }

@@ -6,7 +6,7 @@
  * Disabling it without enabling the free `no-subscription` repository is the quieter mistake: updates then succeed, but
  * bring nothing for Proxmox itself.
  */
-import { UserError } from '../../../core/errors.ts'
+import { createErrorFactory } from '../../../core/errors.ts'
 import { defineTexts, interpolate, type Language } from '../../../core/language.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { CallOptions } from '../../../proxmox/http/call-options.ts'
@@ -75,20 +75,24 @@ const texts = defineTexts({
 })
 
 /** For the texts of a command that calls `requireRepositories`. */
-export const repositoryErrors = { 'update-repositories': { says: '{reason}', hint: '{next}' } }
+export const repositoryErrors = { 'update-repositories': { says: '{reason}', hint: '{next}' } } as const
+
+const repositoryError = createErrorFactory(repositoryErrors)
 
 type Problem = Exclude<RepositoryVerdict, { state: 'working' }>
 
 /** What is wrong, and the command that helps. */
 function describeProblem(node: string, problem: Problem, language: Language): { reason: string; next: string } {
-  const text = texts[language][problem.state]
   if (problem.state === 'malformed') {
     const paths = problem.errors.map(({ path }) => path).join(', ')
-    return { reason: interpolate(text, { node, paths }), next: 'health repositories' }
+    return { reason: interpolate(texts[language].malformed, { node, paths }), next: 'health repositories' }
   }
 
   const uris = problem.state === 'unsubscribed' ? problem.uris.join(', ') : ''
-  return { reason: interpolate(text, { node, uris }), next: `node set ${node} repository:no-subscription` }
+  return {
+    reason: interpolate(texts[language][problem.state], { node, uris }),
+    next: `node set ${node} repository:no-subscription`,
+  }
 }
 
 /**
@@ -115,7 +119,7 @@ export async function requireRepositories(
   const [firstFault, ...otherFaults] = faults
   if (!firstFault) return warnings
   const reasons = [firstFault.reason, ...otherFaults.map(({ reason, next }) => `${reason} \`${next}\``)]
-  throw new UserError('update-repositories', { ...firstFault, reason: reasons.join('\n') })
+  throw repositoryError('update-repositories', { ...firstFault, reason: reasons.join('\n') })
 }
 
 /**

@@ -11,10 +11,17 @@
 import { stringify } from 'smol-toml'
 import { z } from 'zod'
 import { type Filesystem, keyboards } from '../../../config/install-kinds.ts'
-import { UserError } from '../../../core/errors.ts'
+import { createErrorFactory } from '../../../core/errors.ts'
 import type { Secret } from '../../../core/secret.ts'
 import { isTimeZone } from '../../../core/time.ts'
 import type { InstallSettings } from './install.ts'
+import { installEn } from './texts.ts'
+
+/** These errors are shown in the message about the installation, which has no next step. */
+const misfitError = createErrorFactory({
+  'installer-too-old': { says: installEn.why['installer-too-old'] },
+  'answer-misfit': { says: installEn.why['answer-misfit'] },
+} as const)
 
 /** Everything that the answer file of one host contains. */
 export interface Install extends InstallSettings {
@@ -46,7 +53,7 @@ export function buildAnswerFile(
 ): string {
   // Older installers do not accept a password hash, but only the password itself, which Quorum never sends.
   if (release.major < 8 || (release.major === 8 && release.minor < 3)) {
-    throw new UserError('installer-too-old', { release: `${release.major}.${release.minor}`, oldest: '8.3' })
+    throw misfitError('installer-too-old', { release: `${release.major}.${release.minor}`, oldest: '8.3' })
   }
 
   const { fqdn, keyboard, country, timezone, mailto, passwordHash } = install
@@ -70,7 +77,7 @@ export function buildAnswerFile(
 
   // The refusal names only the key, because the value may be the password hash.
   const [issue] = validation.error.issues
-  throw new UserError('answer-misfit', { place: issue?.path.join('.') || (issue?.message ?? '') })
+  throw misfitError('answer-misfit', { place: issue?.path.join('.') || (issue?.message ?? '') })
 }
 
 type Section = Record<string, unknown>

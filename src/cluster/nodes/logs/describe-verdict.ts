@@ -30,7 +30,8 @@ export function summarizeVerdict(verdict: Verdict, context: Pick<VerdictContext,
   const texts = verdictTexts[context.language]
 
   const isLikelyFenced = cause === 'self-fenced' && fencing === 'likely'
-  let sentence = interpolate(isLikelyFenced ? texts.likelyFenced : texts.causes[cause], { node, nic })
+  // judge.ts gives the cause `hung-nic` only with a card, and no other cause shows it.
+  let sentence = interpolate(isLikelyFenced ? texts.likelyFenced : texts.causes[cause], { node, nic: nic ?? '?' })
   if (requester) sentence += ` ${describeRequester(requester, context)}`
   if (nic !== undefined && cause !== 'hung-nic') sentence += interpolate(texts.afterHang, { nic })
   return sentence
@@ -39,8 +40,11 @@ export function summarizeVerdict(verdict: Verdict, context: Pick<VerdictContext,
 function describeRequester(requester: Requester, context: Pick<VerdictContext, 'language' | 'nameOf'>): string {
   const { requesters, byShellUser } = verdictTexts[context.language]
   if (requester.via === 'quorum') return interpolate(requesters.quorum, { person: context.nameOf(requester.person) })
-  if (requester.via === 'shell' && requester.user !== undefined) return interpolate(byShellUser, requester)
-  return interpolate(requesters[requester.via], requester)
+  if (requester.via === 'service') return interpolate(requesters.service, requester)
+  if (requester.via === 'open-shell') return interpolate(requesters['open-shell'], requester)
+  if (requester.via === 'shell' && requester.user !== undefined)
+    return interpolate(byShellUser, { user: requester.user })
+  return interpolate(requesters[requester.via])
 }
 
 /** The sentences that follow the summary. There may be none. */
@@ -71,7 +75,7 @@ export function listVerdictDetails(verdict: Verdict, locale: Locale): string[] {
 const hasOtherKernelTrouble = ({ cause, evidence }: Verdict): boolean =>
   cause !== 'kernel-panic' && cause !== 'out-of-memory' && evidence.some(kernelTrouble)
 
-const adviceByCause: Partial<Record<Cause, keyof Texts['advice']>> = {
+const adviceByCause: Partial<Record<Cause, Exclude<keyof Texts['advice'], 'nic'>>> = {
   'self-fenced': 'fenced',
   watchdog: 'readLog',
   'out-of-memory': 'memory',
@@ -93,10 +97,11 @@ export function adviseOn(verdict: Verdict, { language }: Locale): string | undef
   let key = adviceByCause[cause]
   if (hasOtherKernelTrouble(verdict)) key = 'readLog'
   if (hasLostLinks && (wasCutOff || cause === 'cut-off')) key = 'network'
-  if (nic !== undefined) key = 'nic'
-  if (key === undefined) return undefined
 
-  const advice = interpolate(verdictTexts[language].advice[key], { node, nic })
+  const texts = verdictTexts[language].advice
+  const advice = nic === undefined ? key && interpolate(texts[key], { node }) : interpolate(texts.nic, { nic })
+  if (advice === undefined) return undefined
+
   return cause === 'no-log' ? advice : `${advice}\n\`/pve ${suggestLogCommand(verdict)}\``
 }
 

@@ -79,7 +79,8 @@ function findReason(snapshot: HaSnapshot, { sid, state: requested }: HaResource,
 }
 
 /** `ignored` keeps the guest's HA settings and rules. In the state `error`, Proxmox accepts only `disabled`. */
-const listFreeingStates = (reason: Reason): string[] => (reason === 'error' ? ['disabled', 'ignored'] : ['ignored'])
+const listFreeingStates = (reason: Reason): [string, ...string[]] =>
+  reason === 'error' ? ['disabled', 'ignored'] : ['ignored']
 
 /** One field for each reason, with the commands for each guest. */
 export function describeHeldGuests(heldGuests: readonly HeldGuest[], node: string, language: Language): Field[] {

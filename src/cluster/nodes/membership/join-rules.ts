@@ -8,7 +8,7 @@
  *
  * A join that fails halfway needs repairs by hand, which is why these checks come first.
  */
-import { UserError } from '../../../core/errors.ts'
+import { type SharedErrorCode, UserError } from '../../../core/errors.ts'
 import type { Values } from '../../../core/placeholders.ts'
 import { isInNetwork } from '../../hosts/ipv4.ts'
 import type { Links } from './links.ts'
@@ -193,7 +193,7 @@ export function chooseLinks(
 }
 
 /** Messages of a failed join, and the codes of our errors. The first match wins. */
-const joinFailures: [RegExp, string][] = [
+const joinFailures: [RegExp, SharedErrorCode][] = [
   [/already contains virtual guests/, 'join-guests-found'],
   [/(?:(?<link>link\d): )?cannot use IP '(?<address>[^']+)', not found on local node/, 'join-link-found'],
   [/already exists|already running|already in a cluster/, 'join-in-cluster-found'],
@@ -216,7 +216,7 @@ export function findJoinReasons(log: readonly string[]): string[] {
 }
 
 /** Finds the error code for a failed join. `messages`: the error of the Proxmox task, and the reasons in its log. */
-export function explainJoinFailure(messages: readonly string[]): { code: string; values: Values } {
+export function explainJoinFailure(messages: readonly string[]): { code: SharedErrorCode; values: Values } {
   for (const [pattern, code] of joinFailures) {
     const match = messages.map((message) => pattern.exec(message)).find((candidate) => candidate !== null)
     if (match) return { code, values: { address: match.groups?.address, link: match.groups?.link ?? 'link0' } }

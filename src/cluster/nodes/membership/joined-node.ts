@@ -80,8 +80,9 @@ function explainFailure(
   const raw = messages.join('; ')
   if (membership?.listed) return new UserError('join-half-done', names, { raw })
 
+  // Which values there are depends on the pattern that matches Proxmox's message.
   const { code, values } = explainJoinFailure(messages)
-  return new UserError(code, { ...names, place: names.member, ...values }, { raw })
+  return UserError.unchecked(code, { ...names, place: names.member, ...values }, { raw })
 }
 
 /** What a node with a vote needs to be complete. */

@@ -114,7 +114,8 @@ async function refuseIfStillInUse(proxmox: ProxmoxPort, node: string, options: O
   const ruleNames = rules.filter(namesNode).map(({ rule }) => rule)
   const groupNames = groups.filter(namesNode).map(({ group }) => group)
   const haNames = [...ruleNames, ...groupNames]
-  if (haNames.length > 0) throw new UserError('leave-ha', { node, rules: haNames.join(', '), first: haNames[0] })
+  const [first] = haNames
+  if (first !== undefined) throw new UserError('leave-ha', { node, rules: haNames.join(', '), first })
 
   if (cephNodes.includes(node)) {
     // The advice to destroy its OSDs is safe only when other nodes have all copies.

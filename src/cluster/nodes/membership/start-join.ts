@@ -11,6 +11,7 @@
 import { UserError } from '../../../core/errors.ts'
 import { membershipChanges, membershipTimeoutMs } from '../../../core/expected.ts'
 import { bestEffort } from '../../../core/observed.ts'
+import type { Template } from '../../../core/placeholders.ts'
 import type { RunContext } from '../../../core/worker.ts'
 import { logInAsRoot, type RootClient, readRootPassword } from '../../hosts/root-login.ts'
 import { readJoiningHost, readMembership, refuseOtherClock } from './join-facts.ts'
@@ -22,7 +23,7 @@ export type JoinContext = RunContext<
   {
     done: string
     steps: Record<'cluster' | 'host' | 'password' | 'join' | 'vote' | 'complete' | 'repair' | 'repaired', string>
-    strings: Record<'fingerprint' | 'links', string>
+    strings: { fingerprint: Template<'node'>; links: Template<never> }
   }
 >
 
