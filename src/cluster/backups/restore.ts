@@ -96,7 +96,8 @@ export async function withRestoreRights<Step extends string, Payload extends Res
     (error) => {
       // The text of this error is about joining a cluster.
       const hasSecondFactor = error instanceof UserError && error.code === 'root-second-factor'
-      const vmid = /(?:vzdump-\w+-|\/(?:vm|ct)\/)(\d+)/.exec(payload.volid)?.[1]
+      // A renamed archive may not have its VMID in the usual place.
+      const vmid = /(?:vzdump-\w+-|\/(?:vm|ct)\/)(\d+)/.exec(payload.volid)?.[1] ?? 'VMID'
       throw hasSecondFactor ? new UserError('restore-second-factor', { vmid, id: backupId(payload) }) : error
     },
   )
@@ -132,7 +133,7 @@ export function restoreCopy(
   const { kind, name, keepsMacs } = context.payload
   const copy = { [nameKey(kind)]: name, unique: !keepsMacs, onboot: false, protection: false, tags: 'restored' }
   const params = { ...restoreParams(context.payload), ...copy }
-  return withRestoreRights(context, 'create', (authorizedContext) =>
+  return withRestoreRights<'choose' | 'create', typeof context.payload>(context, 'create', (authorizedContext) =>
     createGuest(authorizedContext, { kind, action: 'restore', params }),
   )
 }
