@@ -9,14 +9,13 @@ import { z } from 'zod'
 import { type Backup, backupId, vmidOf } from '../../src/cluster/backups/backups.ts'
 import { type OwnedBackups, readAllBackups, readGuestBackups } from '../../src/cluster/backups/ownership.ts'
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
-import type { WithStrings } from '../../src/cluster/guests/guest-command.ts'
 import { guestButton } from '../../src/cluster/guests/guest-job.ts'
 import { listNames } from '../../src/cluster/guests/selection.ts'
 import { storageLabel } from '../../src/cluster/storage/volumes.ts'
-import { answer, defineCommand, type Plan } from '../../src/core/command.ts'
+import { answer, defineCommand, type Plan, type PlanContext } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { readResources } from '../../src/core/guests/find.ts'
-import { interpolate } from '../../src/core/language.ts'
+import { defineTexts, interpolate } from '../../src/core/language.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { type Cell, tableOf } from '../../src/core/table.ts'
@@ -27,6 +26,47 @@ import type { Guest, Resources } from '../../src/proxmox/port.ts'
 const maxRows = 100
 const maxNamedBackups = 10
 
+const text = defineTexts({
+  en: {
+    summary: 'List the backups of a guest, or the newest of each',
+    args: { guest: 'Name or VMID; for a deleted guest its VMID' },
+    strings: {
+      ofGuest: '{count} backups of {guest}, the newest from {time}',
+      onlyDamaged: 'No backup of {guest} has passed verification',
+      noneOfGuest: 'No backup of {guest} was found',
+      ofAll: '{count} of {guestCount} guests in {cluster} with a backup',
+      partly: '{title}; some storages could not be read',
+      made: 'Made',
+      without: 'No backup found',
+      earlier: 'Of deleted guests with the same VMID',
+      unchecked: 'Not checked for a reused VMID',
+      damaged: 'Verification failed',
+      next: 'To restore one as a copy: `/pve backup restore {vmid} {id}`',
+      more: 'Showing the newest {count}.',
+    },
+  },
+  es: {
+    summary: 'Listar los respaldos de un guest, o el más reciente de cada uno',
+    args: { guest: 'Nombre o VMID; de un guest eliminado, su VMID' },
+    strings: {
+      ofGuest: '{count} respaldos de {guest}, el más reciente del {time}',
+      onlyDamaged: 'Ningún respaldo de {guest} pasó la verificación',
+      noneOfGuest: 'No se encontró ningún respaldo de {guest}',
+      ofAll: '{count} de {guestCount} guests de {cluster} con respaldo',
+      partly: '{title}; algunos almacenamientos no se pudieron leer',
+      made: 'Creado',
+      without: 'Sin respaldo encontrado',
+      earlier: 'De guests eliminados con el mismo VMID',
+      unchecked: 'Sin comprobar si su VMID se reutilizó',
+      damaged: 'Verificación fallida',
+      next: 'Para restaurar uno como copia: `/pve backup restore {vmid} {id}`',
+      more: 'Se muestran los {count} más recientes.',
+    },
+  },
+})
+
+type Context = PlanContext<unknown, typeof text.en>
+
 export default defineCommand({
   aliases: { es: ['listar'] },
   role: 'viewer',
@@ -34,44 +74,7 @@ export default defineCommand({
   permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({ guest: arg.guest().optional() }),
   positionals: ['guest'],
-  text: {
-    en: {
-      summary: 'List the backups of a guest, or the newest of each',
-      args: { guest: 'Name or VMID; for a deleted guest its VMID' },
-      strings: {
-        ofGuest: '{count} backups of {guest}, the newest from {time}',
-        onlyDamaged: 'No backup of {guest} has passed verification',
-        noneOfGuest: 'No backup of {guest} was found',
-        ofAll: '{count} of {guestCount} guests in {cluster} with a backup',
-        partly: '{title}; some storages could not be read',
-        made: 'Made',
-        without: 'No backup found',
-        earlier: 'Of deleted guests with the same VMID',
-        unchecked: 'Not checked for a reused VMID',
-        damaged: 'Verification failed',
-        next: 'To restore one as a copy: `/pve backup restore {vmid} {id}`',
-        more: 'Showing the newest {count}.',
-      },
-    },
-    es: {
-      summary: 'Listar los respaldos de un guest, o el más reciente de cada uno',
-      args: { guest: 'Nombre o VMID; de un guest eliminado, su VMID' },
-      strings: {
-        ofGuest: '{count} respaldos de {guest}, el más reciente del {time}',
-        onlyDamaged: 'Ningún respaldo de {guest} pasó la verificación',
-        noneOfGuest: 'No se encontró ningún respaldo de {guest}',
-        ofAll: '{count} de {guestCount} guests de {cluster} con respaldo',
-        partly: '{title}; algunos almacenamientos no se pudieron leer',
-        made: 'Creado',
-        without: 'Sin respaldo encontrado',
-        earlier: 'De guests eliminados con el mismo VMID',
-        unchecked: 'Sin comprobar si su VMID se reutilizó',
-        damaged: 'Verificación fallida',
-        next: 'Para restaurar uno como copia: `/pve backup restore {vmid} {id}`',
-        more: 'Se muestran los {count} más recientes.',
-      },
-    },
-  },
+  text,
   phrases: {
     en: [
       'backups (|of {guest})',
@@ -115,7 +118,7 @@ interface Overview {
   unchecked: Guest[]
 }
 
-async function readClusterOverview(context: WithStrings<'ofAll'>, resources: Resources): Promise<Overview> {
+async function readClusterOverview(context: Context, resources: Resources): Promise<Overview> {
   const list = await readAllBackups(context, resources)
   const intactBackups = list.backups.filter(({ isDamaged }) => !isDamaged)
 
@@ -136,7 +139,7 @@ async function readClusterOverview(context: WithStrings<'ofAll'>, resources: Res
 }
 
 async function readGuestOverview(
-  context: WithStrings<'ofGuest' | 'onlyDamaged' | 'noneOfGuest'>,
+  context: Context,
   resources: Resources,
   typedGuest: string,
   vmid: number,
@@ -166,10 +169,7 @@ function refuseIfNothingRead({ storages }: Resources, { unread }: OwnedBackups):
   if (isNothingRead) throw new UserError('storages-unread', { storages: unread.join(', ') })
 }
 
-function answerWith(
-  context: WithStrings<'partly' | 'without' | 'unchecked' | 'damaged' | 'earlier' | 'more' | 'next' | 'made'>,
-  overview: Overview,
-): Plan {
+function answerWith(context: Context, overview: Overview): Plan {
   const { translate, services, caller } = context
   const strings = services.strings[caller.language]
   const { list, rows, guest } = overview
@@ -191,17 +191,17 @@ function answerWith(
   if (!example) return answer({ title, fields, actions: guest ? [guestButton('backup run', guest.vmid, strings)] : [] })
 
   const nextStep = translate('next', { vmid: example.vmid, id: backupId(example) })
-  const text = rows.length > maxRows ? `${translate('more', { count: maxRows })} ${nextStep}` : nextStep
+  const note = rows.length > maxRows ? `${translate('more', { count: maxRows })} ${nextStep}` : nextStep
 
   const { labels, guests: texts } = strings
   const columns = ['VMID', texts.notes, translate('made'), labels.size, labels.storage, texts.backup]
   const leadingColumns =
     overview.scope === 'cluster' ? ['VMID', texts.notes, translate('made')] : [translate('made'), labels.size]
   const cells = rows.slice(0, maxRows).map((backup) => buildRow(context, backup))
-  return answer({ title, text, fields, table: tableOf(columns, cells, leadingColumns) })
+  return answer({ title, text: note, fields, table: tableOf(columns, cells, leadingColumns) })
 }
 
-function buildRow({ services, caller }: WithStrings<never>, backup: Backup): (string | Cell)[] {
+function buildRow({ services, caller }: Context, backup: Backup): (string | Cell)[] {
   const { damaged } = services.strings[caller.language].backups
   return [
     String(backup.vmid),

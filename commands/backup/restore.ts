@@ -25,16 +25,11 @@ import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { chooseStorage } from '../../src/cluster/guests/create/choose-storage.ts'
 import { refuseTakenVmid } from '../../src/cluster/guests/create/create-guest.ts'
 import { type GuestFacts, guestTitle, refuseRunning } from '../../src/cluster/guests/guest.ts'
-import {
-  planGuestJob,
-  readUnlockedGuest,
-  type WithStrings,
-  warnOfNamesakes,
-} from '../../src/cluster/guests/guest-command.ts'
+import { planGuestJob, readUnlockedGuest, warnOfNamesakes } from '../../src/cluster/guests/guest-command.ts'
 import { storageLabel } from '../../src/cluster/storage/volumes.ts'
-import { defineCommand, type Plan, planJob } from '../../src/core/command.ts'
+import { defineCommand, type Plan, type PlanContext, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
-import { interpolate } from '../../src/core/language.ts'
+import { defineTexts, interpolate } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { Strings } from '../../src/core/ports.ts'
 import { timestampMarkup } from '../../src/core/time.ts'
@@ -49,7 +44,69 @@ const Args = z.object({
   overwrite: arg.boolean().prefault('false'),
   root: arg.boolean().prefault('true'),
 })
-type Context<Word extends string> = WithStrings<Word, z.output<typeof Args>>
+
+const text = defineTexts({
+  en: {
+    summary: 'Restore a backup as a new guest, or over the original',
+    args: {
+      guest: 'Name or VMID; for a deleted guest its VMID',
+      backup: 'As in the list of backups. Default: the newest',
+      node: 'Default: the node of the original',
+      storage: 'For its disks. Default: that of the original',
+      name: 'Name of the copy. Default: NAME-restored',
+      vmid: 'VMID of the copy. Default: the next free one',
+      overwrite: 'Replace the original; needs an approval',
+      root: 'Use root@pam if the backup has bind mounts, devices or lxc.* lines',
+    },
+    strings: {
+      title: 'Overwrite {guest} with its backup',
+      running: 'Restoring {guest}',
+      click: 'Under "Backup" select the backup, then "Restore"',
+      copyTitle: 'Restore {guest} as {name}',
+      copyRunning: 'Restoring {guest} as {name}',
+      copyClick: 'Select the storage, then "Backups", the backup and "Restore"; tick "Unique"',
+      lost: 'Its disks and snapshots are deleted: everything since {time} is lost, also if the restore fails.',
+      mounts: 'Volumes that are not in the backup are deleted too. Bind mounts keep their files.',
+    },
+    errors: {
+      'not-the-original': {
+        says: 'A backup can overwrite only its own guest, with the same VMID, name and node.',
+        hint: 'backup restore {vmid} backup:{id}   # as a copy',
+      },
+    },
+  },
+  es: {
+    summary: 'Restaurar un respaldo como un guest nuevo, o sobre el original',
+    args: {
+      guest: 'Nombre o VMID; de un guest eliminado, su VMID',
+      backup: 'Como en la lista de respaldos. Por defecto: el más reciente',
+      node: 'Por defecto: el nodo del original',
+      storage: 'Para sus discos. Por defecto: el del original',
+      name: 'Nombre de la copia. Por defecto: NOMBRE-restored',
+      vmid: 'VMID de la copia. Por defecto: el siguiente libre',
+      overwrite: 'Reemplazar el original; necesita una aprobación',
+      root: 'Usar root@pam si el respaldo tiene bind mounts, dispositivos o líneas lxc.*',
+    },
+    strings: {
+      title: 'Sobrescribir {guest} con su respaldo',
+      running: 'Restaurando {guest}',
+      click: 'En «Backup» selecciona el respaldo, luego «Restore»',
+      copyTitle: 'Restaurar {guest} como {name}',
+      copyRunning: 'Restaurando {guest} como {name}',
+      copyClick: 'Selecciona el almacenamiento, luego «Backups», el respaldo y «Restore»; marca «Unique»',
+      lost: 'Se eliminan sus discos y snapshots: se pierde todo desde el {time}, incluso si la restauración falla.',
+      mounts: 'También se eliminan los volúmenes que no están en el respaldo. Los bind mounts conservan sus archivos.',
+    },
+    errors: {
+      'not-the-original': {
+        says: 'Un respaldo solo puede sobrescribir su propio guest, con el mismo VMID, nombre y nodo.',
+        hint: 'backup restore {vmid} backup:{id}   # como copia',
+      },
+    },
+  },
+})
+
+type Context = PlanContext<z.output<typeof Args>, typeof text.en>
 
 export default defineCommand({
   aliases: { es: ['restaurar'] },
@@ -58,67 +115,7 @@ export default defineCommand({
   permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: Args,
   positionals: ['guest', 'backup'],
-  text: {
-    en: {
-      summary: 'Restore a backup as a new guest, or over the original',
-      args: {
-        guest: 'Name or VMID; for a deleted guest its VMID',
-        backup: 'As in the list of backups. Default: the newest',
-        node: 'Default: the node of the original',
-        storage: 'For its disks. Default: that of the original',
-        name: 'Name of the copy. Default: NAME-restored',
-        vmid: 'VMID of the copy. Default: the next free one',
-        overwrite: 'Replace the original; needs an approval',
-        root: 'Use root@pam if the backup has bind mounts, devices or lxc.* lines',
-      },
-      strings: {
-        title: 'Overwrite {guest} with its backup',
-        running: 'Restoring {guest}',
-        click: 'Under "Backup" select the backup, then "Restore"',
-        copyTitle: 'Restore {guest} as {name}',
-        copyRunning: 'Restoring {guest} as {name}',
-        copyClick: 'Select the storage, then "Backups", the backup and "Restore"; tick "Unique"',
-        lost: 'Its disks and snapshots are deleted: everything since {time} is lost, also if the restore fails.',
-        mounts: 'Volumes that are not in the backup are deleted too. Bind mounts keep their files.',
-      },
-      errors: {
-        'not-the-original': {
-          says: 'A backup can overwrite only its own guest, with the same VMID, name and node.',
-          hint: 'backup restore {vmid} backup:{id}   # as a copy',
-        },
-      },
-    },
-    es: {
-      summary: 'Restaurar un respaldo como un guest nuevo, o sobre el original',
-      args: {
-        guest: 'Nombre o VMID; de un guest eliminado, su VMID',
-        backup: 'Como en la lista de respaldos. Por defecto: el más reciente',
-        node: 'Por defecto: el nodo del original',
-        storage: 'Para sus discos. Por defecto: el del original',
-        name: 'Nombre de la copia. Por defecto: NOMBRE-restored',
-        vmid: 'VMID de la copia. Por defecto: el siguiente libre',
-        overwrite: 'Reemplazar el original; necesita una aprobación',
-        root: 'Usar root@pam si el respaldo tiene bind mounts, dispositivos o líneas lxc.*',
-      },
-      strings: {
-        title: 'Sobrescribir {guest} con su respaldo',
-        running: 'Restaurando {guest}',
-        click: 'En «Backup» selecciona el respaldo, luego «Restore»',
-        copyTitle: 'Restaurar {guest} como {name}',
-        copyRunning: 'Restaurando {guest} como {name}',
-        copyClick: 'Selecciona el almacenamiento, luego «Backups», el respaldo y «Restore»; marca «Unique»',
-        lost: 'Se eliminan sus discos y snapshots: se pierde todo desde el {time}, incluso si la restauración falla.',
-        mounts:
-          'También se eliminan los volúmenes que no están en el respaldo. Los bind mounts conservan sus archivos.',
-      },
-      errors: {
-        'not-the-original': {
-          says: 'Un respaldo solo puede sobrescribir su propio guest, con el mismo VMID, nombre y nodo.',
-          hint: 'backup restore {vmid} backup:{id}   # como copia',
-        },
-      },
-    },
-  },
+  text,
   phrases: {
     en: [
       "restore {guest} (|from backup|from backups|from yesterday|from yesterday's backup)",
@@ -143,11 +140,7 @@ export default defineCommand({
   },
 })
 
-async function planCopy(
-  context: Context<'copyTitle' | 'copyRunning' | 'copyClick'>,
-  plan: RestorePlan,
-  method: RestoreMethod,
-): Promise<Plan> {
+async function planCopy(context: Context, plan: RestorePlan, method: RestoreMethod): Promise<Plan> {
   const { args, proxmox, translate, services, caller, signal } = context
   const strings = services.strings[caller.language]
   const { order } = method
@@ -175,11 +168,7 @@ async function planCopy(
   })
 }
 
-async function planOverwrite(
-  context: Context<'title' | 'running' | 'click' | 'lost' | 'mounts'>,
-  plan: RestorePlan,
-  method: RestoreMethod,
-): Promise<Plan> {
+async function planOverwrite(context: Context, plan: RestorePlan, method: RestoreMethod): Promise<Plan> {
   const { args, translate, services, caller } = context
   const strings = services.strings[caller.language]
 
@@ -206,14 +195,14 @@ async function planOverwrite(
   })
 }
 
-function refuseOtherGuest({ args }: Context<never>, plan: RestorePlan, { guest }: GuestFacts): void {
+function refuseOtherGuest({ args, userError }: Context, plan: RestorePlan, { guest }: GuestFacts): void {
   const { backup } = plan
   const { vmid, kind, name, node } = guest
   const id = backupId(backup)
 
   const namesOtherGuest = (args.name ?? name) !== name || (args.vmid ?? vmid) !== vmid
   const namesOtherNode = args.node !== undefined && plan.node !== node
-  if (namesOtherGuest || namesOtherNode || kind !== backup.kind) throw new UserError('not-the-original', { vmid, id })
+  if (namesOtherGuest || namesOtherNode || kind !== backup.kind) throw userError('not-the-original', { vmid, id })
 
   if (!plan.original) throw new UserError('overwrite-with-other-guest', { vmid, guest: guestTitle(guest), id })
   if (node !== plan.node) throw new UserError('backup-elsewhere', { storage: storageLabel(backup.storage), node, vmid })

@@ -103,7 +103,7 @@ export default defineCommand({
 
     const { labels } = services.strings[caller.language]
     const fields = [{ name: labels.storage, value: shared ? storage : translate('local', { storage }) }]
-    const plan: Omit<GuestPlan, 'shell'> = { values: { storage } }
+    const plan: Omit<GuestPlan<'storage'>, 'shell'> = { values: { storage } }
     if (mode !== 'snapshot') {
       plan.risk = 'endangers'
       plan.warnings = [translate('interrupts', { mode })]

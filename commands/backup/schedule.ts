@@ -8,17 +8,19 @@
  * Jobs name guests by their numeric id (VMID), which Proxmox reuses after a guest is deleted. So the list warns of
  * VMIDs without a guest, and the plan warns if pruning would delete the backups of an earlier guest.
  */
+
 import { z } from 'zod'
 import { chooseBackupStorage } from '../../src/cluster/backups/backups.ts'
 import { findLoneMinute, looksLikeCalendarEvent } from '../../src/cluster/backups/calendar-event.ts'
 import { readAllBackups } from '../../src/cluster/backups/ownership.ts'
-import type { PlanDetails, WithStrings } from '../../src/cluster/guests/guest-command.ts'
+import type { PlanDetails } from '../../src/cluster/guests/guest-command.ts'
 import { findNamedGuests } from '../../src/cluster/guests/ha-state.ts'
 import { filterText, listNames } from '../../src/cluster/guests/selection.ts'
-import { type Answer, answer, defineCommand, type Plan, planJob } from '../../src/core/command.ts'
+import { type Answer, answer, defineCommand, type Plan, type PlanContext, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { pickClockNode } from '../../src/core/evidence/node-liveness.ts'
 import { readResources } from '../../src/core/guests/find.ts'
+import { defineTexts } from '../../src/core/language.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { shellOptions } from '../../src/core/shell.ts'
@@ -27,6 +29,78 @@ import { arg } from '../../src/core/values/args.ts'
 import { normalizeCalendarEvent } from '../../src/core/values/times.ts'
 import type { Guest, Resources } from '../../src/proxmox/port.ts'
 import backupSchedule from '../../workers/backups/backup-schedule.ts'
+
+const text = defineTexts({
+  en: {
+    summary: 'List the backup jobs, or schedule one',
+    args: {
+      guests: 'Names or VMIDs with commas, or all',
+      at: 'In the time zone of the nodes: 02:30, sat 22:00, mon..fri 21:00',
+      pool: 'All guests in this pool',
+      storage: 'Default: a Proxmox Backup Server, else a shared storage',
+      keep: 'Backups to keep of each guest. Default: all',
+    },
+    strings: {
+      title: 'Schedule backups to {storage}: {at}',
+      click: 'Datacenter, "Backup", "Add"',
+      list: 'Backup jobs: {count}',
+      add: 'To add one: `/pve backup schedule all 02:30`',
+      schedule: 'Schedule',
+      everyHour: '{at}: minute {minute} of EVERY hour. For the time of day, write {minute}:00.',
+      all: 'all',
+      except: 'except {vmids}',
+      disabled: 'disabled',
+      unused: 'No guest has VMID {vmids}. The next one that gets it is backed up or excluded in its place.',
+      prunesEarlier: 'It also deletes the backups of deleted guests that had VMID {vmids}.',
+      retention: 'Retention',
+      keepsAll: 'all backups are kept; keep: sets a limit',
+      last: 'the last {keep}',
+      prunes: 'Each run deletes the older backups of these guests on {storage}, also those made by hand.',
+    },
+    errors: {
+      'bad-schedule': {
+        says: '"{at}" is not a schedule of Proxmox.',
+        hint: 'Write it like 02:30, sat 22:00 or mon..fri 21:00.',
+      },
+    },
+  },
+  es: {
+    summary: 'Listar los trabajos de respaldo, o programar uno',
+    args: {
+      guests: 'Nombres o VMID con comas, o todos',
+      at: 'En la zona horaria de los nodos: 02:30, sat 22:00, mon..fri 21:00',
+      pool: 'Todos los guests de este pool',
+      storage: 'Por defecto: un Proxmox Backup Server, o un almacenamiento compartido',
+      keep: 'Respaldos que se conservan de cada guest. Por defecto: todos',
+    },
+    strings: {
+      title: 'Programar respaldos en {storage}: {at}',
+      click: 'Datacenter, «Backup», «Add»',
+      list: 'Trabajos de respaldo: {count}',
+      add: 'Para agregar uno: `/pve backup schedule todos 02:30`',
+      schedule: 'Horario',
+      everyHour: '{at}: el minuto {minute} de CADA hora. Para la hora del día, escribe {minute}:00.',
+      all: 'todos',
+      except: 'excepto {vmids}',
+      disabled: 'desactivado',
+      unused: 'Ningún guest tiene el VMID {vmids}. El próximo que lo reciba se respalda o se excluye en su lugar.',
+      prunesEarlier: 'También elimina los respaldos de los guests eliminados que tenían el VMID {vmids}.',
+      retention: 'Retención',
+      keepsAll: 'se conservan todos; keep: fija un límite',
+      last: 'los últimos {keep}',
+      prunes:
+        'Cada ejecución elimina los respaldos más antiguos de estos guests en {storage}, también los hechos a mano.',
+    },
+    errors: {
+      'bad-schedule': {
+        says: '«{at}» no es un horario de Proxmox.',
+        hint: 'Escríbelo como 02:30, sat 22:00 o mon..fri 21:00.',
+      },
+    },
+  },
+})
+
+type Context = PlanContext<unknown, typeof text.en>
 
 export default defineCommand({
   aliases: { es: ['programar'] },
@@ -46,75 +120,7 @@ export default defineCommand({
     if (Object.keys(values).length === 0) return { required: [], hidden: [] }
     return { required: 'pool' in values ? ['at'] : ['guests', 'at'], hidden: [] }
   },
-  text: {
-    en: {
-      summary: 'List the backup jobs, or schedule one',
-      args: {
-        guests: 'Names or VMIDs with commas, or all',
-        at: 'In the time zone of the nodes: 02:30, sat 22:00, mon..fri 21:00',
-        pool: 'All guests in this pool',
-        storage: 'Default: a Proxmox Backup Server, else a shared storage',
-        keep: 'Backups to keep of each guest. Default: all',
-      },
-      strings: {
-        title: 'Schedule backups to {storage}: {at}',
-        click: 'Datacenter, "Backup", "Add"',
-        list: 'Backup jobs: {count}',
-        add: 'To add one: `/pve backup schedule all 02:30`',
-        schedule: 'Schedule',
-        everyHour: '{at}: minute {minute} of EVERY hour. For the time of day, write {minute}:00.',
-        all: 'all',
-        except: 'except {vmids}',
-        disabled: 'disabled',
-        unused: 'No guest has VMID {vmids}. The next one that gets it is backed up or excluded in its place.',
-        prunesEarlier: 'It also deletes the backups of deleted guests that had VMID {vmids}.',
-        retention: 'Retention',
-        keepsAll: 'all backups are kept; keep: sets a limit',
-        last: 'the last {keep}',
-        prunes: 'Each run deletes the older backups of these guests on {storage}, also those made by hand.',
-      },
-      errors: {
-        'bad-schedule': {
-          says: '"{at}" is not a schedule of Proxmox.',
-          hint: 'Write it like 02:30, sat 22:00 or mon..fri 21:00.',
-        },
-      },
-    },
-    es: {
-      summary: 'Listar los trabajos de respaldo, o programar uno',
-      args: {
-        guests: 'Nombres o VMID con comas, o todos',
-        at: 'En la zona horaria de los nodos: 02:30, sat 22:00, mon..fri 21:00',
-        pool: 'Todos los guests de este pool',
-        storage: 'Por defecto: un Proxmox Backup Server, o un almacenamiento compartido',
-        keep: 'Respaldos que se conservan de cada guest. Por defecto: todos',
-      },
-      strings: {
-        title: 'Programar respaldos en {storage}: {at}',
-        click: 'Datacenter, «Backup», «Add»',
-        list: 'Trabajos de respaldo: {count}',
-        add: 'Para agregar uno: `/pve backup schedule todos 02:30`',
-        schedule: 'Horario',
-        everyHour: '{at}: el minuto {minute} de CADA hora. Para la hora del día, escribe {minute}:00.',
-        all: 'todos',
-        except: 'excepto {vmids}',
-        disabled: 'desactivado',
-        unused: 'Ningún guest tiene el VMID {vmids}. El próximo que lo reciba se respalda o se excluye en su lugar.',
-        prunesEarlier: 'También elimina los respaldos de los guests eliminados que tenían el VMID {vmids}.',
-        retention: 'Retención',
-        keepsAll: 'se conservan todos; keep: fija un límite',
-        last: 'los últimos {keep}',
-        prunes:
-          'Cada ejecución elimina los respaldos más antiguos de estos guests en {storage}, también los hechos a mano.',
-      },
-      errors: {
-        'bad-schedule': {
-          says: '«{at}» no es un horario de Proxmox.',
-          hint: 'Escríbelo como 02:30, sat 22:00 o mon..fri 21:00.',
-        },
-      },
-    },
-  },
+  text,
   phrases: {
     en: [
       'schedule (|a daily|a weekly) (backup|backups) (|{guest})',
@@ -197,10 +203,7 @@ export default defineCommand({
   },
 })
 
-async function listJobs(
-  context: WithStrings<'all' | 'except' | 'disabled' | 'schedule' | 'list' | 'add' | 'unused'>,
-  resources: Resources,
-): Promise<Plan> {
+async function listJobs(context: Context, resources: Resources): Promise<Plan> {
   const { proxmox, translate, services, caller, signal } = context
   const strings = services.strings[caller.language]
   const jobs = await proxmox.backupJobs({ signal })
@@ -237,11 +240,7 @@ async function listJobs(
 }
 
 /** Pruning goes by VMID, so it also deletes the backups of an earlier guest that had the VMID of a covered one. */
-async function warnOfPruning(
-  context: WithStrings<'prunes' | 'prunesEarlier'>,
-  covered: Resources,
-  storage: string,
-): Promise<string[]> {
+async function warnOfPruning(context: Context, covered: Resources, storage: string): Promise<string[]> {
   const { translate } = context
   const storages = covered.storages.filter((entry) => entry.storage === storage)
   const { ofEarlierGuests } = await readAllBackups(context, { ...covered, storages })

@@ -9,8 +9,9 @@
  * Passwords and keys are entered outside of the chat. workers/storage/storage-add.ts adds the storage and then checks
  * it on every node, because Proxmox checks only one.
  */
+
 import { z } from 'zod'
-import type { PlanDetails, WithStrings } from '../../src/cluster/guests/guest-command.ts'
+import type { PlanDetails } from '../../src/cluster/guests/guest-command.ts'
 import { describeRisk, redundancyRisks } from '../../src/cluster/ha/storage-risks.ts'
 import { inspectLun, type Lun } from '../../src/cluster/storage/lun.ts'
 import { hasSameData, listDifferences } from '../../src/cluster/storage/storage-compare.ts'
@@ -27,9 +28,10 @@ import {
   storageParams,
   storageTypes,
 } from '../../src/cluster/storage/storage-params.ts'
-import { answer, defineCommand, type Plan, planJob } from '../../src/core/command.ts'
+import { answer, defineCommand, type Plan, type PlanContext, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { isUp } from '../../src/core/evidence/node-liveness.ts'
+import { defineTexts } from '../../src/core/language.ts'
 import type { Field } from '../../src/core/message.ts'
 import { withTextForPrograms } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
@@ -64,6 +66,144 @@ interface NewStorage {
   lun: Lun | undefined
 }
 
+const text = defineTexts({
+  en: {
+    summary: 'Add a storage to the cluster, and check that every node can use it',
+    args: {
+      id: 'Name of the new storage',
+      type: 'Storage type',
+      server: 'Address of the server (NFS, CIFS, PBS)',
+      export: 'Export path of the NFS server',
+      share: 'Share name (CIFS)',
+      portal: 'Address of the iSCSI portal',
+      target: 'iSCSI target: iqn…',
+      base: 'LUN for the volume group: array:0.0.0.scsi-36…',
+      vg: 'LVM volume group',
+      thinpool: 'Thin pool of the volume group',
+      pool: 'ZFS or Ceph pool',
+      path: 'Directory on the nodes',
+      datastore: 'Datastore on the backup server',
+      namespace: 'Namespace (PBS, RBD)',
+      fingerprint: 'Certificate fingerprint of the backup server',
+      username: 'User name on the server. You enter the password outside of the chat',
+      domain: 'Domain of the user (CIFS)',
+      monhost: 'Monitors of an external Ceph cluster. You enter its key outside of the chat',
+      fsname: 'Name of the CephFS',
+      content: 'Content types: iso, vztmpl, backup, images, rootdir, snippets, import, none',
+      nodes: 'Only on these nodes. Default: on all',
+      shared: 'Whether all nodes access the same data (LVM, directory). Default: yes with base',
+      wipe: 'true: erase the LUN although it may contain data',
+    },
+    strings: {
+      title: 'Add storage {id} ({type})',
+      there: 'Storage {id} ({type}) already exists with these settings',
+      lunOurs: '{lun} ({size}): already contains {vg}, which is kept',
+      lunWiped: '{lun} ({size}): will be erased for {vg}',
+      everyNode: 'all',
+      secret: 'entered outside of the chat',
+      twin: '{other} has the same data: a file deleted on one of them is gone on both.',
+      wiped: 'Proxmox will overwrite the first sector of this LUN. Data on it will be lost.',
+      local:
+        'Storage {id} is not shared: each node has its own. HA cannot recover guests with a disk on it on another node.',
+      notShared:
+        'The volume group will not be marked as shared, so HA cannot recover its guests on another node. If every node can access it, add shared:true.',
+      some: 'Only {nodes} can use it. HA cannot recover guests with a disk on it on other nodes.',
+      redundancy:
+        'Proxmox does not know whether its disks are redundant. A single disk or RAID 0 is not. To check: {look}',
+      multipath: 'Proxmox does not know whether there are several paths to the array. To check: multipath -ll',
+      thick: 'Thick LVM supports no linked clones, and snapshots only from Proxmox VE 9 on.',
+      clickId: 'ID: {id}; enter: {fields}; click "Add"',
+    },
+    errors: {
+      'bad-id': {
+        says: '"{id}" is not a valid storage name: use letters, digits, - _ . and start with a letter.',
+        hint: 'storage add NAME type:{type}',
+      },
+      'not-of-type': { says: 'Not valid for the storage type {type}: {args}.', hint: 'help storage add' },
+      'storage-taken': { says: 'Storage {id} already exists ({type}).', hint: 'storage list' },
+      'storage-differs': {
+        says: 'Storage {id} ({type}) already exists with other settings: {differs}.',
+        hint: 'storage update {id} {differs}',
+      },
+      'target-taken': {
+        says: 'Storage {storage} already uses the target {target}.',
+        hint: 'storage contents {storage}',
+      },
+      'no-node': { says: 'None of the nodes for this storage is online.', hint: 'node list' },
+    },
+  },
+  es: {
+    summary: 'Agregar un almacenamiento al clúster y revisar que todos los nodos puedan usarlo',
+    args: {
+      id: 'Nombre del almacenamiento nuevo',
+      type: 'Tipo de almacenamiento',
+      server: 'Dirección del servidor (NFS, CIFS, PBS)',
+      export: 'Ruta exportada por el servidor NFS',
+      share: 'Nombre del recurso compartido (CIFS)',
+      portal: 'Dirección del portal iSCSI',
+      target: 'Destino iSCSI: iqn…',
+      base: 'LUN para el grupo de volúmenes: array:0.0.0.scsi-36…',
+      vg: 'Grupo de volúmenes LVM',
+      thinpool: 'Thin pool del grupo de volúmenes',
+      pool: 'Pool de ZFS o de Ceph',
+      path: 'Directorio en los nodos',
+      datastore: 'Datastore en el servidor de respaldos',
+      namespace: 'Namespace (PBS, RBD)',
+      fingerprint: 'Huella digital del certificado del servidor de respaldos',
+      username: 'Usuario en el servidor. La contraseña se ingresa fuera del chat',
+      domain: 'Dominio del usuario (CIFS)',
+      monhost: 'Monitores de un clúster Ceph externo. Su clave se ingresa fuera del chat',
+      fsname: 'Nombre del CephFS',
+      content: 'Tipos de contenido: iso, vztmpl, backup, images, rootdir, snippets, import, none',
+      nodes: 'Solo en estos nodos. Por defecto: en todos',
+      shared: 'Si todos los nodos acceden a los mismos datos (LVM, directorio). Por defecto: sí con base',
+      wipe: 'true: borrar la LUN aunque pueda contener datos',
+    },
+    strings: {
+      title: 'Agregar el almacenamiento {id} ({type})',
+      there: 'El almacenamiento {id} ({type}) ya existe con estos ajustes',
+      lunOurs: '{lun} ({size}): ya contiene {vg}, que se conserva',
+      lunWiped: '{lun} ({size}): se borrará para {vg}',
+      everyNode: 'todos',
+      secret: 'se ingresa fuera del chat',
+      twin: '{other} tiene los mismos datos: un archivo borrado en uno desaparece en ambos.',
+      wiped: 'Proxmox sobrescribirá el primer sector de esta LUN. Se perderán los datos que contenga.',
+      local:
+        'El almacenamiento {id} no es compartido: cada nodo tiene el suyo. HA no puede recuperar en otro nodo los guests con un disco ahí.',
+      notShared:
+        'El grupo de volúmenes no quedará marcado como compartido, así que HA no puede recuperar sus guests en otro nodo. Si todos los nodos tienen acceso, agrega shared:true.',
+      some: 'Solo {nodes} puede usarlo. HA no puede recuperar en otros nodos los guests con un disco ahí.',
+      redundancy:
+        'Proxmox no sabe si sus discos son redundantes. Un solo disco o RAID 0 no lo es. Para revisarlo: {look}',
+      multipath: 'Proxmox no sabe si hay varias rutas al arreglo. Para revisarlo: multipath -ll',
+      thick: 'LVM clásico no admite clones enlazados, e instantáneas solo desde Proxmox VE 9.',
+      clickId: 'ID: {id}; completa: {fields}; clic en «Add»',
+    },
+    errors: {
+      'bad-id': {
+        says: '«{id}» no es un nombre válido de almacenamiento: usa letras, dígitos, - _ . y empieza con una letra.',
+        hint: 'storage add NOMBRE type:{type}',
+      },
+      'not-of-type': {
+        says: 'No es válido para el tipo de almacenamiento {type}: {args}.',
+        hint: 'help storage add',
+      },
+      'storage-taken': { says: 'El almacenamiento {id} ya existe ({type}).', hint: 'storage list' },
+      'storage-differs': {
+        says: 'El almacenamiento {id} ({type}) ya existe con otros ajustes: {differs}.',
+        hint: 'storage update {id} {differs}',
+      },
+      'target-taken': {
+        says: 'El almacenamiento {storage} ya usa el destino {target}.',
+        hint: 'storage contents {storage}',
+      },
+      'no-node': { says: 'Ninguno de los nodos para este almacenamiento está en línea.', hint: 'node list' },
+    },
+  },
+})
+
+type Context = PlanContext<unknown, typeof text.en>
+
 export default defineCommand({
   aliases: { es: ['agregar'] },
   role: 'admin',
@@ -81,141 +221,7 @@ export default defineCommand({
   positionals: ['id'],
   mainArguments: ['server', 'export', 'path', 'content', 'nodes'],
   dependentArguments: ({ type }) => dependentStorageArgs(type),
-  text: {
-    en: {
-      summary: 'Add a storage to the cluster, and check that every node can use it',
-      args: {
-        id: 'Name of the new storage',
-        type: 'Storage type',
-        server: 'Address of the server (NFS, CIFS, PBS)',
-        export: 'Export path of the NFS server',
-        share: 'Share name (CIFS)',
-        portal: 'Address of the iSCSI portal',
-        target: 'iSCSI target: iqn…',
-        base: 'LUN for the volume group: array:0.0.0.scsi-36…',
-        vg: 'LVM volume group',
-        thinpool: 'Thin pool of the volume group',
-        pool: 'ZFS or Ceph pool',
-        path: 'Directory on the nodes',
-        datastore: 'Datastore on the backup server',
-        namespace: 'Namespace (PBS, RBD)',
-        fingerprint: 'Certificate fingerprint of the backup server',
-        username: 'User name on the server. You enter the password outside of the chat',
-        domain: 'Domain of the user (CIFS)',
-        monhost: 'Monitors of an external Ceph cluster. You enter its key outside of the chat',
-        fsname: 'Name of the CephFS',
-        content: 'Content types: iso, vztmpl, backup, images, rootdir, snippets, import, none',
-        nodes: 'Only on these nodes. Default: on all',
-        shared: 'Whether all nodes access the same data (LVM, directory). Default: yes with base',
-        wipe: 'true: erase the LUN although it may contain data',
-      },
-      strings: {
-        title: 'Add storage {id} ({type})',
-        there: 'Storage {id} ({type}) already exists with these settings',
-        lunOurs: '{lun} ({size}): already contains {vg}, which is kept',
-        lunWiped: '{lun} ({size}): will be erased for {vg}',
-        everyNode: 'all',
-        secret: 'entered outside of the chat',
-        twin: '{other} has the same data: a file deleted on one of them is gone on both.',
-        wiped: 'Proxmox will overwrite the first sector of this LUN. Data on it will be lost.',
-        local:
-          'Storage {id} is not shared: each node has its own. HA cannot recover guests with a disk on it on another node.',
-        notShared:
-          'The volume group will not be marked as shared, so HA cannot recover its guests on another node. If every node can access it, add shared:true.',
-        some: 'Only {nodes} can use it. HA cannot recover guests with a disk on it on other nodes.',
-        redundancy:
-          'Proxmox does not know whether its disks are redundant. A single disk or RAID 0 is not. To check: {look}',
-        multipath: 'Proxmox does not know whether there are several paths to the array. To check: multipath -ll',
-        thick: 'Thick LVM supports no linked clones, and snapshots only from Proxmox VE 9 on.',
-        clickId: 'ID: {id}; enter: {fields}; click "Add"',
-      },
-      errors: {
-        'bad-id': {
-          says: '"{id}" is not a valid storage name: use letters, digits, - _ . and start with a letter.',
-          hint: 'storage add NAME type:{type}',
-        },
-        'not-of-type': { says: 'Not valid for the storage type {type}: {args}.', hint: 'help storage add' },
-        'storage-taken': { says: 'Storage {id} already exists ({type}).', hint: 'storage list' },
-        'storage-differs': {
-          says: 'Storage {id} ({type}) already exists with other settings: {differs}.',
-          hint: 'storage update {id} {differs}',
-        },
-        'target-taken': {
-          says: 'Storage {storage} already uses the target {target}.',
-          hint: 'storage contents {storage}',
-        },
-        'no-node': { says: 'None of the nodes for this storage is online.', hint: 'node list' },
-      },
-    },
-    es: {
-      summary: 'Agregar un almacenamiento al clúster y revisar que todos los nodos puedan usarlo',
-      args: {
-        id: 'Nombre del almacenamiento nuevo',
-        type: 'Tipo de almacenamiento',
-        server: 'Dirección del servidor (NFS, CIFS, PBS)',
-        export: 'Ruta exportada por el servidor NFS',
-        share: 'Nombre del recurso compartido (CIFS)',
-        portal: 'Dirección del portal iSCSI',
-        target: 'Destino iSCSI: iqn…',
-        base: 'LUN para el grupo de volúmenes: array:0.0.0.scsi-36…',
-        vg: 'Grupo de volúmenes LVM',
-        thinpool: 'Thin pool del grupo de volúmenes',
-        pool: 'Pool de ZFS o de Ceph',
-        path: 'Directorio en los nodos',
-        datastore: 'Datastore en el servidor de respaldos',
-        namespace: 'Namespace (PBS, RBD)',
-        fingerprint: 'Huella digital del certificado del servidor de respaldos',
-        username: 'Usuario en el servidor. La contraseña se ingresa fuera del chat',
-        domain: 'Dominio del usuario (CIFS)',
-        monhost: 'Monitores de un clúster Ceph externo. Su clave se ingresa fuera del chat',
-        fsname: 'Nombre del CephFS',
-        content: 'Tipos de contenido: iso, vztmpl, backup, images, rootdir, snippets, import, none',
-        nodes: 'Solo en estos nodos. Por defecto: en todos',
-        shared: 'Si todos los nodos acceden a los mismos datos (LVM, directorio). Por defecto: sí con base',
-        wipe: 'true: borrar la LUN aunque pueda contener datos',
-      },
-      strings: {
-        title: 'Agregar el almacenamiento {id} ({type})',
-        there: 'El almacenamiento {id} ({type}) ya existe con estos ajustes',
-        lunOurs: '{lun} ({size}): ya contiene {vg}, que se conserva',
-        lunWiped: '{lun} ({size}): se borrará para {vg}',
-        everyNode: 'todos',
-        secret: 'se ingresa fuera del chat',
-        twin: '{other} tiene los mismos datos: un archivo borrado en uno desaparece en ambos.',
-        wiped: 'Proxmox sobrescribirá el primer sector de esta LUN. Se perderán los datos que contenga.',
-        local:
-          'El almacenamiento {id} no es compartido: cada nodo tiene el suyo. HA no puede recuperar en otro nodo los guests con un disco ahí.',
-        notShared:
-          'El grupo de volúmenes no quedará marcado como compartido, así que HA no puede recuperar sus guests en otro nodo. Si todos los nodos tienen acceso, agrega shared:true.',
-        some: 'Solo {nodes} puede usarlo. HA no puede recuperar en otros nodos los guests con un disco ahí.',
-        redundancy:
-          'Proxmox no sabe si sus discos son redundantes. Un solo disco o RAID 0 no lo es. Para revisarlo: {look}',
-        multipath: 'Proxmox no sabe si hay varias rutas al arreglo. Para revisarlo: multipath -ll',
-        thick: 'LVM clásico no admite clones enlazados, e instantáneas solo desde Proxmox VE 9.',
-        clickId: 'ID: {id}; completa: {fields}; clic en «Add»',
-      },
-      errors: {
-        'bad-id': {
-          says: '«{id}» no es un nombre válido de almacenamiento: usa letras, dígitos, - _ . y empieza con una letra.',
-          hint: 'storage add NOMBRE type:{type}',
-        },
-        'not-of-type': {
-          says: 'No es válido para el tipo de almacenamiento {type}: {args}.',
-          hint: 'help storage add',
-        },
-        'storage-taken': { says: 'El almacenamiento {id} ya existe ({type}).', hint: 'storage list' },
-        'storage-differs': {
-          says: 'El almacenamiento {id} ({type}) ya existe con otros ajustes: {differs}.',
-          hint: 'storage update {id} {differs}',
-        },
-        'target-taken': {
-          says: 'El almacenamiento {storage} ya usa el destino {target}.',
-          hint: 'storage contents {storage}',
-        },
-        'no-node': { says: 'Ninguno de los nodos para este almacenamiento está en línea.', hint: 'node list' },
-      },
-    },
-  },
+  text,
   phrases: {
     en: [
       '(add|attach|mount|create|set up|new) (storage|nas)',
@@ -243,7 +249,7 @@ export default defineCommand({
   ],
   async plan(context) {
     const { args, proxmox, cluster, translate, services, caller, signal, userError } = context
-    const { id, type, base, vg } = args
+    const { id, type, base } = args
     if (!isStorageId(id)) throw userError('bad-id', { id, type })
     const unsupportedArgs = dependentStorageArgs(type).hidden.filter((name) => args[name] !== undefined)
     if (unsupportedArgs.length > 0) throw userError('not-of-type', { type, args: unsupportedArgs.join(', ') })
@@ -258,17 +264,20 @@ export default defineCommand({
     const sameDataAs = sections
       .filter((section) => hasSameData(section, { type, options: params }))
       .map(({ storage }) => storage)
-    if (type === 'iscsi' && sameDataAs.length > 0) {
-      throw userError('target-taken', { storage: sameDataAs[0], target: args.target })
+    const [twin] = sameDataAs
+    if (type === 'iscsi' && twin !== undefined) {
+      throw userError('target-taken', { storage: twin, target: String(params.target) })
     }
 
     const allowedNodes = nodes.filter(({ name }) => settings.nodes?.includes(name) ?? true)
     const node = allowedNodes.find(isUp)?.name
     if (node === undefined) throw userError('no-node')
 
-    const lun = base === undefined ? undefined : await inspectLun(proxmox, { base, vg: vg!, node, signal })
+    // Only the type lvm takes a base, and it requires a volume group.
+    const vg = String(params.vgname)
+    const lun = base === undefined ? undefined : await inspectLun(proxmox, { base, vg, node, signal })
     const wipesLun = lun?.holds === 'unproved'
-    if (wipesLun && args.wipe !== true) {
+    if (base !== undefined && wipesLun && args.wipe !== true) {
       const line = `storage add ${id} type:lvm vg:${vg} base:${base}`
       throw new UserError('lun-not-proved', { base, size: formatSize(lun.size), line })
     }
@@ -312,21 +321,21 @@ export default defineCommand({
 
 /** Adding the same storage again is not an error. @throws UserError `storage-taken`, `storage-differs` */
 function answerForExisting(
-  { translate }: WithStrings<'there'>,
+  { translate, userError }: Context,
   existing: StorageConfig,
   { id, type, params }: Pick<NewStorage, 'id' | 'type' | 'params'>,
 ): Plan {
   const values = { id: existing.storage, type: existing.type }
   const isSameStorage = existing.storage === id && hasSameData(existing, { type, options: params })
-  if (!isSameStorage) throw new UserError('storage-taken', values)
+  if (!isSameStorage) throw userError('storage-taken', values)
 
   const differences = listDifferences(existing, params)
-  if (differences.length > 0) throw new UserError('storage-differs', { ...values, differs: differences.join(' ') })
+  if (differences.length > 0) throw userError('storage-differs', { ...values, differs: differences.join(' ') })
   return answer(withTextForPrograms({ title: translate('there', values), state: 'ok' }))
 }
 
 function warnOfLimits(
-  { translate }: WithStrings<'wiped' | 'notShared' | 'local' | 'some' | 'thick' | 'twin' | 'multipath'>,
+  { translate }: Context,
   { id, type, params, allowedNodes, isOnAllNodes, sameDataAs, lun }: NewStorage,
 ): string[] {
   const warnings: string[] = []
@@ -344,7 +353,7 @@ function warnOfLimits(
 }
 
 async function warnOfMissingRedundancy(
-  { proxmox, translate, services, caller, signal }: WithStrings<'redundancy'>,
+  { proxmox, translate, services, caller, signal }: Context,
   { id, type, params, allowedNodes, lun }: NewStorage,
 ): Promise<string[]> {
   if (lun) return []

@@ -6,15 +6,17 @@
  * cannot be downloaded again, so deleting them needs an approval. workers/storage/storage-delete.ts checks the use
  * again before it deletes.
  */
+
 import { z } from 'zod'
-import type { PlanDetails, WithStrings } from '../../src/cluster/guests/guest-command.ts'
+import type { PlanDetails } from '../../src/cluster/guests/guest-command.ts'
 import { refuseUsedVolume } from '../../src/cluster/guests/storage-users.ts'
 import { findStorage } from '../../src/cluster/storage/find-storage.ts'
 import { readVolumes } from '../../src/cluster/storage/volumes.ts'
 import { closestMatches } from '../../src/core/closest-matches.ts'
-import { defineCommand, planJob } from '../../src/core/command.ts'
+import { defineCommand, type PlanContext, planJob } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { findNode, markOfflineStorages } from '../../src/core/guests/find.ts'
+import { defineTexts } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { shellLine } from '../../src/core/shell.ts'
 import { arg, formatSize } from '../../src/core/values/args.ts'
@@ -24,6 +26,60 @@ import storageDelete from '../../workers/storage/storage-delete.ts'
 /** Content types that cannot be downloaded again. */
 const irreplaceableContent = new Set(['images', 'rootdir', 'backup'])
 
+const text = defineTexts({
+  en: {
+    summary: 'Delete a file or an unused disk from a storage',
+    args: {
+      volume: 'Volume, as in `storage contents`: NASAccess:iso/old.iso',
+      node: 'Node, for a storage that is not shared',
+      unprotect: 'Delete a backup even if it is protected',
+    },
+    strings: {
+      title: 'Delete {volid} ({size})',
+      forGood: 'This cannot be undone.',
+      protected: 'This backup is protected. Its protection is removed first.',
+      clickMenu: 'Select storage {storage} under node {node}, select {name}, click "Remove"',
+    },
+    errors: {
+      'bad-volume': {
+        says: '"{given}" is not a volume. It starts with the storage: NASAccess:iso/old.iso.',
+        hint: 'storage contents',
+      },
+      'no-volume': { says: '{volid} does not exist on any node that is online.', hint: 'storage contents {storage}' },
+      'no-volume-near': { says: '{volid} does not exist. Did you mean {near}?', hint: 'storage contents {storage}' },
+      'which-node': { says: 'Several nodes have {volid}: {nodes}.', hint: 'storage delete {volid} node:{first}' },
+    },
+  },
+  es: {
+    summary: 'Borrar un archivo o un disco sin uso de un almacenamiento',
+    args: {
+      volume: 'Volumen, como en `storage contents`: NASAccess:iso/viejo.iso',
+      node: 'Nodo, si el almacenamiento no es compartido',
+      unprotect: 'Borrar un respaldo aunque esté protegido',
+    },
+    strings: {
+      title: 'Borrar {volid} ({size})',
+      forGood: 'Esto no se puede deshacer.',
+      protected: 'Este respaldo está protegido. Primero se quita su protección.',
+      clickMenu: 'Selecciona el almacenamiento {storage} bajo el nodo {node}, selecciona {name}, clic en «Remove»',
+    },
+    errors: {
+      'bad-volume': {
+        says: '«{given}» no es un volumen. Empieza con el almacenamiento: NASAccess:iso/viejo.iso.',
+        hint: 'storage contents',
+      },
+      'no-volume': {
+        says: '{volid} no existe en ningún nodo que esté en línea.',
+        hint: 'storage contents {storage}',
+      },
+      'no-volume-near': { says: '{volid} no existe. ¿Quisiste decir {near}?', hint: 'storage contents {storage}' },
+      'which-node': { says: 'Varios nodos tienen {volid}: {nodes}.', hint: 'storage delete {volid} node:{first}' },
+    },
+  },
+})
+
+type Context = PlanContext<{ volume: string; node?: string | undefined }, typeof text.en>
+
 export default defineCommand({
   aliases: { es: ['eliminar', 'borrar'] },
   role: 'admin',
@@ -31,57 +87,7 @@ export default defineCommand({
   permissions: [readPermissions.storages, readPermissions.guests, readPermissions.nodes],
   args: z.object({ volume: arg.text(), node: arg.node().optional(), unprotect: arg.boolean().optional() }),
   positionals: ['volume'],
-  text: {
-    en: {
-      summary: 'Delete a file or an unused disk from a storage',
-      args: {
-        volume: 'Volume, as in `storage contents`: NASAccess:iso/old.iso',
-        node: 'Node, for a storage that is not shared',
-        unprotect: 'Delete a backup even if it is protected',
-      },
-      strings: {
-        title: 'Delete {volid} ({size})',
-        forGood: 'This cannot be undone.',
-        protected: 'This backup is protected. Its protection is removed first.',
-        clickMenu: 'Select storage {storage} under node {node}, select {name}, click "Remove"',
-      },
-      errors: {
-        'bad-volume': {
-          says: '"{given}" is not a volume. It starts with the storage: NASAccess:iso/old.iso.',
-          hint: 'storage contents',
-        },
-        'no-volume': { says: '{volid} does not exist on any node that is online.', hint: 'storage contents {storage}' },
-        'no-volume-near': { says: '{volid} does not exist. Did you mean {near}?', hint: 'storage contents {storage}' },
-        'which-node': { says: 'Several nodes have {volid}: {nodes}.', hint: 'storage delete {volid} node:{first}' },
-      },
-    },
-    es: {
-      summary: 'Borrar un archivo o un disco sin uso de un almacenamiento',
-      args: {
-        volume: 'Volumen, como en `storage contents`: NASAccess:iso/viejo.iso',
-        node: 'Nodo, si el almacenamiento no es compartido',
-        unprotect: 'Borrar un respaldo aunque esté protegido',
-      },
-      strings: {
-        title: 'Borrar {volid} ({size})',
-        forGood: 'Esto no se puede deshacer.',
-        protected: 'Este respaldo está protegido. Primero se quita su protección.',
-        clickMenu: 'Selecciona el almacenamiento {storage} bajo el nodo {node}, selecciona {name}, clic en «Remove»',
-      },
-      errors: {
-        'bad-volume': {
-          says: '«{given}» no es un volumen. Empieza con el almacenamiento: NASAccess:iso/viejo.iso.',
-          hint: 'storage contents',
-        },
-        'no-volume': {
-          says: '{volid} no existe en ningún nodo que esté en línea.',
-          hint: 'storage contents {storage}',
-        },
-        'no-volume-near': { says: '{volid} no existe. ¿Quisiste decir {near}?', hint: 'storage contents {storage}' },
-        'which-node': { says: 'Varios nodos tienen {volid}: {nodes}.', hint: 'storage delete {volid} node:{first}' },
-      },
-    },
-  },
+  text,
   phrases: {
     en: ['delete {iso}', 'delete an iso'],
     es: ['borrar {iso}'],
@@ -144,12 +150,10 @@ interface LocatedVolume {
 }
 
 /** @throws UserError `bad-volume`, `no-volume`, `no-volume-near`, `which-node` */
-async function locateVolume(
-  context: WithStrings<never, { volume: string; node?: string | undefined }>,
-): Promise<LocatedVolume> {
-  const { args, proxmox, cluster, services, signal } = context
+async function locateVolume(context: Context): Promise<LocatedVolume> {
+  const { args, proxmox, cluster, services, signal, userError } = context
   const [, typedStorage = '', name = ''] = /^([^:\s]+):(\S+)$/.exec(args.volume.trim()) ?? []
-  if (name === '') throw new UserError('bad-volume', { given: args.volume.slice(0, 80) })
+  if (name === '') throw userError('bad-volume', { given: args.volume.slice(0, 80) })
 
   const [sections, { nodes, storages }] = await Promise.all([
     proxmox.storageConfig({ signal }),
@@ -171,14 +175,14 @@ async function locateVolume(
   if (!match) {
     const existingVolids = volumes.map(({ volume }) => volume.volid)
     const similar = closestMatches(volid, existingVolids)
-    if (similar.length > 0) throw new UserError('no-volume-near', { volid, storage, near: similar.join(', ') })
-    throw new UserError('no-volume', { volid, storage })
+    if (similar.length > 0) throw userError('no-volume-near', { volid, storage, near: similar.join(', ') })
+    throw userError('no-volume', { volid, storage })
   }
 
   const { node } = match.storage
   if (matches.length > 1) {
     const nodeNames = matches.map(({ storage }) => storage.node).join(', ')
-    throw new UserError('which-node', { storage, volid, nodes: nodeNames, first: node })
+    throw userError('which-node', { storage, volid, nodes: nodeNames, first: node })
   }
   return { volume: match.volume, name, storage, node }
 }

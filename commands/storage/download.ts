@@ -6,8 +6,8 @@
  * node can then use the file. workers/storage/storage-download.ts checks the URL first, since Proxmox would save a web
  * page as an ISO image.
  */
+
 import { z } from 'zod'
-import type { WithStrings } from '../../src/cluster/guests/guest-command.ts'
 import {
   type Checksum,
   chooseFileName,
@@ -18,10 +18,11 @@ import {
 } from '../../src/cluster/storage/download.ts'
 import { findVolume } from '../../src/cluster/storage/volumes.ts'
 import { closestMatches } from '../../src/core/closest-matches.ts'
-import { defineCommand, planJob } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
+import { type CommonPlanContext, defineCommand, planJob } from '../../src/core/command.ts'
+import { createErrorFactory } from '../../src/core/errors.ts'
 import { isUp } from '../../src/core/evidence/node-liveness.ts'
 import { findNode, markOfflineStorages } from '../../src/core/guests/find.ts'
+import { defineTexts } from '../../src/core/language.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { shellLine } from '../../src/core/shell.ts'
 import { arg, formatSize } from '../../src/core/values/args.ts'
@@ -30,6 +31,96 @@ import storageDownload from '../../workers/storage/storage-download.ts'
 
 /** The panel of each content type in the web interface. */
 const panels = { iso: 'ISO Images', vztmpl: 'CT Templates', import: 'Import' }
+
+const text = defineTexts({
+  en: {
+    summary: 'Download an ISO image, disk image or container template to a storage',
+    args: {
+      url: 'URL, or a template name from `storage templates`',
+      storage: 'Target storage. Default: a shared one that supports the file',
+      name: 'File name. Default: the name in the URL',
+      checksum: 'Expected checksum: md5, sha1, sha256 or sha512',
+      node: 'Node that downloads it',
+    },
+    strings: {
+      title: 'Download {name} to {storage}',
+      free: 'Free space',
+      file: 'File',
+      sum: 'Checksum',
+      noSum:
+        "No checksum given, so the file cannot be verified. To verify it, add checksum: with the value from the publisher's page.",
+      plain: 'http is not encrypted: without a checksum, somebody could replace the file unnoticed.',
+      clickStorage: 'Select storage {storage} under node {node}, then {panel}',
+      clickUrl: 'Click "Download from URL", paste {url}, file name {name}',
+      clickTemplate: 'Click "Templates", select {name}, click "Download"',
+    },
+    errors: {
+      'bad-url': {
+        says: '"{given}" is neither a URL (https:// or http://) nor a template name.',
+        hint: 'storage templates',
+      },
+      'what-content': {
+        says: 'Unknown file type: {name}. Supported are .iso, .img, .tar.gz, .tar.xz, .tar.zst, .qcow2, .raw, .vmdk and .ova.',
+        hint: 'storage download {url} name:NAME.iso',
+      },
+      'bad-checksum': {
+        says: 'A checksum cannot have {length} digits: md5 has 32, sha1 40, sha256 64, sha512 128.',
+        hint: 'storage download {url} checksum:SUM',
+      },
+      'no-taker': { says: 'No available storage supports {content}.', hint: 'storage list' },
+      'not-taken': {
+        says: 'Storage {storage} does not support {content}, or is not available. These do: {storages}.',
+        hint: 'storage download {url} storage:{first}',
+      },
+      'file-there': { says: '{volid} already exists.', hint: 'storage contents {storage}' },
+    },
+  },
+  es: {
+    summary: 'Descargar una imagen ISO, una imagen de disco o una plantilla de contenedor',
+    args: {
+      url: 'URL, o un nombre de plantilla de `storage templates`',
+      storage: 'Almacenamiento de destino. Por defecto: uno compartido que admita el archivo',
+      name: 'Nombre del archivo. Por defecto: el de la URL',
+      checksum: 'Suma de verificación esperada: md5, sha1, sha256 o sha512',
+      node: 'Nodo que lo descarga',
+    },
+    strings: {
+      title: 'Descargar {name} a {storage}',
+      free: 'Espacio libre',
+      file: 'Archivo',
+      sum: 'Suma de verificación',
+      noSum:
+        'No se dio una suma de verificación, así que el archivo no se puede verificar. Para verificarlo, agrega checksum: con el valor de la página de quien lo publica.',
+      plain:
+        'http no está cifrado: sin una suma de verificación, alguien podría reemplazar el archivo sin que se note.',
+      clickStorage: 'Selecciona el almacenamiento {storage} bajo el nodo {node}, luego {panel}',
+      clickUrl: 'Clic en «Download from URL», pega {url}, nombre del archivo {name}',
+      clickTemplate: 'Clic en «Templates», selecciona {name}, clic en «Download»',
+    },
+    errors: {
+      'bad-url': {
+        says: '«{given}» no es una URL (https:// o http://) ni el nombre de una plantilla.',
+        hint: 'storage templates',
+      },
+      'what-content': {
+        says: 'Tipo de archivo desconocido: {name}. Se admiten .iso, .img, .tar.gz, .tar.xz, .tar.zst, .qcow2, .raw, .vmdk y .ova.',
+        hint: 'storage download {url} name:NOMBRE.iso',
+      },
+      'bad-checksum': {
+        says: 'Una suma de verificación no puede tener {length} dígitos: md5 tiene 32, sha1 40, sha256 64, sha512 128.',
+        hint: 'storage download {url} checksum:SUMA',
+      },
+      'no-taker': { says: 'Ningún almacenamiento disponible admite {content}.', hint: 'storage list' },
+      'not-taken': {
+        says: 'El almacenamiento {storage} no admite {content}, o no está disponible. Estos sí: {storages}.',
+        hint: 'storage download {url} storage:{first}',
+      },
+      'file-there': { says: '{volid} ya existe.', hint: 'storage contents {storage}' },
+    },
+  },
+})
+
+const downloadError = createErrorFactory(text.en.errors)
 
 export default defineCommand({
   aliases: { es: ['descargar'] },
@@ -44,93 +135,7 @@ export default defineCommand({
     node: arg.node().optional(),
   }),
   positionals: ['url'],
-  text: {
-    en: {
-      summary: 'Download an ISO image, disk image or container template to a storage',
-      args: {
-        url: 'URL, or a template name from `storage templates`',
-        storage: 'Target storage. Default: a shared one that supports the file',
-        name: 'File name. Default: the name in the URL',
-        checksum: 'Expected checksum: md5, sha1, sha256 or sha512',
-        node: 'Node that downloads it',
-      },
-      strings: {
-        title: 'Download {name} to {storage}',
-        free: 'Free space',
-        file: 'File',
-        sum: 'Checksum',
-        noSum:
-          "No checksum given, so the file cannot be verified. To verify it, add checksum: with the value from the publisher's page.",
-        plain: 'http is not encrypted: without a checksum, somebody could replace the file unnoticed.',
-        clickStorage: 'Select storage {storage} under node {node}, then {panel}',
-        clickUrl: 'Click "Download from URL", paste {url}, file name {name}',
-        clickTemplate: 'Click "Templates", select {name}, click "Download"',
-      },
-      errors: {
-        'bad-url': {
-          says: '"{given}" is neither a URL (https:// or http://) nor a template name.',
-          hint: 'storage templates',
-        },
-        'what-content': {
-          says: 'Unknown file type: {name}. Supported are .iso, .img, .tar.gz, .tar.xz, .tar.zst, .qcow2, .raw, .vmdk and .ova.',
-          hint: 'storage download {url} name:NAME.iso',
-        },
-        'bad-checksum': {
-          says: 'A checksum cannot have {length} digits: md5 has 32, sha1 40, sha256 64, sha512 128.',
-          hint: 'storage download {url} checksum:SUM',
-        },
-        'no-taker': { says: 'No available storage supports {content}.', hint: 'storage list' },
-        'not-taken': {
-          says: 'Storage {storage} does not support {content}, or is not available. These do: {storages}.',
-          hint: 'storage download {url} storage:{first}',
-        },
-        'file-there': { says: '{volid} already exists.', hint: 'storage contents {storage}' },
-      },
-    },
-    es: {
-      summary: 'Descargar una imagen ISO, una imagen de disco o una plantilla de contenedor',
-      args: {
-        url: 'URL, o un nombre de plantilla de `storage templates`',
-        storage: 'Almacenamiento de destino. Por defecto: uno compartido que admita el archivo',
-        name: 'Nombre del archivo. Por defecto: el de la URL',
-        checksum: 'Suma de verificación esperada: md5, sha1, sha256 o sha512',
-        node: 'Nodo que lo descarga',
-      },
-      strings: {
-        title: 'Descargar {name} a {storage}',
-        free: 'Espacio libre',
-        file: 'Archivo',
-        sum: 'Suma de verificación',
-        noSum:
-          'No se dio una suma de verificación, así que el archivo no se puede verificar. Para verificarlo, agrega checksum: con el valor de la página de quien lo publica.',
-        plain:
-          'http no está cifrado: sin una suma de verificación, alguien podría reemplazar el archivo sin que se note.',
-        clickStorage: 'Selecciona el almacenamiento {storage} bajo el nodo {node}, luego {panel}',
-        clickUrl: 'Clic en «Download from URL», pega {url}, nombre del archivo {name}',
-        clickTemplate: 'Clic en «Templates», selecciona {name}, clic en «Download»',
-      },
-      errors: {
-        'bad-url': {
-          says: '«{given}» no es una URL (https:// o http://) ni el nombre de una plantilla.',
-          hint: 'storage templates',
-        },
-        'what-content': {
-          says: 'Tipo de archivo desconocido: {name}. Se admiten .iso, .img, .tar.gz, .tar.xz, .tar.zst, .qcow2, .raw, .vmdk y .ova.',
-          hint: 'storage download {url} name:NOMBRE.iso',
-        },
-        'bad-checksum': {
-          says: 'Una suma de verificación no puede tener {length} dígitos: md5 tiene 32, sha1 40, sha256 64, sha512 128.',
-          hint: 'storage download {url} checksum:SUMA',
-        },
-        'no-taker': { says: 'Ningún almacenamiento disponible admite {content}.', hint: 'storage list' },
-        'not-taken': {
-          says: 'El almacenamiento {storage} no admite {content}, o no está disponible. Estos sí: {storages}.',
-          hint: 'storage download {url} storage:{first}',
-        },
-        'file-there': { says: '{volid} ya existe.', hint: 'storage contents {storage}' },
-      },
-    },
-  },
+  text,
   phrases: {
     en: [
       '(download|get|add) {url}',
@@ -215,23 +220,23 @@ export default defineCommand({
 
 /** Returns the name if Proxmox offers such a container template. @throws UserError `bad-url` */
 async function requireTemplate(
-  { proxmox, signal }: WithStrings<never>,
+  { proxmox, signal }: CommonPlanContext,
   name: string,
   node: string | undefined,
 ): Promise<string> {
   const looksLikeUrl = /[:/\s]/.test(name)
-  if (looksLikeUrl || node === undefined) throw new UserError('bad-url', { given: name.slice(0, 80) })
+  if (looksLikeUrl || node === undefined) throw downloadError('bad-url', { given: name.slice(0, 80) })
 
   const offered = (await proxmox.appliances(node, { signal })).map(({ template }) => template)
   if (offered.includes(name)) return name
 
   const similar = closestMatches(name, offered)
-  throw new UserError('bad-url', { given: similar.length > 0 ? `${name} (${similar.join(', ')}?)` : name.slice(0, 80) })
+  throw downloadError('bad-url', { given: similar.length > 0 ? `${name} (${similar.join(', ')}?)` : name.slice(0, 80) })
 }
 
-function requireChecksum(text: string, url: string): Checksum {
-  const checksum = parseChecksum(text)
-  if (!checksum) throw new UserError('bad-checksum', { length: text.length, url })
+function requireChecksum(typed: string, url: string): Checksum {
+  const checksum = parseChecksum(typed)
+  if (!checksum) throw downloadError('bad-checksum', { length: typed.length, url })
   return checksum
 }
 
@@ -244,12 +249,12 @@ function chooseStorage(
   { storage, content, url }: { storage: string | undefined; content: string; url: string },
 ): StorageOnNode {
   const [first] = candidates
-  if (!first) throw new UserError('no-taker', { content })
+  if (!first) throw downloadError('no-taker', { content })
   if (storage === undefined) return first
 
   const named = candidates.find((candidate) => candidate.storage.toLowerCase() === storage.toLowerCase())
   if (named) return named
 
   const storages = [...new Set(candidates.map((candidate) => candidate.storage))].join(', ')
-  throw new UserError('not-taken', { storage, content, storages, first: first.storage, url })
+  throw downloadError('not-taken', { storage, content, storages, first: first.storage, url })
 }

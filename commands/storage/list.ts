@@ -108,7 +108,7 @@ function groupSharedStorages(entries: readonly StorageOnNode[]): StorageOnNode[]
 }
 
 function buildRow(
-  { translate, services, caller }: WithStrings<'cannotRead'>,
+  { translate, services, caller }: WithStrings<'cannotRead', 'node'>,
   group: StorageOnNode[],
 ): (string | Cell)[] {
   const { yes, no, unknown } = services.strings[caller.language].common

@@ -174,7 +174,7 @@ function describeChanges(
 ): DescribedChange[] {
   const { yes, no } = services.strings[caller.language].common
   const describeSwitch = (isOn: boolean) => (isOn ? yes : no)
-  const describeList = (names: readonly string[] | null | undefined) => names?.join(', ') || translate('all')
+  const describeList = (names: readonly string[] | null | undefined) => names?.join(', ') || translate('all', {})
 
   const changes: DescribedChange[] = []
   if (content !== undefined) {

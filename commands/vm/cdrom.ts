@@ -7,6 +7,7 @@
  *
  * workers/guests/vm-cdrom.ts refuses if the drive no longer holds what the plan showed.
  */
+
 import { z } from 'zod'
 import { bootOrderWith, findFreeCdromSlot, isMissingFromBootOrder, noDisc } from '../../src/cluster/guests/cdrom.ts'
 import type { CdromDrive } from '../../src/cluster/guests/config/drives.ts'
@@ -25,13 +26,114 @@ import { findStartBlockers, isLocalStorage } from '../../src/cluster/guests/star
 import { readStartFacts } from '../../src/cluster/guests/start-facts.ts'
 import { findIso, isDriversIso, isIsoNamed, isosOn } from '../../src/cluster/storage/iso.ts'
 import { answer, defineCommand, planJob } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
+import { createErrorFactory } from '../../src/core/errors.ts'
+import { defineTexts } from '../../src/core/language.ts'
 import { optionalField, withTextForPrograms } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { shellOptions } from '../../src/core/shell.ts'
 import { arg } from '../../src/core/values/args.ts'
 import type { GuestConfig } from '../../src/proxmox/port.ts'
 import vmCdrom from '../../workers/guests/vm-cdrom.ts'
+
+const text = defineTexts({
+  en: {
+    summary: 'Eject the disc from the CD-ROM drive of a VM, or insert an ISO image',
+    args: {
+      guest: 'Name or VMID',
+      disc: 'eject, or the file name of an ISO image',
+      drive: 'The drive, such as ide2, if the VM has several',
+    },
+    strings: {
+      ejectTitle: 'Eject the disc of {guest}',
+      ejecting: 'Ejecting the disc of {guest}',
+      insertTitle: 'Insert {disc} into {guest}',
+      inserting: 'Inserting {disc} into {guest}',
+      drive: 'CD-ROM {drive}',
+      empty: 'empty',
+      bootOrder: 'New boot order',
+      noDrive: 'no drive',
+      emptyAlready: 'The drive of {guest} is already empty',
+      thereAlready: '{disc} is already in the drive of {guest}',
+      inUse: 'The VM is running. If its system is reading from the disc, that fails.',
+      afterStart: 'The VM has no CD-ROM drive yet. A running VM gets the new one with its next start.',
+      onlyHere:
+        'Only {node} has storage {storage}: with this disc inserted, the VM cannot start on another node. To eject it later: vm cdrom {vmid} eject',
+      notAll:
+        '{nodes} cannot reach storage {storage}: with this disc inserted, the VM cannot start there. To eject it later: vm cdrom {vmid} eject',
+      clickSelect: 'Select {vmid} ({name}) under node {node} in the tree on the left, then "Hardware"',
+      clickEject: 'Double-click "CD/DVD Drive ({drive})", choose "Do not use any media", click "OK"',
+      clickInsert: 'Double-click "CD/DVD Drive ({drive})", choose "Use CD/DVD disc image file (iso)": {disc}; "OK"',
+      clickAdd: 'Click "Add", then "CD/DVD Drive": {drive}, ISO image {disc}; "Add"',
+      clickBoot: 'Under "Options" double-click "Boot Order" and enable {drive}',
+    },
+    errors: {
+      'is-container': { says: '{name} is a container, and containers have no CD-ROM drive.', hint: 'ct show {vmid}' },
+      'no-drive': { says: '{name} has no CD-ROM drive.', hint: 'vm show {vmid}' },
+      'unknown-drive': {
+        says: '{name} has no CD-ROM drive {given}. It has: {drives}.',
+        hint: 'vm cdrom {vmid} {disc} drive:{first}',
+      },
+      'which-drive': {
+        says: '{name} has several CD-ROM drives: {drives}.',
+        hint: 'vm cdrom {vmid} {disc} drive:{first}',
+      },
+      'no-place': { says: '{name} has no CD-ROM drive and no free slot for one.', hint: 'vm show {vmid}' },
+    },
+  },
+  es: {
+    summary: 'Expulsar el disco del CD-ROM de una VM, o insertar una imagen ISO',
+    args: {
+      guest: 'Nombre o VMID',
+      disc: 'eject, o el nombre de archivo de una imagen ISO',
+      drive: 'La unidad, como ide2, si la VM tiene varias',
+    },
+    strings: {
+      ejectTitle: 'Expulsar el disco de {guest}',
+      ejecting: 'Expulsando el disco de {guest}',
+      insertTitle: 'Insertar {disc} en {guest}',
+      inserting: 'Insertando {disc} en {guest}',
+      drive: 'CD-ROM {drive}',
+      empty: 'vacía',
+      bootOrder: 'Nuevo orden de arranque',
+      noDrive: 'sin unidad',
+      emptyAlready: 'La unidad de {guest} ya está vacía',
+      thereAlready: '{disc} ya está en la unidad de {guest}',
+      inUse: 'La VM está en ejecución. Si su sistema está leyendo el disco, la lectura falla.',
+      afterStart:
+        'La VM todavía no tiene unidad de CD-ROM. Si está en ejecución, la nueva aparece en su próximo inicio.',
+      onlyHere:
+        'Solo {node} tiene el almacenamiento {storage}: con este disco la VM no se puede iniciar en otro nodo. Para expulsarlo después: vm cdrom {vmid} eject',
+      notAll:
+        '{nodes} no llega al almacenamiento {storage}: con este disco la VM no se puede iniciar ahí. Para expulsarlo después: vm cdrom {vmid} eject',
+      clickSelect: 'Selecciona {vmid} ({name}) bajo el nodo {node} en el árbol de la izquierda, luego «Hardware»',
+      clickEject: 'Doble clic en «CD/DVD Drive ({drive})», elige «Do not use any media», clic en «OK»',
+      clickInsert: 'Doble clic en «CD/DVD Drive ({drive})», elige «Use CD/DVD disc image file (iso)»: {disc}; «OK»',
+      clickAdd: 'Clic en «Add», luego «CD/DVD Drive»: {drive}, imagen ISO {disc}; «Add»',
+      clickBoot: 'En «Options», doble clic en «Boot Order» y activa {drive}',
+    },
+    errors: {
+      'is-container': {
+        says: '{name} es un contenedor, y los contenedores no tienen unidad de CD-ROM.',
+        hint: 'ct show {vmid}',
+      },
+      'no-drive': { says: '{name} no tiene unidad de CD-ROM.', hint: 'vm show {vmid}' },
+      'unknown-drive': {
+        says: '{name} no tiene una unidad de CD-ROM {given}. Tiene: {drives}.',
+        hint: 'vm cdrom {vmid} {disc} drive:{first}',
+      },
+      'which-drive': {
+        says: '{name} tiene varias unidades de CD-ROM: {drives}.',
+        hint: 'vm cdrom {vmid} {disc} drive:{first}',
+      },
+      'no-place': {
+        says: '{name} no tiene unidad de CD-ROM ni espacio libre para una.',
+        hint: 'vm show {vmid}',
+      },
+    },
+  },
+})
+
+const driveError = createErrorFactory(text.en.errors)
 
 export default defineCommand({
   role: 'operator',
@@ -40,103 +142,7 @@ export default defineCommand({
   permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({ guest: arg.guest(), disc: arg.iso(), drive: arg.text().optional() }),
   positionals: ['guest', 'disc'],
-  text: {
-    en: {
-      summary: 'Eject the disc from the CD-ROM drive of a VM, or insert an ISO image',
-      args: {
-        guest: 'Name or VMID',
-        disc: 'eject, or the file name of an ISO image',
-        drive: 'The drive, such as ide2, if the VM has several',
-      },
-      strings: {
-        ejectTitle: 'Eject the disc of {guest}',
-        ejecting: 'Ejecting the disc of {guest}',
-        insertTitle: 'Insert {disc} into {guest}',
-        inserting: 'Inserting {disc} into {guest}',
-        drive: 'CD-ROM {drive}',
-        empty: 'empty',
-        bootOrder: 'New boot order',
-        noDrive: 'no drive',
-        emptyAlready: 'The drive of {guest} is already empty',
-        thereAlready: '{disc} is already in the drive of {guest}',
-        inUse: 'The VM is running. If its system is reading from the disc, that fails.',
-        afterStart: 'The VM has no CD-ROM drive yet. A running VM gets the new one with its next start.',
-        onlyHere:
-          'Only {node} has storage {storage}: with this disc inserted, the VM cannot start on another node. To eject it later: vm cdrom {vmid} eject',
-        notAll:
-          '{nodes} cannot reach storage {storage}: with this disc inserted, the VM cannot start there. To eject it later: vm cdrom {vmid} eject',
-        clickSelect: 'Select {vmid} ({name}) under node {node} in the tree on the left, then "Hardware"',
-        clickEject: 'Double-click "CD/DVD Drive ({drive})", choose "Do not use any media", click "OK"',
-        clickInsert: 'Double-click "CD/DVD Drive ({drive})", choose "Use CD/DVD disc image file (iso)": {disc}; "OK"',
-        clickAdd: 'Click "Add", then "CD/DVD Drive": {drive}, ISO image {disc}; "Add"',
-        clickBoot: 'Under "Options" double-click "Boot Order" and enable {drive}',
-      },
-      errors: {
-        'is-container': { says: '{name} is a container, and containers have no CD-ROM drive.', hint: 'ct show {vmid}' },
-        'no-drive': { says: '{name} has no CD-ROM drive.', hint: 'vm show {vmid}' },
-        'unknown-drive': {
-          says: '{name} has no CD-ROM drive {given}. It has: {drives}.',
-          hint: 'vm cdrom {vmid} {disc} drive:{first}',
-        },
-        'which-drive': {
-          says: '{name} has several CD-ROM drives: {drives}.',
-          hint: 'vm cdrom {vmid} {disc} drive:{first}',
-        },
-        'no-place': { says: '{name} has no CD-ROM drive and no free slot for one.', hint: 'vm show {vmid}' },
-      },
-    },
-    es: {
-      summary: 'Expulsar el disco del CD-ROM de una VM, o insertar una imagen ISO',
-      args: {
-        guest: 'Nombre o VMID',
-        disc: 'eject, o el nombre de archivo de una imagen ISO',
-        drive: 'La unidad, como ide2, si la VM tiene varias',
-      },
-      strings: {
-        ejectTitle: 'Expulsar el disco de {guest}',
-        ejecting: 'Expulsando el disco de {guest}',
-        insertTitle: 'Insertar {disc} en {guest}',
-        inserting: 'Insertando {disc} en {guest}',
-        drive: 'CD-ROM {drive}',
-        empty: 'vacía',
-        bootOrder: 'Nuevo orden de arranque',
-        noDrive: 'sin unidad',
-        emptyAlready: 'La unidad de {guest} ya está vacía',
-        thereAlready: '{disc} ya está en la unidad de {guest}',
-        inUse: 'La VM está en ejecución. Si su sistema está leyendo el disco, la lectura falla.',
-        afterStart:
-          'La VM todavía no tiene unidad de CD-ROM. Si está en ejecución, la nueva aparece en su próximo inicio.',
-        onlyHere:
-          'Solo {node} tiene el almacenamiento {storage}: con este disco la VM no se puede iniciar en otro nodo. Para expulsarlo después: vm cdrom {vmid} eject',
-        notAll:
-          '{nodes} no llega al almacenamiento {storage}: con este disco la VM no se puede iniciar ahí. Para expulsarlo después: vm cdrom {vmid} eject',
-        clickSelect: 'Selecciona {vmid} ({name}) bajo el nodo {node} en el árbol de la izquierda, luego «Hardware»',
-        clickEject: 'Doble clic en «CD/DVD Drive ({drive})», elige «Do not use any media», clic en «OK»',
-        clickInsert: 'Doble clic en «CD/DVD Drive ({drive})», elige «Use CD/DVD disc image file (iso)»: {disc}; «OK»',
-        clickAdd: 'Clic en «Add», luego «CD/DVD Drive»: {drive}, imagen ISO {disc}; «Add»',
-        clickBoot: 'En «Options», doble clic en «Boot Order» y activa {drive}',
-      },
-      errors: {
-        'is-container': {
-          says: '{name} es un contenedor, y los contenedores no tienen unidad de CD-ROM.',
-          hint: 'ct show {vmid}',
-        },
-        'no-drive': { says: '{name} no tiene unidad de CD-ROM.', hint: 'vm show {vmid}' },
-        'unknown-drive': {
-          says: '{name} no tiene una unidad de CD-ROM {given}. Tiene: {drives}.',
-          hint: 'vm cdrom {vmid} {disc} drive:{first}',
-        },
-        'which-drive': {
-          says: '{name} tiene varias unidades de CD-ROM: {drives}.',
-          hint: 'vm cdrom {vmid} {disc} drive:{first}',
-        },
-        'no-place': {
-          says: '{name} no tiene unidad de CD-ROM ni espacio libre para una.',
-          hint: 'vm show {vmid}',
-        },
-      },
-    },
-  },
+  text,
   phrases: {
     en: [
       '(mount|attach|put|add) {iso} in {guest}',
@@ -224,7 +230,7 @@ export default defineCommand({
 
 /** Warns of nodes on which the VM could not start with this image inserted. */
 async function warnOfUnreachableIso(
-  { proxmox, translate, signal }: WithStrings<'onlyHere' | 'notAll'>,
+  { proxmox, translate, signal }: WithStrings<'onlyHere' | 'notAll', 'node' | 'nodes' | 'storage' | 'vmid'>,
   { guest, nodes }: GuestFacts,
   { volid, storage }: { volid: string; storage: string },
 ): Promise<string[]> {
@@ -247,7 +253,7 @@ function chooseDrive(config: GuestConfig, request: DiscRequest, typedDrive: stri
   const { name, vmid, disc } = request
   const isEject = disc === 'eject'
   const drives = parseConfig(config).cdroms
-  if (drives.length === 0 && isEject) throw new UserError('no-drive', { name, vmid })
+  if (drives.length === 0 && isEject) throw driveError('no-drive', { name, vmid })
   if (typedDrive !== undefined) return findTypedDrive(config, request, typedDrive)
   if (drives.length === 0) return 'new-drive'
 
@@ -265,7 +271,7 @@ function chooseDrive(config: GuestConfig, request: DiscRequest, typedDrive: stri
   if (usualDrive && !isEject) return usualDrive
 
   const offered = candidates.length > 0 ? candidates : drives
-  throw new UserError('which-drive', { ...request, first: offered[0]!.key, drives: listDrives(offered) })
+  throw driveError('which-drive', { ...request, first: offered[0]!.key, drives: listDrives(offered) })
 }
 
 function findTypedDrive(config: GuestConfig, request: DiscRequest, typedDrive: string): DriveChoice {
@@ -278,7 +284,7 @@ function findTypedDrive(config: GuestConfig, request: DiscRequest, typedDrive: s
   if (isFreeSlot && request.disc !== 'eject') return 'new-drive'
 
   const first = drives[0]?.key ?? findFreeCdromSlot(config) ?? ''
-  throw new UserError('unknown-drive', { ...request, first, given: typedDrive, drives: listDrives(drives) || '-' })
+  throw driveError('unknown-drive', { ...request, first, given: typedDrive, drives: listDrives(drives) || '-' })
 }
 
 const listDrives = (drives: readonly CdromDrive[]): string =>

@@ -10,8 +10,7 @@ import { chooseNode } from '../../src/cluster/guests/create/choose-node.ts'
 import { nodesForClone, planClone } from '../../src/cluster/guests/create/clone-plan.ts'
 import { type ClosedNodes, readClosedNodes } from '../../src/cluster/guests/create/closed-nodes.ts'
 import { type GuestFacts, readGuest, refuseRunning } from '../../src/cluster/guests/guest.ts'
-import type { WithStrings } from '../../src/cluster/guests/guest-command.ts'
-import { defineCommand, planJob } from '../../src/core/command.ts'
+import { type CommonPlanContext, defineCommand, planJob } from '../../src/core/command.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import vmClone from '../../workers/guests/vm-clone.ts'
@@ -151,7 +150,7 @@ export default defineCommand({
 
 /** The node of the source, unless it is drained or in maintenance mode and another one can take the clone. */
 async function chooseDefaultNode(
-  { args, proxmox, cluster }: WithStrings<never, { storage?: string | undefined }>,
+  { args, proxmox, cluster }: CommonPlanContext<{ storage?: string | undefined }>,
   source: GuestFacts,
   closed: ClosedNodes,
 ): Promise<string> {

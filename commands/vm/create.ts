@@ -9,9 +9,10 @@
  * A preset chooses the virtual hardware. Windows has no drivers for Proxmox's VirtIO disks, so it gets a second CD-ROM
  * drive with them, and Windows 11 also needs UEFI and a TPM.
  */
+
 import { z } from 'zod'
 import { cloudImageNames } from '../../src/cluster/guests/create/cloud-init.ts'
-import { planFromTemplate } from '../../src/cluster/guests/create/from-template.ts'
+import { planFromTemplate, templateErrors } from '../../src/cluster/guests/create/from-template.ts'
 import {
   type NewGuestArgs,
   newGuestArgs,
@@ -30,12 +31,12 @@ import {
   vmOptions,
   wantsDrivers,
 } from '../../src/cluster/guests/create/presets.ts'
-import { planFromImage } from '../../src/cluster/guests/create/provision.ts'
-import type { WithStrings } from '../../src/cluster/guests/guest-command.ts'
+import { imageErrors, planFromImage } from '../../src/cluster/guests/create/provision.ts'
 import { guestsEn, guestsEs } from '../../src/cluster/guests/texts.ts'
 import { findDrivers, type Iso } from '../../src/cluster/storage/iso.ts'
 import { prefersQcow2 } from '../../src/cluster/storage/storage-features.ts'
-import { defineCommand, type Plan, planJob } from '../../src/core/command.ts'
+import { defineCommand, type Plan, type PlanContext, planJob } from '../../src/core/command.ts'
+import { defineTexts } from '../../src/core/language.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg, formatSize, GiB, MiB } from '../../src/core/values/args.ts'
@@ -45,6 +46,148 @@ import vmFromTemplate from '../../workers/guests/vm-from-template.ts'
 
 /** The arguments that cloud-init applies. */
 const imageArgs = ['user', 'key', 'ip', 'gateway', 'dns'] as const
+
+const text = defineTexts({
+  en: {
+    summary: 'Create a VM',
+    args: {
+      name: 'Name',
+      node: 'Default: the node with the most free memory',
+      storage: 'Storage of its disk. Default: a shared one, if possible with snapshots',
+      preset: 'Hardware for this system. Windows gets drivers, windows-11 also UEFI and a TPM',
+      cores: 'CPU cores. Default: 1 (Windows: 2)',
+      memory: 'Memory. Default: 2G (Windows: 4G)',
+      disk: 'Disk size, such as 32G or Storage:32G. Default: 32G (Windows: 64G)',
+      iso: 'ISO image to install from',
+      image: 'Cloud image: ready without an installation',
+      template: 'VM template to clone',
+      user: 'User that cloud-init creates',
+      ...guestsEn.newGuestArgs,
+      start: 'Start it. Default: only from a template or cloud image',
+      ...guestsEn.nicArgs,
+    },
+    strings: {
+      title: 'Create VM {name} on {node}',
+      running: 'Creating VM {name} on {node}',
+      iso: 'ISO image',
+      noIso: 'none',
+      drivers: 'Drivers',
+      firmware: 'Firmware',
+      noDrivers:
+        '{node} has no image virtio-win*.iso, and Windows finds no disk without it. First `storage download {url}{place}`, then create the VM. Or afterwards: `vm cdrom {name} virtio-win.iso drive:ide0`',
+      driversLocal: 'The drivers are on {storage}, which only {node} has. Eject them after the installation.',
+      tooSmall: 'Windows 11 cannot be installed with less than {cores} cores, {memory} of memory and a {disk} disk.',
+      noAgent:
+        'This image comes without a guest agent, so an address from DHCP may stay unknown. ip: sets a fixed one.',
+      clickImage:
+        'Click "Create VM"; under Disks "Import" {volid}; then add a CloudInit drive and fill in "Cloud-Init"',
+      rawTpm: 'Before Proxmox VE 9.1, a VM with a TPM on {storage} cannot have snapshots. Backups work.',
+      clickTemplate:
+        'Right-click {source}, then "Clone": node {node}, name {name}; then edit "Hardware" and "Cloud-Init"',
+      isoLocal: 'The ISO image is on {storage}, which only {node} has. Eject it after the installation.',
+      clickCreate: 'Click "Create VM" at the top right',
+      clickGeneral: 'General: node {node}, name {name}',
+      clickOs: 'OS: ISO image {iso}',
+      clickOsNone: 'OS: do not use any media',
+      clickType: 'OS: type {type}',
+      clickDrivers: 'OS: tick "Add additional drive for VirtIO drivers", {drivers}',
+      clickFirmware:
+        'System: machine q35, BIOS OVMF (UEFI), EFI storage {storage}, "Pre-Enroll keys"; "Add TPM", storage {storage}, v2.0',
+      clickAgent: 'System: tick "Qemu Agent"',
+      clickDisk: 'Disks: {bus}, storage {storage}, {size} GiB',
+      clickCpu: 'CPU: {cores} cores, type {cpu}; Memory: {memory} MiB; Network: bridge {bridge}, {nic}',
+    },
+    errors: {
+      'needs-image': { says: '{arg} works only with a cloud image or a template.', hint: 'image:debian-13' },
+      'template-and-system': {
+        says: 'A template is an installed system: it takes no image:, iso: or preset:.',
+        hint: 'help vm create',
+      },
+      ...templateErrors.en,
+      'source-is-local': {
+        says: '{source} uses {storage}, which exists only on {from}. Create the VM there, and migrate it afterwards.',
+        hint: 'vm create {new} template:{source} node:{from}',
+      },
+      'image-and-iso': {
+        says: 'A cloud image is an installed Linux: it takes neither iso: nor preset:.',
+        hint: 'help vm create',
+      },
+      ...imageErrors.en,
+    },
+  },
+  es: {
+    summary: 'Crear una VM',
+    args: {
+      name: 'Nombre',
+      node: 'Por defecto: el nodo con más memoria libre',
+      storage: 'Almacenamiento de su disco. Por defecto: uno compartido, si es posible con snapshots',
+      preset: 'Hardware para este sistema. Windows recibe controladores; windows-11 también UEFI y TPM',
+      cores: 'Núcleos de CPU. Por defecto: 1 (Windows: 2)',
+      memory: 'Memoria. Por defecto: 2G (Windows: 4G)',
+      disk: 'Tamaño del disco, como 32G o Storage:32G. Por defecto: 32G (Windows: 64G)',
+      iso: 'Imagen ISO desde la que se instala',
+      image: 'Imagen cloud: lista sin instalación',
+      template: 'Plantilla de VM que se clona',
+      user: 'Usuario que crea cloud-init',
+      ...guestsEs.newGuestArgs,
+      start: 'Iniciarla. Por defecto: solo desde una plantilla o imagen cloud',
+      ...guestsEs.nicArgs,
+    },
+    strings: {
+      title: 'Crear la VM {name} en {node}',
+      running: 'Creando la VM {name} en {node}',
+      iso: 'Imagen ISO',
+      noIso: 'ninguna',
+      drivers: 'Controladores',
+      firmware: 'Firmware',
+      noDrivers:
+        '{node} no tiene ninguna imagen virtio-win*.iso, y sin ella Windows no encuentra ningún disco. Primero `storage download {url}{place}`, luego crea la VM. O después: `vm cdrom {name} virtio-win.iso drive:ide0`',
+      driversLocal:
+        'Los controladores están en {storage}, que solo tiene {node}. Expúlsalos después de la instalación.',
+      tooSmall:
+        'Windows 11 no se puede instalar con menos de {cores} núcleos, {memory} de memoria y un disco de {disk}.',
+      noAgent:
+        'Esta imagen no trae guest agent, así que una dirección de DHCP puede quedar desconocida. ip: asigna una fija.',
+      clickImage:
+        'Clic en «Create VM»; en Disks, «Import» {volid}; luego agrega una unidad CloudInit y llena «Cloud-Init»',
+      rawTpm:
+        'Antes de Proxmox VE 9.1, una VM con TPM en {storage} no puede tener snapshots. Los respaldos sí funcionan.',
+      clickTemplate:
+        'Clic derecho en {source}, luego «Clone»: nodo {node}, nombre {name}; después edita «Hardware» y «Cloud-Init»',
+      isoLocal: 'La imagen ISO está en {storage}, que solo tiene {node}. Expúlsala después de la instalación.',
+      clickCreate: 'Clic en «Create VM», arriba a la derecha',
+      clickGeneral: 'General: nodo {node}, nombre {name}',
+      clickOs: 'OS: imagen ISO {iso}',
+      clickOsNone: 'OS: no usar ningún medio',
+      clickType: 'OS: tipo {type}',
+      clickDrivers: 'OS: marca «Add additional drive for VirtIO drivers», {drivers}',
+      clickFirmware:
+        'System: máquina q35, BIOS OVMF (UEFI), almacenamiento de EFI {storage}, «Pre-Enroll keys»; «Add TPM», almacenamiento {storage}, v2.0',
+      clickAgent: 'System: marca «Qemu Agent»',
+      clickDisk: 'Disks: {bus}, almacenamiento {storage}, {size} GiB',
+      clickCpu: 'CPU: {cores} núcleos, tipo {cpu}; Memory: {memory} MiB; Network: puente {bridge}, {nic}',
+    },
+    errors: {
+      'needs-image': { says: '{arg} solo funciona con una imagen cloud o una plantilla.', hint: 'image:debian-13' },
+      'template-and-system': {
+        says: 'Una plantilla es un sistema ya instalado: no lleva image:, iso: ni preset:.',
+        hint: 'help vm create',
+      },
+      ...templateErrors.es,
+      'source-is-local': {
+        says: '{source} usa {storage}, que solo existe en {from}. Crea la VM ahí y mígrala después.',
+        hint: 'vm create {new} template:{source} node:{from}',
+      },
+      'image-and-iso': {
+        says: 'Una imagen cloud es un Linux ya instalado: no lleva iso: ni preset:.',
+        hint: 'help vm create',
+      },
+      ...imageErrors.es,
+    },
+  },
+})
+
+type Context = PlanContext<NewGuestArgs, typeof text.en>
 
 export default defineCommand({
   aliases: { es: ['crear'] },
@@ -75,167 +218,7 @@ export default defineCommand({
     // The form offers a template. A complete line needs none, also from a role that is limited to pools.
     return { required: [], hidden: 'name' in values ? ['template'] : [] }
   },
-  text: {
-    en: {
-      summary: 'Create a VM',
-      args: {
-        name: 'Name',
-        node: 'Default: the node with the most free memory',
-        storage: 'Storage of its disk. Default: a shared one, if possible with snapshots',
-        preset: 'Hardware for this system. Windows gets drivers, windows-11 also UEFI and a TPM',
-        cores: 'CPU cores. Default: 1 (Windows: 2)',
-        memory: 'Memory. Default: 2G (Windows: 4G)',
-        disk: 'Disk size, such as 32G or Storage:32G. Default: 32G (Windows: 64G)',
-        iso: 'ISO image to install from',
-        image: 'Cloud image: ready without an installation',
-        template: 'VM template to clone',
-        user: 'User that cloud-init creates',
-        ...guestsEn.newGuestArgs,
-        start: 'Start it. Default: only from a template or cloud image',
-        ...guestsEn.nicArgs,
-      },
-      strings: {
-        title: 'Create VM {name} on {node}',
-        running: 'Creating VM {name} on {node}',
-        iso: 'ISO image',
-        noIso: 'none',
-        drivers: 'Drivers',
-        firmware: 'Firmware',
-        noDrivers:
-          '{node} has no image virtio-win*.iso, and Windows finds no disk without it. First `storage download {url}{place}`, then create the VM. Or afterwards: `vm cdrom {name} virtio-win.iso drive:ide0`',
-        driversLocal: 'The drivers are on {storage}, which only {node} has. Eject them after the installation.',
-        tooSmall: 'Windows 11 cannot be installed with less than {cores} cores, {memory} of memory and a {disk} disk.',
-        noAgent:
-          'This image comes without a guest agent, so an address from DHCP may stay unknown. ip: sets a fixed one.',
-        clickImage:
-          'Click "Create VM"; under Disks "Import" {volid}; then add a CloudInit drive and fill in "Cloud-Init"',
-        rawTpm: 'Before Proxmox VE 9.1, a VM with a TPM on {storage} cannot have snapshots. Backups work.',
-        clickTemplate:
-          'Right-click {source}, then "Clone": node {node}, name {name}; then edit "Hardware" and "Cloud-Init"',
-        isoLocal: 'The ISO image is on {storage}, which only {node} has. Eject it after the installation.',
-        clickCreate: 'Click "Create VM" at the top right',
-        clickGeneral: 'General: node {node}, name {name}',
-        clickOs: 'OS: ISO image {iso}',
-        clickOsNone: 'OS: do not use any media',
-        clickType: 'OS: type {type}',
-        clickDrivers: 'OS: tick "Add additional drive for VirtIO drivers", {drivers}',
-        clickFirmware:
-          'System: machine q35, BIOS OVMF (UEFI), EFI storage {storage}, "Pre-Enroll keys"; "Add TPM", storage {storage}, v2.0',
-        clickAgent: 'System: tick "Qemu Agent"',
-        clickDisk: 'Disks: {bus}, storage {storage}, {size} GiB',
-        clickCpu: 'CPU: {cores} cores, type {cpu}; Memory: {memory} MiB; Network: bridge {bridge}, {nic}',
-      },
-      errors: {
-        'needs-image': { says: '{arg} works only with a cloud image or a template.', hint: 'image:debian-13' },
-        'template-and-system': {
-          says: 'A template is an installed system: it takes no image:, iso: or preset:.',
-          hint: 'help vm create',
-        },
-        'not-a-vm-template': {
-          says: '{source} is not a VM template. It can be cloned as it is.',
-          hint: 'vm clone {source} name:{new}',
-        },
-        'smaller-than-template': {
-          says: 'The disk of {source} has {size}, and a disk cannot shrink.',
-          hint: 'Leave out disk:, or give a larger size.',
-        },
-        'template-without-disk': { says: '{source} has no disk that could grow.', hint: 'Leave out disk:.' },
-        'source-is-local': {
-          says: '{source} uses {storage}, which exists only on {from}. Create the VM there, and migrate it afterwards.',
-          hint: 'vm create {new} template:{source} node:{from}',
-        },
-        'image-and-iso': {
-          says: 'A cloud image is an installed Linux: it takes neither iso: nor preset:.',
-          hint: 'help vm create',
-        },
-        'no-import': {
-          says: 'Importing a cloud image through the API needs Proxmox VE 8.4 or newer.',
-          hint: 'vm create NAME iso:FILE',
-        },
-      },
-    },
-    es: {
-      summary: 'Crear una VM',
-      args: {
-        name: 'Nombre',
-        node: 'Por defecto: el nodo con más memoria libre',
-        storage: 'Almacenamiento de su disco. Por defecto: uno compartido, si es posible con snapshots',
-        preset: 'Hardware para este sistema. Windows recibe controladores; windows-11 también UEFI y TPM',
-        cores: 'Núcleos de CPU. Por defecto: 1 (Windows: 2)',
-        memory: 'Memoria. Por defecto: 2G (Windows: 4G)',
-        disk: 'Tamaño del disco, como 32G o Storage:32G. Por defecto: 32G (Windows: 64G)',
-        iso: 'Imagen ISO desde la que se instala',
-        image: 'Imagen cloud: lista sin instalación',
-        template: 'Plantilla de VM que se clona',
-        user: 'Usuario que crea cloud-init',
-        ...guestsEs.newGuestArgs,
-        start: 'Iniciarla. Por defecto: solo desde una plantilla o imagen cloud',
-        ...guestsEs.nicArgs,
-      },
-      strings: {
-        title: 'Crear la VM {name} en {node}',
-        running: 'Creando la VM {name} en {node}',
-        iso: 'Imagen ISO',
-        noIso: 'ninguna',
-        drivers: 'Controladores',
-        firmware: 'Firmware',
-        noDrivers:
-          '{node} no tiene ninguna imagen virtio-win*.iso, y sin ella Windows no encuentra ningún disco. Primero `storage download {url}{place}`, luego crea la VM. O después: `vm cdrom {name} virtio-win.iso drive:ide0`',
-        driversLocal:
-          'Los controladores están en {storage}, que solo tiene {node}. Expúlsalos después de la instalación.',
-        tooSmall:
-          'Windows 11 no se puede instalar con menos de {cores} núcleos, {memory} de memoria y un disco de {disk}.',
-        noAgent:
-          'Esta imagen no trae guest agent, así que una dirección de DHCP puede quedar desconocida. ip: asigna una fija.',
-        clickImage:
-          'Clic en «Create VM»; en Disks, «Import» {volid}; luego agrega una unidad CloudInit y llena «Cloud-Init»',
-        rawTpm:
-          'Antes de Proxmox VE 9.1, una VM con TPM en {storage} no puede tener snapshots. Los respaldos sí funcionan.',
-        clickTemplate:
-          'Clic derecho en {source}, luego «Clone»: nodo {node}, nombre {name}; después edita «Hardware» y «Cloud-Init»',
-        isoLocal: 'La imagen ISO está en {storage}, que solo tiene {node}. Expúlsala después de la instalación.',
-        clickCreate: 'Clic en «Create VM», arriba a la derecha',
-        clickGeneral: 'General: nodo {node}, nombre {name}',
-        clickOs: 'OS: imagen ISO {iso}',
-        clickOsNone: 'OS: no usar ningún medio',
-        clickType: 'OS: tipo {type}',
-        clickDrivers: 'OS: marca «Add additional drive for VirtIO drivers», {drivers}',
-        clickFirmware:
-          'System: máquina q35, BIOS OVMF (UEFI), almacenamiento de EFI {storage}, «Pre-Enroll keys»; «Add TPM», almacenamiento {storage}, v2.0',
-        clickAgent: 'System: marca «Qemu Agent»',
-        clickDisk: 'Disks: {bus}, almacenamiento {storage}, {size} GiB',
-        clickCpu: 'CPU: {cores} núcleos, tipo {cpu}; Memory: {memory} MiB; Network: puente {bridge}, {nic}',
-      },
-      errors: {
-        'needs-image': { says: '{arg} solo funciona con una imagen cloud o una plantilla.', hint: 'image:debian-13' },
-        'template-and-system': {
-          says: 'Una plantilla es un sistema ya instalado: no lleva image:, iso: ni preset:.',
-          hint: 'help vm create',
-        },
-        'not-a-vm-template': {
-          says: '{source} no es una plantilla de VM. Se puede clonar tal como está.',
-          hint: 'vm clone {source} name:{new}',
-        },
-        'smaller-than-template': {
-          says: 'El disco de {source} tiene {size}, y un disco no se puede reducir.',
-          hint: 'Omite disk:, o indica un tamaño mayor.',
-        },
-        'template-without-disk': { says: '{source} no tiene ningún disco que ampliar.', hint: 'Omite disk:.' },
-        'source-is-local': {
-          says: '{source} usa {storage}, que solo existe en {from}. Crea la VM ahí y mígrala después.',
-          hint: 'vm create {new} template:{source} node:{from}',
-        },
-        'image-and-iso': {
-          says: 'Una imagen cloud es un Linux ya instalado: no lleva iso: ni preset:.',
-          hint: 'help vm create',
-        },
-        'no-import': {
-          says: 'Importar una imagen cloud por la API requiere Proxmox VE 8.4 o posterior.',
-          hint: 'vm create NOMBRE iso:ARCHIVO',
-        },
-      },
-    },
-  },
+  text,
   phrases: {
     en: [
       '(create|make a|make a new|new|add a|set up a|I need a|I need a new|I need another|start a new) (vm|server)',
@@ -289,17 +272,8 @@ export default defineCommand({
   },
 })
 
-type FieldKey = 'iso' | 'noIso' | 'drivers' | 'firmware'
-type WarningKey = 'rawTpm' | 'isoLocal' | 'driversLocal' | 'noDrivers' | 'tooSmall'
-type ClickKey =
-  `click${'Create' | 'General' | 'OsNone' | 'Os' | 'Type' | 'Drivers' | 'Firmware' | 'Agent' | 'Disk' | 'Cpu'}`
-
 /** The plan of a VM with an empty disk, on which somebody will install a system. */
-async function planEmptyVm(
-  context: WithStrings<FieldKey | WarningKey | ClickKey, NewGuestArgs>,
-  planned: PlannedGuest,
-  preset: Preset,
-): Promise<Plan> {
+async function planEmptyVm(context: Context, planned: PlannedGuest, preset: Preset): Promise<Plan> {
   const { args, proxmox, translate } = context
   const { node, storages, iso, plan } = planned
   const drivers = wantsDrivers(preset) ? await findDrivers(proxmox, storages, node) : undefined
@@ -340,7 +314,7 @@ async function planEmptyVm(
 }
 
 function collectWarnings(
-  { translate }: WithStrings<WarningKey>,
+  { translate }: Context,
   { node, storages, iso }: PlannedGuest,
   { name, preset, storage, storageType, version, cores, memoryMiB, diskGiB }: VmSpec,
   drivers: Iso | undefined,
@@ -371,7 +345,7 @@ function collectWarnings(
 }
 
 /** The steps that create the same VM in the "Create VM" wizard of the web interface. */
-function listWizardClicks({ translate }: WithStrings<ClickKey>, node: string, spec: VmSpec): string[] {
+function listWizardClicks({ translate }: Context, node: string, spec: VmSpec): string[] {
   const { name, preset, iso, drivers, storage, cores, bridge } = spec
   const options = vmOptions(spec)
   const clicks = [translate('clickCreate'), translate('clickGeneral', { node, name })]

@@ -5,6 +5,7 @@
  * lists them apart. workers/guests/guest-delete.ts refuses if the guest runs or its configuration has changed since the
  * confirmation.
  */
+
 import { z } from 'zod'
 import type { Drive } from '../../src/cluster/guests/config/drives.ts'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
@@ -18,13 +19,77 @@ import {
   refuseLocked,
 } from '../../src/cluster/guests/guest.ts'
 import { defineCommand, planJob } from '../../src/core/command.ts'
-import { UserError } from '../../src/core/errors.ts'
+import { createErrorFactory } from '../../src/core/errors.ts'
+import { defineTexts } from '../../src/core/language.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { requestEach } from '../../src/core/parallel.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg } from '../../src/core/values/args.ts'
 import type { Proxmox } from '../../src/proxmox/port.ts'
 import guestDelete from '../../workers/guests/guest-delete.ts'
+
+const text = defineTexts({
+  en: {
+    summary: 'Delete a VM or container and its disks',
+    args: { guest: 'Name or VMID' },
+    strings: {
+      title: 'Delete {guest} and its disks',
+      running: 'Deleting {guest}',
+      disks: 'Disks to delete',
+      noDisks: 'none',
+      kept: 'Not deleted, the data stays',
+      ownerUnknown: 'Deleted if this guest owns them',
+      forGood: 'This cannot be undone. Backups are kept.',
+      settings: 'It is also removed from backup jobs, replication and firewall settings.',
+      clonesUnknown: 'Storage {storage} cannot be read: linked clones on it may still need this template.',
+      clickSelect: 'Select {vmid} ({name}) under node {node} in the tree on the left',
+      clickMore: 'Click "More" at the top right, then "Remove"',
+      clickConfirm: 'Type {vmid}, tick "Purge from job configurations" and "Destroy unreferenced disks", and confirm',
+    },
+    errors: {
+      'is-running': { says: '{name} is running.', hint: 'vm stop {called}' },
+      'is-protected': { says: '{name} is protected from deletion.', hint: 'vm set {vmid} protection:false' },
+      'under-ha': { says: '{name} is managed by HA (state: {state}).', hint: 'ha remove {vmid}' },
+      'has-clones': {
+        says: 'Linked clones use this template and would lose their disks: {clones}.',
+        hint: 'vm delete {first}',
+      },
+    },
+  },
+  es: {
+    summary: 'Eliminar una VM o un contenedor con sus discos',
+    args: { guest: 'Nombre o VMID' },
+    strings: {
+      title: 'Eliminar {guest} con sus discos',
+      running: 'Eliminando {guest}',
+      disks: 'Discos que se eliminan',
+      noDisks: 'ninguno',
+      kept: 'No se eliminan, los datos se conservan',
+      ownerUnknown: 'Se eliminan si pertenecen a este guest',
+      forGood: 'No se puede deshacer. Los respaldos se conservan.',
+      settings: 'También se quita de los trabajos de respaldo, de la replicación y del firewall.',
+      clonesUnknown:
+        'No se puede leer el almacenamiento {storage}: puede tener clones enlazados que necesitan esta plantilla.',
+      clickSelect: 'Selecciona {vmid} ({name}) bajo el nodo {node} en el árbol de la izquierda',
+      clickMore: 'Clic en «More», arriba a la derecha, luego en «Remove»',
+      clickConfirm: 'Escribe {vmid}, marca «Purge from job configurations» y «Destroy unreferenced disks», y confirma',
+    },
+    errors: {
+      'is-running': { says: '{name} está en ejecución.', hint: 'vm stop {called}' },
+      'is-protected': {
+        says: '{name} tiene protección contra eliminación.',
+        hint: 'vm set {vmid} protection:false',
+      },
+      'under-ha': { says: 'HA administra {name} (estado: {state}).', hint: 'ha remove {vmid}' },
+      'has-clones': {
+        says: 'Hay clones enlazados que usan esta plantilla y perderían sus discos: {clones}.',
+        hint: 'vm delete {first}',
+      },
+    },
+  },
+})
+
+const deletionError = createErrorFactory(text.en.errors)
 
 export default defineCommand({
   also: ['ct'],
@@ -35,67 +100,7 @@ export default defineCommand({
   permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
   args: z.object({ guest: arg.guest() }),
   positionals: ['guest'],
-  text: {
-    en: {
-      summary: 'Delete a VM or container and its disks',
-      args: { guest: 'Name or VMID' },
-      strings: {
-        title: 'Delete {guest} and its disks',
-        running: 'Deleting {guest}',
-        disks: 'Disks to delete',
-        noDisks: 'none',
-        kept: 'Not deleted, the data stays',
-        ownerUnknown: 'Deleted if this guest owns them',
-        forGood: 'This cannot be undone. Backups are kept.',
-        settings: 'It is also removed from backup jobs, replication and firewall settings.',
-        clonesUnknown: 'Storage {storage} cannot be read: linked clones on it may still need this template.',
-        clickSelect: 'Select {vmid} ({name}) under node {node} in the tree on the left',
-        clickMore: 'Click "More" at the top right, then "Remove"',
-        clickConfirm: 'Type {vmid}, tick "Purge from job configurations" and "Destroy unreferenced disks", and confirm',
-      },
-      errors: {
-        'is-running': { says: '{name} is running.', hint: 'vm stop {called}' },
-        'is-protected': { says: '{name} is protected from deletion.', hint: 'vm set {vmid} protection:false' },
-        'under-ha': { says: '{name} is managed by HA (state: {state}).', hint: 'ha remove {vmid}' },
-        'has-clones': {
-          says: 'Linked clones use this template and would lose their disks: {clones}.',
-          hint: 'vm delete {first}',
-        },
-      },
-    },
-    es: {
-      summary: 'Eliminar una VM o un contenedor con sus discos',
-      args: { guest: 'Nombre o VMID' },
-      strings: {
-        title: 'Eliminar {guest} con sus discos',
-        running: 'Eliminando {guest}',
-        disks: 'Discos que se eliminan',
-        noDisks: 'ninguno',
-        kept: 'No se eliminan, los datos se conservan',
-        ownerUnknown: 'Se eliminan si pertenecen a este guest',
-        forGood: 'No se puede deshacer. Los respaldos se conservan.',
-        settings: 'También se quita de los trabajos de respaldo, de la replicación y del firewall.',
-        clonesUnknown:
-          'No se puede leer el almacenamiento {storage}: puede tener clones enlazados que necesitan esta plantilla.',
-        clickSelect: 'Selecciona {vmid} ({name}) bajo el nodo {node} en el árbol de la izquierda',
-        clickMore: 'Clic en «More», arriba a la derecha, luego en «Remove»',
-        clickConfirm:
-          'Escribe {vmid}, marca «Purge from job configurations» y «Destroy unreferenced disks», y confirma',
-      },
-      errors: {
-        'is-running': { says: '{name} está en ejecución.', hint: 'vm stop {called}' },
-        'is-protected': {
-          says: '{name} tiene protección contra eliminación.',
-          hint: 'vm set {vmid} protection:false',
-        },
-        'under-ha': { says: 'HA administra {name} (estado: {state}).', hint: 'ha remove {vmid}' },
-        'has-clones': {
-          says: 'Hay clones enlazados que usan esta plantilla y perderían sus discos: {clones}.',
-          hint: 'vm delete {first}',
-        },
-      },
-    },
-  },
+  text,
   phrases: {
     en: ['delete {guest}', 'delete a vm'],
     es: ['eliminar {guest}'],
@@ -183,8 +188,9 @@ async function refuseIfLinkedClones(
       }
     }),
   )
-  if (clones.size === 0) return unread
 
   const vmids = [...clones].sort((a, b) => a - b)
-  throw new UserError('has-clones', { clones: vmids.join(', '), first: vmids[0] })
+  const [first] = vmids
+  if (first === undefined) return unread
+  throw deletionError('has-clones', { clones: vmids.join(', '), first })
 }

@@ -31,15 +31,175 @@ import {
   readMigrationFacts,
 } from '../../src/cluster/ha/migration.ts'
 import { answer, defineCommand } from '../../src/core/command.ts'
-import { refuseAll, UserError } from '../../src/core/errors.ts'
+import { createErrorFactory, refuseAll, UserError } from '../../src/core/errors.ts'
 import { isUp } from '../../src/core/evidence/node-liveness.ts'
 import { findNode } from '../../src/core/guests/find.ts'
-import { interpolate } from '../../src/core/language.ts'
+import { createTranslate, defineTexts } from '../../src/core/language.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { arg, formatSize } from '../../src/core/values/args.ts'
 import guestMigrate from '../../workers/guests/guest-migrate.ts'
 import haMigrate from '../ha/migrate.ts'
+
+const text = defineTexts({
+  en: {
+    summary: 'Migrate to another node',
+    args: {
+      guest: 'Name or VMID',
+      node: 'Default: by free memory and affinity',
+      local: 'Copy local disks too',
+      storage: 'Target storage for local disks',
+    },
+    strings: {
+      title: 'Migrate {guest} to {node}',
+      running: 'Migrating {guest} to {node}',
+      click: 'Click "Migrate" at the top right and choose {node}',
+      there: '{guest} is on {node} already',
+      mode: 'Mode',
+      live: 'live',
+      offline: 'offline',
+      restart: 'restart: containers cannot migrate live',
+      copied: 'Local disks copied',
+      tight: 'Node {node} has only {free} of free memory, and the guest may use {memory}.',
+    },
+    errors: {
+      'migrate-local-disk': {
+        says: 'Disk {key} is on the local storage {storage}: it has to be copied, which takes longer.',
+        hint: 'vm migrate {vmid} {node} local:true',
+        button: 'Migrate with its disks',
+      },
+      'migrate-cdrom': {
+        says: 'The disc in {key} is on {storage}, which {node} cannot read.',
+        hint: 'vm cdrom {vmid} eject drive:{key}',
+        button: 'Eject',
+      },
+      'migrate-storage': {
+        says: 'Disk {key} is on {storage}, which {node} does not have.',
+        hint: 'vm disk move {vmid} {key}',
+        button: 'Move the disk',
+      },
+      'migrate-host-file': {
+        says: '{key} is {storage}, a file or device of its node.',
+        hint: 'vm disk detach {vmid} {key}   # or, if every node has it, set shared=1 on it as root@pam',
+      },
+      'migrate-passthrough': {
+        says: '{key} is a device of its node.',
+        hint: 'vm device remove {vmid} {key}',
+        button: 'Remove the device',
+      },
+      'migrate-snapshots': {
+        says: 'Disk {key} on the local storage {storage} has snapshots, which cannot be copied.',
+        hint: 'vm snapshots {vmid}',
+        button: 'Show snapshots',
+      },
+      'migrate-cpu': {
+        says: 'The VM uses all features of its present CPU, and {node} lacks some. It can migrate there only while stopped.',
+        hint: 'vm shutdown {vmid}',
+        button: 'Shut down',
+      },
+      'migrate-bridge': {
+        says: '{key} uses the bridge {storage}, which is missing on {node}.',
+        hint: 'node network {node}',
+      },
+      'migrate-mapping': {
+        says: '{key} uses the mapping {storage}, which has no entry for {node}.',
+        hint: 'vm device remove {vmid} {key}   # or add {node} under "Resource Mappings" in Proxmox',
+      },
+      'migrate-mapped-live': {
+        says: 'With the mapped device {key}, the VM can migrate only while stopped.',
+        hint: 'vm shutdown {vmid}',
+        button: 'Shut down',
+      },
+      'migrate-unknown': {
+        says: 'Whether the guest can run on {node} is unknown: the details of {key} cannot be read.',
+        hint: 'vm show {vmid}   # to see a mapping, the read token needs Mapping.Audit',
+      },
+      'storage-under-ha': {
+        says: 'HA migrates this guest, and HA cannot change its storage.',
+        hint: 'vm disk move {vmid} storage:{storage}',
+      },
+      'no-other-node': { says: 'No other node is online.', hint: 'node list' },
+    },
+  },
+  es: {
+    summary: 'Migrar a otro nodo',
+    args: {
+      guest: 'Nombre o VMID',
+      node: 'Por defecto: según memoria libre y afinidad',
+      local: 'Copiar también los discos locales',
+      storage: 'Destino de los discos locales',
+    },
+    strings: {
+      title: 'Migrar {guest} a {node}',
+      running: 'Migrando {guest} a {node}',
+      click: 'Clic en «Migrate», arriba a la derecha, y elige {node}',
+      there: '{guest} ya está en {node}',
+      mode: 'Modo',
+      live: 'en vivo',
+      offline: 'fuera de línea',
+      restart: 'con reinicio: los contenedores no migran en vivo',
+      copied: 'Discos locales que se copian',
+      tight: 'El nodo {node} solo tiene {free} de memoria libre, y el guest puede usar {memory}.',
+    },
+    errors: {
+      'migrate-local-disk': {
+        says: 'El disco {key} está en el almacenamiento local {storage}: hay que copiarlo, y eso tarda más.',
+        hint: 'vm migrate {vmid} {node} local:true',
+        button: 'Migrar con sus discos',
+      },
+      'migrate-cdrom': {
+        says: 'La imagen de {key} está en {storage}, que {node} no puede leer.',
+        hint: 'vm cdrom {vmid} eject drive:{key}',
+        button: 'Expulsar',
+      },
+      'migrate-storage': {
+        says: 'El disco {key} está en {storage}, que {node} no tiene.',
+        hint: 'vm disk move {vmid} {key}',
+        button: 'Mover el disco',
+      },
+      'migrate-host-file': {
+        says: '{key} es {storage}, un archivo o dispositivo de su nodo.',
+        hint: 'vm disk detach {vmid} {key}   # o, si todos los nodos lo tienen, ponle shared=1 como root@pam',
+      },
+      'migrate-passthrough': {
+        says: '{key} es un dispositivo de su nodo.',
+        hint: 'vm device remove {vmid} {key}',
+        button: 'Quitar el dispositivo',
+      },
+      'migrate-snapshots': {
+        says: 'El disco {key} en el almacenamiento local {storage} tiene snapshots, que no se pueden copiar.',
+        hint: 'vm snapshots {vmid}',
+        button: 'Ver snapshots',
+      },
+      'migrate-cpu': {
+        says: 'La VM usa todas las funciones de su CPU actual, y a {node} le faltan algunas. Solo puede migrar ahí detenida.',
+        hint: 'vm shutdown {vmid}',
+        button: 'Apagar',
+      },
+      'migrate-bridge': { says: '{key} usa el bridge {storage}, que falta en {node}.', hint: 'node network {node}' },
+      'migrate-mapping': {
+        says: '{key} usa el mapeo {storage}, que no incluye a {node}.',
+        hint: 'vm device remove {vmid} {key}   # o agrega {node} en «Resource Mappings» de Proxmox',
+      },
+      'migrate-mapped-live': {
+        says: 'Con el dispositivo mapeado {key}, la VM solo puede migrar detenida.',
+        hint: 'vm shutdown {vmid}',
+        button: 'Apagar',
+      },
+      'migrate-unknown': {
+        says: 'No se sabe si el guest puede funcionar en {node}: no se pueden leer los detalles de {key}.',
+        hint: 'vm show {vmid}   # para ver un mapeo, el token de lectura necesita Mapping.Audit',
+      },
+      'storage-under-ha': {
+        says: 'HA migra este guest, y HA no puede cambiar su almacenamiento.',
+        hint: 'vm disk move {vmid} storage:{storage}',
+      },
+      'no-other-node': { says: 'No hay otro nodo en línea.', hint: 'node list' },
+    },
+  },
+})
+
+const migrationError = createErrorFactory(text.en.errors)
 
 export default defineCommand({
   also: ['ct'],
@@ -54,163 +214,7 @@ export default defineCommand({
     storage: arg.storage('images', 'rootdir').optional(),
   }),
   positionals: ['guest', 'node'],
-  text: {
-    en: {
-      summary: 'Migrate to another node',
-      args: {
-        guest: 'Name or VMID',
-        node: 'Default: by free memory and affinity',
-        local: 'Copy local disks too',
-        storage: 'Target storage for local disks',
-      },
-      strings: {
-        title: 'Migrate {guest} to {node}',
-        running: 'Migrating {guest} to {node}',
-        click: 'Click "Migrate" at the top right and choose {node}',
-        there: '{guest} is on {node} already',
-        mode: 'Mode',
-        live: 'live',
-        offline: 'offline',
-        restart: 'restart: containers cannot migrate live',
-        copied: 'Local disks copied',
-        tight: 'Node {node} has only {free} of free memory, and the guest may use {memory}.',
-      },
-      errors: {
-        'migrate-local-disk': {
-          says: 'Disk {key} is on the local storage {storage}: it has to be copied, which takes longer.',
-          hint: 'vm migrate {vmid} {node} local:true',
-          button: 'Migrate with its disks',
-        },
-        'migrate-cdrom': {
-          says: 'The disc in {key} is on {storage}, which {node} cannot read.',
-          hint: 'vm cdrom {vmid} eject drive:{key}',
-          button: 'Eject',
-        },
-        'migrate-storage': {
-          says: 'Disk {key} is on {storage}, which {node} does not have.',
-          hint: 'vm disk move {vmid} {key}',
-          button: 'Move the disk',
-        },
-        'migrate-host-file': {
-          says: '{key} is {storage}, a file or device of its node.',
-          hint: 'vm disk detach {vmid} {key}   # or, if every node has it, set shared=1 on it as root@pam',
-        },
-        'migrate-passthrough': {
-          says: '{key} is a device of its node.',
-          hint: 'vm device remove {vmid} {key}',
-          button: 'Remove the device',
-        },
-        'migrate-snapshots': {
-          says: 'Disk {key} on the local storage {storage} has snapshots, which cannot be copied.',
-          hint: 'vm snapshots {vmid}',
-          button: 'Show snapshots',
-        },
-        'migrate-cpu': {
-          says: 'The VM uses all features of its present CPU, and {node} lacks some. It can migrate there only while stopped.',
-          hint: 'vm shutdown {vmid}',
-          button: 'Shut down',
-        },
-        'migrate-bridge': {
-          says: '{key} uses the bridge {storage}, which is missing on {node}.',
-          hint: 'node network {node}',
-        },
-        'migrate-mapping': {
-          says: '{key} uses the mapping {storage}, which has no entry for {node}.',
-          hint: 'vm device remove {vmid} {key}   # or add {node} under "Resource Mappings" in Proxmox',
-        },
-        'migrate-mapped-live': {
-          says: 'With the mapped device {key}, the VM can migrate only while stopped.',
-          hint: 'vm shutdown {vmid}',
-          button: 'Shut down',
-        },
-        'migrate-unknown': {
-          says: 'Whether the guest can run on {node} is unknown: the details of {key} cannot be read.',
-          hint: 'vm show {vmid}   # to see a mapping, the read token needs Mapping.Audit',
-        },
-        'storage-under-ha': {
-          says: 'HA migrates this guest, and HA cannot change its storage.',
-          hint: 'vm disk move {vmid} storage:{storage}',
-        },
-        'no-other-node': { says: 'No other node is online.', hint: 'node list' },
-      },
-    },
-    es: {
-      summary: 'Migrar a otro nodo',
-      args: {
-        guest: 'Nombre o VMID',
-        node: 'Por defecto: según memoria libre y afinidad',
-        local: 'Copiar también los discos locales',
-        storage: 'Destino de los discos locales',
-      },
-      strings: {
-        title: 'Migrar {guest} a {node}',
-        running: 'Migrando {guest} a {node}',
-        click: 'Clic en «Migrate», arriba a la derecha, y elige {node}',
-        there: '{guest} ya está en {node}',
-        mode: 'Modo',
-        live: 'en vivo',
-        offline: 'fuera de línea',
-        restart: 'con reinicio: los contenedores no migran en vivo',
-        copied: 'Discos locales que se copian',
-        tight: 'El nodo {node} solo tiene {free} de memoria libre, y el guest puede usar {memory}.',
-      },
-      errors: {
-        'migrate-local-disk': {
-          says: 'El disco {key} está en el almacenamiento local {storage}: hay que copiarlo, y eso tarda más.',
-          hint: 'vm migrate {vmid} {node} local:true',
-          button: 'Migrar con sus discos',
-        },
-        'migrate-cdrom': {
-          says: 'La imagen de {key} está en {storage}, que {node} no puede leer.',
-          hint: 'vm cdrom {vmid} eject drive:{key}',
-          button: 'Expulsar',
-        },
-        'migrate-storage': {
-          says: 'El disco {key} está en {storage}, que {node} no tiene.',
-          hint: 'vm disk move {vmid} {key}',
-          button: 'Mover el disco',
-        },
-        'migrate-host-file': {
-          says: '{key} es {storage}, un archivo o dispositivo de su nodo.',
-          hint: 'vm disk detach {vmid} {key}   # o, si todos los nodos lo tienen, ponle shared=1 como root@pam',
-        },
-        'migrate-passthrough': {
-          says: '{key} es un dispositivo de su nodo.',
-          hint: 'vm device remove {vmid} {key}',
-          button: 'Quitar el dispositivo',
-        },
-        'migrate-snapshots': {
-          says: 'El disco {key} en el almacenamiento local {storage} tiene snapshots, que no se pueden copiar.',
-          hint: 'vm snapshots {vmid}',
-          button: 'Ver snapshots',
-        },
-        'migrate-cpu': {
-          says: 'La VM usa todas las funciones de su CPU actual, y a {node} le faltan algunas. Solo puede migrar ahí detenida.',
-          hint: 'vm shutdown {vmid}',
-          button: 'Apagar',
-        },
-        'migrate-bridge': { says: '{key} usa el bridge {storage}, que falta en {node}.', hint: 'node network {node}' },
-        'migrate-mapping': {
-          says: '{key} usa el mapeo {storage}, que no incluye a {node}.',
-          hint: 'vm device remove {vmid} {key}   # o agrega {node} en «Resource Mappings» de Proxmox',
-        },
-        'migrate-mapped-live': {
-          says: 'Con el dispositivo mapeado {key}, la VM solo puede migrar detenida.',
-          hint: 'vm shutdown {vmid}',
-          button: 'Apagar',
-        },
-        'migrate-unknown': {
-          says: 'No se sabe si el guest puede funcionar en {node}: no se pueden leer los detalles de {key}.',
-          hint: 'vm show {vmid}   # para ver un mapeo, el token de lectura necesita Mapping.Audit',
-        },
-        'storage-under-ha': {
-          says: 'HA migra este guest, y HA no puede cambiar su almacenamiento.',
-          hint: 'vm disk move {vmid} storage:{storage}',
-        },
-        'no-other-node': { says: 'No hay otro nodo en línea.', hint: 'node list' },
-      },
-    },
-  },
+  text,
   phrases: {
     en: [
       '(migrate|put|switch|fail over) {guest} to {node}',
@@ -259,7 +263,12 @@ export default defineCommand({
     )
     // Local disks come last: the card has the button of the first obstacle, and copying helps only once the others are solved.
     obstacles.sort((a, b) => Number(a.why === 'local-disk') - Number(b.why === 'local-disk'))
-    refuseAll(obstacles.map(({ why, ...values }) => new UserError(`migrate-${why}`, { ...values, vmid, node })))
+    // A template can be migrated, so `findObstacles` never gives that reason, and it has no text.
+    refuseAll(
+      obstacles.flatMap(({ why, ...values }) =>
+        why === 'template' ? [] : userError(`migrate-${why}`, { ...values, vmid, node }),
+      ),
+    )
 
     const isMovedByHa = migrationFacts.model.managed.some(
       (managed) => managed.sid === sid && managed.wanted !== 'ignored',
@@ -270,7 +279,7 @@ export default defineCommand({
       return haMigrate.plan({
         ...context,
         args: { guest: String(vmid), node },
-        translate: (key, values) => interpolate(strings?.[key] ?? '', values),
+        translate: createTranslate(strings),
       })
     }
 
@@ -313,7 +322,7 @@ function chooseTarget(migrationFacts: MigrationFacts, { guest, sid, nodes }: Gue
   const others = nodes.filter((member) => member.name !== guest.node && isUp(member))
   const target = move?.target ?? openFirst(others, closed)[0]?.name
 
-  if (target === undefined) throw new UserError('no-other-node')
+  if (target === undefined) throw migrationError('no-other-node')
   if (closed.get(target) === 'maintenance') throw new UserError('ha-in-maintenance', { node: target })
   if (closed.get(target) === 'not-ready') throw new UserError('ha-node-not-ready', { node: target })
   return target

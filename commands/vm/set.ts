@@ -16,7 +16,13 @@ import {
   type WithStrings,
   warnOfNamesakes,
 } from '../../src/cluster/guests/guest-command.ts'
-import { planSettingChanges, type Settings, settingArgs, settingKeys } from '../../src/cluster/guests/settings.ts'
+import {
+  planSettingChanges,
+  type Settings,
+  settingArgs,
+  settingErrors,
+  settingKeys,
+} from '../../src/cluster/guests/settings.ts'
 import { defineCommand } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { arg, MiB } from '../../src/core/values/args.ts'
@@ -81,21 +87,7 @@ export default defineCommand({
         startup: 'Start order',
         lessMemory: 'A running container loses the memory at once: processes that use it are killed.',
       },
-      errors: {
-        'larger-than-node': {
-          says: 'Node {node} has only {cores} cores and {memory} of memory: the guest could not start.',
-          hint: 'node list',
-        },
-        'unknown-boot-device': { says: 'The VM has no device {given}. It has: {devices}.', hint: 'vm show {vmid}' },
-        'bad-startup': {
-          says: '"{given}" is not a start order. Write startup:2, startup:order=2,up=30,down=60 or startup:none. up is the seconds until the next guest starts, and down the seconds to shut down. Numbers go from 0 to 99999.',
-          hint: 'help vm set',
-        },
-        'startup-outside-pools': {
-          says: 'The start order also delays guests outside your pools. Ask somebody whose role is not limited to pools.',
-          hint: 'help vm set',
-        },
-      },
+      errors: settingErrors.en,
     },
     es: {
       summary: 'Cambiar núcleos, memoria, nombre, etiquetas y otros ajustes',
@@ -136,24 +128,7 @@ export default defineCommand({
         lessMemory:
           'Un contenedor en ejecución pierde la memoria de inmediato: pueden terminarse los procesos que la usan.',
       },
-      errors: {
-        'larger-than-node': {
-          says: 'El nodo {node} solo tiene {cores} núcleos y {memory} de memoria: el guest no podría iniciar.',
-          hint: 'node list',
-        },
-        'unknown-boot-device': {
-          says: 'La VM no tiene el dispositivo {given}. Tiene: {devices}.',
-          hint: 'vm show {vmid}',
-        },
-        'bad-startup': {
-          says: '«{given}» no es un orden de inicio. Escribe un número, orden=2,up=30,down=60 o ninguno. up son los segundos hasta que inicia el siguiente guest, y down los segundos para apagarse. Los números van de 0 a 99999.',
-          hint: 'help vm set',
-        },
-        'startup-outside-pools': {
-          says: 'El orden de inicio también retrasa guests fuera de tus pools. Pídeselo a alguien cuyo rol no esté limitado a pools.',
-          hint: 'help vm set',
-        },
-      },
+      errors: settingErrors.es,
     },
   },
   phrases: {
@@ -218,7 +193,7 @@ export default defineCommand({
 })
 
 function collectWarnings(
-  { args, translate, services, caller }: WithStrings<'lessMemory', Settings>,
+  { args, translate, services, caller }: WithStrings<'lessMemory', never, Settings>,
   { guest, guests, config, state }: GuestFacts,
 ): string[] {
   const strings = services.strings[caller.language]
@@ -235,7 +210,7 @@ function collectWarnings(
 
   const isRunningContainer = guest.kind === 'lxc' && state.status !== 'stopped'
   const losesMemory = args.memory !== undefined && args.memory < memoryMiB * MiB
-  if (isRunningContainer && losesMemory) warnings.push(translate('lessMemory'))
+  if (isRunningContainer && losesMemory) warnings.push(translate('lessMemory', {}))
 
   return warnings
 }

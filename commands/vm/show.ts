@@ -13,20 +13,18 @@ import { describeConfig } from '../../src/cluster/guests/config-fields.ts'
 import { describeLoad, guestStateCell, haTone } from '../../src/cluster/guests/describe-guest.ts'
 import { parseExpiry } from '../../src/cluster/guests/expiry/expiry.ts'
 import { type GuestFacts, guestTitle, hasAgent, readGuest } from '../../src/cluster/guests/guest.ts'
-import type { WithStrings } from '../../src/cluster/guests/guest-command.ts'
 import { guestButton } from '../../src/cluster/guests/guest-job.ts'
 import { guestAgentPermission } from '../../src/cluster/guests/network.ts'
 import { listNames } from '../../src/cluster/guests/selection.ts'
 import { isTroubled } from '../../src/cluster/guests/troubles.ts'
 import { findUnreachableDisks } from '../../src/cluster/ha/why/why-facts.ts'
 import { asDetail, cellToField } from '../../src/core/cards/marks.ts'
-import { type Answer, answer, defineCommand } from '../../src/core/command.ts'
+import { type Answer, answer, defineCommand, type PlanContext } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
 import { isWorking, judgeGuest } from '../../src/core/evidence/guest-condition.ts'
-import { interpolate } from '../../src/core/language.ts'
+import { defineTexts, interpolate } from '../../src/core/language.ts'
 import { type Field, optionalField } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
-import type { Values } from '../../src/core/placeholders.ts'
 import type { Strings } from '../../src/core/ports.ts'
 import { formatDuration, timestampMarkup } from '../../src/core/time.ts'
 import { tryWithin } from '../../src/core/try-within.ts'
@@ -41,6 +39,54 @@ const maxAddresses = 6
 /** What takes longer is shown as unknown: Proxmox waits 3 s for a guest agent that does not run. */
 const detailsTimeoutMs = 1500
 const chartTimeoutMs = 2500
+
+const text = defineTexts({
+  en: {
+    summary: 'Show a VM or container: state, hardware, disks, network',
+    args: { guest: 'Name or VMID' },
+    strings: {
+      title: '{guest}: {state} on {node}',
+      titleUnknown: '{guest} on {node}: state unknown',
+      stoppedVm: 'stopped',
+      stoppedContainer: 'stopped',
+      cpuUsage: 'CPU usage',
+      memoryUsage: 'Memory usage',
+      noHa: 'not managed by HA',
+      lock: 'Lock',
+      lastBackup: 'Last backup',
+      pending: 'After a reboot',
+      needsAgent: 'unknown: no guest agent answers',
+      console: 'Console',
+      open: 'Open in Proxmox, then "Console"',
+      noConsole: 'none in a simulation. In a real Proxmox: select the guest, then "Console"',
+      picture: 'CPU, memory, disk and network of {guest} in the last 24 hours',
+    },
+  },
+  es: {
+    summary: 'Mostrar una VM o un contenedor: estado, hardware, discos, red',
+    args: { guest: 'Nombre o VMID' },
+    strings: {
+      title: '{guest}: {state} en {node}',
+      titleUnknown: '{guest} en {node}: estado desconocido',
+      stoppedVm: 'detenida',
+      stoppedContainer: 'detenido',
+      cpuUsage: 'Uso de CPU',
+      memoryUsage: 'Uso de memoria',
+      noHa: 'sin HA',
+      lock: 'Bloqueo',
+      lastBackup: 'Último respaldo',
+      pending: 'Después de reiniciar',
+      needsAgent: 'desconocida: no responde ningún guest agent',
+      console: 'Consola',
+      open: 'Abrir en Proxmox, luego «Console»',
+      noConsole: 'no hay en una simulación. En un Proxmox real: selecciona el guest, luego «Console»',
+      picture: 'CPU, memoria, disco y red de {guest} en las últimas 24 horas',
+    },
+  },
+})
+
+type Context = PlanContext<unknown, typeof text.en>
+type Translate = Context['translate']
 
 export default defineCommand({
   also: ['ct'],
@@ -57,100 +103,7 @@ export default defineCommand({
   ],
   args: z.object({ guest: arg.guest() }),
   positionals: ['guest'],
-  text: {
-    en: {
-      summary: 'Show a VM or container: state, hardware, disks, network',
-      args: { guest: 'Name or VMID' },
-      strings: {
-        title: '{guest}: {state} on {node}',
-        titleUnknown: '{guest} on {node}: state unknown',
-        stoppedVm: 'stopped',
-        stoppedContainer: 'stopped',
-        cpuUsage: 'CPU usage',
-        memoryUsage: 'Memory usage',
-        cores: '{cores} cores',
-        sockets: '{sockets} sockets with {cores} cores each',
-        memory: '{memory}, ballooning down to {least}',
-        network: 'Network {key}',
-        nic: '{model} on {bridge}, {mac}',
-        tag: ', VLAN {tag}',
-        linkDown: ', disconnected',
-        disk: 'Disk {key}',
-        drive: 'CD-ROM {key}',
-        allCores: 'all cores of the node ({cores})',
-        bindMount: 'Bind mount {key}',
-        mounted: '{source}, at {path}',
-        unused: '{volid}. To attach it: `/pve vm disk attach {vmid} {key}`',
-        empty: 'empty',
-        hostDrive: 'the physical drive of the node',
-        toEject: '{disc}. To eject it: `/pve vm cdrom {vmid} eject drive:{key}`',
-        system: 'OS type',
-        start: 'Start at boot',
-        startup: 'Start order',
-        protection: 'Protection',
-        agent: 'Guest agent',
-        agentOn: 'enabled',
-        agentOff: 'disabled',
-        noHa: 'not managed by HA',
-        lock: 'Lock',
-        tags: 'Tags',
-        lastBackup: 'Last backup',
-        pending: 'After a reboot',
-        needsAgent: 'unknown: no guest agent answers',
-        console: 'Console',
-        open: 'Open in Proxmox, then "Console"',
-        noConsole: 'none in a simulation. In a real Proxmox: select the guest, then "Console"',
-        picture: 'CPU, memory, disk and network of {guest} in the last 24 hours',
-        pool: 'Pool',
-      },
-    },
-    es: {
-      summary: 'Mostrar una VM o un contenedor: estado, hardware, discos, red',
-      args: { guest: 'Nombre o VMID' },
-      strings: {
-        title: '{guest}: {state} en {node}',
-        titleUnknown: '{guest} en {node}: estado desconocido',
-        stoppedVm: 'detenida',
-        stoppedContainer: 'detenido',
-        cpuUsage: 'Uso de CPU',
-        memoryUsage: 'Uso de memoria',
-        cores: '{cores} núcleos',
-        sockets: '{sockets} sockets con {cores} núcleos cada uno',
-        memory: '{memory}, con ballooning hasta {least}',
-        network: 'Red {key}',
-        nic: '{model} en {bridge}, {mac}',
-        tag: ', VLAN {tag}',
-        linkDown: ', desconectada',
-        disk: 'Disco {key}',
-        drive: 'CD-ROM {key}',
-        allCores: 'todos los núcleos del nodo ({cores})',
-        bindMount: 'Bind mount {key}',
-        mounted: '{source}, en {path}',
-        unused: '{volid}. Para conectarlo: `/pve vm disk attach {vmid} {key}`',
-        empty: 'vacía',
-        hostDrive: 'la unidad física del nodo',
-        toEject: '{disc}. Para expulsarla: `/pve vm cdrom {vmid} eject drive:{key}`',
-        system: 'Tipo de sistema',
-        start: 'Iniciar al arrancar el nodo',
-        startup: 'Orden de inicio',
-        protection: 'Protección',
-        agent: 'Guest agent',
-        agentOn: 'activado',
-        agentOff: 'desactivado',
-        noHa: 'sin HA',
-        lock: 'Bloqueo',
-        tags: 'Etiquetas',
-        lastBackup: 'Último respaldo',
-        pending: 'Después de reiniciar',
-        needsAgent: 'desconocida: no responde ningún guest agent',
-        console: 'Consola',
-        open: 'Abrir en Proxmox, luego «Console»',
-        noConsole: 'no hay en una simulación. En un Proxmox real: selecciona el guest, luego «Console»',
-        picture: 'CPU, memoria, disco y red de {guest} en las últimas 24 horas',
-        pool: 'Pool',
-      },
-    },
-  },
+  text,
   phrases: {
     en: [
       '{guest}',
@@ -163,9 +116,7 @@ export default defineCommand({
     { input: 'vm show 9000', answers: true },
     { input: 'vm show wbe1', refuses: 'unknown-guest-near' },
   ],
-  async plan(typedContext) {
-    // The helpers choose many texts by the state of the guest, so they take any key.
-    const context = typedContext as typeof typedContext & Context
+  async plan(context) {
     const { args, proxmox, cluster, translate, services, caller, signal } = context
     const strings = services.strings[caller.language]
     let stored: GuestFacts
@@ -199,12 +150,10 @@ const toCurrentGuest = ({ guest, state, config, storages }: GuestFacts): Guest &
   isStorageUnavailable: findUnreachableDisks({ storages }, guest.node, parseConfig(config).disks).length > 0,
 })
 
-type Translate = (key: string, values?: Values) => string
-type Context = WithStrings<string>
 type Details = Awaited<ReturnType<typeof readDetails>>
 
 /** Reads the optional parts of the card. Each part is undefined if it cannot be read in time. */
-async function readDetails({ proxmox, services, cluster, caller }: WithStrings<never>, facts: GuestFacts) {
+async function readDetails({ proxmox, services, cluster, caller }: Context, facts: GuestFacts) {
   const { guest } = facts
   const isRunning = isWorking(toCurrentGuest(facts))
   const reportsAddresses = isRunning && hasAgent(facts)
@@ -327,7 +276,10 @@ function describeHa({ guest, state }: GuestFacts, translate: Translate): Field {
 function loadFields(guest: Guest, translate: Translate, strings: Strings): Field[] {
   const load = describeLoad(guest)
   if (load === 'unknown') {
-    return ['cpuUsage', 'memoryUsage'].map((key) => ({ name: translate(key), value: strings.common.unknown }))
+    return (['cpuUsage', 'memoryUsage'] as const).map((key) => ({
+      name: translate(key),
+      value: strings.common.unknown,
+    }))
   }
 
   const percent = load.cpuPercent

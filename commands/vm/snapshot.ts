@@ -5,11 +5,12 @@
  * Proxmox first, and explains a refusal. Only a running VM can include its memory. `keep:7d` sets an expiry date, at
  * which Quorum asks whether to delete the snapshot. workers/guests/guest-bulk.ts takes it.
  */
+
 import { z } from 'zod'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { lifetimeField } from '../../src/cluster/guests/expiry/expiry.ts'
 import { type GuestFacts, guestCliName } from '../../src/cluster/guests/guest.ts'
-import { planGuestJob, readUnlockedGuest, type WithStrings } from '../../src/cluster/guests/guest-command.ts'
+import { planGuestJob, readUnlockedGuest } from '../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
 import {
   bulkCommandDefaults,
@@ -21,13 +22,59 @@ import {
 import { explainNoSnapshots } from '../../src/cluster/guests/snapshots/snapshot-advice.ts'
 import { readGuestSnapshot } from '../../src/cluster/guests/snapshots/snapshots.ts'
 import { guestsEn, guestsEs } from '../../src/cluster/guests/texts.ts'
-import { defineCommand } from '../../src/core/command.ts'
+import { defineCommand, type PlanContext } from '../../src/core/command.ts'
 import { UserError } from '../../src/core/errors.ts'
+import { defineTexts } from '../../src/core/language.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { arg } from '../../src/core/values/args.ts'
 import type { Guest } from '../../src/proxmox/port.ts'
 import guestBulk from '../../workers/guests/guest-bulk.ts'
 import snapshotCreate from '../../workers/guests/snapshot-create.ts'
+
+const text = defineTexts({
+  en: {
+    summary: 'Take a snapshot',
+    args: {
+      ...guestsEn.selectionArgs,
+      name: 'Name of the snapshot',
+      memory: 'Include the memory of a VM',
+      keep: 'Expires after, such as 7d',
+      description: 'Description',
+    },
+    strings: {
+      title: 'Take snapshot {snapshot} of {guest}',
+      running: 'Taking snapshot {snapshot} of {guest}',
+      click: 'Under "Snapshots" click "Take Snapshot"',
+      withMemory: 'With memory',
+      able: '{storages} (snapshots supported)',
+    },
+    errors: {
+      'template-snapshot': { says: 'A template cannot have snapshots.', hint: 'vm clone {vmid} name:NEW' },
+    },
+  },
+  es: {
+    summary: 'Tomar un snapshot',
+    args: {
+      ...guestsEs.selectionArgs,
+      name: 'Nombre del snapshot',
+      memory: 'Incluir la memoria de una VM',
+      keep: 'Vence tras, por ejemplo, 7d',
+      description: 'Descripción',
+    },
+    strings: {
+      title: 'Tomar el snapshot {snapshot} de {guest}',
+      running: 'Tomando el snapshot {snapshot} de {guest}',
+      click: 'En «Snapshots», clic en «Take Snapshot»',
+      withMemory: 'Con memoria',
+      able: '{storages} (admite snapshots)',
+    },
+    errors: {
+      'template-snapshot': { says: 'Una plantilla no puede tener snapshots.', hint: 'vm clone {vmid} name:NEW' },
+    },
+  },
+})
+
+type Context = PlanContext<unknown, typeof text.en>
 
 export default defineCommand({
   ...bulkCommandDefaults,
@@ -41,48 +88,7 @@ export default defineCommand({
   }),
   positionals: ['guest', 'name'],
   mainArguments: ['description', 'memory', 'keep'],
-  text: {
-    en: {
-      summary: 'Take a snapshot',
-      args: {
-        ...guestsEn.selectionArgs,
-        name: 'Name of the snapshot',
-        memory: 'Include the memory of a VM',
-        keep: 'Expires after, such as 7d',
-        description: 'Description',
-      },
-      strings: {
-        title: 'Take snapshot {snapshot} of {guest}',
-        running: 'Taking snapshot {snapshot} of {guest}',
-        click: 'Under "Snapshots" click "Take Snapshot"',
-        withMemory: 'With memory',
-        able: '{storages} (snapshots supported)',
-      },
-      errors: {
-        'template-snapshot': { says: 'A template cannot have snapshots.', hint: 'vm clone {vmid} name:NEW' },
-      },
-    },
-    es: {
-      summary: 'Tomar un snapshot',
-      args: {
-        ...guestsEs.selectionArgs,
-        name: 'Nombre del snapshot',
-        memory: 'Incluir la memoria de una VM',
-        keep: 'Vence tras, por ejemplo, 7d',
-        description: 'Descripción',
-      },
-      strings: {
-        title: 'Tomar el snapshot {snapshot} de {guest}',
-        running: 'Tomando el snapshot {snapshot} de {guest}',
-        click: 'En «Snapshots», clic en «Take Snapshot»',
-        withMemory: 'Con memoria',
-        able: '{storages} (admite snapshots)',
-      },
-      errors: {
-        'template-snapshot': { says: 'Una plantilla no puede tener snapshots.', hint: 'vm clone {vmid} name:NEW' },
-      },
-    },
-  },
+  text,
   phrases: {
     en: ['(|take a|create a|new|save a) snapshot of {guest}'],
     es: ['(sacar|tomar) una instantánea de {guest}'],
@@ -138,12 +144,12 @@ export default defineCommand({
 })
 
 async function refuseImpossibleSnapshot(
-  { proxmox, signal }: WithStrings<never>,
+  { proxmox, signal, userError }: Context,
   facts: GuestFacts,
   snapshot: string,
 ): Promise<void> {
   const { guest } = facts
-  if (guest.template) throw new UserError('template-snapshot', { vmid: guest.vmid })
+  if (guest.template) throw userError('template-snapshot', { vmid: guest.vmid })
 
   const [isSupported, existing] = await Promise.all([
     proxmox.canSnapshot(guest, { signal }),

@@ -12,13 +12,19 @@
 import { guestTitle } from '../../src/cluster/guests/guest.ts'
 import { listGuestLocks } from '../../src/cluster/guests/guest-job.ts'
 import { BulkOrder, listNames } from '../../src/cluster/guests/selection.ts'
-import { UserError } from '../../src/core/errors.ts'
+import type { UserError } from '../../src/core/errors.ts'
+import { defineTexts } from '../../src/core/language.ts'
 import { type MessageError, optionalField } from '../../src/core/message.ts'
 import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
-import type { Strings } from '../../src/core/ports.ts'
 import { defineStep } from '../../src/core/steps.ts'
-import { defineWorker, type JobRequest, type Outcome, type PartResult } from '../../src/core/worker.ts'
+import {
+  defineWorker,
+  type JobRequest,
+  type OutcomeWith,
+  type PartResult,
+  type RunContext,
+} from '../../src/core/worker.ts'
 import backupRun from '../backups/backup-run.ts'
 import guestKeep from './guest-keep.ts'
 import guestPower from './guest-power.ts'
@@ -40,20 +46,44 @@ const listParts = ({ worker, guests, options }: BulkOrder): JobRequest[] =>
 
 const maxListedReasons = 10
 
-/** Lists each reason once, with the guests that it applies to. `errors` has one entry for each guest. */
-function explainTotalFailure(
-  guests: BulkOrder['guests'],
-  errors: readonly MessageError[],
-  strings: Strings,
-): UserError {
-  const reasons = errors.map(({ says, raw = '' }) => `${says} ${raw}`.trim())
-  const lines = [...new Set(reasons)].map((reason) => {
-    const affected = guests.filter((_, i) => reasons[i] === reason)
-    return `${listNames(affected, strings)}: ${reason}`
-  })
-  if (lines.length > maxListedReasons) lines.splice(maxListedReasons, lines.length, '…')
-  return new UserError('all-failed', { count: guests.length, reasons: lines.join('\n'), nextStep: errors[0]?.hint })
-}
+const text = defineTexts({
+  en: {
+    steps: { each: 'Guests' },
+    done: '{title}: {result}',
+    strings: {
+      count: '{done} of {count} done',
+      nothing: 'nothing to do',
+      skipped: 'Nothing to do for',
+      problems: 'Guests with a problem: {count}',
+      problem: 'Problem',
+      leftDone: 'Done: {names}',
+      leftFailed: 'Failed: {names}',
+      leftBegun: 'Begun, result unknown: {names}',
+      leftWaiting: 'Not begun: {names}',
+    },
+    errors: {
+      'all-failed': { says: 'It failed for every guest (0 of {count} done).\n{reasons}', hint: '{nextStep}' },
+    },
+  },
+  es: {
+    steps: { each: 'Guests' },
+    done: '{title}: {result}',
+    strings: {
+      count: '{done} de {count} listos',
+      nothing: 'nada que hacer',
+      skipped: 'Nada que hacer en',
+      problems: 'Guests con un problema: {count}',
+      problem: 'Problema',
+      leftDone: 'Listos: {names}',
+      leftFailed: 'Fallaron: {names}',
+      leftBegun: 'Empezados, con resultado desconocido: {names}',
+      leftWaiting: 'Sin empezar: {names}',
+    },
+    errors: {
+      'all-failed': { says: 'Falló en todos los guests (0 de {count} listos).\n{reasons}', hint: '{nextStep}' },
+    },
+  },
+})
 
 export default defineWorker({
   payload: BulkOrder,
@@ -61,50 +91,13 @@ export default defineWorker({
   permissions: [readPermissions.guests],
   parts: listParts,
   locks: ({ guests }) => guests.flatMap(listGuestLocks),
-  text: {
-    en: {
-      steps: { each: 'Guests' },
-      done: '{title}: {result}',
-      strings: {
-        count: '{done} of {count} done',
-        nothing: 'nothing to do',
-        skipped: 'Nothing to do for',
-        problems: 'Guests with a problem: {count}',
-        problem: 'Problem',
-        leftDone: 'Done: {names}',
-        leftFailed: 'Failed: {names}',
-        leftBegun: 'Begun, result unknown: {names}',
-        leftWaiting: 'Not begun: {names}',
-      },
-      errors: {
-        'all-failed': { says: 'It failed for every guest (0 of {count} done).\n{reasons}', hint: '{nextStep}' },
-      },
-    },
-    es: {
-      steps: { each: 'Guests' },
-      done: '{title}: {result}',
-      strings: {
-        count: '{done} de {count} listos',
-        nothing: 'nada que hacer',
-        skipped: 'Nada que hacer en',
-        problems: 'Guests con un problema: {count}',
-        problem: 'Problema',
-        leftDone: 'Listos: {names}',
-        leftFailed: 'Fallaron: {names}',
-        leftBegun: 'Empezados, con resultado desconocido: {names}',
-        leftWaiting: 'Sin empezar: {names}',
-      },
-      errors: {
-        'all-failed': { says: 'Falló en todos los guests (0 de {count} listos).\n{reasons}', hint: '{nextStep}' },
-      },
-    },
-  },
-  async run({ payload, runChildren, translate, strings }) {
+  text,
+  async run({ payload, runChildren, translate, strings, userError }) {
     const { guests, title, limit } = payload
     const results = await runChildren(runEach, listParts(payload), limit)
 
     const errors = results.flatMap(({ error }) => error ?? [])
-    if (errors.length === guests.length) throw explainTotalFailure(guests, errors, strings)
+    if (errors.length === guests.length) throw explainTotalFailure(guests, errors, { strings, userError })
 
     const rows = results.flatMap(({ error, warnings = [] }, i) => {
       const problem = (error ? [error.says, error.raw ?? ''] : warnings).join(' ').trim()
@@ -114,7 +107,7 @@ export default defineWorker({
 
     const counts = { done: guests.length - rows.length, count: guests.length }
     const result = translate(skipped.length === guests.length ? 'nothing' : 'count', counts)
-    const outcome: Outcome = {
+    const outcome: OutcomeWith<'title' | 'result'> = {
       verified: known(results),
       values: { title, result },
       fields: optionalField(translate('skipped'), listNames(skipped, strings)),
@@ -138,3 +131,18 @@ export default defineWorker({
     })
   },
 })
+
+/** Lists each reason once, with the guests that it applies to. `errors` has one entry for each guest, so at least one. */
+function explainTotalFailure(
+  guests: BulkOrder['guests'],
+  errors: readonly MessageError[],
+  { strings, userError }: Pick<RunContext<BulkOrder, typeof text.en>, 'strings' | 'userError'>,
+): UserError {
+  const reasons = errors.map(({ says, raw = '' }) => `${says} ${raw}`.trim())
+  const lines = [...new Set(reasons)].map((reason) => {
+    const affected = guests.filter((_, i) => reasons[i] === reason)
+    return `${listNames(affected, strings)}: ${reason}`
+  })
+  if (lines.length > maxListedReasons) lines.splice(maxListedReasons, lines.length, '…')
+  return userError('all-failed', { count: guests.length, reasons: lines.join('\n'), nextStep: errors[0]!.hint })
+}

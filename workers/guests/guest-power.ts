@@ -23,7 +23,7 @@ import {
 import { UserError } from '../../src/core/errors.ts'
 import { type GuestCondition, judgeGuest } from '../../src/core/evidence/guest-condition.ts'
 import { known } from '../../src/core/observed.ts'
-import { defineWorker, type Outcome } from '../../src/core/worker.ts'
+import { defineWorker, type OutcomeWith } from '../../src/core/worker.ts'
 
 const actions = Object.keys(stateAfter) as [PowerAction, ...PowerAction[]]
 
@@ -46,6 +46,8 @@ const freezesAgainMs = 4000
 
 /** A guest in one of these conditions has a process that does not work, so a start cannot help. */
 const unstartableConditions: readonly GuestCondition[] = ['halted', 'frozen', 'start-failed', 'unfamiliar']
+
+type PowerOutcome = OutcomeWith<'guest' | 'now'>
 
 export default defineWorker({
   payload: GuestId.extend({
@@ -130,7 +132,8 @@ export default defineWorker({
       }
     })
     const { node, before, isSkipped, wasFrozen } = initial
-    if (isSkipped) return { verified: known(initial), isSkipped }
+    // Only a part of a bulk job is skipped, and no card shows the title of a part.
+    if (isSkipped) return { verified: known(initial), title: guest, isSkipped }
 
     // Proxmox would answer that it is already running.
     if (action === 'start' && before && unstartableConditions.includes(before.condition))
@@ -154,16 +157,16 @@ export default defineWorker({
       return describeResult(action === 'reboot' ? await waitForReboot() : await checkState(), node)
     })
 
-    function describeResult(reading: ConditionReading, finalNode: string): Outcome {
+    function describeResult(reading: ConditionReading, finalNode: string): PowerOutcome {
       const warnings = wantedState === 'running' ? warnOfCondition({ job, strings }, payload, reading) : []
       const now = warnings.length > 0 ? translate('notWorking') : translate(`did-${action}`, { node: finalNode })
       const fields = finalNode === node ? [] : [{ name: strings.labels.node, value: finalNode }]
       return { verified: known(reading), values: { guest, now }, fields, warnings }
     }
 
-    async function waitForHa(): Promise<Outcome> {
+    async function waitForHa(): Promise<PowerOutcome> {
       let latest: ConditionReading | undefined
-      const findResult = async (): Promise<Outcome | undefined> => {
+      const findResult = async (): Promise<PowerOutcome | undefined> => {
         // HA may start it on another node.
         const location = (await proxmox.resources()).guests.find((candidate) => candidate.vmid === vmid)
         if (!location) return undefined

@@ -8,19 +8,64 @@
  * Whether the storage exists is read on every run. So after a crash the job asks for the secret and sends the request
  * only if the storage is still missing.
  */
+
 import { z } from 'zod'
 import { isStorageThere } from '../../src/cluster/storage/find-storage.ts'
 import { inspectLun } from '../../src/cluster/storage/lun.ts'
 import { storageTypes } from '../../src/cluster/storage/storage-params.ts'
 import { checkEveryNode } from '../../src/cluster/storage/storage-reach.ts'
 import { findMissingShare, refuseMissing } from '../../src/cluster/storage/storage-scans.ts'
-import { UserError } from '../../src/core/errors.ts'
+import { createErrorFactory, UserError } from '../../src/core/errors.ts'
+import { defineTexts } from '../../src/core/language.ts'
 import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import type { ProxmoxWriterPort } from '../../src/core/ports.ts'
 import type { Secret } from '../../src/core/secret.ts'
 import { formatSize } from '../../src/core/values/args.ts'
 import { defineWorker } from '../../src/core/worker.ts'
+
+const text = defineTexts({
+  en: {
+    steps: {
+      look: 'Check the storage server',
+      secret: 'Wait for the password',
+      add: 'Add the storage',
+      reach: 'Check every node',
+    },
+    done: 'Storage {id} added: {nodes}',
+    strings: {
+      password: 'the password of {who} for storage {id}',
+      keyring: 'the Ceph key of {who} for storage {id} (only the key)',
+    },
+    errors: {
+      'lun-changed': {
+        says: 'The LUN {base} ({size}) has changed since this job was planned. Nothing was changed.',
+        hint: 'storage contents',
+      },
+    },
+  },
+  es: {
+    steps: {
+      look: 'Revisar el servidor de almacenamiento',
+      secret: 'Esperar la contraseña',
+      add: 'Agregar el almacenamiento',
+      reach: 'Revisar todos los nodos',
+    },
+    done: 'Almacenamiento {id} agregado: {nodes}',
+    strings: {
+      password: 'la contraseña de {who} para el almacenamiento {id}',
+      keyring: 'la clave de Ceph de {who} para el almacenamiento {id} (solo la clave)',
+    },
+    errors: {
+      'lun-changed': {
+        says: 'La LUN {base} ({size}) cambió después de planificar este trabajo. No se cambió nada.',
+        hint: 'storage contents',
+      },
+    },
+  },
+})
+
+const lunError = createErrorFactory(text.en.errors)
 
 export default defineWorker({
   payload: z.object({
@@ -42,46 +87,7 @@ export default defineWorker({
   ],
   needsPerson: ({ secret }) => secret !== undefined,
   locks: () => ['storage'],
-  text: {
-    en: {
-      steps: {
-        look: 'Check the storage server',
-        secret: 'Wait for the password',
-        add: 'Add the storage',
-        reach: 'Check every node',
-      },
-      done: 'Storage {id} added: {nodes}',
-      strings: {
-        password: 'the password of {who} for storage {id}',
-        keyring: 'the Ceph key of {who} for storage {id} (only the key)',
-      },
-      errors: {
-        'lun-changed': {
-          says: 'The LUN {base} ({size}) has changed since this job was planned. Nothing was changed.',
-          hint: 'storage contents',
-        },
-      },
-    },
-    es: {
-      steps: {
-        look: 'Revisar el servidor de almacenamiento',
-        secret: 'Esperar la contraseña',
-        add: 'Agregar el almacenamiento',
-        reach: 'Revisar todos los nodos',
-      },
-      done: 'Almacenamiento {id} agregado: {nodes}',
-      strings: {
-        password: 'la contraseña de {who} para el almacenamiento {id}',
-        keyring: 'la clave de Ceph de {who} para el almacenamiento {id} (solo la clave)',
-      },
-      errors: {
-        'lun-changed': {
-          says: 'La LUN {base} ({size}) cambió después de planificar este trabajo. No se cambió nada.',
-          hint: 'storage contents',
-        },
-      },
-    },
-  },
+  text,
   async run({ payload, proxmox, runStep, secret, applyOnce, pollUntil, strings, translate }) {
     const { id, params, lun, node, secret: purpose } = payload
     const exists = () => isStorageThere(proxmox, payload)
@@ -128,7 +134,7 @@ async function refuseChangedLun(proxmox: ProxmoxWriterPort, { id, lun, vg, node 
 
   const wasVisible = lun.size !== undefined
   if (wasVisible) {
-    if (current.holds !== lun.holds || current.size !== lun.size) throw new UserError('lun-changed', values)
+    if (current.holds !== lun.holds || current.size !== lun.size) throw lunError('lun-changed', values)
     return
   }
 

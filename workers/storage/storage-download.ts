@@ -12,7 +12,7 @@ import { UserError } from '../../src/core/errors.ts'
 import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { formatSize } from '../../src/core/values/args.ts'
-import { defineWorker, type Leftover, type Outcome, type TaskEffect } from '../../src/core/worker.ts'
+import { defineWorker, type Leftover, type OutcomeWith, type TaskEffect } from '../../src/core/worker.ts'
 import type { ProxmoxWriter } from '../../src/proxmox/port.ts'
 
 const Download = z.object({
@@ -127,7 +127,10 @@ export default defineWorker({
       const volume = await findVolume(proxmox, node, volid)
       if (!volume) throw new UserError('not-there-after', { what: volid })
 
-      const outcome: Outcome = { verified: known(volume.size), values: { volid, size: formatSize(volume.size) } }
+      const outcome: OutcomeWith<'volid' | 'size'> = {
+        verified: known(volume.size),
+        values: { volid, size: formatSize(volume.size) },
+      }
       if (checksum) outcome.fields = [{ name: translate('verified'), value: checksum.algorithm }]
       // Proxmox verifies a template by the checksum in its own list.
       const isVerified = checksum !== undefined || 'template' in from

@@ -5,6 +5,7 @@
  * snapshot still needs or that belongs to another guest. Volumes of containers, TPM state and cloud-init drives move
  * only while the guest is stopped. workers/guests/disk-move.ts runs the move.
  */
+
 import { z } from 'zod'
 import type { VolumeDrive } from '../../../src/cluster/guests/config/drives.ts'
 import { formatOf } from '../../../src/cluster/guests/config/drives.ts'
@@ -13,21 +14,76 @@ import { chooseStorage } from '../../../src/cluster/guests/create/choose-storage
 import { ownerInName, readDiskBytes, refuseDiskInSnapshot } from '../../../src/cluster/guests/disks/disk-facts.ts'
 import { findVolumeDrive, readFailoverRisk } from '../../../src/cluster/guests/disks/disks.ts'
 import { type GuestFacts, refuseRunning } from '../../../src/cluster/guests/guest.ts'
-import {
-  guestCommandDefaults,
-  planGuestJob,
-  readUnlockedGuest,
-  type WithStrings,
-} from '../../../src/cluster/guests/guest-command.ts'
+import { guestCommandDefaults, planGuestJob, readUnlockedGuest } from '../../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../../src/cluster/guests/guest-job.ts'
 import { prefersQcow2 } from '../../../src/cluster/storage/storage-features.ts'
-import { defineCommand } from '../../../src/core/command.ts'
+import { defineCommand, type PlanContext } from '../../../src/core/command.ts'
 import { UserError } from '../../../src/core/errors.ts'
+import { defineTexts } from '../../../src/core/language.ts'
 import { optionalField } from '../../../src/core/message.ts'
 import { shellOptions } from '../../../src/core/shell.ts'
 import { arg, formatSize } from '../../../src/core/values/args.ts'
 import type { StorageOnNode } from '../../../src/proxmox/port.ts'
 import diskMove from '../../../workers/guests/disk-move.ts'
+
+const text = defineTexts({
+  en: {
+    summary: 'Move a disk to another storage',
+    args: {
+      guest: 'Name or VMID',
+      disk: 'Such as scsi0. Default: its only disk',
+      storage: 'Target storage',
+      format: 'Default: qcow2 on file storage',
+    },
+    strings: {
+      format: 'Format',
+      title: 'Move disk {disk} of {guest} to {storage}',
+      running: 'Moving disk {disk} of {guest} to {storage}',
+      click:
+        'Under "Hardware" or "Resources" select {disk}, then "Disk Action", "Move Storage"; choose {storage}, tick "Delete source"',
+    },
+    errors: {
+      'same-storage': { says: 'Disk {disk} is on {storage} already.', hint: 'storage list' },
+      'no-qcow2': {
+        says: 'Disk {disk} cannot be qcow2 on {storage}. That needs a file storage, and for a TPM Proxmox VE 9.1.',
+        hint: 'storage list',
+      },
+      'foreign-disk': {
+        says: '{volid} does not belong to this guest, and a move would delete it.',
+        hint: 'storage contents {storage}',
+      },
+    },
+  },
+  es: {
+    summary: 'Mover un disco a otro almacenamiento',
+    args: {
+      guest: 'Nombre o VMID',
+      disk: 'Como scsi0. Por defecto: su único disco',
+      storage: 'Almacenamiento de destino',
+      format: 'Por defecto: qcow2 si guarda archivos',
+    },
+    strings: {
+      format: 'Formato',
+      title: 'Mover el disco {disk} de {guest} a {storage}',
+      running: 'Moviendo el disco {disk} de {guest} a {storage}',
+      click:
+        'En «Hardware» o «Resources» selecciona {disk}, luego «Disk Action», «Move Storage»; elige {storage}, marca «Delete source»',
+    },
+    errors: {
+      'same-storage': { says: 'El disco {disk} ya está en {storage}.', hint: 'storage list' },
+      'no-qcow2': {
+        says: 'El disco {disk} no puede ser qcow2 en {storage}. Requiere un almacenamiento de archivos y, para un TPM, Proxmox VE 9.1.',
+        hint: 'storage list',
+      },
+      'foreign-disk': {
+        says: '{volid} no pertenece a este guest, y al moverlo se eliminaría.',
+        hint: 'storage contents {storage}',
+      },
+    },
+  },
+})
+
+type Context = PlanContext<unknown, typeof text.en>
 
 export default defineCommand({
   ...guestCommandDefaults,
@@ -39,62 +95,7 @@ export default defineCommand({
     format: arg.choice(['raw', 'qcow2']).optional(),
   }),
   positionals: ['guest', 'disk', 'storage'],
-  text: {
-    en: {
-      summary: 'Move a disk to another storage',
-      args: {
-        guest: 'Name or VMID',
-        disk: 'Such as scsi0. Default: its only disk',
-        storage: 'Target storage',
-        format: 'Default: qcow2 on file storage',
-      },
-      strings: {
-        format: 'Format',
-        title: 'Move disk {disk} of {guest} to {storage}',
-        running: 'Moving disk {disk} of {guest} to {storage}',
-        click:
-          'Under "Hardware" or "Resources" select {disk}, then "Disk Action", "Move Storage"; choose {storage}, tick "Delete source"',
-      },
-      errors: {
-        'same-storage': { says: 'Disk {disk} is on {storage} already.', hint: 'storage list' },
-        'no-qcow2': {
-          says: 'Disk {disk} cannot be qcow2 on {storage}. That needs a file storage, and for a TPM Proxmox VE 9.1.',
-          hint: 'storage list',
-        },
-        'foreign-disk': {
-          says: '{volid} does not belong to this guest, and a move would delete it.',
-          hint: 'storage contents {storage}',
-        },
-      },
-    },
-    es: {
-      summary: 'Mover un disco a otro almacenamiento',
-      args: {
-        guest: 'Nombre o VMID',
-        disk: 'Como scsi0. Por defecto: su único disco',
-        storage: 'Almacenamiento de destino',
-        format: 'Por defecto: qcow2 si guarda archivos',
-      },
-      strings: {
-        format: 'Formato',
-        title: 'Mover el disco {disk} de {guest} a {storage}',
-        running: 'Moviendo el disco {disk} de {guest} a {storage}',
-        click:
-          'En «Hardware» o «Resources» selecciona {disk}, luego «Disk Action», «Move Storage»; elige {storage}, marca «Delete source»',
-      },
-      errors: {
-        'same-storage': { says: 'El disco {disk} ya está en {storage}.', hint: 'storage list' },
-        'no-qcow2': {
-          says: 'El disco {disk} no puede ser qcow2 en {storage}. Requiere un almacenamiento de archivos y, para un TPM, Proxmox VE 9.1.',
-          hint: 'storage list',
-        },
-        'foreign-disk': {
-          says: '{volid} no pertenece a este guest, y al moverlo se eliminaría.',
-          hint: 'storage contents {storage}',
-        },
-      },
-    },
-  },
+  text,
   phrases: {
     en: [
       'move the (disk|storage) of {guest} to {storage}',
@@ -132,7 +133,7 @@ export default defineCommand({
     const format = hasFormatChoice ? await chooseFormat(context, disk, target, args.format) : undefined
 
     await refuseDiskInSnapshot(context, guest, drive)
-    refuseForeignDisk(facts, drive)
+    refuseForeignDisk(context, facts, drive)
     const mustBeStopped = kind === 'lxc' || drive.kind === 'tpm' || isCloudInit
     if (mustBeStopped) refuseRunning(facts)
 
@@ -161,10 +162,14 @@ export default defineCommand({
 })
 
 /** A move deletes the old volume, so it must not be named after another guest that exists. */
-function refuseForeignDisk({ guest, guests }: GuestFacts, { volid, storage }: VolumeDrive): void {
+function refuseForeignDisk(
+  { userError }: Context,
+  { guest, guests }: GuestFacts,
+  { volid, storage }: VolumeDrive,
+): void {
   const ownerVmid = ownerInName(volid)
   const belongsToOtherGuest = ownerVmid !== guest.vmid && guests.some(({ vmid }) => vmid === ownerVmid)
-  if (belongsToOtherGuest) throw new UserError('foreign-disk', { volid, storage })
+  if (belongsToOtherGuest) throw userError('foreign-disk', { volid, storage })
 }
 
 /**
@@ -173,7 +178,7 @@ function refuseForeignDisk({ guest, guests }: GuestFacts, { volid, storage }: Vo
  * @throws UserError `no-qcow2`
  */
 async function chooseFormat(
-  { proxmox, signal }: WithStrings<never>,
+  { proxmox, signal, userError }: Context,
   disk: string,
   { storage, type }: StorageOnNode,
   typed: string | undefined,
@@ -184,5 +189,5 @@ async function chooseFormat(
 
   const section = (await proxmox.storageConfig({ signal })).find((candidate) => candidate.storage === storage)
   if (type === 'lvm' && isOn(section?.options['snapshot-as-volume-chain'])) return typed
-  throw new UserError('no-qcow2', { disk, storage })
+  throw userError('no-qcow2', { disk, storage })
 }

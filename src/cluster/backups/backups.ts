@@ -8,6 +8,7 @@
  * A storage that cannot be read is named in the result, so that "no backup found" is never mistaken for "no backup
  * exists".
  */
+import type { CommonPlanContext } from '../../core/command.ts'
 import { UserError } from '../../core/errors.ts'
 import { findGuest, markOfflineStorages } from '../../core/guests/find.ts'
 import type { Locale } from '../../core/language.ts'
@@ -18,7 +19,6 @@ import type { GuestConfig, GuestRef, Resources, StorageOnNode } from '../../prox
 import type { StorageConfig } from '../../proxmox/replies/storage.ts'
 import { parseConfigFile } from '../guests/config/file.ts'
 import { findStorage, storagesFor } from '../guests/create/choose-storage.ts'
-import type { WithStrings } from '../guests/guest-command.ts'
 import { readVolumes, storageLabel } from '../storage/volumes.ts'
 
 /** An archive of vzdump, or a snapshot on a Proxmox Backup Server. */
@@ -56,7 +56,7 @@ const maxNotesLength = 255
 
 /** The finished backups of a cluster, with one request for each storage that holds backups. */
 export async function readBackups(
-  { proxmox, services, cluster, signal }: Pick<WithStrings<never>, 'proxmox' | 'services' | 'cluster' | 'signal'>,
+  { proxmox, services, cluster, signal }: Pick<CommonPlanContext, 'proxmox' | 'services' | 'cluster' | 'signal'>,
   { storages, nodes }: Resources,
 ): Promise<BackupList> {
   const backupStorages = markOfflineStorages(storages, nodes).filter(({ content }) => content.includes('backup'))
@@ -90,7 +90,7 @@ export const backupId = ({ volid }: Pick<Backup, 'volid'>): string =>
 
 /** The configuration of the guest in a backup, if it can be read. */
 export async function readBackupConfig(
-  { services, cluster, signal }: Pick<WithStrings<never>, 'services' | 'cluster' | 'signal'>,
+  { services, cluster, signal }: Pick<CommonPlanContext, 'services' | 'cluster' | 'signal'>,
   { storage, volid }: Backup,
 ): Promise<GuestConfig | undefined> {
   try {

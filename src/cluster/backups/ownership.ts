@@ -9,6 +9,7 @@
  * backup counts as another guest's if it is older than the VM's creation time, or if both the name and the hardware ids
  * in it differ. docs/guide/backups.md has the limits, under "Reused VMIDs".
  */
+import type { CommonPlanContext } from '../../core/command.ts'
 import { listUpNodes } from '../../core/evidence/node-liveness.ts'
 import { isSameGuestSince, readVmidEvents, type VmidEvent } from '../../core/guests/guest-history.ts'
 import { bestEffort } from '../../core/observed.ts'
@@ -16,10 +17,9 @@ import { requestEach } from '../../core/parallel.ts'
 import type { Guest, GuestConfig, Resources } from '../../proxmox/port.ts'
 import { parseOptions } from '../guests/config/grammar.ts'
 import { parseConfig } from '../guests/config/parse.ts'
-import type { WithStrings } from '../guests/guest-command.ts'
 import { type Backup, type BackupList, readBackupConfig, readBackups } from './backups.ts'
 
-type Context = Pick<WithStrings<never>, 'proxmox' | 'services' | 'cluster' | 'signal'>
+type Context = Pick<CommonPlanContext, 'proxmox' | 'services' | 'cluster' | 'signal'>
 
 export interface OwnedBackups extends BackupList {
   /** The backups of deleted guests whose VMID is in use again. They are not among `backups`. */

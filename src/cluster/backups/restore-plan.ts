@@ -8,7 +8,9 @@
  * Proxmox restores some settings only for root@pam, such as a container's bind mounts or a VM's USB device.
  * `restoreCompletely` then plans a root login; `restoreByToken` leaves them out where it can.
  */
+
 import type { z } from 'zod'
+import type { CommonPlanContext } from '../../core/command.ts'
 import { UserError } from '../../core/errors.ts'
 import { findNode, markOfflineStorages, readResources } from '../../core/guests/find.ts'
 import { interpolate } from '../../core/language.ts'
@@ -25,7 +27,6 @@ import {
   warnOfClosedNode,
 } from '../guests/create/closed-nodes.ts'
 import { guestTitle, nameKey } from '../guests/guest.ts'
-import type { WithStrings } from '../guests/guest-command.ts'
 import { isSameStorage, storageLabel } from '../storage/volumes.ts'
 import { type Backup, backupId, describeBackup, readBackupConfig, vmidOf } from './backups.ts'
 import { findNamedBackup, findNewestBackup } from './find-backup.ts'
@@ -45,7 +46,7 @@ export const restoreArgs = {
   node: arg.node().optional(),
   storage: arg.storage('images', 'rootdir').optional(),
 }
-type Context = WithStrings<never, z.output<z.ZodObject<typeof restoreArgs>> & { overwrite?: boolean }>
+type Context = CommonPlanContext<z.output<z.ZodObject<typeof restoreArgs>> & { overwrite?: boolean }>
 
 const maxBaseNameLength = 50
 

@@ -16,7 +16,7 @@ import type { JobRequest } from '../../core/worker.ts'
 import type { Params } from '../../proxmox/http/params.ts'
 import type { GuestConfig } from '../../proxmox/port.ts'
 import { type GuestFacts, guestTitle } from './guest.ts'
-import { type GuestPlan, planGuestJob, type WithStrings } from './guest-command.ts'
+import { type GuestPlan, mergeValues, type PlanTextKey, planGuestJob, type WithStrings } from './guest-command.ts'
 import { type GuestId, rebootButtons, toGuestId } from './guest-job.ts'
 
 /** The change of one key in the configuration of a guest. */
@@ -54,11 +54,11 @@ export function paramsOfChanges(changes: readonly ConfigChange[]): Params {
  * Plans the changes that the guest does not have yet, or answers that there are none.
  * @param worker `guest-config`
  */
-export async function planConfigChanges(
-  context: WithStrings<'title' | 'running' | 'click'>,
+export async function planConfigChanges<Name extends string = never>(
+  context: WithStrings<PlanTextKey, 'guest' | 'newValues' | NoInfer<Name>>,
   facts: GuestFacts,
   worker: { job(payload: GuestId & { digest: string | undefined; changes: ConfigChange[] }): JobRequest },
-  { changes: wantedChanges, ...plan }: Omit<GuestPlan, 'shell' | 'fields'> & { changes: ConfigChange[] },
+  { changes: wantedChanges, ...plan }: Omit<GuestPlan<Name>, 'shell' | 'fields'> & { changes: ConfigChange[] },
 ): Promise<Plan> {
   const { guest, config, tool } = facts
   const changes = wantedChanges.filter((change) => !hasChange(config, change))
@@ -72,9 +72,9 @@ export async function planConfigChanges(
   }
 
   const job = worker.job({ ...toGuestId(guest), digest: config.digest, changes })
-  return planGuestJob(context, facts, job, {
+  return planGuestJob<'newValues' | Name>(context, facts, job, {
     ...plan,
-    values: { newValues: changes.map(({ after }) => after).join('; '), ...plan.values },
+    values: mergeValues<'newValues', Name>({ newValues: changes.map(({ after }) => after).join('; ') }, plan.values),
     isCumulative: changes.some(({ isNewDevice }) => isNewDevice),
     fields: changes.map(({ label, before, after }) => ({ name: label, value: `${before} → ${after}` })),
     shell: `${tool} set ${guest.vmid} ${shellOptions(paramsOfChanges(changes))}`,

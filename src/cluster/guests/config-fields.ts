@@ -1,7 +1,9 @@
 /**
- * Shows a guest's configuration as the fields of the card (chat message) of `vm show`, whose texts it uses. Terse
- * values such as `virtio=BC:24:11:00:00:01,bridge=vmbr0,tag=20` become a model, a MAC address, a bridge and a VLAN.
+ * Shows a guest's configuration as the fields of the card (chat message) of `vm show`. Terse values
+ * such as `virtio=BC:24:11:00:00:01,bridge=vmbr0,tag=20` become a model, a MAC address, a bridge and a VLAN.
  */
+import type { CommonPlanContext } from '../../core/command.ts'
+import { createTranslate, defineTexts, type Translate } from '../../core/language.ts'
 import { type Field, optionalField } from '../../core/message.ts'
 import type { Strings } from '../../core/ports.ts'
 import { formatSize, MiB } from '../../core/values/args.ts'
@@ -12,12 +14,68 @@ import { describeStartup } from './config/start-order.ts'
 import { nameOsType } from './create/os-types.ts'
 import { describeDrive } from './disks/disks.ts'
 import { type GuestFacts, hasAgent } from './guest.ts'
-import type { WithStrings } from './guest-command.ts'
 
-type Context = WithStrings<string>
-type Translate = Context['translate']
+const texts = defineTexts({
+  en: {
+    cores: '{cores} cores',
+    sockets: '{sockets} sockets with {cores} cores each',
+    memory: '{memory}, ballooning down to {least}',
+    network: 'Network {key}',
+    nic: '{model} on {bridge}, {mac}',
+    tag: ', VLAN {tag}',
+    linkDown: ', disconnected',
+    disk: 'Disk {key}',
+    drive: 'CD-ROM {key}',
+    allCores: 'all cores of the node ({cores})',
+    bindMount: 'Bind mount {key}',
+    mounted: '{source}, at {path}',
+    unused: '{volid}. To attach it: `/pve vm disk attach {vmid} {key}`',
+    empty: 'empty',
+    hostDrive: 'the physical drive of the node',
+    toEject: '{disc}. To eject it: `/pve vm cdrom {vmid} eject drive:{key}`',
+    system: 'OS type',
+    start: 'Start at boot',
+    startup: 'Start order',
+    protection: 'Protection',
+    agent: 'Guest agent',
+    agentOn: 'enabled',
+    agentOff: 'disabled',
+    tags: 'Tags',
+    pool: 'Pool',
+  },
+  es: {
+    cores: '{cores} núcleos',
+    sockets: '{sockets} sockets con {cores} núcleos cada uno',
+    memory: '{memory}, con ballooning hasta {least}',
+    network: 'Red {key}',
+    nic: '{model} en {bridge}, {mac}',
+    tag: ', VLAN {tag}',
+    linkDown: ', desconectada',
+    disk: 'Disco {key}',
+    drive: 'CD-ROM {key}',
+    allCores: 'todos los núcleos del nodo ({cores})',
+    bindMount: 'Bind mount {key}',
+    mounted: '{source}, en {path}',
+    unused: '{volid}. Para conectarlo: `/pve vm disk attach {vmid} {key}`',
+    empty: 'vacía',
+    hostDrive: 'la unidad física del nodo',
+    toEject: '{disc}. Para expulsarla: `/pve vm cdrom {vmid} eject drive:{key}`',
+    system: 'Tipo de sistema',
+    start: 'Iniciar al arrancar el nodo',
+    startup: 'Orden de inicio',
+    protection: 'Protección',
+    agent: 'Guest agent',
+    agentOn: 'activado',
+    agentOff: 'desactivado',
+    tags: 'Etiquetas',
+    pool: 'Pool',
+  },
+})
 
-export function describeConfig({ translate, services, caller }: Context, facts: GuestFacts): Field[] {
+type TranslateField = Translate<typeof texts.en>
+
+export function describeConfig({ services, caller }: CommonPlanContext, facts: GuestFacts): Field[] {
+  const translate = createTranslate(texts[caller.language])
   const strings = services.strings[caller.language]
   const { yes, no } = strings.common
   const { guest, config } = facts
@@ -37,7 +95,7 @@ export function describeConfig({ translate, services, caller }: Context, facts: 
   ]
 }
 
-function describeHardware(facts: GuestFacts, translate: Translate, { labels }: Strings): Field[] {
+function describeHardware(facts: GuestFacts, translate: TranslateField, { labels }: Strings): Field[] {
   const { config, guest } = facts
   const { memoryMiB, minMemoryMiB } = parseConfig(config)
   const memory = formatSize(memoryMiB * MiB)
@@ -50,7 +108,7 @@ function describeHardware(facts: GuestFacts, translate: Translate, { labels }: S
   ]
 }
 
-function describeCores({ config, guest, nodes }: GuestFacts, translate: Translate): string {
+function describeCores({ config, guest, nodes }: GuestFacts, translate: TranslateField): string {
   const { cores, sockets } = parseConfig(config)
   if (cores === 'all')
     return translate('allCores', { cores: nodes.find(({ name }) => name === guest.node)?.cpus || '?' })
@@ -59,7 +117,7 @@ function describeCores({ config, guest, nodes }: GuestFacts, translate: Translat
 
 function nicField(
   { key, model, mac = '', bridge = '-', vlan, isConnected, options }: Nic,
-  translate: Translate,
+  translate: TranslateField,
 ): Field {
   let value = translate('nic', { model: options.name ?? model, mac, bridge })
   if (vlan !== undefined) value += translate('tag', { tag: vlan })
@@ -67,7 +125,7 @@ function nicField(
   return { name: translate('network', { key }), value }
 }
 
-function driveField(drive: Drive, vmid: number, translate: Translate): Field {
+function driveField(drive: Drive, vmid: number, translate: TranslateField): Field {
   const { key, options } = drive
   if (drive.kind === 'unused') return { name: key, value: translate('unused', { volid: drive.volid, vmid, key }) }
   if (drive.kind === 'cloud-init') return { name: `Cloud-init ${key}`, value: drive.volid }

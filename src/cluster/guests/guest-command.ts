@@ -10,7 +10,7 @@ import { findVmidsByName } from '../../core/guests/find.ts'
 import { interpolate, type TranslateWith } from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
 import { readPermissions } from '../../core/permissions.ts'
-import type { Values } from '../../core/placeholders.ts'
+import type { Values, ValuesOf } from '../../core/placeholders.ts'
 import type { Strings } from '../../core/ports.ts'
 import type { JobRequest } from '../../core/worker.ts'
 import type { Guest } from '../../proxmox/port.ts'
@@ -39,7 +39,7 @@ export type PlanDetails = Parameters<typeof planJob>[1]
 
 /** Reads the guest that a command is about to change. @throws UserError if it is locked, and as `readGuest` */
 export async function readUnlockedGuest(
-  { proxmox, cluster, signal }: WithStrings<never>,
+  { proxmox, cluster, signal }: CommonPlanContext,
   typedGuest: string,
 ): Promise<GuestFacts> {
   const facts = await readGuest(proxmox, typedGuest, cluster, signal)
@@ -47,9 +47,12 @@ export async function readUnlockedGuest(
   return facts
 }
 
-export interface GuestPlan extends Pick<RunPlan, 'isCumulative'> {
+/** The texts of a command that its plan shows. */
+export type PlanTextKey = 'title' | 'running' | 'click'
+
+export interface GuestPlan<Name extends string = never> extends Pick<RunPlan, 'isCumulative'> {
   /** For the texts `title`, `running` and `click` of the command, in addition to `{guest}`. */
-  values?: Values
+  values?: Readonly<Record<Name, string | number>>
   fields?: Field[]
   warnings?: string[]
   /** The shell line that does the same on the node of the guest. */
@@ -57,15 +60,24 @@ export interface GuestPlan extends Pick<RunPlan, 'isCumulative'> {
   risk?: Risk | undefined
 }
 
+/** Adds a command's values to those of its plan. `Name` is inferred from them, so it is `never` if they are left out. */
+export function mergeValues<Own extends string, Name extends string>(
+  own: Readonly<Record<Own, string>>,
+  values: GuestPlan<Name>['values'],
+): ValuesOf<Own | Name> {
+  const merged: Values = { ...own, ...values }
+  return merged as ValuesOf<Own | Name>
+}
+
 /** The plan of a job on one guest. A confirmation holds as long as the guest's state and configuration stay the same. */
-export function planGuestJob(
-  { translate, services, caller }: WithStrings<'title' | 'running' | 'click'>,
+export function planGuestJob<Name extends string = never>(
+  { translate, services, caller }: WithStrings<PlanTextKey, 'guest' | NoInfer<Name>>,
   facts: GuestFacts,
   job: JobRequest,
-  { values, fields = [], warnings = [], shell, risk, isCumulative }: GuestPlan,
+  { values, fields = [], warnings = [], shell, risk, isCumulative }: GuestPlan<Name>,
 ): Plan {
   const { vmid, name, node } = facts.guest
-  const placeholders = { guest: guestTitle(facts.guest), ...values }
+  const placeholders = mergeValues<'guest', Name>({ guest: guestTitle(facts.guest) }, values)
   const clickSelect = interpolate(services.strings[caller.language].guests.clickSelect, { vmid, name, node })
 
   const plan: PlanDetails = {

@@ -8,11 +8,13 @@
  *
  * HA names a guest by its `sid`, such as `vm:100` or `ct:101`.
  */
-import { UserError } from '../../core/errors.ts'
+
+import { type SharedErrorCode, UserError } from '../../core/errors.ts'
 import { type HaVerdict, isFamiliarHaState, judgeHa } from '../../core/evidence/ha-protection.ts'
 import { listAbsentNodes } from '../../core/evidence/node-liveness.ts'
 import { findGuest, readResources } from '../../core/guests/find.ts'
 import { observe, type Reason, unobserved } from '../../core/observed.ts'
+import type { Values } from '../../core/placeholders.ts'
 import type {
   Guest,
   HaEntry,
@@ -143,9 +145,9 @@ export function parseRuleName(input: string): string {
 }
 
 /** @throws UserError with the first conflict, if there is one */
-export function refuseFirst(conflicts: readonly { code: string; values: Record<string, string | number> }[]): void {
+export function refuseFirst(conflicts: readonly { code: SharedErrorCode; values: Values }[]): void {
   const [first] = conflicts
-  if (first) throw new UserError(first.code, first.values)
+  if (first) throw UserError.unchecked(first.code, first.values)
 }
 
 /** The guests in a list of names and VMIDs, each once. HA need not manage them. @throws UserError as `findGuest` */

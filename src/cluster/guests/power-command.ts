@@ -9,10 +9,12 @@
  * A guest under high availability (HA) is started and stopped by the HA manager, so its warnings and shell lines
  * differ.
  */
+
 import { z } from 'zod'
 import {
   type Aliases,
   type Command,
+  type CommonPlanContext,
   defineCommand,
   type Example,
   type Phrases,
@@ -20,13 +22,19 @@ import {
   planJob,
   type Risk,
 } from '../../core/command.ts'
-import { UserError } from '../../core/errors.ts'
+import { createErrorFactory, UserError } from '../../core/errors.ts'
 import { type GuestCondition, isWorking } from '../../core/evidence/guest-condition.ts'
-import type { Bilingual } from '../../core/language.ts'
-import { interpolate } from '../../core/language.ts'
+import {
+  defineTranslation,
+  interpolate,
+  type Language,
+  type Translate,
+  type WrittenTexts,
+} from '../../core/language.ts'
 import type { Field } from '../../core/message.ts'
 import { optionalField } from '../../core/message.ts'
 import { readPermissions } from '../../core/permissions.ts'
+import type { Placeholders, Template, Translation } from '../../core/placeholders.ts'
 import { formatDuration } from '../../core/time.ts'
 import { arg } from '../../core/values/args.ts'
 import type { JobRequest, Worker } from '../../core/worker.ts'
@@ -41,7 +49,6 @@ import {
   readGuest,
   refuseLocked,
 } from './guest.ts'
-import type { WithStrings } from './guest-command.ts'
 import { judgeState, readCondition } from './read-condition.ts'
 import {
   bulkCommandDefaults,
@@ -80,24 +87,32 @@ interface PowerOrder {
 
 type PowerWorker = Pick<Worker, 'permissions'> & { job(order: PowerOrder): JobRequest }
 
-type PowerContext = WithStrings<
-  keyof typeof en.strings | Exclude<keyof PowerText, 'summary' | 'args'>,
-  SelectionArgs & { timeout?: number | undefined; force?: boolean | undefined }
->
+type PowerStrings = Translation<typeof en.strings> & Required<Omit<PowerText, 'summary' | 'args'>>
+
+type PowerContext = CommonPlanContext<SelectionArgs & { timeout?: number | undefined; force?: boolean | undefined }> & {
+  translate: Translate<PowerStrings>
+}
 
 interface PowerText {
   summary: string
   args?: { timeout: string; force?: string }
   /** What is planned: "Start VM 100 (web1)". */
-  title: string
+  title: Template<'guest'>
   /** While it runs: "Starting VM 100 (web1)". */
-  running: string
+  running: Template<'guest'>
   /** What the person should know before it happens. */
-  warning?: string
+  warning?: Template<'vmid'>
   /** The same, if HA manages the guest. */
-  underHa?: string
+  underHa?: Template<'name' | 'vmid'>
   /** Where to click in the web interface of Proxmox once the guest is selected. */
-  click: string
+  click: Template<never>
+}
+
+/** Any string is assignable to a `Template`, so this checks that the written texts need no other values. */
+type WithKnownPlaceholders<En> = {
+  [Key in keyof En & keyof PowerText]: Placeholders<En[Key]> extends Placeholders<PowerText[Key]>
+    ? unknown
+    : { error: 'The text has a placeholder that gets no value'; allowed: Placeholders<PowerText[Key]> }
 }
 
 interface PowerCommand {
@@ -107,7 +122,7 @@ interface PowerCommand {
   /** The worker `guest-bulk`, if the command also takes a tag, a node or a pool. */
   bulk?: Parameters<typeof planBulkJob>[2]
   args?: { timeout?: z.ZodType<number>; force?: z.ZodType<boolean> }
-  text: Bilingual<PowerText>
+  text: Readonly<Record<Language, PowerText>>
   phrases: Phrases
   examples: readonly Example[]
 }
@@ -116,7 +131,11 @@ interface PowerCommand {
  * Defines a command that starts, stops or pauses a guest. It refuses what the guest's state does not allow, shows the plan,
  * and hands the job to `worker`, which is `guest-power`.
  */
-export function powerCommand(worker: PowerWorker, command: PowerCommand): Command {
+export function powerCommand<const En extends PowerText, const Es extends PowerText>(
+  worker: PowerWorker,
+  written: Omit<PowerCommand, 'text'> & { text: WrittenTexts<En, Es> & { en: NoInfer<WithKnownPlaceholders<En>> } },
+): Command {
+  const command: PowerCommand = written
   const { action, bulk, args: actionArgs = {}, text, ...definition } = command
 
   // Without `bulk` the guest is required, so the other arguments of a selection are never read.
@@ -247,11 +266,11 @@ function refuseImpossible(action: PowerAction, facts: GuestFacts, condition: Gue
   const isPaused = condition === 'paused'
   const isFrozen = condition === 'frozen'
 
-  if (guest.kind === 'lxc' && vmOnly.includes(action)) throw new UserError('is-container', { name, vmid })
-  if (guest.template) throw new UserError('is-template', { name, called })
+  if (guest.kind === 'lxc' && vmOnly.includes(action)) throw powerError('is-container', { name, vmid })
+  if (guest.template) throw powerError('is-template', { name, called })
   if (status === 'stopped' && action !== 'start') throw new UserError('not-running', { vmid })
-  if (isPaused && !['stop', 'reset', 'resume'].includes(action)) throw new UserError('is-paused', { name, vmid })
-  if (isFrozen && !['stop', 'reset', 'resume'].includes(action)) throw new UserError('is-frozen', { name, vmid })
+  if (isPaused && !['stop', 'reset', 'resume'].includes(action)) throw powerError('is-paused', { name, vmid })
+  if (isFrozen && !['stop', 'reset', 'resume'].includes(action)) throw powerError('is-frozen', { name, vmid })
   if (action === 'start' || action === 'resume') refuseSecondStart(action, facts, condition)
 
   // A VM that was suspended to disk keeps that lock until it is started.
@@ -266,13 +285,13 @@ function refuseSecondStart(action: 'start' | 'resume', { guest, state }: GuestFa
   if (condition === 'stopped' || condition === 'unknown') return
 
   if (condition === 'works') throw new UserError('already-running', { vmid })
-  if (condition === 'halted') throw new UserError('is-halted', { name, vmid, status })
-  if (condition === 'start-failed') throw new UserError('start-left-process', { name, vmid })
-  if (condition === 'starting' && action === 'start') throw new UserError('is-starting', { name, vmid })
+  if (condition === 'halted') throw powerError('is-halted', { name, vmid, status })
+  if (condition === 'start-failed') throw powerError('start-left-process', { name, vmid })
+  if (condition === 'starting' && action === 'start') throw powerError('is-starting', { name, vmid })
 
   // A paused VM that is reset waits in `prelaunch` until it is resumed.
   const canResume = action === 'resume' && ['paused', 'frozen', 'starting'].includes(condition)
-  if (!canResume) throw new UserError('in-other-state', { name, vmid, status })
+  if (!canResume) throw powerError('in-other-state', { name, vmid, status })
 }
 
 /** The shell line that does the same on the node of the guest. */
@@ -292,13 +311,13 @@ function buildShellLine(
 /** The texts of one command together with those that all power commands share. */
 function mergeSharedTexts(
   { summary, args, ...strings }: PowerText,
-  shared: typeof en | typeof es,
+  shared: Translation<typeof en>,
   selection: object | undefined,
 ) {
   return {
     summary,
     args: { guest: shared.guest, ...selection, ...args } as Record<keyof SelectionArgs | 'timeout' | 'force', string>,
-    strings: { ...shared.strings, ...strings } as typeof shared.strings & Record<keyof typeof strings, string>,
+    strings: { ...shared.strings, ...strings } as PowerStrings,
     errors: shared.errors,
   }
 }
@@ -335,7 +354,7 @@ const en = {
   },
 } as const
 
-const es = {
+const es = defineTranslation(en, {
   guest: 'Nombre o VMID',
   strings: {
     timeout: 'Tiempo de espera',
@@ -368,4 +387,6 @@ const es = {
       hint: 'why {vmid}',
     },
   },
-} as const
+})
+
+const powerError = createErrorFactory(en.errors)

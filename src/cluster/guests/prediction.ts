@@ -6,7 +6,7 @@
  * guests' configurations. Each configuration is a request of its own, so the caller selects the guests that matter. One
  * that cannot be read is left out, and its guest is then predicted as unknown.
  */
-import { interpolate } from '../../core/language.ts'
+import { interpolate, interpolateUnchecked } from '../../core/language.ts'
 import { observe, type Reason } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { Values } from '../../core/placeholders.ts'
@@ -92,7 +92,8 @@ export function describePrediction(prediction: Prediction, strings: Strings): [t
   if (prediction.home !== undefined) consequences.push(interpolate(homeAgain, values))
   if (prediction.tight) consequences.push(interpolate(tight, values))
 
-  const reasons = [interpolate(predictions[prediction.code], values)]
+  // Each code has values of its own, which the prediction carries as a plain record.
+  const reasons = [interpolateUnchecked(predictions[prediction.code], values)]
   if (prediction.reason) reasons.push(describeUnread(prediction.reason, strings))
   if (prediction.replica) reasons.push(replicas[prediction.replica])
 

@@ -7,7 +7,7 @@
  * at a time.
  */
 import { z } from 'zod'
-import { type DependentArguments, type Plan, planJob } from '../../core/command.ts'
+import { type CommonPlanContext, type DependentArguments, type Plan, planJob } from '../../core/command.ts'
 import { UserError } from '../../core/errors.ts'
 import { pickClockNode } from '../../core/evidence/node-liveness.ts'
 import { findAnyNode, readResources, spellNodeName } from '../../core/guests/find.ts'
@@ -18,7 +18,14 @@ import type { JobRequest } from '../../core/worker.ts'
 import type { Guest, Resources } from '../../proxmox/port.ts'
 import { parseList } from './config/grammar.ts'
 import { guestTitle } from './guest.ts'
-import { type GuestPlan, guestCommandDefaults, type PlanDetails, type WithStrings } from './guest-command.ts'
+import {
+  type GuestPlan,
+  guestCommandDefaults,
+  mergeValues,
+  type PlanDetails,
+  type PlanTextKey,
+  type WithStrings,
+} from './guest-command.ts'
 import { GuestId, toGuestId } from './guest-job.ts'
 
 /** The arguments of a command that works on one guest or on many. */
@@ -71,7 +78,7 @@ export async function selectGuests({
   cluster,
   path,
   signal,
-}: WithStrings<never, SelectionArgs>): Promise<Resources> {
+}: CommonPlanContext<SelectionArgs>): Promise<Resources> {
   const resources = await readResources(proxmox, signal)
   const node = args.node && findAnyNode(resources.nodes, args.node, cluster).name
   const group = path.startsWith('ct ') ? 'ct' : 'vm'
@@ -116,11 +123,11 @@ export const BulkOrder = z.object({
 export type BulkOrder = z.output<typeof BulkOrder>
 
 /** The plan of the same job on each selected guest. @param bulk the worker `guest-bulk` */
-export function planBulkJob(
-  { args, translate, services, caller }: WithStrings<'title' | 'running' | 'click', SelectionArgs>,
+export function planBulkJob<Name extends string = never>(
+  { args, translate, services, caller }: WithStrings<PlanTextKey, 'guest' | NoInfer<Name>, SelectionArgs>,
   selected: Resources,
   bulk: { job(order: BulkOrder): JobRequest },
-  plan: Pick<BulkOrder, 'worker' | 'options'> & Omit<GuestPlan, 'shell'> & { shell(guest: Guest): string },
+  plan: Pick<BulkOrder, 'worker' | 'options'> & Omit<GuestPlan<Name>, 'shell'> & { shell(guest: Guest): string },
 ): Plan {
   const { guests } = selected
   const { worker, options, fields = [], warnings = [] } = plan
@@ -129,7 +136,8 @@ export function planBulkJob(
   const node = args.node && spellNodeName(selected.nodes, args.node)
   const shortFilter = filterText({ ...args, node }).replace(/^(.{60}).+/, '$1…')
   const selectionTitle = interpolate(strings.guests.selected, { count: guests.length, filter: shortFilter })
-  const values = { ...plan.values, guest: guests.length === 1 ? guestTitle(guests[0]!) : selectionTitle }
+  const subject = guests.length === 1 ? guestTitle(guests[0]!) : selectionTitle
+  const values = mergeValues<'guest', Name>({ guest: subject }, plan.values)
   const title = translate('title', values)
 
   const parallelCount = args.parallel ?? args.limit ?? defaultParallelCount

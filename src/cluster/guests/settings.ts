@@ -8,22 +8,23 @@
  * Some values that Proxmox would store keep the guest from starting later, such as more cores than its node has. They
  * are refused here. "Ballooning" lets the node take memory back from a running VM, down to the size in `balloon`.
  */
+
 import { unescape as decodeUrlText } from 'node:querystring'
 import type { z } from 'zod'
-import { UserError } from '../../core/errors.ts'
-import type { Language } from '../../core/language.ts'
+import type { CommonPlanContext } from '../../core/command.ts'
+import { createErrorFactory, UserError } from '../../core/errors.ts'
+import { defineTexts, type Language } from '../../core/language.ts'
 import type { Strings } from '../../core/ports.ts'
 import { arg, formatSize, MiB, parseSize } from '../../core/values/args.ts'
 import { parseBoolean } from '../../core/values/boolean.ts'
 import { isOn, parseList, parseOptions, printOptions } from './config/grammar.ts'
 import { parseConfig } from './config/parse.ts'
-import { changeStartup, describeStartup } from './config/start-order.ts'
+import { changeStartup, describeStartup, startupErrors } from './config/start-order.ts'
 import type { ConfigChange } from './config-change.ts'
 import type { ConfigKey } from './config-permissions.ts'
 import { isLargeEnough } from './create/choose-node.ts'
 import { describeSshKeys, parseSshKeys, requireCloudInit } from './create/cloud-init.ts'
 import { type GuestFacts, nameKey } from './guest.ts'
-import type { WithStrings } from './guest-command.ts'
 import { formatTags } from './tags.ts'
 
 /** The arguments of `vm set`. */
@@ -63,6 +64,38 @@ export const settingKeys = [
   'startup',
 ] as const satisfies readonly ConfigKey[]
 
+/** The errors of `vm set`. */
+export const settingErrors = defineTexts({
+  en: {
+    'larger-than-node': {
+      says: 'Node {node} has only {cores} cores and {memory} of memory: the guest could not start.',
+      hint: 'node list',
+    },
+    'unknown-boot-device': { says: 'The VM has no device {given}. It has: {devices}.', hint: 'vm show {vmid}' },
+    ...startupErrors.en,
+    'startup-outside-pools': {
+      says: 'The start order also delays guests outside your pools. Ask somebody whose role is not limited to pools.',
+      hint: 'help vm set',
+    },
+  },
+  es: {
+    'larger-than-node': {
+      says: 'El nodo {node} solo tiene {cores} núcleos y {memory} de memoria: el guest no podría iniciar.',
+      hint: 'node list',
+    },
+    'unknown-boot-device': {
+      says: 'La VM no tiene el dispositivo {given}. Tiene: {devices}.',
+      hint: 'vm show {vmid}',
+    },
+    ...startupErrors.es,
+    'startup-outside-pools': {
+      says: 'El orden de inicio también retrasa guests fuera de tus pools. Pídeselo a alguien cuyo rol no esté limitado a pools.',
+      hint: 'help vm set',
+    },
+  },
+})
+const settingError = createErrorFactory(settingErrors.en)
+
 /** How a setting is stored in the configuration, and how a card shows it. */
 interface SettingFormat<Typed> {
   key: (typeof settingKeys)[number]
@@ -82,12 +115,12 @@ const parseBootDevices = (list: string) => [...new Set(parseList(list.toLowerCas
  * @throws UserError if the guest cannot have a setting, or could not start with it
  */
 export async function planSettingChanges(
-  { proxmox, signal, services, caller }: WithStrings<never>,
+  { proxmox, signal, services, caller }: CommonPlanContext,
   facts: GuestFacts,
   settings: Settings,
 ): Promise<SettingChange[]> {
   // The start order and its pauses delay other people's guests, which is why Proxmox guards it too.
-  if (settings.startup !== undefined && caller.pools !== undefined) throw new UserError('startup-outside-pools')
+  if (settings.startup !== undefined && caller.pools !== undefined) throw settingError('startup-outside-pools')
 
   refuseUnsupportedSettings(facts, settings)
   refuseUnusableSizes(facts, settings)
@@ -191,7 +224,7 @@ function refuseUnusableSizes({ guest, config, nodes }: GuestFacts, { cores = 0, 
   const { sockets, memoryMiB } = parseConfig(config)
   const node = nodes.find(({ name }) => name === guest.node)!
   if (!isLargeEnough(node, { cores: cores * sockets, memoryBytes: memory ?? 0 })) {
-    throw new UserError('larger-than-node', { node: guest.node, cores: node.cpus, memoryBytes: node.maxMemory })
+    throw settingError('larger-than-node', { node: guest.node, cores: node.cpus, memoryBytes: node.maxMemory })
   }
 
   const balloonBytes = parseBalloonMiB(balloon ?? config.balloon ?? '0') * MiB
@@ -206,5 +239,5 @@ function refuseUnknownBootDevice({ guest, config }: GuestFacts, { boot = '' }: S
 
   const unknownDevice = parseBootDevices(boot).find((device) => !devices.includes(device))
   if (unknownDevice === undefined) return
-  throw new UserError('unknown-boot-device', { given: unknownDevice, devices: devices.join(', '), vmid: guest.vmid })
+  throw settingError('unknown-boot-device', { given: unknownDevice, devices: devices.join(', '), vmid: guest.vmid })
 }

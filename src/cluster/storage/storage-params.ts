@@ -115,7 +115,11 @@ export function parseSettings(
   const splitList = (text: string) => [...new Set(text.split(/[,;\s]+/).filter(Boolean))]
   const content = typed.content === undefined ? undefined : splitList(typed.content.toLowerCase())
   const knownTypes: readonly string[] = contentTypes
-  if (content && (content.length === 0 || content.some((type) => !knownTypes.includes(type)))) {
+  if (
+    typed.content !== undefined &&
+    content &&
+    (content.length === 0 || content.some((type) => !knownTypes.includes(type)))
+  ) {
     throw new UserError('unknown-content', { given: typed.content, contents: knownTypes.join(', ') })
   }
 

@@ -24,7 +24,7 @@ interface ExistenceCheck {
   scanParams?: (params: StorageParams) => StorageParams
   /** The parameter of the storage that the scan must list. */
   param: string
-  refusal: string
+  refusal: 'no-group' | 'no-pool' | 'no-thin-pool' | 'no-export' | 'no-share' | 'no-target'
 }
 
 const volumeGroupCheck: ExistenceCheck = { scan: 'lvm', param: 'vgname', refusal: 'no-group' }

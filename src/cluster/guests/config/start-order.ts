@@ -5,7 +5,7 @@
  * starts its guests, the pause after its start, and its time to shut down. Proxmox replaces the whole value, so a typed
  * `up=10` is merged with the stored parts here.
  */
-import { UserError } from '../../../core/errors.ts'
+import { createErrorFactory } from '../../../core/errors.ts'
 import { defineTexts, interpolate, type Language } from '../../../core/language.ts'
 import { normalizeWord } from '../../../core/normalize-word.ts'
 import { parseOptions, printOptions } from './grammar.ts'
@@ -24,6 +24,23 @@ const partTexts = defineTexts({
   },
 })
 
+/** A command that calls `changeStartup` has these among its errors. */
+export const startupErrors = defineTexts({
+  en: {
+    'bad-startup': {
+      says: '"{given}" is not a start order. Write startup:2, startup:order=2,up=30,down=60 or startup:none. up is the seconds until the next guest starts, and down the seconds to shut down. Numbers go from 0 to 99999.',
+      hint: 'help vm set',
+    },
+  },
+  es: {
+    'bad-startup': {
+      says: '«{given}» no es un orden de inicio. Escribe un número, orden=2,up=30,down=60 o ninguno. up son los segundos hasta que inicia el siguiente guest, y down los segundos para apagarse. Los números van de 0 a 99999.',
+      hint: 'help vm set',
+    },
+  },
+})
+const startupError = createErrorFactory(startupErrors.en)
+
 const nonePattern = /^(?:none|ningun[oa])$/
 const partPattern = /^(?:(?<name>order|orden|up|down)=)?(?<value>\w+)$/
 
@@ -39,7 +56,7 @@ export function changeStartup(stored: string | undefined, typed: string): string
   const changes = new Map<string, number | undefined>()
   for (const typedPart of text.split(/[,\s]+/)) {
     const part = parsePart(typedPart)
-    if (!part || changes.has(part.name)) throw new UserError('bad-startup', { given: typed })
+    if (!part || changes.has(part.name)) throw startupError('bad-startup', { given: typed })
     changes.set(part.name, part.value)
   }
 

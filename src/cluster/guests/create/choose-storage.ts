@@ -68,8 +68,9 @@ export function chooseStorage(
   node: string,
   { kind, storage, disk }: NewDisk,
 ): StorageOnNode {
-  const namesTwoStorages = disk.storage !== undefined && storage !== undefined && disk.storage !== storage
-  if (namesTwoStorages) throw new UserError('two-storages', { inDisk: disk.storage, given: storage })
+  if (disk.storage !== undefined && storage !== undefined && disk.storage !== storage) {
+    throw new UserError('two-storages', { inDisk: disk.storage, given: storage })
+  }
 
   const typedName = disk.storage ?? storage
   const chosen =

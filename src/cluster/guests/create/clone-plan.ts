@@ -5,11 +5,13 @@
  * is made at once, but needs a storage that supports it and cannot go to another storage. A template gets a linked
  * clone by default where that is possible. Proxmox clones to another node only if the source's storages are shared.
  */
-import type { RunPlan } from '../../../core/command.ts'
+
+import type { CommonPlanContext, RunPlan } from '../../../core/command.ts'
 import { UserError } from '../../../core/errors.ts'
 import { findNode } from '../../../core/guests/find.ts'
 import { interpolate } from '../../../core/language.ts'
 import { optionalField } from '../../../core/message.ts'
+import type { ValuesOf } from '../../../core/placeholders.ts'
 import { shellOptions } from '../../../core/shell.ts'
 import { formatSize } from '../../../core/values/args.ts'
 import type { StorageOnNode } from '../../../proxmox/port.ts'
@@ -17,11 +19,16 @@ import { lacksLinkedClones, snapshotSupport } from '../../storage/storage-featur
 import type { Disk } from '../config/drives.ts'
 import { parseConfig } from '../config/parse.ts'
 import { type GuestFacts, refuseLocked } from '../guest.ts'
-import { type WithStrings, warnOfNamesakes } from '../guest-command.ts'
+import { warnOfNamesakes } from '../guest-command.ts'
 import { findStorage, refuseUnfitStorage } from './choose-storage.ts'
 import { type CloneOrder, cloneOptions } from './clone-guest.ts'
 import { type ClosedNodes, warnOfClosedNode } from './closed-nodes.ts'
 import { nextVmid, refuseTakenVmid } from './create-guest.ts'
+
+/** Each command has its own text for `source-is-local`, because the next step differs. */
+export type CloneContext = CommonPlanContext & {
+  userError: (code: 'source-is-local', values: ValuesOf<'source' | 'from' | 'new' | 'storage'>) => UserError
+}
 
 /** What a person has asked for, and the node that the command has chosen if they named none. */
 interface WantedClone {
@@ -45,7 +52,7 @@ interface PlannedClone {
  * @throws UserError if Proxmox could not make it
  */
 export async function planClone(
-  { proxmox, cluster, services, caller, signal }: WithStrings<never>,
+  { proxmox, cluster, services, caller, signal, userError }: CloneContext,
   source: GuestFacts,
   wanted: WantedClone,
   closed: ClosedNodes,
@@ -58,7 +65,7 @@ export async function planClone(
   refuseNodePaths(source)
   const full = isFullClone(source, wanted)
   const node = findNode(source.nodes, wanted.node, cluster).name
-  if (node !== guest.node) refuseOtherNode(source, { ...wanted, node })
+  if (node !== guest.node) refuseOtherNode(source, { ...wanted, node }, userError)
 
   const targets = findTargetStorages(source, node, wanted.storage)
   if (full) {
@@ -150,13 +157,17 @@ function isFullClone({ guest, called, config, storages }: GuestFacts, wanted: Wa
   return false
 }
 
-function refuseOtherNode(source: GuestFacts, { name, node, storage }: WantedClone): void {
+function refuseOtherNode(
+  source: GuestFacts,
+  { name, node, storage }: WantedClone,
+  userError: CloneContext['userError'],
+): void {
   const from = source.guest.node
   const localStorageName = listStoragesOfDrives(source).find(
     (used) => findStorage(source.storages, from, used)?.shared === false,
   )
   if (localStorageName)
-    throw new UserError('source-is-local', { source: source.called, from, new: name, storage: localStorageName })
+    throw userError('source-is-local', { source: source.called, from, new: name, storage: localStorageName })
   if (storage !== undefined && findStorage(source.storages, node, storage)?.shared === false) {
     throw new UserError('clone-to-local-storage', { storage, node })
   }

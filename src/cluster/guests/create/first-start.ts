@@ -83,5 +83,6 @@ export async function describeStartedGuest(
 /** Tells the user that only the start is missing if a job failed after creating the guest, so that they do not create it again. */
 export function describeMissingStart(results: StoredSteps, strings: Strings): string[] {
   const vmid = chosenVmids(results).at(-1)
-  return results.has('start', precheckIteration) ? [interpolate(strings.newGuest.onlyStartLeft, { vmid })] : []
+  if (vmid === undefined || !results.has('start', precheckIteration)) return []
+  return [interpolate(strings.newGuest.onlyStartLeft, { vmid })]
 }

@@ -7,9 +7,11 @@
  *
  * Nothing is changed here. The worker `vm-from-template` runs the steps.
  */
+
 import { z } from 'zod'
 import { type Plan, planJob } from '../../../core/command.ts'
-import { UserError } from '../../../core/errors.ts'
+import { createErrorFactory, UserError } from '../../../core/errors.ts'
+import { defineTexts } from '../../../core/language.ts'
 import { type Field, optionalField } from '../../../core/message.ts'
 import type { Strings } from '../../../core/ports.ts'
 import { shellOptions } from '../../../core/shell.ts'
@@ -25,7 +27,7 @@ import { formatTags } from '../tags.ts'
 import { chooseNode } from './choose-node.ts'
 import { chooseStorage } from './choose-storage.ts'
 import { CloneOrder } from './clone-guest.ts'
-import { nodesForClone, planClone } from './clone-plan.ts'
+import { type CloneContext, nodesForClone, planClone } from './clone-plan.ts'
 import { type ClosedNodes, readClosedNodes } from './closed-nodes.ts'
 import { describeSshKeys, parseSshKeys, requireCloudInit } from './cloud-init.ts'
 import type { NewGuestArgs } from './new-guest.ts'
@@ -53,7 +55,36 @@ interface TemplateArgs extends NewGuestArgs {
   user?: string | undefined
 }
 
-type Context = WithStrings<'title' | 'running' | 'clickTemplate', TemplateArgs>
+/** A command that calls `planFromTemplate` has these among its errors. */
+export const templateErrors = defineTexts({
+  en: {
+    'not-a-vm-template': {
+      says: '{source} is not a VM template. It can be cloned as it is.',
+      hint: 'vm clone {source} name:{new}',
+    },
+    'smaller-than-template': {
+      says: 'The disk of {source} has {size}, and a disk cannot shrink.',
+      hint: 'Leave out disk:, or give a larger size.',
+    },
+    'template-without-disk': { says: '{source} has no disk that could grow.', hint: 'Leave out disk:.' },
+  },
+  es: {
+    'not-a-vm-template': {
+      says: '{source} no es una plantilla de VM. Se puede clonar tal como está.',
+      hint: 'vm clone {source} name:{new}',
+    },
+    'smaller-than-template': {
+      says: 'El disco de {source} tiene {size}, y un disco no se puede reducir.',
+      hint: 'Omite disk:, o indica un tamaño mayor.',
+    },
+    'template-without-disk': { says: '{source} no tiene ningún disco que ampliar.', hint: 'Omite disk:.' },
+  },
+})
+const templateError = createErrorFactory(templateErrors.en)
+
+type Context = CloneContext &
+  WithStrings<'title' | 'running' | 'clickTemplate', 'name' | 'node' | 'source', TemplateArgs>
+
 const minMemoryMiB = 16
 
 type Settings = TemplateOrder['settings']
@@ -71,7 +102,7 @@ export async function planFromTemplate(
   const { args, proxmox, cluster, translate, services, caller, signal } = context
   const template = await readGuest(proxmox, typedTemplate, cluster, signal, args.node)
   if (template.guest.kind !== 'qemu' || !template.guest.template) {
-    throw new UserError('not-a-vm-template', { source: template.called, new: args.name })
+    throw templateError('not-a-vm-template', { source: template.called, new: args.name })
   }
 
   const settings = { ...planSizeSettings(args, template), ...planCloudInitSettings(args, template) }
@@ -195,9 +226,9 @@ function planResize(
   if (disk === undefined) return undefined
 
   const { systemDisk } = parseConfig(config)
-  if (!systemDisk) throw new UserError('template-without-disk', { source: called })
+  if (!systemDisk) throw templateError('template-without-disk', { source: called })
   const { key, bytes = 0 } = systemDisk
-  if (disk.bytes < bytes) throw new UserError('smaller-than-template', { source: called, size: formatSize(bytes) })
+  if (disk.bytes < bytes) throw templateError('smaller-than-template', { source: called, size: formatSize(bytes) })
 
   // This refuses a storage without room for the larger disk.
   chooseStorage(storages, node, { storage: storage ?? disk.storage ?? systemDisk.storage, disk })

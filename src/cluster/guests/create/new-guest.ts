@@ -84,7 +84,7 @@ export interface PlannedGuest extends GuestLayout {
  * @throws UserError if it fits nowhere, or if its VMID, bridge or SSH key cannot be used
  */
 export async function planNewGuest(
-  context: WithStrings<'title' | 'running', NewGuestArgs>,
+  context: WithStrings<'title' | 'running', 'name' | 'node', NewGuestArgs>,
   kind: GuestRef['kind'],
   { cores, memory, disk, iso }: WantedHardware,
 ): Promise<PlannedGuest> {

@@ -8,8 +8,10 @@
  * If the node lacks the file, the plan includes its download. Nothing is changed here: the worker `guest-provision`
  * does that.
  */
+
 import { type Plan, planJob } from '../../../core/command.ts'
-import { UserError } from '../../../core/errors.ts'
+import { createErrorFactory, UserError } from '../../../core/errors.ts'
+import { defineTexts } from '../../../core/language.ts'
 import { optionalField } from '../../../core/message.ts'
 import type { Strings } from '../../../core/ports.ts'
 import { shellOptions } from '../../../core/shell.ts'
@@ -27,6 +29,23 @@ import { type CloudImage, cloudImages, describeSshKeys } from './cloud-init.ts'
 import { nextVmid } from './create-guest.ts'
 import type { NewGuestArgs, PlannedGuest } from './new-guest.ts'
 import { newVolume, vmOptions } from './presets.ts'
+
+/** A command that calls `planFromImage` has these among its errors. */
+export const imageErrors = defineTexts({
+  en: {
+    'no-import': {
+      says: 'Importing a cloud image through the API needs Proxmox VE 8.4 or newer.',
+      hint: 'vm create NAME iso:FILE',
+    },
+  },
+  es: {
+    'no-import': {
+      says: 'Importar una imagen cloud por la API requiere Proxmox VE 8.4 o posterior.',
+      hint: 'vm create NOMBRE iso:ARCHIVO',
+    },
+  },
+})
+const imageError = createErrorFactory(imageErrors.en)
 
 type DownloadSource = { url: string } | { template: string }
 
@@ -54,7 +73,7 @@ type ProvisionOrder = ReturnType<typeof planProvisioning>['order']
  * @throws UserError `no-import`, `no-storage-for`
  */
 export async function planFromImage(
-  context: WithStrings<'noAgent' | 'clickImage', NewGuestArgs & { user?: string | undefined }>,
+  context: WithStrings<'noAgent' | 'clickImage', 'volid', NewGuestArgs & { user?: string | undefined }>,
   planned: PlannedGuest,
   imageName: CloudImage,
   worker: { job(order: ProvisionOrder & { params: Params; diskBytes: number }): JobRequest },
@@ -63,7 +82,7 @@ export async function planFromImage(
   const { storage, sshKeys, diskGiB } = planned
   const { version } = await proxmox.capabilities()
   const canImport = version.major > 8 || (version.major === 8 && version.minor >= 4)
-  if (!canImport) throw new UserError('no-import')
+  if (!canImport) throw imageError('no-import')
 
   const image = cloudImages[imageName]
   // Ubuntu's .img is a qcow2 file, and Proxmox goes by the ending.
@@ -92,7 +111,7 @@ export async function planFromImage(
     { ...file, user },
     services.strings[caller.language],
   )
-  if (!image.hasAgent && !order.address) warnings.push(translate('noAgent'))
+  if (!image.hasAgent && !order.address) warnings.push(translate('noAgent', { volid: file.volid }))
 
   const shell: string[] = []
   if (file.download) shell.push(downloadLine({ ...file.download, url: image.url }))

@@ -1,5 +1,4 @@
 import { defineTranslation } from '../../../core/language.ts'
-import type { Translation } from '../../../core/placeholders.ts'
 import { translateErrors } from '../../../core/translate.ts'
 
 /** Texts that the commands which create or clone a guest share. */
@@ -85,7 +84,7 @@ export const newGuestErrorsEn = {
   },
 } as const
 
-export const newGuestErrorsEs: Translation<typeof newGuestErrorsEn> = translateErrors(newGuestErrorsEn, {
+export const newGuestErrorsEs = translateErrors(newGuestErrorsEn, {
   'guest-names-unknown':
     'Se desconocen los nombres de los guests de {nodes} (fuera de línea o sin respuesta), así que «{given}» puede ser uno de ellos. Sus VMID: {vmids}. Ningún otro guest tiene ese nombre.',
   'guest-names-unknown-near':

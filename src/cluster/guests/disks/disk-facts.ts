@@ -6,15 +6,15 @@
  * another guest, or a LUN that belongs to none, and Proxmox then treats detaching and deleting differently. The storage
  * is asked only if the name or the configuration gives no answer.
  */
+import type { CommonPlanContext } from '../../../core/command.ts'
 import { UserError } from '../../../core/errors.ts'
 import { bestEffort } from '../../../core/observed.ts'
 import { requestEach } from '../../../core/parallel.ts'
 import type { GuestRef, Volume } from '../../../proxmox/port.ts'
 import { sourceOf, type VolumeDrive } from '../config/drives.ts'
 import { parseConfig } from '../config/parse.ts'
-import type { WithStrings } from '../guest-command.ts'
 
-type Context = Pick<WithStrings<never>, 'proxmox' | 'services' | 'cluster' | 'signal'>
+type Context = Pick<CommonPlanContext, 'proxmox' | 'services' | 'cluster' | 'signal'>
 
 /** A worker reads the list, because Proxmox shows no disks to the read token. Undefined if the volume does not exist. */
 async function readVolume(

@@ -6,6 +6,7 @@
  * the target size is sent instead. The call starts a task for containers and from Proxmox VE 8, and acts at once
  * otherwise.
  */
+import type { CommonPlanContext } from '../../../core/command.ts'
 import { UserError } from '../../../core/errors.ts'
 import { interpolate } from '../../../core/language.ts'
 import { formatSize, MiB } from '../../../core/values/args.ts'
@@ -14,7 +15,7 @@ import type { GuestRef } from '../../../proxmox/port.ts'
 import { type Drive, type HostPath, sourceOf, type UnusedDisk, type VolumeDrive } from '../config/drives.ts'
 import { parseConfig } from '../config/parse.ts'
 import type { GuestFacts } from '../guest.ts'
-import type { GuestPlan, WithStrings } from '../guest-command.ts'
+import type { GuestPlan } from '../guest-command.ts'
 import { runTask, type WithSteps } from '../guest-job.ts'
 import { findStartBlockers } from '../start-blockers.ts'
 import { readStartFacts } from '../start-facts.ts'
@@ -77,7 +78,7 @@ export async function growDisk(
 
 /** A new value of a drive needs a confirmation if it keeps HA from starting the guest on other nodes. */
 export async function readFailoverRisk(
-  { proxmox, signal, services, caller }: WithStrings<never>,
+  { proxmox, signal, services, caller }: CommonPlanContext,
   { guest, state, nodes }: GuestFacts,
   { key, value }: { key: string; value: string },
 ): Promise<Pick<GuestPlan, 'warnings' | 'risk'>> {
