@@ -2,9 +2,8 @@
 import { CardStage } from '../../core/cards/outbox.ts'
 import type { Language } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
-import type { Values } from '../../core/placeholders.ts'
 import { guessCommand, readLocaleForLine } from '../../dialog/resolver/guess-line.ts'
-import { type NoticeCode, refusal } from '../../features/course/classroom/notices.ts'
+import { type NoticeArguments, type NoticeCode, refusal } from '../../features/course/classroom/notices.ts'
 import type { Click, DispatchServices, TypedLine } from '../../orders/events.ts'
 import { answerCardKey, readLocale } from '../../orders/read-order.ts'
 
@@ -23,14 +22,14 @@ export async function answerLine(
   await services.outbox.put({ ...card, message: write(language), order: CardStage.waiting })
 }
 
-export async function refuse(
+export async function refuse<Code extends NoticeCode>(
   event: TypedLine | Click,
   services: DispatchServices,
-  code: NoticeCode,
-  values: Values = {},
+  code: Code,
+  ...values: NoticeArguments<Code>
 ): Promise<void> {
-  if ('text' in event) return answerLine(event, services, (language) => refusal(code, language, values))
+  if ('text' in event) return answerLine(event, services, (language) => refusal(code, language, ...values))
   const { language } = await readLocale(event, services)
   const card = { key: `r-${services.hash(event.event)}`, target: event.target, onlyTo: event.identity, language }
-  await services.outbox.put({ ...card, message: refusal(code, language, values), order: CardStage.waiting })
+  await services.outbox.put({ ...card, message: refusal(code, language, ...values), order: CardStage.waiting })
 }

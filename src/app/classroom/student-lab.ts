@@ -16,7 +16,7 @@ import type { Order } from '../../core/order.ts'
 import type { Preferences } from '../../core/services.ts'
 import { steadyNow } from '../../core/time.ts'
 import { addActiveTime, addGivenLine } from '../../features/course/classroom/effort.ts'
-import { type NoticeCode, notice } from '../../features/course/classroom/notices.ts'
+import { notice } from '../../features/course/classroom/notices.ts'
 import { normalizeLine, OfferedLines } from '../../features/course/classroom/offered-lines.ts'
 import { SerialQueue } from '../../features/course/classroom/serial-queue.ts'
 import { practiceCluster, type Student } from '../../features/course/classroom/student.ts'
@@ -254,7 +254,7 @@ export class StudentLab {
     return startSimulation({ scenario: 'cluster', steps: [] })
   }
 
-  async #notify(code: NoticeCode, key: string): Promise<void> {
+  async #notify(code: 'cluster-lost' | 'lesson-unprepared', key: string): Promise<void> {
     const language = this.#language
     const message = notice(code, language)
     await this.#outbox.put({ key, target: this.#record.identity, language, message, order: CardStage.final })
