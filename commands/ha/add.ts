@@ -63,6 +63,7 @@ const text = defineTexts({
       replica: 'If its node fails, it starts from a replica ({nodes}) and loses what was written since the last sync.',
       starts: 'It is stopped: HA starts it.',
       moves: 'HA migrates it from {node} to {target}, which rule {rule} prefers.',
+      leaves: 'HA may migrate it to {target}, because {node} takes no guests now.',
       tooFewNodes:
         'The cluster has only {count} nodes. HA needs three, or two and a connected QDevice, so that quorum survives the failure of one.',
       noFailback: 'Before Proxmox VE 9 failback is a setting of the HA group, so it is ignored here.',
@@ -91,6 +92,7 @@ const text = defineTexts({
         'Si falla su nodo, inicia desde una réplica ({nodes}) y pierde lo escrito desde la última sincronización.',
       starts: 'No está en ejecución: HA hace el inicio.',
       moves: 'HA hace la migración de {node} a {target}, que la regla {rule} prefiere.',
+      leaves: 'HA puede hacer la migración a {target}, porque {node} no recibe guests ahora.',
       tooFewNodes:
         'El clúster solo tiene {count} nodos. HA necesita tres, o dos y un QDevice conectado, para que el quórum resista la falla de uno.',
       noFailback: 'Antes de Proxmox VE 9 el failback es un ajuste del grupo de HA, así que aquí se ignora.',
@@ -188,7 +190,8 @@ export default defineCommand({
     if (replicaNodes.length > 0) warnings.push(translate('replica', { nodes: replicaNodes.join(', ') }))
     for (const risk of risks) warnings.push(describeRisk(risk, strings))
     if (args.state === 'started' && facts.state.status === 'stopped') warnings.push(translate('starts'))
-    if (move) warnings.push(translate('moves', { node, ...move }))
+    if (move?.rule !== undefined) warnings.push(translate('moves', { node, target: move.target, rule: move.rule }))
+    else if (move) warnings.push(translate('leaves', { node, target: move.target }))
     if (hasTooFewNodes) warnings.push(translate('tooFewNodes', { count: nodeNames.length }))
     if (args.failback !== undefined && !snapshot.rules) warnings.push(translate('noFailback'))
     if (isDisarmed) warnings.push(strings.ha.warnings.disarmed)
@@ -242,7 +245,7 @@ function buildSettings(snapshot: HaSnapshot, requested: RequestedSettings): Reso
   return { state, maxRestart, maxRelocate, group, comment }
 }
 
-/** Finds out whether HA migrates the guest as soon as it manages it, and to which nodes. */
+/** Finds out whether HA migrates the guest as soon as it manages it, and to which nodes. Without a rule, its node is closed to guests. */
 function predictMove(
   snapshot: HaSnapshot,
   { sid, guest }: GuestFacts,
