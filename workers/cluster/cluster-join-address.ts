@@ -12,13 +12,13 @@
 
 import { z } from 'zod'
 import { logInAsRoot, readRootPassword } from '../../src/cluster/hosts/root-login.ts'
-import { formatAddress, ipOf, isNodeName, NewHost } from '../../src/cluster/nodes/membership/join-address.ts'
+import { formatAddress, ipOf, NewHost } from '../../src/cluster/nodes/membership/join-address.ts'
+import { readNewName } from '../../src/cluster/nodes/membership/join-facts.ts'
 import { forEachLink } from '../../src/cluster/nodes/membership/links.ts'
 import { openNewHostAccess } from '../../src/cluster/nodes/membership/new-host-access.ts'
 import { clusterErrorsEn, clusterErrorsEs } from '../../src/cluster/nodes/membership/texts.ts'
 import type { ErrorText } from '../../src/core/errors.ts'
 import { UserError } from '../../src/core/errors.ts'
-import type { ProxmoxPort } from '../../src/core/ports.ts'
 import type { Secret } from '../../src/core/secret.ts'
 import { defineStep } from '../../src/core/steps.ts'
 import { defineWorker } from '../../src/core/worker.ts'
@@ -57,7 +57,7 @@ export default defineWorker({
     },
   },
   async run(context) {
-    const { payload, proxmox, runStep } = context
+    const { payload, proxmox, job, runStep } = context
     const { endpoint, fingerprint } = payload
     const address = formatAddress(endpoint)
     let password: Secret | undefined
@@ -79,7 +79,7 @@ export default defineWorker({
       password = await readRootPassword({ ...context, root }, 'identify', login)
       const member = ipOf(proxmox.webUrl)
       const client = await logInAsRoot(root, login, password, { member })
-      return readNewName(client, proxmox, payload).finally(() => client.close())
+      return readNewName(client, { name: job.cluster, proxmox }, payload).finally(() => client.close())
     }
   },
   async leftovers(context) {
@@ -88,26 +88,6 @@ export default defineWorker({
     return clusterJoin.leftovers!({ ...context, payload: { ...context.payload, host } })
   },
 })
-
-/**
- * The node name that the host reports. With the name of a member, it would be taken for that member.
- * @throws UserError `join-bad-name`, `join-name-in-use`, `join-name-reserved`
- */
-async function readNewName(host: ProxmoxPort, cluster: ProxmoxPort, newHost: NewHost): Promise<string> {
-  const address = formatAddress(newHost.endpoint)
-  const { members } = await host.clusterStatus()
-  const name = (members.find(({ local }) => local) ?? members[0])?.name
-  if (name === undefined || !isNodeName(name)) throw new UserError('join-bad-name', { address })
-
-  const isSameName = (other: string): boolean => other.toLowerCase() === name.toLowerCase()
-  const status = await cluster.clusterStatus()
-  const member = status.members.map((node) => node.name).find(isSameName)
-  if (member) throw new UserError('join-name-in-use', { address, node: member, cluster: status.cluster?.name })
-
-  const reserved = newHost.reservedNames.find(isSameName)
-  if (reserved) throw new UserError('join-name-reserved', { address, node: reserved })
-  return name
-}
 
 /** The errors of `cluster-join` point to quorum.yaml, and suggest another try by a name that only that file could resolve. */
 function rewordError(error: unknown, endpoint: string): unknown {

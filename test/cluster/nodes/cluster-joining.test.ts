@@ -1,7 +1,7 @@
 /** What is checked before a join, and how messages of a failed join are explained. */
 import { describe, expect, test } from 'vitest'
 import { isInNetwork } from '../../../src/cluster/hosts/ipv4.ts'
-import { refuseOtherClock } from '../../../src/cluster/nodes/membership/join-facts.ts'
+import { readNewName, refuseOtherClock } from '../../../src/cluster/nodes/membership/join-facts.ts'
 import {
   chooseLinks,
   explainJoinFailure,
@@ -12,6 +12,7 @@ import {
   type TargetCluster,
 } from '../../../src/cluster/nodes/membership/join-rules.ts'
 import { UserError } from '../../../src/core/errors.ts'
+import type { ClusterStatus } from '../../../src/proxmox/port.ts'
 import { toMessageError } from '../../../src/syntax/error-message.ts'
 import { en } from '../../../src/text/en.ts'
 import { es } from '../../../src/text/es.ts'
@@ -120,4 +121,14 @@ test('the reason of a failed join is found in its log, whatever its last line is
   expect(codeFor(failed, "* cluster config '/etc/pve/corosync.conf' already exists")).toBe('join-in-cluster-found')
   expect(codeFor('cluster not ready - no quorum?')).toBe('no-quorum')
   expect(codeFor('something new')).toBe('join-failed')
+})
+
+test('a name that is in use is refused with the name of the cluster, even if the answering node is in none', async () => {
+  const lone = { clusterStatus: async () => ({ members: [{ name: 'pve1', local: true }] }) as ClusterStatus }
+  const newHost = { endpoint: 'https://pve4.test:8006', reservedNames: [] }
+
+  await expect(readNewName(lone, { name: 'main', proxmox: lone }, newHost)).rejects.toMatchObject({
+    code: 'join-name-in-use',
+    values: { node: 'pve1', cluster: 'main' },
+  })
 })

@@ -11,6 +11,7 @@ import { listUpNodes } from '../../../core/evidence/node-liveness.ts'
 import type { ProxmoxPort } from '../../../core/ports.ts'
 import { computeQuorum } from '../../hosts/quorum.ts'
 import { readVotersOf } from '../../hosts/voters.ts'
+import { formatAddress, isNodeName, type NewHost } from './join-address.ts'
 import { type JoiningHost, maxClockDifferenceSeconds, type TargetCluster } from './join-rules.ts'
 
 interface Options {
@@ -147,4 +148,32 @@ export async function refuseOtherClock(
   if (seconds > maxClockDifferenceSeconds) {
     throw new UserError('join-clock', { host: host.name, seconds, most: maxClockDifferenceSeconds })
   }
+}
+
+type StatusReader = Pick<ProxmoxPort, 'clusterStatus'>
+
+/**
+ * The node name that the host reports. With the name of a member, it would be taken for that member.
+ * @param cluster its `name` in quorum.yaml is shown if the node that answers has left its cluster since the plan
+ * @throws UserError `join-bad-name`, `join-name-in-use`, `join-name-reserved`
+ */
+export async function readNewName(
+  host: StatusReader,
+  cluster: { name: string; proxmox: StatusReader },
+  newHost: Pick<NewHost, 'endpoint' | 'reservedNames'>,
+): Promise<string> {
+  const address = formatAddress(newHost.endpoint)
+  const { members } = await host.clusterStatus()
+  const name = (members.find(({ local }) => local) ?? members[0])?.name
+  if (name === undefined || !isNodeName(name)) throw new UserError('join-bad-name', { address })
+
+  const isSameName = (other: string): boolean => other.toLowerCase() === name.toLowerCase()
+  const status = await cluster.proxmox.clusterStatus()
+  const member = status.members.map((node) => node.name).find(isSameName)
+  if (member)
+    throw new UserError('join-name-in-use', { address, node: member, cluster: status.cluster?.name ?? cluster.name })
+
+  const reserved = newHost.reservedNames.find(isSameName)
+  if (reserved) throw new UserError('join-name-reserved', { address, node: reserved })
+  return name
 }
