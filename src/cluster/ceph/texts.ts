@@ -133,7 +133,7 @@ export const cephErrorsEn = {
 } as const
 
 /** Explanations of what Proxmox refuses about Ceph. */
-export const cephErrorsEs = {
+export const cephErrorsEs = defineTranslation(cephErrorsEn, {
   'pve-ceph-not-installed': { says: 'Ceph no está instalado en ese nodo.', hint: 'ceph plan' },
   'pve-ceph-not-initialized': { says: 'Ceph está instalado, pero aún no está configurado.', hint: 'ceph setup' },
   'pve-ceph-no-monitor': { says: 'Ceph aún no tiene ningún monitor.', hint: 'ceph setup' },
@@ -255,7 +255,7 @@ export const cephErrorsEs = {
     says: 'El almacenamiento o su nodo no respondió a tiempo. Un pool de Ceph se bloquea así mientras hay muy pocas copias de sus datos disponibles.',
     hint: 'node list   # para Ceph: `ceph status`',
   },
-} as const
+})
 
 const byHand = {
   en: 'If `/usr/bin/ceph osd ok-to-stop` agrees for the OSDs that would stop, do it in Proxmox.',

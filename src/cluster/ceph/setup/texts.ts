@@ -1,3 +1,4 @@
+import { defineTranslation } from '../../../core/language.ts'
 import type { Translation } from '../../../core/placeholders.ts'
 import { translateErrors } from '../../../core/translate.ts'
 
@@ -85,7 +86,7 @@ export const cephSetupEn = {
     'Ceph overwrites every empty disk that it finds after the hosts have joined. Disks with partitions or data are not touched.',
 } as const
 
-export const cephSetupEs: SetupTexts = {
+export const cephSetupEs = defineTranslation(cephSetupEn, {
   args: {
     disks: 'Discos: pve1:sdb,pve2:sdc, o sdb para ese disco en cada nodo. Por defecto: todos los vacíos',
     nodes: 'Nodos que se usan: pve1,pve2,pve3. Por defecto: todos',
@@ -165,7 +166,7 @@ export const cephSetupEs: SetupTexts = {
     'Ceph sobrescribe los discos {disks}. Se revisan después de unir los equipos; el trabajo se detiene si alguno tiene datos.',
   takesAllDisks:
     'Ceph sobrescribe todos los discos vacíos que encuentre después de unir los equipos. No toca discos con particiones o datos.',
-}
+})
 
 export const cephSetupErrorsEn = {
   'ceph-few-nodes': {
