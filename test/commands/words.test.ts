@@ -67,7 +67,7 @@ const updateFiles = [
   'src/cluster/ceph/loss',
 ]
 
-const teamFiles = ['src/cluster/access/team', 'src/cluster/access/team-refusals']
+const teamFiles = ['src/cluster/access/team', 'src/cluster/access/team-errors']
 
 /** Other files that use the texts of a command or worker. */
 const rooms: Record<string, string[]> = {
@@ -95,9 +95,10 @@ const rooms: Record<string, string[]> = {
   'commands/class/progress': ['src/features/course/classroom/teaching'],
   'commands/class/remove': ['src/features/course/classroom/teaching'],
   'commands/team/add': ['src/cluster/access/find-colleague', 'src/cluster/access/plan-member', ...teamFiles],
-  'commands/team/remove': ['src/cluster/access/find-colleague', ...teamFiles],
+  'commands/team/remove': ['src/cluster/access/find-colleague', 'src/cluster/access/plan-member', ...teamFiles],
   'commands/oncall/rotation': ['src/cluster/access/find-colleague', 'src/features/incidents/oncall/typed-rotation'],
   'commands/page': [
+    'src/features/incidents/oncall/pages/page-errors',
     'src/cluster/access/find-colleague',
     'src/features/incidents/oncall/pages/find-recipient',
     'src/features/incidents/oncall/pages/page-clicks',
@@ -105,11 +106,11 @@ const rooms: Record<string, string[]> = {
   'commands/help': ['src/dialog/help/context', 'src/dialog/help/lists', 'src/dialog/help/about-command'],
   'workers/cluster/cluster-join-address': [
     'workers/cluster/cluster-join',
+    'src/cluster/nodes/membership/join-facts',
     'src/cluster/nodes/membership/joined-node',
     'src/cluster/nodes/membership/start-join',
   ],
-  'commands/status': ['src/features/health/status-lines'],
-  'commands/vm/show': ['src/cluster/guests/config-fields'],
+  'commands/status': ['src/features/health/status-lines', 'src/features/health/status-texts'],
   'commands/vm/set': ['src/cluster/guests/settings', 'src/cluster/guests/config/start-order'],
   'workers/nodes/node-power': ['src/cluster/ceph/loss'],
   'commands/node/reboot': ['src/cluster/ceph/loss'],
@@ -139,7 +140,7 @@ describe.each(pieces.filter(({ name }) => !name.endsWith('/group')))('$name', ({
     // Thrown by what follows: new UserError(`migrate-${why}`).
     const prefix = /Error\(`([\w-]+)\$\{/.exec(code)?.[1]
     for (const refusal of Object.keys(own.errors ?? {}).filter((one) => !prefix || !one.startsWith(prefix)))
-      expect(code).toMatch(new RegExp(`Error\\(\\s*'${refusal}'`))
+      expect(code).toMatch(new RegExp(`Error(?:\\.unchecked)?\\(\\s*'${refusal}'`))
     // Said by what follows: translate(`how-${restore}`).
     const begun = [...code.matchAll(/translate\(`([\w-]+)\$\{/g)].map(([, start]) => start!)
     // `help` says a risk by its name.

@@ -125,10 +125,10 @@ describe('the web chat', () => {
       labWasReset: async () => {},
       signIn: options.signIn ?? 'none',
       sessions: {
-        look: async () => 'gone',
+        checkLink: async () => 'gone',
         redeem: async () => 'gone',
         open: () => Promise.reject(new Error('nobody joins by PIN here')),
-        who: async (cookie) => (cookie === 'good' ? session : undefined),
+        readSession: async (cookie) => (cookie === 'good' ? session : undefined),
         end: async () => {},
       },
       newId: () => randomBytes(8).toString('hex'),

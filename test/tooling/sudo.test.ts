@@ -12,7 +12,7 @@ async function request({ isTTY = true, typed = '', exitCode = 0 }) {
   onTestFinished(() => rmSync(folder, { recursive: true }))
   const sudo = join(folder, 'sudo')
   const log = join(folder, 'calls')
-  writeFileSync(sudo, `#!/bin/sh\necho "$@" >> '${log}'\nexit ${exitCode}\n`, { mode: 0o755 })
+  writeFileSync(sudo, `#!/bin/sh\nprintf "%s\\n" "$*" >> '${log}'\nexit ${exitCode}\n`, { mode: 0o755 })
 
   const stdin = Object.assign(new PassThrough().end(typed), { isTTY })
   const stderr = Object.assign(new PassThrough(), { isTTY })

@@ -99,7 +99,7 @@ function rewordError(error: unknown, endpoint: string): unknown {
   if (!(error instanceof UserError)) return error
 
   const { code, values, raw } = error
-  if (code === 'root-password') return UserError.unchecked(code, { ...values, address }, { raw })
+  if (code === 'root-password') return UserError.unchecked('root-password', { ...values, address }, { raw })
 
   const hint = (clusterErrorsEn as Record<string, ErrorText>)[code]?.hint ?? ''
   const suggestsRemoval = hint.includes('cluster remove {host}')

@@ -1,3 +1,4 @@
+import type { Placeholders } from '../../../core/placeholders.ts'
 import type { reasonsEn } from './texts.ts'
 
 /** The key of a reason's text in texts.ts. */
@@ -12,4 +13,15 @@ export interface Reason {
   raw?: string
 }
 
-export const reason = (code: ReasonCode, values: Reason['values'] = {}): Reason => ({ code, values })
+/** `{vmid}` is added when the reason is put into words. */
+type ReasonValues<Code extends ReasonCode> = Exclude<Placeholders<(typeof reasonsEn)[Code]>, 'vmid'>
+
+export function reason<Code extends ReasonCode>(
+  code: Code,
+  ...values: [ReasonValues<Code>] extends [never]
+    ? [Reason['values']?]
+    : [Record<ReasonValues<Code>, string | number> & Reason['values']]
+): Reason
+export function reason(code: ReasonCode, values: Reason['values'] = {}): Reason {
+  return { code, values }
+}

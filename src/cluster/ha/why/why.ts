@@ -228,7 +228,7 @@ function listAdditionalReasons(facts: WhyFacts, mainReasons: readonly Reason[]):
   }
 
   if (findHaEntry(facts)) {
-    for (const { code, values } of startBlockers) reasons.push(reason(reasonByBlocker[code], values))
+    for (const { code, values } of startBlockers) reasons.push({ code: reasonByBlocker[code], values })
   }
 
   if (guest?.lock !== undefined) reasons.push(reason('locked', { lock: guest.lock }))
