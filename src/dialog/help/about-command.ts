@@ -2,7 +2,8 @@
  * Writes the help card of one command from its definition: usage, risk, role, arguments and examples.
  *
  * The card is written for its reader. It spells the command in their language and their chat's syntax, and names who
- * has the role if they lack it. The short form fits a phone and has a button for the whole one.
+ * has the role if they lack it. The short form fits a phone and has a button for the whole one. A command that can
+ * be scheduled with `at:`, as in `vm reboot web1 at:3am`, also gets a field with the times that it takes.
  */
 import type { z } from 'zod'
 import type { Answer } from '../../core/command.ts'

@@ -6,8 +6,10 @@
  * begins with the time in milliseconds. An entry whose signature (MAC) is wrong is returned without a `record`, never
  * left out.
  *
- * A head names an entry by its number and signature. The floor is the signed head of the newest entry that was deleted
- * from Redis, which shows that the entries before it were removed by Quorum.
+ * Each entry's signature covers that of the entry before it, so a removed or rewritten entry breaks the chain. A head
+ * names an entry by its number and signature: one that was saved elsewhere shows whether the end was cut off.
+ * The floor is the signed head of the newest entry that was deleted from Redis. It shows that the entries before it
+ * were removed by Quorum.
  */
 import type {
   AuditFault,
@@ -134,7 +136,7 @@ export class Trail implements AuditTrail {
     const savedHeads = this.#savedHeads()
     const allHeads = [...heads, ...savedHeads]
 
-    // The files are read first, so that what is moved to them in the meantime is missing in neither part.
+    // The floor is read again after the files, so entries that are trimmed in the meantime are not reported as missing.
     const archived =
       this.#archive &&
       (await verifyArchive(this.#chain, this.#archive, {
@@ -161,7 +163,8 @@ export class Trail implements AuditTrail {
 
   /**
    * Copies everything to the files of this host. Then deletes from Redis what was stored before `before` (ms), and the
-   * oldest entries if there are more than `limit`. Returns the newest deleted entry, and how many were modified in Redis.
+   * oldest entries if there are more than `limit`. Returns the newest deleted entry, and how many of the deleted ones had a
+   * wrong signature. Only an intact entry can be the floor, so without one nothing is deleted.
    */
   async moveToFiles({ before, limit }: { before: number; limit: number }): Promise<{ head?: Head; modified: number }> {
     const newest = await first(this.#log.newest())

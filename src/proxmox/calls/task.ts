@@ -32,10 +32,12 @@ const taskAt = ({ api }: Pick<Client, 'api'>, upid: Upid, options: CallOptions |
   api(options).nodes.$(parseUpid(upid).node).tasks.$(upid)
 
 export interface TaskFilter {
+  /** `archive` has the ended tasks, and `active` the running ones. */
   source?: 'archive' | 'active' | 'all'
-  /** Seconds on the node's clock. */
+  /** Seconds since the epoch, on the node's clock. */
   since?: number
   vmid?: number
+  /** One type of task, such as `qmstart`. */
   typefilter?: string
   limit?: number
   start?: number

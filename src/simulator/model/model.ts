@@ -1,6 +1,6 @@
 /**
- * The state of the simulation: nodes, and the contents of /etc/pve for each cluster (or single node). Plain data and
- * functions that read it. The other files in this folder have the parts of /etc/pve; endpoints/ changes the state.
+ * The state of the simulation: nodes, and the contents of /etc/pve for each cluster (or single node). It is mostly plain
+ * data. The other files in this folder have the parts of /etc/pve; endpoints/ changes the state.
  *
  * Times are simulated seconds (clock.ts), sizes bytes.
  *
@@ -119,14 +119,14 @@ export interface SimNode {
   /** The system still runs, and pveproxy has ended. */
   isProxyStopped?: boolean
   network: 'up' | 'cut'
-  /** Set while the network is cut because the node's card hangs. */
+  /** Set while the network is cut because the node's network card hangs. */
   cardHangsSince?: number
   bootedAt: number
   hardware: Hardware
   certificate: NodeCertificate
   /** pveproxy-ssl.pem, which somebody has uploaded or ordered by ACME. */
   proxyCertificate?: { notAfter: number; acmeDomain?: string }
-  /** The node's next join fails after the vote, before the cluster has a certificate for it. */
+  /** The node's next join fails after corosync has given it a vote, before the cluster has a certificate for it. */
   failsJoin?: boolean
   /** `/etc/pve/nodes/NAME/pve-ssl.pem` does not exist: the node uses its certificate from before the join, which no member trusts. */
   lacksCertificate?: boolean
@@ -203,7 +203,7 @@ export type SimEvent =
   | { kind: 'watchdog-reset'; node: SimNode }
   | { kind: 'guest'; node: SimNode; vmid: number; change: GuestChange }
   | { kind: 'task'; node: SimNode; task: TaskRecord }
-  /** Proxmox's mails FENCE and SUCCEED, sent by the master `node`. */
+  /** HA's master `node` mails "FENCE" when it begins to fence a node, and "SUCCEED" when that is acknowledged. */
   | { kind: 'fencing'; node: SimNode; fenced: string; acknowledged: boolean }
 
 export interface SimCluster {
@@ -211,7 +211,10 @@ export interface SimCluster {
   scenario: string
   clock: Clock
   random: Random
-  /** Shuffles the answers. Without it `random` does, and then each read changes the MAC addresses of later guests. */
+  /**
+   * Shuffles API answers, as the order of Perl's hashes does. Without it `random` is used, and then each read changes
+   * the MAC addresses that later guests draw from it.
+   */
   hashOrder?: Random
   nodes: SimNode[]
   /** Disk arrays and NAS servers, by `backingKey`. They exist whether or not a storage.cfg names them. */
