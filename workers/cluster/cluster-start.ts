@@ -1,9 +1,9 @@
 /**
  * The job of `cluster start`: puts a cluster back as it was before `cluster shutdown`.
  *
- * It begins while no node answers, and works from the record that the shutdown has stored. It brings back the nodes,
- * then Ceph, then the guests that were running, stops guests that started only because their node booted, and restores
- * HA. What it cannot put back stays in the record for the next start.
+ * It can begin while no node answers, since it works from the record that the shutdown has stored. It brings back the
+ * nodes, then Ceph, then the guests that were running, stops guests that started only because their node booted, and
+ * restores HA. What it cannot put back stays in the record for the next start.
  *
  * Each of these phases is one step. After a crash the interrupted phase runs again from its beginning, with the copy of
  * the record that the first step has stored.

@@ -1,8 +1,8 @@
 /**
  * Rolls a guest back to a snapshot, and optionally starts it.
  *
- * A second rollback would discard what the guest has written since the first. So after a crash the job finds its task
- * again and repeats only the final check: that the guest's state derives from the snapshot, and that it works if it
+ * A second rollback would discard what the guest has written since the first. So after a crash the job waits for the
+ * same task, and then makes the final check: that the guest's state derives from the snapshot, and that it works if it
  * should run.
  */
 import { z } from 'zod'

@@ -1,14 +1,14 @@
 /**
  * The job of `node shutdown` and `node reboot`.
  *
- * Proxmox starts no task for these, and the node stops answering. So another member shows the result: the node is
- * offline, or back with a later boot time. A shutdown then asks the node's BMC (management controller), if it has one,
- * and waits until HA has recovered its guests elsewhere. During a reboot, Ceph's flag `noout` keeps Ceph from
- * rebuilding the data of the node's disks. The events that the job predicts alert nobody.
+ * Proxmox starts no task for these, and the node stops answering. So another member, if there is one, shows the result:
+ * the node is offline, or back with a later boot time. A shutdown then asks the node's BMC (management controller), if
+ * it has one, and waits until HA has recovered its guests elsewhere. During a reboot, Ceph's flag `noout` keeps Ceph
+ * from rebuilding the data of the node's disks. The events that the job predicts alert nobody.
  *
- * After a crash the job must not reboot the node a second time. It stores the time before the command, and a node that
- * is down or has booted since then counts as done. If the command may have been sent, the job first waits up to five
- * minutes for the node to go down.
+ * After a crash the job must not reboot the node a second time. It stores the time before the command. A node that is
+ * down counts as done, and one that has booted since then completes a reboot and fails a shutdown. If the command may
+ * have been sent, the job first waits up to five minutes for the node to go down.
  */
 import { z } from 'zod'
 import { reducesCopies } from '../../src/cluster/ceph/loss.ts'

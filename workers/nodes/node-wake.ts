@@ -5,7 +5,8 @@
  * another node sends a Wake-on-LAN packet.
  *
  * A node shows no sign of the command until it has booted, so a crash right after sending can lead to a second command.
- * That does no harm.
+ * A BMC and Wake-on-LAN do nothing to a node that is on, but a webhook whose adapter toggles the power would switch it
+ * off.
  */
 import { z } from 'zod'
 import { lacksApi, readNodeState } from '../../src/cluster/hosts/node-state.ts'

@@ -3,7 +3,7 @@
  *
  * A job can wait for a long time. Meanwhile it may have been cancelled or become too old, or its requester may have
  * lost a role. The exception is a job that must restore something, such as a drill that has switched off a node:
- * refusing it would leave the node off.
+ * refusing it would leave the node off. Even that job fails if it keeps crashing.
  */
 import { Cancelled, UserError } from '../../core/errors.ts'
 import { orderLifetimeMs, startedOrderLifetimeMs } from './ended-jobs.ts'
@@ -21,8 +21,8 @@ interface Dependencies {
 }
 
 /**
- * Checks, each time a job starts, that it may still run. A job that has changed something and must restore it runs in
- * any case, and is asked to restore at once.
+ * Checks, each time a job starts, that it may still run. A job that has changed something and must restore it is not
+ * refused, unless it keeps crashing: it is asked to restore at once.
  * @throws Cancelled
  * @throws UserError `keeps-crashing`, `order-too-old`, or what `whyNotAllowed` says
  */

@@ -1,13 +1,13 @@
 /**
- * Sends the requests by which a job changes Proxmox ("effects"), each at most once.
+ * Sends the requests by which a job changes Proxmox ("effects"), and keeps a crash from making a change twice.
  *
  * Proxmox cannot recognize a repeated request, and a process can die between sending one and storing the answer. So an
  * intent, a note that the request is about to be sent, is stored first. A later run that finds an intent without a
  * result searches the cluster: for the task (its id is a UPID), or for the changed state if the request starts no task.
  *
  * If the search finds nothing for as long as Proxmox could still be working on the request, the intent's state decides.
- * After `sent` (a crash) or `failed` (an error), the request is sent. After `unanswered` (its answer was lost), it is
- * never sent again, and the outcome is reported as unknown.
+ * After `sent` (a crash) or `failed` (an error), the request is sent again. After `unanswered` (its answer was lost),
+ * it is never sent again, and the outcome is reported as unknown.
  *
  * For example, a process dies right after it has requested the start of VM 100. The next one finds the intent, finds a
  * `qmstart` task of Quorum's token for VMID 100, and returns its UPID.

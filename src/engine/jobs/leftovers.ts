@@ -1,6 +1,6 @@
 /**
- * Says what a job that has failed or was cancelled has left on the cluster. The job's journal decides. Its worker only adds
- * detail, or proves a write undone:
+ * Says what a job that has failed or was cancelled has left on the cluster. The job's journal decides. Its worker only
+ * adds detail, or proves a write undone:
  *
  *     Node pve2 has a pending network change.          (from the worker)
  *     Steps done: Prepare the change (vmbr1)           (from the journal)

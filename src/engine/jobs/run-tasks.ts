@@ -4,7 +4,7 @@
  *
  * A task is Proxmox's background operation, named by a UPID. It ends with an exit text: `OK`, `WARNINGS: n` or an
  * error. Its state comes from the task board, so that one process polls Proxmox for all jobs. After a crash the job
- * follows its tasks again, and one that has ended returns at once.
+ * follows its tasks again, also those that have ended, since their ends are not stored as steps.
  */
 import { LostJob, UserError } from '../../core/errors.ts'
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'

@@ -3,7 +3,8 @@
  *
  * Slack and Discord show an error if an acknowledgement takes more than three seconds. An answer has no such limit, but
  * takes much more of the event loop's time. So the inbox counts each event here, and the code that answers waits while
- * the gate is closed. It closes at the fifth event in 50 ms, and opens after the first calmer window.
+ * the gate is closed. It closes at the fifth event in 50 ms, and opens after the first calmer window, or after 1.5 s at
+ * the latest.
  */
 
 /** So many events within one window are a burst: 100 a second, of which one process cannot answer many more. */

@@ -1,8 +1,8 @@
 /**
  * Notices messages that stay undelivered although their chat platform is connected.
  *
- * It reads the outbox, so the cause does not matter: errors, a rate limit, or a delivery that never runs. A message that the
- * platform has refused for good, as for a deleted channel, has left the outbox and does not count.
+ * It reads the outbox, so the cause does not matter: errors, a rate limit, or a delivery that never runs. A message
+ * that the platform has refused for good, as for a deleted channel, has left the outbox and does not count.
  */
 import { steadyNow } from '../../core/time.ts'
 import { type CardStore, mustArrive, type StoredCard } from './outbox.ts'

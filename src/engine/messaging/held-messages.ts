@@ -1,6 +1,6 @@
 /**
- * The web chat lives in Redis, so a message about Redis' failure cannot be stored. It is held in the bot's memory, where
- * `ChannelLog` lists it with the stored ones, until it can be stored under the same id.
+ * The web chat lives in Redis, so a message about Redis' failure cannot be stored. It is held in the bot's memory,
+ * where `ChannelLog` lists it with the stored ones, until it can be stored under the same id.
  */
 import { EventEmitter } from 'node:events'
 import type { ListedMessage, Message } from '../../core/message.ts'

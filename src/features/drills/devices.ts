@@ -1,5 +1,5 @@
 /**
- * Switches the power and the network of nodes, for drills and for `cluster start`.
+ * Switches the power and the network of nodes, for drills, `node wake` and `cluster start`.
  *
  * Proxmox can shut a node down, but cannot cut its power. That needs a power device from quorum.yaml: a BMC (management
  * controller) that speaks Redfish, or a webhook. A node without one is powered on by Wake-on-LAN or by a person. Only

@@ -1,9 +1,10 @@
 /**
- * Keeps the approval of a drill valid when its plan has only become safer.
+ * Keeps the approval of a drill valid when its plan has only lost the warning about open incidents or about the HA
+ * master.
  *
  * A job is planned again before it starts, and people are asked again if the plan differs from the one they approved.
- * That would be pointless if the only difference is a warning that has gone, such as an incident that has been resolved
- * meanwhile.
+ * That would be pointless if the only difference is that an incident has been resolved, or that the master has moved to
+ * another node.
  */
 import type { Check, CheckCode } from './check.ts'
 import { type DrillPlan, selectApprovedPart } from './predict.ts'

@@ -5,7 +5,8 @@
  * people on call. A planned shutdown would do so for each node and guest. A guest that HA gives up and a backup that
  * fails are never expected.
  *
- * Each call replaces the job's previous declaration. It can therefore be repeated after a crash, and needs no step.
+ * A cluster has one such declaration. A start replaces it, and a shutdown adds its kinds of event to one that is still
+ * in force. A call can therefore be repeated after a crash, and needs no step.
  */
 import type { EventKind } from '../../core/cluster-events.ts'
 import { clusterKinds, type ExpectationLimit, type ExpectedChange, nodeKinds } from '../../core/expected.ts'

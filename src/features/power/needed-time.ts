@@ -1,9 +1,9 @@
 /**
  * Finds how long a cluster needs on battery, from the start of its shutdown until its nodes are off.
  *
- * The duration of the last shutdown is used while the cluster has no more guests than it had then. Otherwise the time
- * is estimated. Guests stop in groups, by the `order` in their Proxmox option `startup`, and one group is assumed to
- * ignore the request until it is forced.
+ * The duration of the last shutdown, plus a minute for the nodes, is used while the cluster has no more guests than it
+ * had then. Otherwise the time is estimated. Guests stop in groups, by the `order` in their Proxmox option `startup`,
+ * and one group is assumed to ignore the request until it is forced.
  *
  * For example, ten HA guests in three groups on one node, with `forceAfter: 2m`, need 280 seconds: 120 for the forced
  * group, 2 × 30 for the other groups, 1 for each guest, 30 for HA and 60 for the node.

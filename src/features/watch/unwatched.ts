@@ -1,8 +1,9 @@
 /**
  * Follows up a time in which no watcher ran, or none could store what it saw.
  *
- * A node that lost power and came back in that time looks as it did before, so no comparison reports it. Only its uptime shows it:
- * after three unwatched hours, a node that has been up for two has restarted. The uptimes are in the list that is polled anyway.
+ * A node that lost power and came back in that time looks as it did before, so no comparison reports it. Only its
+ * uptime shows it: after three unwatched hours, a node that has been up for two has restarted. The uptimes are in the
+ * list that is polled anyway.
  */
 import type { ClusterEvent } from '../../core/cluster-events.ts'
 import { isUp } from '../../core/evidence/node-liveness.ts'

@@ -6,7 +6,8 @@
  * minutes, or at once if nothing else can power it on. After 30 minutes (3 for a storage) an incident may open, and
  * after two hours the drill gives up.
  *
- * A crash repeats the unfinished wait, with its timers from zero. Powering on a running node is harmless.
+ * A crash repeats the unfinished wait, with its timers from zero. Repeating the power-on is harmless unless a webhook
+ * toggles the power with each request.
  */
 import { bestEffort } from '../../../core/observed.ts'
 import type { InjectedFault } from './inject-fault.ts'
@@ -161,7 +162,9 @@ function isBack({ node, storage }: DrillContext['payload'], snapshot: Snapshot, 
   return snapshot.storage?.active === true && snapshot.storage.at >= since
 }
 
-/** Connects the node again and powers it on. This is harmless if the node is back already. */
+/**
+ * Connects the node again and powers it on. A node that is back already stays on, unless its webhook toggles the power.
+ */
 export async function undoFault({ payload, drills, proxmox }: DrillContext): Promise<UndoResult> {
   const { node, kind, storage } = payload
   const { restore: method } = drills.powerControl(node)

@@ -1,9 +1,8 @@
 /**
  * Turns reports of drills into the data of two charts: the timeline of one drill, and the trend of several.
  *
- * A drill breaks a node on purpose and measures how long its guests are down. This file decides what is shown,
- * independently of the chart library; ../picture/options.ts lays it out. Reports have times in seconds on Proxmox's
- * clock, which become milliseconds since the start of the drill.
+ * This file decides what is shown, independently of the chart library; ../picture/options.ts lays it out. Reports have
+ * times in seconds on Proxmox's clock, which become milliseconds since the start of the drill.
  */
 import type { DrillKind } from '../../../cluster/ha/prediction/impact.ts'
 import type { Strings } from '../../../core/ports.ts'

@@ -1,10 +1,9 @@
 /**
  * Decides whether a run of a recurring drill is still covered by the approval of its schedule.
  *
- * A drill breaks a node on purpose. Its schedule is approved once for a year, and the cluster changes in that time. So
- * the approval stores which guests are affected and which checks warned, and each run is compared with that. For
- * example, a new VM on the node skips the run, while an approved VM that would recover on another node than before does
- * not.
+ * A schedule is approved once for a year, and the cluster changes in that time. So the approval stores which guests are
+ * affected and which checks warned, and each run is compared with that. For example, a new VM on the node skips the
+ * run, while an approved VM that would recover on another node than before does not.
  */
 import { interpolate } from '../../../core/language.ts'
 import type { Strings } from '../../../core/ports.ts'

@@ -1,5 +1,5 @@
 /**
- * Announces and starts recurring drills. A drill breaks a node on purpose to see whether its guests recover.
+ * Announces and starts recurring drills.
  *
  * Every worker process checks the stored schedules every two seconds, and reserves one in Redis before it acts on it. A
  * run is announced, then decided (started, cancelled or skipped), then carried out. A temporary obstacle, such as a

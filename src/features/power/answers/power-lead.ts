@@ -1,7 +1,9 @@
 /**
- * Puts the UPS at the top of the answers that people take for "all is well": `status`, `down`, `health`, `why` and the brief.
+ * Puts the UPS at the top of the answers that people take for "all is well": `status`, `down`, `health`, `why` and the
+ * brief.
  *
- * Proxmox knows nothing of a power cut, so a cluster with a minute of battery left looks healthy to it. The card then becomes:
+ * Proxmox knows nothing of a power cut, so a cluster with a minute of battery left looks healthy to it. The card then
+ * becomes:
  *
  *     ❌ Power failure: main runs on battery, about 9 min left
  *     Quorum shuts the cluster down in 42 s (3 Mar, 03:12:40), unless you abort it.   [Abort]

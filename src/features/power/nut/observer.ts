@@ -1,9 +1,10 @@
 /**
  * What one process has witnessed of a UPS, and how that corrects the stored times of an outage.
  *
- * Workers share an outage through Redis, so its times are those of the wall clock, which NTP or a person can set. Each process also
- * measures the time since its own last poll with the monotonic clock. The newest stored poll of any worker cannot be older than that.
- * If the wall clock says an hour where the process has measured 2 s, the clock was set, and the stored times move with it.
+ * Workers share an outage through Redis, so its times are those of the wall clock, which NTP or a person can set. Each
+ * process also measures the time since its own last poll with the monotonic clock. The newest stored poll of any worker
+ * cannot be older than that. If the wall clock says an hour where the process has measured 2 s, the clock was set, and
+ * the stored times move with it.
  */
 import { uptime } from 'node:os'
 import { type Outage, type PollerMemory, type PollFacts, silenceGraceMs } from '../ups/outage.ts'

@@ -2,12 +2,12 @@
  * Takes guests out of Proxmox HA for a cluster shutdown and gives them back, by setting their HA resources to `ignored`
  * or `started`.
  *
- * HA stops four guests of a node at a time, and cannot force one that it is already stopping. With the state `ignored`,
- * Proxmox stops a guest directly, and the HA manager drops it in its next round.
+ * By default HA stops four guests of a node at a time, and cannot force one that it is already stopping. With the state
+ * `ignored`, Proxmox stops a guest directly, and the HA manager drops it in its next round.
  *
  * That also protects the node. HA arms a watchdog that resets a node which has lost quorum (the majority of the votes),
  * as the last nodes of a shutdown do. A node without active HA guests closes its watchdog at its shutdown even without
- * quorum, in every release and under every shutdown policy.
+ * quorum.
  */
 import type { ProxmoxWriterPort } from '../../../core/ports.ts'
 import type { ChangeEffect } from '../../../core/worker.ts'

@@ -5,7 +5,8 @@
  * node that Quorum cannot reach at its own address gets its command through another one, the gateway, which must still
  * run. And Quorum itself may run on one of the nodes, after whose shutdown it can send nothing.
  *
- * For example, with four reachable nodes and monitors on pve1 to pve3, the waves are `[pve4]` and `[pve1, pve2, pve3]`.
+ * For example, with four reachable nodes, monitors on pve1 to pve3 and Quorum outside the cluster, the waves are
+ * `[pve4]` and `[pve1, pve2, pve3]`.
  */
 
 export interface NodePlace {

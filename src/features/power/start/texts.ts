@@ -1,5 +1,3 @@
-/** The texts of the job that starts a cluster. */
-
 import { createErrorFactory } from '../../../core/errors.ts'
 import { defineTexts, defineTranslation } from '../../../core/language.ts'
 

@@ -2,9 +2,9 @@
  * The UPS rule while the UPS is on battery: decides when the countdown begins and when the cluster is shut down.
  *
  * The battery is critical when its runtime falls to the rule's `runtimeLeft`, when the UPS calls it low, or when the
- * UPS gives no status for 20 s. When another reading confirms that, a countdown begins, which people can abort in the
- * chat. At its end the rule places an "order": a stored decision, for which the monitor queues the job. A failed
- * shutdown is tried three times in all.
+ * UPS gives no status for 20 s. When a poll at least a second later confirms that, a countdown begins, which people can
+ * abort in the chat. At its end the rule places an "order": a stored decision, for which the monitor queues the job. A
+ * failed shutdown is tried three times in all.
  *
  * The countdown is skipped if the UPS is about to cut its output, for example because `upsmon` of Network UPS Tools
  * (NUT) has begun a forced shutdown on battery. Nothing here does I/O.

@@ -1,4 +1,7 @@
-/** NUT's forced shutdown (FSD) on mains goes through the stages of an outage. These texts replace those that say that the power failed. */
+/**
+ * NUT's forced shutdown (FSD) on mains goes through the stages of an outage. These texts replace those that say that
+ * the power failed.
+ */
 import { defineTexts, type Language } from '../../../core/language.ts'
 import type { Outage } from './outage.ts'
 import { upsTexts } from './texts.ts'

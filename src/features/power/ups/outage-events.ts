@@ -1,6 +1,6 @@
 /**
- * Finds the events that the incident of an outage still lacks. It compares two stored states and needs no memory, so whichever
- * worker comes next makes up for one that was killed.
+ * Finds the events that the incident of an outage still lacks. It compares two stored states and needs no memory, so
+ * whichever worker comes next makes up for one that was killed.
  *
  * A long cut gives: `ups.on-battery` at once, `ups.still-on-battery` after 30 s, `ups.countdown`, and `ups.back`.
  */

@@ -1,6 +1,6 @@
 /**
- * The state that Quorum stores about the UPS of a cluster. `advance` in ups-state.ts computes the next state from each
- * poll.
+ * The state that Quorum stores about the UPS of a cluster. `advanceUpsState` in ups-state.ts computes the next state
+ * from each poll.
  *
  * An outage usually goes through the stages `watching` (on battery), `counting` (a countdown that people can abort),
  * `shutting-down`, `down`, `awaits-stable` (the mains are back), `starting` and `started`. "The rule" is the UPS rule

@@ -3,11 +3,12 @@
  * notices.
  *
  * Every worker process runs a monitor, and any of them may be killed at any line. So a poll reads the stored state and
- * the UPS, computes the next state with the pure function `advanceUpsState`, and stores it only if no other worker was faster.
- * It acts only after that, and only on what is stored.
+ * the UPS, computes the next state with the pure function `advanceUpsState`, and stores it only if no other worker was
+ * faster. It acts only after that, and only on what is stored.
  *
- * For example, if a worker dies after it has stored the decision to shut down, any poll at least two seconds later
- * queues the job. The job's id follows from the decision, so it cannot be queued twice.
+ * For example, if a worker dies after it has stored the decision to shut down, a poll between 2 and 20 seconds later
+ * queues the job. The job's id follows from the decision, so it cannot be queued twice. After 20 seconds, a decision
+ * without a job counts as a failed attempt, and the rule decides again.
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { Outbox } from '../../../core/cards/outbox.ts'

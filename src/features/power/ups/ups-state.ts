@@ -1,6 +1,6 @@
 /**
- * The state machine of a cluster's UPS: `advanceUpsState` takes the stored state and the facts of one poll, and returns the
- * next state.
+ * The state machine of a cluster's UPS: `advanceUpsState` takes the stored state and the facts of one poll, and returns
+ * the next state.
  *
  * It is pure. The monitor stores the result, and only then queues the jobs and posts the messages that it calls for.
  * This file tracks the facts of an outage: its readings, the gaps in which no worker polled, and the end of its jobs.
