@@ -2,7 +2,7 @@
  * Hides findings of the last check for a time. Later findings, and one that becomes critical, are not hidden.
  *
  * A finding is one result of a check of `health`, such as a guest without a backup. Snoozes are stored by the id of
- * each finding and not for the whole check, so `snooze` never hides a problem that the person has not seen.
+ * each finding and not for the whole check, so a snooze for web1 does not hide the same problem on another guest.
  */
 import { z } from 'zod'
 import { defineCommand, planAction } from '../src/core/command.ts'

@@ -1,12 +1,13 @@
 /**
  * Restores a backup as a new guest, or with a confirmation and an approval over the original.
  *
- * Proxmox lets only root@pam, and no API token, restore bind mounts, host devices and raw `lxc.*` lines. With
- * `root:true` the job logs in as root if the backup has any of these.
+ * Proxmox lets only root@pam, and no API token, restore bind mounts, host devices and raw `lxc.*` lines. The job logs
+ * in as root if the backup has any of these, unless `root:false` is given.
  *
  * A copy (workers/backups/backup-restore.ts) stays stopped, and gets new MAC addresses so that it does not collide with
- * the original. An overwrite (workers/backups/backup-overwrite.ts) cannot be undone: Proxmox deletes the old disks
- * before it restores, so the plan checks first that this backup really belongs to this guest.
+ * the original; a deleted guest that returns to its own VMID keeps its old ones. An overwrite
+ * (workers/backups/backup-overwrite.ts) cannot be undone: Proxmox deletes the old disks before it restores, so the plan
+ * checks first that this backup really belongs to this guest.
  */
 import { z } from 'zod'
 import { backupId } from '../../src/cluster/backups/backups.ts'

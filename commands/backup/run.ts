@@ -1,9 +1,9 @@
 /**
  * Backs up one guest or many now. It deletes no older backup.
  *
- * workers/backups/backup-run.ts runs vzdump, the backup tool of Proxmox. In the mode `snapshot` the guest keeps
- * running; the other modes interrupt it and so need a confirmation. vzdump skips bind mounts and disks that are
- * excluded from backups, so the plan for a single guest lists them.
+ * workers/backups/backup-run.ts runs vzdump, the backup tool of Proxmox. In the mode `snapshot` a VM keeps running, and
+ * a container may be paused for a moment; the other modes interrupt the guest and so need a confirmation. vzdump skips
+ * bind mounts and disks that are excluded from backups, so the plan for a single guest lists them.
  *
  * For a selection such as `tag:lab`, workers/guests/guest-bulk.ts runs that worker for each guest.
  */

@@ -1,8 +1,5 @@
 /**
  * Exports the cluster as a blueprint, and lists what a blueprint cannot describe.
- *
- * A blueprint is a YAML file that describes how a cluster should be set up. `blueprint plan` later compares the cluster
- * with it, and `blueprint apply` creates what is missing.
  */
 import { z } from 'zod'
 import { exportedAs } from '../../src/core/cards/export.ts'

@@ -1,7 +1,5 @@
 /**
- * Shows each step of a blueprint: done, to do, or not possible.
- *
- * A blueprint is a YAML file that describes how a cluster should be set up. This is the dry run of `blueprint apply`.
+ * Shows each step of a blueprint: done, to do, or not possible. This is the dry run of `blueprint apply`.
  */
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'

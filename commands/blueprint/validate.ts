@@ -1,9 +1,9 @@
 /**
  * Runs the drills of a blueprint. The cluster must match the blueprint first.
  *
- * A blueprint is a YAML file that describes a cluster. Its section `validate` lists drills: a node is made to fail on
- * purpose, and high availability (HA) must restart its guests on the expected nodes in time. For example, `{ drill:
- * shutdown, node: pve1, expect: { 100: pve2 }, within: 180s }`.
+ * A blueprint's section `validate` lists drills: a node is made to fail on purpose, and high availability (HA) must
+ * restart its guests on the expected nodes in time. For example, `{ drill: shutdown, node: pve1, expect: { 100: pve2 },
+ * within: 180s }`.
  *
  * The plan checks every drill before the first one starts. workers/blueprints/blueprint-validate.ts runs them in turn.
  */

@@ -6,7 +6,7 @@
  * workers/cluster/cluster-shutdown.ts first takes the guests out of HA's control, stops them and sets Ceph's flags, and
  * it records each change for `cluster start`.
  *
- * Without quorum the command is refused, unless the UPS is on battery and the power is about to end anyway.
+ * Without quorum the command is refused, unless the UPS is on battery, whatever charge is left.
  */
 import { z } from 'zod'
 import { readCeph } from '../../src/cluster/ceph/read.ts'

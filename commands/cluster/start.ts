@@ -1,8 +1,9 @@
 /**
- * Undoes `cluster shutdown`. The plan is made from its record alone, because the cluster may be off.
+ * Undoes `cluster shutdown`. The plan is made from its record and needs no node to answer, because the cluster may be
+ * off.
  *
  * That record lists the nodes and guests that ran, the Ceph flags that were set, and what was changed in high
- * availability (HA). workers/cluster/cluster-start.ts powers the nodes on, waits for quorum and reverts each of these.
+ * availability (HA). workers/cluster/cluster-start.ts powers the nodes on, waits for quorum and puts the rest back.
  *
  * Without a record Quorum does not know what ran, so it changes nothing and only offers to power on nodes. A start that
  * is scheduled for later is still accepted, because its shutdown may not have run yet.

@@ -6,7 +6,7 @@
  *
  * The nodes that a guest prefers are an HA group before Proxmox VE 9, and a node affinity rule from then on;
  * `snapshot.rules` exists only in the second case. "Failback" means that HA moves the guest back when a preferred node
- * returns. workers/ha/ha-config.ts writes the changes and waits until HA has applied them.
+ * returns. workers/ha/ha-config.ts writes the changes and, unless HA is disarmed, waits until it has applied them.
  */
 import { z } from 'zod'
 import { storagesInUse } from '../../src/cluster/guests/config/parse.ts'

@@ -3,8 +3,7 @@
  * a guest, so one without any is kept as a draft in Quorum until `ha add GUEST prefer:NAME` adds the first.
  *
  * For example, with `ha prefer web pve1:2 pve2:1 guests:100`, high availability (HA) runs VM 100 on pve1 while that
- * node is online, and otherwise on pve2. A `sid` is HA's id of a guest, such as `vm:100`. `snapshot.rules` exists only
- * on versions that have rules.
+ * node is online, and otherwise on pve2. `snapshot.rules` exists only on versions that have rules.
  *
  * A draft is saved at once. Everything else is written by workers/ha/ha-config.ts.
  */

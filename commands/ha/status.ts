@@ -2,11 +2,11 @@
  * The state of HA on one card. A node without quorum answers with outdated data, which the card points out.
  *
  * High availability (HA) in Proxmox has one manager for the cluster (the CRM, or "master"), which decides where guests
- * run, and an agent on each node (the LRM), which starts and stops them. A node that loses quorum, the majority of
- * votes, resets itself so that its guests can safely start elsewhere. This is called fencing.
+ * run, and an agent on each node (the LRM), which starts and stops them. A node with HA guests that loses quorum, the
+ * majority of votes, resets itself so that they can safely start elsewhere. This is called fencing.
  *
- * HA's own status lags: it lists the guests of a failed node as started for minutes. So such a guest is shown as
- * running only if its node confirms that. A `sid` is HA's id of a guest, such as `vm:100`.
+ * HA's own status lags: it lists the guests of a failed node as started for a minute or more. So such a guest is shown
+ * as running only if its node confirms that.
  */
 import { z } from 'zod'
 import { describeOutage, readStorageOutage } from '../../src/cluster/ceph/storage-outages.ts'

@@ -2,7 +2,8 @@
  * Deletes an affinity rule, an HA group (before Proxmox VE 9) or a draft. Its guests stay in HA.
  *
  * A node affinity rule, which says where guests prefer to run, is deleted as by `ha group delete`. Any other rule keeps
- * guests together or apart, and is deleted here. workers/ha/ha-config.ts does both.
+ * guests together or apart, and is deleted here. workers/ha/ha-config.ts does both; a draft is deleted at once, without
+ * a job.
  */
 import { z } from 'zod'
 import { parseRuleName, refuseWithoutQuorum } from '../../src/cluster/guests/ha-state.ts'

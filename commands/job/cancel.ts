@@ -1,8 +1,9 @@
 /**
  * Removes a job from the queue, or stops its Proxmox task. The job's own card then lists what is left behind.
  *
- * A job is Quorum's unit of work, and may start several Proxmox tasks, each identified by a UPID. This command only
- * asks for the cancellation; the worker process that runs the job stops the task and cleans up.
+ * A job is Quorum's unit of work, and may start several Proxmox tasks, each identified by a UPID. For a job that has
+ * begun, this command only asks for the cancellation; the worker process that runs the job stops the task and cleans
+ * up. A worker that is `unstoppable` lets its task end instead.
  */
 import { z } from 'zod'
 import { defineCommand, planAction } from '../../src/core/command.ts'

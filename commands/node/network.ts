@@ -3,7 +3,8 @@
  *
  * Proxmox saves a network change as pending and applies it with a reload that it cannot undo, so a mistake can cut a
  * node off. A node that runs guests under high availability (HA) then resets itself after 60 s. So the command refuses
- * nodes that run such guests, and warns if the interface carries the node's management or cluster address.
+ * nodes that run such guests, and changes an interface that carries the node's management or cluster address only with
+ * `console:true`.
  *
  * workers/nodes/node-network.ts goes on to the next node only when the previous one is back in the cluster.
  */

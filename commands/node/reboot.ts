@@ -1,8 +1,8 @@
 /**
  * Reboots a node, and waits until it is back in the cluster.
  *
- * Proxmox starts no task for a reboot, so workers/nodes/node-power.ts asks another member until the node is back with a
- * later boot time.
+ * Proxmox starts no task for a reboot, so workers/nodes/node-power.ts asks another member, if there is one, until the
+ * node is back with a later boot time.
  */
 import { nodePowerCommand } from '../../src/cluster/nodes/node-power-command.ts'
 import nodePower from '../../workers/nodes/node-power.ts'

@@ -1,6 +1,5 @@
 /**
- * One node on a card. The node itself is asked, since the cluster's list shows a failed node's last report for a
- * minute.
+ * One node on a card. The node itself is asked, since the cluster's list shows a failed node's last report for a while.
  *
  * A node that does not answer gets a short card with next steps. For one that does, the card is green only if the
  * cluster has quorum, no guest is in trouble, all its storages are available, and there is no warning about a drain or

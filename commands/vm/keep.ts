@@ -2,7 +2,7 @@
  * Sets or removes the expiry date of a guest or snapshot. A new or earlier date for a guest needs a confirmation.
  *
  * Proxmox has no expiry dates. Quorum stores one as a line in the description of the guest or snapshot, which
- * workers/guests/guest-bulk.ts writes. An expired guest is shut down, not deleted. For an expired snapshot, Quorum asks
+ * workers/guests/guest-keep.ts writes. An expired guest is shut down, not deleted. For an expired snapshot, Quorum asks
  * whether to delete it.
  */
 import { z } from 'zod'

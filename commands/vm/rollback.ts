@@ -2,8 +2,8 @@
  * Rolls a guest back to a snapshot. What it has written since is lost for good, so this needs an approval.
  *
  * Proxmox reverts the configuration together with the disks, so the plan lists the settings that differ. A snapshot
- * that includes the memory resumes the VM by itself. After any other the guest is stopped, and is started again by
- * default if it was running. workers/guests/snapshot-rollback.ts runs the rollback.
+ * that includes the memory resumes the VM by itself. After any other the guest is stopped, and from Proxmox VE 8 on it
+ * is started again by default if it was running. workers/guests/snapshot-rollback.ts runs the rollback.
  */
 import { z } from 'zod'
 import { guestCommandDefaults, planGuestJob, readUnlockedGuest } from '../../src/cluster/guests/guest-command.ts'

@@ -2,8 +2,8 @@
  * One guest: its state, addresses, backups, configuration and load, with buttons for what it can do now.
  *
  * Only the guest's state and configuration are essential. Addresses, backups, snapshots, pending changes and the chart
- * are read in parallel with a short timeout, so a slow storage or guest agent does not delay the card. If the guest's
- * node is offline, the answer is that of `why`.
+ * are read in parallel with a short timeout, so a slow storage or guest agent delays the card only briefly. If the
+ * guest's node is offline, the answer is that of `why`, except for roles that are limited to pools.
  */
 import { z } from 'zod'
 import { describeBackup } from '../../src/cluster/backups/backups.ts'

@@ -3,7 +3,8 @@
  *
  * Proxmox can take a snapshot only if the storage and format of every disk support it. For a single guest the plan asks
  * Proxmox first, and explains a refusal. Only a running VM can include its memory. `keep:7d` sets an expiry date, at
- * which Quorum asks whether to delete the snapshot. workers/guests/guest-bulk.ts takes it.
+ * which Quorum asks whether to delete the snapshot. workers/guests/snapshot-create.ts takes it; for a selection,
+ * guest-bulk.ts runs that worker for each guest.
  */
 
 import { z } from 'zod'

@@ -1,5 +1,6 @@
 /**
- * Removes the lock that an interrupted task has left. Proxmox allows that only to root@pam.
+ * Removes the lock that an interrupted task has left on a VM. Proxmox allows that only to root@pam, and has no API to
+ * unlock a container.
  *
  * During a backup, snapshot or migration, Proxmox writes a `lock` into the guest's configuration and refuses other
  * changes. If the task dies, the lock stays. Removing it under a task that still runs is unsafe, so the plan looks for

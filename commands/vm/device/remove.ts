@@ -1,7 +1,8 @@
 /**
- * Removes a PCI, USB or serial device of the node from a guest. Proxmox allows that only to root@pam.
+ * Removes a PCI, USB or serial device of the node from a guest.
  *
- * An API token is refused, so workers/guests/guest-unset.ts logs in as root.
+ * Proxmox lets only root@pam remove a device that is named directly. A mapped one needs `Mapping.Use`, which Quorum's
+ * role lacks. So workers/guests/guest-unset.ts logs in as root for both.
  */
 import { z } from 'zod'
 import { parseConfig } from '../../../src/cluster/guests/config/parse.ts'

@@ -2,10 +2,9 @@
  * Generates the lines for `pveum`, Proxmox's CLI for users and permissions, that give Quorum only the privileges that
  * its commands need, and the manual page that shows them.
  *
- * Every command declares its privileges, so the role is their union and cannot fall behind the code. The lines create
- * separate tokens: `read` for the bot that faces the chat, `act` for the workers that make changes, and optionally
- * `access`. A token with `--privsep 1` has only the permissions given to it; with `--privsep 0` it has all those of its
- * user.
+ * Every command declares its privileges, and the role is their union. The lines create separate tokens: `read` for the
+ * bot that faces the chat, `act` for the workers that make changes, and optionally `access`. A token with `--privsep 1`
+ * has only the permissions given to it; with `--privsep 0` it has all those of its user.
  */
 import { defineTexts } from '../../core/language.ts'
 import { privilegesByPath } from '../../core/permissions.ts'

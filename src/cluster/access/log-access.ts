@@ -1,6 +1,6 @@
 /**
- * Reading the log of a node needs a privilege that PVEAuditor lacks. It has a role of its own, because every built-in role
- * with it would give the token `read` more.
+ * Reading the log of a node needs a privilege that PVEAuditor lacks. It has a role of its own, because every built-in
+ * role with it would give the token `read` more.
  */
 import { shellOptions } from '../../core/shell.ts'
 import type { AccessRole } from '../../proxmox/port.ts'

@@ -1,8 +1,8 @@
 /**
  * What it means that one of Quorum's own API tokens does not work, and how to repair it.
  *
- * Proxmox gives the same 401 for a token that has expired or was deleted, and for one whose user is disabled or has expired. So
- * the repair has a line for each.
+ * Proxmox gives the same 401 for a token that has expired or was deleted, and for one whose user is disabled or has
+ * expired. So the repair has a line for each.
  */
 import { defineTexts, interpolate, type Language } from '../../core/language.ts'
 import { shellLine } from '../../core/shell.ts'

@@ -3,8 +3,8 @@
  * is sent.
  *
  * For Proxmox a restore is the creation of a guest from an archive. With an API token it fails on, or drops, settings
- * that reach into the node, such as bind mounts, `lxc.*` lines and USB devices. A backup that has them is restored as
- * root@pam.
+ * that reach into the node, such as bind mounts, `lxc.*` lines and USB devices. An order that names them in
+ * `rootOnlyKeys` is restored as root@pam.
  *
  * After a crash the job logs in again, since no session is stored, and finds its restore task among those of that login
  * instead of starting a second one. Bind mounts are added afterwards, unless the configuration has them already.

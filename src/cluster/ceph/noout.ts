@@ -3,7 +3,8 @@
  *
  * Ceph normally rebuilds the data of a stopped OSD (a disk's daemon) on other disks. `noout` makes it wait instead. The
  * flag is global and has no owner, so the job stores who set it. For example, `node reboot pve2` leaves the flag alone
- * if an admin had set it before. Jobs that use the flag hold the lock `ha`, so they never overlap.
+ * if an admin had set it before. The jobs that call `setNoout` hold the lock `ha`, so they do not overlap.
+ * `cluster shutdown` sets the flag by itself.
  *
  * After a crash the job reads the stored owner, not the flag, so it never mistakes its own flag for the admin's.
  */

@@ -4,8 +4,8 @@
  * Ceph divides each pool into placement groups (PGs), and reports a set of states for each. `active+clean` is healthy.
  * `active+undersized+degraded` lacks a copy and still works. `undersized+peered` has too few copies to serve I/O.
  *
- * These figures come from Ceph's manager. Without one, or with a state that this file does not know, the answer is
- * `unknown`.
+ * These figures come from Ceph's manager. Without one the answer is `unknown`, and a state that this file does not know
+ * never counts as `whole`.
  */
 import { interpolate, type Language } from '../../core/language.ts'
 import { formatDuration } from '../../core/time.ts'

@@ -1,9 +1,9 @@
 /**
  * The one figure for the free memory of a node.
  *
- * Proxmox counts the cache of ZFS as used, although ZFS gives it back when guests need it. A node can so report 63 of 64 GiB
- * used and have room for 48 more. Whatever places a guest therefore first takes the cache off the nodes' used memory. Its size
- * is reported from Proxmox VE 9; a cache of unknown size stays counted as used.
+ * Proxmox counts the cache of ZFS as used, although ZFS gives it back when guests need it. A node can so report 63 of
+ * 64 GiB used and have room for 48 more. Whatever places a guest therefore first takes the cache off the nodes' used
+ * memory. Its size is reported from Proxmox VE 9; a cache of unknown size stays counted as used.
  */
 
 import { markOfflineStorages } from '../../core/guests/find.ts'

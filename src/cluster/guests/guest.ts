@@ -4,8 +4,8 @@
  * The cluster's list resolves a name to a VMID and a node, but it is up to 10 s old. So the configuration and the state
  * are read from the guest's own node, and their values win.
  *
- * Time passes between a plan, its confirmation and its job. `getConfirmedState` and `getPlanEssentials` give the values that are
- * compared to notice a change meanwhile. One of them is the `digest`, Proxmox's checksum of the configuration.
+ * Time passes between a plan, its confirmation and its job. `getConfirmedState` and `getPlanEssentials` give the values
+ * that are compared to notice a change meanwhile. One of them is the `digest`, Proxmox's checksum of the configuration.
  */
 import { UserError } from '../../core/errors.ts'
 import { findGuest, findNode, findVmidsByName, readResources } from '../../core/guests/find.ts'

@@ -1,10 +1,11 @@
 /**
  * The shared definition of the commands that change a guest's power state: start, stop, shutdown, reboot, reset,
- * suspend and resume. Each command's file gives only its action, its risk and its texts.
+ * suspend and resume.
  *
  * A command only plans; the worker `guest-power` sends the call. The plan refuses what cannot work in the guest's
- * present state and names what would, such as `vm resume` for a paused VM. With filters, as in `vm stop tag:lab`, it
- * plans one job for all matching guests. With `at:`, it assumes the state that the action will need by then.
+ * present state and names what would, such as `vm resume` for a paused VM. A command with `bulk` also takes filters, as
+ * in `vm stop tag:lab`, and plans one job for all matching guests. With `at:`, it assumes the state that the action
+ * will need by then.
  *
  * A guest under high availability (HA) is started and stopped by the HA manager, so its warnings and shell lines
  * differ.

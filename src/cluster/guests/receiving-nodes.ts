@@ -1,5 +1,5 @@
 /**
- * Decides which nodes may receive guests. Everything that chooses, checks or predicts a target node asks here.
+ * Decides which nodes may receive guests.
  *
  * Being online is not enough. The manager of high availability (HA) keeps its own state for each node. It uses none
  * that is in maintenance mode, or that it is still fencing (waiting until a failed node has certainly stopped its

@@ -3,8 +3,7 @@
  * disks, the network bridges of each node, and the resource mappings, which give one name to a device that several
  * nodes have.
  *
- * This is often needed while a node is down. So a failed read of the last three does not throw: it is recorded as
- * unknown.
+ * This is often needed while a node is down. So replicas, bridges and mappings that cannot be read count as unknown.
  */
 import { isUp } from '../../core/evidence/node-liveness.ts'
 import { bestEffort, observe } from '../../core/observed.ts'

@@ -4,8 +4,6 @@
  * A node affinity ranks nodes for some guests. With `pve1:2,pve2:1`, HA prefers pve1, then pve2, and then any other
  * node unless the rule is strict. Proxmox VE 9 stores that as a rule; older versions store a group, which each guest
  * names. A resource affinity, which only version 9 has, keeps guests on one node or on different ones.
- *
- * A `sid` is the id of a guest in HA, such as `vm:100`.
  */
 import type { HaGroup, HaResource, HaRule, RankedNode } from '../../proxmox/port.ts'
 

@@ -5,8 +5,7 @@
  * keeps guests together on one node, or apart. Proxmox's HA manager ignores rules that cannot be satisfied, so their
  * guests would run without the placement that the admin expects.
  *
- * For example, three guests cannot be apart if a strict rule limits them all to pve1 and pve2. A `sid` is the id of a
- * guest in HA, such as `vm:100`.
+ * For example, three guests cannot be apart if a strict rule limits them all to pve1 and pve2.
  */
 
 import { interpolateUnchecked } from '../../core/language.ts'

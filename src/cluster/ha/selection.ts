@@ -6,7 +6,7 @@
  * it ("companions") are on one of them, that node wins. Otherwise the scheduler decides by load.
  *
  * For example, with the affinity `pve1:2,pve2:1,pve3:1` and pve1 offline, the default scheduler picks whichever of pve2
- * and pve3 runs fewer HA guests. A `sid` is the id of a guest in HA, such as `vm:100`.
+ * and pve3 runs fewer HA guests.
  */
 import { type Affinities, findNodeAffinity, listCompanions, listResourceAffinities } from './affinity.ts'
 

@@ -1,6 +1,7 @@
 /**
- * What smartctl's verdict means. SATA and NVMe disks say `PASSED`, `FAILED!` or `UNKNOWN!`. SAS disks say `OK`, or name an
- * exception with its SCSI code: 5d predicts a failure, and b warns, for example of heat. Proxmox adds `SMART Disabled`.
+ * What smartctl's verdict means. SATA and NVMe disks say `PASSED`, `FAILED!` or `UNKNOWN!`. SAS disks say `OK`, or name
+ * an exception with its SCSI code: 5d predicts a failure, and b warns, for example of heat. Proxmox adds
+ * `SMART Disabled`.
  */
 export function classifySmartHealth(text: string): 'passed' | 'failing' | 'warning' | 'no-smart' | 'implausible' {
   const health = text.trim()

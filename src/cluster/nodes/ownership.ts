@@ -1,9 +1,9 @@
 /**
  * Decides which cluster an entry under `hosts`, `power` or `probes` in quorum.yaml belongs to.
  *
- * Node names and VMIDs are unique only within a cluster, and most clusters have a pve1 and a VM 100. So an entry can name its
- * cluster: `power: { test/pve2: … }`. One that does not is used only while no other cluster may have that name. Otherwise it
- * is ambiguous, and never used: it could lead to a machine of the other cluster.
+ * Node names and VMIDs are unique only within a cluster, and most clusters have a pve1 and a VM 100. So an entry can
+ * name its cluster: `power: { test/pve2: … }`. One that does not is used only while no other cluster may have that
+ * name. Otherwise it is ambiguous, and never used: it could lead to a machine of the other cluster.
  */
 
 import { UserError } from '../../core/errors.ts'

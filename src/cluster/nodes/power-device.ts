@@ -1,7 +1,7 @@
 /**
- * The interface and the errors of devices that switch a node's power, which Proxmox itself cannot do for a node that is
- * off or hangs. redfish.ts implements it for a BMC, the management controller of a server, and power-webhook.ts for a
- * smart plug.
+ * The interface and the errors of devices that switch a node's power. Proxmox itself cannot cut it, and can only try
+ * Wake-on-LAN from another node to restore it. redfish.ts implements the interface for a BMC, the management controller
+ * of a server, and power-webhook.ts for a smart plug.
  *
  * Quorum uses them to power a node on, to confirm that it is off, and in a drill, which rehearses the failure of a
  * node.

@@ -2,8 +2,9 @@
  * Checks a LUN, a disk that a storage array offers over iSCSI, before an LVM volume group is created on it.
  *
  * Proxmox uses an array in two layers: an iSCSI storage lists the LUNs, and an LVM storage names one of them as its
- * `base`. Creating that overwrites the LUN, and the API cannot show that a LUN is empty. So a LUN that seems to hold
- * another volume group is refused, and one that shows nothing is only `unproved`, never known to be empty.
+ * `base`. Creating that overwrites the start of a LUN that has no LVM yet, and the API cannot show that a LUN is empty.
+ * So a LUN that seems to hold another volume group is refused, and one that shows nothing is only `unproved`, never
+ * known to be empty.
  */
 import { UserError } from '../../core/errors.ts'
 import { formatSize } from '../../core/values/args.ts'

@@ -1,5 +1,5 @@
 /**
- * Interprets the configuration of a VM or container. Other code asks here instead of reading the values itself.
+ * Interprets the configuration of a VM or container.
  *
  * Proxmox returns a configuration as flat text values, such as `{ memory: '2048', boot: 'order=scsi0;net0' }`, and does
  * not fill in defaults for keys that are not set. Some defaults differ by the kind of guest: without `cores`, a VM has

@@ -1,6 +1,6 @@
 /**
- * Decides whether a node can get updates from its apt repositories. `node check`, `health`, `node set` and the plans of
- * updates all ask here, so that they agree.
+ * Decides whether a node can get updates from its apt repositories. `node check`, `health`, and the plans of updates
+ * and of a Ceph setup all ask here, so that they agree.
  *
  * Proxmox's enterprise repository needs a paid subscription. If it is enabled without one, `apt-get update` fails.
  * Disabling it without enabling the free `no-subscription` repository is the quieter mistake: updates then succeed, but

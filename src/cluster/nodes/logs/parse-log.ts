@@ -3,7 +3,7 @@
  *
  * A row looks like `Dec 27 18:58:47 pve3 systemd-logind[111]: …`. It has neither a year nor a time zone, so both are
  * worked out from the node's clock and the window that was read. Any program on the node can write to the log, and the
- * lines end up in a chat, so secrets and control characters are removed and long lines are cut.
+ * lines end up in a chat, so recognizable secrets and control characters are removed, and long lines are cut.
  */
 import { stripVTControlCharacters } from 'node:util'
 import { redactedPlaceholder, redactLogLine } from '../../../core/redact.ts'

@@ -1,7 +1,7 @@
 /**
  * The log messages ("signs") that tell why a node went down, as the programs' source has them for Proxmox VE 7 to 9.
  *
- * They come from four places: the watchdog with which high availability (HA) resets a node that has lost quorum;
+ * Most come from four places: the watchdog with which high availability (HA) resets a node that has lost quorum;
  * corosync, which connects the nodes and counts their votes; the kernel; and systemd, which logs an orderly shutdown.
  *
  * Each is matched from the start of a line of its own program, so that a user name or a cron job that quotes one means

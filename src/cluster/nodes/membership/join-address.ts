@@ -4,7 +4,7 @@
  *
  * The join will later send root's password to this host. A new Proxmox host has a self-signed certificate, so no
  * authority can vouch for it. Instead the plan fixes one IP address and one fingerprint, which a person confirms.
- * Addresses that lead to Quorum's own machine or to a cloud's metadata service are refused.
+ * Loopback and link-local addresses are refused, unless the cluster's own address is of the same kind.
  */
 import { lookup } from 'node:dns/promises'
 import { BlockList, isIP } from 'node:net'
