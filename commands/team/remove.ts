@@ -11,7 +11,7 @@ import {
   highestRole,
   nameOfColleague,
 } from '../../src/cluster/access/find-colleague.ts'
-import { grantedInFile } from '../../src/cluster/access/plan-member.ts'
+import { grantedInFile } from '../../src/cluster/access/granted-in-file.ts'
 import { memberErrors } from '../../src/cluster/access/team-errors.ts'
 import { defineCommand, planAction } from '../../src/core/command.ts'
 import type { Field } from '../../src/core/message.ts'

@@ -94,8 +94,13 @@ const rooms: Record<string, string[]> = {
   'commands/class/export': ['src/features/course/classroom/teaching'],
   'commands/class/progress': ['src/features/course/classroom/teaching'],
   'commands/class/remove': ['src/features/course/classroom/teaching'],
-  'commands/team/add': ['src/cluster/access/find-colleague', 'src/cluster/access/plan-member', ...teamFiles],
-  'commands/team/remove': ['src/cluster/access/find-colleague', 'src/cluster/access/plan-member', ...teamFiles],
+  'commands/team/add': [
+    'src/cluster/access/granted-in-file',
+    'src/cluster/access/find-colleague',
+    'src/cluster/access/plan-member',
+    ...teamFiles,
+  ],
+  'commands/team/remove': ['src/cluster/access/find-colleague', 'src/cluster/access/granted-in-file', ...teamFiles],
   'commands/oncall/rotation': ['src/cluster/access/find-colleague', 'src/features/incidents/oncall/typed-rotation'],
   'commands/page': [
     'src/features/incidents/oncall/pages/page-errors',

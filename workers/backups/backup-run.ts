@@ -25,6 +25,9 @@ import { known } from '../../src/core/observed.ts'
 import { formatSize } from '../../src/core/values/args.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
+/** The guest's state is read under the label of the step `find`, and stored as its second result. */
+const stateIteration = 2
+
 export default defineWorker({
   payload: GuestId.extend({ storage: z.string(), mode: z.enum(['snapshot', 'suspend', 'stop']) }),
   permissions: backupPermissions,
@@ -45,8 +48,9 @@ export default defineWorker({
     const guest = await locateGuest(context)
 
     // The modes `stop` and `suspend` interrupt a working guest, so it is checked again afterwards.
-    const wasInterrupted =
-      mode !== 'snapshot' && (await runStep('find', async () => isWorking(await proxmox.guestState(guest)), 2))
+    const interruptsGuest =
+      mode !== 'snapshot' &&
+      (await runStep('find', async () => isWorking(await proxmox.guestState(guest)), stateIteration))
 
     // By default Proxmox would delete older backups according to the retention of the storage.
     const params = { storage, mode, compress: 'zstd', 'notes-template': '{{guestname}}', remove: false }
@@ -68,7 +72,7 @@ export default defineWorker({
           { name: strings.guests.backup, value: backupId(backup) },
           { name: strings.labels.size, value: formatSize(backup.size) },
         ],
-        warnings: wasInterrupted ? await warnUnlessWorking(context, [payload]) : [],
+        warnings: interruptsGuest ? await warnUnlessWorking(context, [payload]) : [],
         actions: [guestButton('backup verify', vmid, strings)],
       }
     })

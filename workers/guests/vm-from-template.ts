@@ -32,6 +32,9 @@ import { known } from '../../src/core/observed.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 import type { GuestConfig } from '../../src/proxmox/port.ts'
 
+/** The first iteration of the step `configure` is the change itself. */
+const readBackIteration = 2
+
 export default defineWorker({
   payload: TemplateOrder,
   permissions: [
@@ -109,7 +112,7 @@ export default defineWorker({
         send: async () => proxmox.updateGuest(guest, await readMissing()),
       })
 
-      const missingKeys = await runStep('configure', async () => Object.keys(await readMissing()), 2)
+      const missingKeys = await runStep('configure', async () => Object.keys(await readMissing()), readBackIteration)
       if (missingKeys.length > 0) throw new UserError('not-there-after', { what: missingKeys.join(', ') })
     }
   },

@@ -43,6 +43,9 @@ import { defineWorker, type RunContext, type WorkerStrings } from '../../src/cor
 import { isOnlyWayIn } from '../../src/features/drills/predict.ts'
 import { expectNodeLoss } from '../../src/features/incidents/separate-expected.ts'
 
+/** These results share the label of an earlier step. Running jobs have stored the numbers, so they must not change. */
+const iterations = { startTime: 2, powerOff: 2 }
+
 /** Guests have time to shut down, and with the policy `migrate` all of them migrate first. */
 const downTimeoutMs = 3600_000
 /** Servers need minutes to boot. */
@@ -145,7 +148,7 @@ export default defineWorker({
     const prediction = await runStep('predict', () => predictImpact(proxmox, payload, signal))
     // After a crash this shows whether the node has rebooted. If Redis has lost it, the signed time of the order counts.
     const readStartTime = async () => (job.mayHaveActed ? job.ordered.at : await proxmox.nodeTime(job.ordered.node))
-    const startTime = await runStep('predict', readStartTime, 2)
+    const startTime = await runStep('predict', readStartTime, iterations.startTime)
     const command = { node, action, since: { node: job.ordered.node, at: startTime } }
 
     const readState = async () => {
@@ -207,7 +210,7 @@ export default defineWorker({
     })
 
     if (action === 'shutdown') {
-      const power = await runStep('down', () => waitUntilOff(context, node), 2)
+      const power = await runStep('down', () => waitUntilOff(context, node), iterations.powerOff)
       const unrecovered = await runStep('recovered', () => waitForRecovery(context, node, prediction))
 
       const warnings = unrecovered.map(({ name, sid, unread }) =>

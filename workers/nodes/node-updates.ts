@@ -1,5 +1,5 @@
 /**
- * The job of `node updates`: refreshes the package lists of the nodes and lists the available updates. It installs
+ * The job of `node update-check`: refreshes the package lists of the nodes and lists the available updates. It installs
  * nothing.
  *
  * A node whose refresh has failed may have more updates than it lists, so its count is shown as "at least" or

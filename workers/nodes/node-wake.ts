@@ -16,6 +16,9 @@ import { known } from '../../src/core/observed.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { defineWorker } from '../../src/core/worker.ts'
 
+/** The reading of the power device shares the label of the step `send`, and needs a stored id of its own. */
+const powerStateIteration = 2
+
 /** Servers need minutes to boot. */
 const returnTimeoutMs = 900_000
 
@@ -88,7 +91,7 @@ export default defineWorker({
     const readState = () => readNodeState(proxmox, node, { isAlone: isClusterSilent })
 
     if (powerControl.restore === 'redfish') {
-      const powerState = await runStep('send', () => drills.readPower(node), 2)
+      const powerState = await runStep('send', () => drills.readPower(node), powerStateIteration)
       if (powerState === 'on') await addCardFields([{ name: 'BMC', value: translate('wasOn', { node }) }])
     }
 

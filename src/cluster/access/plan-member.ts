@@ -9,10 +9,10 @@
  * an admin whose second account passed for somebody else could approve their own requests.
  */
 
-import type { UserError } from '../../core/errors.ts'
 import { type Grant, type Identity, isRoleAtLeast, isUnlimited, type Person, type Role } from '../../core/roles.ts'
 import type { Services } from '../../core/services.ts'
 import { type Colleague, grantsOfAccounts, highestRole, isPersonName, suggestName } from './find-colleague.ts'
+import { grantedInFile } from './granted-in-file.ts'
 import { memberError, nameError } from './team-errors.ts'
 import { isSameName, type Member } from './team-record.ts'
 
@@ -109,10 +109,3 @@ async function choosePerson(
 /** A role that comes from a group ends when the person leaves the group, so it does not replace one of their own. */
 const namesPerson = (grants: readonly Grant[], role: Role, names: readonly string[]): boolean =>
   grants.some((grant) => grant.role === role && grant.who.some((who) => names.includes(who)))
-
-/** The refusal that names the entry of quorum.yaml with the highest of these roles. */
-export function grantedInFile(name: string, fileGrants: readonly Grant[]): UserError {
-  const role = highestRole(fileGrants)!
-  const who = fileGrants.filter((grant) => grant.role === role).flatMap((grant) => grant.who)
-  return memberError('granted-in-file', { name, role, who: who.join(', ') })
-}

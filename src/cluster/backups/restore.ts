@@ -23,6 +23,9 @@ import { createPermissions } from '../guests/guest-job.ts'
 import { logInAsRoot, readRootPassword } from '../hosts/root-login.ts'
 import { backupId, backupPermissions } from './backups.ts'
 
+/** The restore itself uses the iterations from 1, so this change is stored before them. */
+const configIteration = 0
+
 /** What to restore, and where. */
 export const RestoreOrder = z.object({
   volid: z.string(),
@@ -115,8 +118,11 @@ export async function withRestoreRights<Step extends string, Payload extends Res
       return Object.keys(hostMounts).every((key) => key in config)
     }
     const send = (): Promise<unknown> => proxmox.updateGuest(guest, hostMounts)
-    // The restore itself counts the iterations of this step from 1.
-    await applyOnce(step, { call: 'PUT /nodes/{node}/lxc/{vmid}/config', id: String(guest.vmid), isDone, send }, 0)
+    await applyOnce(
+      step,
+      { call: 'PUT /nodes/{node}/lxc/{vmid}/config', id: String(guest.vmid), isDone, send },
+      configIteration,
+    )
     return guest
   } finally {
     await proxmox.close()

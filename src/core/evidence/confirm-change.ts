@@ -6,6 +6,9 @@ import type { UserError } from '../errors.ts'
 import { type Observed, observe } from '../observed.ts'
 import type { RunContext } from '../worker.ts'
 
+/** The changes of a step use the iterations from 1, so the read-back shares their label without taking an id of theirs. */
+const readBackIteration = 0
+
 /** Another node may answer the read, and gets the cluster's files a moment later. */
 const appearTimeoutMs = 3000
 
@@ -31,5 +34,5 @@ export function confirmChange<Step extends string>(
     return 'shown'
   }
 
-  return runStep(name, () => observe(waitUntilShown()), 0)
+  return runStep(name, () => observe(waitUntilShown()), readBackIteration)
 }

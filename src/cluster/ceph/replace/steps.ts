@@ -22,6 +22,9 @@ import { areAllPgs, readStatus, type StepContext, startTimeoutMs, waitFor } from
 import { isSuitedSpare, type Replacement } from './replacement.ts'
 import { hasOtherCopies, isDrained, isTooFullToRecover, readOsdFacts } from './safety.ts'
 
+/** A rollback stores its writes as the second iteration of the steps that it undoes. */
+const undoIteration = 2
+
 type Context = StepContext<'out' | 'drain' | 'stop' | 'destroy' | 'addFirst' | 'osd' | 'place'> & {
   payload: Replacement
 }
@@ -186,7 +189,7 @@ export async function addOsd(context: Context, step: 'addFirst' | 'osd', disk: C
     if (id === undefined) throw new UserError('ceph-disk-changed', { node, disk: describeDisk(disk) })
     return id
   }
-  const newId = await context.runStep('place', readNewId, 1)
+  const newId = await context.runStep('place', readNewId)
 
   const isInBucket = ({ id, isUp, bucket }: CephOsd): boolean =>
     id === newId && isUp && bucket.name === customBucket.name
@@ -240,13 +243,16 @@ export async function restoreOsd(context: Context): Promise<void> {
 
   // Ceph lists a stopped OSD as up for some seconds, and starting one that runs does no harm.
   const send = (): Promise<string> => proxmox.startCephService(node, `osd.${osdId}`)
-  await waitForTask('stop', await startTaskOnce('stop', { node, types: ['srvstart'], id: `osd.${osdId}`, send }, 2))
+  await waitForTask(
+    'stop',
+    await startTaskOnce('stop', { node, types: ['srvstart'], id: `osd.${osdId}`, send }, undoIteration),
+  )
 
   const markIn = {
     call: `POST /nodes/${node}/ceph/osd/${osdId}/in`,
     isDone: async (): Promise<boolean> => (await readOsd(proxmox, payload))?.isIn === true,
     send: (): Promise<unknown> => proxmox.markOsdIn(node, osdId),
   }
-  await applyOnce('out', markIn, 2)
+  await applyOnce('out', markIn, undoIteration)
   await waitFor(context, startTimeoutMs, async () => (await readOsd(proxmox, payload))?.isUp)
 }

@@ -55,6 +55,9 @@ export function findUnusedDisk({ config, guest: { vmid } }: GuestFacts, typedKey
 export const describeDrive = (drive: Drive): string =>
   drive.bytes ? `${sourceOf(drive)}, ${formatSize(drive.bytes)}` : sourceOf(drive)
 
+/** The resize itself is the first iteration of its step, so the check before it is stored apart. */
+const precheckIteration = 0
+
 /**
  * Grows a disk to `bytes`, unless it is that large already. The size is absolute, so it never grows twice.
  * @returns the size in bytes that the configuration was read to have at least
@@ -67,7 +70,7 @@ export async function growDisk(
   const { proxmox, runStep, applyOnce } = context
   const isDone = async () =>
     (parseConfig(await proxmox.guestConfig(guest)).disks.find(({ key }) => key === disk)?.bytes ?? 0) >= bytes
-  if (await runStep('resize', isDone, 0)) return bytes
+  if (await runStep('resize', isDone, precheckIteration)) return bytes
   const send = () => proxmox.resizeDisk(guest, { disk, size: `${Math.ceil(bytes / MiB)}M`, digest })
   const hasTask = guest.kind === 'lxc' || (await proxmox.capabilities()).version.major >= 8
   if (hasTask) await runTask(context, 'resize', { guest, type: 'resize', send: async () => (await send())! })

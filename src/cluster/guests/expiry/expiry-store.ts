@@ -14,9 +14,9 @@ import type { Expiry } from './expiry.ts'
 
 /** An expiry date that Quorum waits for. Times are seconds since the epoch. */
 export interface ScheduledExpiry extends Expiry {
-  /** The order that set it: its channel is asked, and its requester's role is needed to shut a guest down. */
+  /** The command that set the date. The reminder goes to its channel (`target`), and a shutdown needs its requester's role. */
   order: Pick<Order, 'card' | 'cluster' | 'requester' | 'target' | 'language' | 'tz'>
-  /** Named by the order. A role that is limited to pools needs it in a command for several guests. */
+  /** The pool that the command named. A person whose role is limited to pools must name it to act on several guests. */
   pool: string | undefined
   /** What happens at `dueAt`. */
   next: 'ask' | 'shut-down'
@@ -28,7 +28,7 @@ const getHashField = ({ order, vmid }: ScheduledExpiry) => `${order.card}:${vmid
 /** How long before its end the channel is asked about a guest: a quarter of its lifetime, at most a day. */
 export const noticeSeconds = ({ lifetime }: Expiry): number => Math.min(lifetime / 4, 86_400)
 
-/** The scheduled expiry dates in Redis. They are signed; others are ignored. */
+/** The scheduled expiry dates in Redis. An entry without a valid signature is ignored. */
 export class ExpiryStore {
   readonly #runs: Runs
   readonly #hash: SealedHash<ScheduledExpiry>

@@ -31,6 +31,9 @@ import { GuestStopper, type StoppedGuests } from './stop-guests.ts'
 import { NodeStopper, requireSameBoot } from './stop-nodes.ts'
 import { shutdownError } from './texts.ts'
 
+/** The first iteration of the step `down` reads how each node has ended. */
+const durationIteration = 2
+
 /** Further passes stop what somebody, or HA, has started meanwhile. */
 const maxPasses = 3
 const timeoutMs = 5000
@@ -107,7 +110,9 @@ async function runSteps(context: ShutdownContext): Promise<OutcomeWith<'cluster'
   const ends = await runStep('down', () => nodes.readEnds(beginning.absentNodes ?? []))
 
   const hasRunningNode = Object.values(ends).some((end) => ['still-on', 'not-commanded', 'has-power'].includes(end))
-  const durationMs = hasRunningNode ? undefined : await runStep('down', () => measure(nodes.downSinceMs), 2)
+  const durationMs = hasRunningNode
+    ? undefined
+    : await runStep('down', () => measure(nodes.downSinceMs), durationIteration)
   const warnings = [...ha.warnings, ...guests.warnings, ...cephWarnings]
   const resettingNodes = nodes.listResettingNodes(ends)
   return describeShutdown(context, record, { ends, resettingNodes, durationMs, warnings, leftVmids: guests.leftVmids })

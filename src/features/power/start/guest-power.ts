@@ -21,6 +21,9 @@ import { toMessageError } from '../../../syntax/error-message.ts'
 import type { ShutdownRecord } from '../shutdown-record.ts'
 import { followTask, isOnBattery, requirePower, type StartContext, waitUntil } from './context.ts'
 
+/** The search shares the label of the step `stop`, and needs a stored id of its own. */
+const searchIteration = 2
+
 /** Each guest has two iterations of the step `guests`. A VMID is at least 100, so the lowest ones are free for the step itself. */
 export const findGuestIteration = (vmid: number, change: 'move' | 'start'): number =>
   2 * vmid + Number(change === 'start')
@@ -42,7 +45,7 @@ export async function stopGuestsStartedAtBoot(context: StartContext, record: Shu
     concernsOneGuest,
   }
 
-  const unwanted = await context.runStep('stop', () => findUnwantedGuests(undo, record), 2)
+  const unwanted = await context.runStep('stop', () => findUnwantedGuests(undo, record), searchIteration)
   await stopUnwantedGuests(undo, unwanted)
   return unwanted
 }
