@@ -1,8 +1,5 @@
 /**
  * Finds the blueprint that a chat command names, and puts its faults and its planned steps into the reader's language.
- *
- * A blueprint is a YAML file that describes a cluster. Parsing and planning return codes and values, not sentences;
- * this file turns them into text.
  */
 import { yamlLimits } from '../../config/yaml-limits.ts'
 import { UserError } from '../../core/errors.ts'

@@ -1,8 +1,8 @@
 /**
  * Compares a cluster with a blueprint, a YAML file that describes its nodes, storages, guests and HA. It only reads.
  *
- * Each item of the file becomes a step that is `done`, `todo` or `impossible`. Nothing is stored about earlier runs:
- * after a failure, planning again finds the finished steps done, and so continues where the last run stopped.
+ * The result is a list of steps, each `done`, `todo` or `impossible`. Nothing is stored about earlier runs: after a
+ * failure, planning again finds the finished steps done, and so continues where the last run stopped.
  */
 import type { CommonPlanContext } from '../../core/command.ts'
 import { cephSteps } from './ceph.ts'

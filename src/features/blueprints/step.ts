@@ -1,8 +1,8 @@
 /**
  * The steps that result from comparing a cluster with a blueprint (a YAML file that describes one).
  *
- * Each item of the file is one step. A missing item carries the job that creates it. A storage or VM that exists with
- * other settings is `impossible` rather than changed, because it may hold data.
+ * The step of a missing item carries the job that creates it. An existing storage or VM that differs in a compared
+ * setting is `impossible` rather than changed, because it may hold data.
  */
 import type { UserError } from '../../core/errors.ts'
 import type { Placeholders, ValuesOf } from '../../core/placeholders.ts'

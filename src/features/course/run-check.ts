@@ -1,9 +1,10 @@
 /**
  * `learn check`: compares a student's simulated cluster with the goal of the open lesson.
  *
- * The cluster is read through the Proxmox API, as a real one would be, so any way of reaching the goal counts. Requests
- * avoid the nodes that the student has disconnected, which would only time out. The result is a list of findings, each
- * with a sentence about what is missing and the commands that would supply it.
+ * The cluster is read through the Proxmox API, as a real one would be, so the commands used do not matter. Only goals
+ * about a guest's past rest on the simulator's own record. Requests avoid the nodes that the student has disconnected,
+ * which would only time out. The result is a list of findings, each with a sentence about what is missing and the
+ * commands that would supply it.
  */
 import { Unavailable } from '../../core/errors.ts'
 import { readFromNodes } from '../../core/guests/find.ts'

@@ -2,8 +2,9 @@
  * Tests Quorum's own Proxmox API tokens, and tells the channels once when one stops working and once when it works
  * again.
  *
- * Nothing else uses the token `act` until somebody orders a change, which may be the shutdown in a power cut. A token
- * may be limited to some guests or commands on purpose, so only a few privileges count here; `doctor` lists the rest.
+ * Without this test, a broken token `act` could go unnoticed until somebody orders a change, which may be the shutdown
+ * in a power cut. A token may be limited to some guests or commands on purpose, so only a few privileges count here;
+ * `doctor` lists the rest.
  *
  * A message goes into the outbox before the new state is stored, under a key made from the old state's change count.
  * After a crash in between, the same change is found again and yields the same key, so it is posted once.

@@ -2,9 +2,9 @@
  * Builds the lines of the `status` command's answer: quorum (whether a majority of the nodes' votes is present), high
  * availability (HA), storages, troubled guests, tasks, jobs and incidents.
  *
- * Each line has a state and, if that is bad, a short `problem` from which the title is made. Inputs are `Observed`,
- * which means known or unknown with a reason, so that a failed request shows as "unknown" and not as "fine". The texts
- * belong to the command and arrive through `translate`.
+ * Each line has a state and, if that is bad, a short `problem` from which the title is made. Some inputs are
+ * `Observed`, which means known or unknown with a reason, so that their failed request shows as "unknown" and not as
+ * "fine". The texts belong to the command and arrive through `translate`.
  */
 import { describeCondition } from '../../cluster/guests/describe-guest.ts'
 import { describeUnread } from '../../cluster/guests/prediction.ts'

@@ -2,9 +2,9 @@
  * What people do to an incident (acknowledge, take over, add a note, resolve), as pure functions that return its next
  * version.
  *
- * An acknowledgement means "I am working on it": it stops further alerts until it expires, after an hour by default. A
- * click can be delivered again after a crash, so each action carries an id, `once`, which is stored in the timeline. An
- * action whose id is already there changes nothing.
+ * An acknowledgement means "I am working on it": it stops the escalation until it expires, after an hour by default, or
+ * until the incident alerts again (alerts.ts). A click can be delivered again after a crash, so each action carries an
+ * id, `once`, which is stored in the timeline. An action whose id is already there changes nothing.
  */
 import type { Identity } from '../../core/roles.ts'
 import type { Act, ActionResult, Incident, Notification, PersonAction } from './incidents.ts'

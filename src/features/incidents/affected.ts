@@ -2,10 +2,10 @@
  * Tracks the guests (VMs and containers) that an incident affects: which are down, since when, and for how long in
  * total.
  *
- * Two inputs meet here. An `ObservedGuest` is what the cluster shows at this moment; an `AffectedGuest` is the incident's
- * own record, with the state `down`, `running`, or `off` (stopped on purpose). For example, when pve1 fails, its
- * running VM 100 is added as `down`. It stays so when Proxmox's high availability (HA) assigns it to pve2, and becomes
- * `running`, with its downtime, when it has started there.
+ * Two inputs meet here. An `ObservedGuest` is what the cluster shows at this moment; an `AffectedGuest` is the
+ * incident's own record, with the state `down`, `running`, or `off` (stopped on purpose). For example, when pve1 fails,
+ * its running VM 100 is added as `down`. It stays so when Proxmox's high availability (HA) assigns it to pve2, and
+ * becomes `running`, with its downtime, when it has started there.
  */
 import type { ClusterEvent, EventKind } from '../../core/cluster-events.ts'
 import type { GuestCondition } from '../../core/evidence/guest-condition.ts'

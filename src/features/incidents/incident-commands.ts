@@ -2,8 +2,8 @@
  * What the `incident` commands and the buttons on an incident's card share: finding an incident, and changing it.
  *
  * People can shorten an id (`4f2` for `i-4f2a9c01`) or leave it out. The search covers only clusters in which the
- * caller is at least a viewer, so other incidents look as if they did not exist. If two people act at once, the slower
- * one gets an error that names the faster one.
+ * caller is at least a viewer, so other incidents look as if they did not exist. If two people both acknowledge or both
+ * resolve, the slower one gets an error that names the faster one.
  */
 import type { CommandStrings, Explanation, PlanContext } from '../../core/command.ts'
 import { UserError } from '../../core/errors.ts'

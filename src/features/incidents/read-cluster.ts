@@ -1,9 +1,9 @@
 /**
  * Finds out which nodes answer and which guests really run, also in a cluster that is failing.
  *
- * Proxmox's cluster-wide list, `/cluster/resources`, goes on showing the guests of a failed node as running, even after
- * high availability (HA) has moved them. So each node is asked for its own guests, and the task list adds which starts
- * hang and which stops were requested.
+ * Proxmox's cluster-wide list, `/cluster/resources`, goes on showing the guests of a failed node as running for a
+ * while, and can show one as running on its new node before high availability (HA) has started it there. So each node
+ * is asked for its own guests, and the task list adds which starts hang and which stops were requested.
  *
  * Without quorum (a majority of votes), the nodes may be split into partitions that do not see each other, such as pve1
  * and pve2 on one side and pve3 and pve4 on the other. Each partition is then found and asked separately.

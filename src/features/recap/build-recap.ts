@@ -2,9 +2,9 @@
  * Decides what belongs in a recap, the answer to "what happened since last night?" for a cluster, a node or a guest. It
  * neither reads nor writes texts.
  *
- * The sources overlap: one backup can be a job in Quorum's audit trail, a task in Proxmox and an incident. Each thing
- * is kept once, so a failed backup appears only among the failed backups. Proxmox reuses VMIDs, so a recap of one guest
- * covers only the time in which it had its VMID.
+ * The sources overlap: one backup can be a job in Quorum's audit trail, a task in Proxmox and an incident. A backup
+ * that is listed as failed is left out of the changes, and so is a resolved incident that says no more than that list.
+ * Proxmox reuses VMIDs, so a recap of one guest covers only the time in which it had its VMID.
  */
 import { vmidOfSid } from '../../cluster/guests/ha-state.ts'
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'

@@ -2,8 +2,8 @@
  * Checks a lesson in which the student compares virtualization platforms by giving each criterion a weight from 0 to 5.
  *
  * The lesson can demand certain winners, certain weights, or an order among the weights. Any of the student's recent
- * tries may satisfy it. If none does, a search finds weights that would, and the last hint shows them as a
- * `learn compare` command.
+ * tries may satisfy it. If none does, a search among the weights 0, 1 and 5 looks for some that would, and the last
+ * hint shows them as a `learn compare` command.
  */
 import type { LessonFacts } from '../lesson.ts'
 import { criteria, findWinners, type Weights } from '../platforms.ts'

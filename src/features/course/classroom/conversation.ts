@@ -2,8 +2,8 @@
  * Maps a student of the course to their private conversation.
  *
  * Which cluster a command means depends on where it is typed: in that conversation it acts on the student's simulated
- * cluster, and elsewhere on a real one. In Slack and Discord the conversation is the direct messages with Quorum. In
- * the web chat it is a channel of its own: the identity `web:ana` gets `web:learn.ana`.
+ * cluster, and elsewhere, or in the thread of a real alert, on a real one. In Slack and Discord the conversation is the
+ * direct messages with Quorum. In the web chat it is a channel of its own: the identity `web:ana` gets `web:learn.ana`.
  */
 import { createHash } from 'node:crypto'
 import { isDirectMessage } from '../../../core/direct-messages.ts'

@@ -3,8 +3,8 @@
  * cluster.
  *
  * Its commands, jobs and incidents are the ordinary ones, and address their cards to channels and people as usual. This
- * outbox is the only way out of the lab, and readdresses every card to that student, so nothing simulated reaches
- * anybody else.
+ * outbox readdresses every card to that student, so nothing simulated is posted to anybody else. Teachers can still
+ * read the student's course.
  */
 import type { Card } from '../../../core/cards/outbox.ts'
 import type { Message } from '../../../core/message.ts'

@@ -1,6 +1,6 @@
 /**
- * The gradebook as an .xlsx file. A CSV file cannot serve every reader: its separator and its decimal mark depend on the region of
- * their computer, and a spreadsheet guesses the type of each cell. A workbook states the types.
+ * The gradebook as an .xlsx file. A CSV file cannot serve every reader: its separator and its decimal mark depend on
+ * the region of their computer, and a spreadsheet guesses the type of each cell. A workbook states the types.
  */
 import type { Cell, Row } from 'write-excel-file/node'
 import { defineTexts, interpolate, type Locale } from '../../../core/language.ts'

@@ -2,8 +2,8 @@
  * The simulated cluster of the exam before its faults are added: a shop with six VMs ("services") on three nodes.
  *
  * Three services are critical and managed by Proxmox HA, and each VM has a backup. Names, VMIDs and nodes are drawn
- * from the attempt's seed, so students cannot copy each other's answers. Stored attempts are drawn again, so the lists
- * and the labels passed to `shuffle` must not change.
+ * from the attempt's seed, so students cannot simply copy each other's answers. Stored attempts are drawn again, so the
+ * lists and the labels passed to `shuffle` must not change.
  */
 import type { StartingStep } from '../classroom/starting-state.ts'
 import { shuffle } from '../seeded.ts'

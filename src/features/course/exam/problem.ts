@@ -1,4 +1,6 @@
-/** A way in which the cluster is not as the shop expects it. It is a symptom of a fault, or damage that the student did. */
+/**
+ * A way in which the cluster is not as the shop expects it. It is a symptom of a fault, or damage that the student did.
+ */
 export interface Problem {
   kind: ProblemKind
   /** The name of a guest, node or storage. */

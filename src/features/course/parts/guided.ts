@@ -4,8 +4,6 @@
  *
  * `learn check` reads the cluster, and shows the question once nothing is missing. A right answer passes the lesson.
  * Hints and wrong answers are counted for the teacher but cost nothing, since only the lesson's challenge is graded.
- *
- * Each function returns a plan. The progress and the cluster change only when its action runs.
  */
 import type { Plan } from '../../../core/command.ts'
 import { UserError } from '../../../core/errors.ts'

@@ -1,4 +1,7 @@
-/** Finds Quorum's own API tokens that are about to expire. `summarize` adds those that the workers have found not to work. */
+/**
+ * Finds Quorum's own API tokens that are about to expire. `summarize` adds those that the workers have found not to
+ * work.
+ */
 import {
   describeTokenFault,
   findTokenExpiry,

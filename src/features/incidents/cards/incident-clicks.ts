@@ -3,8 +3,8 @@
  * commands such as starting a guest.
  *
  * The card changes while people look at it, so a click may be outdated. A suggested command runs only if the incident
- * still suggests it, and the second half of a double click is refused. Each change carries the id of the chat event, so
- * a click that is delivered again after a crash is applied once.
+ * still suggests it, and a double click on Acknowledge does not press the button that takes its place. Each change
+ * carries the id of the chat event, so a click that is delivered again after a crash is applied once.
  */
 import { UserError } from '../../../core/errors.ts'
 import { interpolate, type Locale } from '../../../core/language.ts'

@@ -1,8 +1,9 @@
 /**
  * Gives a range for a time that Quorum did not see, and for a duration that begins or ends at one.
  *
- * An event has the time at which it was noticed. If that was the first look after a time in which nobody watched, the change may
- * be as old as that time: a node that is found off at 09:00 has been off "since some time between 06:00 and 09:00".
+ * An event has the time at which it was noticed. If that was the first look after a time in which nobody watched, the
+ * change may be as old as that time: a node that is found off at 09:00 has been off "since some time between 06:00 and
+ * 09:00".
  */
 import { defineTexts, interpolate, type Locale } from '../../../core/language.ts'
 import { formatDuration, timestampMarkup } from '../../../core/time.ts'

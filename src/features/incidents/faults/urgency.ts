@@ -2,8 +2,8 @@
  * Decides whether a guest that stopped without a request pages anybody.
  *
  * It may only have been shut down from inside, so the event is a mere warning. But a guest with Proxmox's option
- * `onboot` (start at boot) is meant to run all the time, and its stop is escalated as critical. For other guests only
- * the chat channels are told.
+ * `onboot` (start at boot) is meant to run all the time, and its stop is escalated as critical. The same holds if the
+ * option cannot be read. For other guests only the chat channels are told.
  */
 import type { OncallPlan } from '../../../cluster/access/oncall-plan.ts'
 import type { Severity } from '../../../core/cluster-events.ts'

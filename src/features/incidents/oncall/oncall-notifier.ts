@@ -4,7 +4,8 @@
  *
  * Every worker runs this each second. Which pages are due follows from the incident and the time alone (`pagesDue`), so
  * there are no timers to lose. A page is marked as sent only after it is queued. After a crash in between, or in two
- * workers at once, it is queued again under the same key, made of incident, alert, step and person, and arrives once.
+ * workers at once, it is queued again under the same key, made of incident, alert, step and person, which adds no
+ * second message to the queue.
  *
  * A person can have several chat accounts. If Slack has not accepted the message after 30 seconds, for example, their
  * Discord account is tried. The result is recorded in the incident's timeline.

@@ -1,6 +1,6 @@
 /**
  * Remembers which direct messages show an incident, so that they can be edited when it changes, and replies to them can
- * be matched with it. The records are signed, so write access to Redis cannot add a recipient.
+ * be matched with it. The records are signed, so write access to Redis is not enough to forge one.
  */
 import type { Identity } from '../../../core/roles.ts'
 import type { RecordCrypto } from '../../../engine/store/record-crypto.ts'

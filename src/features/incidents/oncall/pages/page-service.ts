@@ -5,7 +5,7 @@
  * `follow`: push notifications, for which only they have the secrets, and the person's other chat accounts.
  *
  * Messages and pushes have keys that are derived from the page's id, and each message is rendered from the stored page.
- * So after a crash, or in several workers at once, the same calls update what exists and wake nobody twice.
+ * So after a crash, or in several workers at once, the same calls update what exists and queue nothing twice.
  */
 import type { WriteAudit } from '../../../../core/audit.ts'
 import { CardStage, type Outbox } from '../../../../core/cards/outbox.ts'

@@ -1,4 +1,7 @@
-/** The model of `page`, with which one person wakes another. The notifications of the escalation policy are in ../paging.ts. */
+/**
+ * The model of `page`, with which one person wakes another. The notifications of the escalation policy are in
+ * ../paging.ts.
+ */
 import type { Language } from '../../../../core/language.ts'
 import type { Target } from '../../../../core/message.ts'
 import type { Identity } from '../../../../core/roles.ts'

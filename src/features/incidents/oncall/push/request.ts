@@ -1,4 +1,6 @@
-/** One HTTP request to a push server. It follows no redirect, since that would hand the credentials to another address. */
+/**
+ * One HTTP request to a push server. It follows no redirect, since that would hand the credentials to another address.
+ */
 import { once } from 'node:events'
 import { type Agent, type IncomingMessage, request as requestHttp } from 'node:http'
 import { request as requestHttps } from 'node:https'
