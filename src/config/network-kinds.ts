@@ -1,9 +1,9 @@
 /**
  * The kinds of value in quorum.yaml that name something outside: addresses, URLs, files and certificates.
  *
- * People paste these from browsers and terminals, so each kind accepts the usual spellings and returns one form. For
- * example, the endpoint `10.0.0.1` and the address bar's `https://10.0.0.1:8006/#v1:0` both become
- * `https://10.0.0.1:8006`. A URL to which secrets are sent must be https, unless it is on this machine.
+ * People paste these from browsers and terminals, so endpoints, fingerprints and MAC addresses are accepted in their
+ * usual spellings and returned in one form. For example, the endpoint `10.0.0.1` and the address bar's
+ * `https://10.0.0.1:8006/#v1:0` both become `https://10.0.0.1:8006`.
  */
 import { accessSync, constants, statSync } from 'node:fs'
 import { resolve } from 'node:path'

@@ -2,8 +2,8 @@
  * Deals with YAML that was copied from a web page, a chat or a word processor.
  *
  * Code fences and no-break spaces in the indentation are harmless and are removed. Curly quotes and invisible
- * characters in a value are reported instead: YAML would accept them as part of it, and a token would then be refused
- * for no visible reason.
+ * characters in an unquoted value other than a password are reported instead: YAML would accept them as part of it, and
+ * a token would then be refused for no visible reason.
  */
 import { hasUndecodedBytes, withLineFeeds } from './text-file.ts'
 

@@ -1,10 +1,10 @@
 /**
  * Decides whether a new plan is still the one that people agreed to.
  *
- * A plan says what a command would do, and it is made again right before its job runs. After a confirmation, minutes
- * have passed, and the hash of the whole plan must match. A scheduled job may wait for days, so it can also match by
- * its `essentials`, the facts that the command names as decisive. For example, new tags on the guest do not stop such a
- * job, but another memory size does.
+ * A plan says what a command would do, and it is made again right before its job runs. After a confirmation, `planHash`
+ * must match the agreed one, unless the plan only has fewer warnings. A scheduled job may wait for days, so it can also
+ * match by its `essentials`, the facts that the command names as decisive. For example, new tags on the guest do not
+ * stop such a job, but another memory size does.
  */
 import type { ChangePlan, RunPlan } from '../core/command.ts'
 import type { Order, OrderedJob } from '../core/order.ts'

@@ -6,7 +6,7 @@
  * request for approval is also copied to the cluster's other channels, each in its language. If nobody else could
  * approve, the configuration may let the requester decide alone ("solo") by confirming again after an announced wait.
  *
- * Each button carries the hash of the plan on its card. decisions.ts takes the clicks.
+ * The buttons Confirm and Approve carry the hash of the plan on their card. decisions.ts takes the clicks.
  */
 import { CardStage } from '../core/cards/outbox.ts'
 import { approvalClasses, type ChangePlan } from '../core/command.ts'

@@ -3,7 +3,7 @@
  * Log.
  *
  * Roles are given per cluster and resource pool, and one list holds the jobs of all clusters. So each job is checked by
- * itself, and one that a person may not see is reported as unknown.
+ * itself, and `findJob` reports one that a person may not see as unknown.
  */
 import { CardStage } from '../core/cards/outbox.ts'
 import type { Caller } from '../core/command.ts'

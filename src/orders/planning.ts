@@ -5,7 +5,7 @@
  * `planHash` tells whether the result is still the same.
  *
  * Proxmox's list of guests lags by some seconds, and silently omits what the token may not see. The command gets a
- * client that makes up for both, so that no command has to.
+ * client that makes up for the lag. For a command that judges whole lists, the card also says if some are hidden.
  */
 
 import type { AuditEntry } from '../core/audit.ts'

@@ -3,7 +3,8 @@
  *
  * The cluster may have changed while the job waited. For example, another job may have started the VM that this one was
  * to start; the job then ends with that answer. A changed plan that needs a confirmation is shown to people again, and
- * one that needs other locks is queued as a new job. Any other job runs as it is planned now.
+ * one that needs other locks is queued as a new job. Otherwise the job runs as it is planned now. A scheduled job
+ * follows the stricter rules of due.ts, and a command with `isPlannedOnce` is not planned again.
  *
  * This can run again after a crash, as long as the job has stored no step. The id of a replacing job follows from the
  * order, so there is still only one.

@@ -3,7 +3,7 @@
  *
  * A role may be limited to clusters, channels and resource pools, which are Proxmox's groups of guests. A limit to
  * pools can be checked only once the order's guests are known, so `locateOrder` finds them and stores them as `within`.
- * To a person with such a role, guests outside of their pools do not exist.
+ * A person with such a role cannot name or list guests outside of their pools.
  *
  * An order holds no rights. They are checked again at each click and before its job runs, because people can lose a
  * role and guests can move to another pool.

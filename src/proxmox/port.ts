@@ -45,7 +45,7 @@ export interface Capabilities {
   haGroups: boolean
 }
 
-/** Read-only calls. A token with the role PVEAuditor is enough. */
+/** Read-only calls. A token with the role PVEAuditor is enough for most; calls/ notes the exceptions. */
 export interface Proxmox
   extends ReturnType<typeof accessReads>,
     ReturnType<typeof backupReads>,

@@ -1,8 +1,9 @@
 /**
  * Tracks which calls Slack is refusing, so that an operator learns of a broken installation.
  *
- * A revoked token, a missing scope or an archived channel makes every message fail in the same way, and the bot cannot
- * report that in Slack. So it is logged once with its remedy, and listed until the same call succeeds in that channel.
+ * A revoked token, a missing scope or an archived channel makes the same call fail again and again, and the bot may be
+ * unable to report that in Slack. So it is logged once with its remedy, and listed until the same call succeeds in that
+ * channel.
  */
 import type { Log } from '../cards.ts'
 import { classifyFailure, type Failure } from './failure.ts'

@@ -34,8 +34,8 @@ export interface ListenPorts {
 }
 
 /**
- * Receives what people type and click. Everything is stored before it is acknowledged, and everything is acknowledged, or
- * Slack shows the person an error.
+ * Receives what people type and click. Commands, submitted forms and clicks that open no dialog are stored before they
+ * are acknowledged; Bolt acknowledges messages at once.
  */
 export function listen(app: App, ports: ListenPorts): void {
   ignoreOtherWorkspaces(app, ports)

@@ -1,9 +1,9 @@
 /**
  * Finds out who a Slack user is: their name and language, and the groups by which Quorum's configuration grants roles.
  *
- * `slack:*` stands for everybody in the workspace, and `slack:group:S1` for a user group. A shared channel can also
- * hold guests and people from other organisations, who must not get a role in either way, so membership is checked
- * first. Answers are cached for two minutes.
+ * `slack:*` stands for every full member of the workspace, and `slack:group:S1` for a user group. A shared channel can
+ * also hold guests and people from other organisations, who must not get a role in either way, so membership is checked
+ * first. Groups are cached for two minutes, and the language for an hour.
  */
 import type { webApi } from '@slack/bolt'
 import { bestEffort } from '../../core/observed.ts'

@@ -3,7 +3,7 @@
  *
  * Slack's exact rules for blocks can be checked only by Slack itself, and a refused message would otherwise show only
  * when somebody needs it. So a sample of each kind of message and view goes through the real renderers to
- * `blocks.validate`, which needs no scope and posts nothing.
+ * `blocks.validate`, which posts nothing.
  */
 import { webApi } from '@slack/bolt'
 import type { Message } from '../../core/message.ts'

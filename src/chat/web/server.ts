@@ -1,9 +1,9 @@
 /**
  * Assembles the web chat, Quorum's own alternative to Slack and Discord, as a Hono app.
  *
- * The order of the middleware matters. Every request is first checked for its `Host` and `Origin`, and then for its
- * size. With sign-in, the API also needs a session; the page's files and the sign-in pages do not. The routes for the
- * simulated lab, real clusters and the course exist only if their ports are given.
+ * The order of the middleware matters. Every request is first checked for its `Host` and `Origin`, and then, unless it
+ * is a GET, for its size. With sign-in, the API also needs a session; the page's files and the sign-in pages do not.
+ * The routes for the simulated lab, real clusters and the course exist only if their ports are given.
  */
 import { type Context, Hono } from 'hono'
 import { bodyLimit } from 'hono/body-limit'

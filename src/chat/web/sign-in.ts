@@ -24,7 +24,7 @@ interface Session {
 /** The link is used up or has expired (`gone`), or there were too many tries (`slow`). */
 type LinkFailure = 'gone' | 'slow'
 
-/** One-time links and the sessions that they open. `look` does not use a link up; `redeem` does. */
+/** One-time links and the sessions that they open. `checkLink` does not use a link up; `redeem` does. */
 export interface Sessions {
   checkLink(token: string): Promise<{ identity: string } | LinkFailure>
   redeem(token: string): Promise<(Session & { cookie: string }) | LinkFailure>

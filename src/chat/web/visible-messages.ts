@@ -1,6 +1,7 @@
 /**
- * Decides which messages of a web chat channel a person may see, for both the list and the event stream. A message with
- * `onlyTo` is for that person alone; the others need a role in the channel.
+ * Decides which messages of a web chat channel a person may see, for both the list and the event stream. With sign-in,
+ * a message with `onlyTo` is for that person alone, and the others need a role in the channel, except a person's own
+ * lines and their answers. Without sign-in, all are visible.
  */
 import type { ListedMessage } from '../../core/message.ts'
 import { ApiFault } from './api-fault.ts'

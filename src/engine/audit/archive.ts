@@ -1,8 +1,8 @@
 /**
  * Keeps the audit trail in files on this host, one for each month (UTC), so that Redis can delete old entries.
  *
- * The files have every entry that was in Redis while this host was running, so each host has its own copy. When months
- * are deleted for their age, the signed file `floor` names the last deleted entry. That tells an expiry from tampering.
+ * Each host has its own copy, to which `update` adds the entries that are in Redis at that moment. When months are
+ * deleted for their age, the signed file `floor` names the last deleted entry. That tells an expiry from tampering.
  *
  * Several processes share the folder without a lock, and any of them can be killed. So a file is never changed:
  * `2026-09.4.gz` is written as a draft with all entries of `2026-09.3.gz` and newer ones, and gets its name by a hard

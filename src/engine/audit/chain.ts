@@ -4,7 +4,8 @@
  * Entries form a chain: the MAC (signature) of each covers its text and the MAC of the entry before it. The key is not
  * in Redis, so somebody with write access to Redis can delete entries, but cannot change or insert one unnoticed.
  *
- * Because an entry cannot be edited later, anything that looks like a secret is removed before it is signed.
+ * Because an entry cannot be edited later, what looks like a secret is removed from its typed line and its plan before
+ * it is signed.
  */
 import { createHmac, hkdfSync } from 'node:crypto'
 import type { AuditEntry, AuditRecord, Head, Who } from '../../core/audit.ts'

@@ -7,7 +7,8 @@
  *
  * All processes append without a lock. For example, if a bot and a worker both sign an entry after head 41, a Lua
  * script accepts the first and returns head 42 to the second, which signs its entry again and retries. If a write is
- * repeated because its answer was lost, the script finds its signature in the stream and does not add it twice.
+ * repeated because its answer was lost, the script finds its signature among the newest 200 entries and does not add it
+ * twice.
  */
 import type { AuditEntry, Head } from '../../core/audit.ts'
 import { Unavailable } from '../../core/errors.ts'

@@ -1,10 +1,10 @@
 /**
  * Reads and writes all Redis keys of an installation as plain values, for backup and restore. Unlike the output of
- * DUMP, these can be written to any version of Redis or Valkey.
+ * DUMP, these do not depend on the version of Redis or Valkey.
  *
- * Quorum may be running during a backup, so one Lua script reads all keys at a single moment. A restore replaces them
- * in one transaction. For example, a hash with two fields becomes `rows: [[field1, value1], [field2, value2]]`, which
- * are the arguments of the HSET that recreates it.
+ * Quorum may be running during a backup, so one Lua script reads the keys at a single moment; only the bulk of the
+ * audit stream is read beforehand. A restore replaces the keys in one transaction. For example, a hash with two fields
+ * becomes `rows: [[field1, value1], [field2, value2]]`, which are the arguments of the HSET that recreates it.
  */
 import { isUtf8 } from 'node:buffer'
 import { z } from 'zod'

@@ -5,8 +5,8 @@
  * while it is healthy. But a dead node costs a timeout, and one that is cut off from the majority, the quorum, answers
  * with old data and refuses most writes. So the endpoints are ranked for each call; `#listDrawbacks` has the rules.
  *
- * For example, when pve1 fails and pve2 answers, later calls go to pve2, and stay there after pve1 is back. Ranking
- * never drops an endpoint: a bad one is still tried after the others.
+ * For example, when pve1 fails and pve2 answers, later calls go to pve2, and stay there after pve1 is back. Unless the
+ * call sets `only` or `onlyNode`, a bad endpoint is still tried after the others.
  */
 import { isIP } from 'node:net'
 import type { Duplex } from 'node:stream'

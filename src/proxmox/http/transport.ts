@@ -1,9 +1,8 @@
 /**
  * Sends a request to one of the nodes of a cluster, and fails over to the others.
  *
- * Any Proxmox node can answer any call. A read changes nothing, so it goes from endpoint to endpoint until one answers
- * or its deadline ends. For example, with 10 s and a first node that hangs, that node gets 5 s and the others get the
- * rest.
+ * A read changes nothing, so it goes from endpoint to endpoint until one answers or its deadline ends. For example,
+ * with 10 s and a first node that hangs, that node gets 5 s and the others get the rest.
  *
  * A write goes to the next endpoint only if it was certainly not sent. Once it may have arrived, a failure is
  * `OutcomeUnknown`, and the caller must look for its effect instead of repeating it.

@@ -3,7 +3,8 @@
  *
  * The knowledge comes from three sources that can disagree for some seconds: the node's list of tasks, the task's own
  * status, and its log. The log is read in pages. Its last 20 lines are kept, and the progress is parsed from each page.
- * Proxmox ends every log with a line such as `TASK OK`, which can be the first sign that the task is over.
+ * Unless the task is killed, its log ends with a line such as `TASK OK`, which can be the first sign that the task is
+ * over.
  */
 import type { Task, TaskLog, Upid } from '../port.ts'
 import { type ParsedUpid, parseUpid } from '../replies/upid.ts'

@@ -2,8 +2,8 @@
  * The input line of the web chat, which behaves like a shell prompt.
  *
  * The keys have two modes. While suggestions are shown, the arrows choose one, Tab accepts it and Escape closes the
- * list. Otherwise the arrows walk through the lines sent before. Sending clears the input at once, and a failure puts
- * the line back unless something else has been typed since.
+ * list. Otherwise, starting from an empty line, the arrows walk through the lines sent before. Sending clears the input
+ * at once, and a failure puts the line back unless something else has been typed since.
  */
 import type { VNode } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
