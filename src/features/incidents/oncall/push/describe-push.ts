@@ -1,16 +1,8 @@
 /** Describes for the chat what became of a push notification to a phone, sent through the service ntfy or Pushover. */
 import { defineTexts, interpolate, type Language } from '../../../../core/language.ts'
-import type { PushFault, PushProblem, PushService } from './push.ts'
+import type { PushProblem, PushService } from './push.ts'
 
 export const serviceNames: Record<PushService, string> = { ntfy: 'ntfy', pushover: 'Pushover' }
-
-interface Texts {
-  accepted: string
-  retried: string
-  failed: string
-  notOperator: string
-  faults: Record<Exclude<PushFault, 'not-operator'>, string>
-}
 
 /** A server's answer does not prove that a phone has rung, so no text says so. */
 const texts = defineTexts({
