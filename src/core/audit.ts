@@ -1,8 +1,9 @@
 /**
  * The types of the audit trail, and what `audit` commands need to read it. src/engine/audit stores it.
  *
- * The trail records who asked for what, who agreed, and each request to Proxmox before it is sent. Its entries are
- * numbered, and each is signed together with the signature (MAC) of the one before it, so that changes and gaps show.
+ * The trail records who asked for what, who agreed, and each change that a job sends to Proxmox, before it is sent. Its
+ * entries are numbered, and each is signed together with the signature (MAC) of the one before it, so that changes and
+ * gaps show.
  */
 import type { Caller } from './command.ts'
 import { isJobId } from './job-id.ts'

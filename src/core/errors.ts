@@ -1,11 +1,12 @@
 /**
- * The errors that Quorum expects. Anything else that is thrown is a bug, which is logged with its stack.
+ * The errors that Quorum expects. Failures of Proxmox and Redis are turned into these (app/explain-error.ts). Anything
+ * else that is thrown is a bug, which is logged with its stack.
  *
  * A `UserError` holds only a code and values. The text is looked up when a card is made, in its reader's language, so the
  * error can be stored with a job. The types tie the two together: a code without a text, or a missing value, does not compile.
  *
  * @example
- * throw new UserError('no-guest', { given, cluster }) // a shared code, from src/text/
+ * throw new UserError('unknown-guest', { given, cluster }) // a shared code, from src/text/
  * throw userError('is-base', { storage, used }) // a code of this command or worker, through its context
  */
 import type { Placeholders, Unchecked, Values, ValuesOf } from './placeholders.ts'

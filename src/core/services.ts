@@ -41,7 +41,7 @@ export interface Preferences {
 
 /** Measurements of hosts that are in no cluster. */
 export interface HostMeasurements {
-  /** These are the results of `readHosts`. A host that could not be measured has the reason instead. */
+  /** These are the results of `readNodes`. A host that could not be measured has the reason instead. */
   hosts: readonly unknown[]
   /** Each entry has the times of all hosts and cluster nodes that were asked at the same moment, by name. */
   clocks: readonly Readonly<Record<string, number>>[]

@@ -1,5 +1,6 @@
 /**
- * All endpoints of the simulated Proxmox. A new file in endpoints/ must be imported here and listed under its topic.
+ * All endpoints of the simulated Proxmox. A new file with routes is listed here under its topic, or its routes are
+ * included in those of a listed file.
  *
  * A handler is registered under the method and path of Proxmox's API schema, such as `GET /nodes/{node}/qemu`. A call
  * that the schema has but no file handles is answered with 501.

@@ -1,9 +1,10 @@
 /**
  * The argument `at:`, which schedules a job for later, as in `vm stop web1 at:22:00`.
  *
- * No command declares it, so whether a command takes it is derived here from its definition. Most commands that cannot
- * be scheduled still read it, so that they can refuse with a reason. A storage or node can also be called `at`, which
- * makes `at:32G` a disk and not a time.
+ * Commands do not declare it, so whether one takes it is derived here from its definition. An `at` that a command does
+ * declare, as `backup schedule` does, is its own argument. Most commands that cannot be scheduled still read it, so
+ * that they can refuse with a reason. A storage or node can also be called `at`, which makes `at:32G` a disk and not a
+ * time.
  */
 import type { z } from 'zod'
 import type { Command } from '../core/command.ts'

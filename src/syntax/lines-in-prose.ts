@@ -1,9 +1,9 @@
 /**
  * Finds commands in ordinary text, such as `node wake pve2` in "To power it on: node wake pve2."
  *
- * Quorum's texts name commands without any markup, but these must be recognized to be translated or offered as buttons.
- * Many command words are also plain words (`node`, `status`), so a candidate counts only if the parser accepts it and
- * its clause does not read like a report.
+ * Many of Quorum's texts name commands without any markup, but these must be recognized to be translated or offered as
+ * buttons. Many command words are also plain words (`node`, `status`), so a candidate counts only if the parser accepts
+ * it and its clause does not read like a report.
  */
 import type { Catalogue } from './catalogue.ts'
 import { readArguments, type Token } from './parse.ts'

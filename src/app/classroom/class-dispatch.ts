@@ -1,5 +1,6 @@
 /**
- * Takes the lines and clicks of the class: a teacher's go to the `class` commands, and a student's to their own lab.
+ * Takes the lines and clicks of the class: the teacher's `class` commands run here, and all others in their author's
+ * own lab.
  *
  * A student types the same commands as an operator. They run in an ordinary `Dispatch`, but with the services of that
  * student's simulated cluster. The first `learn` line enrolls a student. `doctor` is refused, because it would inspect

@@ -3,8 +3,8 @@
  *
  * Students get the real jobs, watcher and incidents, so that they practise what they will use. Each installation has
  * its own key, Redis prefix and folder, and a configuration that is built from the defaults. It therefore knows no real
- * cluster, channel, person or pager. It shares only the catalogue of commands and two Redis connections with the bot,
- * which delivers its cards.
+ * cluster, channel, person or pager. It shares the catalogue of commands, the log and two Redis connections with the
+ * bot, which delivers its cards.
  */
 import { hkdfSync } from 'node:crypto'
 import { mkdir, rm, writeFile } from 'node:fs/promises'

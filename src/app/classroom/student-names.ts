@@ -4,8 +4,6 @@
  * A returning student rarely types their name exactly as before: `pérez, ana` must find `Ana Perez`.
  */
 
-/** How the name that somebody types is matched with those of the class. */
-
 /** It ignores case and accents. */
 const collator = new Intl.Collator('en', { sensitivity: 'base' })
 

@@ -1,8 +1,8 @@
 /**
  * `quorum start` runs the bot and a worker, and a private Redis unless REDIS_URL names one.
  *
- * Bot and worker share one process, which halves the memory. Each still loads the configuration for its own role, and
- * they talk to each other only through Redis.
+ * Bot and worker share one process, which saves memory. Each still loads the configuration for its own role, and they
+ * talk to each other only through Redis.
  */
 import type { Command } from 'commander'
 import { hasRedisUrl, loadConfig, readDataDir, setRedisUrl } from '../../config.ts'

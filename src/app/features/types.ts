@@ -1,9 +1,9 @@
 /**
  * What a feature can contribute to Quorum's processes, and what it is given for that.
  *
- * The logic of a feature is in src/features, and knows neither the configuration nor the process that it runs in. Its file in
- * this folder connects it, by exporting one `Feature`. The bot and the workers call the hooks of all features in the order of
- * ../wiring/feature-list.ts. Every hook is optional; ./usage.ts is the smallest example.
+ * The logic of a feature is in src/features, and knows neither the configuration nor the process that it runs in. Its
+ * file in this folder connects it, by exporting one `Feature`. The bot and the workers call the hooks of all features
+ * in the order of ../wiring/feature-list.ts. Every hook is optional; ./usage.ts is a small example.
  */
 import type { Hono } from 'hono'
 import type { Config, Environment } from '../../config.ts'

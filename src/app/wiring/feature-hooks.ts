@@ -1,5 +1,5 @@
 /**
- * Calls one hook of all features and combines the results. The bot and the workers reach features only through this file.
+ * Calls one hook of all features and combines the results.
  *
  * The types of the combined services follow from the list of features. So if a service is declared and no feature creates it,
  * the compiler reports that where the services are put together.

@@ -2,9 +2,9 @@
  * Finds the commands that a sentence may mean, such as `vm reboot web1` for "please bounce web1". It reads no cluster
  * and changes nothing.
  *
- * Each command lists phrases, such as `restart {guest}`. The index finds the phrases that share terms with the
- * sentence, and each is scored from 0 to 1 by how much of the sentence it accounts for. The best become readings, which
- * are exact command lines.
+ * Commands list phrases, such as `restart {guest}`. The index finds the phrases that share terms with the sentence, and
+ * each is scored from 0 to 1 by how much of the sentence it accounts for. The best become readings, which are exact
+ * command lines.
  *
  * A wrong answer to a question costs little, but a wrong change can do harm. So a change must really be requested, and
  * needs a higher score the more it risks. See docs/develop/architecture.md, "From a sentence to a command".

@@ -5,8 +5,8 @@
  * the words that the phrase and its arguments use, divided by that plus the weight of the words left over. It is then
  * reduced for what the sentence lacks, such as an empty place.
  *
- * So "restart web" scores 1, and "restart the backup of web" scores less, because "backup" is left over. Word order
- * does not count.
+ * So "restart web" scores 1, and "restart the backup of web" scores less, because "backup" is left over. The phrase's
+ * terms may stand in any order.
  */
 import { UserError } from '../../core/errors.ts'
 import type { Catalogue, Entry } from '../../syntax/catalogue.ts'

@@ -3,7 +3,7 @@
  *
  * The resolver turns a sentence into readings, which are exact command lines. Each is planned with the person's own
  * role and cluster, as if they had typed it. The plan gives the title for its button, or shows that the command would
- * be refused.
+ * be refused. A reading that lacks arguments, or whose plan could have an effect, is offered without a plan.
  */
 import type { Answer } from '../../core/command.ts'
 import { UserError } from '../../core/errors.ts'

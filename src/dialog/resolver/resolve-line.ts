@@ -2,8 +2,8 @@
  * Answers a line that is no exact command, such as "which vms are down" or "bounce web1".
  *
  * `interpret` gives the readings, the exact commands that the line may mean. If the best one only reads and is certain
- * enough, it runs at once. A change never runs from a guess: it is offered as a button, after its plan has shown that
- * it would not be refused. Without a good reading, the parser's own refusal stands.
+ * enough, it runs at once. A change never runs from a guess: it is offered as a button, unless its preview shows that
+ * it would be refused. Without a good reading, the parser's own refusal stands.
  *
  * See docs/develop/architecture.md, "From a sentence to a command".
  */

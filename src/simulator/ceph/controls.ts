@@ -2,8 +2,7 @@
  * What happens to Ceph outside of Proxmox's API. Each function throws `RangeError` for something that does not exist.
  *
  * These are the hardware faults and conditions that a test or a student can cause: pulling and inserting disks, filling
- * a pool, and blocking a monitor. An OSD is Ceph's storage daemon for one disk. Ceph's state is updated at once where
- * the change affects it.
+ * a pool, and blocking a monitor. Ceph's state is updated at once where the change affects it.
  */
 
 import type { DiskDevice } from '../model/hardware.ts'

@@ -1,9 +1,7 @@
 /**
  * Adds the parts of Ceph without any check, for endpoints and scenarios.
  *
- * Ceph consists of monitors, which keep the cluster's map; managers, which collect statistics; and one OSD (storage
- * daemon) for each disk. A pool is divided into placement groups, each of which is stored as a whole on several OSDs. A
- * new pool's groups have no OSDs until placement.ts assigns them.
+ * model/ceph.ts explains the parts. A new pool's groups have no OSDs until placement.ts assigns them.
  */
 
 import { MIB } from '../base/sizes.ts'

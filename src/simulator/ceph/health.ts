@@ -2,8 +2,7 @@
  * Ceph's health checks, in its own words.
  *
  * `ceph status` lists each problem under a code such as `OSD_DOWN` or `PG_DEGRADED`, with a summary and a line for each
- * affected thing. An OSD is the daemon of one disk, and a placement group (PG) is the part of a pool that is stored
- * together on a few OSDs.
+ * affected thing.
  *
  * The checks are computed from the current state on each call. One whose cause is not simulated can be added through
  * `extraChecks`.

@@ -1,9 +1,8 @@
 /**
  * Copies placement groups to where they belong, one after the other.
  *
- * A placement group is the part of a Ceph pool that is stored together on a few OSDs (the daemons of disks). Ceph calls
- * it "recovery" when an OSD that was down catches up, and "backfill" when an OSD gets a whole new copy. Flags such as
- * `nobackfill`, and a receiver that is too full, hold the copying back.
+ * Ceph calls it "recovery" when an OSD that was down catches up, and "backfill" when an OSD gets a whole new copy.
+ * Flags such as `nobackfill`, and a receiver that is too full, hold the copying back.
  *
  * Real Ceph copies many groups at once. Here the whole cluster has one budget of bytes per second.
  */

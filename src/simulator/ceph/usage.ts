@@ -1,7 +1,6 @@
 /**
  * How full OSDs and pools are. The data of a pool is spread evenly over its placement groups.
  *
- * An OSD is the daemon of one disk, and a placement group is the part of a pool that is stored together on a few OSDs.
  * As in Ceph, an OSD is "nearfull" at 85 %, takes no further copies at 90 %, and is full at 95 %. The fullest OSD
  * limits a pool, however much space the others have.
  */

@@ -1,9 +1,9 @@
 /**
  * The cluster resource manager (pve-ha-crm) of one node. Only the one with the manager lock is master.
  *
- * Every node runs one, and each round it tries to take or renew the lock. The master decides where the guests under
- * high availability run (manager.ts); the others wait as `slave`. If the master's node dies, its lock expires after two
- * minutes and another takes over.
+ * Every node runs one, which tries each round to take or renew the lock if it has quorum and something to manage. The
+ * master decides where the guests under high availability run (manager.ts); the others wait as `slave`. If the master's
+ * node dies, its lock expires after two minutes and another takes over.
  *
  * A master that loses quorum steps down here and closes its watchdog.
  */

@@ -2,8 +2,8 @@
  * One round of the master: updates the nodes, reads commands, and processes services until no state changes.
  *
  * The master is the one cluster resource manager of high availability (HA) that is in charge, and a service is a guest
- * that HA manages. It never touches a guest. It writes each service's state and node, and the agent on that node
- * reports an exit code under the `uid` of the request.
+ * that HA manages. It never starts or stops a guest itself. It writes each service's state and node, and the agent on
+ * that node reports an exit code under the `uid` of the request.
  *
  * Several transitions can happen in one round, as in Proxmox. So a client that polls sees a guest go from `fence`
  * straight to `started` on another node, and sees `recovery` only while no node can take the guest.

@@ -2,7 +2,7 @@
  * Node and resource affinity: rules.cfg, or before 9.0 groups.cfg, which is read as such rules.
  *
  * A node affinity gives a guest's preferred nodes with priorities; if it is strict, no other node is allowed. A
- * resource affinity keeps guests together (positive) or apart (negative). A `sid` such as `vm:100` names a guest.
+ * resource affinity keeps guests together (positive) or apart (negative).
  *
  * Rules imply further ones. If A must be with B, and B apart from C, then A is apart from C too, and A shares the node
  * affinity of B.

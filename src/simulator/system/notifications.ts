@@ -3,7 +3,8 @@
  *
  * A matcher selects notifications by severity and fields, and names the targets that get them. A webhook target is an
  * HTTP request whose headers and body are templates. The only events simulated are the two that high availability (HA)
- * sends when it fences a failed node: that it begins, and that it has succeeded. The request is really sent.
+ * sends when it fences a failed node: that it begins, and that it has succeeded. The request is really sent, but only
+ * to Quorum's own hook on this machine.
  */
 
 import { isIP } from 'node:net'

@@ -1,8 +1,8 @@
 /**
  * Names, every Monday morning, the HA groups that no drill has tested for a long time.
  *
- * Every worker does so every ten minutes, for 24 hours from 9:00. The card has the same key each time, so it is posted
- * once, even if no worker was running at 9:00.
+ * With `drills.remind: weekly`, every worker does so every ten minutes, for 24 hours from 9:00. The card has the same
+ * key each time, so it is posted once, even if no worker was running at 9:00.
  */
 import { CardStage } from '../../../core/cards/outbox.ts'
 import { repeat } from '../../../core/repeat.ts'

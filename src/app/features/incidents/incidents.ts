@@ -1,8 +1,8 @@
 /**
  * Opens the incidents in Redis, and finds the channels that they are posted to.
  *
- * A `IncidentChannel` is one such channel, with the language and time zone in which its cards are written. Other features use the
- * same list for their own messages about a cluster.
+ * An `IncidentChannel` is one such channel, with the language and time zone in which its cards are written. Other
+ * features use the same list for their own messages about a cluster.
  */
 import type { Language } from '../../../core/language.ts'
 import { createRenderContext, type RenderContext } from '../../../features/incidents/cards/incident-lines.ts'

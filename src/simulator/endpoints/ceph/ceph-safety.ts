@@ -1,5 +1,5 @@
 /**
- * Ceph's verdict on stopping or destroying a daemon. Proxmox itself does not ask for it before it does either.
+ * Ceph's verdict on stopping or destroying a daemon. The calls that do either do not ask for it.
  *
  * An OSD (the daemon of one disk) may stop if every placement group on it keeps `minSize` copies that are up. It may be
  * destroyed only when no data depends on it. A monitor may stop or be destroyed if the others still form a majority.

@@ -1,5 +1,5 @@
 /**
- * Deletes VMs and containers. Only a lock is reported in the task, other errors at once.
+ * Deletes VMs and containers. A lock and linked clones are reported in the task, other obstacles at once.
  *
  * Proxmox refuses a guest that runs or is protected, and without `purge` one under high availability (HA). It deletes
  * only the volumes that the guest owns. The checks run again in the task, because the guest may have changed while the

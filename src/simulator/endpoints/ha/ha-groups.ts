@@ -1,5 +1,5 @@
 /**
- * `/cluster/ha/groups`: replaced by rules in 9.0, where every call fails.
+ * `/cluster/ha/groups`: replaced by rules in 9.0.
  *
  * A group lists the nodes, with priorities, on which high availability (HA) prefers to run its guests. On Proxmox VE 9
  * the calls still work as long as groups exist that have not been migrated. Otherwise even the list answers 500, which

@@ -1,6 +1,6 @@
 /**
- * `rrddata`: figures of the past, oldest first. The simulation does not store them: it computes the load of that time,
- * and repeats the present value of everything else.
+ * `rrddata`: figures of the past, oldest first. The simulation does not store them: it computes the load and the
+ * storage use of that time, and repeats the present value of everything else.
  *
  * Proxmox keeps its statistics in round-robin databases (RRD), with one resolution for each time frame. For example,
  * `timeframe=hour` gives 60 rows of one minute each. The resolutions changed with Proxmox VE 9, and both sets are
