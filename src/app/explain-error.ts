@@ -7,7 +7,7 @@
 import type { Config } from '../config.ts'
 import { Unavailable, UserError } from '../core/errors.ts'
 import { findWriteRefusal } from '../engine/store/write-probe.ts'
-import { explain } from '../proxmox/errors/explain.ts'
+import { explain } from '../proxmox/explain.ts'
 
 /** Turns an error of Proxmox or Redis into one that says what to do. Undefined means a bug in Quorum. */
 export function createErrorExplainer(config: Config) {

@@ -67,7 +67,7 @@ const outsideOfChat: Record<string, string[]> = {
   'the API does not show expected votes that were lowered by hand': ['loweredUnknown', 'quorumUnknown'],
   'the API does not show which packages are on hold': ['keptBack'],
   'the tokens cannot read the addresses of a host that has not joined': ['same-link-address'],
-  "Proxmox's own messages are no next steps": ['src/proxmox/errors/known-ceph-errors.ts'],
+  "Proxmox's own messages are no next steps": ['src/proxmox/known-ceph-errors.ts'],
   'no API unlocks a container': ['container-lock', 'src/features/health/checks/locks.ts'],
   'no API renews a certificate without ACME, and private keys stay out of chat': [
     'no-acme',

@@ -20,7 +20,7 @@ import type { UpsState } from '../../src/features/power/ups/outage.ts'
 import { replan } from '../../src/orders/replan.ts'
 import { findJobRefusal } from '../../src/orders/rights.ts'
 import { OutcomeUnknown, PveError } from '../../src/proxmox/errors/errors.ts'
-import { explainLine } from '../../src/proxmox/errors/explain.ts'
+import { explainLine } from '../../src/proxmox/explain.ts'
 import { type PollerClock, TaskPoller } from '../../src/proxmox/tasks/task-poller.ts'
 
 export interface WorkerProcess {

@@ -6,7 +6,7 @@ import { configurationReference } from '../../config/reference.ts'
 import type { Language } from '../../core/language.ts'
 import type { Strings } from '../../core/ports.ts'
 import { reference } from '../../dialog/help/reference.ts'
-import { errorReference } from '../../proxmox/errors/error-reference.ts'
+import { errorReference } from '../../proxmox/error-reference.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
 
 export function configure(command: Command): void {

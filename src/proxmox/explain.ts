@@ -7,9 +7,9 @@
  * Proxmox answers nearly every refusal with status 500, so most causes are recognised by the message. For example,
  * `VM is locked (backup)` becomes the code `guest-locked` with the value `lock: 'backup'`.
  */
-import type { SharedErrorCode } from '../../core/errors.ts'
-import { Unavailable, UserError } from '../../core/errors.ts'
-import type { Values } from '../../core/placeholders.ts'
+import type { SharedErrorCode } from '../core/errors.ts'
+import { Unavailable, UserError } from '../core/errors.ts'
+import type { Values } from '../core/placeholders.ts'
 import {
   BadReply,
   CertificateMismatch,
@@ -21,7 +21,7 @@ import {
   TfaRequired,
   TruncatedReply,
   Unreachable,
-} from './errors.ts'
+} from './errors/errors.ts'
 import { knownErrors } from './known-errors.ts'
 
 /** The cluster that was asked, and the user or token that asked. */

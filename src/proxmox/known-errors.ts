@@ -1,4 +1,4 @@
-import type { SharedErrorCode } from '../../core/errors.ts'
+import type { SharedErrorCode } from '../core/errors.ts'
 import { knownCephErrors } from './known-ceph-errors.ts'
 
 /**

@@ -1,5 +1,5 @@
 /** The part of `knownErrors` about Ceph and its disks. */
-import type { SharedErrorCode } from '../../core/errors.ts'
+import type { SharedErrorCode } from '../core/errors.ts'
 export const knownCephErrors: readonly [message: RegExp, code: SharedErrorCode, example: string][] = [
   [
     /binary not installed: \S*ceph|Ceph \w+ required - please run/,

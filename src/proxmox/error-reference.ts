@@ -1,19 +1,19 @@
-import { UserError } from '../../core/errors.ts'
-import type { Language } from '../../core/language.ts'
-import type { Strings } from '../../core/ports.ts'
-import { toMessageError } from '../../syntax/error-message.ts'
+import { UserError } from '../core/errors.ts'
+import type { Language } from '../core/language.ts'
+import type { Strings } from '../core/ports.ts'
+import { toMessageError } from '../syntax/error-message.ts'
 import { explainLine } from './explain.ts'
 import { knownErrors } from './known-errors.ts'
 
 const pageHeadings = {
   en: `# Errors of Proxmox
 
-\`npm run docs\` makes this page from \`src/proxmox/errors/known-errors.ts\`. A card shows the cause, the next step and Proxmox's own line. Other errors are shown with that line alone.
+\`npm run docs\` makes this page from \`src/proxmox/known-errors.ts\`. A card shows the cause, the next step and Proxmox's own line. Other errors are shown with that line alone.
 
 | Proxmox says | Cause | Next step |`,
   es: `# Errores de Proxmox
 
-\`npm run docs\` genera esta página a partir de \`src/proxmox/errors/known-errors.ts\`. Una tarjeta muestra la causa, el siguiente paso y la línea original de Proxmox. Los demás errores se muestran solo con esa línea.
+\`npm run docs\` genera esta página a partir de \`src/proxmox/known-errors.ts\`. Una tarjeta muestra la causa, el siguiente paso y la línea original de Proxmox. Los demás errores se muestran solo con esa línea.
 
 | Proxmox dice | Causa | Siguiente paso |`,
 }
