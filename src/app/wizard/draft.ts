@@ -1,7 +1,7 @@
 /**
  * The next quorum.yaml and quorum.env, in memory, until `quorum setup` saves them.
  *
- * The files may have been edited by hand, so the YAML is changed as a document and not written anew: what is not set
+ * The files may have been edited by hand, so the YAML is changed as a document and not rewritten: what is not set
  * here stays as it is, comments included. Secrets go to quorum.env, and quorum.yaml gets a reference such as
  * `${PVE_ACT_SECRET}`.
  */

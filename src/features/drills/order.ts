@@ -43,11 +43,11 @@ export function acceptAll(order: DrillOrder, checks: readonly { accept?: readonl
 
 /** How to do the same at a shell, for `--explain`. */
 export function shellCommands({ node, kind, storage }: DrillOrder, sections: readonly StorageConfig[]): string[] {
-  if (storage !== undefined) return buildStorageFaultCommands(node, storage, sections)
-  return [buildFaultCommand(node, kind), 'ha-manager status']
+  if (storage !== undefined) return buildStorageFaultShellCommands(node, storage, sections)
+  return [buildFaultShellCommand(node, kind), 'ha-manager status']
 }
 
-function buildFaultCommand(node: string, kind: DrillKind): string {
+function buildFaultShellCommand(node: string, kind: DrillKind): string {
   switch (kind) {
     case 'power':
       return `ipmitool -I lanplus -H BMC -U USER -a chassis power off   # the controller of ${node}`
@@ -61,7 +61,7 @@ function buildFaultCommand(node: string, kind: DrillKind): string {
 }
 
 /** Blocks the storage's server in the firewall of the node, looks at the result, and unblocks it. */
-function buildStorageFaultCommands(node: string, storage: string, sections: readonly StorageConfig[]): string[] {
+function buildStorageFaultShellCommands(node: string, storage: string, sections: readonly StorageConfig[]): string[] {
   const statusCommands = [`pvesm status --storage ${storage}   # on ${node}`, 'ha-manager status']
   const server = findStorageServer(storage, sections)
   if (!server) return statusCommands

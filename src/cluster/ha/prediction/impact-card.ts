@@ -3,7 +3,7 @@
  * do. The predictions are made elsewhere; this file rates and words them.
  *
  * The title names the worst consequences, and a table has a row for each affected guest. Two consequences outrank the
- * fate of single guests: the loss of quorum (the majority of votes without which no node starts a guest), and too few
+ * outcome for single guests: the loss of quorum (the majority of votes without which no node starts a guest), and too few
  * copies in Ceph, the storage that spans the nodes.
  *
  * A lost storage differs from a lost node: high availability (HA) does not watch disks, so the guests hang where they

@@ -35,7 +35,9 @@ sim.cluster.intercept = async (call, carryOut) => {
 }
 
 try {
-  const lines = [...new Set(catalogue.entries.flatMap(({ command }) => command.examples.map(({ input }) => input)))]
+  // Up to da049b8a, the line of an example was called `say`.
+  const examples: { input?: string; say?: string }[] = catalogue.entries.flatMap(({ command }) => command.examples)
+  const lines = [...new Set(examples.flatMap(({ input, say }) => input ?? say ?? []))]
   const rights = Object.fromEntries(
     catalogue.entries.map(({ path, command: { role, risk } }) => [path, { role, risk }]),
   )
