@@ -1,0 +1,20 @@
+/**
+ * Lets a client reach a simulated cluster of the same process through pipes, as the lab of a student does.
+ *
+ * A TLS handshake costs as much processor time as a dozen requests, and a client makes one for each write and for each read that runs
+ * beside another. Client, HTTP and simulator stay the same. The tests in test/proxmox/ and each `TestInstallation` use TLS.
+ */
+import { KnownNodes } from '../../src/proxmox/http/known-nodes.ts'
+import type { RunningSim } from '../../src/simulator/sim.ts'
+
+/** For the option `nodes` of one client. A node that is off or has another certificate by now gets a real connection. */
+export function createPipedNodes(sim: RunningSim): KnownNodes {
+  const firstFingerprints = sim.fingerprints
+
+  const nodes = new KnownNodes()
+  nodes.connectInProcess = (endpoint) => {
+    const index = sim.endpoints.indexOf(endpoint)
+    return sim.fingerprints[index] === firstFingerprints[index] ? sim.connect(endpoint) : undefined
+  }
+  return nodes
+}
