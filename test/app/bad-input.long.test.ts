@@ -3,7 +3,7 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { localNetworkEnv } from '../fixtures/local-network.ts'
-import { TestInstallation } from '../fixtures/test-installation.ts'
+import { program, TestInstallation } from '../fixtures/test-installation.ts'
 
 let installation: TestInstallation
 
@@ -119,7 +119,7 @@ test('a configuration with three faults: all three at once with their lines, and
     REDIS_URL: installation.redis.url,
     QUORUM_DATA: installation.folder,
   }
-  const { status, stderr } = spawnSync(process.execPath, ['dist/src/cli.js', 'bot'], { env, encoding: 'utf8' })
+  const { status, stderr } = spawnSync(process.execPath, [`${program}/src/cli.js`, 'bot'], { env, encoding: 'utf8' })
   expect(status).toBe(1)
   for (const line of [3, 4, 5]) expect(stderr).toMatch(new RegExp(`:${line}:`))
   expect(stderr).not.toMatch(/\n\s+at /)

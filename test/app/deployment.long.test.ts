@@ -6,6 +6,7 @@ import { describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
 import { loadConfig, type ProcessRole } from '../../src/config.ts'
 import { example, secrets } from '../config/files.ts'
+import { program } from '../fixtures/test-installation.ts'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
 const read = (path: string) => readFileSync(join(root, path), 'utf8')
@@ -21,7 +22,7 @@ interface Service {
 
 /** A process that starts and finds no Redis address: its command and options are known. */
 function expectToStart(words: string[]): void {
-  const { stderr } = spawnSync(process.execPath, [join(root, 'dist/src/cli.js'), ...words], {
+  const { stderr } = spawnSync(process.execPath, [join(root, `${program}/src/cli.js`), ...words], {
     encoding: 'utf8',
     env: {},
   })

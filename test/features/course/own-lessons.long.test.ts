@@ -6,6 +6,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { loadLessons } from '../../../src/app/classroom/load-lessons.ts'
 import { builtInFolder } from '../../../src/features/course/lessons/lesson-folder.ts'
 import { call } from '../../../src/features/course/starting-steps.ts'
+import { program } from '../../fixtures/test-installation.ts'
 import { type CourseBot, startCourseBot } from './classroom/course-bot.ts'
 import { openTask } from './lesson-cluster.ts'
 import { commandsIn, reader } from './reader.ts'
@@ -63,7 +64,7 @@ afterAll(async () => {
 })
 
 test('quorum class names the file and the line of each fault, also of one that only a cluster finds', () => {
-  const args = ['dist/src/cli.js', 'class', '--lessons', folder, '--check', '--language', 'es']
+  const args = [`${program}/src/cli.js`, 'class', '--lessons', folder, '--check', '--language', 'es']
   const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' })
   expect(stderr).toContain(`2-rota.yaml:${lineOf('state: running')}: checks[0].state debe ser uno de estos: running`)
   expect(stderr).toMatch(new RegExp(`3-sin-disco.yaml:${lineOf('- { id: 100')}: .* no se puede preparar.*nada`))

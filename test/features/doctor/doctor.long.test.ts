@@ -15,7 +15,7 @@ import { createProxmoxWriter } from '../../../src/proxmox/client.ts'
 import { startSim } from '../../../src/simulator/sim.ts'
 import { Shell } from '../../fixtures/pveum.ts'
 import { forwardTo, listenAndHangUp } from '../../fixtures/tcp.ts'
-
+import { program } from '../../fixtures/test-installation.ts'
 import {
   access,
   catalogue,
@@ -49,9 +49,15 @@ describe('a token with all rights', () => {
   })
 })
 
-describe.each([0, 1] as const)('a token with one privilege missing (privsep %i)', (privsep) => {
-  test.each(everything)('%s: names the commands, and a line that makes them pass', (missing) =>
-    expectMissingPrivilegeToBeFound(missing, privsep),
+describe('a token with one privilege missing', () => {
+  // The privilege decides which commands fail, and privsep how the rights are read. Only Sys.Audit affects both.
+  const cases = everything.flatMap((missing, index) => {
+    const privseps = missing === 'Sys.Audit' ? [0, 1] : [index % 2]
+    return privseps.map((privsep) => ({ missing, privsep: privsep as 0 | 1 }))
+  })
+
+  test.each(cases)('$missing (privsep $privsep): names the commands, and a line that makes them pass', (one) =>
+    expectMissingPrivilegeToBeFound(one.missing, one.privsep),
   )
 })
 
@@ -344,7 +350,7 @@ describe('in a terminal', () => {
 test('a pipe gets the problems, then a line for every check as scripts read it, then the counts', async () => {
   const env = await environment({ act: await tokenWith('PVEAuditor', 1) })
   const { exitCode, stdout } = await new Promise<{ exitCode: unknown; stdout: string }>((resolve) => {
-    execFile(process.execPath, ['dist/src/cli.js', 'doctor', '--language', 'en'], { env }, (error, stdout) =>
+    execFile(process.execPath, [`${program}/src/cli.js`, 'doctor', '--language', 'en'], { env }, (error, stdout) =>
       resolve({ exitCode: error?.code, stdout }),
     )
   })
