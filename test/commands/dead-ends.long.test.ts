@@ -4,6 +4,7 @@ import { addOddStates } from '../../src/simulator/odd/odd-states.ts'
 import { SuggestionWalk } from './dead-ends.ts'
 import { prepareExamples } from './fixtures/example-cluster.ts'
 import { CommandHarness, catalogue } from './fixtures/harness.ts'
+import { readEachOnce } from './fixtures/read-each-once.ts'
 
 let harness: CommandHarness
 let oddGuests: { vmid: number; node: string }[]
@@ -36,6 +37,7 @@ const examplesAbout = ({ vmid }: { vmid: number }) => [
 ]
 
 async function expectNoDeadEnd(lines: string[]) {
+  readEachOnce(harness)
   for (const language of ['en', 'es']) {
     const walk = new SuggestionWalk(harness, language)
     for (const line of lines) await walk.follow(line)
