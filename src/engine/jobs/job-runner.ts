@@ -69,7 +69,6 @@ export class JobRunner {
   readonly #options: JobRunnerOptions
   /** The jobs that run now. They hold their locks. */
   readonly #runs = new Map<string, Run>()
-  readonly #extendTimer: NodeJS.Timeout
   #isClosing = false
 
   constructor(options: JobRunnerOptions) {
@@ -87,7 +86,8 @@ export class JobRunner {
     })
 
     this.#listenForCancel()
-    this.#extendTimer = setInterval(() => this.#extendLocks(), extendLocksIntervalMs)
+    const extendTimer = setInterval(() => this.#extendLocks(), extendLocksIntervalMs)
+    this.bull.once('closed', () => clearInterval(extendTimer))
   }
 
   /** Stops this process's part. Running jobs go back to the queue, and the next process continues them. */
@@ -95,7 +95,6 @@ export class JobRunner {
     this.#isClosing = true
     for (const run of this.#runs.values()) run.abort(new LostJob('this process is stopping'))
     await this.bull.close()
-    clearInterval(this.#extendTimer)
   }
 
   hasRunningJobs(): boolean {

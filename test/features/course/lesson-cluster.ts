@@ -8,6 +8,7 @@ import type { Task } from '../../../src/features/course/lesson.ts'
 import { runCheck } from '../../../src/features/course/run-check.ts'
 import { waitForStatistics } from '../../../src/features/course/starting-steps.ts'
 import { createProxmoxWriter } from '../../../src/proxmox/client.ts'
+import { createPipedNodes } from '../../simulator/piped-nodes.ts'
 
 /** The starting state of a task. `after` changes it through the simulator's API and returns what the check finds missing. */
 export async function openTask(task: Task, askedNodeIndex = 0) {
@@ -16,6 +17,7 @@ export async function openTask(task: Task, askedNodeIndex = 0) {
   const proxmox = createProxmoxWriter({
     cluster: 'practice',
     endpoints: [sim.endpoints[askedNodeIndex]!],
+    nodes: createPipedNodes(sim),
     auth: { token: sim.readToken },
     tls: { ca: sim.ca },
   })
