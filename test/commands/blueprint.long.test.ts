@@ -134,7 +134,7 @@ describe('a part', () => {
         return {}
       },
       addCardFields: async () => {},
-      say: (key: string) => key,
+      translate: (key: string) => key,
     } as never)
     expect(outcome.values).toEqual({ name: 'site', count: 1 })
     return parts
@@ -166,7 +166,7 @@ describe('a verdict', () => {
       runStep: (_: string, work: () => Promise<unknown>) => work(),
       runChild: async () => ({}),
       addCardFields: async () => {},
-      say: (key: keyof typeof strings, about?: object) => interpolate(strings[key], about as never),
+      translate: (key: keyof typeof strings, about?: object) => interpolate(strings[key], about as never),
     } as never)
     return { result: values?.result, told: fields?.map(({ value }) => value), warnings }
   }

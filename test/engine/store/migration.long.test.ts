@@ -213,7 +213,7 @@ test('every kind of record that the source signs has a schema', () => {
   const files = readdirSync('src', { recursive: true, encoding: 'utf8' }).filter((file) => file.endsWith('.ts'))
   const source = files.map((file) => readFileSync(join('src', file), 'utf8')).join('\n')
   const uses = source.matchAll(
-    /(?:eal\.wrap\(\s*|new SealedHash[^)]*?purpose: |Topic = \{\s*queue: |const purpose = )'([^']+)'/g,
+    /(?:ecordCrypto\.wrap\(\s*|new SealedHash[^)]*?purpose: |Topic = \{\s*queue: |const purpose = )'([^']+)'/g,
   )
   const kinds = new Set([...uses].map(([, kind]) => kind!))
   expect(kinds.size).toBeGreaterThan(30)
