@@ -97,7 +97,9 @@ function createPublicApp({ runtime, slack, features }: Parts): Hono {
     app.post('/slack/events', (c) => {
       const { incoming, outgoing } = c.env as HttpBindings
       requests(incoming, outgoing as ServerResponse)
-      return RESPONSE_ALREADY_SENT
+      // Hono's server replaces the global `Response` with a class of its own, and overlooks this mark on one of those.
+      // The constant is one if a server had started before this file was loaded. Its copy never is.
+      return RESPONSE_ALREADY_SENT.clone()
     })
   }
 
