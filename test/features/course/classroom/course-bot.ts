@@ -6,6 +6,7 @@ import type { ListedMessage } from '../../../../src/core/message.ts'
 import { Secret } from '../../../../src/core/secret.ts'
 import { RecordCrypto } from '../../../../src/engine/store/record-crypto.ts'
 import type { RunningSim } from '../../../../src/simulator/sim.ts'
+import { ChannelView } from '../../../fixtures/channel-view.ts'
 import { TestRedis } from '../../../fixtures/test-redis.ts'
 import { isAnswer } from '../../../fixtures/web-chat.ts'
 import { until } from '../../../until.ts'
@@ -54,6 +55,7 @@ export async function startCourseBot(settings: Partial<Config> = {}) {
   }
   const parts = { config, environment, key, membership: localMembership(false), tempo: 20 }
   let bot = await startBot(parts)
+  const views = new Map<string, ChannelView<ListedMessage>>()
 
   function student(user: string, language = 'en', channel = `learn.${user}`) {
     const headers = { 'content-type': 'application/json', 'accept-language': language }
@@ -63,8 +65,10 @@ export async function startCourseBot(settings: Partial<Config> = {}) {
       fetch(url(path), { method: 'POST', headers, body: JSON.stringify({ user, channel, ...body }) })
     const send = async (path: string, body: object) => readAnswer(await post(path, body))
     async function cards() {
-      const { messages } = await readAnswer(await fetch(url('messages'), { headers }))
-      return (messages as ListedMessage[]).filter(({ author }) => author === 'quorum')
+      const view = views.get(`${user} ${channel}`) ?? new ChannelView(() => url('messages'), headers)
+      views.set(`${user} ${channel}`, view)
+      await view.update()
+      return view.messages.filter(({ author }) => author === 'quorum')
     }
     const card = (fits: (card: ListedMessage) => unknown) =>
       until(async () => (await cards()).find(fits), `a card for ${user}: ${fits}`).catch(async (cause) => {
