@@ -2,6 +2,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import type { Example } from '../../src/core/command.ts'
 import { prepareExamples } from './fixtures/example-cluster.ts'
 import { CommandHarness, catalogue } from './fixtures/harness.ts'
+import { freezeCluster } from './fixtures/read-each-once.ts'
 
 let harness: CommandHarness
 
@@ -12,6 +13,7 @@ beforeAll(async () => {
   harness.incidents.begin('i-4f2a9c', { kind: 'node.lost', node: 'pve3' })
   harness.incidents.begin('i-77b1e0', { kind: 'storage.lost', storage: 'nas', node: 'pve1' })
   harness.incidents.begin('i-0ver00', { kind: 'guest.restarted', guest: 'vm:101', node: 'pve1' })
+  await freezeCluster(harness)
 })
 
 beforeEach(() => harness.forgetLanguages())

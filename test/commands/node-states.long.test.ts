@@ -4,6 +4,7 @@ import { cutPower } from '../../src/simulator/endpoints/nodes/node-power.ts'
 import { fieldOf } from '../cluster/guests/installation.ts'
 import { prepareExamples } from './fixtures/example-cluster.ts'
 import { CommandHarness, catalogue } from './fixtures/harness.ts'
+import { readEachOnce } from './fixtures/read-each-once.ts'
 
 let harness: CommandHarness
 beforeAll(async () => {
@@ -37,6 +38,12 @@ async function outcomesOf(some: string[]) {
   return outcomes
 }
 
+/** The same while nothing changes in the cluster. */
+const stillOutcomesOf = (some: string[]) => {
+  const sendEveryRead = readEachOnce(harness)
+  return outcomesOf(some).finally(sendEveryRead)
+}
+
 test('every command finds a node in any case of letters', async () => {
   const withNodes = [
     ...lines.filter((line) => /pve[1-3]/.test(line)),
@@ -44,20 +51,20 @@ test('every command finds a node in any case of letters', async () => {
     'storage update NASAccess nodes:pve1,pve2 --explain',
     'backup restore app1 node:pve2 overwrite:true --explain',
   ]
-  expect(await outcomesOf(withNodes.map((line) => line.replace(/pve(?=[1-3])/g, 'PVE')))).toEqual(
-    await outcomesOf(withNodes),
+  expect(await stillOutcomesOf(withNodes.map((line) => line.replace(/pve(?=[1-3])/g, 'PVE')))).toEqual(
+    await stillOutcomesOf(withNodes),
   )
 })
 
 test('every command but top answers the same while a node sends no statistics', async () => {
   const { nodes } = harness.sim.cluster
   const otherLines = lines.filter((line) => !/^top\b/.test(line))
-  const expected = await outcomesOf(otherLines)
+  const expected = await stillOutcomesOf(otherLines)
   nodes[0]!.reporting = false
   onTestFinished(() => {
     nodes[0]!.reporting = true
   })
-  expect(await outcomesOf(otherLines)).toEqual(expected)
+  expect(await stillOutcomesOf(otherLines)).toEqual(expected)
   expect((await say('top pve1')).title).toBe('Node pve1: load unknown')
 })
 

@@ -1,7 +1,8 @@
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { createRandom } from '../../src/simulator/base/random.ts'
 import { prepareExamples } from './fixtures/example-cluster.ts'
 import { CommandHarness, catalogue } from './fixtures/harness.ts'
+import { readEachOnce } from './fixtures/read-each-once.ts'
 
 const seeds = [1, 2, 3, 4, 5, 6]
 
@@ -51,25 +52,41 @@ async function planOf(on: CommandHarness, line: string) {
   return { hash, title, text, fields, error }
 }
 
-async function expectOnePlan(on: CommandHarness, line: string): Promise<void> {
-  const first = await planOf(on, line)
-  expect(first.hash, JSON.stringify(first)).toBeDefined()
-  expect(await planOf(on, line), 'repeated').toEqual(first)
+type Plan = Awaited<ReturnType<typeof planOf>>
 
-  for (const seed of seeds) {
-    on.sim.cluster.hashOrder = createRandom(seed)
-    expect(await planOf(on, line), `seed ${seed}`).toEqual(first)
+/** Plans all lines once for each seed, with one order of each answer. By line: its first plan, a repetition, and one for each seed. */
+async function planInEveryOrder(on: CommandHarness, lines: string[]): Promise<Map<string, Plan[]>> {
+  const plansByLine = new Map(lines.map((line): [string, Plan[]] => [line, []]))
+  const { cluster } = on.sim
+
+  for (const hashOrder of [cluster.hashOrder, cluster.hashOrder, ...seeds.map(createRandom)]) {
+    cluster.hashOrder = hashOrder
+    const sendEveryRead = readEachOnce(on)
+    for (const [line, plans] of plansByLine) plans.push(await planOf(on, line))
+    sendEveryRead()
   }
+  return plansByLine
+}
+
+function expectOnePlan([first, repeated, ...seeded]: Plan[]): void {
+  expect(first!.hash, JSON.stringify(first)).toBeDefined()
+  expect(repeated, 'repeated').toEqual(first)
+  for (const [index, seed] of seeds.entries()) expect(seeded[index], `seed ${seed}`).toEqual(first)
 }
 
 const exampleLines = catalogue.entries
   .filter(({ path, file }) => path === file)
   .flatMap(({ command }) => command.examples.filter(({ plans }) => plans).map(({ input }) => input))
 
-test.each([...exampleLines, 'storage update spare content:iso', 'storage remove spare'])(
-  '%s has the same plan in whatever order Proxmox answers',
-  (line) => expectOnePlan(harness, line),
-)
+describe('in whatever order Proxmox answers', () => {
+  const lines = [...exampleLines, 'storage update spare content:iso', 'storage remove spare']
+  let plansByLine: Map<string, Plan[]>
+  beforeAll(async () => {
+    plansByLine = await planInEveryOrder(harness, lines)
+  })
+
+  test.each(lines)('%s has the same plan', (line) => expectOnePlan(plansByLine.get(line)!))
+})
 
 test('cluster create on a host with several addresses has the same plan in whatever order Proxmox answers', async ({
   onTestFinished,
@@ -79,7 +96,8 @@ test('cluster create on a host with several addresses has the same plan in whate
   lone.hasRootWorker = true
   addAddresses(lone.sim.cluster.nodes)
   await stopTime(lone)
-  await expectOnePlan(lone, 'cluster create lab')
+  const [plans] = (await planInEveryOrder(lone, ['cluster create lab'])).values()
+  expectOnePlan(plans!)
 })
 
 test('a plan gets another hash when a storage gets other nodes', async () => {

@@ -5,12 +5,14 @@ import { readLine } from '../../src/orders/read-order.ts'
 import { assignArguments } from '../../src/syntax/parse.ts'
 import { prepareExamples } from './fixtures/example-cluster.ts'
 import { CommandHarness, catalogue } from './fixtures/harness.ts'
+import { freezeCluster } from './fixtures/read-each-once.ts'
 import { readShellLines, splitAll } from './shell-lines.ts'
 
 let harness: CommandHarness
 beforeAll(async () => {
   harness = await CommandHarness.open()
   await prepareExamples(harness.sim.cluster, harness.proxmox)
+  await freezeCluster(harness)
 })
 afterAll(() => harness.close())
 

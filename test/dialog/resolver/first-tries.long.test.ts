@@ -1,10 +1,12 @@
 /** Types labelled lines into the real dispatch. A line is served if its answer or one of its buttons is a command that was meant. */
+
 import { readFileSync } from 'node:fs'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Message } from '../../../src/core/message.ts'
 import { tryReadLine } from '../../../src/orders/read-order.ts'
 import { readArguments } from '../../../src/syntax/parse.ts'
 import { CommandHarness, catalogue } from '../../commands/fixtures/harness.ts'
+import { freezeCluster } from '../../commands/fixtures/read-each-once.ts'
 
 let harness: CommandHarness
 
@@ -15,6 +17,7 @@ beforeAll(async () => {
     if (card.actions?.some(({ id }) => id === 'confirm')) await harness.click(card.key, 'confirm', 'admin')
   }
   expect(harness.access.people.map(({ name }) => name)).toEqual(['ana', 'luis', 'carlos'])
+  await freezeCluster(harness)
 })
 afterAll(() => harness.close())
 

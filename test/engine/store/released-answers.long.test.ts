@@ -1,9 +1,11 @@
 /** Programs that read the answers of an earlier release keep working. releases/record-answers.ts writes the recordings. */
+
 import { readFileSync } from 'node:fs'
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { forPeople, type Message, withTextForPrograms } from '../../../src/core/message.ts'
 import { readLine } from '../../../src/orders/read-order.ts'
 import { catalogue } from '../../commands/fixtures/harness.ts'
+import { readEachOnce } from '../../commands/fixtures/read-each-once.ts'
 import { type AcceptedDifference, acceptedDifferences, releases } from './releases/accepted-differences.ts'
 import { askAll, openExampleCluster, type Recording, readRecording } from './releases/answers.ts'
 import { compareAnswers, compareValue } from './releases/compare-answers.ts'
@@ -30,6 +32,7 @@ test.each(releases)('the examples of %s are answered as it answered them', async
   const recording = await readRecording(release)
   const { harness, close } = await openExampleCluster()
   onTestFinished(close)
+  readEachOnce(harness)
   const answers = await askAll(harness, recording.lines)
 
   const differences = compareRights(recording)

@@ -16,11 +16,11 @@ import { fail, forbidden } from '../../../src/simulator/base/fault.ts'
 import { Reply } from '../../../src/simulator/base/reply.ts'
 import { cutNetwork } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { haltVm } from '../../../src/simulator/faults/guest-faults.ts'
-import type { InterceptedCall } from '../../../src/simulator/model/intercept.ts'
 import { prepareExamples } from '../../commands/fixtures/example-cluster.ts'
 import { CommandHarness, catalogue } from '../../commands/fixtures/harness.ts'
 import type { Scenario, Tried } from '../scenario.ts'
 import { listStatePlaces, madeUpWord } from '../state-places.ts'
+import { TrialReads } from '../trial-reads.ts'
 
 /** A failed read can only hide trouble where there is some. */
 const clusters = ['healthy', 'troubled', 'ceph']
@@ -63,8 +63,9 @@ const isSampled = (cluster: string, line: string): boolean =>
 export async function tryLines(cluster: string, lines: readonly string[]): Promise<Tried> {
   const harness = await openCluster(cluster)
   const tried: Tried = { points: 0, failures: [] }
+  const reads = new TrialReads(harness)
   try {
-    for (const line of lines) await tryLine(harness, line, tried)
+    for (const line of lines) await tryLine(harness, reads, line, tried)
   } finally {
     await harness.close()
   }
@@ -86,12 +87,12 @@ async function openCluster(name: string): Promise<CommandHarness> {
   return harness
 }
 
-async function tryLine(harness: CommandHarness, line: string, tried: Tried): Promise<void> {
-  const replies = new Map<string, Reply>()
-  const truth = await plan(harness, line, (read, reply) => replies.set(read, reply).get(read)!)
+async function tryLine(harness: CommandHarness, reads: TrialReads, line: string, tried: Tried): Promise<void> {
+  const plan = () => readClaims(harness, line)
+  const { truth, replies } = await reads.record(plan)
 
   for (const [read, reply] of replies) {
-    const planWith = (spoil: () => Reply) => plan(harness, line, (other, real) => (other === read ? spoil() : real))
+    const planWith = (spoil: () => Reply) => reads.spoil(read, spoil, plan)
 
     const error = readErrors[draw(`${line} ${read}`) % readErrors.length]!
     const failedCard = await planWith(() => {
@@ -124,18 +125,6 @@ interface Claims {
   warnings: string[]
 }
 
-type Rewrite = (read: string, reply: Reply) => Reply
-
-async function plan(harness: CommandHarness, line: string, rewrite: Rewrite): Promise<Claims & { readCount: number }> {
-  let readCount = 0
-  harness.sim.cluster.intercept = async (call, carryOut) => {
-    readCount += 1
-    return rewrite(nameRead(call), await carryOut())
-  }
-  const claims = await readClaims(harness, line)
-  return { ...claims, readCount }
-}
-
 /** Only plans the line, so that no trial changes what the next one sees. */
 async function readClaims(harness: CommandHarness, text: string): Promise<Claims> {
   const typed = { event: 'e', identity: 'web:admin', target: 'web:general', text, locales: [] }
@@ -154,8 +143,6 @@ async function readClaims(harness: CommandHarness, text: string): Promise<Claims
     return toClaims(await harness.say(text, 'admin'))
   }
 }
-
-const nameRead = ({ path, params }: InterceptedCall): string => (params.type ? `${path}?type=${params.type}` : path)
 
 /** These differ between two plans by the clock of this machine. */
 const withoutTimes = (text: string): string => text.replace(/\d{10,}|\d\d:\d\d|\d+ m?s\b/g, 'TIME')
