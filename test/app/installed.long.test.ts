@@ -20,9 +20,18 @@ beforeAll(async () => {
 afterAll(() => rmSync(prefix, { recursive: true, force: true }))
 
 test.each(['slack', 'discord'] as const)(
-  'installed from its package, Quorum creates a VM from %s and reports a node failure',
+  'installed from its package and set up by the guide for %s, Quorum passes its doctor, creates a VM and reports a node failure',
   async (platform) => {
-    const { chat, sim } = await followGuide(platform, join(prefix, 'bin'))
+    const { chat, sim, run } = await followGuide(platform, join(prefix, 'bin'))
+
+    const report = await run('quorum doctor --all')
+    for (const check of ['Alert channel', 'On call', 'Key and stored data +the key fits', `${platform}: \\w+ +all`]) {
+      expect(report).toMatch(new RegExp(`✓ pass +${check}`, 'i'))
+    }
+    await expect(run(`QUORUM_KEY=${'ab'.repeat(32)} quorum doctor`)).rejects.toMatchObject({
+      code: 1,
+      stdout: expect.stringMatching(/^✗ Key and stored data: .*another key/),
+    })
 
     await chat.type('vm create', { name: 'first', node: 'pve2', disk: '8G' })
     await until(() => chat.channelText().includes('(first) created on pve2'), 'the card of the new VM')

@@ -1,3 +1,4 @@
+/** The guides for Slack and Discord. app/installed.long.test.ts follows them line by line. */
 import { execFile } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -7,29 +8,15 @@ import { Command } from 'commander'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { configure } from '../../src/app/cli/setup.ts'
 import { botScopes } from '../../src/chat/slack/manifest.ts'
-import { blocksOf, followGuide, readPage } from '../fixtures/guides.ts'
+import { blocksOf, readPage } from '../fixtures/guides.ts'
 import { program } from '../fixtures/test-installation.ts'
 import { startDiscord } from '../stand-ins/discord/index.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'quorum-bin-'))
+const folder = mkdtempSync(join(tmpdir(), 'quorum-guides-'))
 const cli = join(import.meta.dirname, '../..', program, 'src/cli.js')
-writeFileSync(join(folder, 'quorum'), `#!/bin/sh\nexec node '${cli}' "$@"\n`, { mode: 0o755 })
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
 const quorum = (...words: string[]) => promisify(execFile)(process.execPath, [cli, ...words], { cwd: folder, env: {} })
-
-test.each(['slack', 'discord'] as const)('docs/guide/%s.md leads to an answer in the chat', async (platform) => {
-  const { chat, run } = await followGuide(platform, folder)
-  const report = await run('quorum doctor --all')
-  for (const check of ['Alert channel', 'On call', 'Key and stored data +the key fits', `${platform}: \\w+ +all`]) {
-    expect(report).toMatch(new RegExp(`✓ pass +${check}`, 'i'))
-  }
-  await expect(run(`QUORUM_KEY=${'ab'.repeat(32)} quorum doctor`)).rejects.toMatchObject({
-    code: 1,
-    stdout: expect.stringMatching(/^✗ Key and stored data: .*another key/),
-  })
-  expect(chat.violations).toEqual([])
-})
 
 test.each(['slack', 'discord'])('the Spanish guide for %s has the same commands', (platform) => {
   const spanish = blocksOf(`es/${platform}.md`).map((block) => block.replace(' --language es', ''))

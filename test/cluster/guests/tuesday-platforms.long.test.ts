@@ -1,14 +1,15 @@
 import { expect, test } from 'vitest'
-import { languages } from '../../../src/core/language.ts'
 import { inProcessBot, inProcessWorker, workspace } from '../../chat/slack/installation.ts'
 import { personInDiscord, personInSlack } from '../../fixtures/person.ts'
 import { TestInstallation } from '../../fixtures/test-installation.ts'
 import { startDiscord } from '../../stand-ins/discord/index.ts'
 import { playTuesday } from './tuesday.ts'
 
-const cases = languages.flatMap((language) =>
-  (['Slack', 'Discord'] as const).map((platform) => ({ platform, language })),
-)
+/** Slack passes typed lines on as the web chat does, where tuesday.long.test.ts plays both languages. Discord translates them. */
+const cases = [
+  { platform: 'Slack', language: 'en' },
+  { platform: 'Discord', language: 'es' },
+] as const
 
 test.concurrent.for(cases)(
   'the daily work of a small team in $platform ($language)',
