@@ -21,9 +21,8 @@ let buildahState: { canRun: true } | { canRun: false; reason: string }
 
 beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'quorum-image-'))
-  buildah = new Buildah(folder)
   try {
-    await buildah.makeBaseImage(checkout)
+    buildah = await Buildah.openWithBaseImage(folder, checkout)
     buildahState = { canRun: true }
     console.log('The image is built and started with buildah.')
   } catch (error) {

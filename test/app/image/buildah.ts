@@ -27,25 +27,38 @@ async function listLibraries(binaries: string[]): Promise<Set<string>> {
   return libraries
 }
 
+/** `vfs` copies all files for each container. `overlay` needs no copies, but not every machine may mount it. */
+type StorageDriver = 'overlay' | 'vfs'
+
 export class Buildah {
   readonly #folder: string
   readonly #storageOptions: string[]
   readonly #env: NodeJS.ProcessEnv
 
   /** Images, containers and temporary files all stay in `folder`. */
-  constructor(folder: string) {
+  private constructor(folder: string, driver: StorageDriver) {
     this.#folder = folder
-    this.#storageOptions = ['--root', join(folder, 'storage'), '--runroot', join(folder, 'run'), '--storage-driver=vfs']
+    const storage = join(folder, `storage-${driver}`)
+    this.#storageOptions = ['--root', storage, '--runroot', `${storage}-run`, `--storage-driver=${driver}`]
     // With chroot, buildah needs no container runtime, and containers use this machine's network.
     this.#env = { ...process.env, TMPDIR: folder, XDG_DATA_HOME: folder, BUILDAH_ISOLATION: 'chroot' }
+  }
+
+  /** @throws if buildah is missing, or may not make and run containers here */
+  static async openWithBaseImage(folder: string, checkout: string): Promise<Buildah> {
+    const open = async (driver: StorageDriver) => {
+      const buildah = new Buildah(folder, driver)
+      await buildah.#makeBaseImage(checkout)
+      return buildah
+    }
+    return open('overlay').catch(() => open('vfs'))
   }
 
   #run(...args: string[]): Promise<string> {
     return run('buildah', [...this.#storageOptions, ...args], this.#env)
   }
 
-  /** @throws if buildah is missing, or may not make and run containers here */
-  async makeBaseImage(checkout: string): Promise<void> {
+  async #makeBaseImage(checkout: string): Promise<void> {
     const container = await this.#run('from', 'scratch')
     await this.#run('copy', container, await this.#collectBaseFiles(checkout), '/')
 
