@@ -15,6 +15,7 @@ import type { InterceptedCall } from '../../src/simulator/model/intercept.ts'
 import type { SimOptions } from '../../src/simulator/sim.ts'
 import { TestInstallation, until } from '../fixtures/test-installation.ts'
 import type { Chat, Listed } from '../fixtures/web-chat.ts'
+import { connectByPipes } from '../simulator/piped-nodes.ts'
 import { withoutRandom } from './cluster-state.ts'
 import { startWorkerProcess, type WorkerProcess } from './worker-process.ts'
 
@@ -28,6 +29,9 @@ const settleSeconds = 60
 const maxDeaths = 250
 /** More than any job takes at that speed. */
 const endTimeoutMs = 90_000
+
+/** In the tests, the worker reaches the cluster without TLS. `npm run proof` uses real connections. */
+const usesPipes = process.env.VITEST !== undefined
 
 /** A change that Proxmox has carried out. */
 export interface Effect {
@@ -60,6 +64,7 @@ export class ProofInstallation {
   /** How far the worker's clock is ahead of the cluster's. Adding to it brings the time limits of jobs closer. */
   workerAheadMs = 0
   #settings: object = {}
+  readonly #firstFingerprints: string[]
   /** Orders are planned before the first worker starts, and some plans ask a worker for the contents of storages. */
   readonly #volumeLists: { close(): Promise<void> }
   /** A plan would wait seconds for a root worker. Jobs still log in themselves. */
@@ -73,6 +78,7 @@ export class ProofInstallation {
 
   private constructor(installation: TestInstallation) {
     this.installation = installation
+    this.#firstFingerprints = installation.sim.fingerprints
     this.redis = connect(parseRedisUrl(installation.redis.url)!, 'queue', () => {})
     const { endpoints, token, ca } = installation.sim
     const proxmox = createProxmox({ cluster: 'main', endpoints, auth: { token }, tls: { ca } })
@@ -139,6 +145,7 @@ export class ProofInstallation {
     this.#worker = await startWorkerProcess({
       ...parts,
       tempo,
+      prepareNodes: (nodes) => usesPipes && connectByPipes(nodes, this.installation.sim, this.#firstFingerprints),
       clock: {
         now: () => clock.now() * 1000 + this.workerAheadMs,
         wait: (ms, signal) => (tempo > 1 ? pause(ms / tempo, signal) : clock.sleep(ms / 1000, signal).catch(() => {})),

@@ -21,7 +21,11 @@ import { replan } from '../../src/orders/replan.ts'
 import { findJobRefusal } from '../../src/orders/rights.ts'
 import { OutcomeUnknown, PveError } from '../../src/proxmox/errors/errors.ts'
 import { explainLine } from '../../src/proxmox/explain.ts'
+import type { KnownNodes } from '../../src/proxmox/http/known-nodes.ts'
 import { type PollerClock, TaskPoller } from '../../src/proxmox/tasks/task-poller.ts'
+
+/** On the fast clock, a poller without tasks would otherwise ask Redis hundreds of times a second. A new task ends the pause. */
+const restMs = 30_000
 
 export interface WorkerProcess {
   /** Lets go of Redis in this instant. What the process has begun goes no further than to its next use of Redis. */
@@ -40,6 +44,8 @@ export async function startWorkerProcess(options: {
   key: Buffer
   membership: Membership
   clock: PollerClock
+  /** Called before any client of Proxmox is made. */
+  prepareNodes(nodes: KnownNodes): void
   /** See `RunPorts.tempo`. */
   tempo?: number | undefined
   /** Called for everything that a job stores for good. `store` does it, and may never be called. */
@@ -49,6 +55,7 @@ export async function startWorkerProcess(options: {
   const { config, environment, clock, storing, onFault } = options
   const runtime = await openRuntime({ ...options, name: 'proof' })
   const { queueRedis, requestRedis, subscriber, runs, audit } = runtime
+  for (const nodes of runtime.nodes.values()) options.prepareNodes(nodes)
   let isDead = false
   const guarded = <T>(what: string, store: () => Promise<T>): Promise<T> =>
     isDead ? new Promise(() => {}) : storing(what, store)
@@ -70,7 +77,7 @@ export async function startWorkerProcess(options: {
     }),
   )
   const pollers = writers.names.map(
-    (cluster) => new TaskPoller({ proxmox: writers.get(cluster), board: boards.get(cluster)!, clock }),
+    (cluster) => new TaskPoller({ proxmox: writers.get(cluster), board: boards.get(cluster)!, clock, restMs }),
   )
   for (const poller of pollers) poller.start()
   const auditedEnds = openAuditedJobEnds(runtime, environment.dataDir)

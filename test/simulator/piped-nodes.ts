@@ -7,14 +7,14 @@
 import { KnownNodes } from '../../src/proxmox/http/known-nodes.ts'
 import type { RunningSim } from '../../src/simulator/sim.ts'
 
-/** For the option `nodes` of one client. A node that is off or has another certificate by now gets a real connection. */
-export function createPipedNodes(sim: RunningSim): KnownNodes {
-  const firstFingerprints = sim.fingerprints
-
-  const nodes = new KnownNodes()
+/** Changes `nodes`, which clients share. A node that is off or has another certificate by now gets a real connection. */
+export function connectByPipes(nodes: KnownNodes, sim: RunningSim, fingerprints = sim.fingerprints): KnownNodes {
   nodes.connectInProcess = (endpoint) => {
     const index = sim.endpoints.indexOf(endpoint)
-    return sim.fingerprints[index] === firstFingerprints[index] ? sim.connect(endpoint) : undefined
+    return sim.fingerprints[index] === fingerprints[index] ? sim.connect(endpoint) : undefined
   }
   return nodes
 }
+
+/** For the option `nodes` of one client. */
+export const createPipedNodes = (sim: RunningSim): KnownNodes => connectByPipes(new KnownNodes(), sim)
