@@ -26,15 +26,32 @@ const earlyFiles = [
   // These take longest, and would be left to run alone at the end.
   '/commands/examples.test.ts',
   '/proof/proof.long.test.ts',
+  '/course/whole-course.long.test.ts',
   // Its ten bots share one process, which starves while other tests build an image or start many processes.
   '/engine/jobs/crash.long.test.ts',
 ]
 
+/** These are small too, and take a minute or more. They start halfway, so that no file of that length is left for the end. */
+const slowFiles = [
+  '/app/by-hand.long.test.ts',
+  '/app/installed.long.test.ts',
+  '/app/readme.long.test.ts',
+  '/exam/buttons.long.test.ts',
+  '/exam/students.long.test.ts',
+  '/guests/tuesday.long.test.ts',
+  '/guests/tuesday-platforms.long.test.ts',
+  '/incidents/ordinary-days.long.test.ts',
+]
+
+const isAmong = (files: string[], { moduleId }: TestSpecification) => files.some((file) => moduleId.endsWith(file))
+
 class EarlyFilesFirst extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const sorted = await super.sort(files)
-    const isEarly = ({ moduleId }: TestSpecification) => earlyFiles.some((file) => moduleId.endsWith(file))
-    return [...sorted.filter(isEarly), ...sorted.filter((file) => !isEarly(file))]
+    const early = sorted.filter((file) => isAmong(earlyFiles, file))
+    const slow = sorted.filter((file) => isAmong(slowFiles, file))
+    const others = sorted.filter((file) => !early.includes(file) && !slow.includes(file))
+    return [...early, ...others.toSpliced(Math.floor(others.length / 2), 0, ...slow)]
   }
 }
 
@@ -47,7 +64,9 @@ export default defineConfig({
     hookTimeout: 180_000,
     expect: { poll: { timeout: 120_000 } },
     server: { deps: { external: [/\/dist\/(?:src|commands|workers)\//] } },
-    setupFiles: ['test/fixtures/local-network.ts'],
+    setupFiles: ['test/fixtures/local-network.ts', 'test/fixtures/node-settings.ts'],
+    // V8 starts with a young generation of under 1 MB, and collects it hundreds of times while it grows.
+    execArgv: ['--min-semi-space-size=32', '--max-semi-space-size=32'],
     // `minimal` prints only failures and the summary.
     reporters: [costReporter, 'minimal'],
     pool: 'forks',

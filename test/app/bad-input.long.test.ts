@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process'
 import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { localNetworkEnv } from '../fixtures/local-network.ts'
+import { childEnv } from '../fixtures/child-env.ts'
 import { program, TestInstallation } from '../fixtures/test-installation.ts'
 
 let installation: TestInstallation
@@ -113,7 +113,7 @@ test('a configuration with three faults: all three at once with their lines, and
   ]
   await writeFile(file, `${lines.join('\n')}\n`)
   const env = {
-    ...localNetworkEnv,
+    ...childEnv,
     PATH: process.env.PATH ?? '',
     QUORUM_CONFIG: file,
     REDIS_URL: installation.redis.url,

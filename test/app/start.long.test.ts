@@ -7,11 +7,11 @@ import { expect, onTestFinished, test } from 'vitest'
 import { isPrivateRedisRunning } from '../../src/engine/store/private-redis.ts'
 import { startSim } from '../../src/simulator/sim.ts'
 import { lineWith } from '../bench/installation.ts'
-import { localNetworkEnv } from '../fixtures/local-network.ts'
+import { childEnv } from '../fixtures/child-env.ts'
 
 const root = join(import.meta.dirname, '../..')
 const cli = join(root, 'dist/src/cli.js')
-const env = { ...localNetworkEnv, PATH: process.env.PATH }
+const env = { ...childEnv, PATH: process.env.PATH }
 
 async function start(cwd: string) {
   const child = spawn(process.execPath, [cli, 'start'], { cwd, env, stdio: ['ignore', 'pipe', 'ignore'] })

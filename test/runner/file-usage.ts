@@ -17,8 +17,8 @@ declare module 'vitest' {
   }
 }
 
-/** Connections end a moment after they were closed. */
-const settleMs = 1000
+/** Connections end a moment after they were closed. ioredis keeps a timer for 2 s if one is closed twice. */
+const settleMs = 2500
 const maxMemoryBytes = 1500 * 2 ** 20
 const clockTicksPerSecond = 100
 const realNow = Date.now

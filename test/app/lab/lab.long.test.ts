@@ -7,6 +7,7 @@ import { createInterface } from 'node:readline'
 import type { Browser, Page } from 'playwright-core'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { hasBrowser, startBrowser } from '../../chat/web/browser.ts'
+import { childEnv } from '../../fixtures/child-env.ts'
 import { until } from '../../fixtures/test-installation.ts'
 import { Chat } from '../../fixtures/web-chat.ts'
 
@@ -20,7 +21,7 @@ beforeAll(async () => {
   folder = await mkdtemp(join(tmpdir(), 'quorum-lab-'))
   const { REDIS_URL: _redis, QUORUM_CONFIG: _config, ...env } = process.env
   lab = spawn(process.execPath, ['dist/src/cli.js', 'lab', '--port', '0', '--speed', '5', '--language', 'en'], {
-    env: { ...env, QUORUM_DATA: folder },
+    env: { ...env, ...childEnv, QUORUM_DATA: folder },
     stdio: ['ignore', 'pipe', 'inherit'],
   })
   const lines: string[] = []

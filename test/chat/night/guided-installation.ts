@@ -17,7 +17,7 @@ import { startPrivateRedis } from '../../../src/engine/store/private-redis.ts'
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
 import { type RunningSim, startSim } from '../../../src/simulator/sim.ts'
-import { localNetworkEnv } from '../../fixtures/local-network.ts'
+import { childEnv } from '../../fixtures/child-env.ts'
 import { until } from '../../until.ts'
 import type { Chat, Shown } from './chats.ts'
 
@@ -87,7 +87,7 @@ export class GuidedInstallation {
   async startProcess(): Promise<QuorumProcess> {
     this.#writeConfig({})
     const untilWatched = this.#countPolls()
-    const env = { ...localNetworkEnv, ...this.#env, PATH: process.env.PATH }
+    const env = { ...childEnv, ...this.#env, PATH: process.env.PATH }
     const args = ['--import', steppedClock, cli, 'start']
     const child = spawn(process.execPath, args, { cwd: this.#folder, env, stdio: ['ignore', 'pipe', 'inherit'] })
     const exited = once(child, 'exit')

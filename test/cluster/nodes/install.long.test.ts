@@ -9,7 +9,7 @@ import { labRoles } from '../../../src/app/membership.ts'
 import { InstallWindows } from '../../../src/cluster/nodes/install/install-windows.ts'
 import { parseRedisUrl } from '../../../src/config.ts'
 import { RecordCrypto } from '../../../src/engine/store/record-crypto.ts'
-import { connect } from '../../../src/engine/store/redis.ts'
+import { connect, type Redis } from '../../../src/engine/store/redis.ts'
 import { findFreePort } from '../../fixtures/free-port.ts'
 import { TestInstallation } from '../../fixtures/test-installation.ts'
 import type { Chat } from '../../fixtures/web-chat.ts'
@@ -34,6 +34,7 @@ let folder: string
 let cert: string
 let port: number
 let token: string
+let redis: Redis
 let windows: InstallWindows
 
 beforeAll(async () => {
@@ -68,7 +69,7 @@ beforeAll(async () => {
     roles: [...labRoles, { role: 'admin', who: ['web:second'] }],
   })
   const { QUORUM_KEY } = await installation.environment('key')
-  const redis = connect(parseRedisUrl(installation.redis.url), 'request', () => {})
+  redis = connect(parseRedisUrl(installation.redis.url), 'request', () => {})
   windows = new InstallWindows({
     redis,
     prefix: 'install',
@@ -79,6 +80,7 @@ beforeAll(async () => {
 })
 
 afterAll(async () => {
+  redis.disconnect()
   await installation.close()
   await rm(folder, { recursive: true, force: true })
 })

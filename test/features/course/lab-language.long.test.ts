@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import type { ListedMessage } from '../../../src/core/message.ts'
+import { childEnv } from '../../fixtures/child-env.ts'
 import { program } from '../../fixtures/test-installation.ts'
 import { until } from '../../until.ts'
 
@@ -12,7 +13,7 @@ test('the welcome and the incidents of the lab are in the language of the person
   const folder = await mkdtemp(join(tmpdir(), 'quorum-lab-'))
   const { REDIS_URL: _redis, QUORUM_CONFIG: _config, ...env } = process.env
   const lab = spawn(process.execPath, [`${program}/src/cli.js`, 'lab', '--port', '0', '--speed', '10'], {
-    env: { ...env, QUORUM_DATA: folder, LC_ALL: 'es_EC.UTF-8' },
+    env: { ...env, ...childEnv, QUORUM_DATA: folder, LC_ALL: 'es_EC.UTF-8' },
     stdio: ['ignore', 'pipe', 'inherit'],
   })
   const exited = once(lab, 'exit')

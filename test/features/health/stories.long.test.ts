@@ -110,7 +110,7 @@ describe('through the chat, with a root worker', () => {
     await plant(installation.sim.cluster, proxmox)
     await installation.sim.cluster.clock.advance(40)
     const card = await channel.type('health')
-    expect(linesOf(card)).toEqual([expect.stringMatching(says)])
+    expect(linesOf(card), JSON.stringify(card)).toEqual([expect.stringMatching(says)])
     const ended = await channel.press(card, card.actions![0]!.label)
     expect(ended.state, JSON.stringify(ended)).toBe('ok')
     expect(linesOf(await channel.type('health'))).toEqual([])

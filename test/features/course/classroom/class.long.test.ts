@@ -8,6 +8,7 @@ import { resultsCsv } from '../../../../src/features/course/classroom/results.ts
 import type { StudentRecord } from '../../../../src/features/course/classroom/student-files.ts'
 import { ended } from '../../../bench/installation.ts'
 import { hasBrowser, startBrowser } from '../../../chat/web/browser.ts'
+import { childEnv } from '../../../fixtures/child-env.ts'
 import { findFreePort } from '../../../fixtures/free-port.ts'
 import { barriers } from '../../../fixtures/readable.ts'
 import { until } from '../../../until.ts'
@@ -22,7 +23,7 @@ const hostileName = '<script>alert(1)</script>'
 
 async function startProgram() {
   const args = ['dist/src/cli.js', 'class', '--address', '127.0.0.1', '--port', new URL(url).port, '--size', '3']
-  const env = { PATH: process.env.PATH, QUORUM_DATA: folder }
+  const env = { ...childEnv, PATH: process.env.PATH, QUORUM_DATA: folder }
   program = spawn(process.execPath, args, { env, stdio: ['ignore', 'pipe', 'inherit'] })
   let printed = ''
   program.stdout!.on('data', (text) => {
