@@ -57,13 +57,18 @@ type Plan = Awaited<ReturnType<typeof planOf>>
 /** Plans all lines once for each seed, with one order of each answer. By line: its first plan, a repetition, and one for each seed. */
 async function planInEveryOrder(on: CommandHarness, lines: string[]): Promise<Map<string, Plan[]>> {
   const plansByLine = new Map(lines.map((line): [string, Plan[]] => [line, []]))
-  const { cluster } = on.sim
 
-  for (const hashOrder of [cluster.hashOrder, cluster.hashOrder, ...seeds.map(createRandom)]) {
-    cluster.hashOrder = hashOrder
+  async function planAll(): Promise<void> {
     const sendEveryRead = readEachOnce(on)
     for (const [line, plans] of plansByLine) plans.push(await planOf(on, line))
     sendEveryRead()
+  }
+
+  await planAll()
+  await planAll()
+  for (const seed of seeds) {
+    on.sim.cluster.hashOrder = createRandom(seed)
+    await planAll()
   }
   return plansByLine
 }
