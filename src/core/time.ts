@@ -66,13 +66,19 @@ const formatsByStyle: Record<TimestampStyle, Intl.DateTimeFormatOptions> = {
   second: { day: 'numeric', month: 'short', hour: '2-digit', minute: '2-digit', second: '2-digit' },
 }
 
+/** Making a format takes long, so each is kept. */
+const timeFormats = new Map<string, Intl.DateTimeFormat>()
+
 /**
  * A moment (milliseconds since the epoch) as fixed text that names its zone: `17 Dec, 03:12 GMT-5`. For files and other
  * plain text; cards use `timestampMarkup`.
  */
 export function formatTime(ms: number, reader: TimeLocale, style: TimestampStyle = 'minute'): string {
+  const key = `${reader.language} ${reader.tz} ${style}`
   const options = { ...formatsByStyle[style], timeZone: reader.tz, hourCycle: 'h23', timeZoneName: 'short' } as const
-  return new Intl.DateTimeFormat(toIntlLocale(reader), options).format(ms)
+  const format = timeFormats.get(key) ?? new Intl.DateTimeFormat(toIntlLocale(reader), options)
+  timeFormats.set(key, format)
+  return format.format(ms)
 }
 
 /** A moment found in the text of a message. `text`: how `formatTime` writes it. */

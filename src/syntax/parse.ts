@@ -97,5 +97,11 @@ export const argumentFaults = (given: WithValues, command: Command): UserError[]
  */
 export function convertArguments(given: WithValues, command: Command): Record<string, unknown> {
   refuseAll(argumentFaults(given, command))
-  return z.strictObject(command.args.shape).parse(given.values)
+
+  const schema = strictSchemas.get(command) ?? z.strictObject(command.args.shape)
+  strictSchemas.set(command, schema)
+  return schema.parse(given.values)
 }
+
+/** Zod compiles a schema when it is first used, which takes longer than parsing a line. */
+const strictSchemas = new WeakMap<Command, z.ZodObject>()
