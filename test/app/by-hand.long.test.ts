@@ -1,28 +1,42 @@
-import { test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
+import { readLine } from '../../src/orders/read-order.ts'
+import { convertArguments, readArguments } from '../../src/syntax/parse.ts'
+import { catalogue } from '../commands/fixtures/harness.ts'
 import { readTours, startLab, typeLine } from '../fixtures/lab-tour.ts'
 
 const labOptions = '--scenario empty'
 
-const guides = [
-  { page: 'docs/guide/by-hand.md', report: /^Drill passed: .*web1/ },
-  { page: 'docs/es/by-hand.md', report: /^Simulacro superado: .*web1/ },
-]
+function readGuide(page: string): string[] {
+  const tours = readTours(page)
+  expect([...tours.keys()]).toEqual([labOptions])
+  return tours.get(labOptions)!
+}
 
-test.concurrent.for(guides)(
-  'the lines of $page lead from three hosts to a passed drill',
-  async ({ page, report }, { expect, onTestFinished }) => {
-    const tours = readTours(page)
-    expect([...tours.keys()]).toEqual([labOptions])
-    const chat = await startLab(labOptions, onTestFinished)
+function readOrder(line: string) {
+  const { entry, rest } = readLine(line, catalogue)
+  const { given, faults } = readArguments(rest, entry.command)
+  expect(faults, line).toEqual([])
+  return { command: entry.file, args: convertArguments(given, entry.command) }
+}
 
-    const titles: string[] = []
-    for (const line of tours.get(labOptions)!) {
-      const { title, state, error } = await typeLine(chat, line)
-      expect(error, line).toBeUndefined()
-      expect(['ok', 'info', 'warning'], `${line}: ${title}`).toContain(state)
-      titles.push(title)
-    }
+test('the lines of docs/es/by-hand.md lead from three hosts to a passed drill', async () => {
+  const chat = await startLab(labOptions, onTestFinished)
 
-    expect(titles.at(-1)).toMatch(report)
-  },
-)
+  const titles: string[] = []
+  for (const line of readGuide('docs/es/by-hand.md')) {
+    const { title, state, error } = await typeLine(chat, line)
+    expect(error, line).toBeUndefined()
+    expect(['ok', 'info', 'warning'], `${line}: ${title}`).toContain(state)
+    titles.push(title)
+  }
+
+  expect(titles.at(-1)).toMatch(/^Simulacro superado: .*web1/)
+})
+
+test('the lines of docs/guide/by-hand.md give the same orders', () => {
+  const [languageLine, ...spanishLines] = readGuide('docs/es/by-hand.md')
+  const withEnglishName = spanishLines.map((line) => line.replace('oficina', 'office'))
+
+  expect(languageLine).toBe('/pve idioma es')
+  expect(readGuide('docs/guide/by-hand.md').map(readOrder)).toEqual(withEnglishName.map(readOrder))
+})
