@@ -41,6 +41,7 @@ describe.concurrent('a student who reads only the cards', () => {
     const { message } = await student.press(question, letter)
     expect(message.title, JSON.stringify(message.fields)).toBe(`Reto ${number}: 10 de 10`)
     expect(message.text).toMatch(/```\n(?:qm|pct|pve\w+|ha-manager) .*Clics: /s)
+    await course.remove(`lectora-${number}`)
   })
 })
 
@@ -62,6 +63,7 @@ describe.concurrent('a student who takes every hint and sends every command that
 
       const { fields } = (await student.press(await student.reachQuestion(), 'A')).message
       expect(fields![0]!.value).toMatch(/^[01]\/7$/)
+      await course.remove(`copiona-${number}`)
     },
   )
 })

@@ -35,6 +35,7 @@ describe.each(readers)('a student who knows only what the cards say ($language)'
   const press = (card: ListedMessage, label: string) => student().press(card, label)
   const listSteps = ({ message }: ListedMessage) => commandsIn(message.text!.match(/^\d\. .*/gm)?.join('\n'))
   let shown: ListedMessage
+  afterAll(() => course.remove(`student-${strings.language}`))
 
   /** Follows the steps, and then the last hint until it has nothing more to type. */
   async function doTask(lesson: ListedMessage) {

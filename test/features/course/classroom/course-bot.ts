@@ -106,6 +106,8 @@ export async function startCourseBot(settings: Partial<Config> = {}) {
     parts,
     student,
     bot: () => bot,
+    /** A student's cluster runs until it is removed, and takes processor time from the later tests. */
+    remove: (user: string) => bot.registry!.remove(`web:${user}`),
     async restart(changed: Partial<Config> = {}, meanwhile = async () => {}) {
       await bot.close()
       await meanwhile()

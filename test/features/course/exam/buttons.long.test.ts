@@ -16,7 +16,7 @@ afterAll(() => course.close())
 async function takeExam(seed: number) {
   const student = await seatExaminee(course, `presser${seed}`, 'es', seed)
   const outcome = await pressEverything(student)
-  await course.bot().registry!.remove(`web:presser${seed}`)
+  await course.remove(`presser${seed}`)
   return outcome
 }
 
