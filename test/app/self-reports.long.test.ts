@@ -17,7 +17,7 @@ test('two workers that start after three hours tell once of the gap and of an ex
   await redis.set('away:watch:main:beat', installation.recordCrypto.wrap('watch-beat', 'away:watch:main', lastPoll))
   redis.disconnect()
 
-  await Promise.all([installation.worker('away', settings), installation.worker('away', settings)])
+  await Promise.all([installation.localWorker('away', settings), installation.localWorker('away', settings)])
   const cardWith = (title: RegExp) => chat.card((card) => title.test(card.title), String(title), 'ops', 100_000)
   await cardWith(/^Quorum was not watching cluster main for 3 h/)
   await cardWith(/^The token "act" of cluster main does not work/)

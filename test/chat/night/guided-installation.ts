@@ -78,7 +78,7 @@ export class GuidedInstallation {
     }
 
     const untilWatched = this.#countPolls()
-    this.#running.push(await startWorker({ ...parts, config: loadConfig({ role: 'worker', env }) }))
+    this.#running.push(await startWorker({ ...parts, config: loadConfig({ role: 'worker', env }), tempo: 4 }))
     this.#running.push(await startBot({ ...parts, config: loadConfig({ role: 'bot', env }), tempo: 10 }))
     await untilWatched()
   }

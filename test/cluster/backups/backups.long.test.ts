@@ -34,6 +34,7 @@ beforeAll(async () => {
   }
   const env = await installation.environment('backups', settings)
   worker = await startWorker({
+    tempo: 4,
     config: loadConfig({ role: 'root-worker', env }),
     environment: readEnvironment({ ...env, ...realTakeover, LOG_LEVEL: 'error' }),
     key: Buffer.from(env.QUORUM_KEY!, 'hex'),

@@ -1,4 +1,4 @@
-/** examples/ceph.yaml with a real worker process, whose watcher reports the failure of a node. */
+/** examples/ceph.yaml with a real worker, whose watcher reports the failure of a node. */
 import { expect, onTestFinished, test } from 'vitest'
 import { labBlueprints } from '../../../src/features/blueprints/blueprint-files.ts'
 import { cutPower, powerOn } from '../../../src/simulator/endpoints/nodes/node-power.ts'
@@ -29,7 +29,7 @@ test('three single hosts become a cluster whose VM on Ceph survives the loss of 
   }
   const [chat] = await Promise.all([
     installation.bot('ceph', settings),
-    installation.worker('ceph', settings, ['--root']),
+    installation.localWorker('ceph', settings, { root: true, tempo: 4 }),
   ])
   const shown = (text: RegExp) =>
     chat.card((message) => text.test(JSON.stringify(message)), text.source, 'general', timeoutMs)

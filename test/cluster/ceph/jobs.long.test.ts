@@ -22,6 +22,7 @@ const shown = (text: string) => until(async () => JSON.stringify(await proof.mes
 
 async function open(disksPerNode: number) {
   proof = await ProofInstallation.open()
+  proof.tempo = 20
   for (const { hardware } of proof.installation.sim.cluster.nodes) hardware.disks.length = 1 + disksPerNode
   return proof.installation.sim.cluster
 }

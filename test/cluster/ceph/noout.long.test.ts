@@ -13,6 +13,7 @@ import { until } from '../../until.ts'
 let proof: ProofInstallation
 beforeAll(async () => {
   proof = await ProofInstallation.open({ scenario: 'ceph' })
+  proof.tempo = 20
 })
 beforeEach(async () => {
   await proof.stopWorker()

@@ -38,7 +38,7 @@ test('kill -9 during a migration, a restore, a snapshot and a bulk stop: each is
   isKilled = true
 
   await installation.expireLocks('crash')
-  await installation.worker('crash')
+  await installation.localWorker('crash')
   await Promise.all(channels.map((channel) => channel.card(({ text }) => text?.includes('already running') === true)))
   cluster.clock.setSpeed(100)
   await ends

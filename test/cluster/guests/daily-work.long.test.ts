@@ -44,6 +44,7 @@ beforeAll(async () => {
   }
   const env = await installation.environment('daily', settings)
   worker = await startWorker({
+    tempo: 4,
     config: loadConfig({ role: 'root-worker', env }),
     environment: readEnvironment({ ...env, ...realTakeover, LOG_LEVEL: 'error' }),
     key: Buffer.from(env.QUORUM_KEY!, 'hex'),

@@ -48,7 +48,7 @@ beforeAll(async () => {
     beforeCall?.(call)
     return carryOut()
   }
-  ;[chat] = await Promise.all([installation.bot('leftovers'), installation.worker('leftovers')])
+  ;[chat] = await Promise.all([installation.bot('leftovers'), installation.localWorker('leftovers')])
   await new Channel(chat).done('vm create source vmid:700 node:pve1 storage:Storage disk:1G')
 })
 afterEach(() => {

@@ -11,7 +11,7 @@ beforeAll(async () => {
   installation = await TestInstallation.start({ speed: 50, scenario: 'odd' })
   // At this speed, a node with HA guests would reset itself on a busy machine.
   installation.sim.cluster.nodes[0]!.config.ha.resources.clear()
-  ;[chat] = await Promise.all([installation.bot('odd'), installation.worker('odd')])
+  ;[chat] = await Promise.all([installation.bot('odd'), installation.localWorker('odd')])
 })
 afterAll(() => installation.close())
 

@@ -37,6 +37,7 @@ export async function startQuorum(options: SimOptions) {
   }
   const env = await installation.environment('site', settings)
   const worker = await startWorker({
+    tempo: 4,
     config: loadConfig({ role: 'root-worker', env }),
     environment: readEnvironment({ ...env, ...realTakeover, LOG_LEVEL: 'error' }),
     key: Buffer.from(env.QUORUM_KEY!, 'hex'),

@@ -16,7 +16,7 @@ let env: Record<string, string>
 beforeAll(async () => {
   installation = await TestInstallation.start({ speed: 50 })
   bot = await installation.bot(prefix)
-  await installation.worker(prefix)
+  await installation.localWorker(prefix)
   env = await installation.environment(prefix)
   redis = connect(parseRedisUrl(installation.redis.url), 'queue', () => {})
 })

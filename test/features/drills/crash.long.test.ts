@@ -25,7 +25,7 @@ describe.concurrent('a crash in the middle of a drill', () => {
     installation.sim.cluster.clock.setSpeed(50)
     await Promise.all([worker.kill9(), bot.kill9()])
     await installation.expireLocks('drills')
-    const [next] = await Promise.all([installation.bot('drills', more), installation.worker('drills', more)])
+    const [next] = await Promise.all([installation.bot('drills', more), installation.localWorker('drills', more)])
     killed.chat = next
     const end = await killed.endOf(card)
     expect(end.message, JSON.stringify(end.message)).toMatchObject({ state: 'ok' })

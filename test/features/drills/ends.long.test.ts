@@ -4,7 +4,7 @@ import { parseRedisUrl } from '../../../src/config.ts'
 import type { Message } from '../../../src/core/message.ts'
 import { connect } from '../../../src/engine/store/redis.ts'
 import { cutPower, powerOn } from '../../../src/simulator/endpoints/nodes/node-power.ts'
-import { realTakeover, until, type WorkerProcess } from '../../fixtures/test-installation.ts'
+import { until, type WorkerProcess } from '../../fixtures/test-installation.ts'
 import type { Listed } from '../../fixtures/web-chat.ts'
 import { DrillWorld, hasAction } from './world.ts'
 
@@ -186,7 +186,7 @@ test('a drill whose approver loses the rights stops and restores the node', asyn
   await worker.kill9()
   // For the next worker the approver is no longer an admin.
   const roles = [{ role: 'operator', who: ['web:operator'] }]
-  await installation.worker('ends', { ...more, roles }, [], realTakeover)
+  await installation.localWorker('ends', { ...more, roles })
   await installation.expireLocks('ends')
   const { message } = await world.endOf(card)
   expect(message).toMatchObject({ state: 'warning', title: expect.stringContaining('stopped') })

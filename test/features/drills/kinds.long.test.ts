@@ -27,7 +27,7 @@ beforeAll(async () => {
   const url = `http://127.0.0.1:${(pager.address() as AddressInfo).port}`
   world = await DrillWorld.start({ oncall: { pager: { url, key: 'routing' } } })
   const { installation, more } = world
-  ;[world.chat] = await Promise.all([installation.bot('drills', more), installation.worker('drills', more)])
+  ;[world.chat] = await Promise.all([installation.bot('drills', more), installation.localWorker('drills', more)])
 })
 afterAll(async () => {
   await world?.close()

@@ -11,7 +11,7 @@ test('a drill passes when the scheduler static chooses another node than basic w
   ha.rules.get('grupoHA')!.keys.nodes = 'pve1:2,pve2:1,pve3:1'
   await new Caller(installation.sim).begin('POST', '/nodes/pve2/qemu', { vmid: 200, name: 'large', memory: 4096 })
   await installation.sim.cluster.clock.advance(20)
-  ;[world.chat] = await Promise.all([installation.bot('drills', more), installation.worker('drills', more)])
+  ;[world.chat] = await Promise.all([installation.bot('drills', more), installation.localWorker('drills', more)])
   await world.waitUntilHealthy()
   installation.sim.cluster.clock.setSpeed(50)
 

@@ -23,7 +23,7 @@ beforeAll(async () => {
   const pve2 = { mac: '02:00:00:00:00:02', webhook: bmc.url }
   world = await DrillWorld.start({ power: { pve1: { redfish }, pve2, pve3: { mac: '02:00:00:00:00:03' } } })
   const { installation, more } = world
-  ;[world.chat] = await Promise.all([installation.bot('power', more), installation.worker('power', more)])
+  ;[world.chat] = await Promise.all([installation.bot('power', more), installation.localWorker('power', more)])
   await world.waitUntilHealthy()
   installation.sim.cluster.clock.setSpeed(50)
 })

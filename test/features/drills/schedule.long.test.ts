@@ -20,7 +20,7 @@ let scheduler: Awaited<ReturnType<typeof startScheduler>>
 beforeAll(async () => {
   world = await DrillWorld.start({ oncall: { tz: 'America/Guayaquil' } })
   const { installation, more } = world
-  ;[world.chat] = await Promise.all([installation.bot('drills', more), installation.worker('drills', more)])
+  ;[world.chat] = await Promise.all([installation.bot('drills', more), installation.localWorker('drills', more)])
   await world.waitUntilHealthy()
   scheduler = await startScheduler()
 })

@@ -1,8 +1,5 @@
 import { Redis } from 'ioredis'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { localMembership } from '../../../src/app/membership.ts'
-import { startWorker } from '../../../src/app/worker/worker.ts'
-import { loadConfig, readEnvironment } from '../../../src/config.ts'
 import { openQueue } from '../../../src/engine/store/queues.ts'
 import { checkInBackground } from '../../../src/features/health/background.ts'
 import { briefQueue } from '../../../src/features/health/health-store.ts'
@@ -52,13 +49,13 @@ test('two workers post a finding once', async () => {
   const installation = await TestInstallation.start({ speed: 1 })
   onTestFinished(() => installation.close())
   const settings = { health: { every: '10s' }, channels: [{ post: ['web:ops'], language: 'es' }] }
-  const env = await installation.environment('posts', settings)
   let readCount = 0
   installation.sim.cluster.intercept = (call, carryOut) => {
     if (call.path === '/nodes/pve1/disks/zfs') readCount++
     return carryOut()
   }
-  const [chat] = [await installation.both(env), await installation.both(env)]
+  const chat = await installation.bot('posts', settings)
+  for (let count = 0; count < 2; count++) await installation.localWorker('posts', settings)
   await chat.card(({ title }) => title === 'Nuevo: Repositorios en main: 3 hallazgos', 'the post', 'ops', 200_000)
   expect(readCount).toBe(1)
   expect((await chat.messages('ops')).filter(({ id }) => id.startsWith('h-'))).toHaveLength(1)
@@ -67,7 +64,6 @@ test('two workers post a finding once', async () => {
 describe('through the chat, with a root worker', () => {
   let installation: TestInstallation
   let chat: Chat
-  let worker: { close(): Promise<void> }
   let proxmox: ReturnType<typeof createProxmoxWriter>
 
   beforeAll(async () => {
@@ -80,19 +76,14 @@ describe('through the chat, with a root worker', () => {
       clusters: [{ name: 'main', endpoints, tokens: { read: readToken, act: token }, tls, root }],
       roles: [{ role: 'admin', who: ['web:admin', 'web:operator'] }],
     }
-    const env = await installation.environment('health', settings)
-    worker = await startWorker({
-      config: loadConfig({ role: 'root-worker', env }),
-      environment: readEnvironment({ ...env, LOG_LEVEL: 'error' }),
-      key: Buffer.from(env.QUORUM_KEY!, 'hex'),
-      membership: localMembership(true),
-      root: true,
-    })
+    await installation.localWorker('health', settings, { root: true, tempo: 5 })
     chat = await installation.bot('health', settings)
+    // The first check opens every connection. On a busy machine it can run out of time, and then names unknowns.
+    const warmUp = new Channel(chat)
+    await until(async () => (await warmUp.type('health')).state === 'ok', 'a whole check of the healthy cluster')
   })
 
   afterAll(async () => {
-    await worker.close()
     await proxmox.close()
     await installation.close()
   })

@@ -145,7 +145,7 @@ test.concurrent('the mains return while the guests stop: no node goes off, and a
   const { installation, cut, cluster, awaitLastCard } = await openSite('9.2', context)
   const settings = cut.buildSettings({ poll: '500ms' })
   const bot = await installation.bot(prefix, settings)
-  await installation.worker(prefix, settings, [], realTakeover)
+  await installation.localWorker(prefix, settings)
   cluster.clock.setSpeed(speed)
   cluster.listeners.add((event) => {
     if (event.kind === 'guest' && event.change === 'shut-down') cut.restoreMains()

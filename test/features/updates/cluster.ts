@@ -45,6 +45,7 @@ export async function openOutdatedCluster(guestsPerNode: number, options: SimOpt
     await Promise.all(addGuests)
     await proxmox.close()
   })
+  proof.tempo = 20
   await proof.settle()
   return proof
 }

@@ -71,7 +71,7 @@ export async function upgradeFrom(
   const clusters = workerConfig.clusters.map((cluster) => ({ ...cluster, pollMs: 250 }))
   const [bot, worker] = await Promise.all([
     startBot({ ...parts, config: loadConfig({ role: 'bot', env }) }),
-    startWorker({ ...parts, config: { ...workerConfig, clusters }, root: hasRootWorker }),
+    startWorker({ ...parts, config: { ...workerConfig, clusters }, root: hasRootWorker, tempo: 4 }),
   ])
   installation.sim.cluster.clock.setSpeed(50)
   const chat = new Chat(bot.web!)
