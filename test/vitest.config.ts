@@ -29,6 +29,8 @@ const earlyFiles = [
   '/course/whole-course.long.test.ts',
   // Its ten bots share one process, which starves while other tests build an image or start many processes.
   '/engine/jobs/crash.long.test.ts',
+  // It needs a new process, which later would replace one whose code is already compiled.
+  '/app/hostile-text.long.test.ts',
 ]
 
 /** These are small too, and take a minute or more. They start halfway, so that no file of that length is left for the end. */
@@ -36,6 +38,8 @@ const slowFiles = [
   '/app/by-hand.long.test.ts',
   '/app/installed.long.test.ts',
   '/app/readme.long.test.ts',
+  '/commands/dead-ends.long.test.ts',
+  '/dialog/rights-matrix.long.test.ts',
   '/exam/buttons.long.test.ts',
   '/exam/students.long.test.ts',
   '/guests/tuesday.long.test.ts',
@@ -43,15 +47,19 @@ const slowFiles = [
   '/incidents/ordinary-days.long.test.ts',
 ]
 
+/** Slack's SDK keeps a timer or a connection after these, so their process runs no further file. */
+const lastFiles = ['/slack/home.long.test.ts', '/slack/stand-in-slack.long.test.ts']
+
 const isAmong = (files: string[], { moduleId }: TestSpecification) => files.some((file) => moduleId.endsWith(file))
 
-class EarlyFilesFirst extends BaseSequencer {
+class FileOrder extends BaseSequencer {
   override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
     const sorted = await super.sort(files)
     const early = sorted.filter((file) => isAmong(earlyFiles, file))
     const slow = sorted.filter((file) => isAmong(slowFiles, file))
-    const others = sorted.filter((file) => !early.includes(file) && !slow.includes(file))
-    return [...early, ...others.toSpliced(Math.floor(others.length / 2), 0, ...slow)]
+    const last = sorted.filter((file) => isAmong(lastFiles, file))
+    const others = sorted.filter((file) => ![...early, ...slow, ...last].includes(file))
+    return [...early, ...others.toSpliced(Math.floor(others.length / 2), 0, ...slow), ...last]
   }
 }
 
@@ -74,7 +82,7 @@ export default defineConfig({
     isolate: false,
     // One more than the two cores of a small machine: most files wait for other processes more than they compute.
     maxWorkers: 3,
-    sequence: { sequencer: EarlyFilesFirst },
+    sequence: { sequencer: FileOrder },
     projects: [
       {
         extends: true,
@@ -91,7 +99,7 @@ export default defineConfig({
           include: [long],
           pool: sharedProcesses,
           // More than three files run at once only while the processor has time left, see runner/admission.ts.
-          maxWorkers: 6,
+          maxWorkers: 5,
           // Projects with different numbers of workers must run one after the other.
           sequence: { groupOrder: 1 },
           setupFiles: ['test/runner/file-usage.ts'],

@@ -37,6 +37,7 @@ test.each(['slack', 'discord'] as const)(
     await until(() => chat.channelText().includes('(first) created on pve2'), 'the card of the new VM')
     expect(await (await fetch(`${sim.control}/api/lab`)).text()).toContain('"first"')
 
+    sim.cluster.clock.setSpeed(10)
     await fetch(`${sim.control}/api/lab/nodes/pve1`, {
       method: 'POST',
       headers: { 'content-type': 'application/json' },

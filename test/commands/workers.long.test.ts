@@ -24,7 +24,7 @@ beforeAll(async () => {
   }
   const config = loadConfig({ role: 'worker', env })
   const key = Buffer.from(env.QUORUM_KEY!, 'hex')
-  const worker = await startWorker({ config, environment, key, membership: localMembership(true) })
+  const worker = await startWorker({ config, environment, key, membership: localMembership(true), tempo: 4 })
   closers.unshift(() => worker.close())
   chat = await installation.bot('workers')
 })
