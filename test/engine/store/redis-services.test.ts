@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { createServer } from 'node:tls'
 import { generate } from 'selfsigned'
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
 import { readEnvironment } from '../../../src/config.ts'
 import { lossTimeLua, readLossTime, recordLoss } from '../../../src/engine/store/data-loss.ts'
 import { connect, connectOnce, waitUntilConnected } from '../../../src/engine/store/redis.ts'
@@ -133,4 +133,13 @@ test('a request that Redis answers while this process is busy does not fail', as
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2200)
 
   expect(await answer).toBe('PONG')
+})
+
+test('an unknown certificate is refused whatever NODE_TLS_REJECT_UNAUTHORIZED says', async () => {
+  const { cert, private: key } = await certify('localhost')
+  const { REDIS_URL } = await serveTls(cert, key)
+  vi.stubEnv('NODE_TLS_REJECT_UNAUTHORIZED', '0')
+  onTestFinished(() => void vi.unstubAllEnvs())
+
+  await expect(connectOnce(readEnvironment({ REDIS_URL }).redis!)).rejects.toThrow()
 })
