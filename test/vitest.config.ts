@@ -33,7 +33,7 @@ const earlyFiles = [
   '/app/hostile-text.long.test.ts',
 ]
 
-/** These are small too, and take a minute or more. They start halfway, so that no file of that length is left for the end. */
+/** These are small too, and take up to a few minutes. They start halfway, so that none is left for the end. */
 const slowFiles = [
   '/app/by-hand.long.test.ts',
   '/app/installed.long.test.ts',
@@ -47,7 +47,7 @@ const slowFiles = [
   '/incidents/ordinary-days.long.test.ts',
 ]
 
-/** Slack's SDK keeps a timer or a connection after these, so their process runs no further file. */
+/** These leave a timer or a connection behind, so their process runs no further file. */
 const lastFiles = ['/slack/home.long.test.ts', '/slack/stand-in-slack.long.test.ts']
 
 const isAmong = (files: string[], { moduleId }: TestSpecification) => files.some((file) => moduleId.endsWith(file))

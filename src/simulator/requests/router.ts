@@ -75,16 +75,12 @@ export class GzipReply extends Reply {
 export type Routes = Record<string, Handler>
 
 export function makeContext(o: NodeContext & Pick<Context, 'entry' | 'params' | 'auth'>): Context {
-  const { sim, node, entry, params, auth } = o
+  const { sim, node, params, auth } = o
   const config = getVisibleConfig(node)
   const now = sim.clock.now()
   return {
+    ...o,
     ...createParamReader(params),
-    sim,
-    node,
-    entry,
-    params,
-    auth,
     config,
     now,
     check: (path, ...privs) => authorise(config, auth, now, path, privs),

@@ -1,20 +1,16 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { localMembership } from '../../../src/app/membership.ts'
-import { startWorker } from '../../../src/app/worker/worker.ts'
-import { loadConfig, readEnvironment } from '../../../src/config.ts'
 import type { Message } from '../../../src/core/message.ts'
 import { createProxmoxWriter } from '../../../src/proxmox/client.ts'
 import type { InterceptedCall } from '../../../src/simulator/model/intercept.ts'
 import { addOddBackups } from '../../../src/simulator/odd/backups.ts'
 import { addVm, waitForTask } from '../../commands/fixtures/example-cluster.ts'
-import { realTakeover, TestInstallation, until } from '../../fixtures/test-installation.ts'
+import { TestInstallation, until } from '../../fixtures/test-installation.ts'
 import type { Chat } from '../../fixtures/web-chat.ts'
 import { Channel, fieldOf, guestsOf, tasksOf } from '../guests/installation.ts'
 
 let installation: TestInstallation
 let chat: Chat
 let proxmox: ReturnType<typeof createProxmoxWriter>
-let worker: { close(): Promise<void> }
 const afterCall: ((call: InterceptedCall) => void)[] = []
 
 beforeAll(async () => {
@@ -32,21 +28,15 @@ beforeAll(async () => {
     clusters: [{ name: 'main', endpoints, tokens: { read: readToken, act: token }, tls, root }],
     roles: [{ role: 'admin', who: ['web:admin', 'web:operator'] }],
   }
-  const env = await installation.environment('backups', settings)
-  worker = await startWorker({
-    tempo: 4,
-    config: loadConfig({ role: 'root-worker', env }),
-    environment: readEnvironment({ ...env, ...realTakeover, LOG_LEVEL: 'error' }),
-    key: Buffer.from(env.QUORUM_KEY!, 'hex'),
-    membership: localMembership(true),
+  await installation.localWorker('backups', settings, {
     root: true,
+    tempo: 4,
     labTime: () => cluster.clock.now() * 1000,
   })
   chat = await installation.bot('backups', settings)
 })
 
 afterAll(async () => {
-  await worker.close()
   await proxmox.close()
   await installation.close()
 })

@@ -1,18 +1,14 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { localMembership } from '../../../src/app/membership.ts'
-import { startWorker } from '../../../src/app/worker/worker.ts'
-import { loadConfig, readEnvironment } from '../../../src/config.ts'
 import { createProxmoxWriter } from '../../../src/proxmox/client.ts'
 import type { InterceptedCall } from '../../../src/simulator/model/intercept.ts'
 import { addVm, type VmOptions } from '../../commands/fixtures/example-cluster.ts'
-import { realTakeover, TestInstallation, until } from '../../fixtures/test-installation.ts'
+import { TestInstallation, until } from '../../fixtures/test-installation.ts'
 import type { Chat } from '../../fixtures/web-chat.ts'
 import { Channel, fieldOf, guestsOf, sshKey, tasksOf } from './installation.ts'
 
 let installation: TestInstallation
 let chat: Chat
 let proxmox: ReturnType<typeof createProxmoxWriter>
-let worker: { close(): Promise<void> }
 let lastVmid = 500
 /** Each is called before the cluster carries out a change. */
 const beforeChange: ((call: InterceptedCall) => unknown)[] = []
@@ -42,21 +38,11 @@ beforeAll(async () => {
       { role: 'viewer', who: ['web:viewer'] },
     ],
   }
-  const env = await installation.environment('daily', settings)
-  worker = await startWorker({
-    tempo: 4,
-    config: loadConfig({ role: 'root-worker', env }),
-    environment: readEnvironment({ ...env, ...realTakeover, LOG_LEVEL: 'error' }),
-    key: Buffer.from(env.QUORUM_KEY!, 'hex'),
-    membership: localMembership(true),
-    root: true,
-    labTime: () => cluster.clock.now() * 1000,
-  })
+  await installation.localWorker('daily', settings, { root: true, tempo: 4, labTime: () => cluster.clock.now() * 1000 })
   chat = await installation.bot('daily', settings)
 })
 
 afterAll(async () => {
-  await worker.close()
   await proxmox.close()
   await installation.close()
 })

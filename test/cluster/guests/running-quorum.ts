@@ -1,9 +1,6 @@
-import { localMembership } from '../../../src/app/membership.ts'
-import { startWorker } from '../../../src/app/worker/worker.ts'
-import { loadConfig, readEnvironment } from '../../../src/config.ts'
 import { createProxmoxWriter } from '../../../src/proxmox/client.ts'
 import type { SimOptions } from '../../../src/simulator/sim.ts'
-import { realTakeover, TestInstallation } from '../../fixtures/test-installation.ts'
+import { TestInstallation } from '../../fixtures/test-installation.ts'
 import { Channel, guestsOf } from './installation.ts'
 
 export type RunningQuorum = Awaited<ReturnType<typeof startQuorum>>
@@ -35,15 +32,7 @@ export async function startQuorum(options: SimOptions) {
       { role: 'operator', who: ['web:student'], pools: ['class'] },
     ],
   }
-  const env = await installation.environment('site', settings)
-  const worker = await startWorker({
-    tempo: 4,
-    config: loadConfig({ role: 'root-worker', env }),
-    environment: readEnvironment({ ...env, ...realTakeover, LOG_LEVEL: 'error' }),
-    key: Buffer.from(env.QUORUM_KEY!, 'hex'),
-    membership: localMembership(true),
-    root: true,
-  })
+  await installation.localWorker('site', settings, { root: true, tempo: 4 })
   const chat = await installation.bot('site', settings)
   const proxmox = createProxmoxWriter({ cluster: 'main', endpoints, auth: { token }, tls: { ca } })
   return {
@@ -54,7 +43,6 @@ export async function startQuorum(options: SimOptions) {
     channel: (user?: string) => new Channel(chat, user),
     guest: (name: string) => guestsOf(installation).find((one) => one.name === name)!,
     async close() {
-      await worker.close()
       await proxmox.close()
       await installation.close()
     },

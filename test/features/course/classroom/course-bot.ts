@@ -65,8 +65,9 @@ export async function startCourseBot(settings: Partial<Config> = {}) {
       fetch(url(path), { method: 'POST', headers, body: JSON.stringify({ user, channel, ...body }) })
     const send = async (path: string, body: object) => readAnswer(await post(path, body))
     async function cards() {
-      const view = views.get(`${user} ${channel}`) ?? new ChannelView(() => url('messages'), headers)
-      views.set(`${user} ${channel}`, view)
+      const viewKey = `${user} ${language} ${channel}`
+      const view = views.get(viewKey) ?? new ChannelView(() => url('messages'), headers)
+      views.set(viewKey, view)
       await view.update()
       return view.messages.filter(({ author }) => author === 'quorum')
     }
