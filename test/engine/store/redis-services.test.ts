@@ -139,7 +139,12 @@ test('an unknown certificate is refused whatever NODE_TLS_REJECT_UNAUTHORIZED sa
   const { cert, private: key } = await certify('localhost')
   const { REDIS_URL } = await serveTls(cert, key)
   vi.stubEnv('NODE_TLS_REJECT_UNAUTHORIZED', '0')
-  onTestFinished(() => void vi.unstubAllEnvs())
+  // Node's warning about this variable would alarm the person who runs the tests.
+  const warning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  onTestFinished(() => {
+    vi.unstubAllEnvs()
+    warning.mockRestore()
+  })
 
   await expect(connectOnce(readEnvironment({ REDIS_URL }).redis!)).rejects.toThrow()
 })
