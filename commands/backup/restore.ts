@@ -22,6 +22,7 @@ import {
   storageField,
 } from '../../src/cluster/backups/restore-plan.ts'
 import { isOnOneStorage } from '../../src/cluster/backups/restore-storage.ts'
+import { ChosenDay } from '../../src/cluster/guests/chosen-day.ts'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { chooseStorage } from '../../src/cluster/guests/create/choose-storage.ts'
 import { refuseTakenVmid } from '../../src/cluster/guests/create/create-guest.ts'
@@ -44,6 +45,7 @@ const Args = z.object({
   vmid: arg.vmid().optional(),
   overwrite: arg.boolean().prefault('false'),
   root: arg.boolean().prefault('true'),
+  day: arg.day().optional(),
 })
 
 const text = defineTexts({
@@ -58,6 +60,7 @@ const text = defineTexts({
       vmid: 'VMID of the copy. Default: the next free one',
       overwrite: 'Replace the original; needs an approval',
       root: 'Use root@pam if the backup has bind mounts, devices or lxc.* lines',
+      day: 'The newest backup of that day: yesterday, monday, 3d or 2026-12-24',
     },
     strings: {
       title: 'Overwrite {guest} with its backup',
@@ -87,6 +90,7 @@ const text = defineTexts({
       vmid: 'VMID de la copia. Por defecto: el siguiente libre',
       overwrite: 'Reemplazar el original; necesita una aprobación',
       root: 'Usar root@pam si el respaldo tiene bind mounts, dispositivos o líneas lxc.*',
+      day: 'El respaldo más reciente de ese día: ayer, lunes, 3d o 2026-12-24',
     },
     strings: {
       title: 'Sobrescribir {guest} con su respaldo',
@@ -130,12 +134,13 @@ export default defineCommand({
   examples: [
     { input: 'backup restore app1', plans: 'backup-restore' },
     { input: 'backup restore app1 overwrite:true', plans: 'backup-overwrite' },
+    { input: 'backup restore app1 day:2020-12-24', refuses: 'no-backup-of-day' },
     { input: 'backup restore web1', refuses: 'no-backup' },
   ],
   async plan(context) {
     const { args, services, caller } = context
     const strings = services.strings[caller.language]
-    const plan = await planRestore(context)
+    const plan = await planRestore(context, ChosenDay.read(context, Args))
     const method = args.root ? restoreCompletely(plan, strings) : restoreByToken(plan, strings)
     return args.overwrite ? planOverwrite(context, plan, method) : planCopy(context, plan, method)
   },

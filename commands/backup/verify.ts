@@ -16,6 +16,7 @@ import {
   restoreCompletely,
   storageField,
 } from '../../src/cluster/backups/restore-plan.ts'
+import { ChosenDay } from '../../src/cluster/guests/chosen-day.ts'
 import { parseConfig } from '../../src/cluster/guests/config/parse.ts'
 import { freeMemoryOf, readNodesWithoutCaches } from '../../src/cluster/guests/free-memory.ts'
 import { guestCliName } from '../../src/cluster/guests/guest.ts'
@@ -25,16 +26,19 @@ import { readPermissions } from '../../src/core/permissions.ts'
 import { arg, MiB } from '../../src/core/values/args.ts'
 import backupVerify from '../../workers/backups/backup-verify.ts'
 
+const Args = z.object({
+  ...restoreArgs,
+  timeout: arg.seconds({ min: 5, max: 1800 }).prefault('300'),
+  root: arg.boolean().prefault('true'),
+  day: arg.day().optional(),
+})
+
 export default defineCommand({
   aliases: { es: ['verificar'] },
   role: 'operator',
   risk: 'changes',
   permissions: [readPermissions.guests, readPermissions.nodes, readPermissions.storages],
-  args: z.object({
-    ...restoreArgs,
-    timeout: arg.seconds({ min: 5, max: 1800 }).prefault('300'),
-    root: arg.boolean().prefault('true'),
-  }),
+  args: Args,
   positionals: ['guest', 'backup'],
   text: {
     en: {
@@ -46,6 +50,7 @@ export default defineCommand({
         storage: 'For its disks. Default: that of the original',
         timeout: 'Seconds to wait for the guest agent',
         root: 'Use root@pam if the backup has bind mounts or devices',
+        day: 'The newest backup of that day: yesterday, monday, 3d or 2026-12-24',
       },
       strings: {
         title: 'Verify the backup of {guest}',
@@ -68,6 +73,7 @@ export default defineCommand({
         storage: 'Para sus discos. Por defecto: el del original',
         timeout: 'Segundos que se espera al guest agent',
         root: 'Usar root@pam si el respaldo tiene bind mounts o dispositivos',
+        day: 'El respaldo más reciente de ese día: ayer, lunes, 3d o 2026-12-24',
       },
       strings: {
         title: 'Verificar el respaldo de {guest}',
@@ -94,7 +100,7 @@ export default defineCommand({
   async plan(context) {
     const { args, translate, services, caller, userError } = context
     const strings = services.strings[caller.language]
-    const plan = await planRestore(context)
+    const plan = await planRestore(context, ChosenDay.read(context, Args))
     const { resources, original, title, nameWith, fields, rootOnlyKeys } = plan
 
     // A restore by token drops the lxc.* lines. The copy is then safe to start, so these lines alone do not need root.

@@ -6,9 +6,10 @@
  * is started again by default if it was running. workers/guests/snapshot-rollback.ts runs the rollback.
  */
 import { z } from 'zod'
+import { ChosenDay } from '../../src/cluster/guests/chosen-day.ts'
 import { guestCommandDefaults, planGuestJob, readUnlockedGuest } from '../../src/cluster/guests/guest-command.ts'
 import { toGuestId } from '../../src/cluster/guests/guest-job.ts'
-import { findSnapshot } from '../../src/cluster/guests/snapshots/snapshots.ts'
+import { findSnapshot, findSnapshotOfDay } from '../../src/cluster/guests/snapshots/snapshots.ts'
 import { defineCommand } from '../../src/core/command.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { formatDuration, timestampMarkup } from '../../src/core/time.ts'
@@ -18,11 +19,18 @@ import snapshotRollback from '../../workers/guests/snapshot-rollback.ts'
 /** Keys that describe a snapshot, or that a rollback keeps or renews. */
 const ignoredKeys = /^(?:digest|description|parent|snaptime|vmstate|vmgenid|running.*|unused\d+)$/
 
+const Args = z.object({
+  guest: arg.guest(),
+  name: arg.snapshot().optional(),
+  start: arg.boolean().optional(),
+  day: arg.day().optional(),
+})
+
 export default defineCommand({
   ...guestCommandDefaults,
   aliases: { es: ['revertir'] },
   risk: 'destroys',
-  args: z.object({ guest: arg.guest(), name: arg.snapshot().optional(), start: arg.boolean().optional() }),
+  args: Args,
   positionals: ['guest', 'name'],
   text: {
     en: {
@@ -31,6 +39,7 @@ export default defineCommand({
         guest: 'Name or VMID',
         name: 'Snapshot. Default: the last one',
         start: 'Start it. Default: if it is running',
+        day: 'Newest of that day: yesterday, monday, 3d',
       },
       strings: {
         title: 'Roll back {guest} to {snapshot}',
@@ -50,6 +59,7 @@ export default defineCommand({
         guest: 'Nombre o VMID',
         name: 'Snapshot. Por defecto: el último',
         start: 'Iniciar. Por defecto: si está en ejecución',
+        day: 'El último de ese día: ayer, lunes, 3d',
       },
       strings: {
         title: 'Revertir {guest} a {snapshot}',
@@ -75,6 +85,7 @@ export default defineCommand({
   examples: [
     { input: 'vm rollback app1 clean', plans: 'snapshot-rollback' },
     { input: 'vm rollback app1 other', refuses: 'unknown-snapshot' },
+    { input: 'vm rollback app1 day:2020-12-24', refuses: 'no-snapshot-of-day' },
     { input: 'vm rollback web1', refuses: 'no-snapshots' },
   ],
   async plan(context) {
@@ -83,7 +94,11 @@ export default defineCommand({
     const { guest, config, state, tool } = facts
 
     const snapshots = await proxmox.snapshots(guest, { signal })
-    const { name: snapshot, takenAt, hasMemory } = findSnapshot(snapshots, args.name, guest.vmid)
+    const day = ChosenDay.read(context, Args)
+    const chosen = day
+      ? findSnapshotOfDay(snapshots, args.name, guest.vmid, day)
+      : findSnapshot(snapshots, args.name, guest.vmid)
+    const { name: snapshot, takenAt, hasMemory } = chosen
     const [snapshotConfig, nowSeconds, { version }] = await Promise.all([
       proxmox.snapshotConfig(guest, snapshot, { signal }),
       proxmox.nodeTime(guest.node, { signal }),

@@ -36,6 +36,7 @@ export const spanishKeys = wordsOf({
   cores: 'núcleos',
   count: 'cantidad',
   country: 'país',
+  day: 'día',
   default: 'predeterminado',
   description: 'descripción',
   device: 'dispositivo',

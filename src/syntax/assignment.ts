@@ -161,7 +161,7 @@ export class Assignment {
   /** Reads `key:value`, `key=value` or `key: value`. */
   #tryReadPair(token: Token): 'read' | 'no-pair' {
     const pair = token.quoted ? undefined : pairPattern.exec(token.text)
-    if (!pair || this.#onlyLooksLikeAt(token)) return 'no-pair'
+    if (!pair || this.#onlyLooksLikeKey(token)) return 'no-pair'
 
     const key = this.#resolveKey(pair[1]!, token)
     const endsAtSeparator = pair[2] === '' && !token.endsQuoted
@@ -221,14 +221,14 @@ export class Assignment {
 
   /** Whether a token names an argument. `memry:4G` does, with a typing error; `vm:100`, `node1:2` and `https://…` are values. */
   #isNamed(token: Token): boolean {
-    if (token.quoted || this.#onlyLooksLikeAt(token)) return false
+    if (token.quoted || this.#onlyLooksLikeKey(token)) return false
     const key = this.#resolveKey(pairPattern.exec(token.text)?.[1] ?? '', token)
     if (isOption(token) || this.#schemas.has(key)) return true
 
     const isLongEnough = /^[\w-]{4,}$/.test(key)
     const isRankedNode = /\d:\d{1,4}(?:,|$)/.test(token.text)
     const isUrl = /^[a-z]+:\/\//i.test(token.text)
-    if (!isLongEnough || isRankedNode || isUrl) return false
+    if (!isLongEnough || isRankedNode || isUrl || volumePattern.test(token.text)) return false
 
     return closestMatches(key, this.#schemas.keys(), 1).length > 0
   }
@@ -238,9 +238,9 @@ export class Assignment {
     return key === atArgument.name && readsAt(this.#command)
   }
 
-  /** A storage or a node may be called `at` or `hora`. */
-  #onlyLooksLikeAt(token: Token): boolean {
-    return this.#isAt(token) && isNameWithValue(token.text, this.#command)
+  /** A storage or a node may be called `at`, `hora` or `day`. */
+  #onlyLooksLikeKey(token: Token): boolean {
+    return /^day:backup\//i.test(token.text) || (this.#isAt(token) && isNameWithValue(token.text, this.#command))
   }
 
   /** A command that reads `at:` only to refuse it does not offer it. */

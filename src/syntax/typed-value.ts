@@ -42,7 +42,7 @@ export function readValue(argument: Argument, first: Token, following: readonly 
   if (listNames.includes(argument.name)) return readList(argument, first, following)
 
   const { kind } = describeArg(argument.schema)
-  if (kind === 'time') return readTime(argument, first, following)
+  if (kind === 'time' || kind === 'day') return readTime(argument, first, following)
   if (kindsWithUnit.includes(kind)) return readQuantity(argument, first, following)
   return { value: cleanValue(argument, first), extraCount: 0 }
 }

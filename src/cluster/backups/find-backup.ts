@@ -1,11 +1,12 @@
 /**
- * Picks the backup that a person means: the newest one of a guest, or one that they name by a part of its name.
+ * Picks the backup that a person means: the newest one of a guest or of a day, or one that they name by a part of its name.
  *
  * Proxmox reuses VMIDs, so the backups of VM 100 can include those of a deleted guest. These are never chosen by
  * default, but can be named. If nothing is found while a storage cannot be read, the error says so instead of "no
  * backup".
  */
 import { UserError } from '../../core/errors.ts'
+import type { ChosenDay } from '../guests/chosen-day.ts'
 import { type Backup, backupId } from './backups.ts'
 import type { OwnedBackups } from './ownership.ts'
 
@@ -29,6 +30,21 @@ export function findNewestBackup(list: OwnedBackups, vmid: number, kind: Backup[
   refuseUnread(list)
   const hasEarlier = list.ofEarlierGuests.some((backup) => backup.kind === kind)
   throw new UserError(hasEarlier ? 'backup-of-earlier-guest' : 'no-backup', { vmid })
+}
+
+export const toDated = (backup: Backup) => ({ name: backupId(backup), atSeconds: backup.madeAt })
+
+/**
+ * The list with only the guest's backups of that day. That of a guest without any stays as it is.
+ * @throws UserError `no-backup-of-day`, `storages-unread`
+ */
+export function limitToDay<List extends OwnedBackups>(list: List, vmid: number, day: ChosenDay): List {
+  const backups = list.backups.filter(({ madeAt }) => day.includes(madeAt))
+  if (backups.length > 0 || list.backups.length === 0) return { ...list, backups }
+
+  refuseUnread(list)
+  const sound = list.backups.filter(({ isDamaged }) => !isDamaged)
+  throw day.refuse('no-backup-of-day', (sound.length > 0 ? sound : list.backups).map(toDated), vmid)
 }
 
 /**

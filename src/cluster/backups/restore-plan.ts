@@ -18,6 +18,7 @@ import { type Field, optionalField } from '../../core/message.ts'
 import type { Strings } from '../../core/ports.ts'
 import { arg } from '../../core/values/args.ts'
 import type { Guest, GuestConfig, Resources, StorageOnNode } from '../../proxmox/port.ts'
+import type { ChosenDay } from '../guests/chosen-day.ts'
 import { parseConfig } from '../guests/config/parse.ts'
 import {
   type ClosedNodes,
@@ -29,7 +30,7 @@ import {
 import { guestTitle, nameKey } from '../guests/guest.ts'
 import { isSameStorage, storageLabel } from '../storage/volumes.ts'
 import { type Backup, backupId, describeBackup, readBackupConfig, vmidOf } from './backups.ts'
-import { findNamedBackup, findNewestBackup } from './find-backup.ts'
+import { findNamedBackup, findNewestBackup, limitToDay, toDated } from './find-backup.ts'
 import {
   type GuestBackups,
   hasOtherHardware,
@@ -75,14 +76,14 @@ export interface RestorePlan extends ChosenBackup {
 
 /**
  * Finds the backup that a person means, and a node and storages for its disks: by default those of the original.
- * @throws UserError `backup-elsewhere`, `only-closed-node`, and as `findNewestBackup`, `findNamedBackup` and `placeDisks`
+ * @throws UserError `backup-elsewhere`, `only-closed-node`, `not-of-day`, and as find-backup.ts and `placeDisks`
  */
-export async function planRestore(context: Context): Promise<RestorePlan> {
+export async function planRestore(context: Context, day: ChosenDay | undefined): Promise<RestorePlan> {
   const { args, proxmox, services, caller, signal } = context
   const strings = services.strings[caller.language]
   const resources = await readResources(proxmox, signal)
 
-  const chosen = await chooseBackup(context, resources)
+  const chosen = await chooseBackup(context, resources, day)
   const { backup, original, archived, current } = chosen
   const { vmid, kind } = backup
 
@@ -110,15 +111,18 @@ export async function planRestore(context: Context): Promise<RestorePlan> {
   }
 }
 
-async function chooseBackup(context: Context, resources: Resources): Promise<ChosenBackup> {
+async function chooseBackup(context: Context, resources: Resources, day: ChosenDay | undefined): Promise<ChosenBackup> {
   const { args, proxmox, cluster, services, caller, signal } = context
   const { backups: texts } = services.strings[caller.language]
   const vmid = vmidOf(resources, args.guest, cluster)
   const guest = resources.guests.find((candidate) => candidate.vmid === vmid)
 
-  const list = await readGuestBackups(context, resources, vmid)
+  const all = await readGuestBackups(context, resources, vmid)
+  const list = day && args.backup === undefined ? limitToDay(all, vmid, day) : all
   const backup =
     args.backup === undefined ? findNewestBackup(list, vmid, guest?.kind) : findNamedBackup(list, vmid, args.backup)
+  day?.requireIncludes(toDated(backup), vmid)
+
   const archived = (await readBackupConfig(context, backup)) ?? {}
   const current = guest && isOnOnlineNode(resources, guest) ? await proxmox.guestConfig(guest, { signal }) : {}
   const warnings = warnOfDoubtfulBackup(context, list, { backup, archived })

@@ -289,6 +289,12 @@ export const guestErrorsEn = {
   },
   'no-snapshots': { says: 'The guest has no snapshots.', hint: 'backup list {vmid}' },
   'unknown-snapshot': { says: 'The guest has no snapshot "{snapshot}".', hint: 'vm snapshots {vmid}' },
+  'no-snapshot-of-day': { says: 'The guest has no snapshot of {day} ({tz}).', hint: 'Nearest: {nearest}' },
+  'no-backup-of-day': { says: 'There is no backup of {vmid} from {day} ({tz}).', hint: 'Nearest: {nearest}' },
+  'not-of-day': {
+    says: '{name} is from {time}, not from {day} ({tz}).',
+    hint: 'Choose one: `{byName}` or `{byDay}`',
+  },
   'snapshot-exists': { says: 'A snapshot {snapshot} exists already.', hint: 'vm snapshots {vmid}' },
   'snapshots-unsupported': {
     says: 'A disk of this guest does not support snapshots.',
@@ -422,6 +428,12 @@ export const guestErrorsEs = translateErrors(guestErrorsEn, {
   },
   'no-snapshots': 'El guest no tiene snapshots.',
   'unknown-snapshot': 'El guest no tiene un snapshot «{snapshot}».',
+  'no-snapshot-of-day': { says: 'El guest no tiene un snapshot del {day} ({tz}).', hint: 'Lo más cercano: {nearest}' },
+  'no-backup-of-day': { says: 'No hay un respaldo de {vmid} del {day} ({tz}).', hint: 'Lo más cercano: {nearest}' },
+  'not-of-day': {
+    says: '{name} es del {time}, no del {day} ({tz}).',
+    hint: 'Elige uno: `{byName}` o `{byDay}`',
+  },
   'snapshot-exists': 'Ya existe un snapshot {snapshot}.',
   'snapshots-unsupported': {
     says: 'Un disco de este guest no admite snapshots.',

@@ -8,6 +8,7 @@
 import { z } from 'zod'
 import { parseBoolean } from './boolean.ts'
 import { parseChoice } from './choice.ts'
+import { parseDay } from './day.ts'
 import { parseDurationMs } from './duration.ts'
 import { parseLaterTime } from './later-time.ts'
 import { parseSize } from './size.ts'
@@ -43,6 +44,7 @@ export type ArgKind =
   | 'address'
   | 'ip'
   | 'time'
+  | 'day'
 
 interface ArgMeta {
   kind: ArgKind
@@ -277,6 +279,8 @@ export const arg = {
   ip: matching('ip', (value) => z.regexes.ipv4.test(value)),
   /** A time to come, such as `sat 22:00`. It stays text, since its moment depends on who asks and when. */
   time: matching('time', (value) => parseLaterTime(value) !== undefined),
+  /** A past day, such as `yesterday`. It stays text, since its date depends on who asks and when. */
+  day: matching('day', (value) => parseDay(value) !== undefined),
   lifetime,
   seconds,
   newSize,
