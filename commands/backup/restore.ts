@@ -123,13 +123,13 @@ export default defineCommand({
   text,
   phrases: {
     en: [
-      "restore {guest} (|from backup|from backups|from yesterday|from yesterday's backup)",
+      'restore {guest} (|from backup|from backups)',
       '(recover|get|bring back) {guest} from backup',
       'restore (|a) (backup|vm)',
       'restore a vm from backup',
       'undelete {guest}',
     ],
-    es: ['restaurar {guest} del respaldo', 'recuperar {guest} del respaldo de ayer'],
+    es: ['restaurar {guest} del respaldo', 'recuperar {guest} del último respaldo'],
   },
   examples: [
     { input: 'backup restore app1', plans: 'backup-restore' },

@@ -125,10 +125,9 @@ export default defineCommand({
     en: [
       'schedule (|a daily|a weekly) (backup|backups) (|{guest})',
       '(|set up|create a) (daily|weekly) (backup|backups) (|{guest})',
-      'back up {guest} {time}',
       'set up backups',
       ['(schedule|schedule daily|daily|weekly|set up daily) (backup|backups) of all vms', 'guests:all'],
-      ['back up everything (daily|weekly|{time})', 'guests:all'],
+      ['back up everything (daily|weekly)', 'guests:all'],
       'show (backup|backups) (schedule|jobs)?',
       'when do backups run?',
       'scheduled backups?',

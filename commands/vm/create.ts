@@ -225,9 +225,10 @@ export default defineCommand({
       '(create|set up) {system}',
       'create {name}',
       '(create|new vm) from {template}',
+      '(create|make) a vm from {template}',
       '(create|set up) from {iso}',
     ],
-    es: ['(crear una|nueva|necesito una) máquina', 'sacar una máquina de la plantilla'],
+    es: ['(crear una|nueva|necesito una) máquina', 'sacar una máquina de {template}'],
   },
   examples: [
     { input: 'vm create name:web1 iso:debian-12.iso cores:2 memory:4G disk:32G', plans: 'vm-create' },

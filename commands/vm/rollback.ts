@@ -76,7 +76,7 @@ export default defineCommand({
   },
   phrases: {
     en: [
-      'roll back {guest} (|to the snapshot|to yesterday)',
+      'roll back {guest} (|to the snapshot)',
       '(restore|roll back|return to|go back to) the (|last) snapshot of {guest}',
       'roll back a vm',
     ],

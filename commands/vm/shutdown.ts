@@ -32,7 +32,12 @@ export default powerCommand(guestPower, {
     },
   },
   phrases: {
-    en: ['(shut down|stop) {guest}', '{guest} off', '(shut down|stop) (|all) the vms on {node}'],
+    en: [
+      '(shut down|stop) {guest}',
+      'stop {guest} gracefully',
+      '{guest} off',
+      '(shut down|stop) (|all) the vms on {node}',
+    ],
     es: ['apagar {guest}'],
   },
   examples: [

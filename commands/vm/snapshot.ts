@@ -28,6 +28,7 @@ import { UserError } from '../../src/core/errors.ts'
 import { defineTexts } from '../../src/core/language.ts'
 import { optionalField } from '../../src/core/message.ts'
 import { arg } from '../../src/core/values/args.ts'
+import { toWallClock } from '../../src/core/values/wall-clock.ts'
 import type { Guest } from '../../src/proxmox/port.ts'
 import guestBulk from '../../workers/guests/guest-bulk.ts'
 import snapshotCreate from '../../workers/guests/snapshot-create.ts'
@@ -77,6 +78,12 @@ const text = defineTexts({
 
 type Context = PlanContext<unknown, typeof text.en>
 
+/** Such as `snap-20261224-183005`, in the person's time zone. */
+function suggestName(atMs: number, tz: string): string {
+  const time = new Date(toWallClock(atMs, tz)).toISOString().slice(0, 19)
+  return `snap-${time.replace(/[-:]/g, '').replace('T', '-')}`
+}
+
 export default defineCommand({
   ...bulkCommandDefaults,
   aliases: { es: ['instantánea'] },
@@ -93,6 +100,7 @@ export default defineCommand({
   phrases: {
     en: ['(|take a|create a|new|save a) snapshot of {guest}'],
     es: ['(sacar|tomar) una instantánea de {guest}'],
+    defaults: ({ atMs, tz }) => ({ name: suggestName(atMs, tz) }),
   },
   examples: [
     { input: 'vm snapshot web1 before-upgrade memory:true keep:7d', plans: 'snapshot-create' },

@@ -52,6 +52,8 @@ export interface Phrases {
   es: readonly Phrase[]
   /** Although its risk is `reads`, the command changes something of the person's own, so it waits for a click. */
   isChange?: true
+  /** Values for required arguments that people leave out of a sentence. An exact line gets a form instead. */
+  defaults?(now: { atMs: number; tz: string }): Record<string, string>
 }
 
 /** What a command answers with instead of a job. Without a state it is grey (`info`), and claims nothing. */

@@ -47,7 +47,7 @@ export interface Message {
   abridged?: Abridged
 }
 
-export type Abridged = Pick<Message, 'text' | 'fields' | 'table'>
+export type Abridged = Pick<Message, 'text' | 'fields' | 'table' | 'actions'>
 
 /** A message as people see it. */
 export function forPeople(message: Message): Message {
@@ -96,6 +96,13 @@ export interface MessageError {
 /** The code of a card that offers the commands which an inexact line may mean. */
 export const offerCode = 'unknown-command-near'
 
+/** The code of a card that asks what a word of an inexact line means. */
+export const questionCode = 'unknown-meaning'
+
+/** Such a card is `refused` for programs, since nothing was done. For people it is a question. */
+export const asksBack = ({ error }: Pick<Message, 'error'>): boolean =>
+  error?.code === offerCode || error?.code === questionCode
+
 /** `waiting`: for a confirmation, an approval or a person. `stale`: what it shows could not be read again. */
 export type State = 'info' | 'queued' | 'running' | 'waiting' | 'ok' | 'warning' | 'failed' | 'refused' | 'stale'
 
@@ -112,9 +119,8 @@ export const stateIcons: Record<State, string> = {
   stale: '❔',
 }
 
-/** An offer is `refused` for programs, since nothing was done. For people it is a question. */
-export const iconOf = ({ state, error }: Pick<Message, 'state' | 'error'>): string =>
-  error?.code === offerCode ? '💬' : stateIcons[state]
+export const iconOf = (message: Pick<Message, 'state' | 'error'>): string =>
+  asksBack(message) ? '💬' : stateIcons[message.state]
 
 /** How a value is shown to people. A program reads the value itself, which a mark never changes. */
 export interface Mark {

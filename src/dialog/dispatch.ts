@@ -3,8 +3,8 @@
  * message) that says why nothing was done.
  *
  * A typed line is tried as a "yes" or "no" to the last question, as a shortcut, and as an exact command, which becomes
- * an order for src/orders. A line that may be a sentence instead goes to the resolver, which answers it or offers
- * commands. A click is taken by whatever owns its card: a waiting order, a feature, a command button or a job.
+ * an order for src/orders. A line that may be a sentence instead is completed from the conversation, and goes to the
+ * resolver, which answers it or offers commands. A click is taken by whatever owns its card: a waiting order, a feature, a command button or a job.
  *
  * Events come from the inbox, which delivers them again after a crash. The key of each answer follows from the event's
  * id, so a repeat edits the same card, and a click that is not safe to repeat goes through `once`.
@@ -13,7 +13,7 @@ import { type Card, CardStage } from '../core/cards/outbox.ts'
 import { Unavailable, UserError } from '../core/errors.ts'
 import { readButtonTimestamp } from '../core/guests/guest-identity.ts'
 import { interpolate, type Locale } from '../core/language.ts'
-import { type Action, type ActionId, offerCode, type Target } from '../core/message.ts'
+import type { ActionId, Target } from '../core/message.ts'
 import { bestEffort } from '../core/observed.ts'
 import type { Order } from '../core/order.ts'
 import { redact } from '../core/redact.ts'
@@ -32,10 +32,14 @@ import { expandShortcut } from '../orders/shortcuts.ts'
 import { errorMessage } from '../syntax/error-message.ts'
 import { commandClicks } from './buttons/command-buttons.ts'
 import { withHintButtons } from './buttons/hint-buttons.ts'
+import { describeQuestion, offerClicks } from './buttons/offer-buttons.ts'
+import { converse } from './conversation/converse.ts'
+import { beginTurn, remember, rememberClick, rememberOrder } from './conversation/history.ts'
+import { findTypedAnswer, type TypedAnswer } from './conversation/open-question.ts'
+import { withImpliedGuest } from './conversation/scene.ts'
 import { readLocaleForLine } from './resolver/guess-line.ts'
 import { detectLanguage } from './resolver/interpret.ts'
-import { findAnsweredButton, offerClicks, rememberCard } from './resolver/replies.ts'
-import { answerGroup, mayBeSentence, type Resolution, resolveLine, type Unresolved } from './resolver/resolve-line.ts'
+import { answerGroup, mayBeSentence, type Resolution, type Unresolved } from './resolver/resolve-line.ts'
 import { resolverTexts } from './resolver/texts.ts'
 
 /** What somebody typed or clicked, and where they get the answer if it fails. */
@@ -51,7 +55,7 @@ interface Attempt {
   locale: Locale
 }
 
-type Answer = Pick<Card, 'message' | 'cluster' | 'seenAtSeconds' | 'onlyTo'>
+type Answer = Pick<Card, 'message' | 'cluster' | 'seenAtSeconds' | 'dueAtMs' | 'onlyTo'>
 
 export class Dispatch {
   readonly #services: DispatchServices
@@ -70,12 +74,21 @@ export class Dispatch {
 
     let order: Order | undefined
     try {
-      const answered = await findAnsweredButton(typed, services)
-      if (answered) return await this.#handleTypedReply(typed, answered, attempt)
+      await beginTurn(typed, { thread }, services)
+      const shortcut = await expandShortcut(typed, services)
+      const answer = await findTypedAnswer(typed, services)
 
-      rememberCard(typed, card, services)
-      attempt.line = (await expandShortcut(typed, services)) ?? line
-      order = await readOrder({ ...typed, text: attempt.line }, locale, services)
+      // During the countdown to a shutdown "stop" aborts that, and only "cancel" under a confirmation means the confirmation.
+      const isCancel = answer?.question.pending !== undefined && /^\W*(?:pve )?cancel\w*\W*$/i.test(line)
+      if (answer && (shortcut === undefined || isCancel)) return await this.#handleTypedAnswer(typed, answer, attempt)
+
+      attempt.line = shortcut ?? line
+      order = await withImpliedGuest(
+        await readOrder({ ...typed, text: attempt.line }, locale, services),
+        typed,
+        services,
+      )
+      await rememberOrder(typed, order, services)
       if (tryReadLine(attempt.line, services.catalogue)?.isGroupAlone) await answerGroup(order, typed, services)
       else await executeOrder(order, services)
     } catch (thrown) {
@@ -86,47 +99,56 @@ export class Dispatch {
     }
   }
 
-  /** Takes a typed "yes" or "no" as a click. */
-  async #handleTypedReply(
+  /** Takes a typed "yes", "no" or name as a click. */
+  async #handleTypedAnswer(
     typed: TypedLine,
-    { card, button }: { card: Card; button: Action },
+    { question, click: clicked }: TypedAnswer,
     attempt: Attempt,
   ): Promise<void> {
-    const clicked: Click = { ...typed, card: card.key, action: button.id }
-    if (button.plan !== undefined) clicked.plan = button.plan
+    const { card, turn } = question
+    attempt.locale = { ...attempt.locale, language: turn.language ?? card.language ?? attempt.locale.language }
 
     const click = await this.#findClick(clicked, attempt.locale)
     if (!click) throw new UserError('nothing-waits')
     attempt.line = click.line
+
+    // After a wrong name, the question can be answered again.
+    if (clicked.action === 'form.submit') await remember(typed, { isAside: true }, this.#services)
     await click.take()
 
     // The command of an offer has answered with its own card, but a decision only changes the question's card.
-    if (button.line !== undefined) return rememberCard(typed, attempt.card, this.#services)
+    const isRefusal = clicked.action.endsWith('cancel')
+    if (!isRefusal && !question.pending) return
     const { confirmed, cancelled } = resolverTexts[attempt.locale.language]
-    const title = interpolate(button.id === 'confirm' ? confirmed : cancelled, { title: card.message.title })
+    const title = interpolate(isRefusal ? cancelled : confirmed, { title: describeQuestion(card) })
+    await remember(typed, { isAside: false }, this.#services)
     await this.#answer(attempt, { message: { title, state: 'info' }, onlyTo: typed.identity })
   }
 
   /** Answers a line that is no exact command. */
   async #resolve(typed: TypedLine, refusal: UserError, first: Attempt): Promise<void> {
     const services = this.#services
+    // The conversation has gone on since a line that is delivered again, so it could be understood differently now.
+    const answered = await services.outbox.find(first.card)
+    if (answered && answered.message.state !== 'running') return
+
     // A Spanish sentence may begin with an English command: `status de web`.
     const isSpanish = detectLanguage(typed.text, services.catalogue) === 'es'
-    const attempt: Attempt = isSpanish ? { ...first, locale: { ...first.locale, language: 'es' } } : first
+    const locale: Locale = isSpanish ? { ...first.locale, language: 'es' } : first.locale
 
-    const resolution = await resolveLine(typed, attempt.locale, refusal, services).catch(
-      (error): Resolution => ({ kind: 'failed', line: typed.text, error }),
+    const resolution = await converse(typed, locale, refusal, services).catch(
+      (error): Resolution & { locale: Locale } => ({ kind: 'failed', line: typed.text, error, locale }),
     )
+    const attempt = { ...first, locale: resolution.locale }
     if (resolution.kind === 'unresolved') return this.#answerError(refusal, attempt, resolution)
     if (resolution.kind === 'failed') return this.#answerError(resolution.error, { ...attempt, line: resolution.line })
     if (resolution.kind === 'answered') return
 
-    // The resolver offers commands, and the person chooses one with a button.
-    const { message, cluster } = resolution
-    await this.#auditRefusal(attempt, undefined, offerCode)
+    const { message, cluster, dueAtMs } = resolution
+    if (message.error) await this.#auditRefusal(attempt, undefined, message.error.code)
     const seenAtSeconds =
       cluster === undefined ? undefined : await readButtonTimestamp(message, () => services.clusters.get(cluster))
-    await this.#answer(attempt, { message, cluster, seenAtSeconds, onlyTo: typed.identity })
+    await this.#answer(attempt, { message, cluster, seenAtSeconds, dueAtMs, onlyTo: typed.identity })
   }
 
   /** Takes a click on a card. Of several clicks the first counts; the others get a card that says who was faster. */
@@ -144,7 +166,7 @@ export class Dispatch {
       if (!click && (await this.#services.outbox.find(answerKey))) return
       if (!click) throw await this.#explainLateClick(originalCard(clicked.card), locale)
 
-      if (action.startsWith('run.')) rememberCard(clicked, answerKey, this.#services)
+      await rememberClick(clicked, locale, this.#services)
       attempt.line = click.line
 
       const about = { card, who: identity, target, line: click.line, action }

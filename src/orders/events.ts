@@ -1,7 +1,9 @@
 /** The events that arrive from a chat (typed lines and clicks), and the services that are needed to answer them. */
+
 import type { AuditEntry, WriteAudit } from '../core/audit.ts'
 import type { Card, Outbox } from '../core/cards/outbox.ts'
 import type { ApprovalClass, ChangePlan } from '../core/command.ts'
+import type { Conversations } from '../core/conversation.ts'
 import type { Unavailable, UserError } from '../core/errors.ts'
 import type { Language, Locale } from '../core/language.ts'
 import type { ActionId, Target } from '../core/message.ts'
@@ -77,6 +79,9 @@ export interface DispatchServices extends Services {
   audit: WriteAudit
   outbox: Outbox & { find(key: string): Promise<Card | undefined> }
   pendingOrders: PendingOrders
+  conversations: Conversations
+  /** What `thread` is in a line that is typed below this card, where the chat has its own ids for threads. */
+  threadBelow?(card: string): Promise<string | undefined>
   /**
    * Makes a change that is no job, once for this card: not again after a crash, nor when somebody puts a handled event back
    * into Redis.

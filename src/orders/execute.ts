@@ -17,8 +17,8 @@ import type { Locale } from '../core/language.ts'
 import type { Field, Message } from '../core/message.ts'
 import { jobIdOf, type Order, type OrderedJob, type PendingOrder } from '../core/order.ts'
 import { convertArguments, listMissingArguments } from '../syntax/parse.ts'
-import { hashEssentials } from './agreed-plan.ts'
-import { askToConfirm } from './approvals.ts'
+import { hashEssentials, isAgreedPlan } from './agreed-plan.ts'
+import { approvalsNeeded, askToConfirm } from './approvals.ts'
 import type { Click, DispatchServices } from './events.ts'
 import { askForArguments } from './form.ts'
 import { withLead } from './lead.ts'
@@ -33,9 +33,10 @@ import { refuseUnseenApproval } from './unseen-approval.ts'
 /**
  * Does what an order asks for, as far as that is possible now: opens a form if arguments are missing, else plans it and goes
  * on with the plan.
+ * @param agreedPlan the hash of a plan that the requester has seen and confirmed already
  * @throws UserError
  */
-export async function executeOrder(order: Order, services: DispatchServices): Promise<void> {
+export async function executeOrder(order: Order, services: DispatchServices, agreedPlan?: string): Promise<void> {
   const command = services.catalogue.commandAt(order.path)
   const missingNames = listMissingArguments(order, command)
   if (missingNames.length > 0) return askForArguments(order, missingNames, services)
@@ -45,7 +46,7 @@ export async function executeOrder(order: Order, services: DispatchServices): Pr
 
   const located = await locateOrder(order, services)
   const planned = await withProgress(located, services, () => planForReaders(located, services))
-  await followPlan(planned, services)
+  await followPlan({ ...planned, agreedPlan }, services)
 }
 
 /**
@@ -71,7 +72,7 @@ export async function executeLine(
  * @param form the form that the order was filled in with, if it was
  */
 export async function followPlan(
-  { order: planned, plan }: { order: Order; plan: Plan },
+  { order: planned, plan, agreedPlan }: { order: Order; plan: Plan; agreedPlan?: string | undefined },
   services: DispatchServices,
   form?: PendingOrder,
 ): Promise<void> {
@@ -93,9 +94,19 @@ export async function followPlan(
   await services.alerts?.traceChange(order)
 
   const needsConfirmation = approvalClasses(services.catalogue.commandAt(order.path), plan).length > 0
-  if (needsConfirmation) await requestConfirmation(order, plan, services, form)
-  else if (plan.kind === 'act') await actNow(order, plan, services)
-  else await startJob(order, plan, services)
+  const isAgreed = agreedPlan !== undefined && isAgreedPlan(plan, agreedPlan, order, services)
+  const isChanged = agreedPlan !== undefined && !isAgreed && (needsConfirmation || plan.kind === 'run')
+
+  // A request for approvals begins as a stored confirmation.
+  const isConfirmed = needsConfirmation && isAgreed && approvalsNeeded(order, plan, services) === 0
+  if (isChanged || (needsConfirmation && !isConfirmed)) {
+    return requestConfirmation(order, plan, services, { after: form, isChanged })
+  }
+
+  const agreement = isConfirmed ? { approvedBy: [] } : undefined
+  if (agreement) await auditOrder('confirmed', order, services, { action: 'confirm', changePlan: plan, approvals: [] })
+  if (plan.kind === 'act') await actNow(order, plan, services, agreement)
+  else await startJob(order, plan, services, agreement)
 }
 
 async function showAnswer(
@@ -115,9 +126,9 @@ async function requestConfirmation(
   order: Order,
   plan: ChangePlan,
   services: DispatchServices,
-  form?: PendingOrder,
+  options: { after: PendingOrder | undefined; isChanged: boolean },
 ): Promise<void> {
-  await askToConfirm(await withSeenGuests(order, plan, services), plan, services, { after: form })
+  await askToConfirm(await withSeenGuests(order, plan, services), plan, services, options)
 
   const isPrivate = isDirectMessage({ identity: order.requester, target: order.target })
   if (isPrivate) await refuseUnseenApproval(order.card, services)

@@ -1,4 +1,5 @@
 // The tests of who may do what. `npm test` runs them for one command of each class, and `test:long` for all commands.
+
 import { createHash, randomBytes } from 'node:crypto'
 import { describe, expect, test } from 'vitest'
 import { loadCatalogue, strings } from '../../src/app/runtime.ts'
@@ -19,6 +20,7 @@ import { incidentClicks } from '../../src/features/incidents/cards/incident-clic
 import type { Oncall } from '../../src/features/incidents/oncall/oncall.ts'
 import type { Click, DispatchServices, TypedLine } from '../../src/orders/events.ts'
 import type { Entry } from '../../src/syntax/catalogue.ts'
+import { MemoryConversations } from '../commands/fixtures/memory-conversations.ts'
 import { MemoryOncall, memoryTeam } from '../commands/fixtures/memory-oncall.ts'
 import { MemoryCounters } from '../features/usage/memory-counters.ts'
 import { MemoryLog } from '../fixtures/memory-log.ts'
@@ -119,6 +121,7 @@ export function startDispatch() {
       remove: async ({ order }) => pendingOrders.delete(order.card),
       decisionOf: async () => undefined,
     },
+    conversations: new MemoryConversations(),
     once: (_about, change) => change(),
     approvals: (of) => (of === 'endangers' ? 0 : 1),
     explain: () => undefined,

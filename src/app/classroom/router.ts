@@ -6,9 +6,9 @@
  * a click, the card decides. What belongs to the class goes to its own inbox, and everything else to the commands.
  */
 import type { Identity, Membership } from '../../core/roles.ts'
+import { findTypedAnswer } from '../../dialog/conversation/open-question.ts'
 import { Dispatch } from '../../dialog/dispatch.ts'
 import { guessCommand } from '../../dialog/resolver/guess-line.ts'
-import { findAnsweredButton } from '../../dialog/resolver/replies.ts'
 import { Inbox } from '../../engine/messaging/inbox.ts'
 import {
   conversationOf,
@@ -84,13 +84,8 @@ export async function openRouter(host: Host, membership: Membership): Promise<Ro
 
   /** Takes a typed "yes" or "no" to a question of a `class` command as a click, because only the class can carry it out. */
   async function findClassDecision(typed: TypedLine): Promise<Click | undefined> {
-    const answered = await findAnsweredButton(typed, services)
-    if (!answered || !(await isClassQuestion(answered.card.key))) return undefined
-
-    const { card, button } = answered
-    const clicked: Click = { ...typed, card: card.key, action: button.id }
-    if (button.plan !== undefined) clicked.plan = button.plan
-    return clicked
+    const answer = await findTypedAnswer(typed, services)
+    return answer && (await isClassQuestion(answer.click.card)) ? answer.click : undefined
   }
 
   return {

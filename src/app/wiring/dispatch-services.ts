@@ -5,6 +5,7 @@
  * it. What differs between the two, such as how the contents of a storage are listed, is passed in. ../services.ts
  * describes the members, and the features add theirs.
  */
+
 import { RedisDrafts } from '../../cluster/ha/drafts.ts'
 import type { HostMeasurer } from '../../cluster/nodes/host-measurements.ts'
 import { RedisDrains } from '../../cluster/nodes/maintenance/drains.ts'
@@ -12,6 +13,7 @@ import type { Environment } from '../../config.ts'
 import type { AuditedJobEnds } from '../../engine/jobs/audited-job-ends.ts'
 import type { JobService } from '../../engine/jobs/job-service.ts'
 import { droppedOrderOf, RedisPendingOrders } from '../../engine/jobs/pending-orders.ts'
+import { RedisConversations } from '../../engine/messaging/conversations.ts'
 import type { RedisPreferences } from '../../engine/messaging/preferences.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { explainLine } from '../../proxmox/explain.ts'
@@ -21,6 +23,7 @@ import { createErrorExplainer } from '../explain-error.ts'
 import { openInstalls } from '../install.ts'
 import { type Runtime, strings } from '../runtime.ts'
 import { createAccountSearch } from '../team.ts'
+import { findThreadBelow } from '../thread-below.ts'
 import { type FeatureServices, limitToCluster, listCardClicks } from './feature-hooks.ts'
 
 /** How long a confirmation or an approval stays open. */
@@ -82,6 +85,8 @@ export function createDispatchServices(parts: {
     measureHosts: parts.hostMeasurer.ask,
     entriesOf: config.clusters.length > 1 ? entriesOf : undefined,
     outbox: runtime.outbox,
+    conversations: new RedisConversations(queueRedis, prefix, recordCrypto),
+    threadBelow: (card) => findThreadBelow(card, runtime),
     async once(about, change) {
       if (await hasEnded(about.card)) return
 

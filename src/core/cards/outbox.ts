@@ -28,6 +28,8 @@ export interface Card {
   cluster?: string | undefined
   /** Its buttons mean the guests and snapshots of this moment, on the cluster's clock. */
   seenAtSeconds?: number | undefined
+  /** The time that it shows for the change which it offers. "In 2 hours" would be another one at the click. */
+  dueAtMs?: number | undefined
   /** It is changed again at this time, so it is kept until then, with the card whose thread it belongs to. */
   neededAtMs?: number
   /** Without one, the card has the language of its channel. */

@@ -7,11 +7,14 @@
  * A button can be days old, and Proxmox gives the VMID of a deleted guest to a new one. So the command is bound to the
  * guests as they were when the card was shown (`seenAtSeconds`).
  */
+
+import type { Card } from '../../core/cards/outbox.ts'
 import { readVmidEvents } from '../../core/guests/guest-history.ts'
+import type { Locale } from '../../core/language.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { Order } from '../../core/order.ts'
 import type { ProxmoxPort } from '../../core/ports.ts'
-import type { CardClicks, DispatchServices, TypedLine } from '../../orders/events.ts'
+import type { CardClicks, Click, DispatchServices, TypedLine } from '../../orders/events.ts'
 import { executeOrder } from '../../orders/execute.ts'
 import { bindToSeenGuests, readNamedVmids } from '../../orders/order-guests.ts'
 import { readOrder } from '../../orders/read-order.ts'
@@ -22,27 +25,36 @@ export const commandClicks: CardClicks = async (clicked, locale, services) => {
   const buttonLine = card?.message.actions?.find(({ id }) => id === clicked.action)?.line
   if (!card || buttonLine === undefined) return undefined
 
-  // The line names the card's cluster, because the same VMID is another guest in the default cluster of the channel.
-  const needsClusterName = card.cluster && services.clusterNames.length > 1
-  const line = needsClusterName ? `${buttonLine} cluster:${card.cluster}` : buttonLine
+  return {
+    line: withClusterOf(card, buttonLine, services),
+    isRepeatable: true,
+    take: async () => executeOrder(await readButtonOrder(card, buttonLine, clicked, locale, services), services),
+  }
+}
 
-  const { event, at = services.now(), identity, target, locales } = clicked
-  const text = `/pve ${spellLine(line, locale.language, services.catalogue)}`
-  const typed: TypedLine = { event, at, identity, target, locales, text }
+/** The line names the card's cluster, because the same VMID is another guest in the default cluster of the channel. */
+export const withClusterOf = ({ cluster }: Card, line: string, { clusterNames }: DispatchServices): string =>
+  cluster && clusterNames.length > 1 ? `${line} cluster:${cluster}` : line
 
-  // A message that only one person sees cannot have a thread.
-  const thread = card.thread ?? (card.onlyTo === undefined ? card.key : undefined)
+/** The thread in which a click on this card is answered. A message that only one person sees cannot have a thread. */
+export const threadOfAnswer = ({ key, thread, onlyTo }: Card): string | undefined =>
+  thread ?? (onlyTo === undefined ? key : undefined)
+
+/** The order that a button of this card gives. @throws UserError */
+export async function readButtonOrder(
+  card: Card,
+  buttonLine: string,
+  { event, at, identity, target, locales }: Click,
+  locale: Locale,
+  services: DispatchServices,
+): Promise<Order> {
+  const text = `/pve ${spellLine(withClusterOf(card, buttonLine, services), locale.language, services.catalogue)}`
+  const typed: TypedLine = { event, at: at ?? services.now(), identity, target, locales, text }
+  const thread = threadOfAnswer(card)
   if (thread) typed.thread = thread
 
-  return {
-    line,
-    isRepeatable: true,
-    async take() {
-      const order = await readOrder(typed, locale, services)
-      const seenAtSeconds = card.seenAtSeconds ?? (await estimateSeenAt(card.key, order, services))
-      await executeOrder(await bindToSeenGuests(order, seenAtSeconds, services), services)
-    },
-  }
+  const order = await readOrder(typed, locale, services)
+  return bindToSeenGuests(order, card.seenAtSeconds ?? (await estimateSeenAt(card.key, order, services)), services)
 }
 
 /** Older cards are no longer stored. */

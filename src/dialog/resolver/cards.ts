@@ -2,17 +2,34 @@
  * Builds the cards (chat messages) that answer a line which is no exact command.
  *
  * A question is answered at once, with the exact command below the answer so that people learn it. A change is only
- * offered: the card shows its command and a button, and nothing runs until that is clicked.
+ * offered: the card shows its plan and its command, and nothing runs until the person agrees.
  */
 
-import type { Answer } from '../../core/command.ts'
+import { closestMatches } from '../../core/closest-matches.ts'
+import { type Answer, approvalClasses } from '../../core/command.ts'
 import { interpolate, type Language } from '../../core/language.ts'
-import { type Abridged, type Action, commandButton, type Message, offerCode } from '../../core/message.ts'
+import {
+  type Abridged,
+  type Action,
+  commandButton,
+  type Message,
+  offerCode,
+  optionalField,
+  questionCode,
+} from '../../core/message.ts'
 import type { Template } from '../../core/placeholders.ts'
-import { shortTitle } from '../../orders/order-card.ts'
+import { redact } from '../../core/redact.ts'
+import type { DispatchServices } from '../../orders/events.ts'
+import { describeMissing } from '../../orders/form.ts'
+import { planFields, shortTitle } from '../../orders/order-card.ts'
+import { planHash } from '../../orders/planning.ts'
 import { formatDueTime } from '../../orders/schedule.ts'
-import type { Preview } from './preview.ts'
+import { listMissingArguments } from '../../syntax/parse.ts'
+import type { Inventory } from './entities.ts'
+import type { Interpretation } from './interpret.ts'
+import type { InexactLine, Preview } from './preview.ts'
 import { resolverTexts } from './texts.ts'
+import { looksLikeName } from './unaccounted.ts'
 
 export type Offer = Exclude<Preview, { kind: 'refused' }>
 
@@ -38,7 +55,8 @@ export function withButtons(answer: Answer, offers: readonly Offer[]): Answer {
 }
 
 /** Asks before anything runs. A program that reads the card sees a refusal, since nothing was done. */
-export function offerCard(offers: readonly Offer[], clusterArgument: string, language: Language): Message {
+export function offerCard(offers: readonly Offer[], { clusterArgument, locale, services }: InexactLine): Message {
+  const { language } = locale
   const texts = resolverTexts[language]
   const commands = offers.map(({ reading }) => reading.line + clusterArgument)
   const [only] = offers
@@ -49,12 +67,16 @@ export function offerCard(offers: readonly Offer[], clusterArgument: string, lan
     const button = commandButton(only.reading.line, only.kind === 'form' ? texts.openForm : label)
     // The title of some plans is a question already.
     const title = shortTitle(only.title).replace(/^¿|\?$/g, '')
-    return {
+    const card: Message = {
       title: interpolate(question, { title }),
       state: 'refused',
       error: { code: offerCode, says, hint: commands[0]!, commands },
       actions: [{ ...button, style: 'primary' }],
     }
+
+    const missing = listMissingArguments(only.order, only.reading.entry.command)
+    if (missing.length > 0) card.text = `${describeMissing(only.order, missing, services)} ${texts.typeMissing}`
+    return only.kind === 'planned' ? withPlan(card, only, services) : card
   }
 
   const rows = offers.map(
@@ -65,6 +87,63 @@ export function offerCard(offers: readonly Offer[], clusterArgument: string, lan
     state: 'refused',
     error: { code: offerCode, says: texts.unsure, hint: rows.join('\n'), commands },
     actions: offers.map(buttonOf),
+  }
+}
+
+/** People see the plan with Confirm and Cancel. Programs also find Run, after which the command asks for its confirmation. */
+function withPlan(
+  card: Message,
+  { order, plan, reading }: Extract<Offer, { kind: 'planned' }>,
+  services: DispatchServices,
+): Message {
+  const strings = services.strings[order.language]
+  const isDangerous = approvalClasses(reading.entry.command, plan).some(
+    (approvalClass) => approvalClass !== 'endangers',
+  )
+  const style = isDangerous ? 'danger' : 'primary'
+  const actions: Action[] = [
+    { id: 'confirm', label: strings.actions.confirm, style, plan: planHash(order, plan, services) },
+    { id: 'cancel', label: strings.actions.cancel },
+  ]
+
+  const fields = [...planFields(plan, strings), ...optionalField(resolverTexts[order.language].reason, reading.reason)]
+  return { ...card, fields, actions: [...(card.actions ?? []), ...actions], abridged: { fields, actions } }
+}
+
+/** Asks what a part of the line means. Nothing is planned. */
+export const questionCard = (title: string, says: string, hint: string): Message => ({
+  title: shortTitle(title),
+  state: 'refused',
+  error: { code: questionCode, says, hint, commands: [] },
+})
+
+/** Asks about the words that a change would drop. */
+export function unaccountedCard(
+  { readings: [reading], unaccounted = [], isSmallTalkLeft }: Interpretation,
+  inventory: Inventory | undefined,
+  { locale, clusterArgument }: InexactLine,
+): Message {
+  const texts = resolverTexts[locale.language]
+  const words = [...new Set(unaccounted.map(({ text }) => redact(text)))].join(', ')
+  const summary = reading!.entry.command.text[locale.language].summary
+  const says = interpolate(texts.unaccounted, { summary, words })
+
+  const name = unaccounted.find(looksLikeName)?.text
+  if (name !== undefined && inventory) {
+    const names = [...inventory.nodes, ...inventory.guests].map((named) => named.name)
+    const near = closestMatches(name, names).join(', ')
+    const hint = near === '' ? texts.sayAgain : interpolate(texts.nearNames, { near })
+    return questionCard(interpolate(texts.noSuchName, { name: redact(name) }), says, hint)
+  }
+
+  const title = interpolate(texts.whatIsMeant, { words })
+  if (!isSmallTalkLeft) return questionCard(title, says, texts.sayAgain)
+
+  const line = reading!.line + clusterArgument
+  return {
+    ...questionCard(title, says, line),
+    error: { code: questionCode, says: `${says} ${texts.withoutThem}`, hint: line, commands: [line] },
+    actions: [commandButton(reading!.line, reading!.line)],
   }
 }
 

@@ -8,12 +8,14 @@
  *
  * A "place" is a slot in one of the command's phrases, such as `{guest}`.
  */
+
 import type { z } from 'zod'
 import type { Command } from '../../core/command.ts'
 import { type ArgKind, describeArg } from '../../core/values/args.ts'
 import { parseDurationMs } from '../../core/values/duration.ts'
 import { findPeriodWord } from '../../core/values/period-words.ts'
 import { parseSize } from '../../core/values/size.ts'
+import { findPastDay } from './days.ts'
 import type { EntityKind, Inventory, NamedGuest } from './entities.ts'
 import { isGrammar, type Lexicon } from './lexicon.ts'
 import { followsUsedWord } from './new-name.ts'
@@ -124,6 +126,7 @@ export class ArgumentFiller {
     if (kind === 'boolean') return this.#findFlag(name)
     if (name === 'since' && kind === 'text') return this.#findSince()
     if (name === 'for' || name === 'since') return this.#findDuration(options)
+    if (name === 'day') return this.#findDay()
     if (name === 'service') return this.#findService()
     // The options of these are everyday verbs: "stop the backup" is no backup with `mode:stop`.
     if (name === 'mode' || name === 'state') return undefined
@@ -205,6 +208,12 @@ export class ArgumentFiller {
     return parts.length === 0 ? undefined : parts.join(' ')
   }
 
+  #findDay(): string | undefined {
+    const found = findPastDay(this.#pool.listUnused(() => true))
+    for (const word of found?.words ?? []) this.#pool.used.add(word)
+    return found?.day
+  }
+
   #findService(): string | undefined {
     const [word] = this.#pool.listUnused(({ text, thing }) => !thing && unitPattern.test(text.toLowerCase()))
     return word && this.#pool.takeText(word, 'service').toLowerCase()
@@ -217,12 +226,14 @@ export class ArgumentFiller {
           ? option.startsWith(`${word.text.toLowerCase()}-`)
           : this.#context.lexicon.find(option)?.term === word.term
 
-      const version = this.#pool.words[this.#pool.words.indexOf(word) + 1]?.text ?? ''
+      const next = this.#pool.words[this.#pool.words.indexOf(word) + 1]
       const meantOptions = options.filter(isMeant)
       if (meantOptions.length === 0) continue
 
       this.#pool.used.add(word)
-      return meantOptions.find((option) => option.endsWith(`-${version}`)) ?? meantOptions[0]
+      const ofVersion = meantOptions.find((option) => option.endsWith(`-${next?.text}`))
+      if (next && ofVersion) this.#pool.used.add(next)
+      return ofVersion ?? meantOptions[0]
     }
     return undefined
   }
@@ -263,17 +274,17 @@ export class ArgumentFiller {
 
   #findNode(): string | undefined {
     // In "restart web on pve1" and "move web from pve1", the node only says where the guest is.
+    const isOrigin = (word: Word): boolean =>
+      'guest' in this.values && /^(?:from|off|of|del?|desde)$/i.test(this.#pool.wordBefore(word)?.text ?? '')
     for (const word of this.#pool.listEntities(['node'])) {
-      const before = this.#pool.wordBefore(word)
-      const isOrigin = /^(?:from|off|of|del?|desde)$/i.test(before?.text ?? '')
-      const isLocation = word.thing?.value === this.#pool.guest?.node && before?.term === 'filler'
-      if ('guest' in this.values && (isOrigin || isLocation)) this.#pool.used.add(word)
+      const isLocation = 'guest' in this.values && this.#pool.wordBefore(word)?.term === 'filler'
+      if ((isOrigin(word) || isLocation) && word.thing?.value === this.#pool.guest?.node) this.#pool.used.add(word)
     }
 
     // For a command on many guests, a node means all guests on it. Only a phrase can say so.
     if ('vmids' in this.#command.args.shape && !this.#pool.emptyPlaces.has('node')) return undefined
 
-    const nodes = this.#pool.listEntities(['node'])
+    const nodes = this.#pool.listEntities(['node']).filter((candidate) => !isOrigin(candidate))
     const word = nodes.find((candidate) => this.#pool.wordBefore(candidate)?.term === 'to') ?? nodes[0]
     return word && this.#pool.take(word)
   }
@@ -288,12 +299,13 @@ export class ArgumentFiller {
 
     for (const word of others) this.#pool.used.add(word)
     delete this.values.guest
-    return [first, ...others.map(({ thing }) => thing!.guest!)].map(({ vmid }) => vmid).join(',')
+    return [...new Set([first, ...others.map(({ thing }) => thing!.guest!)].map(({ vmid }) => vmid))].join(',')
   }
 
   /** The name of a new guest, snapshot or host. A name that can be given by position is the subject of its command. */
   #fillNewName(): void {
-    const name = this.#command.positionals?.find(
+    const isCalled = 'vmid' in this.#command.args.shape && this.#pool.words.some(({ term }) => term === 'called')
+    const name = (isCalled ? ['name'] : this.#command.positionals)?.find(
       (candidate) => ['name', 'host'].includes(candidate) && !(candidate in this.values),
     )
     const word = name === undefined ? undefined : this.#pool.findNewName(this.#command)

@@ -9,13 +9,17 @@
  * A wrong answer to a question costs little, but a wrong change can do harm. So a change must really be requested, and
  * needs a higher score the more it risks. See docs/develop/architecture.md, "From a sentence to a command".
  */
+
 import type { Risk } from '../../core/command.ts'
 import type { Language } from '../../core/language.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
+import { tryReadLine } from '../../orders/read-order.ts'
 import { readsAt, takesAt } from '../../syntax/at-argument.ts'
 import type { Catalogue, Entry } from '../../syntax/catalogue.ts'
 import { byFrequencyOfUse } from '../../syntax/everyday.ts'
+import { listMissingArguments, readArguments } from '../../syntax/parse.ts'
 import { quote, writeLine } from '../../syntax/write-line.ts'
+import { isPastDay } from './days.ts'
 import type { Inventory } from './entities.ts'
 import { isGrammar } from './lexicon.ts'
 import { listUnmatchedWords, type Match, type MatchContext, matchPattern } from './match.ts'
@@ -23,6 +27,7 @@ import { emptyInventory, getPhraseIndex } from './phrase-index.ts'
 import { isLoneVerb, isRequested } from './requested.ts'
 import { detectSentenceLanguage, readSentence, type Sentence } from './sentence.ts'
 import { findTimeOfChange, type TimeOfChange } from './time-of-change.ts'
+import { listReasonWords, listUnaccountedWords, looksLikeName, mayBeSmallTalk } from './unaccounted.ts'
 import { isVague } from './weights.ts'
 import { isTooLong, isUnknown, type Word } from './words.ts'
 
@@ -34,6 +39,12 @@ export interface Reading {
   isChange: boolean
   /** It names an address, which its plan might contact. */
   hasAddress: boolean
+  /** The arguments of `line`, without its `at:`. */
+  values: Readonly<Record<string, string>>
+  /** The sentence has no value for a place of the phrase, or for an argument that the command requires. */
+  isIncomplete: boolean
+  /** The words that were taken as the reason for a change, and so have no effect on it. */
+  reason: string
   /** From 0 to 1. */
   score: number
 }
@@ -45,6 +56,8 @@ type Verdict =
   | 'unsure'
   /** The sentence speaks of a change without asking for it, as in "do not stop db". */
   | 'refrain'
+  /** The sentence asks for the first reading, but with words that this change would drop. */
+  | 'partial'
   | 'nothing'
 
 export interface Interpretation {
@@ -53,6 +66,10 @@ export interface Interpretation {
   readings: Reading[]
   /** Some word is neither known nor a name in the cluster, such as the number of a guest that does not exist. */
   hasUnknownWords: boolean
+  /** The words that stand in the way of a change: those that it would drop, or the negation. */
+  unaccounted?: Word[]
+  /** Those words may well be small talk, so the change may still be offered without them. */
+  isSmallTalkLeft?: boolean
 }
 
 type Decision = Omit<Interpretation, 'hasUnknownWords'>
@@ -72,7 +89,7 @@ const minScores = {
 const minScoreOfChange: Record<Risk, number> = { reads: 0.6, changes: 0.58, endangers: 0.62, destroys: 0.74 }
 
 /** How far behind the first reading another one is still offered. A second change must fit as well as the first. */
-const margins = { read: 0.15, change: 0.005 }
+const margins = { read: 0.15, change: 0.005, partial: 0.1 }
 
 /** @param inventory what the person may see of the cluster, if it could be read */
 export function interpret(
@@ -94,24 +111,57 @@ export function interpret(
   const result = { ...decide(context), hasUnknownWords: sentence.words.some(isUnexplained) }
 
   const time = findTimeOfChange(sentence)
-  if (!time || isTimeTaken(result)) return result
+  if (!time || (isTimeTaken(result) && !mayHappenOnce(result, sentence))) return result
 
   const rest = readSentence(time.rest, lexicon, names, teamNames)
-  const readings = listReadingsAt(decide({ ...context, sentence: rest }), time)
-  if (readings.length > 0) return { verdict: 'sure', readings, hasUnknownWords: rest.words.some(isUnexplained) }
+  const withoutTime = decide({ ...context, sentence: rest })
+  const readings = listReadingsAt(withoutTime, time)
+  if (readings.length > 0) return { ...withoutTime, readings, hasUnknownWords: rest.words.some(isUnexplained) }
+  if (isTimeTaken(result)) return result
 
   // A change that was asked for with a time is never offered for now.
   const reads = result.readings.filter(({ isChange }) => !isChange)
-  return reads.length === result.readings.length ? result : { ...result, verdict: 'refrain', readings: reads }
+  const isAsked = result.verdict === 'partial' && !result.isSmallTalkLeft
+  if (isAsked || reads.length === result.readings.length) return result
+  return { verdict: 'refrain', readings: reads, hasUnknownWords: result.hasUnknownWords }
 }
 
-/** Whether the time is an argument of the likeliest change, as in "back up db at 3am", or a part of its note. */
-function isTimeTaken({ readings: [first] }: Decision): boolean {
-  if (!first?.isChange) return false
+/** The one reading of a line that is an exact command without faults. */
+export function interpretExactLine(line: string, catalogue: Catalogue): Interpretation | undefined {
+  const read = tryReadLine(line, catalogue)
+  if (!read || read.isGroupAlone) return undefined
+
+  const { entry } = read
+  const { given, faults } = readArguments(read.rest, entry.command)
+  if (faults.length > 0) return undefined
+
+  const { values, at } = given
+  const reading: Reading = {
+    entry,
+    line: writeLine(entry, values) + (at === undefined ? '' : ` at:${quote(at)}`),
+    isChange: isChange({ entry }),
+    hasAddress: hasAddress(values),
+    values,
+    isIncomplete: listMissingArguments(given, entry.command).length > 0,
+    reason: '',
+    score: 1,
+  }
+  return { verdict: 'sure', readings: [reading], hasUnknownWords: false }
+}
+
+/** Whether the time is an argument of the likeliest change, as in "back up db daily at 3am", or a part of its note. */
+function isTimeTaken({ verdict, readings: [first] }: Decision): boolean {
+  if (!first?.isChange || verdict === 'partial') return false
 
   const { command } = first.entry
   return !readsAt(command) || ['when', 'until', 'handoff', 'text'].some((name) => name in command.args.shape)
 }
+
+/** A command with an `at` of its own repeats its work, which only a word such as "every" asks for. */
+const mayHappenOnce = ({ readings: [first] }: Decision, { words }: Sentence): boolean =>
+  first !== undefined &&
+  'at' in first.entry.command.args.shape &&
+  !words.some(({ term }) => term === 'daily' || term === 'regular')
 
 /** The changes that the sentence asks for without its time, each ordered for that time. */
 function listReadingsAt({ readings }: Decision, { at, isInOtherClause }: TimeOfChange): Reading[] {
@@ -134,10 +184,20 @@ function decide(context: MatchContext): Decision {
   const needsHelp = likeliest && (isChange(likeliest) || /^\s*(?:help|ayuda)\b(?! me\b)/i.test(sentence.text))
   if (sentence.isHowTo && needsHelp && likeliest.entry.path !== 'help') return explainHow(likeliest, context)
 
-  const allowed = matches.filter((match) => !isChange(match) || isRequested(match, context))
-  const readings = selectMatches(allowed).map(toReading)
+  const requested = matches.filter((match) => !isChange(match) || isRequested(match, context))
+  const allowed = requested.filter((match) => !isChange(match) || listUnaccountedWords(match, context).length === 0)
 
-  return { verdict: judge(readings[0], matches, allowed, sentence), readings }
+  // A worse reading that happens to drop nothing is not what was asked either.
+  const [best] = requested
+  if (best && !allowed.includes(best) && (allowed[0]?.score ?? 0) < best.score - margins.partial) {
+    const unaccounted = listUnaccountedWords(best, context)
+    const isSmallTalkLeft = unaccounted.every((word) => mayBeSmallTalk(word, sentence.words))
+    return { verdict: 'partial', readings: [toReading(best, context)], unaccounted, isSmallTalkLeft }
+  }
+
+  const readings = selectMatches(allowed).map((match) => toReading(match, context))
+  const verdict = judge(readings[0], matches, allowed, sentence)
+  return verdict === 'refrain' ? { verdict, readings, unaccounted: [...sentence.doubts] } : { verdict, readings }
 }
 
 /** @param first the likeliest of the `allowed` matches */
@@ -171,7 +231,7 @@ function toSearchTerms({ term, form, thing }: Word): string[] {
   return query
 }
 
-const isChange = ({ entry: { command } }: Match): boolean =>
+const isChange = ({ entry: { command } }: Pick<Match, 'entry'>): boolean =>
   command.risk !== 'reads' || command.phrases?.isChange === true
 
 function isPlausible(match: Match, { sentence }: MatchContext): boolean {
@@ -212,11 +272,24 @@ function byLikelihood(a: Match, b: Match): number {
   return lead || rankRisk(a) - rankRisk(b) || byFrequencyOfUse(a.entry.path, b.entry.path)
 }
 
-function toReading(match: Match): Reading {
-  const { entry, values, score } = match
-  const hasAddress = [values.host, values.url].some((value) => /[.:]/.test(value ?? ''))
-  return { entry, line: writeLine(entry, values), isChange: isChange(match), hasAddress, score }
+function toReading(match: Match, context: MatchContext): Reading {
+  const { entry, values, score, emptyPlaces } = match
+  const reasonWords = listReasonWords(match, context)
+  const isReasonWorthQuoting = reasonWords.some(({ term }) => !isGrammar(term) && !isVague(term))
+
+  return {
+    entry,
+    line: writeLine(entry, values),
+    isChange: isChange(match),
+    hasAddress: hasAddress(values),
+    values,
+    isIncomplete: emptyPlaces.length > 0 || listMissingArguments(match, entry.command).length > 0,
+    reason: isReasonWorthQuoting ? reasonWords.map(({ text }) => text).join(' ') : '',
+    score,
+  }
 }
+
+const hasAddress = ({ host, url }: Reading['values']): boolean => [host, url].some((value) => /[.:]/.test(value ?? ''))
 
 /** The first match and those that are nearly as good, each command once. */
 function selectMatches(matches: readonly Match[]): Match[] {
@@ -236,11 +309,21 @@ function selectMatches(matches: readonly Match[]): Match[] {
 }
 
 /** "How do I …" is answered with the command's help, and the command itself is one click away. */
-function explainHow(match: Match, { catalogue, sentence }: MatchContext): Decision {
-  const change = toReading(match)
+function explainHow(match: Match, context: MatchContext): Decision {
+  const { catalogue, sentence } = context
+  const change = toReading(match, context)
   const help = catalogue.get('help')
   if (!help) return { verdict: 'nothing', readings: [] }
 
-  const explanation = { ...change, entry: help, line: `help ${change.entry.path}`, isChange: false }
-  return { verdict: 'sure', readings: sentence.doubts.length > 0 ? [explanation] : [explanation, change] }
+  const explanation = {
+    ...change,
+    entry: help,
+    line: `help ${change.entry.path}`,
+    isChange: false,
+    isIncomplete: false,
+  }
+  const dropsValue = listUnaccountedWords(match, context).some(
+    (word) => word.thing || looksLikeName(word) || isPastDay(word),
+  )
+  return { verdict: 'sure', readings: sentence.doubts.length > 0 || dropsValue ? [explanation] : [explanation, change] }
 }

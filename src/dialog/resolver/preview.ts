@@ -5,7 +5,8 @@
  * role and cluster, as if they had typed it. The plan gives the title for its button, or shows that the command would
  * be refused. A reading that lacks arguments, or whose plan could have an effect, is offered without a plan.
  */
-import type { Answer } from '../../core/command.ts'
+
+import type { Answer, ChangePlan } from '../../core/command.ts'
 import { UserError } from '../../core/errors.ts'
 import { readResources } from '../../core/guests/find.ts'
 import type { Locale } from '../../core/language.ts'
@@ -15,6 +16,7 @@ import { planOrder } from '../../orders/planning.ts'
 import { readOrder } from '../../orders/read-order.ts'
 import { limitToPools, locateOrder, requesterRights } from '../../orders/rights.ts'
 import { convertArguments, listMissingArguments } from '../../syntax/parse.ts'
+import { quote } from '../../syntax/write-line.ts'
 import type { Inventory } from './entities.ts'
 import type { Reading } from './interpret.ts'
 
@@ -51,12 +53,14 @@ export type Preview = { reading: Reading } & (
   | { kind: 'answer'; order: Order; answer: Answer }
   /** `title` says what a click does. */
   | { kind: 'ready' | 'form'; order: Order; title: string }
+  | { kind: 'planned'; order: Order; title: string; plan: ChangePlan }
   | { kind: 'refused'; error: UserError }
 )
 
 /** Plans a reading, so that no button is offered whose command would be refused. */
-export async function preview(reading: Reading, inexactLine: InexactLine): Promise<Preview> {
+export async function preview(asked: Reading, inexactLine: InexactLine): Promise<Preview> {
   const { services, locale } = inexactLine
+  const reading = withDefaults(asked, inexactLine)
   const { command } = reading.entry
   const { summary } = command.text[locale.language]
 
@@ -71,12 +75,21 @@ export async function preview(reading: Reading, inexactLine: InexactLine): Promi
     const plan = await planOrder(located, services)
     if (plan.kind === 'answer') return { reading, kind: 'answer', order: located, answer: plan.answer }
     if (plan.kind === 'run' && plan.obstacle) throw plan.obstacle
-    return { reading, kind: 'ready', order, title: plan.title }
+    return { reading, kind: 'planned', order: located, title: plan.title, plan }
   } catch (thrown) {
     const error = thrown instanceof UserError ? thrown : services.explain(thrown)
     if (error instanceof UserError) return { reading, kind: 'refused', error }
     throw thrown
   }
+}
+
+/** A sentence that names no target gets the form, where the person can choose the rest too. */
+function withDefaults(reading: Reading, { said, locale, services }: InexactLine): Reading {
+  const defaults = reading.entry.command.phrases?.defaults?.({ atMs: said.at ?? services.now(), tz: locale.tz }) ?? {}
+  const missing = Object.entries(defaults).filter(([name]) => !(name in reading.values))
+  if (Object.keys(reading.values).length === 0) return reading
+
+  return { ...reading, line: [reading.line, ...missing.map(([name, value]) => `${name}:${quote(value)}`)].join(' ') }
 }
 
 /**

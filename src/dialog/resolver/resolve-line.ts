@@ -3,13 +3,14 @@
  *
  * `interpret` gives the readings, the exact commands that the line may mean. If the best one only reads and is certain
  * enough, it runs at once. A change never runs from a guess: it is offered as a button, unless its preview shows that
- * it would be refused. Without a good reading, the parser's own refusal stands.
+ * it would be refused, or it would drop a word of the sentence. Without a good reading, the parser's own refusal stands.
  *
  * See docs/develop/architecture.md, "From a sentence to a command".
  */
+
 import type { Answer } from '../../core/command.ts'
 import { UserError } from '../../core/errors.ts'
-import { interpolate, type Locale } from '../../core/language.ts'
+import { interpolate } from '../../core/language.ts'
 import { type Action, commandButton, type Message } from '../../core/message.ts'
 import { bestEffort } from '../../core/observed.ts'
 import type { Order } from '../../core/order.ts'
@@ -17,19 +18,19 @@ import { redact } from '../../core/redact.ts'
 import type { DispatchServices, TypedLine } from '../../orders/events.ts'
 import { executeOrder, followPlan } from '../../orders/execute.ts'
 import { planOrder, withProgress } from '../../orders/planning.ts'
-import { tryReadLine } from '../../orders/read-order.ts'
 import { locateOrder } from '../../orders/rights.ts'
 import type { Entry } from '../../syntax/catalogue.ts'
 import { unwrapLine } from '../../syntax/pasted.ts'
-import { buttonOf, type Offer, offerCard, withButtons, withExactLine } from './cards.ts'
+import { buttonOf, type Offer, offerCard, unaccountedCard, withButtons, withExactLine } from './cards.ts'
+import type { Inventory } from './entities.ts'
 import { type Interpretation, interpret, type Reading } from './interpret.ts'
-import { type InexactLine, orderOf, type Preview, preview, readInventory } from './preview.ts'
+import { type InexactLine, orderOf, type Preview, preview } from './preview.ts'
 import { resolverTexts } from './texts.ts'
 
 export type Resolution =
   | { kind: 'answered' }
-  /** The card has buttons for these commands, which mean the guests of this cluster. */
-  | { kind: 'offer'; message: Message; cluster: string | undefined }
+  /** Nothing was done. If the card offers commands, they mean the guests of this cluster, and this time. */
+  | { kind: 'card'; message: Message; cluster?: string | undefined; dueAtMs?: number | undefined }
   /** The line was understood as `line`, which failed. */
   | { kind: 'failed'; line: string; error: unknown }
   | Unresolved
@@ -57,31 +58,45 @@ const clusterPattern = /(?:^|\s)(?:--|—|–)?cl[uú]ster[:=](\w[\w.+-]*)|(?:^|
 /** `vm list prod` is not read as `vm list`: a typed command keeps its refusal unless nearly all of the words fit. */
 const minScoreForTypedCommand = 0.8
 
-/** @param refusal why the line could not be taken as it was typed */
-export async function resolveLine(
-  said: TypedLine,
-  locale: Locale,
-  refusal: UserError,
-  services: DispatchServices,
-): Promise<Resolution> {
-  const typed = unwrapLine(said.text).replace(/^\/(?=\S)/, '')
+/** Separates `--explain` and `cluster:NAME`, which any line may have, from the sentence. */
+export function splitOptions(line: string): { sentence: string; cluster: string | undefined; isExplained: boolean } {
+  const typed = unwrapLine(line).replace(/^\/(?=\S)/, '')
   const [, pairedCluster, optionCluster] = clusterPattern.exec(typed) ?? []
-  const cluster = pairedCluster ?? optionCluster
-  const inexactLine = { said, locale, services, clusterArgument: cluster === undefined ? '' : ` cluster:${cluster}` }
+  const sentence = typed.replace(explainPattern, ' ').replace(clusterPattern, ' ').trim().normalize('NFC')
+  return { sentence, cluster: pairedCluster ?? optionCluster, isExplained: explainPattern.test(typed) }
+}
 
-  const sentence = typed.replace(explainPattern, ' ').replace(clusterPattern, ' ')
-  const teamNames = services.access.people.map(({ name }) => name)
-  const interpretation = interpret(sentence, services.catalogue, await readInventory(inexactLine), teamNames)
-  const typedCommand = tryReadLine(said.text, services.catalogue)?.entry
-  const readings = selectReadings(interpretation, typedCommand, refusal)
+interface InterpretedLine {
+  interpretation: Interpretation
+  inventory: Inventory | undefined
+  /** The exact command that the line begins with, if it does. */
+  typedCommand: Entry | undefined
+  /** Why the line could not be taken as it was typed. */
+  refusal: UserError
+  isExplained: boolean
+}
+
+export async function resolveLine(line: InterpretedLine, inexactLine: InexactLine): Promise<Resolution> {
+  const { interpretation, typedCommand } = line
+  const readings = selectReadings(interpretation, typedCommand, line.refusal)
 
   const [first] = readings
   if (!first) return typedCommand ? { kind: 'unresolved' } : explainUnresolved(interpretation, inexactLine)
 
   try {
+    if (interpretation.verdict === 'partial') {
+      // Somebody who may not make the change learns that first.
+      const { cluster } = await orderOf(first.entry.path, inexactLine)
+      return {
+        kind: 'card',
+        message: unaccountedCard(interpretation, line.inventory, inexactLine),
+        cluster: cluster || undefined,
+      }
+    }
+
     const isSure = interpretation.verdict === 'sure'
     // Explaining changes nothing, except for the commands that do their work while they plan.
-    const isExplained = explainPattern.test(typed) && !first.entry.command.phrases?.isChange
+    const isExplained = line.isExplained && !first.entry.command.phrases?.isChange
     if (isSure && first.isChange && isExplained) return await explain(first, inexactLine)
     if (isSure && !first.isChange) return await answerRead(first, readings.slice(1), inexactLine)
 
@@ -182,19 +197,24 @@ async function offer(
   }
 
   if (offers.length === 0) return explainUnresolved(interpretation, inexactLine)
-  const message = offerCard(offers, inexactLine.clusterArgument, inexactLine.locale.language)
-  return { kind: 'offer', message, cluster: offers.find(({ order }) => order.cluster !== '')?.order.cluster }
+  const cluster = offers.find(({ order }) => order.cluster !== '')?.order.cluster
+  return { kind: 'card', message: offerCard(offers, inexactLine), cluster, dueAtMs: offers[0]!.order.dueAtMs }
 }
 
 /** An unknown line during an outage is most likely about it. */
-async function explainUnresolved({ verdict, readings }: Interpretation, inexactLine: InexactLine): Promise<Resolution> {
+async function explainUnresolved(
+  { verdict, readings, unaccounted = [] }: Interpretation,
+  inexactLine: InexactLine,
+): Promise<Resolution> {
   const texts = resolverTexts[inexactLine.locale.language]
   const buttons = verdict === 'refrain' ? (await previewOthers(readings.slice(0, 1), inexactLine)).map(buttonOf) : []
   const resolution: Unresolved = { kind: 'unresolved', buttons }
 
   // "Unknown command: dont" would be no answer to a sentence.
   const wordCount = unwrapLine(inexactLine.said.text).split(/\s+/).length
-  if (verdict === 'refrain') resolution.says = texts.noRequest
+  const word = unaccounted[0]?.text
+  if (verdict === 'refrain')
+    resolution.says = word === undefined ? texts.noRequest : interpolate(texts.noRequestBecause, { word })
   else if (wordCount > maxWordsOfCommand) resolution.says = texts.noCommand
 
   const [id, title] = await readOpenIncident(inexactLine)

@@ -35,6 +35,8 @@ export function readSentence(
   labelNodeNumbers(words, inventory)
   labelQuantities(words)
   labelColleagues(words, teamNames)
+  labelExceptions(words)
+  markRepetition(words)
 
   const opening = words.find(({ term }) => !['filler', 'hello', 'please', 'and', 'need', 'subject'].includes(term))
   for (const word of words) {
@@ -76,6 +78,27 @@ function labelColleagues(words: Word[], teamNames: readonly string[]): void {
     const { text, clause, endIndex } = word
     words[index] = { text, clause, endIndex, term: 'unknown', thing: { kind: 'person', value: text } }
   }
+}
+
+/** In "all but web" and "todas menos web", the guest is the one that is not meant. */
+function labelExceptions(words: readonly Word[]): void {
+  for (const [index, word] of words.entries()) {
+    const next = words.slice(index + 1).find(({ term }) => !['filler', 'to', 'vm', 'node'].includes(term))
+    const isBeforeName = next?.thing?.guest !== undefined || next?.thing?.kind === 'node'
+    const isStatement = words.some(({ term, clause }) => term === 'be' && clause === word.clause)
+    if (/^(?:but|menos)$/i.test(word.text) && isBeforeName && !isStatement) word.term = 'not'
+  }
+}
+
+/** "On saturdays" and "los viernes" say "every" without that word. */
+function markRepetition(words: Word[]): void {
+  const isWeekdays = ({ text, thing }: Word, index: number): boolean =>
+    thing?.kind === 'time' && (/(?:days|bados|mingos)$/i.test(text) || /^los$/i.test(words[index - 1]?.text ?? ''))
+
+  const index = words.findIndex(isWeekdays)
+  if (index === -1) return
+  const { text, clause, endIndex } = words[index]!
+  words.splice(index, 0, { text, clause, endIndex, term: 'regular' })
 }
 
 type Stance = 'opening' | 'order' | 'request' | 'statement' | 'question'

@@ -35,10 +35,11 @@ export class WordPool {
   }
 
   findNewName(command: Command): Word | undefined {
-    // A command that takes no guest may be given the name of one, and then says that the name is in use.
-    const takesGuest = this.guest !== undefined || 'guest' in command.args.shape
-    const takenNames = takesGuest ? [] : this.listEntities(['guest'])
-    const takenName = takenNames.find((word) => followsUsedWord(word, this.words, this.used))
+    // A command that makes a guest may be given the name of one, and then says that the name is in use.
+    const takenNames = 'guest' in command.args.shape ? [] : this.listEntities(['guest'])
+    const takenName = takenNames.find(
+      (word) => followsUsedWord(word, this.words, this.used) || this.wordBefore(word)?.term === 'called',
+    )
     return findNewName(this.words, this.used) ?? takenName
   }
 

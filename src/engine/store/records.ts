@@ -88,6 +88,7 @@ export const recordDefinitions: Readonly<Record<string, RecordDefinition>> = {
     event: z.object({ event: text, identity: text, target: text }),
   }),
   card: defineRecord({ target: text, message }),
+  turn: defineRecord({ card: text, atMs: number }),
   posted: { schema: text },
   replaced: defineRecord({ posted: text, version: number }),
   message: defineRecord({ author: text, message }),

@@ -7,7 +7,7 @@
  */
 import type { VNode } from 'preact'
 import { shortJobId } from '../../../core/job-id.ts'
-import { type Action, forPeople, type Message, offerCode, type State } from '../../../core/message.ts'
+import { type Action, asksBack, forPeople, type Message, type State } from '../../../core/message.ts'
 import { Bar, percentText } from './bar.ts'
 import { ErrorPart } from './error-part.ts'
 import { FieldsPart } from './fields-part.ts'
@@ -72,8 +72,7 @@ function Card({ listed, replies, isEcho }: EntryProps): VNode {
   const { strings } = usePage()
   const clicks = useClicks(listed, replies)
   const message = forPeople(isEcho ? withFaultAsTitle(listed.message) : listed.message)
-  // For a program an offer is a refusal, but a person is asked a question.
-  const isOffer = message.error?.code === offerCode
+  const isOffer = asksBack(message)
   const state = strings.states[isOffer ? 'info' : message.state]
   return html`<article class="card state-${isOffer ? 'offer' : message.state}" data-id=${listed.id} data-revision=${listed.revision} data-lesson=${message.lesson}>
     <header class="card-head">
@@ -117,7 +116,7 @@ function Parts({ message }: { message: Message }): VNode {
 }
 
 function CardActions({ listed, clicks }: { listed: ChatMessage; clicks: Clicks }): VNode {
-  const { form, actions, error } = listed.message
+  const { form, actions, error } = forPeople(listed.message)
   return html`
     ${form && html`<${FormPart} key=${form.id} form=${form} actions=${actions ?? []} faults=${error?.fields} clicks=${clicks} />`}
     ${actions?.length && !form ? html`<${Actions} actions=${actions} clicks=${clicks} />` : null}

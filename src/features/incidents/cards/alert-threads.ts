@@ -4,8 +4,11 @@
  * An incident is shown as a chat message (its "card") in each channel of its cluster, and in direct messages to the
  * people who were paged. A reply below any of these belongs to that incident.
  */
+
+import { vmidOfSid } from '../../../cluster/guests/ha-state.ts'
 import { isDirectMessage, type Speaker } from '../../../core/direct-messages.ts'
-import type { Conversation } from '../../../orders/alerts.ts'
+import type { AlertSubject, Conversation } from '../../../orders/alerts.ts'
+import type { DispatchServices } from '../../../orders/events.ts'
 import type { Incident, Incidents } from '../incidents.ts'
 import type { PageCard } from '../oncall/page-cards.ts'
 import { cardKey, parseIncidentId } from './post-incident.ts'
@@ -49,6 +52,27 @@ export class AlertThreads {
     const open = await this.#options.incidents.list({ live: true, limit: maxSearched })
     const pages = await Promise.all(open.map((incident) => this.#listPages(incident, speaker)))
     return open.filter((_, index) => pages[index]!.length > 0)
+  }
+
+  /** See `Alerts`. */
+  async subjectsAbove(conversation: Conversation, channels: DispatchServices['channels']): Promise<AlertSubject[]> {
+    const { incidents, now } = this.#options
+    let above: Incident[]
+    if (conversation.thread !== undefined) above = [(await this.incidentOfThread(conversation)) ?? []].flat()
+    else if (isDirectMessage(conversation)) above = await this.alerting(conversation)
+    else {
+      const open = await incidents.list({ live: true, limit: maxSearched })
+      above = open.filter(({ cluster }) => channels.posts(cluster).includes(conversation.target))
+    }
+
+    return above.map(({ cluster, node, affected, problems, openedAt, alertedAt }) => {
+      const sids = [
+        ...affected.map(({ guest }) => guest),
+        ...problems.flatMap(({ key }) => /\b(?:vm|ct):\d+$/.exec(key)?.[0] ?? []),
+      ]
+      const vmids = [...new Set(sids.map(vmidOfSid))]
+      return { cluster, node, vmids, seenAtSeconds: Date.parse(openedAt) / 1000, ageMs: now() - Date.parse(alertedAt) }
+    })
   }
 
   /**

@@ -1,0 +1,105 @@
+/**
+ * Takes the clicks on an offer: the card (chat message) that shows what a sentence would change.
+ *
+ * Confirm agrees to the plan on the card, so the command does not ask again unless its plan has changed. Run is for programs
+ * and for commands that were not planned: it only runs the line, which then asks as if it had been typed.
+ *
+ * An offer is answered once. A second tap must not add another 10 GB, also when two bot processes get the taps at once.
+ */
+import { type Card, CardStage } from '../../core/cards/outbox.ts'
+import { Unavailable, UserError } from '../../core/errors.ts'
+import { interpolate, type Locale } from '../../core/language.ts'
+import { type Action, asksBack } from '../../core/message.ts'
+import { decide } from '../../orders/decisions.ts'
+import type { CardClicks, Click, DispatchServices } from '../../orders/events.ts'
+import { executeOrder } from '../../orders/execute.ts'
+import { spellLine } from '../../syntax/spell-line.ts'
+import { resolverTexts } from '../resolver/texts.ts'
+import { readButtonOrder, withClusterOf } from './command-buttons.ts'
+
+export const offerClicks: CardClicks = async (clicked, locale, services) => {
+  const card = await services.outbox.find(clicked.card)
+  if (!card || !asksBack(card.message)) return undefined
+
+  // A typed "no" also withdraws an offer that has no button for that.
+  const { actions = [], title } = card.message
+  const button: Action | undefined =
+    clicked.action === 'cancel' ? { id: clicked.action, label: '' } : actions.find(({ id }) => id === clicked.action)
+  if (!button) return undefined
+
+  const buttonLine = button.line ?? actions[0]?.line ?? title
+  const line = withClusterOf(card, buttonLine, services)
+  return {
+    line,
+    isRepeatable: true,
+    async take() {
+      const { access, catalogue } = services
+      if (button.line === undefined && card.onlyTo !== undefined && !access.samePerson(clicked.identity, card.onlyTo)) {
+        throw new UserError('not-yours', { who: access.nameOf(card.onlyTo), line })
+      }
+      if (button.id === 'cancel') return withdrawOffer(card, clicked.event, services)
+
+      const spelled = spellLine(line, card.language ?? locale.language, catalogue)
+      await closeOffer(card, spelled, clicked.event, services, () =>
+        accept(card, button, buttonLine, clicked, locale, services),
+      )
+    },
+  }
+}
+
+/** @throws UserError `nothing-waits` if it was answered meanwhile */
+export function withdrawOffer(card: Card, event: string, services: DispatchServices): Promise<void> {
+  const title = interpolate(resolverTexts[card.language ?? 'en'].cancelled, { title: describeQuestion(card) })
+  return closeOffer(card, title, event, services)
+}
+
+/** The title of a card that asks, as a statement. */
+export const describeQuestion = ({ message }: Card): string => message.title.replace(/^¿|\?$/g, '')
+
+async function closeOffer(
+  card: Card,
+  title: string,
+  event: string,
+  { conversations, outbox }: DispatchServices,
+  work?: () => Promise<void>,
+): Promise<void> {
+  if (!(await conversations.claim(card.key, event))) throw new UserError('nothing-waits')
+
+  try {
+    await work?.()
+  } catch (error) {
+    // Without Redis the job may have been queued, and the same event is delivered again.
+    const isUncertain = error instanceof Unavailable && error.code === 'redis-gone'
+    if (!isUncertain) await conversations.release(card.key)
+    throw error
+  }
+  await outbox.put({ ...card, message: { title, state: 'info' }, order: CardStage.decided })
+}
+
+async function accept(
+  card: Card,
+  { plan }: Action,
+  line: string,
+  clicked: Click,
+  locale: Locale,
+  services: DispatchServices,
+): Promise<void> {
+  const order = await readButtonOrder(card, line, clicked, locale, services)
+  if (plan === undefined) return executeOrder(order, services)
+
+  if (card.dueAtMs !== undefined) {
+    if (card.dueAtMs <= order.askedAt) throw new UserError('expired', { line })
+    order.dueAtMs = card.dueAtMs
+  }
+  await executeOrder(order, services, plan)
+
+  // A plan that others must approve has been stored for a confirmation, which this click has given already.
+  const [pending, question] = await Promise.all([
+    services.pendingOrders.find(order.card),
+    services.outbox.find(order.card),
+  ])
+  const asksSameAgain = question?.message.actions?.some((action) => action.id === 'confirm' && action.plan === plan)
+  if (pending?.kind === 'confirm' && asksSameAgain) {
+    await decide({ ...clicked, card: order.card, plan }, pending, locale.language, services)
+  }
+}

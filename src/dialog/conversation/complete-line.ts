@@ -1,0 +1,141 @@
+/**
+ * Turns a line that leans on the conversation into a sentence that stands alone. It reads no cluster and changes nothing.
+ *
+ * The result goes through the resolver like any typed sentence. So a change that comes from memory must account for every word
+ * too, names its target on its card, and waits for consent.
+ */
+import { blank } from '../../core/conversation.ts'
+import { normalizeWord } from '../../core/normalize-word.ts'
+import { isGrammar } from '../resolver/lexicon.ts'
+import { amend, type Previous } from './amend.ts'
+import { append, type Completion, isName, type Reader } from './completion.ts'
+import { completeName, findByPlace, nameTemplate } from './descriptions.ts'
+import { stripSentenceMarkers, stripValueMarkers } from './markers.ts'
+import { fillSubject, maxNamesAtOnce } from './pronouns.ts'
+import type { Subject } from './subjects.ts'
+
+export interface Context {
+  subject: Subject
+  /** The last line that was understood or asked about. */
+  previous: (Previous & { choices: readonly string[] | undefined }) | undefined
+  /** The commands that the open question offers. */
+  offered: readonly string[]
+}
+
+export interface CompletedLine extends Completion {
+  /** `amendment`: it is the sentence before with other values. */
+  source: 'typed' | 'subject' | 'amendment'
+  /** It replaces or refuses what the open question asks. */
+  isCorrection: boolean
+  isRefusal: boolean
+}
+
+/** @param isExactName the line is an exact command whose own refusal names similar guests */
+export function completeLine(text: string, context: Context, reader: Reader, isExactName = false): CompletedLine {
+  const completed = fillFromMemory(text.normalize('NFC'), context, reader)
+  if (completed.asks || (isExactName && completed.source === 'typed')) return completed
+
+  const withTemplate = { ...completed, ...nameTemplate(completed.sentence, reader) }
+  return withTemplate.asks ? withTemplate : { ...withTemplate, ...completeName(withTemplate.sentence, reader) }
+}
+
+function fillFromMemory(typed: string, { subject, previous, offered }: Context, reader: Reader): CompletedLine {
+  const { relations } = stripSentenceMarkers(typed)
+  const isRefusal = relations.has('refusal')
+  const marks = { isRefusal, isCorrection: isRefusal || relations.has('correction') }
+  const replacement = { source: 'amendment', isRefusal, isCorrection: true } as const
+
+  const list = offered.length > 1 ? offered : subject.list
+  const number =
+    previous?.isOpen && (previous.choices || offered.length > 1) ? /^#?(\d\d?)\W*$/.exec(typed)?.[1] : undefined
+  const place =
+    number === undefined
+      ? findByPlace(typed, list, [...subject.guests, ...subject.nodes], reader)
+      : { sentence: blank, entry: list[Number(number) - 1] }
+  if (place && list === offered && place.entry !== undefined) return { ...replacement, sentence: place.entry }
+  if (place && place.entry === undefined) {
+    const isAlone = reader.read(stripValueMarkers(place.sentence).rest).words.every(({ term }) => isGrammar(term))
+    const amended = isAlone && previous ? toBlank(previous.sentence, reader) : stripSentenceMarkers(place.sentence).rest
+    return { ...marks, source: 'subject', sentence: amended, asks: { choices: [...subject.list] } }
+  }
+
+  const text = place ? place.sentence.replace(blank, () => place.entry!) : typed
+  const answer = previous?.isOpen && previous.choices && readNames(text, previous.choices, reader)
+  if (answer) return { ...replacement, sentence: previous.sentence.replaceAll(blank, () => answer) }
+
+  const amendment = previous && !previous.choices ? amend(text, previous, reader) : undefined
+  const amended = amendment && { ...marks, ...amendment, source: 'amendment' as const }
+  if (amended && reader.interpret(amended.sentence).verdict === 'sure') return amended
+
+  // "Give it 8G" after a reboot amends nothing, but has its subject.
+  const own = withTopic(stripSentenceMarkers(text).rest, previous?.sentence ?? '', reader)
+  const filled = fillSubject(own, subject, reader)
+  const isFilled = filled && (!amended || reader.interpret(filled.sentence).readings[0]?.isChange)
+  if (isFilled) return { ...marks, ...filled, source: 'subject' }
+  return amended ?? { ...marks, sentence: own, source: place ? 'subject' : 'typed' }
+}
+
+/** The sentence with a `blank` for its guest or node. */
+function toBlank(sentence: string, reader: Reader): string {
+  const name = reader.read(sentence).words.find(isName)
+  return name && !sentence.includes(blank) ? sentence.replace(name.text, blank) : sentence
+}
+
+const allPattern = /^(?:both|all|amb[oa]s|(?:las|los) dos|tod[oa]s)(?: of them)?\W*$/
+
+/** The answer to "which one?", if the line is only that. */
+function readNames(text: string, choices: readonly string[], reader: Reader): string | undefined {
+  const { rest } = stripValueMarkers(text)
+  const areAll = allPattern.test(normalizeWord(rest)) && choices.length > 1 && choices.length <= maxNamesAtOnce
+  if (areAll) return choices.join(' and ')
+
+  const { words } = reader.read(rest)
+  const isOnlyNames = words.every(
+    (word) => isName(word) || ['filler', 'please', 'and', 'to', 'vm', 'container', 'node'].includes(word.term),
+  )
+  return (
+    (isOnlyNames &&
+      words
+        .filter(isName)
+        .map(({ thing }) => thing!.value)
+        .join(' and ')) ||
+    undefined
+  )
+}
+
+const countedTopics: Readonly<Record<string, string>> = {
+  backup: 'backup',
+  backups: 'backup',
+  snapshot: 'snapshot',
+  snapshots: 'snapshot',
+}
+const measuredTopics: Readonly<Record<string, string>> = { memory: 'ram', cores: 'cores', disk: 'disk', space: 'disk' }
+
+/** "One" after a verb of making: "take one now", "hazle uno". */
+const onePattern =
+  /(?<=\b(?:take|make|do|run|create|start|haz|hacer|saca|toma|crea|lanza|genera)(?:me|le)? )(?:(?:a new|a fresh|another) one|one|another|un[oa](?: nuev[oa])?|otr[oa])(?= ?(?:$|[?!.,]| (?:now|right|please|for|of|then|tonight|tomorrow|ahora|ahorita|ya|de|a|para|por|porfa|entonces|manana|esta)\b))/
+
+/** Names what the sentence before was about, where this one only says "one" or has a bare amount: "make it 4" after "how many cores". */
+function withTopic(text: string, previous: string, reader: Reader): string {
+  const terms = reader.read(previous).words.map(({ term }) => term)
+  const findTopic = (topics: Readonly<Record<string, string>>): string | undefined =>
+    terms.flatMap((term) => (Object.hasOwn(topics, term) ? topics[term]! : []))[0]
+
+  const one = onePattern.exec(normalizeWord(text))
+  const counted = findTopic(countedTopics)
+  if (one && counted) return text.slice(0, one.index) + counted + text.slice(one.index + one[0].length)
+
+  const { words } = reader.read(text)
+  const measured = findTopic(measuredTopics)
+  const hasBareAmount = words.some(
+    ({ thing }) =>
+      thing?.kind === (measured === 'cores' ? 'number' : 'size') || (measured === 'ram' && thing?.kind === 'number'),
+  )
+  const hasOwnTopic = words.some(({ term, thing }) => Object.hasOwn(measuredTopics, term) || thing?.guest)
+  return measured &&
+    hasBareAmount &&
+    !hasOwnTopic &&
+    words.some(({ form, term }) => form === 'imperative' || term === 'more')
+    ? append(text, measured)
+    : text
+}

@@ -1,0 +1,267 @@
+/**
+ * Answers a line that is no exact command, in the light of the conversation before it.
+ *
+ * The line is completed from memory (complete-line.ts) and remembered, and the offer that it corrects is withdrawn. Then the
+ * resolver answers it, or Quorum asks which guest is meant. See docs/develop/architecture.md, "A conversation".
+ */
+
+import { blank, type Turn } from '../../core/conversation.ts'
+import { UserError } from '../../core/errors.ts'
+import { interpolate, type Language, type Locale } from '../../core/language.ts'
+import { type Message, questionCode } from '../../core/message.ts'
+import { decide } from '../../orders/decisions.ts'
+import type { DispatchServices, TypedLine } from '../../orders/events.ts'
+import { tryReadLine } from '../../orders/read-order.ts'
+import { describeQuestion, withdrawOffer } from '../buttons/offer-buttons.ts'
+import { questionCard } from '../resolver/cards.ts'
+import { languageOfLine } from '../resolver/guess-line.ts'
+import { type Interpretation, interpretExactLine } from '../resolver/interpret.ts'
+import { type Resolution, resolveLine, splitOptions } from '../resolver/resolve-line.ts'
+import { resolverTexts } from '../resolver/texts.ts'
+import { looksLikeName } from '../resolver/unaccounted.ts'
+import { isTooLong } from '../resolver/words.ts'
+import { type CompletedLine, type Context, completeLine } from './complete-line.ts'
+import { isName, type Reader, replaceWords } from './completion.ts'
+import { recall, remember } from './history.ts'
+import { findAgreeButton, findOpenQuestion, type OpenQuestion, toRefusal } from './open-question.ts'
+import { readReply } from './replies.ts'
+import { openScene, type Scene } from './scene.ts'
+import { findAlertsAbove } from './subjects.ts'
+
+/** After "no, …", the rest of the line is answered only if it is understood this well. Otherwise it explains the no. */
+const minScoreAfterRefusal = 0.8
+
+/** @param refusal why the line could not be taken as it was typed */
+export async function converse(
+  typed: TypedLine,
+  typedLocale: Locale,
+  refusal: UserError,
+  services: DispatchServices,
+): Promise<Resolution & { locale: Locale }> {
+  const history = await recall(typed, services)
+  const found = await findOpenQuestion(history, services)
+  const question = found?.isLeftBehind ? undefined : found
+  const { sentence: text, isExplained } = splitOptions(typed.text)
+  const reply = readReply(text)
+
+  const { scene, completed } = await complete({ typed, locale: typedLocale, history }, question, refusal, services)
+  const { reader, inventory } = scene
+
+  // A line such as "no" or "web2" has no language of its own.
+  const goesOn = completed.source !== 'typed' || question !== undefined || reply !== undefined
+  const lastLanguage = goesOn ? history.find(({ language }) => language)?.language : undefined
+  const hasOwnLanguage = languageOfLine(text, services.catalogue) !== undefined
+  const locale = {
+    ...typedLocale,
+    language: hasOwnLanguage ? typedLocale.language : (lastLanguage ?? typedLocale.language),
+  }
+  const texts = resolverTexts[locale.language]
+
+  if (reply && question && completed.source === 'typed') {
+    await remember(typed, { isAside: true }, services)
+    const says = findAgreeButton(question) ? texts.needsYes : texts.needsChoice
+    return { kind: 'unresolved', locale, says, remark: remindOf(question, locale.language) }
+  }
+
+  const interpretation = interpretCompleted(completed, scene, services)
+  const [reading] = interpretation.readings
+  const isUnderstood = !completed.asks && ['sure', 'partial'].includes(interpretation.verdict)
+  const isWithdrawn = question !== undefined && withdraws(completed, interpretation, reader)
+  if (isWithdrawn) await withdraw(question, typed, locale.language, services)
+
+  const isOnlyNo =
+    isWithdrawn &&
+    !completed.asks &&
+    completed.source !== 'amendment' &&
+    !(isUnderstood && (reading!.isChange || reading!.score >= minScoreAfterRefusal))
+  if (isOnlyNo) {
+    const message: Message = {
+      title: interpolate(texts.cancelled, { title: describeQuestion(question.card) }),
+      state: 'info',
+    }
+    return { kind: 'card', locale, message }
+  }
+
+  // A line that was not understood may be anything, such as a password, so only its names are kept.
+  const names = listNames(completed.sentence, reader)
+  const isAside =
+    question !== undefined &&
+    !isWithdrawn &&
+    !completed.asks &&
+    !(isUnderstood && reading!.isChange) &&
+    namesNothingNew(completed.sentence, question, reader)
+  await remember(
+    typed,
+    {
+      sentence: isUnderstood || completed.asks ? completed.sentence : names.join(' ') || undefined,
+      line: isUnderstood ? reading!.line : undefined,
+      cluster: scene.cluster,
+      language: locale.language,
+      choices: completed.asks?.choices.slice(0, maxChoices),
+      isAside,
+    },
+    services,
+  )
+  if (completed.asks) return { kind: 'card', locale, message: askWhich(completed.asks, locale.language) }
+
+  const typedCommand = completed.sentence === text ? tryReadLine(typed.text, services.catalogue)?.entry : undefined
+  const resolution = await resolveLine(
+    { interpretation, inventory, typedCommand, refusal, isExplained },
+    { ...scene.inexactLine, locale },
+  )
+  if (resolution.kind !== 'unresolved') return { ...resolution, locale }
+
+  if (reply) resolution.says = texts.nothingAsked
+  if (isAside) resolution.remark = remindOf(question, locale.language)
+  return { ...resolution, locale }
+}
+
+/** Memory stays in its cluster: a line that leans on it is read there, and any other where it would be read without memory. */
+async function complete(
+  talk: { typed: TypedLine; locale: Locale; history: Turn[] },
+  question: OpenQuestion | undefined,
+  refusal: UserError,
+  services: DispatchServices,
+): Promise<{ scene: Scene; completed: CompletedLine }> {
+  const { sentence: text } = splitOptions(talk.typed.text)
+  const asTyped: CompletedLine = { sentence: text, source: 'typed', isCorrection: false, isRefusal: false }
+  const offered = question?.card.message.actions?.flatMap(({ line }) => line ?? []) ?? []
+  const isExactName = /^unknown-(?:guest|node)/.test(refusal.code)
+
+  const completeIn = async (scene: Scene): Promise<CompletedLine> => {
+    const { subject, reader } = scene
+    if (!subject || isTooLong(text)) return asTyped
+
+    const reply = readReply(text)
+    // The card has asked whether some words may be left out, and now shows the plan without them.
+    const isYesToRest = reply !== 'no' && question?.card.message.error?.code === questionCode && offered.length === 1
+    if (reply)
+      return isYesToRest ? { ...asTyped, sentence: offered[0]!, source: 'amendment', isCorrection: true } : asTyped
+
+    const previous = await findPrevious(scene.turns, question, services)
+    const completed = completeLine(text, { subject, previous, offered }, reader, isExactName)
+    if (completed.source === 'typed' || completed.asks) return completed
+
+    const typedNames = listNames(text, reader)
+    const remembered = reader
+      .read(completed.sentence)
+      .words.filter(({ thing }) => thing?.guest && !typedNames.includes(thing.value))
+    if (!(await subject.isReplaced(remembered.map(({ thing }) => thing!.guest!.vmid)))) return completed
+    return {
+      ...completed,
+      sentence: replaceWords(completed.sentence, remembered, blank),
+      asks: { choices: [], cause: 'subject-gone' },
+    }
+  }
+
+  const scene = await openScene(talk, await findAlertsAbove(talk.typed, talk.history, services), services)
+  const completed = await completeIn(scene)
+  if (completed.source !== 'typed' || !scene.isClusterFromMemory) return { scene, completed }
+
+  const ownScene = await openScene({ ...talk, history: [] }, [], services)
+  return { scene: ownScene, completed: await completeIn(ownScene) }
+}
+
+async function findPrevious(
+  turns: readonly Turn[],
+  question: OpenQuestion | undefined,
+  { outbox }: DispatchServices,
+): Promise<Context['previous']> {
+  const turn = turns.find(
+    ({ sentence, line, choices }) =>
+      sentence !== undefined && (line !== undefined || choices !== undefined) && !line?.startsWith('hello'),
+  )
+  if (!turn) return undefined
+
+  // The question may be a form or a confirmation that has followed the yes to this turn.
+  const isAsked = question !== undefined && (question.turn === turn || question.turn.sentence === undefined)
+  const isRefused = turn === turns[0] && (await outbox.find(turn.card))?.message.state === 'refused'
+  return { sentence: turn.sentence!, choices: turn.choices, isOpen: isAsked || isRefused }
+}
+
+/** An exact line whose values were replaced stays exact, so that none of its arguments is lost. */
+function interpretCompleted(
+  { sentence, source }: CompletedLine,
+  { reader }: Scene,
+  { catalogue }: DispatchServices,
+): Interpretation {
+  const interpretation = reader.interpret(sentence)
+  const exact = source === 'amendment' ? interpretExactLine(sentence, catalogue) : undefined
+  const [reading] = interpretation.readings
+  const isOtherCommand =
+    interpretation.verdict === 'sure' &&
+    !interpretation.readings.some(({ entry }) => entry.file === exact?.readings[0]?.entry.file)
+  const hasWordAsName = /\bcalled\b/.test(sentence) && reading !== undefined
+  return exact && !isOtherCommand && !hasWordAsName ? exact : interpretation
+}
+
+/** A question in between, such as "wait, is it running?", withdraws nothing. */
+function withdraws(
+  { sentence, isCorrection, isRefusal, source }: CompletedLine,
+  { verdict, readings }: Interpretation,
+  reader: Reader,
+): boolean {
+  if (verdict === 'sure' && !readings[0]!.isChange)
+    return (isRefusal && !sentence.includes('?')) || (isCorrection && source === 'amendment')
+  return isCorrection || (!isTooLong(sentence) && reader.read(sentence).doubts.some(({ term }) => term === 'not'))
+}
+
+async function withdraw(
+  question: OpenQuestion,
+  typed: TypedLine,
+  language: Language,
+  services: DispatchServices,
+): Promise<void> {
+  // A card that has only asked for a word has nothing to withdraw.
+  if (!question.card.message.actions?.length) return
+
+  try {
+    if (question.pending) await decide(toRefusal(question, typed), question.pending, language, services)
+    else await withdrawOffer(question.card, typed.event, services)
+  } catch (error) {
+    // It has been answered or has expired meanwhile, and its card says so.
+    if (!(error instanceof UserError)) throw error
+  }
+}
+
+const listNames = (sentence: string, reader: Reader): string[] =>
+  isTooLong(sentence)
+    ? []
+    : reader
+        .read(sentence)
+        .words.filter(isName)
+        .map(({ thing }) => thing!.value)
+
+/** A line with another name, number or time may be a correction that was not understood, so a yes must not pass it. */
+function namesNothingNew(sentence: string, { turn }: OpenQuestion, reader: Reader): boolean {
+  if (isTooLong(sentence)) return false
+
+  const asked = reader.read(turn.sentence ?? '').words.map(({ thing }) => thing?.value)
+  return reader
+    .read(sentence)
+    .words.every((word) =>
+      word.thing ? asked.includes(word.thing.value) : !looksLikeName(word) && word.term !== 'later',
+    )
+}
+
+const remindOf = ({ card }: OpenQuestion, language: Language): string =>
+  interpolate(resolverTexts[language].stillOpen, { title: card.message.title })
+
+const maxChoices = 10
+
+function askWhich({ choices, cause }: NonNullable<CompletedLine['asks']>, language: Language): Message {
+  const texts = resolverTexts[language]
+  const says = { 'subject-gone': texts.subjectGone, 'no-template': texts.noTemplate, none: texts.unchanged }[
+    cause ?? 'none'
+  ]
+  if (choices.length === 0) return questionCard(texts.whichSubject, says, texts.typeName)
+
+  const shown = choices.slice(0, maxChoices)
+  const list = new Intl.ListFormat(language, { type: 'disjunction' })
+  const names = choices.length > maxChoices ? `${shown.join(', ')}…` : list.format(shown)
+  return questionCard(
+    interpolate(texts.whichOf, { names }),
+    says,
+    choices.length > 1 ? texts.typeChoice : texts.typeName,
+  )
+}

@@ -1,0 +1,104 @@
+/**
+ * Replaces the description of a guest by its name: "the second one", "the template", or "web" for web1.
+ *
+ * Where a description fits several guests, Quorum asks which one is meant.
+ */
+import { blank } from '../../core/conversation.ts'
+import { normalizeWord } from '../../core/normalize-word.ts'
+import { isGrammar } from '../resolver/lexicon.ts'
+import { isVague } from '../resolver/weights.ts'
+import { isUnknown } from '../resolver/words.ts'
+import { type Completion, type Reader, replaceWords, scoreWithName } from './completion.ts'
+
+const ordinals = [
+  'first|1st|former|primer[oa]?',
+  'second|2nd|segund[oa]',
+  'third|3rd|tercer[oa]?',
+  'fourth|4th|cuart[oa]',
+  'fifth|5th|quint[oa]',
+]
+const last = 'last|latter|ultim[oa]'
+const other = 'other|otr[oa]'
+
+const ordinalPattern = new RegExp(
+  `(?<article>\\b(?:the|el|la|al|del) )?\\b(?<ordinal>${[...ordinals, last, other].join('|')})\\b` +
+    '(?<noun> (?:one|vm|machine|guest|container|option|maquina|contenedor|opcion)\\b| (?:node|nodo)\\b(?<!(?:other|otro) .*))?' +
+    '(?: (?:of them|(?:in|on|of) the list|de la lista))?',
+)
+
+/** The entry of a list that the line means by its place, and the line with a `blank` there. */
+export function findByPlace(
+  text: string,
+  list: readonly string[],
+  current: readonly string[],
+  reader: Reader,
+): { sentence: string; entry: string | undefined } | undefined {
+  const match = ordinalPattern.exec(normalizeWord(text))
+  if (!match) return undefined
+
+  const { article, ordinal = '', noun } = match.groups!
+  const before = text.slice(0, match.index)
+  const after = text.slice(match.index + match[0].length)
+
+  // "The last backup of db" and "start web first" count nothing.
+  const [next] = /^[?!.,]/.test(after) ? [] : reader.read(after).words
+  const endsHere = !next || (!/^(?:of|del?)$/i.test(next.text) && (isGrammar(next.term) || next.thing?.kind === 'size'))
+  const standsAlone = reader.read(`${before} ${after}`).words.every(({ term }) => isGrammar(term))
+  const isPlace =
+    noun === undefined ? endsHere && (article !== undefined || standsAlone) : article !== undefined || noun === ' one'
+  if (!isPlace || (list.length === 0 && noun !== ' one' && isAmong(last, ordinal))) return undefined
+
+  const others = list.filter((entry) => !current.includes(entry))
+  let entry = list[ordinals.findIndex((spellings) => isAmong(spellings, ordinal))]
+  if (isAmong(last, ordinal)) entry = list.at(-1)
+  if (isAmong(other, ordinal) && others.length === 1) entry = others[0]
+
+  const preposition = { 'al ': 'a ', 'del ': 'de ' }[article ?? ''] ?? ''
+  return { sentence: before + preposition + blank + after, entry }
+}
+
+const isAmong = (spellings: string, word: string): boolean => new RegExp(`^(?:${spellings})$`).test(word)
+
+const templatePattern =
+  /(?<=\b(?:from|of|off|using|with|on|clone|copy|desde|de|con|usando|clona|clonar|copia) )(?:(?:the|a|our|my|la|una|mi|nuestra) )?(?:template|plantilla)(?![\w-])/
+
+/** "From the template" means the only one. */
+export function nameTemplate(text: string, reader: Reader): Completion | undefined {
+  const match = templatePattern.exec(normalizeWord(text))
+  const namesSource = reader
+    .read(text)
+    .words.some(({ thing, term }) => ['template', 'system'].includes(thing?.kind ?? '') || term === 'container')
+  if (!match || namesSource || reader.read(text).isHowTo) return undefined
+
+  const sentence = text.slice(0, match.index) + blank + text.slice(match.index + match[0].length)
+  const choices = reader.inventory.guests.filter(({ template }) => template).map(({ name }) => name)
+  if (choices.length === 1) return { sentence: sentence.replace(blank, () => choices[0]!) }
+  if (!reader.interpret(text).readings[0]?.isChange) return undefined
+  return { sentence, asks: choices.length === 0 ? { choices, cause: 'no-template' } : { choices } }
+}
+
+/** Completes a word that is the beginning of names: "web" for web1 and web2. */
+export function completeName(text: string, reader: Reader): Completion | undefined {
+  const { verdict, readings } = reader.interpret(text)
+  const understood = verdict === 'sure' && !readings[0]!.isIncomplete ? readings[0] : undefined
+  const { guest: _guest, node: _node, ...otherValues } = understood?.values ?? {}
+  const { guests, nodes } = reader.inventory
+
+  for (const word of reader.read(text).words) {
+    const isInUse = isUnknown(word) ? Object.values(otherValues).some((value) => value.includes(word.text)) : understood
+    if (word.thing || isInUse || isGrammar(word.term) || isVague(word.term) || !/^[a-z]{2,}$/i.test(word.text)) continue
+
+    const beginning = new RegExp(`^${word.text}[\\d_.-]`, 'i')
+    const choices = [...guests.filter(({ template }) => !template), ...nodes]
+      .map(({ name }) => name)
+      .filter((name) => beginning.test(name))
+    const sentence = replaceWords(text, [word], blank)
+    const withFirst = sentence.replace(blank, () => choices[0] ?? '')
+    if (choices.length === 0 || scoreWithName(withFirst, choices[0]!, reader) === 0) continue
+
+    // What destroys is never offered for a guessed name.
+    const isCertain = choices.length === 1 && reader.interpret(withFirst).readings[0]?.entry.command.risk !== 'destroys'
+    return isCertain ? { sentence: withFirst } : { sentence, asks: { choices } }
+  }
+  return undefined
+}

@@ -1,0 +1,75 @@
+/**
+ * Takes the words off a line that only say how it relates to the line before: "sorry, I meant …", "same for …", "… también".
+ *
+ * Some of them are negations, which would otherwise keep the resolver from offering anything. So a "no" counts as such a word
+ * only where it cannot belong to the verb: "no, apaga web" corrects, and "no apagues web" forbids.
+ */
+import { normalizeWord } from '../../core/normalize-word.ts'
+
+export type Relation = 'refusal' | 'correction' | 'repetition' | 'addition'
+
+const refusals = 'no|nope|nah|wait|hold on|hang on|espera|esperate'
+const corrections = `sorry|oops|whoops|my bad|my mistake|actually|but|i meant?(?: to say)?|meant|rather|better|scratch that|cancel that|never ?mind|on second thought|wrong (?:one|vm|node)|\
+perdon(?:a|ame)?|disculpa|uy|pero|mejor|mas bien|en realidad|me (?:equivoque|confundi)|(?:quise|queria) decir|me referia a|digo`
+const agreements = 'yes|yeah|yep|si|ok(?:ay)?|vale|dale|bueno|listo|hmm+|oh|ah|thanks|gracias'
+
+/** These stand before a value only. */
+const beforeValue: Readonly<Record<Exclude<Relation, 'refusal'>, string>> = {
+  correction: `(?:lets )?(?:make|change|set|give|do) (?:it|that)(?: to)?|(?:it )?should be|(?:it|that) was|its|try|use|not now|just|only|\
+era|es|que sean?|ponle|dale|hazl[oa]|(?:cambial[oa]|dejal[oa]|subel[oa]|bajal[oa]) (?:a|en)|ahora no|usa|solo`,
+  repetition: `(?:(?:do|now) )?(?:the )?same(?: thing)?(?: (?:for|with|on|to))?|do (?:it|that) (?:for|on|to)|(?:what|how) about|now|then|next|\
+(?:haz )?lo mismo(?: (?:para|con|en|a))?|igual(?: (?:para|con|en|a))?|que (?:tal|hay de)|ahora`,
+  addition: 'and|also|plus|y|tambien',
+}
+
+const separator = String.raw`(?![\w'’])[\s,.!:;…-]*`
+const atStart = (words: string): RegExp => new RegExp(`^[¿¡]?(?:${words})${separator}`)
+/** A word that can also be part of the sentence needs a comma, or another marker, after it. */
+const setApart = (words: string): RegExp =>
+  new RegExp(`^[¿¡]?(?:${words})(?:[,.!:;…]+\\s*| (?=(?:${refusals}|${corrections})\\b|.* instead\\W*$))`)
+
+type Marker = readonly [Relation | undefined, RegExp]
+
+const sentenceMarkers: readonly Marker[] = [
+  ['refusal', setApart(refusals)],
+  ['refusal', atStart('nope|nah')],
+  [undefined, setApart(agreements)],
+  ['correction', atStart(corrections)],
+  ['correction', /,? (?:instead|en su lugar)(?=[\s.!?]*$)/],
+]
+
+const valueMarkers: readonly Marker[] = [
+  ...sentenceMarkers,
+  ['refusal', atStart(refusals)],
+  ['repetition', atStart(beforeValue.repetition)],
+  ['correction', atStart(beforeValue.correction)],
+  ['addition', atStart(beforeValue.addition)],
+  [undefined, atStart(agreements)],
+  ['addition', /,? (?:too|also|as well|tambien)(?=(?: please| por favor| porfa)?[\s.!?]*$)/],
+  ['repetition', /,? (?:the )?(?:same|igual|lo mismo)(?=[\s.!?]*$)/],
+  ['correction', /,? (?:sorry|i meant?|perdon|mejor|digo)(?=[\s.!?]*$)/],
+]
+
+export interface Unmarked {
+  rest: string
+  relations: ReadonlySet<Relation>
+}
+
+/** For a line that is a sentence by itself: "no, shut it down instead". */
+export const stripSentenceMarkers = (text: string): Unmarked => strip(text, sentenceMarkers)
+
+/** For a line that may be only a value: "make it 8G". */
+export const stripValueMarkers = (text: string): Unmarked => strip(text, valueMarkers)
+
+function strip(text: string, markers: readonly Marker[], relations = new Set<Relation>()): Unmarked {
+  const normalized = normalizeWord(text)
+
+  for (const [relation, pattern] of markers) {
+    const match = pattern.exec(normalized)
+    if (!match) continue
+
+    if (relation) relations.add(relation)
+    return strip(text.slice(0, match.index) + text.slice(match.index + match[0].length), markers, relations)
+  }
+  return { rest: text.trim(), relations }
+}

@@ -1,0 +1,139 @@
+/**
+ * Finds the card (chat message) that is asking this person something, and takes a typed answer as a click on it.
+ *
+ * Such a card is an offer, a form or the confirmation of the person's own change. An approval is never among them, and a click
+ * that comes from here is checked like any other.
+ */
+import type { Card } from '../../core/cards/outbox.ts'
+import type { Turn } from '../../core/conversation.ts'
+import { type Action, asksBack, offerCode, questionCode } from '../../core/message.ts'
+import type { PendingOrder } from '../../core/order.ts'
+import type { Click, DispatchServices, TypedLine } from '../../orders/events.ts'
+import { tryReadLine } from '../../orders/read-order.ts'
+import { unwrapLine } from '../../syntax/pasted.ts'
+import { isGrammar } from '../resolver/lexicon.ts'
+import { emptyInventory, getPhraseIndex } from '../resolver/phrase-index.ts'
+import { isTooLong, readWords } from '../resolver/words.ts'
+import { isLatestOfAll, recall } from './history.ts'
+import { type Reply, readReply, splitOpeningYes } from './replies.ts'
+
+export interface OpenQuestion {
+  turn: Turn
+  card: Card
+  pending: PendingOrder | undefined
+  /** The person has gone on to something else, so only a "no" still reaches it. */
+  isLeftBehind: boolean
+}
+
+/** @param history the newest turn first */
+export async function findOpenQuestion(
+  history: readonly Turn[],
+  services: DispatchServices,
+): Promise<OpenQuestion | undefined> {
+  let isLeftBehind = false
+
+  for (const turn of history) {
+    if (turn.isAside) continue
+
+    const [card, pending] = await Promise.all([services.outbox.find(turn.card), services.pendingOrders.find(turn.card)])
+    const waitsForRequester = pending !== undefined && (pending.kind !== 'approve' || card?.message.form !== undefined)
+    const isAnswered = isLeftBehind && card?.message.error?.code === questionCode
+    if (card && !isAnswered && (waitsForRequester || asksBack(card.message)))
+      return { turn, card, pending, isLeftBehind }
+
+    isLeftBehind = true
+  }
+  return undefined
+}
+
+export interface TypedAnswer {
+  question: OpenQuestion
+  click: Click
+}
+
+/** The click that a line stands for: a yes, a no, or the name that a confirmation asks for. */
+export async function findTypedAnswer(typed: TypedLine, services: DispatchServices): Promise<TypedAnswer | undefined> {
+  const text = unwrapLine(typed.text)
+  const reply = readReply(text)
+  const opening = splitOpeningYes(text)
+  const mayBeName = /^\S+$/.test(text) && !tryReadLine(text, services.catalogue)
+  if (!reply && !opening && !mayBeName) return undefined
+
+  const history = await recall(typed, services)
+  const question = await findOpenQuestion(history, services)
+  if (!question) return undefined
+
+  if (reply === 'no') return { question, click: toRefusal(question, typed) }
+  if (question.isLeftBehind) return undefined
+
+  const { card, pending } = question
+  const [nameField] = pending?.kind === 'form' ? [] : (card.message.form?.fields ?? [])
+  if (nameField && mayBeName && !reply) {
+    return { question, click: { ...typed, card: card.key, action: 'form.submit', values: { [nameField.name]: text } } }
+  }
+
+  const agreement: Reply | undefined =
+    reply ?? (opening && repeats(opening.rest, question, services) ? opening.reply : undefined)
+  const button = findAgreeButton(question)
+  if (!agreement || !button) return undefined
+  if (
+    agreement === 'ok' &&
+    !(takesOk(question, button, services) && (await isLatestOfAll(question.turn, typed, services)))
+  ) {
+    return undefined
+  }
+
+  const click: Click = { ...typed, card: card.key, action: button.id }
+  if (button.plan !== undefined) click.plan = button.plan
+  return { question, click }
+}
+
+export const toRefusal = ({ card, pending }: OpenQuestion, typed: TypedLine): Click => ({
+  ...typed,
+  card: card.key,
+  action: pending?.kind === 'form' ? 'form.cancel' : 'cancel',
+})
+
+/** A card that offers several commands has none. */
+export function findAgreeButton({ card, pending }: OpenQuestion): Action | undefined {
+  const { actions = [], error } = card.message
+  if (pending && pending.kind !== 'confirm') return undefined
+
+  const run = error?.code === offerCode ? actions.find(({ style }) => style === 'primary') : undefined
+  return actions.find(({ id }) => id === 'confirm') ?? run
+}
+
+/** These ask for a confirmation, but neither destroy data nor stop a node. Any other such command needs a plain yes. */
+const interruptingCommands = [
+  'vm reboot',
+  'vm reset',
+  'vm shutdown',
+  'vm stop',
+  'vm suspend',
+  'node drain',
+  'ha failback',
+]
+
+function takesOk({ card, pending }: OpenQuestion, button: Action, { catalogue }: DispatchServices): boolean {
+  const entry = tryReadLine(pending?.order.path ?? card.message.actions?.[0]?.line ?? '', catalogue)?.entry
+  if (!entry || button.style === 'danger') return false
+  return entry.command.risk === 'changes' || interruptingCommands.includes(entry.file)
+}
+
+/** These add nothing to a yes. Any other word of grammar, such as "but", "if" or "tomorrow", may change the request. */
+const politeTerms = ['filler', 'please', 'thanks']
+
+/** Whether the words after a yes only say the request again: "yes, reboot it". */
+function repeats(rest: string, { turn }: OpenQuestion, { catalogue }: DispatchServices): boolean {
+  const read = (text: string): string[] =>
+    readWords(text, getPhraseIndex(catalogue).lexicon, emptyInventory).map(({ term, text: word }) =>
+      term === 'unknown' || term === 'value' ? word.toLowerCase() : term,
+    )
+
+  const asked = read(`${turn.sentence ?? ''} ${turn.line ?? ''}`).filter((term) => !isGrammar(term))
+  const said = rest.includes('?') || isTooLong(rest) ? [] : read(rest).filter((term) => !politeTerms.includes(term))
+
+  // "Yes, web1" may leave out the other guests.
+  const isForSeveral = turn.line?.includes('vmids:') === true
+  return said.length > 0 && !isForSeveral && said.every((term) => asked.includes(term))
+}

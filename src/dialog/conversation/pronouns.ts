@@ -1,0 +1,153 @@
+/**
+ * Puts the subject of the conversation where a line leaves it open: "reboot it", "apágala", "any snapshots?".
+ *
+ * The name is tried in the sentence, and stays only if the sentence is then understood as a command on it. So "got it" and
+ * "what time is it" remain what they are. Where no subject or several fit, Quorum asks.
+ */
+
+import { blank } from '../../core/conversation.ts'
+import { normalizeWord } from '../../core/normalize-word.ts'
+import type { Sentence } from '../resolver/sentence.ts'
+import { looksLikeName } from '../resolver/unaccounted.ts'
+import { isSilent } from '../resolver/weights.ts'
+import { isUnknown, type Word } from '../resolver/words.ts'
+import { append, type Completion, isName, type Reader, replaceWords, scoreWithName } from './completion.ts'
+import type { Subject } from './subjects.ts'
+
+const singular = String.raw`(?<!(?:call|name) )it(?:['’]?s)?|(?:that|this|the same) one|(?:that|this)(?= ?(?:$|[?!.,]| (?:to|now|up|down|off|on|please)\b))|there(?=[?!.]*$)|ella|sus?|ahi|alli|(?:es[aeo]|est[eo])(?= ?(?:$|[?!.,]| (?:a|al|en|por|porfa)\b))`
+const plural =
+  '(?:(?:all|both) of )?(?:them|those|these)(?: (?:all|both))?|both|their|amb[oa]s|(?:las|los) dos|ell[oa]s|es[oa]s(?= ?(?:$|[?!.,]))'
+const guestNouns = 'vm|machine|guest|container|maquina|contenedor'
+const nodeNouns = 'node|host|nodo'
+const pointer = 'that|this|the same|es[ae]|est[ae]|(?:el|la) mism[oa]'
+
+const pronounPattern = new RegExp(
+  `\\b(?:(?:${pointer}) (?:(?<guest>${guestNouns})|(?<node>${nodeNouns})|server|servidor|box)|(?<plural>${plural})|${singular})(?![\\w-])`,
+  'g',
+)
+
+/** "A vm" and "otra máquina" are not the one that was talked about. */
+const indefinitePattern = new RegExp(`\\b(?:an?|un[ao]?) (?:new )?(?:${guestNouns}|${nodeNouns})\\b`)
+/** Spanish needs no pronoun, and "and" goes on with the subject in both languages. */
+const continuationPattern = /^\W*(?:and|y|what about|how about)\b|\b(?:tiene|esta|corre|sigue|usa|anda|le)\b/
+
+/** A bulk change by a pronoun must stay small enough to be read on its card. */
+export const maxNamesAtOnce = 10
+
+/** How much worse a sentence may be understood with the name than without it. */
+const scoreMargin = 0.15
+
+interface Gap {
+  /** With `blank` where the subject belongs. */
+  sentence: string
+  kind: 'guest' | 'node' | 'any'
+  isPlural: boolean
+  /** The line has a word for the subject. */
+  isPointedAt: boolean
+}
+
+export function fillSubject(text: string, subject: Subject, reader: Reader): Completion | undefined {
+  const sentence = reader.read(text)
+  const gap = findGap(sentence, reader)
+  if (!gap) return undefined
+
+  const minScore = findMinScore(sentence, gap, reader)
+  const fill = (names: readonly string[]): string => gap.sentence.replaceAll(blank, () => names.join(' and '))
+  const fits = (names: readonly string[]): boolean =>
+    names.length > 0 && scoreWithName(fill(names), names[0]!, reader) >= minScore
+
+  const guests = gap.kind === 'node' || sentence.words.some(({ thing }) => thing?.guest) ? [] : subject.guests
+  const nodes = gap.kind === 'guest' ? [] : subject.nodes
+  // "It" is rather the one node than one of its many guests, but "delete it" fits no node.
+  const groups =
+    nodes.length === 1 && guests.length > 1 && !gap.isPlural && subject.list.length === 0
+      ? [nodes, guests]
+      : [guests, nodes]
+  const names = subject.isGone ? undefined : groups.find((group) => fits(group.slice(0, 1)))
+
+  if (!names) {
+    const { inventory } = reader
+    const examples = [inventory.guests[0]?.vmid, inventory.nodes[0]?.name].flatMap((name) => name?.toString() ?? [])
+    const needsSubject = gap.isPointedAt && examples.some((name) => fits([name]))
+    if (!needsSubject || isUnderstoodAlone(text, reader)) return undefined
+    return { sentence: gap.sentence, asks: subject.isGone ? { choices: [], cause: 'subject-gone' } : { choices: [] } }
+  }
+
+  const isOne = names.length === 1 && !(subject.hasOtherObject && mayDeleteOtherObject(sentence, gap))
+  const areAll = gap.isPlural && names.length > 1 && names.length <= maxNamesAtOnce && fits(names)
+  if (isOne || areAll) return { sentence: fill(names) }
+  return gap.isPointedAt || !isUnderstoodAlone(text, reader)
+    ? { sentence: gap.sentence, asks: { choices: names } }
+    : undefined
+}
+
+/** After a list of snapshots, "delete it" may mean a snapshot and not the guest. */
+const mayDeleteOtherObject = ({ words }: Sentence, { kind }: Gap): boolean =>
+  kind === 'any' &&
+  words.some(({ term }) => term === 'delete') &&
+  !words.some(({ term }) => ['vm', 'container', 'snapshot', 'ha', 'disk'].includes(term))
+
+function isUnderstoodAlone(text: string, reader: Reader): boolean {
+  const { verdict, readings } = reader.interpret(text)
+  return verdict === 'sure' && !readings[0]!.isIncomplete
+}
+
+/** A line that is complete without a subject keeps its meaning, unless it points at one and is a question. */
+function findMinScore({ text, words }: Sentence, gap: Gap, reader: Reader): number {
+  const { readings, hasUnknownWords } = reader.interpret(text)
+  if (!isUnderstoodAlone(text, reader)) {
+    // Without a pronoun, small talk would be answered with the card of the subject.
+    const hasTopic = readings.length > 0 || words.some(({ form }) => form === 'imperative') || !hasUnknownWords
+    return gap.isPointedAt || (hasTopic && words.some(({ term }) => !isSilent(term))) ? Number.MIN_VALUE : Infinity
+  }
+
+  const isAboutAll = words.some(({ term }) => !gap.isPointedAt && ['cluster', 'all', 'vm', 'node'].includes(term))
+  const continues = gap.isPointedAt || continuationPattern.test(normalizeWord(text))
+  const isFreeChange = readings[0]!.isChange && readings[0]!.score === 1
+  return continues && !isAboutAll && !isFreeChange
+    ? Math.max(Number.MIN_VALUE, readings[0]!.score - scoreMargin)
+    : Infinity
+}
+
+function findGap({ text, words }: Sentence, reader: Reader): Gap | undefined {
+  const normalized = normalizeWord(text)
+  const pronouns = [...normalized.matchAll(pronounPattern)]
+  const withEnding = words.find((word) => findEnding(word, reader) !== undefined)
+  const position = pronouns[0]?.index ?? withEnding?.endIndex
+
+  // In "pve2 is slow, reboot it" the line has its own subject.
+  const isOwnSubject = (word: Word, index: number): boolean =>
+    position !== undefined &&
+    word.endIndex <= position &&
+    (isName(word) || looksLikeName(word) || (isUnknown(word) && words[index + 1]?.term === 'be'))
+  const namesGuest = words.some(({ thing }) => thing?.guest)
+  const isPlace = /^(?:there|ahi|alli)$/.test(pronouns[0]?.[0] ?? '') || pronouns[0]?.groups?.node !== undefined
+  if ((namesGuest && !isPlace) || (!isPlace && words.some(isOwnSubject)) || indefinitePattern.test(normalized))
+    return undefined
+
+  if (pronouns[0]) {
+    const { guest, plural: isPlural } = pronouns[0].groups!
+    const sentence = pronouns.reduceRight((result, { 0: pronoun, index }) => {
+      const replacement = /^it['’]s$/.test(pronoun) ? `${blank} is` : blank
+      return result.slice(0, index) + replacement + result.slice(index + pronoun.length)
+    }, text)
+    const kind = guest === undefined ? 'any' : 'guest'
+    return { sentence, kind: isPlace ? 'node' : kind, isPlural: isPlural !== undefined, isPointedAt: true }
+  }
+
+  if (withEnding) {
+    const sentence = replaceWords(text, [withEnding], `${withEnding.text} ${blank}`)
+    return { sentence, kind: 'any', isPlural: findEnding(withEnding, reader)!.endsWith('s'), isPointedAt: true }
+  }
+
+  // A name that is not found must not be replaced by the subject.
+  const hasWrongName = reader.interpret(text).readings[0]?.values.guest !== undefined
+  return hasWrongName ? undefined : { sentence: append(text, blank), kind: 'any', isPlural: false, isPointedAt: false }
+}
+
+/** The pronoun that Spanish writes onto an order: "la" in "apágala". */
+function findEnding({ text, form, language, term }: Word, reader: Reader): string | undefined {
+  const [, verb, ending] = /^(\w+?)(?:me)?(l[aoe]s?)$/.exec(normalizeWord(text)) ?? []
+  const isOrder = verb !== undefined && form === 'imperative' && language === 'es'
+  return isOrder && reader.read(verb).words[0]?.term === term ? ending : undefined
+}

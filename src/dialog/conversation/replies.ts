@@ -1,0 +1,48 @@
+/** Recognizes a line that only agrees or refuses, such as "yes please", "dale" or "no, never mind". */
+import { normalizeWord } from '../../core/normalize-word.ts'
+import { unwrapLine } from '../../syntax/pasted.ts'
+
+/** People also say `ok` about other things, so it counts for less than `yes`. */
+export type Reply = 'yes' | 'ok' | 'no'
+
+const yes = 'yes|yep|yeah|yea|yup|si|sip|confirm(?:ed|ar|ado|a|o)?'
+const ok = `ok(?:ay|ey|i)?|kk?|sure|fine|alright|all right|correct|perfect|proceed|lgtm|do (?:it|that)|go(?: ahead| for it| on)?|(?:sounds|looks) good|thats (?:it|right|fine)|that one|lets (?:go|do it)|\
+vale|dale|claro(?: que si)?|listo|bueno|va|sale|adelante|hazlo|hagale|procede|correcto|exacto|perfecto|de acuerdo|de una|esta bien|asi(?: es| esta bien)?|ese|esa|👍`
+const no = `no|nope|nah|nop|cancel|abort|stop|wait|hold (?:on|off)|never ?mind|nvm|(?:forget|scratch|leave|skip)(?: about)?|(?:dont|do not)(?: do)?|not (?:now|yet)|\
+cancel(?:ar?|alo|ala)|olvidalo|deja(?:lo|la)?|espera(?:te)?|alto|nada|(?:no )?(?:lo )?hagas`
+
+const courtesy = 'please|pls|plz|por favor|porfa|porfis|now|ahora|ya|then|entonces|pues|nomas|oh|ah|hmm+'
+const thanks = 'thanks|thank you|thx|gracias'
+const withRefusal = 'it|that|this|actually|sorry|ok|eso|asi|mejor|todavia|aun|por ahora|perdon'
+
+/** A line of these words, of which at least one is among the first. */
+const createPattern = (main: string, others: string): RegExp =>
+  new RegExp(`^(?=(?:.* )?(?:${main}) )(?:(?:${main}|${others}) ){1,8}$`, 'u')
+
+const patterns: readonly (readonly [Reply, RegExp])[] = [
+  ['yes', createPattern(yes, `${ok}|${courtesy}|${thanks}`)],
+  // "Ok, thanks" ends a conversation more often than it agrees.
+  ['ok', createPattern(ok, courtesy)],
+  ['no', createPattern(no, `${withRefusal}|${courtesy}|${thanks}`)],
+]
+
+const maxReplyLength = 80
+
+export function readReply(text: string): Reply | undefined {
+  if (text.length > maxReplyLength) return undefined
+
+  const words = normalizeWord(unwrapLine(text))
+    .replace(/['’]/g, '')
+    .split(/[\s¡!.,;…]+/)
+  const line = `${words.filter(Boolean).join(' ')} `
+  return patterns.find(([, pattern]) => pattern.test(line))?.[0]
+}
+
+const openingYesPattern = new RegExp(`^(?:(${yes})|${ok})[\\s¡!.,;]+`, 'u')
+
+/** The agreement that a longer line begins with, and the words after it: "yes, reboot it". */
+export function splitOpeningYes(text: string): { reply: Reply; rest: string } | undefined {
+  const line = unwrapLine(text).normalize('NFC')
+  const [opening, plainYes] = openingYesPattern.exec(normalizeWord(line)) ?? []
+  return opening === undefined ? undefined : { reply: plainYes ? 'yes' : 'ok', rest: line.slice(opening.length) }
+}

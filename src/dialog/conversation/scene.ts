@@ -1,0 +1,114 @@
+/** Gathers what a line is understood against: the cluster that was talked about, its names, and the subject. */
+
+import type { Turn } from '../../core/conversation.ts'
+import { isDirectMessage } from '../../core/direct-messages.ts'
+import type { Locale } from '../../core/language.ts'
+import { bestEffort } from '../../core/observed.ts'
+import type { Order } from '../../core/order.ts'
+import type { AlertSubject } from '../../orders/alerts.ts'
+import { chooseCluster } from '../../orders/choose-cluster.ts'
+import type { DispatchServices, TypedLine } from '../../orders/events.ts'
+import { listMissingArguments } from '../../syntax/parse.ts'
+import { findNamed, type Inventory } from '../resolver/entities.ts'
+import { type Interpretation, interpret } from '../resolver/interpret.ts'
+import { emptyInventory, getPhraseIndex } from '../resolver/phrase-index.ts'
+import { type InexactLine, readInventory } from '../resolver/preview.ts'
+import { splitOptions } from '../resolver/resolve-line.ts'
+import { readSentence, type Sentence } from '../resolver/sentence.ts'
+import type { Reader } from './completion.ts'
+import { recall } from './history.ts'
+import { findAlertsAbove, findSubject, type Subject } from './subjects.ts'
+
+export interface Scene {
+  inexactLine: InexactLine
+  cluster: string | undefined
+  /** The line names no cluster, and would mean another one without the conversation. */
+  isClusterFromMemory: boolean
+  /** These are unknown without a role, and while the cluster does not answer. */
+  inventory: Inventory | undefined
+  subject: Subject | undefined
+  reader: Reader
+  /** The person's turns in this cluster, the newest first. */
+  turns: Turn[]
+}
+
+export async function openScene(
+  { typed, locale, history }: { typed: TypedLine; locale: Locale; history: readonly Turn[] },
+  alerts: readonly AlertSubject[],
+  services: DispatchServices,
+): Promise<Scene> {
+  const named = splitOptions(typed.text).cluster
+  const usual = await bestEffort(chooseCluster(named, typed, services), 'the command reports a wrong cluster itself')
+  const remembered =
+    alerts.length > 0 && isDirectMessage(typed) ? undefined : history.find(({ cluster }) => cluster)?.cluster
+  const cluster = named === undefined ? (remembered ?? usual) : usual
+
+  const isClusterFromMemory = cluster !== usual
+  const argument = isClusterFromMemory ? cluster : named
+  const inexactLine = {
+    said: typed,
+    locale,
+    services,
+    clusterArgument: argument === undefined ? '' : ` cluster:${argument}`,
+  }
+
+  const inventory = await readInventory(inexactLine)
+  const turns = history.filter((turn) => (turn.cluster ?? cluster) === cluster)
+  const subject =
+    inventory && cluster !== undefined
+      ? await findSubject({ history: turns, alerts, typed }, { cluster, inventory }, services)
+      : undefined
+  return {
+    inexactLine,
+    cluster,
+    isClusterFromMemory,
+    inventory,
+    subject,
+    turns,
+    reader: createReader(inventory, services),
+  }
+}
+
+/** The steps that complete a line ask about the same few sentences, so each is read once. */
+export function createReader(
+  inventory: Inventory | undefined,
+  { catalogue, access }: Pick<DispatchServices, 'catalogue' | 'access'>,
+): Reader {
+  const teamNames = access.people.map(({ name }) => name)
+  const names = inventory ?? emptyInventory
+  return {
+    inventory: names,
+    read: withCache((text): Sentence => readSentence(text, getPhraseIndex(catalogue).lexicon, names, teamNames)),
+    interpret: withCache((text): Interpretation => interpret(text, catalogue, inventory, teamNames)),
+  }
+}
+
+function withCache<T>(compute: (text: string) => T): (text: string) => T {
+  const results = new Map<string, T>()
+  return (text) => {
+    if (!results.has(text)) results.set(text, compute(text))
+    return results.get(text)!
+  }
+}
+
+/**
+ * `why?` is an exact command that lacks its guest. With a question mark or under an alert it asks about the subject. Otherwise,
+ * and without one subject, it opens its form as it always did.
+ */
+export async function withImpliedGuest(order: Order, typed: TypedLine, services: DispatchServices): Promise<Order> {
+  const command = services.catalogue.commandAt(order.path)
+  if (command.risk !== 'reads' || !listMissingArguments(order, command).includes('guest')) return order
+
+  const history = await recall(typed, services)
+  const alerts = await findAlertsAbove(typed, history, services)
+  if (alerts.length === 0 && !typed.text.trimEnd().endsWith('?')) return order
+
+  const { subject, inventory, cluster } = await openScene({ typed, locale: order, history }, alerts, services)
+  const [only, second] = subject?.guests.length === 1 ? subject.guests : [...(subject?.nodes ?? [])]
+  if (!subject || subject.isGone || cluster !== order.cluster || only === undefined || second !== undefined)
+    return order
+
+  const vmid = findNamed(only.toLowerCase(), inventory!)?.guest?.vmid
+  if (vmid !== undefined && (await subject.isReplaced([vmid]))) return order
+  return { ...order, values: { ...order.values, guest: only } }
+}

@@ -1,0 +1,108 @@
+/**
+ * Finds the words of a sentence that a change would drop.
+ *
+ * "Move web to pve4" fits the phrase `move {guest}`, but a move to any other node is not what was asked. So every word must be
+ * used by the phrase or an argument, be a known filler, or belong to a reason that the offer quotes. This holds for all commands,
+ * whatever their phrases say. Any other word is asked about, and nothing is planned.
+ */
+import { normalizeWord } from '../../core/normalize-word.ts'
+import { isPastDay } from './days.ts'
+import { isGrammar } from './lexicon.ts'
+import { listUnmatchedWords, type Match, type MatchContext } from './match.ts'
+import { isLooseTimeWord, postpones } from './time-of-change.ts'
+import { isVague } from './weights.ts'
+import { isUnknown, type Word } from './words.ts'
+
+/** Words that ask to see something. */
+const viewingTerms = ['list', 'show', 'status', 'check']
+
+/** These give the reason for a change also without a comma: "restart web it hangs". */
+const symptomTerms = ['trouble', 'slow', 'down', 'failed', 'stopped', 'load', 'ack', 'help']
+
+/** These make a clause a statement, and no further part of the request. */
+const statementTerms = ['be', 'subject', 'need', 'hello', 'thanks', ...symptomTerms]
+
+/** What follows says when the change is wanted, or limits it: "after the backup", "but keep its disks". */
+const conditionPattern = /^(?:after|until|while|despues|hasta|mientras|sin que)$/
+const objectionPattern = /^(?:but|pero)$/
+/** What follows may be a purpose as well as a value: "para el proveedor", "para pve4". */
+const purposePattern = /^(?:for .*|para|before|antes)$/
+
+/** After these stands the name of something: "to zeus", "and mail". */
+const beforeNamePattern = /^(?:to|into|onto|on|in|from|of|and|&|as|with|al?|en|del?|desde|y|con|como)$/
+
+export const isPlural = ({ text }: Word): boolean => /s$/i.test(text)
+
+/** Such a phrase is a question itself, and its command answers it: "any updates?" */
+export const isQuestion = ({ pattern }: Match): boolean => pattern.text.endsWith('?')
+
+export function listUnaccountedWords(match: Match, context: MatchContext): Word[] {
+  const reason = new Set(listReasonWords(match, context))
+
+  return listUnmatchedWords(match, context.sentence).filter((word) => {
+    if (!reason.has(word)) return !canBeLeftOut(word, match, context)
+
+    // In "roll back web, it worked yesterday" the day may be what matters most.
+    const isWantedDay = isPastDay(word) && 'day' in match.entry.command.args.shape
+    return isWantedDay || postpones(word, context.sentence)
+  })
+}
+
+/** The clauses that say why the change is wanted, and nothing about the change itself. */
+export function listReasonWords({ asides, keywords }: Match, { sentence }: MatchContext): Word[] {
+  const isReason = (clause: number): boolean => {
+    const words = sentence.words.filter((word) => word.clause === clause)
+    const marker = words[0]!.term === 'because' ? normalizeWord(words[0]!.text) : undefined
+    const isStatement = words.some(({ term, form }) => statementTerms.includes(term) || (form && form !== 'imperative'))
+
+    if (marker === undefined) return isStatement && !words.some(({ term }) => term === 'when')
+    if (conditionPattern.test(marker)) return false
+    if (objectionPattern.test(marker)) return isStatement && keywords.every((keyword) => keyword.clause > clause)
+    return !purposePattern.test(marker) || !words.some((word) => looksLikeName(word) || isPastDay(word))
+  }
+
+  return [...asides].filter(({ clause }) => isReason(clause))
+}
+
+function canBeLeftOut(word: Word, match: Match, { sentence, index }: MatchContext): boolean {
+  const { term, thing, form } = word
+  const { command } = match.entry
+  const used = [...match.used]
+  const isRelated = index.termsOf(match.pattern.entry).has(term)
+  const before = normalizeWord(sentence.words[sentence.words.indexOf(word) - 1]?.text ?? '')
+
+  const hasTarget = used.some((one) => one.thing?.guest || one.thing?.kind === 'node')
+  const isBeneficiary = !hasTarget || /^(?:for|para|por)$/.test(before)
+
+  if (thing?.kind === 'person') return isBeneficiary && !('person' in command.args.shape)
+  if (thing?.kind === 'system') return !('template' in command.args.shape) || 'template' in match.values
+  if (term === 'value' || isUnknown(word) || isPastDay(word)) return false
+  if (term === 'later' || term === 'when' || isLooseTimeWord(word)) return isRelated
+  if (term === 'because') return !conditionPattern.test(normalizeWord(word.text)) || isRelated
+  if (term === 'past') return isRelated
+  if (term === 'all') return isRelated || !hasTarget
+  if (viewingTerms.includes(term)) return isQuestion(match)
+
+  if (term === 'vm' && !isPlural(word)) return true
+  if (term === 'node') return isRelated || used.some((one) => one.thing?.kind === 'node')
+  if (term === 'cluster') return isRelated || used.some((one) => one.thing)
+  if (term === 'another') return isRelated || command.risk === 'changes'
+
+  // "From the template" names an argument, and gives it no value.
+  if (form === undefined && term in command.args.shape && !(term in match.values)) return false
+
+  // Any other known word asks for something else: "stop the backup of web" does not stop web.
+  return isGrammar(term) || isVague(term) || symptomTerms.includes(term) || isRelated
+}
+
+/** No everyday word has digits or hyphens. */
+export const looksLikeName = (word: Word): boolean => isUnknown(word) && !word.thing && /[\d_-]/.test(word.text)
+
+/** Whether a word may well be small talk. One that stands where a name or the verb's object would is none: "restart nginx on web". */
+export function mayBeSmallTalk(word: Word, words: readonly Word[]): boolean {
+  const earlier = words.slice(0, words.indexOf(word)).filter(({ clause }) => clause === word.clause)
+  const before = earlier.findLast(({ text }) => !/^(?:the|my|our|el|la|los|las|mi)$/i.test(text))
+  const isNamePlace = before?.form === 'imperative' || beforeNamePattern.test(normalizeWord(before?.text ?? ''))
+  const followsTarget = before?.thing?.guest !== undefined || before?.thing?.kind === 'node'
+  return isUnknown(word) && !word.thing && !looksLikeName(word) && !isNamePlace && !followsTarget
+}

@@ -1,0 +1,57 @@
+/** Keeps the last turns of each person in each channel in Redis. All keys expire, so nothing needs to be cleaned up. */
+import { type Conversations, conversationLifetimeMs, type Turn } from '../../core/conversation.ts'
+import type { Speaker } from '../../core/direct-messages.ts'
+import type { RecordCrypto } from '../store/record-crypto.ts'
+import type { Redis } from '../store/redis.ts'
+import { eventLifetimeMs } from './inbox.ts'
+
+/** Most turns are added twice. */
+export const maxConversationEntries = 24
+
+/** KEYS list; ARGV entry count ms */
+const addScript = `
+redis.call('RPUSH', KEYS[1], ARGV[1])
+redis.call('LTRIM', KEYS[1], -tonumber(ARGV[2]), -1)
+redis.call('PEXPIRE', KEYS[1], ARGV[3])`
+
+/** KEYS claim; ARGV event ms */
+const claimScript = `
+redis.call('SET', KEYS[1], ARGV[1], 'NX', 'PX', ARGV[2])
+return redis.call('GET', KEYS[1])`
+
+export class RedisConversations implements Conversations {
+  readonly #redis: Redis
+  readonly #prefix: string
+  readonly #recordCrypto: RecordCrypto
+
+  constructor(redis: Redis, prefix: string, recordCrypto: RecordCrypto) {
+    this.#redis = redis
+    this.#prefix = prefix
+    this.#recordCrypto = recordCrypto
+  }
+
+  #id = ({ identity, target }: Speaker): string => this.#recordCrypto.name([identity, target])
+  #key = (id: string): string => `${this.#prefix}:conversation:${id}`
+  #claimKey = (card: string): string => `${this.#prefix}:offer-claim:${card}`
+
+  async add(speaker: Speaker, turn: Turn): Promise<void> {
+    const id = this.#id(speaker)
+    const entry = this.#recordCrypto.wrap('turn', id, turn)
+    await this.#redis.eval(addScript, 1, this.#key(id), entry, maxConversationEntries, conversationLifetimeMs)
+  }
+
+  async list(speaker: Speaker): Promise<Turn[]> {
+    const id = this.#id(speaker)
+    const entries = await this.#redis.lrange(this.#key(id), 0, -1)
+    return entries.flatMap((entry) => this.#recordCrypto.unwrap<Turn>('turn', id, entry) ?? [])
+  }
+
+  async claim(card: string, event: string): Promise<boolean> {
+    const claimant = this.#recordCrypto.name(event)
+    return (await this.#redis.eval(claimScript, 1, this.#claimKey(card), claimant, eventLifetimeMs)) === claimant
+  }
+
+  async release(card: string): Promise<void> {
+    await this.#redis.del(this.#claimKey(card))
+  }
+}

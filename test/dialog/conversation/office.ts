@@ -1,0 +1,86 @@
+/** The small cluster that the conversations are about, and a way to type one into the real dispatch. */
+import type { Message } from '../../../src/core/message.ts'
+import { AlertThreads } from '../../../src/features/incidents/cards/alert-threads.ts'
+import { cardKey } from '../../../src/features/incidents/cards/post-incident.ts'
+import { writeLine } from '../../../src/syntax/write-line.ts'
+import { CommandHarness, catalogue } from '../../commands/fixtures/harness.ts'
+import { MemoryIncidents } from '../../commands/fixtures/memory-incidents.ts'
+import { freezeCluster } from '../../commands/fixtures/read-each-once.ts'
+
+const vmids = { web1: 100, db1: 101, files: 102, web2: 103, test1: 104, dns: 200 }
+
+/** web1 has the snapshot `before-update` and db1 a backup, both from today. Only test1 is stopped. Nobody must approve. */
+export async function openOffice(): Promise<CommandHarness> {
+  const harness = await CommandHarness.open({ scenario: 'ceph' })
+  const { proxmox, services, ended } = harness
+  const web1 = { node: 'pve1', kind: 'qemu', vmid: 100 } as const
+  const db1 = { node: 'pve2', kind: 'qemu', vmid: 101 } as const
+  const config = { scsi0: 'vms:8', memory: 2048, cores: 2 }
+
+  // A node that a busy machine lets run late at full speed would reset itself.
+  harness.sim.cluster.clock.setSpeed(20)
+  await proxmox.updateGuest(web1, { name: 'web1' })
+  await proxmox.updateGuest(db1, { name: 'db1' })
+  const ostemplate = 'local:vztmpl/debian-12-standard_12.12-1_amd64.tar.zst'
+  await Promise.all([
+    harness.machine(103, 'web2', { running: true, config }),
+    harness.machine(104, 'test1', { node: 'pve3', config }),
+    proxmox
+      .createGuest('pve1', 'lxc', { vmid: 200, hostname: 'dns', storage: 'vms', ostemplate, start: true })
+      .then(ended),
+    proxmox.createSnapshot(web1, { snapname: 'before-update' }).then(ended),
+    proxmox.backUp(db1, { storage: 'NASAccess' }).then(ended),
+  ])
+  for (const { config } of harness.sim.cluster.nodes) config.ha.resources.clear()
+  await freezeCluster(harness)
+
+  services.approvals = () => 0
+  return harness
+}
+
+/** Opens the incident of a crash, and returns the thread below its card. */
+export function alertAbout({ services, sim }: CommandHarness, guest: string): string {
+  const incidents = new MemoryIncidents((a, b) => a === b)
+  const at = new Date(sim.cluster.clock.now() * 1000).toISOString()
+  incidents.begin('i-crash1', {
+    kind: 'guest.died',
+    guest: `vm:${vmids[guest as keyof typeof vmids]}`,
+    node: 'pve3',
+    at,
+  })
+
+  const threads = new AlertThreads({
+    incidents,
+    pageCards: async () => [],
+    threadBelow: async () => undefined,
+    now: Date.now,
+  })
+  services.alerts = {
+    clusterOfThread: async () => 'main',
+    incidentOfThread: async () => undefined,
+    clustersAlerting: async () => [],
+    subjectsAbove: (conversation) => threads.subjectsAbove(conversation, services.channels),
+    traceChange: async () => {},
+  }
+  return cardKey('i-crash1', 'web:general')
+}
+
+export interface Played {
+  cards: (Message & { key: string })[]
+  /** The exact lines that were carried out, without `at:`. */
+  changes: { line: string; dueAtMs: number | undefined }[]
+}
+
+/** Begins a new conversation as the admin. */
+export async function play(harness: CommandHarness, lines: readonly string[], alert?: string): Promise<Played> {
+  const played: Played = { cards: [], changes: [] }
+  harness.conversations.forget()
+  harness.forgetLanguages()
+  delete harness.services.alerts
+  harness.services.observeChange = async ({ path, values, dueAtMs }) =>
+    void played.changes.push({ line: writeLine(catalogue.get(path)!, values), dueAtMs })
+
+  const place = alert === undefined ? {} : { thread: alertAbout(harness, alert) }
+  for (const line of lines) played.cards.push(await harness.say(line, 'admin', 'en', place))
+  return played
+}
