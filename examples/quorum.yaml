@@ -112,7 +112,7 @@ approvals:
   destroys: 1                               # what cannot be undone: delete, rollback, restore over a guest
   endangers: 0                              # shutdown, reboot, network, join…: the asker confirms alone
   access: 1                                 # Proxmox users and rights; operators and admins by `team add`
-  solo: off                                 # 5m: a team of one confirms twice, five minutes apart
+  solo: off                                 # a team of one: 5m confirms twice, that far apart; name types the target's name
 
 # --- When something breaks ---------------------------------------------------------------------------------------
 

@@ -42,8 +42,8 @@ function normalize(
     file,
     clusters: sections.clusters.map((cluster) => normalizeCluster(cluster, role)),
     hosts: sections.hosts.map((host) => ({ ...host, tls: host.tls ?? {} })),
-    /** How many OTHER people must approve. `soloMs`: one person may confirm twice, this far apart. */
-    approvals: { ...approvalCounts, soloMs: solo },
+    /** How many OTHER people must approve. */
+    approvals: { ...approvalCounts, ...normalizeSolo(solo) },
     oncall: { ...sections.oncall, policy: normalizePolicy(sections.oncall) },
     heartbeat: heartbeat && { url: heartbeat.url, intervalMs: heartbeat.every },
     drills: { proofMaxAgeMs: drills.provenWithin * dayMs, remind: drills.remind },
@@ -52,6 +52,10 @@ function normalize(
     http: { ...http, listen: http.listen ?? listen },
   }
 }
+
+/** Somebody whom nobody could approve confirms twice, `soloMs` apart, or types the name of the target. */
+const normalizeSolo = (solo: Section<'approvals'>['solo']): { soloMs: number | undefined; isSoloByName?: true } =>
+  solo === 'name' ? { soloMs: undefined, isSoloByName: true } : { soloMs: solo }
 
 function normalizeCluster(cluster: Section<'clusters'>[number], role: ProcessRole) {
   const { name, endpoints, token, tokens, tls = {}, root, poll } = cluster

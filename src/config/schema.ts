@@ -70,15 +70,16 @@ const tokenId = leaf('the id of an API token', 'Write USER@REALM!NAME, for examp
 })
 
 const soloDelay = duration('1s', '24h')
-const soloOrOff = z
+const soloMode = z
   .unknown()
-  .transform((value, context): number | undefined => {
+  .transform((value, context): number | 'name' | undefined => {
+    if (String(value).toLowerCase() === 'name') return 'name'
     if (parseBoolean(String(value)) === false) return undefined
     const result = soloDelay.safeParse(value)
     for (const issue of result.error?.issues ?? []) context.addIssue({ ...issue, code: 'custom' })
     return result.data
   })
-  .register(expectations, { expects: 'off, or a duration from 1s to 24h' })
+  .register(expectations, { expects: 'off, name, or a duration from 1s to 24h' })
 
 const steps = list(
   map({ after: duration('0s', '24h'), notify: list(oneOf('channel', 'person', 'pager', 'next'), '[channel, person]') }),
@@ -138,7 +139,7 @@ const approvals = map({
   destroys: approverCount.prefault(1),
   endangers: approverCount.prefault(0),
   access: approverCount.prefault(1),
-  solo: soloOrOff.prefault('off'),
+  solo: soloMode.prefault('off'),
 })
 
 const oncall = map({

@@ -80,6 +80,8 @@ export interface PendingOrder extends Approved {
    * since the epoch). `event` is the first click, which does not count twice.
    */
   solo?: { from: number; event: string }
+  /** Nobody else could approve, so the requester confirms by typing this name of the target. */
+  nameToType?: string
   /** Milliseconds since the epoch. */
   expiresAt: number
   /** Counts the changes, from 1: of two clicks at once only one is stored. */

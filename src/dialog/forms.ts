@@ -1,5 +1,6 @@
 /**
- * Serves the pop-up dialogs in which Slack and Discord ask for a command's missing arguments.
+ * Serves the pop-up dialogs in which Slack and Discord ask for a command's missing arguments, or for the name
+ * that confirms a change.
  *
  * These platforms open a dialog only within seconds of the command or click, which is too soon to wait for the inbox.
  * So the chat adapters call this class directly, while the event is still queued. It changes nothing, except that
@@ -9,9 +10,9 @@
 import type { z } from 'zod'
 import type { Command } from '../core/command.ts'
 import { UserError } from '../core/errors.ts'
-import type { Language } from '../core/language.ts'
+import { interpolate, type Language } from '../core/language.ts'
 import type { FormField, Target } from '../core/message.ts'
-import type { Order } from '../core/order.ts'
+import type { Order, PendingOrder } from '../core/order.ts'
 import type { ProxmoxPort } from '../core/ports.ts'
 import { type Identity, isRoleAtLeast } from '../core/roles.ts'
 import { describeArg, findArg } from '../core/values/args.ts'
@@ -20,6 +21,7 @@ import { buildFormFields, describeMissing, formTitle } from '../orders/form.ts'
 import { createPendingOrder, savePending } from '../orders/order-card.ts'
 import { readOrder } from '../orders/read-order.ts'
 import { limitToPools, requesterRights, rightsFor } from '../orders/rights.ts'
+import { findNameFault, nameField } from '../orders/typed-name.ts'
 import { type Choice, choices } from '../syntax/complete.ts'
 import { toMessageError } from '../syntax/error-message.ts'
 import { argumentFaults, listMissingArguments } from '../syntax/parse.ts'
@@ -39,12 +41,16 @@ export interface OpenForm {
   language?: Language
   /** What sending it does, if it is not `form.submit`. */
   action?: 'note'
+  /** The hash of the plan that sending it agrees to. */
+  plan?: string | undefined
 }
 
 interface Caller {
   card: string
   identity: Identity
   target: Target
+  /** The `plan` of the button that was pressed. */
+  plan?: string
 }
 
 /** Kinds of argument that the live cluster completes. */
@@ -78,16 +84,24 @@ export class Forms {
   }
 
   /** The form that waits on this card, for its requester. */
-  async reopen({ card, identity }: Caller): Promise<OpenForm | undefined> {
-    const order = await this.#findWaitingOrder(card)
-    if (!order || !this.#services.access.samePerson(identity, order.requester)) return undefined
-    return this.#open(order)
+  async reopen({ card, identity, plan }: Caller): Promise<OpenForm | undefined> {
+    const pending = await this.#findPending(card)
+    if (!pending || !this.#services.access.samePerson(identity, pending.order.requester)) return undefined
+
+    const { kind, order, nameToType } = pending
+    if (nameToType !== undefined) return { ...(await this.#openForName(order, nameToType)), plan }
+    return kind === 'form' ? this.#open(order) : undefined
   }
 
   /** What is wrong with these values, by field; empty if nothing is, or if the form no longer waits. */
   async check(card: string, submitted: Record<string, string>): Promise<Record<string, string>> {
-    const order = await this.#findWaitingOrder(card)
-    if (!order) return {}
+    const pending = await this.#findPending(card)
+    if (!pending) return {}
+
+    const { kind, order, nameToType } = pending
+    const nameFault = nameToType === undefined ? undefined : findNameFault(nameToType, submitted)
+    if (nameFault) return toMessageError(this.#services.strings[order.language], undefined, nameFault).fields ?? {}
+    if (kind !== 'form') return {}
 
     const command = this.#services.catalogue.commandAt(order.path)
     const filled = Object.entries({ ...order.values, ...submitted }).filter(([, value]) => value.trim() !== '')
@@ -117,14 +131,36 @@ export class Forms {
     return all.filter(({ value, label }) => [value, label].some((text) => text.toLowerCase().includes(search)))
   }
 
+  /** Whether closing the dialog cancels the order. The question for a name stays, because the dialog hides its plan. */
   async waits(card: string): Promise<boolean> {
     return (await this.#findWaitingOrder(card)) !== undefined
   }
 
   async #findWaitingOrder(card: string): Promise<Order | undefined> {
+    const pending = await this.#findPending(card)
+    return pending?.kind === 'form' ? pending.order : undefined
+  }
+
+  async #findPending(card: string): Promise<PendingOrder | undefined> {
     const pending = await this.#services.pendingOrders.find(card)
-    const isOpen = pending?.kind === 'form' && pending.expiresAt >= this.#services.now()
-    return isOpen && this.#services.catalogue.get(pending.order.path) ? pending.order : undefined
+    const isOpen = pending !== undefined && pending.expiresAt >= this.#services.now()
+    return isOpen && this.#services.catalogue.get(pending.order.path) ? pending : undefined
+  }
+
+  async #openForName(order: Order, name: string): Promise<OpenForm> {
+    const { card, language } = order
+    const strings = this.#services.strings[language]
+    const planTitle = (await this.#services.outbox.find(card))?.message.title
+
+    return {
+      card,
+      title: formTitle(order, this.#services),
+      text: [planTitle, interpolate(strings.common.soloNameText, { name })].filter(Boolean).join('\n'),
+      fields: [nameField(name, strings)],
+      language,
+      completes: [],
+      labels: { submit: strings.actions.confirm, cancel: strings.actions.cancel },
+    }
   }
 
   async #open(order: Order): Promise<OpenForm> {

@@ -4,13 +4,15 @@
  *
  * The question is shown on the card (chat message) of the order, which is the command that the requester typed. A
  * request for approval is also copied to the cluster's other channels, each in its language. If nobody else could
- * approve, the configuration may let the requester decide alone ("solo") by confirming again after an announced wait.
+ * approve, the configuration may let the requester decide alone ("solo"): by typing the name of the target
+ * (typed-name.ts), or by confirming again after an announced wait (solo-wait.ts).
  *
  * The buttons Confirm and Approve carry the hash of the plan on their card. decisions.ts takes the clicks.
  */
 import { CardStage } from '../core/cards/outbox.ts'
 import { approvalClasses, type ChangePlan } from '../core/command.ts'
-import { interpolate } from '../core/language.ts'
+import { isDirectMessage } from '../core/direct-messages.ts'
+import { interpolate, type Language } from '../core/language.ts'
 import type { Action, Message, Target } from '../core/message.ts'
 import { bestEffort } from '../core/observed.ts'
 import type { Order, PendingOrder } from '../core/order.ts'
@@ -24,6 +26,8 @@ import { planHash, planOrder } from './planning.ts'
 import { describeRequest } from './request.ts'
 import { toRoleScope } from './rights.ts'
 import { dueFields } from './schedule.ts'
+import { closeWaitNote, scheduleWaitEnd } from './solo-wait.ts'
+import { findTargetName, nameField } from './typed-name.ts'
 
 /**
  * An order that needs an approval is shown in all channels of its cluster. The key of such a copy is the key of the
@@ -64,15 +68,22 @@ export async function askToConfirm(
     ? describeCountdown(pending)
     : interpolate(common.confirmText, { asker: caller, minutes: minutesToDecide(services) })
   const text = question?.text ?? usualText
+  const agree: Action = { id: 'confirm', label: actions.confirm, style: isDangerous ? 'danger' : 'primary', plan: hash }
+  const cancel: Action = { id: 'cancel', label: actions.cancel }
   const message: Message = {
     title: plan.title,
     state: 'waiting',
     text: isChanged ? `${common.changedText}\n${text}` : text,
     fields: [...dueFields(order), ...planFields(plan, strings)],
-    actions: [
-      { id: 'confirm', label: actions.confirm, style: isDangerous ? 'danger' : 'primary', plan: hash },
-      { id: 'cancel', label: actions.cancel },
-    ],
+    actions: [agree, cancel],
+  }
+
+  if (needsTypedName(order, plan, services)) {
+    const name = await findTargetName(order, plan, services)
+    pending.nameToType = name
+    message.text += `\n${interpolate(common.soloNameText, { name })}`
+    message.form = { id: order.card, fields: [nameField(name, strings)] }
+    message.actions = [{ ...agree, id: 'form.submit' }, cancel]
   }
 
   await askOnCard(pending, message, services)
@@ -99,9 +110,13 @@ export function possibleApprovers(order: Order, services: DispatchServices): str
 export const nameApprovers = (order: Order, services: DispatchServices): string[] =>
   possibleApprovers(order, services).map((approver) => services.access.nameOf(approver))
 
-/** Where the configuration allows it, a requester whom nobody could approve confirms a second time after a wait. */
+/** Where the configuration allows it, a requester whom nobody could approve needs no approval. */
 export const mayDecideAlone = (order: Order, services: DispatchServices): boolean =>
-  services.soloMs !== undefined && possibleApprovers(order, services).length === 0
+  (services.isSoloByName === true || services.soloMs !== undefined) && possibleApprovers(order, services).length === 0
+
+/** Whether the name of the target takes the place of both the confirmation and the approvals. */
+export const needsTypedName = (order: Order, plan: ChangePlan, services: DispatchServices): boolean =>
+  services.isSoloByName === true && approvalsNeeded(order, plan, services) > 0 && mayDecideAlone(order, services)
 
 const otherChannels = ({ cluster, target }: Order, { channels }: DispatchServices): Target[] =>
   channels.posts(cluster).filter((channel) => channel !== target)
@@ -120,7 +135,7 @@ export async function askForApproval(
   if (solo) {
     const confirm = agreeButton('confirm', actions.confirm, pending)
     await showChange(order, { ...question, actions: [confirm, cancel] }, CardStage.waiting, services)
-    return
+    return scheduleWaitEnd(pending, solo.from, services)
   }
 
   await showChange(order, { ...question, actions: [...question.actions, cancel] }, CardStage.waiting, services)
@@ -207,14 +222,14 @@ async function planInLanguageOf(
   return isSame ? translated : plan
 }
 
-/** Replaces the question in the other channels by what was decided. */
+/** Replaces the question in the other channels by what was decided. A requester who waited has a note instead. */
 export async function closeCopies(
   pending: PendingOrder,
   services: DispatchServices,
   messageIn: (strings: Strings) => Message,
 ): Promise<void> {
-  const hasCopies = pending.kind === 'approve' && !pending.solo
-  if (!hasCopies) return
+  if (pending.solo) return closeWaitNote(pending, services)
+  if (pending.kind !== 'approve') return
 
   for (const copy of listCopies(pending, services)) {
     await showChange(copy, messageIn(services.strings[copy.language]), CardStage.decided, services)
@@ -223,22 +238,40 @@ export async function closeCopies(
 
 /** Announces in all channels that the requester may confirm a second time. Returns from when on, in milliseconds. */
 export async function announceSolo(
-  { order, version }: PendingOrder,
+  pending: PendingOrder,
   plan: ChangePlan,
   services: DispatchServices,
 ): Promise<number> {
-  const { soloMs = 0, now, channels, hash, outbox } = services
-  const from = now() + soloMs
+  const { order } = pending
+  const from = services.now() + (services.soloMs ?? 0)
+
+  await announce(pending, plan, [order.target, ...otherChannels(order, services)], services, (asker, language) => {
+    const time = timestampMarkup(from, { language, tz: order.tz })
+    return interpolate(services.strings[language].common.soloAnnounced, { asker, time })
+  })
+  return from
+}
+
+/** Tells the channels that do not have the order's card, so that no decision without an approval stays private. */
+export const announceTypedName = (pending: PendingOrder, plan: ChangePlan, services: DispatchServices): Promise<void> =>
+  announce(pending, plan, otherChannels(pending.order, services), services, (who, language) =>
+    interpolate(services.strings[language].common.soloNameConfirmed, { who }),
+  )
+
+async function announce(
+  { order, version }: PendingOrder,
+  { title }: ChangePlan,
+  targets: readonly Target[],
+  { channels, hash, outbox }: DispatchServices,
+  textIn: (requesterName: string, language: Language) => string,
+): Promise<void> {
   const request = describeRequest(order)
 
-  for (const target of [order.target, ...otherChannels(order, services)]) {
+  // In the requester's direct messages nobody else would read it.
+  for (const target of targets.filter((channel) => !isDirectMessage({ identity: order.requester, target: channel }))) {
     const language = channels.languageOf(target) ?? order.language
-    const time = timestampMarkup(from, { language, tz: order.tz })
-    const text = interpolate(services.strings[language].common.soloAnnounced, { asker: request.by, time })
-    const message: Message = { title: plan.title, state: 'warning', text, request }
+    const message: Message = { title, state: 'warning', text: textIn(request.by, language), request }
     const key = `solo-${hash([order.card, version, target])}`
     await outbox.put({ key, target, message, language, order: CardStage.final })
   }
-
-  return from
 }

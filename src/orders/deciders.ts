@@ -25,6 +25,9 @@ const buttons: Record<PendingOrder['kind'], Partial<Record<ActionId, Decider>>> 
   approve: { approve: 'anybody else', reject: 'anybody', cancel: 'requester or admin', confirm: 'requester' },
 }
 
+/** A confirmation that asks for the name of the target is a form. `confirm` is answered with the name that it lacks. */
+const nameButtons: (typeof buttons)['confirm'] = { ...buttons.form, ...buttons.confirm }
+
 /** @throws UserError unless the card has this button and this person may press it */
 export async function checkDecider(
   click: Click,
@@ -38,7 +41,7 @@ export async function checkDecider(
 
   // Other people see this button only on a card that was confirmed just now.
   const isOldButton = kind === 'approve' && click.action === 'confirm' && !isRequester
-  const decider = buttons[kind][click.action]
+  const decider = (pending.nameToType === undefined ? buttons[kind] : nameButtons)[click.action]
   if (decider === undefined || isOldButton) throw new UserError('not-a-decision')
 
   const role = await findClickersRole(click, pending, services)

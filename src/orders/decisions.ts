@@ -21,11 +21,13 @@ import { argumentFaults } from '../syntax/parse.ts'
 import { isAgreedPlan } from './agreed-plan.ts'
 import {
   announceSolo,
+  announceTypedName,
   approvalsNeeded,
   askForApproval,
   askToConfirm,
   closeCopies,
   mayDecideAlone,
+  needsTypedName,
   possibleApprovers,
 } from './approvals.ts'
 import { checkDecider, validApprovals } from './deciders.ts'
@@ -37,6 +39,7 @@ import { checkWaitingOrder } from './order-guests.ts'
 import { auditOrder, planForReaders, planOrder } from './planning.ts'
 import { describeRequest, formatFormLine } from './request.ts'
 import { locateOrder, requireRequesterRole } from './rights.ts'
+import { findNameFault } from './typed-name.ts'
 
 /**
  * Takes a click on an order that waits. Of several clicks at once the first counts.
@@ -59,7 +62,7 @@ export async function decide(
 
   const { action } = click
   if (action === 'cancel' || action === 'form.cancel' || action === 'reject') return drop(click, pending, services)
-  if (action === 'form.submit') return submitForm(click, pending, services)
+  if (pending.kind === 'form') return submitForm(click, pending, services)
   await confirmOrApprove(click, pending, services)
 }
 
@@ -118,6 +121,9 @@ async function submitForm(click: Click, pending: PendingOrder, services: Dispatc
 async function confirmOrApprove(click: Click, asked: PendingOrder, services: DispatchServices): Promise<void> {
   if (click.plan !== undefined && click.plan !== asked.plan) throw new UserError('old-plan')
 
+  const nameFault = asked.nameToType === undefined ? undefined : findNameFault(asked.nameToType, click.values)
+  if (nameFault) throw nameFault
+
   // An approval does not replace the requester's own role.
   await requireRequesterRole(asked.order, services)
 
@@ -162,6 +168,19 @@ async function confirm(
   services: DispatchServices,
 ): Promise<void> {
   const { order } = pending
+
+  // The team or the configuration may have changed since the card asked.
+  const hasTypedName = pending.nameToType !== undefined
+  if (hasTypedName !== needsTypedName(order, plan, services)) {
+    await askToConfirm(order, plan, services, { after: pending })
+    throw new UserError('solo-changed')
+  }
+
+  if (hasTypedName) {
+    await announceTypedName(pending, plan, services)
+    return carryOutAlone(click, pending, plan, services, 'by-name')
+  }
+
   await auditOrder('confirmed', order, services, { ...clickedBy(click), changePlan: plan, approvals: [] })
   if (approvalsNeeded(order, plan, services) === 0) return carryOut(click, pending, plan, services)
 
@@ -194,13 +213,23 @@ async function confirmAgain(
     throw new UserError('solo-too-early', { time: timestampMarkup(solo.from, order), line: order.line })
   }
 
-  await auditOrder('confirmed', order, services, {
+  await carryOutAlone(click, pending, plan, services, 'twice')
+}
+
+async function carryOutAlone(
+  click: Click,
+  pending: PendingOrder,
+  plan: ChangePlan,
+  services: DispatchServices,
+  alone: NonNullable<Agreement['alone']>,
+): Promise<void> {
+  await auditOrder('confirmed', pending.order, services, {
     ...clickedBy(click),
     changePlan: plan,
     approvals: [],
     result: 'alone',
   })
-  await carryOut(click, pending, plan, services, { approvedBy: [], isAlone: true })
+  await carryOut(click, pending, plan, services, { approvedBy: [], alone })
 }
 
 async function approve(

@@ -43,6 +43,8 @@ export interface Click {
   values?: Record<string, string>
   /** Nobody has clicked: the countdown of the question with this version has ended. */
   countdown?: { version: number }
+  /** Nobody has clicked: the wait of a requester who decides alone has ended, at this time. See solo-wait.ts. */
+  soloFrom?: number
   locales: string[]
 }
 
@@ -91,6 +93,10 @@ export interface DispatchServices extends Services {
   countdowns?: { paths: readonly string[]; clickLater(click: Click, delayMs: number): Promise<void> }
   /** A requester whom nobody could approve may confirm again after this time. Absent: never. */
   soloMs?: number | undefined
+  /** Such a requester types the name of the target instead, and does not wait. */
+  isSoloByName?: boolean | undefined
+  /** Puts an event into the inbox for later. Only the bot has it, because no other process takes clicks. */
+  clickLater?(click: Click, delayMs: number): Promise<void>
   /** Translates an error of a client, such as the one for Proxmox. An error that it does not know is a bug in Quorum. */
   explain(error: unknown): UserError | Unavailable | undefined
   /** Other words for the error, if its cluster does not answer because it was shut down. */

@@ -86,13 +86,13 @@ export function explainedCard(order: Order, plan: ChangePlan, strings: Strings):
 
 /** Who agreed to an order. */
 export interface Agreement extends Approved {
-  /** The requester confirmed twice, since nobody else could approve. */
-  isAlone?: true
+  /** How the requester confirmed, since nobody else could approve. */
+  alone?: 'twice' | 'by-name'
 }
 
 /** Who confirmed or approved, for a card whose buttons are gone. */
 export function agreementField(
-  { approvedBy, isAlone }: Agreement,
+  { approvedBy, alone }: Agreement,
   { requester, language }: { requester: string; language: Language },
   { access, strings }: Services,
 ): Field {
@@ -102,7 +102,7 @@ export function agreementField(
     return { name: common.decision, value: interpolate(common.approvedBy, { who }) }
   }
 
-  const text = isAlone ? common.soloConfirmed : common.confirmedBy
+  const text = alone ? { twice: common.soloConfirmed, 'by-name': common.soloNameConfirmed }[alone] : common.confirmedBy
   return { name: common.decision, value: interpolate(text, { who: access.nameOf(requester) }) }
 }
 

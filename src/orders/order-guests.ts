@@ -15,7 +15,7 @@ import type { JobRequest, Worker } from '../core/worker.ts'
 import type { DispatchServices } from './events.ts'
 import { limitToPools, requesterRights } from './rights.ts'
 
-const GuestPayload = z.object({ vmid: z.int(), name: z.string() })
+export const GuestPayload = z.object({ vmid: z.int(), name: z.string() })
 const BulkPayload = z.object({ worker: z.string(), guests: z.array(GuestPayload) })
 
 /** The names of the arguments of this kind that the order has a value for. */

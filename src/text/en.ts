@@ -165,10 +165,15 @@ export const en = {
     retriedBy: 'Started again by {who}',
     approvedBy: 'Approved by {who}',
     soloText:
-      'Confirmed by {asker}. Nobody else has the role to approve this, so {asker} can confirm a second time from {time}, for {minutes} minutes. This was announced in the channel.',
+      'Confirmed by {asker}. Nobody else has the role to approve this, so {asker} can confirm a second time from {time}, for {minutes} minutes. A message will say when the wait is over.',
     soloAnnounced:
       '{asker} wants to do this without an approval, because nobody else has the role to give one. It cannot start before {time}. If you object, tell {asker} now.',
     soloConfirmed: 'Confirmed twice by {who}; nobody else could approve',
+    soloReadyTitle: 'The wait is over: {title}',
+    soloReadyText: 'Nothing has been done yet. To go ahead, confirm by {time}.',
+    soloNameText: 'Nobody else has the role to approve this, so confirm it by typing the name "{name}".',
+    soloNameLabel: 'Type {name} to confirm',
+    soloNameConfirmed: 'Confirmed by {who} by typing the name; nobody else could approve',
     rejectedTitle: 'Rejected: {title}',
     rejectedText: 'Rejected by {who}. Nothing was done.',
     droppedTitle: 'Cancelled: {title}',

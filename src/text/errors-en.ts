@@ -92,6 +92,14 @@ export const errorsEn = {
     says: 'Confirming a second time is no longer enough: somebody else can approve this now. {who}',
     hint: '{line}',
   },
+  'solo-wrong-name': {
+    says: 'Only the name "{name}" confirms this. Nothing was done.',
+    hint: 'Type that name on the card, or cancel.',
+  },
+  'solo-changed': {
+    says: 'Who must agree to this has changed since the card asked. Nothing was done.',
+    hint: 'Check the card and confirm again.',
+  },
   'old-plan': {
     says: 'The plan on this card has changed since you saw it, so the click did nothing.',
     hint: 'Check the new plan and decide again.',

@@ -77,6 +77,14 @@ export const errorsEs = translateErrors(errorsEn, {
     hint: 'Confírmalo otra vez desde {time}.',
   },
   'solo-no-more': 'Ya no basta con que confirmes por segunda vez: ahora lo puede aprobar otra persona. {who}',
+  'solo-wrong-name': {
+    says: 'Esto solo se confirma con el nombre "{name}". No se hizo nada.',
+    hint: 'Escribe ese nombre en la tarjeta, o cancela.',
+  },
+  'solo-changed': {
+    says: 'Cambió quién debe estar de acuerdo con esto desde que la tarjeta preguntó. No se hizo nada.',
+    hint: 'Revisa la tarjeta y confirma otra vez.',
+  },
   'old-plan': {
     says: 'El plan de esta tarjeta cambió desde que lo viste, así que el clic no hizo nada.',
     hint: 'Revisa el plan nuevo y decide otra vez.',

@@ -162,10 +162,15 @@ export const es = defineTranslation(en, {
     retriedBy: 'Reintentado por {who}',
     approvedBy: 'Aprobado por {who}',
     soloText:
-      'Confirmado por {asker}. Nadie más tiene el rol para aprobarlo, así que {asker} puede confirmar por segunda vez desde {time}, durante {minutes} minutos. Ya se anunció en el canal.',
+      'Confirmado por {asker}. Nadie más tiene el rol para aprobarlo, así que {asker} puede confirmar por segunda vez desde {time}, durante {minutes} minutos. Un mensaje avisará cuando termine la espera.',
     soloAnnounced:
       '{asker} quiere hacer esto sin aprobación, porque nadie más tiene el rol para darla. No puede empezar antes de {time}. Si no estás de acuerdo, díselo ahora a {asker}.',
     soloConfirmed: 'Confirmado dos veces por {who}; nadie más podía aprobarlo',
+    soloReadyTitle: 'Terminó la espera: {title}',
+    soloReadyText: 'Todavía no se hizo nada. Para continuar, confirma antes de {time}.',
+    soloNameText: 'Nadie más tiene el rol para aprobarlo, así que confírmalo escribiendo el nombre "{name}".',
+    soloNameLabel: 'Escribe {name} para confirmar',
+    soloNameConfirmed: 'Confirmado por {who} escribiendo el nombre; nadie más podía aprobarlo',
     rejectedTitle: 'Rechazado: {title}',
     rejectedText: 'Lo rechazó {who}. No se hizo nada.',
     droppedTitle: 'Cancelado: {title}',

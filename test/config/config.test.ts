@@ -197,6 +197,13 @@ describe('values', () => {
     expect(load(withCluster(`approvals: { solo: ${written} }`)).approvals.soloMs).toBe(ms)
   })
 
+  test('approvals.solo name has no wait', () => {
+    expect(load(withCluster('approvals: { solo: name }')).approvals).toMatchObject({
+      soloMs: undefined,
+      isSoloByName: true,
+    })
+  })
+
   test.each([
     ['https://10.0.0.1', 'https://10.0.0.1:8006'],
     ['https://10.0.0.1/', 'https://10.0.0.1:8006'],

@@ -1,4 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { Forms } from '../../src/dialog/forms.ts'
+import type { Click } from '../../src/orders/events.ts'
+import { notifyOfWaitEnd } from '../../src/orders/solo-wait.ts'
 import { TestRedis } from '../fixtures/test-redis.ts'
 import { toyDispatch } from '../fixtures/toy-dispatch.ts'
 
@@ -320,6 +323,117 @@ describe.concurrent('a requester whom nobody else can approve', () => {
     const kinds = (await trail.list(() => true, 50)).map(({ record }) => [record?.kind, record?.result])
     expect(kinds).toContainEqual(['confirmed', 'alone'])
     expect(await announced(toy)).toHaveLength(2)
+  })
+
+  /** Confirms once in a direct message, and returns the event that ends the wait. */
+  async function beginWait(toy: ReturnType<typeof toyDispatch>) {
+    const ends: [Click, number][] = []
+    toy.services.clickLater = async (...end) => void ends.push(end)
+    const card = await toy.say('slack:U1', 'toy destroy 100', { target: 'slack:D1' })
+    await toy.click('slack:U1', card, 'confirm', { target: 'slack:D1' })
+    const findNotes = async () =>
+      (await toy.redis.keys(`${toy.prefix}:card:${card}~*`)).map((key) => key.split(':card:')[1]!)
+    return { card, end: ends[0]![0], delayMs: ends[0]![1], findNotes }
+  }
+
+  test('is told when the wait is over, can confirm there, and is not asked to object in a direct message', async () => {
+    const toy = alone({ channels: { posts: () => ['discord:77'] } })
+    const { card, end, delayMs, findNotes } = await beginWait(toy)
+    expect(await announced(toy)).toHaveLength(1)
+    expect(delayMs).toBeGreaterThan(4 * minute)
+
+    toy.clock.aheadMs = delayMs
+    await notifyOfWaitEnd(end, toy.services)
+    const [note = ''] = await findNotes()
+    expect(await toy.cards.get(note)).toMatchObject({
+      mentions: ['slack:U1'],
+      thread: card,
+      message: { title: 'The wait is over: destroys 100', actions: [{ id: 'confirm' }, { id: 'cancel' }] },
+    })
+
+    // As in a bot of an earlier release, which takes the event for a click.
+    await toy.dispatch.click(end)
+    expect(await toy.jobOf(card)).toBeUndefined()
+
+    await toy.click('slack:U1', note, 'confirm')
+    expect(await toy.jobOf(card)).toBeDefined()
+    expect((await toy.message(note))?.actions).toBeUndefined()
+  })
+
+  test.each(['cancelled', 'replaced'])('is not told of the end of a wait that was %s', async (how) => {
+    const toy = alone()
+    const { card, end, findNotes } = await beginWait(toy)
+    toy.clock.aheadMs = minute
+    toy.toys.digest = 'd2'
+    for (const action of how === 'cancelled' ? (['cancel'] as const) : (['confirm', 'confirm'] as const)) {
+      await toy.click('slack:U1', card, action)
+    }
+    await notifyOfWaitEnd(end, toy.services)
+    expect(await findNotes()).toEqual([])
+  })
+
+  describe('with approvals.solo: name', () => {
+    async function askForName(line = 'toy destroy 100') {
+      const toy = alone({ channels: { posts: () => ['web:room', 'discord:77'] } })
+      Object.assign(toy.services, { soloMs: undefined, isSoloByName: true })
+      const card = await toy.say('web:ana', line)
+      const type = async (targetName: string, who = 'web:ana', more: Partial<Click> = {}) =>
+        (await toy.click(who, card, 'form.submit', { values: { targetName }, ...more }))?.error?.code
+      return { toy, card, type }
+    }
+
+    test('types the name, and nothing else carries it out', async () => {
+      const { toy, card, type } = await askForName()
+      expect(await toy.message(card)).toMatchObject({
+        form: { fields: [{ type: 'text', required: true, label: 'Type 100 to confirm' }] },
+        actions: [{ id: 'form.submit', plan: expect.any(String) }, { id: 'cancel' }],
+      })
+      await toy.say('web:ana', 'yes')
+      expect((await toy.click('web:ana', card, 'confirm'))?.error?.code).toBe('solo-wrong-name')
+      for (const wrong of ['yes', '101', '']) expect(await type(wrong)).toBe('solo-wrong-name')
+      expect(await type('100', 'web:eva')).toBe('not-yours')
+      expect(await type('100', 'web:ana', { plan: 'other' })).toBe('old-plan')
+      expect(await toy.jobOf(card)).toBeUndefined()
+
+      expect(await type(' 100 ')).toBeUndefined()
+      expect(await toy.jobOf(card)).toBeDefined()
+      expect(await announced(toy)).toMatchObject([{ text: expect.stringContaining('ana by typing the name') }])
+      const kinds = (await toy.trail.list(() => true, 50)).map(({ record }) => [record?.kind, record?.result])
+      expect(kinds).toContainEqual(['confirmed', 'alone'])
+    })
+
+    test('the plan, the role and the team are checked when the name arrives', async () => {
+      const { toy, card, type } = await askForName()
+      toy.toys.digest = 'd2'
+      await type('100')
+      expect(await toy.message(card)).toMatchObject({ text: expect.stringContaining('changed'), form: {} })
+
+      const grants = toy.grants.splice(0)
+      expect(await type('100')).toMatch(/role|allowed/)
+
+      toy.grants.push(...grants, { role: 'admin', who: ['web:root'] })
+      expect(await type('100')).toBe('solo-changed')
+      expect((await toy.message(card))?.actions).toMatchObject([{ id: 'confirm' }, { id: 'cancel' }])
+
+      toy.grants.pop()
+      expect((await toy.click('web:ana', card, 'confirm'))?.error?.code).toBe('solo-changed')
+      expect((await toy.message(card))?.form).toBeDefined()
+      expect(await toy.jobOf(card)).toBeUndefined()
+    })
+
+    test('closing the dialog leaves the question, and the form can cancel it', async () => {
+      const { toy, card, type } = await askForName()
+      expect(await new Forms(toy.services, toy.services.clusters.get).waits(card)).toBe(false)
+      await toy.click('web:ana', card, 'form.cancel')
+      expect(await type('100')).toBe('already-decided')
+    })
+
+    test('what needs no approval keeps its button', async () => {
+      const { toy, card } = await askForName('toy risk 100')
+      expect((await toy.message(card))?.form).toBeUndefined()
+      await toy.click('web:ana', card, 'confirm')
+      expect(await toy.jobOf(card)).toBeDefined()
+    })
   })
 
   test('starts over if the plan changes, and the question expires', async () => {

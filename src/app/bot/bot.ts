@@ -21,7 +21,8 @@ import { HeldMessages } from '../../engine/messaging/held-messages.ts'
 import { Inbox, startInbox } from '../../engine/messaging/inbox.ts'
 import type { StoredCard } from '../../engine/messaging/outbox.ts'
 import { RedisPreferences } from '../../engine/messaging/preferences.ts'
-import type { DispatchServices } from '../../orders/events.ts'
+import type { Click, DispatchServices, TypedLine } from '../../orders/events.ts'
+import { notifyOfWaitEnd } from '../../orders/solo-wait.ts'
 import { spellMessage } from '../../syntax/spell-message.ts'
 import { openAuditedJobEnds, startAuditUpkeep } from '../audit.ts'
 import { withCompletionCache } from '../channels.ts'
@@ -138,6 +139,7 @@ export async function startBot(options: BotOptions): Promise<Running> {
   // No line is handled before the ended orders are known, or a change that another host has made could be made again.
   await ends.catchUp()
 
+  const inbox = new Inbox(requestRedis, prefix, recordCrypto)
   const services = createDispatchServices({
     runtime,
     environment,
@@ -150,6 +152,7 @@ export async function startBot(options: BotOptions): Promise<Running> {
     volumes: volumeLists.volumes,
     ends,
   })
+  services.clickLater = inbox.clickLater.bind(inbox)
   const context = { runtime, environment, lab, services }
   const extensions = extendBot(context)
 
@@ -161,10 +164,14 @@ export async function startBot(options: BotOptions): Promise<Running> {
   closers.push(router.close)
 
   const queues = { redis: queueRedis, prefix, takeoverMs: environment.takeoverMs }
-  const dispatch = runtime.labLanguage?.observe(router, services) ?? router
+  const people = runtime.labLanguage?.observe(router, services) ?? router
+  const dispatch = {
+    handleLine: (typed: TypedLine) => people.handleLine(typed),
+    click: (clicked: Click) =>
+      clicked.soloFrom === undefined ? people.click(clicked) : notifyOfWaitEnd(clicked, services),
+  }
   const inboxWorker = startInbox({ ...queues, recordCrypto, audit: runtime.audit.log.append, dispatch, log })
   const membershipWorker = answerMembership({ ...runtime, redis: queueRedis, membership, now: Date.now })
-  const inbox = new Inbox(requestRedis, prefix, recordCrypto)
   closers.push(
     () => inboxWorker.close(true),
     () => membershipWorker.close(),

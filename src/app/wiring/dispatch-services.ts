@@ -92,6 +92,7 @@ export function createDispatchServices(parts: {
     pendingOrders: new RedisPendingOrders(queueRedis, prefix, recordCrypto, hasEnded),
     approvals: (approvalClass) => config.approvals[approvalClass],
     soloMs: config.approvals.soloMs,
+    isSoloByName: config.approvals.isSoloByName,
     explain: createErrorExplainer(config),
     report: runtime.report,
     hash: (value) => recordCrypto.name(value),

@@ -50,7 +50,7 @@ const noteBlock = 'more-options-note'
 const listAskedFields = ({ fields }: OpenForm): FormField[] =>
   fields.filter(({ type }) => type !== 'secret').slice(0, limits.fields)
 
-/** A form as a dialog of Slack, with a button for its advanced fields. `private_metadata` has its card and the card's channel. */
+/** A form as a dialog of Slack, with a button for its advanced fields. `private_metadata` has its card, channel and plan. */
 export function modal(form: OpenForm, target: string): ModalView {
   const fields = listAskedFields(form)
   const mainFields = fields.filter(({ isAdvanced }) => !isAdvanced)
@@ -63,7 +63,7 @@ export function modal(form: OpenForm, target: string): ModalView {
   return {
     type: 'modal',
     callback_id: form.action === 'note' ? noteCallback : formCallback,
-    private_metadata: JSON.stringify({ card: form.card, target }),
+    private_metadata: JSON.stringify({ card: form.card, target, plan: form.plan }),
     notify_on_close: true,
     title: plainText(form.title, limits.title),
     submit: plainText(form.labels.submit, limits.button),
@@ -203,10 +203,11 @@ export function submittedValues(values: ViewStateValues): Record<string, string>
 }
 
 /** The `private_metadata` of a dialog. Undefined if it is not one of ours. */
-export function readMetadata(metadata: string): { card: string; target: string } | undefined {
+export function readMetadata(metadata: string): { card: string; target: string; plan?: string } | undefined {
   try {
-    const { card, target } = JSON.parse(metadata) as { card?: unknown; target?: unknown }
-    return typeof card === 'string' && typeof target === 'string' ? { card, target } : undefined
+    const { card, target, plan } = JSON.parse(metadata) as Record<string, unknown>
+    if (typeof card !== 'string' || typeof target !== 'string') return undefined
+    return typeof plan === 'string' ? { card, target, plan } : { card, target }
   } catch {
     return undefined
   }

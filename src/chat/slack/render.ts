@@ -143,7 +143,7 @@ function renderButton(action: Action, message: Message, card: string): Button {
 
   const button: Button = { type: 'button', action_id: buttonId(action, card), value: card, text }
   if (style !== undefined) button.style = style
-  if (style === 'danger') button.confirm = buildConfirmDialog(label, message.title)
+  if (style === 'danger' && !opensDialog) button.confirm = buildConfirmDialog(label, message.title)
   return button
 }
 

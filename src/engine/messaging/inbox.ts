@@ -64,7 +64,9 @@ export class Inbox {
     burstGate.countEvent()
 
     const id = `i-${this.#recordCrypto.name(event.event.event)}`
-    const entry: Entry = { ...(JSON.parse(replaceTimestampMarks(JSON.stringify(event))) as Event), at: this.#now() }
+    // The lifetime of a delayed event begins when it is due, or a delay of a day would outlast it.
+    const at = this.#now() + delayMs
+    const entry: Entry = { ...(JSON.parse(replaceTimestampMarks(JSON.stringify(event))) as Event), at }
     await this.#queue.add(
       entry.kind,
       { sealed: this.#recordCrypto.wrap('inbox', id, entry) },

@@ -93,3 +93,17 @@ test('a Discord that is away when the bot starts keeps nothing else from working
   expect(discord.violations).toEqual([])
   await bot.close()
 })
+
+test('a team of one types the name of a mentioned person into a modal', async () => {
+  const roles = [{ role: 'admin', who: [`discord:${discord.users.ana}`] }]
+  const bot = await installation.bot('alone', { ...settings(), roles, approvals: { solo: 'name' } })
+  const line = `team add <@${discord.users.eva}> operator`
+  await discord.slash('pve', { line }, { user: 'ana', channel: 'ops' })
+
+  const card = await discord.until(said('el nombre "eva"'))
+  await discord.click({ user: 'ana', message: card, button: 'form.submit:' })
+  await discord.submitModal({ user: 'ana', values: { targetName: 'eva' } })
+  await discord.until(() => textOf(card).includes('escribiendo el nombre; nadie'))
+  expect(discord.violations).toEqual([])
+  await bot.close()
+})

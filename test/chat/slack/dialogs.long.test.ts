@@ -160,6 +160,49 @@ test('the line that a hint suggests is a button, also on a card that one person 
 })
 
 describe('decisions', () => {
+  const luis = { user: 'luis', ...ops }
+  const alone = (solo: string) => ({
+    approvals: { solo },
+    roles: [{ role: 'admin', who: [`slack:${slack.users.luis}`] }],
+  })
+
+  test('a team of one types the name of the guest into a dialog', async () => {
+    await open(alone('name'))
+    await slack.slash('/pve', 'vm create name:lonely disk:8G', luis)
+    await cardWith(slack, 'ops', '(lonely) created')
+    await slack.slash('/pve', 'vm delete lonely', luis)
+    const card = await cardWith(slack, 'ops', 'typing the name')
+    const button = elementsOf(card).find(({ actionId }) => actionId.startsWith('form.submit:'))!
+    expect(button.element).not.toHaveProperty('confirm')
+
+    await slack.click({ user: 'luis', target: card, actionId: 'form.submit:' })
+    const view = await slack.until(() => slack.view('luis'))
+    expect(JSON.stringify(view)).toContain(button.actionId.split('|')[1])
+    expect((await slack.submit({ user: 'luis', values: { targetName: 'yes' } })).errors.targetName).toContain(
+      '"lonely"',
+    )
+    await slack.submit({ user: 'luis', values: { targetName: 'Lonely' } })
+    await slack.until(() => card.text.startsWith('✅'))
+    expect(slack.violations).toEqual([])
+  })
+
+  test('a team of one is mentioned when its wait is over, by a bot that was restarted meanwhile', async () => {
+    const { bot, prefix, config } = await open(alone('3s'), { withWorker: false })
+    await slack.slash('/pve', 'team add web:rosa operator', luis)
+    const card = await cardWith(slack, 'ops', 'must confirm')
+    await slack.click({ user: 'luis', target: card, actionId: 'confirm:' })
+    await cardWith(slack, 'ops', 'a second time')
+    await bot.close()
+
+    const restarted = await installation.bot(prefix, config)
+    close.unshift(() => restarted.close())
+    const note = await slack.until(() => card.replies.find(({ text }) => text.includes('The wait is over')))
+    expect(note.text).toContain(`<@${slack.users.luis}>`)
+    await slack.click({ user: 'luis', target: note, actionId: 'confirm:' })
+    await slack.until(() => card.text.startsWith('✅') && elementsOf(note).length === 0)
+    expect(slack.violations).toEqual([])
+  })
+
   test('what destroys is asked with a confirm dialog; a button that was used is gone', async () => {
     await open({ approvals: { destroys: 1 } })
     await slack.slash('/pve', 'vm create name:doomed disk:8G', { user: 'luis', ...ops })

@@ -31,7 +31,8 @@ interface FormPartProps {
 export function FormPart({ form, actions, faults = {}, clicks }: FormPartProps): VNode {
   const { strings } = usePage()
   const element = useRef<HTMLFormElement>(null)
-  const label = (id: string, fallback: string) => actions.find((action) => action.id === id)?.label ?? fallback
+  const findAction = (id: string) => actions.find((action) => action.id === id)
+  const label = (id: string, fallback: string) => findAction(id)?.label ?? fallback
   const [values, setValues] = useState(() => getInitialValues(form))
   const isSent = clicks.isSent('form.submit') || clicks.isSent('form.cancel')
   const faultyFieldNames = Object.keys(faults).join()
@@ -57,7 +58,7 @@ export function FormPart({ form, actions, faults = {}, clicks }: FormPartProps):
         </details>`
       }
       <div class="actions">
-        <button type="submit" class="button primary">${label('form.submit', strings.submit)}</button>
+        <button type="submit" class="button ${findAction('form.submit')?.style ?? 'primary'}">${label('form.submit', strings.submit)}</button>
         <button type="button" class="button" onClick=${() => clicks.click('form.cancel')}>${label('form.cancel', strings.cancel)}</button>
       </div>
     </fieldset>
