@@ -1,6 +1,6 @@
 import { type Command, Option } from 'commander'
 import { readVariables } from '../../config.ts'
-import { platforms, type SetupFlags } from '../wizard/context.ts'
+import { platforms, type SetupFlags, soloChoices } from '../wizard/context.ts'
 import { createFlagDialog } from '../wizard/dialog.ts'
 import { runSetup } from '../wizard/run-setup.ts'
 import { openTerminalDialog } from '../wizard/terminal-dialog.ts'
@@ -29,6 +29,9 @@ export function configure(command: Command): void {
     .addOption(new Option('--chat <platform>', 'by default the one whose token is given').choices(platforms))
     .option('--admin <person>', 'name or ID of the admin')
     .option('--colleague <person...>', 'an operator, who shares on-call; NAME:viewer or NAME:admin for another role')
+    .addOption(
+      new Option('--solo <how>', 'where nobody else could approve: wait, or type the name').choices(soloChoices),
+    )
     .option('--channel <channel>', 'name, link or ID of the channel for alerts and commands')
     .addOption(new Option('--slack-bot-token <token>', 'xoxb-…').env('SLACK_BOT_TOKEN'))
     .addOption(new Option('--slack-app-token <token>', 'xapp-…').env('SLACK_APP_TOKEN'))

@@ -8,7 +8,7 @@ import { type Role, roles } from '../../core/roles.ts'
 import { parseChoice } from '../../core/values/choice.ts'
 import { CliError } from '../cli-error.ts'
 import { adminQuestion, type ChatAnswers, type Colleague, type Named, readNameOrId } from './chat-answers.ts'
-import type { Platform, SetupContext } from './context.ts'
+import type { Platform, SetupContext, Solo } from './context.ts'
 import type { Translate } from './texts.ts'
 
 /** Finds the one account with this name or ID. @throws CliError */
@@ -36,6 +36,19 @@ export async function askForPeople(platform: Platform, context: SetupContext, fi
   const isFirstMention = ({ id }: Colleague, index: number): boolean =>
     id !== admin.id && colleagues.findIndex((other) => other.id === id) === index
   return { admin, colleagues: colleagues.filter(isFirstMention) }
+}
+
+/** Asks how the only admin confirms what needs an approval. The wait comes first, so a setup without questions has it. */
+export async function askForSolo(people: People | 'keep', { dialog, flags, translate }: SetupContext): Promise<Solo> {
+  if (flags.solo) return flags.solo
+
+  const hasSecondAdmin = people !== 'keep' && people.colleagues.some(({ role }) => role === 'admin')
+  if (hasSecondAdmin) return '5m'
+
+  return dialog.choose(translate('solo'), [
+    { value: '5m', label: translate('soloWait') },
+    { value: 'name', label: translate('soloName') },
+  ])
 }
 
 async function readPeople(typed: string, find: FindAccount, translate: Translate): Promise<People> {

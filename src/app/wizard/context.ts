@@ -8,6 +8,10 @@ import type { TextName, Translate } from './texts.ts'
 export const platforms = ['slack', 'discord', 'web'] as const
 export type Platform = (typeof platforms)[number]
 
+/** The values of `approvals.solo` that the setup offers. */
+export const soloChoices = ['5m', 'name'] as const
+export type Solo = (typeof soloChoices)[number]
+
 /** The flags of `quorum setup`, which src/app/cli/setup.ts describes. */
 export interface SetupFlags {
   language: Language
@@ -30,6 +34,7 @@ export interface SetupFlags {
   admin?: string
   colleague?: string[]
   channel?: string
+  solo?: Solo
 }
 
 /** What each step of the setup works with. */

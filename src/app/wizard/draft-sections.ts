@@ -5,7 +5,7 @@ import { readEnvFile } from '../../config/env-file.ts'
 import { loadKey, locateKey, readEnvironment } from '../../config.ts'
 import { Secret } from '../../core/secret.ts'
 import type { ChatAnswers } from './chat-answers.ts'
-import type { SetupContext } from './context.ts'
+import type { SetupContext, Solo } from './context.ts'
 import type { Draft } from './draft.ts'
 import { draftTeam } from './draft-team.ts'
 import type { ClusterNodes } from './nodes.ts'
@@ -75,9 +75,9 @@ export function draftChat(draft: Draft, chat: ChatAnswers, clusterName: string, 
 }
 
 /** Writes the settings that only a new quorum.yaml gets. Without `solo`, its only admin could never delete a VM. */
-export function draftFirstSettings(draft: Draft, { translate }: SetupContext): void {
+export function draftFirstSettings(draft: Draft, solo: Solo, { translate }: SetupContext): void {
   draft.set(['oncall', 'tz'], Intl.DateTimeFormat().resolvedOptions().timeZone ?? 'UTC')
-  draft.set(['approvals', 'solo'], '5m')
+  draft.set(['approvals', 'solo'], solo)
 
   for (const section of ['clusters', 'channels', 'roles', 'oncall', 'approvals'] as const) {
     draft.explain(section, translate(`${section}Comment`))

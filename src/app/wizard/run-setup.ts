@@ -17,6 +17,7 @@ import { type ApiToken, withSetupClient } from '../../proxmox/setup-client.ts'
 import { CliError } from '../cli-error.ts'
 import { askForChat } from './chat.ts'
 import type { ChatAnswers } from './chat-answers.ts'
+import { askForSolo } from './colleagues.ts'
 import type { SetupContext, SetupFlags } from './context.ts'
 import type { Dialog } from './dialog.ts'
 import { Draft } from './draft.ts'
@@ -61,7 +62,7 @@ export async function runSetup(flags: SetupFlags, dialog: Dialog, shellEnv: Env)
 }
 
 async function askForPlan(context: SetupContext): Promise<Plan> {
-  const { dialog, translate, installation } = context
+  const { flags, dialog, translate, installation } = context
   const draft = new Draft(installation)
   draftKey(draft, context)
 
@@ -73,7 +74,8 @@ async function askForPlan(context: SetupContext): Promise<Plan> {
 
   const chat = await askForChat(context)
   if (chat !== 'keep') draftChat(draft, chat, cluster.name, context)
-  if (installation.configText.trim() === '') draftFirstSettings(draft, context)
+  if (installation.configText.trim() === '') draftFirstSettings(draft, await askForSolo(chat, context), context)
+  else if (flags.solo) draft.set(['approvals', 'solo'], flags.solo)
 
   await dialog.confirmChanges(translate(access.method === 'login' ? 'confirmAccountAndFiles' : 'confirmFiles'))
   return { context, cluster, node, access, chat, draft }

@@ -100,6 +100,9 @@ const en = {
   colleaguesToo:
     'Any colleagues? Add them after commas: ana, luis, eva:viewer\nWithout a role they are operators, and share on-call',
   colleague: 'Name or ID of a colleague, such as luis or eva:viewer',
+  solo: 'When nobody else can approve a deletion or a drill, how do you confirm it?\nA wait gives you time to cancel if somebody else is using your chat account.\nTyping the name only guards against choosing the wrong guest or node.',
+  soloWait: 'Confirm twice, five minutes apart',
+  soloName: 'Type the name of the guest or node, with no wait',
   roleUnknown: 'Unknown role: {typed}. Write viewer, operator or admin.',
 
   planAdmin: 'Admin: {name} ({id})',
@@ -131,7 +134,8 @@ const en = {
   channelsComment: 'Alerts are posted in these channels, and commands work only there.',
   rolesComment: 'viewer, operator or admin. Admins add more people in the chat: team add',
   oncallComment: 'The person on call gets a direct message about each critical incident.',
-  approvalsComment: 'While nobody else could approve a deletion or a drill, you confirm it twice, this far apart.',
+  approvalsComment:
+    'While nobody else could approve a deletion or a drill, you confirm it twice (5m) or type its target (name).',
 } as const
 
 const es = defineTranslation(en, {
@@ -231,6 +235,9 @@ const es = defineTranslation(en, {
   colleaguesToo:
     '¿Hay colegas? Agrégalos con comas: ana, luis, eva:viewer\nSin un rol son operator y comparten la guardia',
   colleague: 'Nombre o ID de un colega, como luis o eva:viewer',
+  solo: 'Si nadie más puede aprobar un borrado o un simulacro, ¿cómo lo confirmas?\nLa espera te da tiempo de cancelar si otra persona usa tu cuenta del chat.\nEscribir el nombre solo evita que te equivoques de guest o de nodo.',
+  soloWait: 'Confirmar dos veces, con cinco minutos de diferencia',
+  soloName: 'Escribir el nombre del guest o del nodo, sin espera',
   roleUnknown: 'Rol desconocido: {typed}. Escribe viewer, operator o admin.',
 
   planAdmin: 'Admin: {name} ({id})',
@@ -264,7 +271,7 @@ const es = defineTranslation(en, {
   rolesComment: 'viewer, operator o admin. Los admins agregan más personas en el chat: team add',
   oncallComment: 'La persona de guardia recibe un mensaje directo por cada incidente crítico.',
   approvalsComment:
-    'Mientras nadie más pueda aprobar un borrado o un simulacro, lo confirmas dos veces con esta espera.',
+    'Mientras nadie más pueda aprobar un borrado o un simulacro, lo confirmas dos veces (5m) o escribes su objetivo (name).',
 })
 
 export type Translate = TranslateTable<typeof es>

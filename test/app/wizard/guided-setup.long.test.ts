@@ -91,6 +91,7 @@ test.each(['9.2', '8.4', '7.2'] as const)('one login with a second factor sets u
     people: [{ name: 'ana', ids: [`slack:${slack.users.ana}`] }],
     roles: [{ role: 'admin', who: ['ana'] }],
     oncall: { rotation: { everyone: ['ana'] } },
+    approvals: { soloMs: 300_000 },
   })
   expect(site.read('quorum.env')).toMatch(/^(\w+='[^']+'\n){5}$/)
   expect(statSync(join(site.folder, 'quorum.env')).mode & 0o777).toBe(0o600)
@@ -320,6 +321,7 @@ describe('in a terminal', () => {
       'Token de la app': `${slack.appToken}\r`,
       '¿Quién es admin': 'ana\r',
       'Canal para alertas': 'ops\r',
+      'tiempo de cancelar': '\x1b[B\r',
       '¿Preparar en Proxmox': lastKey,
     }
     for (const [question, keys] of Object.entries(answers)) {
@@ -336,6 +338,7 @@ describe('in a terminal', () => {
     expect(screen).toMatch(/^https:\/\/api\.slack\.com\/apps\?\S+%7D$/m)
     for (const secret of [site.sim.root.password, slack.botToken]) expect(screen).not.toContain(secret)
     expect(site.config().channels[0]!.language).toBe('es')
+    expect(site.config().approvals.isSoloByName).toBe(true)
   })
 
   test('Ctrl-C at the last question changes nothing', async () => {
