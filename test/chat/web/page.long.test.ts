@@ -533,6 +533,20 @@ describe.skipIf(!hasBrowser)('in a browser', () => {
     expect(await move({ reducedMotion: 'reduce' })).toBeUndefined()
   })
 
+  test('a guest asks for its card, by a click or by the keyboard, and a phone turns to the chat', async () => {
+    const page = await open({ viewport: { width: 390, height: 800 } })
+    const clusterTab = page.getByRole('link', { name: 'Cluster' })
+    const guest = page.locator('button[data-sid="vm:100"]')
+    await clusterTab.click()
+    await guest.waitFor()
+    await guest.click()
+    await page.locator('.said', { hasText: 'vm show 100' }).waitFor()
+
+    await clusterTab.click()
+    await guest.press('Enter')
+    await posted('/api/messages').toEqual(Array(2).fill({ user: 'admin', channel: 'general', text: 'vm show 100' }))
+  })
+
   test('the switch for the mains is there only with a UPS, and shows its state', async () => {
     const page = await open()
     await page.getByRole('button', { name: 'Reset lab' }).waitFor()

@@ -21,8 +21,19 @@ const conditionIcons: Record<PanelNode['condition'], ClusterIconName> = {
   networkCut: 'failed',
 }
 
+/** With it, guests are buttons. */
+type OnShow = ((guest: PanelGuest) => void) | undefined
+
 /** `children`: the switches of a simulated node. */
-export function NodeCard({ node, children }: { node: PanelNode; children?: ComponentChildren }): VNode {
+export function NodeCard({
+  node,
+  onShow,
+  children,
+}: {
+  node: PanelNode
+  onShow?: OnShow
+  children?: ComponentChildren
+}): VNode {
   const strings = useClusterStrings()
   const { name, condition, votes, load, guests, storages } = node
   const icon = conditionIcons[condition]
@@ -30,7 +41,7 @@ export function NodeCard({ node, children }: { node: PanelNode; children?: Compo
     <header><h2>${name}</h2><span class="condition"><${ClusterIcon} name=${icon} />${strings.conditions[condition]}</span></header>
     ${votes && html`<p class="votes">${strings.votes(votes.count)} · ${votes.isQuorate ? strings.quorate : strings.notQuorate}</p>`}
     ${load && html`<div class="load"><${Load} name="CPU" percent=${load.cpuPercent} /><${Load} name=${strings.memory} percent=${load.memoryPercent} /></div>`}
-    <${GuestList} guests=${guests} isNodeOnline=${condition === 'online'} />
+    <${GuestList} guests=${guests} isNodeOnline=${condition === 'online'} onShow=${onShow} />
     <ul class="storages" aria-label=${strings.storages}>${storages.map((storage) => html`<${Storage} key=${storage.storage} storage=${storage} />`)}</ul>
     ${children}
   </article>`
@@ -41,11 +52,19 @@ function Load({ name, percent }: { name: string; percent: number }): VNode {
   return html`<div>${name} ${percentText(percent, language)}<${Meter} label=${name} percent=${percent} /></div>`
 }
 
-export function GuestList({ guests, isNodeOnline = true }: { guests: PanelGuests; isNodeOnline?: boolean }): VNode {
+export function GuestList({
+  guests,
+  isNodeOnline = true,
+  onShow,
+}: {
+  guests: PanelGuests
+  isNodeOnline?: boolean
+  onShow?: OnShow
+}): VNode {
   const strings = useClusterStrings()
   const { shown, omittedCount } = guests
   return html`<ul class="guests" aria-label=${strings.guests}>
-    ${shown.map((guest) => html`<${Guest} key=${guest.sid} guest=${guest} isNodeOnline=${isNodeOnline} />`)}
+    ${shown.map((guest) => html`<${Guest} key=${guest.sid} guest=${guest} isNodeOnline=${isNodeOnline} onShow=${onShow} />`)}
     ${shown.length === 0 && html`<li class="none">${strings.noGuests}</li>`}
     ${omittedCount > 0 && html`<li class="none">${strings.moreGuests(omittedCount)} <${Command} text=${strings.listLine} /></li>`}
   </ul>`
@@ -60,7 +79,7 @@ const guestIcons: Record<string, ClusterIconName> = {
   unknown: 'unknown',
 }
 
-function Guest({ guest, isNodeOnline }: { guest: PanelGuest; isNodeOnline: boolean }): VNode {
+function Guest({ guest, isNodeOnline, onShow }: { guest: PanelGuest; isNodeOnline: boolean; onShow: OnShow }): VNode {
   const strings = useClusterStrings()
   const { sid, vmid, name, node, ha } = guest
   const status = guest.template ? 'template' : guest.status
@@ -69,12 +88,13 @@ function Guest({ guest, isNodeOnline }: { guest: PanelGuest; isNodeOnline: boole
   // HA keeps the state `started` for the guests of a failed node until it fences the node.
   const haText = isInDoubt && ha === 'started' ? strings.managedByHa : ha && `HA ${ha}`
   const notes = [isInDoubt && statusText, haText].filter(Boolean)
+  const button = onShow && { type: 'button', onClick: () => onShow(guest) }
 
-  return html`<li class="guest guest-${status}" data-sid=${sid} data-on=${node} title="${sid} ${name}: ${statusText}">
+  return html`<li><${button ? 'button' : 'div'} ...${button} class="guest guest-${status}" data-sid=${sid} data-on=${node} title="${sid} ${name}: ${statusText}">
     <${ClusterIcon} name=${guestIcons[status] ?? 'stop'} /><span class="vmid">${vmid}</span><span class="guest-name">${name}</span>
     ${!isInDoubt && html`<span class="unseen">${statusText}</span>`}
     ${notes.length > 0 && html`<span class="ha ha-${ha}">${notes.join(' · ')}</span>`}
-  </li>`
+  <//></li>`
 }
 
 function Storage({ storage: { storage, type, shared, isUnknown } }: { storage: PanelStorage }): VNode {

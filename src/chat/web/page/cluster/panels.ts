@@ -6,14 +6,15 @@
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import type { Language } from '../../../../core/language.ts'
-import { postAs, type Speaker, toApiError } from '../api.ts'
+import { postAs, postMessage, type Speaker, toApiError } from '../api.ts'
 import { ErrorPart } from '../error-part.ts'
 import type { Polled } from '../hooks/use-polling.ts'
 import { html } from '../html.ts'
 import { Icon } from '../icons.ts'
 import { usePage } from '../page-context.ts'
+import { hrefOf } from '../route.ts'
 import { stringsByLanguage } from '../texts.ts'
-import type { ApiError, ClusterOverview, Lab } from '../wire.ts'
+import type { ApiError, ClusterOverview, Lab, PanelGuest } from '../wire.ts'
 import { Controls, describeLabNode, describeLabQuorum, Switches } from './lab.ts'
 import { GuestList, NodeCard } from './node.ts'
 import { Nodes, QuorumLine, Tasks } from './parts.ts'
@@ -34,6 +35,13 @@ export function LabPanel({ polled: { value: lab, link, refresh }, speaker, addre
     setFault(await postAs(speaker, `${address}/${path}`, body).then(() => undefined, toApiError))
     refresh()
   }
+  const showGuest = async ({ sid }: PanelGuest): Promise<void> => {
+    const line = sid.replace(':', ' show ')
+    const error = await postMessage(speaker, page.channel, line).then(() => undefined, toApiError)
+    setFault(error)
+    // The card comes in the channel, which a thread or the cluster's tab on a phone would hide.
+    if (!error) location.hash = hrefOf(page.channel)
+  }
 
   return html`<section class="cluster ${link === 'lost' ? 'old' : ''}" aria-label=${page.strings.cluster}>
     <p class="cluster-head simulated"><strong>${page.strings.simulated}</strong>${lab && html`<span>${lab.course ? strings.yourCluster : `${strings.scenario} ${lab.scenario}`}</span>`}</p>
@@ -44,7 +52,7 @@ export function LabPanel({ polled: { value: lab, link, refresh }, speaker, addre
       html`<${QuorumLine} quorum=${describeLabQuorum(lab)} />
         <${Nodes}>${lab.nodes.map(
           (node) =>
-            html`<${NodeCard} key=${node.name} node=${describeLabNode(node, lab)}><${Switches} node=${node} changeLab=${changeLab} /><//>`,
+            html`<${NodeCard} key=${node.name} node=${describeLabNode(node, lab)} onShow=${showGuest}><${Switches} node=${node} changeLab=${changeLab} /><//>`,
         )}<//>
         <${Tasks} tasks=${lab.tasks} /><${Controls} lab=${lab} changeLab=${changeLab} />`
     }
