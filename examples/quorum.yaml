@@ -71,6 +71,7 @@ chat:
   discord:                                  # off while token is empty
     token: ${DISCORD_TOKEN}
     guilds: ["123456789012345678"]          # the servers whose members discord:* means
+    commands: all                           # daily: a short menu of slash commands; /pve takes all others
     # apiUrl: http://127.0.0.1:4004/api     # a stand-in server; ends in /api
   web:                                      # the local chat; off unless this section stands here
     listen: 127.0.0.1:8484

@@ -103,6 +103,7 @@ const chat = map({
   discord: map({
     token: tokenSecret.optional(),
     guilds: list(discordId, '["123456789012345678"]', 0).prefault([]),
+    commands: oneOf('all', 'daily').prefault('all'),
     apiUrl: apiUrl('/api').optional(),
   }).optional(),
   web: map({

@@ -351,7 +351,7 @@ describe('secrets', () => {
   test('an empty chat token switches the platform off; an empty token of Proxmox is a fault', () => {
     const chat = 'chat: { slack: { botToken: "${EMPTY}", appToken: "${EMPTY}" }, discord: { token: "${EMPTY}" } }'
     const config = load(withCluster(chat), 'bot', { EMPTY: '' })
-    expect(config.chat).toEqual({ slack: {}, discord: { guilds: [] } })
+    expect(config.chat).toEqual({ slack: {}, discord: { guilds: [], commands: 'all' } })
     const text = withCluster('').replace('secret: s3cret', 'secret: ${EMPTY}')
     expect(faultsOf(text, 'bot', { EMPTY: '' })[0]).toMatchObject({
       path: 'clusters[0].token.secret',

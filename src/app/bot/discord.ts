@@ -7,6 +7,7 @@
  */
 import { argumentHelp } from '../../chat/discord/argument-help.ts'
 import type { DiscordConnection } from '../../chat/discord/discord.ts'
+import { getShortPicker } from '../../chat/discord/layout.ts'
 import type { Config } from '../../config.ts'
 import { pickLanguage } from '../../core/language.ts'
 import { pause } from '../../core/pause.ts'
@@ -128,6 +129,7 @@ async function connect(parts: Parts): Promise<DiscordConnection> {
     inbox,
     catalogue,
     clusters,
+    shortPicker: getShortPicker(parts.config),
     argumentHelp: routeArgumentHelp(help, parts.router),
     card: (key) => cards.get(key),
     findRequester: async (job) => (await runtime.runs.record(job))?.requester,

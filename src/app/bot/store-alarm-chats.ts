@@ -4,7 +4,9 @@
  * The outbox is in Redis, so these are posted directly, by clients that need neither Redis nor a socket to the
  * platform. The web chat keeps its messages in Redis too, so there they are held in memory until they can be stored.
  */
+
 import type { ShownCard } from '../../chat/cards.ts'
+import { getShortPicker } from '../../chat/discord/layout.ts'
 import type { Language } from '../../core/language.ts'
 import type { Target } from '../../core/message.ts'
 import { steadyNow } from '../../core/time.ts'
@@ -72,7 +74,7 @@ async function openPoster(platform: string, runtime: Runtime): Promise<Poster> {
   const { token, apiUrl } = config.chat.discord ?? {}
   if (platform === 'discord' && token) {
     const { openSenderWithoutGateway } = await import('../../chat/discord/discord.ts')
-    return openSenderWithoutGateway({ ...shared, token, apiUrl, catalogue })
+    return openSenderWithoutGateway({ ...shared, token, apiUrl, catalogue, shortPicker: getShortPicker(config) })
   }
 
   const clients = platform === 'slack' ? await openSlackClients(config, runtime) : undefined

@@ -109,7 +109,7 @@ function tryLoadConfig(): Config | undefined {
  * With `isOptional` a missing token is no error, because a release phase runs this on every deployment.
  */
 async function registerDiscord(texts: Texts, { isOptional }: { isOptional: boolean }): Promise<boolean> {
-  const { chat, clusters } = loadConfig({ role: 'tool' })
+  const { chat, clusters, classroom } = loadConfig({ role: 'tool' })
   const { token, guilds = [], apiUrl } = chat.discord ?? {}
   if (!token) {
     if (!isOptional) console.error(texts.noToken)
@@ -135,11 +135,13 @@ async function registerDiscord(texts: Texts, { isOptional }: { isOptional: boole
   // An empty list would register the commands in every server.
   if (guilds.length > 0 && presentIds.length === 0) return true
 
+  const { getShortPicker } = await import('../../chat/discord/layout.ts')
   return registerCommands(texts, {
     token,
     guilds: presentIds,
     apiUrl,
     clusters: clusters.map(({ name }) => name),
+    shortPicker: getShortPicker({ chat, classroom }),
   })
 }
 

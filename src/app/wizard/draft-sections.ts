@@ -78,6 +78,7 @@ export function draftChat(draft: Draft, chat: ChatAnswers, clusterName: string, 
 export function draftFirstSettings(draft: Draft, solo: Solo, { translate }: SetupContext): void {
   draft.set(['oncall', 'tz'], Intl.DateTimeFormat().resolvedOptions().timeZone ?? 'UTC')
   draft.set(['approvals', 'solo'], solo)
+  if (draft.has(['chat', 'discord'])) draft.set(['chat', 'discord', 'commands'], 'daily')
 
   for (const section of ['clusters', 'channels', 'roles', 'oncall', 'approvals'] as const) {
     draft.explain(section, translate(`${section}Comment`))

@@ -23,6 +23,7 @@ import { isCompleted } from '../../syntax/completion-values.ts'
 import {
   groupByWord,
   hasAtOption,
+  type ShortPicker,
   type SlashCommand,
   slashCommands,
   slashNameOf,
@@ -59,12 +60,16 @@ const selectorStrings: Readonly<Record<string, Strings>> = {
 type Strings = Readonly<Record<Language, string>>
 
 /**
- * Every command of the catalogue as a slash command: `vm create` is the subcommand `create` of `/vm`. Discord asks for
+ * The commands of the catalogue as slash commands: `vm create` is the subcommand `create` of `/vm`. Discord asks for
  * required options itself; options that only some values require are asked for in a form. Everybody in a channel sees the
  * commands, and Quorum's roles decide who may run them.
  */
-export function buildSlashDefinitions(catalogue: Catalogue, clusters: readonly string[] = []): Definition[] {
-  const commands = slashCommands(catalogue)
+export function buildSlashDefinitions(
+  catalogue: Catalogue,
+  clusters: readonly string[] = [],
+  shortPicker?: ShortPicker,
+): Definition[] {
+  const commands = slashCommands(catalogue, shortPicker)
   return commands.map((command) =>
     buildWithinLimit((limit) => buildDefinition(command, limit, { catalogue, clusters, commands })),
   )

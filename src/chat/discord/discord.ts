@@ -11,6 +11,7 @@ import type { Catalogue } from '../../syntax/catalogue.ts'
 import type { DeliveryErrors, FindRequester, GetCardStyle, Log } from '../cards.ts'
 import { buildSlashDefinitions, freeTextDefinition } from './definitions.ts'
 import { InteractionTokens } from './interaction-tokens.ts'
+import type { ShortPicker } from './layout.ts'
 import { handleInteraction, type ListenPorts } from './listen.ts'
 import { DiscordMembership, type MembershipOptions } from './membership.ts'
 import { register } from './register.ts'
@@ -28,6 +29,7 @@ interface Access {
 
 export interface DiscordOptions extends Access, Omit<ListenPorts, 'tokens' | 'log'> {
   clusters: readonly string[]
+  shortPicker?: ShortPicker
   findRequester?: FindRequester | undefined
   now(): number
   log: Log
@@ -62,12 +64,17 @@ const createCardClient = (access: Omit<Access, 'guilds'>): SteadyRest =>
 
 /** Posts cards that answer no interaction and belong to no thread. Only those would need the application's id or a stored card. */
 export function openSenderWithoutGateway(
-  options: Omit<Access, 'guilds'> & { catalogue: Catalogue; errors: DeliveryErrors; lookOf: GetCardStyle },
+  options: Omit<Access, 'guilds'> & {
+    catalogue: Catalogue
+    shortPicker: ShortPicker
+    errors: DeliveryErrors
+    lookOf: GetCardStyle
+  },
 ): DiscordSender {
   return new DiscordSender({
     ...options,
     rest: createCardClient(options),
-    syntax: new SlashSyntax(options.catalogue),
+    syntax: new SlashSyntax(options.catalogue, options.shortPicker),
     tokens: new InteractionTokens(Date.now),
     applicationId: '',
     card: async () => undefined,
@@ -85,7 +92,7 @@ export const discordMembership = (options: Access & Pick<MembershipOptions, 'now
 export async function connectDiscord(options: DiscordOptions): Promise<DiscordConnection> {
   const { log, card, token, findRequester } = options
   const tokens = new InteractionTokens(options.now)
-  const syntax = new SlashSyntax(options.catalogue)
+  const syntax = new SlashSyntax(options.catalogue, options.shortPicker)
 
   const client = new Client({
     intents: [GatewayIntentBits.Guilds],
@@ -118,11 +125,19 @@ export async function connectDiscord(options: DiscordOptions): Promise<DiscordCo
 
 /** Registers the commands with Discord if they have changed, without a gateway connection. */
 export async function registerDiscord(
-  options: Access & { catalogue: Catalogue; clusters: readonly string[]; log: Pick<Log, 'info' | 'error'> },
+  options: Access & {
+    catalogue: Catalogue
+    clusters: readonly string[]
+    shortPicker?: ShortPicker
+    log: Pick<Log, 'info' | 'error'>
+  },
 ): Promise<{ changed: string[]; failed: string[] }> {
   const { guilds, log } = options
   try {
-    const commands = [...buildSlashDefinitions(options.catalogue, options.clusters), freeTextDefinition()]
+    const commands = [
+      ...buildSlashDefinitions(options.catalogue, options.clusters, options.shortPicker),
+      freeTextDefinition(),
+    ]
     return await register({ rest: createRestClient(options), guilds, commands, log })
   } catch (error) {
     log.error({ error: (error as Error).message }, 'the commands could not be registered with Discord')

@@ -4,8 +4,11 @@
  * The first word of a command is the slash command and the rest are subcommands, so `vm disk add` is `/vm disk add`.
  * Discord allows 25 subcommands and 25 options. A subcommand that does not fit becomes a command of its own, such as
  * `/vm-replicate`, and arguments that do not fit share one text option, `more`.
+ *
+ * Discord lists every subcommand in its menu, the picker, so an installation can register the daily ones only.
  */
 import type { z } from 'zod'
+import type { Config } from '../../config/assemble.ts'
 import { describeArg } from '../../core/values/args.ts'
 import { takesAt } from '../../syntax/at-argument.ts'
 import type { Catalogue, Entry } from '../../syntax/catalogue.ts'
@@ -25,6 +28,32 @@ const formerCommands = [
   { name: 'vm-2', word: 'vm', holds: 'vm replicate' },
 ]
 
+/** The commands that `chat.discord.commands: daily` registers. */
+const dailyCommands = [
+  ...['status', 'health', 'why', 'top', 'help', 'whoami', 'snooze'],
+  ...['list', 'show', 'start', 'shutdown', 'stop', 'reboot'].flatMap((word) => [`vm ${word}`, `ct ${word}`]),
+  ...[
+    'vm create',
+    'vm migrate',
+    'vm snapshot',
+    'node list',
+    'node status',
+    'storage list',
+    'backup list',
+    'backup run',
+  ],
+  ...['incident list', 'incident show', 'incident ack', 'oncall who', 'job list', 'team add'],
+]
+
+/** The commands and whole groups that are slash commands, without former names. Undefined: all, with former names. */
+export type ShortPicker = readonly string[] | undefined
+
+/** Students and teachers use the course's commands daily. */
+export function getShortPicker({ chat, classroom }: Pick<Config, 'chat' | 'classroom'>): ShortPicker {
+  if (chat.discord?.commands !== 'daily') return undefined
+  return classroom ? [...dailyCommands, 'learn', 'class'] : dailyCommands
+}
+
 /** A slash command, with the commands of the catalogue that are below it. */
 export interface SlashCommand {
   name: string
@@ -42,11 +71,16 @@ export function groupByWord(entries: readonly Entry[], index: number): [word: st
   return [...words].map((word) => [word, entries.filter((entry) => wordAt(entry, index) === word)])
 }
 
+const beginsWith = (path: string, words: string): boolean => `${path} `.startsWith(`${words} `)
+
 /** Distributes the catalogue over slash commands. Current names come before former ones. */
-export function slashCommands(catalogue: Catalogue): SlashCommand[] {
-  const current = groupByWord(catalogue.entries, 0).flatMap(([word, entries]) => splitGroup(word, entries))
+export function slashCommands(catalogue: Catalogue, shortPicker: ShortPicker): SlashCommand[] {
+  const offered = catalogue.entries.filter(({ path }) => shortPicker?.some((start) => beginsWith(path, start)) ?? true)
+  const current = groupByWord(offered, 0).flatMap(([word, entries]) => splitGroup(word, entries))
+  if (shortPicker) return current
+
   const former = formerCommands.map(({ name, word, holds }): SlashCommand => {
-    const entries = catalogue.entries.filter(({ path }) => `${path} `.startsWith(`${holds} `))
+    const entries = catalogue.entries.filter(({ path }) => beginsWith(path, holds))
     return { name, word, entries, isFormer: true }
   })
   return [...current, ...former.filter(({ entries }) => entries.length > 0)]

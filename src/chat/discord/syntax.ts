@@ -12,7 +12,7 @@ import { tryReadLine } from '../../orders/read-order.ts'
 import type { Catalogue, Entry } from '../../syntax/catalogue.ts'
 import { assignArguments, type GivenArguments } from '../../syntax/parse.ts'
 import { isShellField } from '../cards.ts'
-import { hasAtOption, type SlashCommand, slashCommands, splitArguments } from './layout.ts'
+import { hasAtOption, type ShortPicker, type SlashCommand, slashCommands, splitArguments } from './layout.ts'
 import { completedLine, freeText } from './line.ts'
 
 /** A suggestion in prose follows a colon and ends its clause: `To power it on: node wake pve2.` */
@@ -25,9 +25,9 @@ export class SlashSyntax {
   readonly #catalogue: Catalogue
   readonly #commands: SlashCommand[]
 
-  constructor(catalogue: Catalogue) {
+  constructor(catalogue: Catalogue, shortPicker?: ShortPicker) {
     this.#catalogue = catalogue
-    this.#commands = slashCommands(catalogue)
+    this.#commands = slashCommands(catalogue, shortPicker)
   }
 
   rewrite(message: Message): Message {
@@ -73,17 +73,17 @@ export class SlashSyntax {
     if (isGroupName) return line
 
     const { entry, rest } = parsedLine
-    const { name, word } = this.#commands.find(({ entries }) => entries.includes(entry))!
-    const slashCommand = `/${name}${entry.path.slice(word.length)}`
+    const registered = this.#commands.find(({ entries }) => entries.includes(entry))
+    const slashCommand = registered && `/${registered.name}${entry.path.slice(registered.word.length)}`
 
     // A usage line has placeholders in brackets, which are no values.
     const isUsage = rest.some(({ text }) => text.startsWith('['))
-    if (isUsage) return [slashCommand, ...rest.map(({ text }) => text)].join(' ')
+    if (isUsage) return slashCommand ? [slashCommand, ...rest.map(({ text }) => text)].join(' ') : asFreeText(line)
 
     try {
       const assigned = assignArguments(rest, entry.command)
       const lacksOption = assigned.at !== undefined && !hasAtOption(entry)
-      if (lacksOption) return `/${freeText.command} ${freeText.option}:${line.replace(/^\/(?:pve )?/, '')}`
+      if (!slashCommand || lacksOption) return asFreeText(line)
 
       return [slashCommand, ...writeOptions(entry, assigned)].join(' ')
     } catch (error) {
@@ -92,6 +92,9 @@ export class SlashSyntax {
     }
   }
 }
+
+const asFreeText = (line: string): string =>
+  `/${freeText.command} ${freeText.option}:${line.replace(/^\/(?:pve )?/, '')}`
 
 /** Values have no quotes, since Discord would make them part of the value. */
 function writeOptions(entry: Entry, { values, cluster, explain, at }: GivenArguments): string[] {

@@ -100,6 +100,15 @@ test.each(['9.2', '8.4', '7.2'] as const)('one login with a second factor sets u
   }
 })
 
+test('a new installation gets the short picker in Discord, and --solo answers for a team of one', async () => {
+  const site = await openSite()
+  await site.setup({ ...site.login, ...onDiscord, solo: 'name' })
+  expect(site.config('bot')).toMatchObject({
+    chat: { discord: { commands: 'daily' } },
+    approvals: { isSoloByName: true },
+  })
+})
+
 test('the role leaves out a privilege that came with a later update of Proxmox', async () => {
   const site = await openSite({ pve: '8.4' })
   site.access.roles.get('Administrator')!.delete('Sys.AccessNetwork')
@@ -271,7 +280,7 @@ describe('running it again', () => {
     expect(site.variables()).toMatchObject({ ...firstVariables, PVE_SITE_B_ACT_SECRET: expect.any(String) })
     expect(site.config('bot')).toMatchObject({
       clusters: [{ name: 'main' }, { name: 'site-b' }],
-      chat: { discord: { guilds: [discord.guildId] } },
+      chat: { discord: { guilds: [discord.guildId], commands: 'all' } },
       channels: [{ post: [`slack:${slack.channels.ops}`] }, { post: [`discord:${discord.channels.ops}`] }],
       people: [{ ids: [`slack:${slack.users.ana}`, `discord:${discord.users.ana}`] }, { name: 'luis' }],
       roles: [{ who: ['ana'] }, { who: ['luis'] }],

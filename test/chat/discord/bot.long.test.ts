@@ -94,9 +94,12 @@ test('a Discord that is away when the bot starts keeps nothing else from working
   await bot.close()
 })
 
-test('a team of one types the name of a mentioned person into a modal', async () => {
+test('a new team of one has the short picker, and types the name of a mentioned person into a modal', async () => {
   const roles = [{ role: 'admin', who: [`discord:${discord.users.ana}`] }]
-  const bot = await installation.bot('alone', { ...settings(), roles, approvals: { solo: 'name' } })
+  const chat = { discord: { ...settings().chat.discord, commands: 'daily' } }
+  const bot = await installation.bot('alone', { chat, roles, approvals: { solo: 'name' } })
+  await expect(discord.slash('team list', {}, { user: 'ana', channel: 'ops' })).rejects.toThrow(/list/)
+
   const line = `team add <@${discord.users.eva}> operator`
   await discord.slash('pve', { line }, { user: 'ana', channel: 'ops' })
 

@@ -2,9 +2,10 @@ import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { z } from 'zod'
 import { buildSlashDefinitions } from '../../../src/chat/discord/definitions.ts'
-import { hasAtOption } from '../../../src/chat/discord/layout.ts'
+import { getShortPicker, hasAtOption, slashCommands } from '../../../src/chat/discord/layout.ts'
 import { formatLine } from '../../../src/chat/discord/line.ts'
 import { SlashSyntax } from '../../../src/chat/discord/syntax.ts'
+import type { Config } from '../../../src/config.ts'
 import type { Command } from '../../../src/core/command.ts'
 import { arg } from '../../../src/core/values/args.ts'
 import { takesAt } from '../../../src/syntax/at-argument.ts'
@@ -61,6 +62,33 @@ test('a command for which /vm has no room is named after both words, and its for
     'Former name of /access realm add',
   ])
 })
+
+const pickerFor = (commands: string, classroom?: object) =>
+  getShortPicker({ chat: { discord: { commands } }, classroom } as Config)
+
+test('the short picker has the daily commands, those of a course that is on, and no former name', () => {
+  const daily = pickerFor('daily')!
+  const listPaths = (picker: readonly string[]) =>
+    slashCommands(catalogue, picker).flatMap(({ entries }) => entries.map(({ path }) => path))
+  expect(listPaths(daily).sort()).toEqual([...daily].sort())
+  expect(daily.length).toBeLessThan(40)
+  expect(commandProblems(buildSlashDefinitions(catalogue, clusters, daily).map(fields))).toEqual([])
+  expect(listPaths(pickerFor('daily', {})!)).toContain('learn start')
+  expect(pickerFor('all')).toBeUndefined()
+})
+
+test.each([
+  ['vm start web1', '/vm start guest:web1'],
+  ['node drain pve2', '/pve line:node drain pve2'],
+  ['/pve vm delete web1', '/pve line:vm delete web1'],
+  [
+    'See `/pve node drain pve2`. If it is down: node wake pve2',
+    'See `/pve line:node drain pve2`. If it is down: /pve line:node wake pve2',
+  ],
+  ['vm clone [guest]', '/pve line:vm clone [guest]'],
+])('with the short picker the suggestion %j reads %j', (hint, shown) =>
+  expect(suggested(hint, new SlashSyntax(catalogue, pickerFor('daily')))).toBe(shown),
+)
 
 test('arguments beyond 25 options share one, and cluster and explain stay', () => {
   const shape = Object.fromEntries(Array.from({ length: 30 }, (_, i) => [`a${i}`, arg.text().optional()]))

@@ -21,7 +21,7 @@ beforeAll(async () => {
     clusters: asRealCluster(real),
     chat: {
       slack: { botToken: new Secret(slack.botToken), appToken: new Secret(slack.appToken), apiUrl: slack.apiUrl },
-      discord: { token: new Secret(discord.token), guilds: [discord.guildId], apiUrl: discord.apiUrl },
+      discord: { token: new Secret(discord.token), guilds: [discord.guildId], commands: 'all', apiUrl: discord.apiUrl },
     },
     roles: [{ role: 'admin', who: [`discord:${discord.users.eva}`] }],
     classroom: { students: ['slack:*'], teachers: [`slack:${slack.users.luis}`], size: 5 },
