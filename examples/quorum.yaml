@@ -71,6 +71,7 @@ chat:
   discord:                                  # off while token is empty
     token: ${DISCORD_TOKEN}
     guilds: ["123456789012345678"]          # the servers whose members discord:* means
+    commands: all                           # daily: a short menu of slash commands; /pve takes all others
     # apiUrl: http://127.0.0.1:4004/api     # a stand-in server; ends in /api
   web:                                      # the local chat; off unless this section stands here
     listen: 127.0.0.1:8484
@@ -112,7 +113,7 @@ approvals:
   destroys: 1                               # what cannot be undone: delete, rollback, restore over a guest
   endangers: 0                              # shutdown, reboot, network, join…: the asker confirms alone
   access: 1                                 # Proxmox users and rights; operators and admins by `team add`
-  solo: off                                 # 5m: a team of one confirms twice, five minutes apart
+  solo: off                                 # a team of one: 5m confirms twice, that far apart; name types the target's name
 
 # --- When something breaks ---------------------------------------------------------------------------------------
 

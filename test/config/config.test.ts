@@ -197,6 +197,13 @@ describe('values', () => {
     expect(load(withCluster(`approvals: { solo: ${written} }`)).approvals.soloMs).toBe(ms)
   })
 
+  test('approvals.solo name has no wait', () => {
+    expect(load(withCluster('approvals: { solo: name }')).approvals).toMatchObject({
+      soloMs: undefined,
+      isSoloByName: true,
+    })
+  })
+
   test.each([
     ['https://10.0.0.1', 'https://10.0.0.1:8006'],
     ['https://10.0.0.1/', 'https://10.0.0.1:8006'],
@@ -344,7 +351,7 @@ describe('secrets', () => {
   test('an empty chat token switches the platform off; an empty token of Proxmox is a fault', () => {
     const chat = 'chat: { slack: { botToken: "${EMPTY}", appToken: "${EMPTY}" }, discord: { token: "${EMPTY}" } }'
     const config = load(withCluster(chat), 'bot', { EMPTY: '' })
-    expect(config.chat).toEqual({ slack: {}, discord: { guilds: [] } })
+    expect(config.chat).toEqual({ slack: {}, discord: { guilds: [], commands: 'all' } })
     const text = withCluster('').replace('secret: s3cret', 'secret: ${EMPTY}')
     expect(faultsOf(text, 'bot', { EMPTY: '' })[0]).toMatchObject({
       path: 'clusters[0].token.secret',

@@ -91,12 +91,22 @@ test.each(['9.2', '8.4', '7.2'] as const)('one login with a second factor sets u
     people: [{ name: 'ana', ids: [`slack:${slack.users.ana}`] }],
     roles: [{ role: 'admin', who: ['ana'] }],
     oncall: { rotation: { everyone: ['ana'] } },
+    approvals: { soloMs: 300_000 },
   })
   expect(site.read('quorum.env')).toMatch(/^(\w+='[^']+'\n){5}$/)
   expect(statSync(join(site.folder, 'quorum.env')).mode & 0o777).toBe(0o600)
   for (const secret of [...Object.values(site.variables()), site.sim.root.password]) {
     expect(output + site.read('quorum.yaml')).not.toContain(secret)
   }
+})
+
+test('a new installation gets the short picker in Discord, and --solo answers for a team of one', async () => {
+  const site = await openSite()
+  await site.setup({ ...site.login, ...onDiscord, solo: 'name' })
+  expect(site.config('bot')).toMatchObject({
+    chat: { discord: { commands: 'daily' } },
+    approvals: { isSoloByName: true },
+  })
 })
 
 test('the role leaves out a privilege that came with a later update of Proxmox', async () => {
@@ -270,7 +280,7 @@ describe('running it again', () => {
     expect(site.variables()).toMatchObject({ ...firstVariables, PVE_SITE_B_ACT_SECRET: expect.any(String) })
     expect(site.config('bot')).toMatchObject({
       clusters: [{ name: 'main' }, { name: 'site-b' }],
-      chat: { discord: { guilds: [discord.guildId] } },
+      chat: { discord: { guilds: [discord.guildId], commands: 'all' } },
       channels: [{ post: [`slack:${slack.channels.ops}`] }, { post: [`discord:${discord.channels.ops}`] }],
       people: [{ ids: [`slack:${slack.users.ana}`, `discord:${discord.users.ana}`] }, { name: 'luis' }],
       roles: [{ who: ['ana'] }, { who: ['luis'] }],
@@ -320,6 +330,7 @@ describe('in a terminal', () => {
       'Token de la app': `${slack.appToken}\r`,
       '¿Quién es admin': 'ana\r',
       'Canal para alertas': 'ops\r',
+      'tiempo de cancelar': '\x1b[B\r',
       '¿Preparar en Proxmox': lastKey,
     }
     for (const [question, keys] of Object.entries(answers)) {
@@ -336,6 +347,7 @@ describe('in a terminal', () => {
     expect(screen).toMatch(/^https:\/\/api\.slack\.com\/apps\?\S+%7D$/m)
     for (const secret of [site.sim.root.password, slack.botToken]) expect(screen).not.toContain(secret)
     expect(site.config().channels[0]!.language).toBe('es')
+    expect(site.config().approvals.isSoloByName).toBe(true)
   })
 
   test('Ctrl-C at the last question changes nothing', async () => {
