@@ -80,7 +80,11 @@ export default defineCommand({
       '(restore|roll back|return to|go back to) the (|last) snapshot of {guest}',
       'roll back a vm',
     ],
-    es: ['revertir {guest} al último snapshot'],
+    es: [
+      'revertir {guest} al último snapshot',
+      ['regresar {guest} al {name}', 'name:{name}'],
+      'regresar {guest} al snapshot',
+    ],
   },
   examples: [
     { input: 'vm rollback app1 clean', plans: 'snapshot-rollback' },

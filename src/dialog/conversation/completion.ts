@@ -19,6 +19,10 @@ export interface Completion {
 
 export const isName = ({ thing }: Word): boolean => thing?.guest !== undefined || thing?.kind === 'node'
 
+export const sizeKinds = ['size', 'memory', 'disk']
+
+export const isAmount = ({ thing }: Word): boolean => [...sizeKinds, 'cores'].includes(thing?.kind ?? '')
+
 /** Replaces words in the text that they were read from. The first gets the replacement, and the others are removed. */
 export function replaceWords(text: string, words: readonly Word[], replacement: string): string {
   let result = text

@@ -64,6 +64,8 @@ export async function converse(
   }
 
   const interpretation = interpretCompleted(completed, scene, services)
+  if (reply && interpretation.verdict !== 'sure') return { kind: 'unresolved', locale, says: texts.nothingAsked }
+
   const [reading] = interpretation.readings
   const isUnderstood = !completed.asks && ['sure', 'partial'].includes(interpretation.verdict)
   const isWithdrawn = question !== undefined && withdraws(completed, interpretation, reader)
@@ -111,7 +113,6 @@ export async function converse(
   )
   if (resolution.kind !== 'unresolved') return { ...resolution, locale }
 
-  if (reply) resolution.says = texts.nothingAsked
   if (isAside) resolution.remark = remindOf(question, locale.language)
   return { ...resolution, locale }
 }
@@ -125,7 +126,10 @@ async function complete(
 ): Promise<{ scene: Scene; completed: CompletedLine }> {
   const { sentence: text } = splitOptions(talk.typed.text)
   const asTyped: CompletedLine = { sentence: text, source: 'typed', isCorrection: false, isRefusal: false }
-  const offered = question?.card.message.actions?.flatMap(({ line }) => line ?? []) ?? []
+  const offered =
+    question && !findAgreeButton(question)
+      ? (question.card.message.actions?.flatMap(({ line }) => line ?? []) ?? [])
+      : []
   const isExactName = /^unknown-(?:guest|node)/.test(refusal.code)
 
   const completeIn = async (scene: Scene): Promise<CompletedLine> => {

@@ -57,9 +57,9 @@ export async function rememberOrder(typed: TypedLine, order: Order, services: Di
 /** A button that runs a command counts as its line. The only command of an offer is known from the sentence already. */
 export async function rememberClick(clicked: Click, { language }: Locale, services: DispatchServices): Promise<void> {
   const card = await services.outbox.find(clicked.card)
-  const lines = card?.message.actions?.filter(({ line }) => line !== undefined) ?? []
-  const line = lines.find(({ id }) => id === clicked.action)?.line
-  const isOnlyOffer = card?.message.error?.code === offerCode && lines.length === 1
+  const button = card?.message.actions?.find(({ id }) => id === clicked.action)
+  const line = button?.line
+  const isOnlyOffer = card?.message.error?.code === offerCode && (line === undefined || button?.style === 'primary')
   if (!card || (line === undefined && !isOnlyOffer)) return
 
   const said = isOnlyOffer ? {} : { sentence: line, line, cluster: card.cluster || undefined, language }

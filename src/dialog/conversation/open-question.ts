@@ -36,7 +36,7 @@ export async function findOpenQuestion(
     if (turn.isAside) continue
 
     const [card, pending] = await Promise.all([services.outbox.find(turn.card), services.pendingOrders.find(turn.card)])
-    const waitsForRequester = pending !== undefined && (pending.kind !== 'approve' || card?.message.form !== undefined)
+    const waitsForRequester = pending !== undefined && pending.kind !== 'approve'
     const isAnswered = isLeftBehind && card?.message.error?.code === questionCode
     if (card && !isAnswered && (waitsForRequester || asksBack(card.message)))
       return { turn, card, pending, isLeftBehind }
@@ -56,21 +56,17 @@ export async function findTypedAnswer(typed: TypedLine, services: DispatchServic
   const text = unwrapLine(typed.text)
   const reply = readReply(text)
   const opening = splitOpeningYes(text)
-  const mayBeName = /^\S+$/.test(text) && !tryReadLine(text, services.catalogue)
-  if (!reply && !opening && !mayBeName) return undefined
+  const isOneWord = /^\S+$/.test(text)
+  if (!reply && !opening && !isOneWord) return undefined
 
   const history = await recall(typed, services)
   const question = await findOpenQuestion(history, services)
   if (!question) return undefined
 
+  const click = findNameClick(question, { ...typed, text }, services)
+  if (click) return { question, click }
   if (reply === 'no') return { question, click: toRefusal(question, typed) }
   if (question.isLeftBehind) return undefined
-
-  const { card, pending } = question
-  const [nameField] = pending?.kind === 'form' ? [] : (card.message.form?.fields ?? [])
-  if (nameField && mayBeName && !reply) {
-    return { question, click: { ...typed, card: card.key, action: 'form.submit', values: { [nameField.name]: text } } }
-  }
 
   const agreement: Reply | undefined =
     reply ?? (opening && repeats(opening.rest, question, services) ? opening.reply : undefined)
@@ -83,9 +79,25 @@ export async function findTypedAnswer(typed: TypedLine, services: DispatchServic
     return undefined
   }
 
-  const click: Click = { ...typed, card: card.key, action: button.id }
-  if (button.plan !== undefined) click.plan = button.plan
-  return { question, click }
+  return { question, click: toClick(button, question, typed) }
+}
+
+function toClick({ id, plan }: Action, { card }: OpenQuestion, typed: TypedLine): Click {
+  const click: Click = { ...typed, card: card.key, action: id }
+  return plan === undefined ? click : { ...click, plan }
+}
+
+/** The name is sent as it was typed, so nothing from memory can stand for it. Any other lone word is a wrong name. */
+function findNameClick(question: OpenQuestion, typed: TypedLine, { catalogue }: DispatchServices): Click | undefined {
+  const { form, actions } = question.card.message
+  const name = question.pending?.nameToType
+  const submit = actions?.find(({ id }) => id === 'form.submit')
+  if (name === undefined || !form?.fields[0] || !submit || question.isLeftBehind) return undefined
+
+  const { text } = typed
+  const isAttempt = /^\S+$/.test(text) && readReply(text) !== 'no' && !tryReadLine(text, catalogue)
+  if (!isAttempt && text.toLowerCase() !== name.toLowerCase()) return undefined
+  return { ...toClick(submit, question, typed), values: { [form.fields[0].name]: text } }
 }
 
 export const toRefusal = ({ card, pending }: OpenQuestion, typed: TypedLine): Click => ({

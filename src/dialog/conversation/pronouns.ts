@@ -28,8 +28,9 @@ const pronounPattern = new RegExp(
 
 /** "A vm" and "otra máquina" are not the one that was talked about. */
 const indefinitePattern = new RegExp(`\\b(?:an?|un[ao]?) (?:new )?(?:${guestNouns}|${nodeNouns})\\b`)
-/** Spanish needs no pronoun, and "and" goes on with the subject in both languages. */
-const continuationPattern = /^\W*(?:and|y|what about|how about)\b|\b(?:tiene|esta|corre|sigue|usa|anda|le)\b/
+/** These go on with the subject without a pronoun: "and the disk?", "any snapshots?", "cuánta ram tiene". */
+const continuationPattern =
+  /^\W*(?:and|y|what about|how about)\b|\b(?:tiene|esta|corre|sigue|usa|anda|le|snapshots|backups|respaldos|ip)\b/
 
 /** A bulk change by a pronoun must stay small enough to be read on its card. */
 export const maxNamesAtOnce = 10
@@ -103,7 +104,7 @@ function findMinScore({ text, words }: Sentence, gap: Gap, reader: Reader): numb
 
   const isAboutAll = words.some(({ term }) => !gap.isPointedAt && ['cluster', 'all', 'vm', 'node'].includes(term))
   const continues = gap.isPointedAt || continuationPattern.test(normalizeWord(text))
-  const isFreeChange = readings[0]!.isChange && readings[0]!.score === 1
+  const isFreeChange = readings[0]!.isChange && readings[0]!.score === 1 && gap.kind !== 'node'
   return continues && !isAboutAll && !isFreeChange
     ? Math.max(Number.MIN_VALUE, readings[0]!.score - scoreMargin)
     : Infinity

@@ -9,9 +9,11 @@ const yes = 'yes|yep|yeah|yea|yup|si|sip|confirm(?:ed|ar|ado|a|o)?'
 const ok = `ok(?:ay|ey|i)?|kk?|sure|fine|alright|all right|correct|perfect|proceed|lgtm|do (?:it|that)|go(?: ahead| for it| on)?|(?:sounds|looks) good|thats (?:it|right|fine)|that one|lets (?:go|do it)|\
 vale|dale|claro(?: que si)?|listo|bueno|va|sale|adelante|hazlo|hagale|procede|correcto|exacto|perfecto|de acuerdo|de una|esta bien|asi(?: es| esta bien)?|ese|esa|👍`
 const no = `no|nope|nah|nop|cancel|abort|stop|wait|hold (?:on|off)|never ?mind|nvm|(?:forget|scratch|leave|skip)(?: about)?|(?:dont|do not)(?: do)?|not (?:now|yet)|\
-cancel(?:ar?|alo|ala)|olvidalo|deja(?:lo|la)?|espera(?:te)?|alto|nada|(?:no )?(?:lo )?hagas`
+cancel(?:ar?|alo|ala)|olvidalo|deja(?:lo|la)?|espera(?:te)?|alto|nada|(?:ahora|ya) no|(?:no )?(?:lo )?hagas`
 
-const courtesy = 'please|pls|plz|por favor|porfa|porfis|now|ahora|ya|then|entonces|pues|nomas|oh|ah|hmm+'
+const courtesy = 'please|pls|plz|por favor|porfa|porfis|then|entonces|pues|nomas|oh|ah|hmm+'
+/** "No, now" corrects a time, so these only go with a yes. */
+const now = 'now|ahora|ya'
 const thanks = 'thanks|thank you|thx|gracias'
 const withRefusal = 'it|that|this|actually|sorry|ok|eso|asi|mejor|todavia|aun|por ahora|perdon'
 
@@ -20,9 +22,9 @@ const createPattern = (main: string, others: string): RegExp =>
   new RegExp(`^(?=(?:.* )?(?:${main}) )(?:(?:${main}|${others}) ){1,8}$`, 'u')
 
 const patterns: readonly (readonly [Reply, RegExp])[] = [
-  ['yes', createPattern(yes, `${ok}|${courtesy}|${thanks}`)],
+  ['yes', createPattern(yes, `${ok}|${now}|${courtesy}|${thanks}`)],
   // "Ok, thanks" ends a conversation more often than it agrees.
-  ['ok', createPattern(ok, courtesy)],
+  ['ok', createPattern(ok, `${now}|${courtesy}`)],
   ['no', createPattern(no, `${withRefusal}|${courtesy}|${thanks}`)],
 ]
 

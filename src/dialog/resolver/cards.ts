@@ -59,9 +59,14 @@ export function offerCard(offers: readonly Offer[], { clusterArgument, locale, s
   const { language } = locale
   const texts = resolverTexts[language]
   const commands = offers.map(({ reading }) => reading.line + clusterArgument)
-  const [only] = offers
+  const [only, ...others] = offers
 
-  const isSingleChange = offers.length === 1 && only !== undefined && only.kind !== 'answer' && only.reading.isChange
+  // A question that fits less well than the change only gets a button.
+  const isSingleChange =
+    only !== undefined &&
+    only.kind !== 'answer' &&
+    only.reading.isChange &&
+    !others.some(({ reading }) => reading.isChange)
   if (isSingleChange) {
     const { question, says, label } = phraseOffer(only, language)
     const button = commandButton(only.reading.line, only.kind === 'form' ? texts.openForm : label)
@@ -71,7 +76,7 @@ export function offerCard(offers: readonly Offer[], { clusterArgument, locale, s
       title: interpolate(question, { title }),
       state: 'refused',
       error: { code: offerCode, says, hint: commands[0]!, commands },
-      actions: [{ ...button, style: 'primary' }],
+      actions: [{ ...button, style: 'primary' }, ...others.map(buttonOf)],
     }
 
     const missing = listMissingArguments(only.order, only.reading.entry.command)
@@ -107,7 +112,12 @@ function withPlan(
   ]
 
   const fields = [...planFields(plan, strings), ...optionalField(resolverTexts[order.language].reason, reading.reason)]
-  return { ...card, fields, actions: [...(card.actions ?? []), ...actions], abridged: { fields, actions } }
+  return {
+    ...card,
+    fields,
+    actions: [...(card.actions ?? []), ...actions],
+    abridged: { fields, actions: [...actions, ...(card.actions?.slice(1) ?? [])] },
+  }
 }
 
 /** Asks what a part of the line means. Nothing is planned. */
@@ -127,6 +137,10 @@ export function unaccountedCard(
   const words = [...new Set(unaccounted.map(({ text }) => redact(text)))].join(', ')
   const summary = reading!.entry.command.text[locale.language].summary
   const says = interpolate(texts.unaccounted, { summary, words })
+
+  const taken = unaccounted.find(({ text, thing }) => thing?.guest && text === reading!.values.name)?.text
+  if (taken !== undefined)
+    return questionCard(interpolate(texts.nameTaken, { name: taken }), texts.unchanged, texts.typeOtherName)
 
   const name = unaccounted.find(looksLikeName)?.text
   if (name !== undefined && inventory) {

@@ -28,7 +28,7 @@ export function findNewName(words: readonly Word[], used: ReadonlySet<Word>): Wo
     (word) => isUnknown(word) && follows(word, 'to'),
     // These have a meaning elsewhere: "create vm test", "delete snapshot test of web".
     (word) => isNoun(word) && follows(word, 'vm') && word === words.at(-1),
-    (word) => isNoun(word) && follows(word, 'snapshot'),
+    (word) => (isNoun(word) || ['fine', 'new'].includes(word.term)) && follows(word, 'snapshot'),
   ]
 
   const unused = words.filter((word) => !used.has(word))

@@ -185,8 +185,9 @@ async function offer(
   const isSure = interpretation.verdict === 'sure'
   const offers = previews.filter(isOffer)
 
-  // Another command is no answer to somebody whose own request cannot be met.
-  if (isSure && first?.kind === 'refused') throw first.error
+  // Another command is no answer to somebody whose own request cannot be met, unless it fits their words as well.
+  const hasEqual = offers.some(({ reading }) => reading.isChange && reading.score === first?.reading.score)
+  if (isSure && first?.kind === 'refused' && !hasEqual) throw first.error
   // Some commands that can change something only list it when they get no arguments.
   if (isSure && first?.kind === 'answer') {
     return show(

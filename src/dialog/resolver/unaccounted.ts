@@ -39,13 +39,18 @@ export const isQuestion = ({ pattern }: Match): boolean => pattern.text.endsWith
 export function listUnaccountedWords(match: Match, context: MatchContext): Word[] {
   const reason = new Set(listReasonWords(match, context))
 
-  return listUnmatchedWords(match, context.sentence).filter((word) => {
+  const dropped = listUnmatchedWords(match, context.sentence).filter((word) => {
     if (!reason.has(word)) return !canBeLeftOut(word, match, context)
 
     // In "roll back web, it worked yesterday" the day may be what matters most.
     const isWantedDay = isPastDay(word) && 'day' in match.entry.command.args.shape
     return isWantedDay || postpones(word, context.sentence)
   })
+
+  // In "create test1" the name may be a slip, or a guest that was meant in another way. Proxmox would make a second one.
+  const isTakenName = ({ text, thing }: Word): boolean =>
+    'vmid' in match.entry.command.args.shape && thing?.guest !== undefined && text === match.values.name
+  return [...dropped, ...[...match.used].filter(isTakenName)]
 }
 
 /** The clauses that say why the change is wanted, and nothing about the change itself. */

@@ -34,6 +34,7 @@ const vagueTerms = new Set([
   'cluster',
   'server',
   'gracefully',
+  'first',
   'hello',
   'thanks',
 ])

@@ -15,12 +15,18 @@ export async function openOffice(): Promise<CommandHarness> {
   const { proxmox, services, ended } = harness
   const web1 = { node: 'pve1', kind: 'qemu', vmid: 100 } as const
   const db1 = { node: 'pve2', kind: 'qemu', vmid: 101 } as const
+  const files = { node: 'pve3', kind: 'qemu', vmid: 102 } as const
   const config = { scsi0: 'vms:8', memory: 2048, cores: 2 }
 
-  // A node that a busy machine lets run late at full speed would reset itself.
-  harness.sim.cluster.clock.setSpeed(20)
-  await proxmox.updateGuest(web1, { name: 'web1' })
-  await proxmox.updateGuest(db1, { name: 'db1' })
+  for (const node of harness.sim.cluster.nodes) node.config.ha.resources.clear()
+  await Promise.all(
+    Object.entries({ web1, db1, files }).map(async ([name, guest]) => {
+      await proxmox.guestPower(guest, 'stop').then(ended)
+      await proxmox.updateGuest(guest, { name, memory: 2048, cores: 2 })
+      await proxmox.guestPower(guest, 'start').then(ended)
+    }),
+  )
+
   const ostemplate = 'local:vztmpl/debian-12-standard_12.12-1_amd64.tar.zst'
   await Promise.all([
     harness.machine(103, 'web2', { running: true, config }),
@@ -31,7 +37,6 @@ export async function openOffice(): Promise<CommandHarness> {
     proxmox.createSnapshot(web1, { snapname: 'before-update' }).then(ended),
     proxmox.backUp(db1, { storage: 'NASAccess' }).then(ended),
   ])
-  for (const { config } of harness.sim.cluster.nodes) config.ha.resources.clear()
   await freezeCluster(harness)
 
   services.approvals = () => 0
