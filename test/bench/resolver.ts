@@ -1,11 +1,15 @@
+import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { loadCatalogue } from '../../src/app/runtime.ts'
 import { languageOfLine } from '../../src/dialog/resolver/guess-line.ts'
 import { interpret } from '../../src/dialog/resolver/interpret.ts'
+import type { Catalogue } from '../../src/syntax/catalogue.ts'
 import { inventory as small } from '../dialog/resolver/inventory.ts'
-import { type Figure, percentiles, round } from './figures.ts'
+import { type Figure, median, percentiles, round } from './figures.ts'
 
 const guestCount = 10_000
+const startCount = 9
+const firstSentence = 'please restrat web'
 const prefixes = ['web', 'db', 'app', 'mail', 'student-vm', 'backup', 'test', 'runner']
 
 const moreGuests = Array.from({ length: guestCount - small.guests.length }, (_, i) => ({
@@ -34,16 +38,40 @@ function nonsense(): string[] {
 }
 
 /** From the typed text to the ranked commands. Reading the names and planning are requests to Proxmox, as for any command. */
-export async function measure(): Promise<Figure[]> {
-  const catalogue = await loadCatalogue()
-  const timeMs = (line: string) => {
-    const startMs = performance.now()
-    languageOfLine(line, catalogue)
-    interpret(line, catalogue, inventory)
-    return performance.now() - startMs
-  }
+function timeLineMs(line: string, catalogue: Catalogue): number {
+  const startMs = performance.now()
+  languageOfLine(line, catalogue)
+  interpret(line, catalogue, inventory)
+  return performance.now() - startMs
+}
 
-  const firstLineMs = round(timeMs('restart web'))
+/** Prints the milliseconds of the first sentence of this process. */
+export async function main(): Promise<void> {
+  console.log(String(timeLineMs(firstSentence, await loadCatalogue())))
+}
+
+function measureFirstSentence(): Figure {
+  const args = ['dist/test/bench/run.js', '--program', 'first-sentence']
+  const samples = Array.from({ length: startCount }, () => Number(execFileSync(process.execPath, args).toString()))
+  const p50 = median(samples)
+
+  return {
+    name: 'resolver-first',
+    what: `the same for the first sentence of a new process, "${firstSentence}"`,
+    unit: 'ms',
+    samples: samples.length,
+    measured: { min: round(Math.min(...samples)), p50, max: round(Math.max(...samples)) },
+    target: 'p50 < 200 ms',
+    holds: p50 < 200,
+  }
+}
+
+export async function measure(): Promise<Figure[]> {
+  const first = measureFirstSentence()
+  const catalogue = await loadCatalogue()
+  const timeMs = (line: string): number => timeLineMs(line, catalogue)
+
+  timeMs(firstSentence)
   const rows = readFileSync('test/dialog/resolver/tuned.tsv', 'utf8').split('\n')
   const lines = rows.filter((row) => row.includes('\t')).map((row) => row.split('\t')[0]!)
   const measured = percentiles(lines.map(timeMs))
@@ -60,8 +88,8 @@ export async function measure(): Promise<Figure[]> {
       measured,
       target: 'p95 < 20 ms',
       holds: measured.p95 < 20,
-      details: { firstLineMs },
     },
+    first,
     {
       name: 'resolver-nonsense',
       what: 'the same for 4,000 characters of nonsense',

@@ -1,7 +1,7 @@
 /**
  * `npm run bench [-- --only NAME,NAME]`: measures the product and prints one JSON document on standard output; progress
  * goes to standard error. A missed target shows as `"holds": false` and is no failure; a part that could not be measured is.
- * Everything is loaded when it is needed: `--program` runs this file as one of the bare processes that give the floors.
+ * Everything is loaded when it is needed: `--program` runs this file as a process that a part starts, such as a floor.
  */
 import { availableParallelism, cpus, loadavg } from 'node:os'
 import { parseArgs } from 'node:util'
@@ -33,6 +33,7 @@ const programs: Record<string, () => Promise<{ main(): void }>> = {
   'bare-bullmq': () => import('./bare-bullmq.ts'),
   'bare-bolt': () => import('./bare-bolt.ts'),
   'bare-https': () => import('./bare-https.ts'),
+  'first-sentence': () => import('./resolver.ts'),
 }
 
 async function main(): Promise<void> {

@@ -139,19 +139,29 @@ const wordsByNumber = {
   '10': ['ten', 'diez'],
 }
 
+const numbersByWord = new Map(
+  Object.entries(wordsByNumber).flatMap(([number, words]) => words.map((word) => [word, number] as const)),
+)
+
 /** Alone, these are articles. */
 const articles = ['a', 'an', 'one', 'half', 'un', 'una', 'media']
+
+/** Most words cannot, and skip the many patterns of `findQuantity`. */
+export const mayBeginQuantity = (word: string): boolean =>
+  numbersByWord.has(word) || /\d|^(?:at|desde)\b/.test(word) || timeWordStart.test(word)
 
 /**
  * The size, duration, time or number at the start of these words, and how many words it has.
  * @param words in lower case and without accents
  */
 export function findQuantity(words: readonly string[]): { thing: Entity; length: number } | undefined {
+  const [first = '', second = ''] = words
+  if (!mayBeginQuantity(first)) return undefined
+
   const hour = findFullHour(words)
   if (hour) return hour
 
-  const [first = '', second = ''] = words
-  const [amount = first] = Object.entries(wordsByNumber).find(([, spellings]) => spellings.includes(first)) ?? []
+  const amount = numbersByWord.get(first) ?? first
   // In "a second disk", the second word is no unit.
   const withUnit =
     !/^se[cg]/.test(second) && /^\+?[\d.,]+$/.test(amount) && /^[a-z]+$/.test(second)
@@ -174,6 +184,9 @@ function findFullHour(words: readonly string[]): { thing: Entity; length: number
 /** Weekdays and noon. Other words skip the many patterns for times. */
 const timeWordStart = /^(?:mon|tue|wed|thu|fri|sat|sun|noon|lun|mar|mie|jue|vie|sab|dom|medio)/
 
+/** `22:00`, `10.30`, `10 pm` and `22h`. */
+const clockPattern = /\d(?:[:.]| ?(?:[ap]\.? ?m|h))/
+
 function parseQuantity(text: string): Entity | undefined {
   if (/^\d{1,9}$/.test(text)) return { kind: 'number', value: text }
 
@@ -188,7 +201,7 @@ function parseQuantity(text: string): Entity | undefined {
   const durationMs = parseDurationMs(text)
   if (durationMs !== undefined) return { kind: 'duration', value: writeDuration(durationMs) }
 
-  if (!/\d/.test(text) && !timeWordStart.test(text)) return undefined
+  if (!clockPattern.test(text) && !timeWordStart.test(text)) return undefined
 
   const time = normalizeTimes(text)
   return /^\d\d:\d\d$/.test(time) || weekdays.includes(time) ? { kind: 'time', value: time } : undefined

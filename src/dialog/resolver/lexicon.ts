@@ -28,6 +28,8 @@ const sharedWords: Readonly<Record<string, string>> = { a: 'to', me: 'filler', n
 /** These English words are no part of a command, so a line with them is English. */
 const englishSmallTalk = ['hello', 'thanks', 'abilities', 'newcomer']
 
+/** words.ts finds no longer expression in a sentence. */
+const maxExpressionWords = 5
 const minLengthToCorrect = 4
 const minLengthForTwoTypos = 8
 
@@ -36,8 +38,12 @@ const splitList = (text: string): string[] => text.split(',').map((entry) => ent
 /** The meanings of all known words and expressions. */
 export class Lexicon {
   readonly #meanings = new Map<string, Meaning>()
-  /** What a mistyped word may be corrected to. */
-  readonly #spellings = new SearchableMap<Meaning>()
+  /** The number of words in the longest expression that begins with a word. */
+  readonly #expressionLengths = new Map<string, number>()
+  /** What can follow the dots behind a verb, such as `off` behind `turn`. */
+  readonly #particles = new Map<string, Set<string>>()
+  /** What a mistyped word may be corrected to, by first letter. A letter's search tree is built for its first typo. */
+  readonly #spellings = new Map<string, { words: string[]; tree?: SearchableMap<Meaning> | undefined }>()
 
   constructor() {
     for (const [word, term] of Object.entries(sharedWords)) this.#meanings.set(word, { term })
@@ -50,9 +56,31 @@ export class Lexicon {
 
   /** @param expression one or more words, in lower case and without accents */
   find(expression: string): Meaning | undefined {
+    const meaning = this.#meanings.get(expression)
+    if (meaning || !expression.endsWith('s')) return meaning
+
     const singulars = [expression.replace(/(?<=\w\w)s$/, ''), expression.replace(/(?<=\w\w[dlnrx])es$/, '')]
-    const singular = singulars.map((word) => this.#meanings.get(word)).find(hasPlural)
-    return this.#meanings.get(expression) ?? singular
+    return singulars.map((word) => this.#meanings.get(word)).find(hasPlural)
+  }
+
+  /** The longest expression of several adjacent words that begins at `start`. */
+  findExpression(words: readonly string[], start: number): { term: string; length: number } | undefined {
+    const first = words[start]!
+    const maxLength = Math.min(this.#expressionLengths.get(first) ?? 0, words.length - start, maxExpressionWords)
+
+    for (let length = maxLength; length > 1; length--) {
+      const rest = words.slice(start + 1, start + length).join(' ')
+      const meaning =
+        this.find(`${first} ${rest}`) ?? (this.#particles.has(first) ? this.find(`${first} … ${rest}`) : undefined)
+      if (meaning) return { term: meaning.term, length }
+    }
+    return undefined
+  }
+
+  /** Whether the word at `start` is a verb whose particle may stand further on, as in "turn web off". */
+  hasDistantParticle(words: readonly string[], start: number): boolean {
+    const particles = this.#particles.get(words[start]!)
+    return particles !== undefined && words.slice(start + 2).some((word) => particles.has(word))
   }
 
   /**
@@ -74,9 +102,9 @@ export class Lexicon {
 
     const maxTypos = typed.length < minLengthForTwoTypos ? 1 : 2
     // The library counts two swapped letters as two edits, and `editDistance` as one.
-    const candidates = [...this.#spellings.fuzzyGet(typed, 2)]
+    const candidates = [...this.#getSpellings(typed[0]!).fuzzyGet(typed, 2)]
       .map(([word, [meaning]]) => ({ word, meaning, typos: editDistance(typed, word) }))
-      .filter(({ word, typos }) => word[0] === typed[0] && typos <= maxTypos)
+      .filter(({ typos }) => typos <= maxTypos)
 
     const [likeliest] = candidates.sort(
       (a, b) => a.typos - b.typos || rankTypo(typed, a.word) - rankTypo(typed, b.word),
@@ -84,11 +112,15 @@ export class Lexicon {
     return likeliest?.meaning
   }
 
+  #getSpellings(letter: string): SearchableMap<Meaning> {
+    const spellings = this.#spellings.get(letter) ?? { words: [] }
+    spellings.tree ??= SearchableMap.from(spellings.words.map((word) => [word, this.#meanings.get(word)!]))
+    return spellings.tree
+  }
+
   #addWords({ fillers, grammar, words }: Vocabulary, language: Language): void {
     for (const [term, entries] of Object.entries({ ...grammar, filler: fillers })) {
-      for (const entry of splitList(entries)) {
-        if (!this.#meanings.has(entry)) this.#meanings.set(entry, { term, language })
-      }
+      for (const entry of splitList(entries)) this.#addExact(entry, { term, language })
     }
 
     for (const [term, entries] of Object.entries(words)) {
@@ -98,33 +130,50 @@ export class Lexicon {
   }
 
   #addVerbs({ actions, conjugate }: Vocabulary, language: Language): void {
+    const verbs = Object.entries(actions).flatMap(([term, entries]) =>
+      splitList(entries).map((entry) => {
+        const infinitive = entry.split(' ', 1)[0]!
+        return { term, infinitive, rest: entry.slice(infinitive.length), forms: conjugate(infinitive) }
+      }),
+    )
+
     // One spelling can be two forms, and an imperative of any verb comes first: "respaldo" is a noun.
     for (const form of ['imperative', 'present', 'past'] as const) {
-      for (const [term, entries] of Object.entries(actions)) {
+      for (const { term, infinitive, rest, forms } of verbs) {
         const meaning = { ...toMeaning(term, language), form }
-        for (const entry of splitList(entries)) this.#addVerb(entry, conjugate, meaning)
+        forms[form].forEach((conjugated, index) => {
+          // Most forms are rare, and each would be one more wrong correction of an unknown word.
+          const isCommon = form === 'imperative' && (index === 0 || conjugated.length < infinitive.length)
+          if (isCommon) this.#add(conjugated + rest, meaning)
+          else this.#addExact(conjugated + rest, meaning)
+        })
       }
     }
   }
 
-  #addVerb(entry: string, conjugate: Vocabulary['conjugate'], meaning: Meaning & { form: keyof VerbForms }): void {
-    const [verb = '', ...rest] = entry.split(' ')
+  /** Adds an entry that a mistyped word may be corrected to. */
+  #add(entry: string, meaning: Meaning): void {
+    if (!this.#addExact(entry, meaning) || entry.includes(' ')) return
 
-    for (const [index, conjugated] of conjugate(verb)[meaning.form].entries()) {
-      const expression = [conjugated, ...rest].join(' ')
-      // Most forms are rare, and each would be one more wrong correction of an unknown word.
-      const isCommon = meaning.form === 'imperative' && (index === 0 || conjugated.length < verb.length)
-      if (isCommon) this.#add(expression, meaning)
-      else if (!this.#meanings.has(expression)) this.#meanings.set(expression, meaning)
-    }
+    const spellings = this.#spellings.get(entry.charAt(0)) ?? { words: [] }
+    spellings.words.push(entry)
+    spellings.tree?.set(entry, meaning)
+    this.#spellings.set(entry.charAt(0), spellings)
   }
 
-  /** The first meaning of a word stays. */
-  #add(entry: string, meaning: Meaning): void {
-    if (this.#meanings.has(entry)) return
+  /** Returns false for a known entry, whose first meaning stays. */
+  #addExact(entry: string, meaning: Meaning): boolean {
+    if (this.#meanings.has(entry)) return false
 
     this.#meanings.set(entry, meaning)
-    if (!entry.includes(' ')) this.#spellings.set(entry, meaning)
+    if (entry.includes(' ')) this.#indexExpression(entry.split(' '))
+    return true
+  }
+
+  #indexExpression(words: readonly string[]): void {
+    const first = words[0]!
+    this.#expressionLengths.set(first, Math.max(words.length, this.#expressionLengths.get(first) ?? 0))
+    if (words[1] === '…') this.#particles.set(first, (this.#particles.get(first) ?? new Set<string>()).add(words[2]!))
   }
 }
 

@@ -2,18 +2,19 @@
  * A full-text index of the phrases with which people ask for each command, such as `(restart|bounce) {guest}`.
  *
  * Each alternative is written out and reduced to a pattern: its terms (the meanings of its words) and its places for
- * values. Comparing a sentence with every pattern would be slow, so MiniSearch first picks candidates by BM25, its
+ * values. Comparing a sentence with every pattern would be slow, so candidates are first picked by BM25, a
  * ranking by shared rare words. match.ts then scores those.
  */
-import MiniSearch from 'minisearch'
 import type { Phrase } from '../../core/command.ts'
 import { type Language, languages } from '../../core/language.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
 import type { Catalogue, Entry } from '../../syntax/catalogue.ts'
-import type { Inventory } from './entities.ts'
 import { Lexicon } from './lexicon.ts'
+import { PhraseReader } from './phrase-terms.ts'
+import { Documents } from './rank-documents.ts'
 import { isSilent } from './weights.ts'
-import { readWords } from './words.ts'
+
+export { emptyInventory } from './phrase-terms.ts'
 
 /** One wording of a command's phrase. */
 export interface Wording {
@@ -31,70 +32,55 @@ export interface Pattern extends Wording {
   places: readonly string[]
 }
 
-export const emptyInventory: Inventory = { guests: [], nodes: [], storages: [] }
-
 /** The best matches by BM25 are compared word by word. */
 const maxCandidates = 150
 
-const placePattern = /\{(\w+)\}/g
+const placePattern = /(?<=\{)\w+(?=\})/g
 
 export class PhraseIndex {
   readonly lexicon = new Lexicon()
   readonly #patterns: Pattern[]
   readonly #termsByPath = new Map<string, Set<string>>()
-  readonly #search = new MiniSearch<{ id: number; text: string }>({
-    fields: ['text'],
-    tokenize: (text) => text.split(' '),
-  })
+  readonly #documents: Documents
 
   constructor(catalogue: Catalogue) {
     // `ct start` is found as `vm start`, whose file has the phrases of both.
     const entries = catalogue.entries.filter(({ path, file }) => path === file)
     const names = entries.map((entry): Wording => ({ entry, language: 'en', text: entry.path, args: '' }))
-    const wordings = entries.flatMap(wordingsOf)
+    const reader = new PhraseReader(this.lexicon)
 
-    for (const name of names) this.#learnWords(name)
+    // An alias gets the term of its command's name, so the names are read first.
+    const namePatterns = names.map((name) => compile(name, reader))
     for (const entry of entries) this.#learnAliases(entry, catalogue)
-    for (const wording of wordings) this.#learnWords(wording)
 
-    const patterns = [...wordings, ...names].map((wording) => this.#compile(wording))
-    this.#patterns = [...new Map(patterns.map((pattern) => [toPatternKey(pattern), pattern])).values()]
+    const patterns = [...entries.flatMap(wordingsOf).map((wording) => compile(wording, reader)), ...namePatterns]
+    const patternsByKey = new Map<string, Pattern>()
+    for (const pattern of patterns) patternsByKey.set(toPatternKey(pattern), pattern)
+    this.#patterns = [...patternsByKey.values()]
 
-    for (const [id, { entry, terms, places }] of this.#patterns.entries()) {
-      this.#search.add({ id, text: [...terms, ...places.map((place) => `{${place}}`)].join(' ') })
-      this.#termsByPath.set(entry.path, new Set([...this.termsOf(entry), ...terms]))
-    }
+    this.#documents = new Documents(
+      this.#patterns.map(({ terms, places }) => terms.concat(places.map((place) => `{${place}}`))),
+    )
   }
 
   /** @param query terms, and kinds of value in braces */
   search(query: readonly string[]): Pattern[] {
-    const results = this.#search.search([...new Set(query)].join(' '))
+    const ranked = this.#documents.rank(query.map((term) => term.toLowerCase()))
 
     // BM25 favours phrases with many words of the query, but only one that the query has nearly whole can be meant.
-    const patterns = results.map(({ id, terms }) => ({ pattern: this.#patterns[id]!, matchCount: terms.length }))
-    return patterns
-      .filter(({ pattern, matchCount }) => pattern.terms.length - matchCount <= 1)
+    return ranked
+      .filter(({ id, matchCount }) => this.#patterns[id]!.terms.length - matchCount <= 1)
       .slice(0, maxCandidates)
-      .map(({ pattern }) => pattern)
+      .map(({ id }) => this.#patterns[id]!)
   }
 
   /** The terms of all phrases of a command. */
   termsOf({ path }: Entry): ReadonlySet<string> {
-    return this.#termsByPath.get(path) ?? new Set()
-  }
-
-  #read(text: string): ReturnType<typeof readWords> {
-    // A number keeps the words before and after a place from being read as one expression.
-    return readWords(text.replace(placePattern, '0'), this.lexicon, emptyInventory)
-  }
-
-  #learnWords({ text, language }: Wording): void {
-    // Most wordings have only known words, and reading them all would double the time to build the index.
-    const singleWords = normalizeWord(text.replace(placePattern, ' ')).match(/[^\s?,]+/g) ?? []
-    if (singleWords.every((word) => this.lexicon.find(word))) return
-
-    const newWords = this.#read(text).filter(({ term, isCorrected }) => term === 'unknown' || isCorrected)
-    for (const word of newWords) this.lexicon.learn(normalizeWord(word.text).replace(/['’]/g, ''), language)
+    const terms =
+      this.#termsByPath.get(path) ??
+      new Set(this.#patterns.filter(({ entry }) => entry.path === path).flatMap((pattern) => pattern.terms))
+    this.#termsByPath.set(path, terms)
+    return terms
   }
 
   #learnAliases({ path, group, command }: Entry, catalogue: Catalogue): void {
@@ -110,19 +96,18 @@ export class PhraseIndex {
       }
     }
   }
+}
 
-  #compile(wording: Wording): Pattern {
-    const terms = this.#read(wording.text)
-      .map(({ term }) => term)
-      .filter((term) => term !== 'value' && !isSilent(term))
-    const places = [...wording.text.matchAll(placePattern)].map(([, place]) => place!)
-    return { ...wording, terms: [...new Set(terms)], places }
-  }
+function compile({ entry, language, text, args }: Wording, reader: PhraseReader): Pattern {
+  const terms = reader
+    .read(text, language)
+    .filter((term, index, all) => term !== 'value' && !isSilent(term) && all.indexOf(term) === index)
+  return { entry, language, text, args, terms, places: text.match(placePattern) ?? [] }
 }
 
 /** Most Spanish phrases have the same terms as an English one. */
 const toPatternKey = ({ entry, terms, places, args, text }: Pattern): string =>
-  [entry.path, ...terms.toSorted(), `{${places}}`, args, text.endsWith('?')].join(' ')
+  `${entry.path} ${terms.toSorted()} {${places}} ${args} ${text.endsWith('?')}`
 
 /** Every wording of a command's phrases, with each `(a|b)` written out. */
 export function wordingsOf(entry: Entry): Wording[] {
@@ -134,10 +119,11 @@ export function wordingsOf(entry: Entry): Wording[] {
   )
 }
 
-function expand(text: string): string[] {
-  const [group, alternatives] = /\(([^()]*)\)/.exec(text) ?? []
-  if (group === undefined || alternatives === undefined) return [text.replace(/ +/g, ' ').trim()]
-  return alternatives.split('|').flatMap((alternative) => expand(text.replace(group, alternative)))
+function expand(text: string, expanded: string[] = []): string[] {
+  const group = /\([^()]*\)/.exec(text)?.[0]
+  if (group === undefined) expanded.push(text.replace(/ {2,}/g, ' ').trim())
+  else for (const alternative of group.slice(1, -1).split('|')) expand(text.replace(group, alternative), expanded)
+  return expanded
 }
 
 const indexes = new WeakMap<Catalogue, PhraseIndex>()
