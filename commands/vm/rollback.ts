@@ -86,6 +86,7 @@ export default defineCommand({
     { input: 'vm rollback app1 clean', plans: 'snapshot-rollback' },
     { input: 'vm rollback app1 other', refuses: 'unknown-snapshot' },
     { input: 'vm rollback app1 day:2020-12-24', refuses: 'no-snapshot-of-day' },
+    { input: 'vm rollback app1 clean day:2020-12-24', refuses: 'not-of-day' },
     { input: 'vm rollback web1', refuses: 'no-snapshots' },
   ],
   async plan(context) {
