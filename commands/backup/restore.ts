@@ -128,8 +128,13 @@ export default defineCommand({
       'restore (|a) (backup|vm)',
       'restore a vm from backup',
       'undelete {guest}',
+      ['restore {guest} (|from backup) (overwriting|overwriting the original|over the original)', 'overwrite:true'],
     ],
-    es: ['restaurar {guest} del respaldo', 'recuperar {guest} del último respaldo'],
+    es: [
+      'restaurar {guest} del respaldo',
+      'recuperar {guest} del último respaldo',
+      ['restaurar {guest} (|del respaldo) (sobrescribiendo|sobrescribiendo el original)', 'overwrite:true'],
+    ],
   },
   examples: [
     { input: 'backup restore app1', plans: 'backup-restore' },

@@ -78,11 +78,11 @@ export default defineCommand({
   },
   phrases: {
     en: [
-      '(|run a|make a|start a|create a|new) backup {guest}',
+      '(|run a|make a|start a|create a|grab a|new) backup {guest}',
       'back up (|everything on|the vms on) {node}',
       'back up (a vm|everything)',
     ],
-    es: ['respaldar {guest}', 'hazme un respaldo de {guest}'],
+    es: ['respaldar {guest}', '(hazme|saca) un respaldo de {guest}'],
   },
   examples: [
     { input: 'backup run web1', plans: 'backup-run' },

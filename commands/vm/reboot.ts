@@ -27,7 +27,7 @@ export default powerCommand(guestPower, {
     },
   },
   phrases: {
-    en: ['reboot {guest}'],
+    en: ['reboot {guest}', 'give {guest} a reboot'],
     es: ['reiniciar {guest}'],
   },
   examples: [

@@ -82,7 +82,7 @@ export default defineCommand({
     ],
     es: [
       'revertir {guest} al último snapshot',
-      ['regresar {guest} al {name}', 'name:{name}'],
+      ['regresar {guest} a {name}', 'name:{name}'],
       'regresar {guest} al snapshot',
     ],
   },

@@ -98,7 +98,7 @@ export default defineCommand({
   mainArguments: ['description', 'memory', 'keep'],
   text,
   phrases: {
-    en: ['(|take a|create a|new|save a) snapshot of {guest}'],
+    en: ['(|take a|create a|new|save a|grab a) snapshot of {guest}'],
     es: ['(sacar|tomar) una instantánea de {guest}'],
     defaults: ({ atMs, tz }) => ({ name: suggestName(atMs, tz) }),
   },

@@ -113,7 +113,7 @@ const measuredTopics: Readonly<Record<string, string>> = { memory: 'ram', cores:
 
 /** "One" after a verb of making: "take one now", "hazle uno". */
 const onePattern =
-  /(?<=\b(?:take|make|do|run|create|start|haz|hacer|saca|toma|crea|lanza|genera)(?:me|le)? )(?:(?:a new|a fresh|another) one|one|another|un[oa](?: nuev[oa])?|otr[oa])(?= ?(?:$|[?!.,]| (?:now|right|please|for|of|then|tonight|tomorrow|ahora|ahorita|ya|de|a|para|por|porfa|entonces|manana|esta)\b))/
+  /(?<=\b(?:take|make|do|run|create|start|haz|hacer|saca|toma|crea|lanza|genera)(?:me|le)? )(?:(?:a new|a fresh|another) one|one|another|un[oa](?: nuev[oa])?|otr[oa])(?= ?(?:$|[?!.,]| (?:now|right|please|before|antes|just|first|so|for|of|then|tonight|tomorrow|ahora|ahorita|ya|de|a|para|por|porfa|entonces|manana|esta)\b))/
 
 /** Names what the sentence before was about, where this one only says "one" or has a bare amount: "make it 4" after "how many cores". */
 function withTopic(text: string, previous: string, reader: Reader): string {

@@ -8,21 +8,21 @@
 import { blank } from '../../core/conversation.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
 import type { Sentence } from '../resolver/sentence.ts'
-import { looksLikeName } from '../resolver/unaccounted.ts'
+import { isPlural, looksLikeName } from '../resolver/unaccounted.ts'
 import { isSilent } from '../resolver/weights.ts'
 import { isUnknown, type Word } from '../resolver/words.ts'
 import { append, type Completion, isName, type Reader, replaceWords, scoreWithName } from './completion.ts'
 import type { Subject } from './subjects.ts'
 
 const singular = String.raw`(?<!(?:call|name) )it(?:['’]?s)?|(?:that|this|the same) one|(?:that|this)(?= ?(?:$|[?!.,]| (?:to|now|up|down|off|on|please)\b))|there(?=[?!.]*$)|ella|sus?|ahi|alli|(?:es[aeo]|est[eo])(?= ?(?:$|[?!.,]| (?:a|al|en|por|porfa)\b))`
-const plural =
+const severalGuests =
   '(?:(?:all|both) of )?(?:them|those|these)(?: (?:all|both))?|both|their|amb[oa]s|(?:las|los) dos|ell[oa]s|es[oa]s(?= ?(?:$|[?!.,]))'
 const guestNouns = 'vm|machine|guest|container|maquina|contenedor'
 const nodeNouns = 'node|host|nodo'
 const pointer = 'that|this|the same|es[ae]|est[ae]|(?:el|la) mism[oa]'
 
 const pronounPattern = new RegExp(
-  `\\b(?:(?:${pointer}) (?:(?<guest>${guestNouns})|(?<node>${nodeNouns})|server|servidor|box)|(?<plural>${plural})|${singular})(?![\\w-])`,
+  `\\b(?:(?:${pointer}) (?:(?<guest>${guestNouns})|(?<node>${nodeNouns})|server|servidor|box)|(?<plural>${severalGuests})|${singular})(?![\\w-])`,
   'g',
 )
 
@@ -57,7 +57,8 @@ export function fillSubject(text: string, subject: Subject, reader: Reader): Com
   const fits = (names: readonly string[]): boolean =>
     names.length > 0 && scoreWithName(fill(names), names[0]!, reader) >= minScore
 
-  const guests = gap.kind === 'node' || sentence.words.some(({ thing }) => thing?.guest) ? [] : subject.guests
+  const isAboutOtherGuests = sentence.words.some((word) => word.thing?.guest || (word.term === 'vm' && isPlural(word) && !gap.isPointedAt))
+  const guests = gap.kind === 'node' || isAboutOtherGuests ? [] : subject.guests
   const nodes = gap.kind === 'guest' ? [] : subject.nodes
   // "It" is rather the one node than one of its many guests, but "delete it" fits no node.
   const groups =
@@ -88,9 +89,12 @@ const mayDeleteOtherObject = ({ words }: Sentence, { kind }: Gap): boolean =>
   words.some(({ term }) => term === 'delete') &&
   !words.some(({ term }) => ['vm', 'container', 'snapshot', 'ha', 'disk'].includes(term))
 
+/** "Back it up" fits the list of backups, but an order is not answered by a list. */
 function isUnderstoodAlone(text: string, reader: Reader): boolean {
   const { verdict, readings } = reader.interpret(text)
-  return verdict === 'sure' && !readings[0]!.isIncomplete
+  const { words, requested } = reader.read(text)
+  const isOrder = words[0]?.form === 'imperative' && requested.has(words[0]) && /\bit\b|l[ao]$/i.test(text)
+  return verdict === 'sure' && !readings[0]!.isIncomplete && (readings[0]!.isChange || !isOrder)
 }
 
 /** A line that is complete without a subject keeps its meaning, unless it points at one and is a question. */
@@ -102,7 +106,7 @@ function findMinScore({ text, words }: Sentence, gap: Gap, reader: Reader): numb
     return gap.isPointedAt || (hasTopic && words.some(({ term }) => !isSilent(term))) ? Number.MIN_VALUE : Infinity
   }
 
-  const isAboutAll = words.some(({ term }) => !gap.isPointedAt && ['cluster', 'all', 'vm', 'node'].includes(term))
+  const isAboutAll = words.some(({ term }) => !gap.isPointedAt && ['cluster', 'all', 'node'].includes(term))
   const continues = gap.isPointedAt || continuationPattern.test(normalizeWord(text))
   const isFreeChange = readings[0]!.isChange && readings[0]!.score === 1 && gap.kind !== 'node'
   return continues && !isAboutAll && !isFreeChange
@@ -123,17 +127,16 @@ function findGap({ text, words }: Sentence, reader: Reader): Gap | undefined {
     (isName(word) || looksLikeName(word) || (isUnknown(word) && words[index + 1]?.term === 'be'))
   const namesGuest = words.some(({ thing }) => thing?.guest)
   const isPlace = /^(?:there|ahi|alli)$/.test(pronouns[0]?.[0] ?? '') || pronouns[0]?.groups?.node !== undefined
-  if ((namesGuest && !isPlace) || (!isPlace && words.some(isOwnSubject)) || indefinitePattern.test(normalized))
-    return undefined
+  if ((namesGuest && !isPlace) || (!isPlace && words.some(isOwnSubject))) return undefined
 
   if (pronouns[0]) {
-    const { guest, plural: isPlural } = pronouns[0].groups!
+    const { guest, plural } = pronouns[0].groups!
     const sentence = pronouns.reduceRight((result, { 0: pronoun, index }) => {
       const replacement = /^it['’]s$/.test(pronoun) ? `${blank} is` : blank
       return result.slice(0, index) + replacement + result.slice(index + pronoun.length)
     }, text)
     const kind = guest === undefined ? 'any' : 'guest'
-    return { sentence, kind: isPlace ? 'node' : kind, isPlural: isPlural !== undefined, isPointedAt: true }
+    return { sentence, kind: isPlace ? 'node' : kind, isPlural: plural !== undefined, isPointedAt: true }
   }
 
   if (withEnding) {
@@ -143,7 +146,7 @@ function findGap({ text, words }: Sentence, reader: Reader): Gap | undefined {
 
   // A name that is not found must not be replaced by the subject.
   const hasWrongName = reader.interpret(text).readings[0]?.values.guest !== undefined
-  return hasWrongName ? undefined : { sentence: append(text, blank), kind: 'any', isPlural: false, isPointedAt: false }
+  return hasWrongName || indefinitePattern.test(normalized) ? undefined : { sentence: append(text, blank), kind: 'any', isPlural: false, isPointedAt: false }
 }
 
 /** The pronoun that Spanish writes onto an order: "la" in "apágala". */

@@ -89,7 +89,7 @@ const minScores = {
 const minScoreOfChange: Record<Risk, number> = { reads: 0.6, changes: 0.58, endangers: 0.62, destroys: 0.74 }
 
 /** How far behind the first reading another one is still offered. A second change must fit as well as the first. */
-const margins = { read: 0.15, change: 0.005, partial: 0.1 }
+const margins = { read: 0.15, change: 0.005 }
 
 /** @param inventory what the person may see of the cluster, if it could be read */
 export function interpret(
@@ -189,7 +189,7 @@ function decide(context: MatchContext): Decision {
 
   // A worse reading that happens to drop nothing is not what was asked either.
   const [best] = requested
-  if (best && !allowed.includes(best) && (allowed[0]?.score ?? 0) < best.score - margins.partial) {
+  if (best && !allowed.includes(best) && (allowed[0]?.score ?? 0) < best.score) {
     const unaccounted = listUnaccountedWords(best, context)
     const isSmallTalkLeft = unaccounted.every((word) => mayBeSmallTalk(word, sentence.words))
     return { verdict: 'partial', readings: [toReading(best, context)], unaccounted, isSmallTalkLeft }

@@ -133,7 +133,8 @@ function findAsides({ words, requested }: Sentence, keywords: readonly Word[]): 
   const isAside = (clause: number): boolean => {
     const clauseWords = words.filter((word) => word.clause === clause)
     const [first] = clauseWords.filter(({ term }) => !['filler', 'please', 'and'].includes(term))
-    if (first?.form === 'imperative' && requested.has(first)) return false
+    const isAboutOtherThings = clauseWords.some(isUnknown) && !clauseWords.some(({ thing }) => thing)
+    if (first?.form === 'imperative' && requested.has(first) && !isAboutOtherThings) return false
     return (
       clauseWords.some(({ term }) => term !== 'value' && !isGrammar(term)) &&
       !clauseWords.some((word) => keywords.includes(word))

@@ -49,12 +49,15 @@ export function readSentence(
   if (asksForHelpWith) opening.term = 'howto'
   if (opening?.term === 'howto' && !words.some(isTopic)) opening.term = 'help'
 
+  const requested = findRequested(words)
+  labelStates(words, requested)
+
   return {
     text,
     words,
     isHowTo: words.some(({ term }) => term === 'howto'),
     doubts: words.filter(({ term }) => term === 'not' || term === 'if'),
-    requested: findRequested(words),
+    requested,
   }
 }
 
@@ -99,6 +102,22 @@ function markRepetition(words: Word[]): void {
   if (index === -1) return
   const { text, clause, endIndex } = words[index]!
   words.splice(index, 0, { text, clause, endIndex, term: 'regular' })
+}
+
+const statesByVerb = new Map([
+  ['off', 'stopped'],
+  ['snapshot', 'snapshots'],
+])
+
+/** In "is web off?" and "does web have a snapshot?", these words order nothing. */
+function labelStates(words: readonly Word[], requested: ReadonlySet<Word>): void {
+  if (words[0]?.term !== 'be' && words[1]?.term !== 'be') return
+  if (!words.some(({ thing }) => thing?.guest)) return
+
+  for (const word of words.filter((one) => statesByVerb.has(one.term) && !requested.has(one))) {
+    word.term = statesByVerb.get(word.term)!
+    delete word.form
+  }
 }
 
 type Stance = 'opening' | 'order' | 'request' | 'statement' | 'question'

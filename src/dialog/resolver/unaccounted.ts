@@ -20,7 +20,10 @@ const viewingTerms = ['list', 'show', 'status', 'check']
 const symptomTerms = ['trouble', 'slow', 'down', 'failed', 'stopped', 'load', 'ack', 'help']
 
 /** These make a clause a statement, and no further part of the request. */
-const statementTerms = ['be', 'subject', 'need', 'hello', 'thanks', ...symptomTerms]
+const statementTerms = ['be', 'subject', 'need', 'hello', 'thanks', 'unused', ...symptomTerms]
+
+/** "Drain pve3, hay que cambiar la fuente" tells of work that people will do. */
+const dutyPattern = /^(?:vamos a|hay que|tenemos que|tengo que|toca|gotta|have to)$/i
 
 /** What follows says when the change is wanted, or limits it: "after the backup", "but keep its disks". */
 const conditionPattern = /^(?:after|until|while|despues|hasta|mientras|sin que)$/
@@ -58,11 +61,16 @@ export function listReasonWords({ asides, keywords }: Match, { sentence }: Match
   const isReason = (clause: number): boolean => {
     const words = sentence.words.filter((word) => word.clause === clause)
     const marker = words[0]!.term === 'because' ? normalizeWord(words[0]!.text) : undefined
-    const isStatement = words.some(({ term, form }) => statementTerms.includes(term) || (form && form !== 'imperative'))
+    const isStatement = words.some(
+      ({ term, form, text }) =>
+        statementTerms.includes(term) || dutyPattern.test(text) || (form && form !== 'imperative'),
+    )
+    const isBeforeOrder = keywords.every((keyword) => keyword.clause > clause)
+    const isInterjection = isBeforeOrder && words.length === 1 && isUnknown(words[0]!) && !looksLikeName(words[0]!)
 
-    if (marker === undefined) return isStatement && !words.some(({ term }) => term === 'when')
+    if (marker === undefined) return isInterjection || (isStatement && !words.some(({ term }) => term === 'when'))
     if (conditionPattern.test(marker)) return false
-    if (objectionPattern.test(marker)) return isStatement && keywords.every((keyword) => keyword.clause > clause)
+    if (objectionPattern.test(marker)) return isStatement && isBeforeOrder
     return !purposePattern.test(marker) || !words.some((word) => looksLikeName(word) || isPastDay(word))
   }
 

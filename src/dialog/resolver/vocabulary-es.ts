@@ -3,6 +3,9 @@ import type { VerbForms, Vocabulary } from './vocabulary.ts'
 /** Pronouns that are written onto an order: "apágalo", "agrégale". */
 const pronouns = ['', 'lo', 'la', 'le', 'me', 'los', 'las', 'les', 'nos', 'melo', 'mela']
 
+/** Without a pronoun, the polite order "pase" is also a past tense. */
+const withObject = (form: string): string[] => ['lo', 'la', 'le', 'los', 'las'].map((pronoun) => form + pronoun)
+
 const withPronouns = (form: string): string[] => pronouns.map((pronoun) => form + pronoun)
 
 /**
@@ -17,7 +20,12 @@ function conjugate(verb: string): VerbForms {
 
   if (!verb.endsWith('ar')) {
     return {
-      imperative: [...withPronouns(verb), ...withPronouns(`${stem}e`), ...withEndings(stem, 'es amos an')],
+      imperative: [
+        ...withPronouns(verb),
+        ...withPronouns(`${stem}e`),
+        ...withObject(`${stem}a`),
+        ...withEndings(stem, 'es amos an'),
+      ],
       present: withEndings(stem, 'o a as iendo emos imos'),
       past: withEndings(stem, 'i io iste ieron ido ida idos idas iera eria iria'),
     }
@@ -28,6 +36,7 @@ function conjugate(verb: string): VerbForms {
     imperative: [
       ...withPronouns(verb),
       ...withPronouns(`${stem}a`),
+      ...withObject(`${stemBeforeE}e`),
       `${stem}as`,
       ...withEndings(stemBeforeE, 'es emos en'),
     ],
@@ -88,7 +97,7 @@ export const spanish: Vocabulary = {
     migrate: 'migrar, mover, mueve, muevo, trasladar, mudar, migracion',
     create: 'crear, armar, generar, desplegar',
     setup: 'instalar, configurar',
-    make: 'hacer, haz, hago, hagamos, tomar, convertir, convierte, realizar, lanzar',
+    make: 'hacer, haz, hago, hagamos, haga, has un, has una, tomar, convertir, convierte, realizar, lanzar',
     put: 'poner, pon, pongo, pasar, mandar, llevar, meter, enviar, traer',
     return: 'regresar, devolver, devuelve',
     add: 'agregar, anadir, sumar, incluir',
@@ -214,6 +223,8 @@ export const spanish: Vocabulary = {
     onboot:
       'arranque automatico, inicio automatico, arranque sola, arranque solo, inicie sola, inicie solo, al arrancar',
     first: 'primero',
+    unused: `no se usa, no se ocupa, no la usamos, no lo usamos, no la uso, no lo uso, no la ocupamos, no lo ocupamos, no la ocupo,
+      no lo ocupo, no la necesito, no lo necesito, no la necesitamos, no lo necesitamos, nadie la usa, nadie lo usa`,
     gracefully: 'ordenadamente, limpiamente, con cuidado, normalmente',
     force: 'a la fuerza, forzar, forzado, fuerza, de golpe, a la mala',
     ack: `reconocer, reconozco, reconoce, reconocido, enterado, enterada, recibido, visto, yo me encargo, me encargo, yo lo veo,
