@@ -3,12 +3,13 @@
  *
  * Proxmox reports the disk and network traffic of a guest as counters that only grow. To get rates, they are compared
  * with the earlier readings in `services.counters`. For one guest the card adds its history and a chart.
+ * With `period`, it shows only the guest's history, also if the guest is stopped now.
  */
 import { z } from 'zod'
 import { guestTitle } from '../src/cluster/guests/guest.ts'
-import { type Answer, answer, defineCommand } from '../src/core/command.ts'
+import { type Answer, answer, defineCommand, type Phrase } from '../src/core/command.ts'
 import { listUpNodes } from '../src/core/evidence/node-liveness.ts'
-import { findGuest, readResources } from '../src/core/guests/find.ts'
+import { findGuest, findNode, readResources } from '../src/core/guests/find.ts'
 import { interpolate } from '../src/core/language.ts'
 import { bestEffort } from '../src/core/observed.ts'
 import { readPermissions } from '../src/core/permissions.ts'
@@ -25,12 +26,18 @@ import {
   describeUnmeasuredGuest,
   type GuestFacts,
 } from '../src/features/usage/guest-card.ts'
+import { describeHistory, type Period, periods } from '../src/features/usage/history-card.ts'
 import { describeCluster, describeNode } from '../src/features/usage/overview-card.ts'
 import { readGuestPast, readUsage } from '../src/features/usage/read-usage.ts'
 import { usageTexts } from '../src/features/usage/texts.ts'
+import type { Guest, UsageSample } from '../src/proxmox/port.ts'
 
 /** On a busy machine, the card goes without its chart after this time. */
 const chartTimeoutMs = 5000
+
+/** The period comes first, because after a place, "week" would be read as the unit of a duration. */
+const listPeriodPhrases = (subject: string, wordsByPeriod: Partial<Record<Period, string>>): Phrase[] =>
+  Object.entries(wordsByPeriod).map(([period, words]) => [`${words} ${subject}`, `period:${period}`])
 
 export default defineCommand({
   aliases: { es: ['consumo'] },
@@ -38,16 +45,34 @@ export default defineCommand({
   risk: 'reads',
   pools: 'shown',
   permissions: [readPermissions.guests, readPermissions.nodes],
-  args: z.object({ guest: arg.guest().optional() }),
+  args: z.object({ guest: arg.guest().optional(), period: arg.choice(periods).optional() }),
   positionals: ['guest'],
   text: {
     en: {
       summary: 'Who uses CPU, memory, disk and network now, and why a guest or node is slow',
-      args: { guest: 'VM, container or node. Default: the whole cluster' },
+      args: {
+        guest: 'VM, container or node. Default: the whole cluster',
+        period: 'Show a graph of the guest over this period',
+      },
+      errors: {
+        'period-needs-guest': {
+          says: 'A graph of a period is drawn for one VM or container. Name one.',
+          hint: 'top GUEST period:{period}',
+        },
+      },
     },
     es: {
       summary: 'Quién usa CPU, memoria, disco y red ahora, y por qué un guest o un nodo está lento',
-      args: { guest: 'VM, contenedor o nodo. Por defecto: todo el clúster' },
+      args: {
+        guest: 'VM, contenedor o nodo. Por defecto: todo el clúster',
+        period: 'Mostrar un gráfico del guest en este período',
+      },
+      errors: {
+        'period-needs-guest': {
+          says: 'El gráfico de un período es de una VM o un contenedor. Indica cuál.',
+          hint: 'top GUEST period:{period}',
+        },
+      },
     },
   },
   phrases: {
@@ -71,6 +96,14 @@ export default defineCommand({
       ['(iotop|iftop|iostat|vmstat) {node}', 'guest:{node}'],
       'which vm uses the most (cpu|memory)',
       'busiest vm',
+      'hour graph of {guest}',
+      ['(graph|chart|plot) of {guest}', 'period:day'],
+      ['graph of {node} (|last week)', 'guest:{node} period:day'],
+      ...listPeriodPhrases('(graph|chart|plot|cpu|memory|load) of {guest}', {
+        week: '(week|last week|past week|weekly)',
+        month: '(month|last month|past month|monthly)',
+        year: '(year|last year|past year|yearly)',
+      }),
     ],
     es: [
       '(|por qué) {guest} anda lentísima',
@@ -79,15 +112,23 @@ export default defineCommand({
       '(quién|qué máquina) (consume|se come) (más|toda) (cpu|memoria)',
       'máquinas más pesadas',
       'cuello de botella',
+      ['(gráfica|gráfico) de {guest}', 'period:day'],
+      ...listPeriodPhrases('(gráfica|gráfico|cpu|memoria|consumo) de {guest}', {
+        week: '(semana|última semana|semana pasada|semanal)',
+        month: '(mes|último mes|mensual)',
+        year: '(año|último año|anual)',
+      }),
     ],
   },
   examples: [
     { input: 'top', answers: true },
     { input: 'top web1', answers: true },
     { input: 'top pve1', answers: true },
+    { input: 'top web1 period:week', answers: true },
+    { input: 'top pve1 period:week', refuses: 'period-needs-guest' },
     { input: 'top wbe1', refuses: 'unknown-guest-near' },
   ],
-  async plan({ args, proxmox, cluster, services, caller, signal }) {
+  async plan({ args, proxmox, cluster, services, caller, signal, userError }) {
     // The list of guests needs the tasks too, and those who ask at the same moment share one request.
     const [{ nodes, guests }, tasks, earlierCounters] = await Promise.all([
       readResources(proxmox, signal),
@@ -105,6 +146,17 @@ export default defineCommand({
       texts: usageTexts[language],
       strings: services.strings[language],
     }
+    const typedName = args.guest?.toLowerCase()
+    const node = nodes.find(({ name }) => name.toLowerCase() === typedName)
+
+    if (args.period !== undefined) {
+      if (args.guest === undefined || node) throw userError('period-needs-guest', { period: args.period })
+      const guest = findGuest(guests, args.guest, cluster)
+      findNode(nodes, guest.node, cluster)
+      const samples = await proxmox.guestUsage(guest, args.period, { signal })
+      return answer(await showHistory(guest, args.period, samples, context))
+    }
+
     const readNode = (name: string) =>
       readUsage(proxmox, { nodes: nodes.filter((node) => node.name === name), guests, tasks }, earlierCounters)
 
@@ -115,8 +167,6 @@ export default defineCommand({
       return answer(describeCluster(cluster, usage, context))
     }
 
-    const typedName = args.guest.toLowerCase()
-    const node = nodes.find(({ name }) => name.toLowerCase() === typedName)
     if (node) return answer(describeNode(await readNode(node.name), context))
 
     const guest = findGuest(guests, args.guest, cluster)
@@ -134,6 +184,21 @@ export default defineCommand({
     return answer(await addChart(describeGuest(facts, context), facts, context))
   },
 })
+
+async function showHistory(
+  guest: Guest,
+  period: Period,
+  samples: UsageSample[],
+  context: RenderContext,
+): Promise<Answer> {
+  const card = describeHistory(guest, period, samples, context)
+  if (!card.fields) return card
+
+  const labels = context.strings.guests.chart
+  const png = await tryWithin(chartTimeoutMs, (signal) => draw({ kind: 'usage', period, samples, labels }, signal))
+  if (!png) return { ...card, text: context.texts.history.noChart }
+  return { ...card, image: { alt: card.title, url: toDataUrl(png) } }
+}
 
 async function addChart(card: Answer, facts: GuestFacts, context: RenderContext): Promise<Answer> {
   if (!facts.history.some(({ cpu }) => cpu !== undefined)) return card

@@ -159,10 +159,10 @@ async function readDetails({ proxmox, services, cluster, caller }: Context, fact
   const reportsAddresses = isRunning && hasAgent(facts)
 
   const drawChart = async (signal: AbortSignal) => {
-    const samples = await proxmox.guestUsage(guest)
+    const samples = await proxmox.guestUsage(guest, 'day')
     const hasRun = isRunning || samples.some(({ cpu }) => cpu !== undefined)
     const labels = services.strings[caller.language].guests.chart
-    return hasRun ? draw({ kind: 'usage', samples, labels }, signal) : undefined
+    return hasRun ? draw({ kind: 'usage', period: 'day', samples, labels }, signal) : undefined
   }
 
   const [addresses, backups, snapshots, pending, chart] = await Promise.all([

@@ -112,6 +112,7 @@ export const spanishKeys = wordsOf({
   part: 'parte',
   path: 'ruta',
   people: 'personas',
+  period: 'período',
   person: 'persona',
   port: 'puerto',
   ports: 'puertos',
@@ -199,6 +200,7 @@ export const spanishValues = wordsOf({
   configure: 'configurar',
   console: 'consola',
   current: 'actual',
+  day: 'día',
   delete: 'eliminar borrar',
   disabled: 'desactivado desactivada deshabilitado deshabilitada',
   disk: 'disco',
@@ -223,6 +225,7 @@ export const spanishValues = wordsOf({
   locked: 'bloqueada bloqueado',
   locks: 'bloqueos',
   migrate: 'migrar migración',
+  month: 'mes',
   moves: 'movimientos',
   network: 'red',
   'no-ha': 'sin-ha',
@@ -260,6 +263,8 @@ export const spanishValues = wordsOf({
   'unused-disks': 'discos-sin-usar',
   versions: 'versiones',
   viewer: 'lector lectora observador observadora',
+  week: 'semana',
+  year: 'año',
 })
 
 /** Words with a fixed meaning in arguments that also take names, by the argument's key: `vm cdrom web1 eject`. */

@@ -7,10 +7,12 @@
  */
 import type { Strings } from '../../core/ports.ts'
 import type { NodeUsageSample, Task, UsageSample } from '../../proxmox/port.ts'
+import type { Timeframe } from '../../proxmox/replies/usage.ts'
 
-/** CPU, memory, disk and network of a guest in the last day, or with `lastHour` in the last hour. */
+/** CPU, memory, disk and network of a guest in a period that ends now. */
 export interface UsageChart {
   kind: 'usage'
+  period: Timeframe
   samples: UsageSample[]
   labels: Strings['guests']['chart']
   lastHour?: LastHour
@@ -44,8 +46,21 @@ const minValuesForPlainLine = 30
 const colors = ['#1f6feb', '#d4760a', '#8250df']
 const byteUnits = ['B', 'KiB', 'MiB', 'GiB', 'TiB']
 
-const dayAxis = { unitSeconds: 3600, min: -24, interval: 8, formatter: '{value} h' }
-const hourAxis = { unitSeconds: 60, min: -60, interval: 20, formatter: '{value} min' }
+/** The units are the same in English and Spanish. A year of Proxmox VE 9 has 360 days. */
+const axes: Record<Timeframe, { unitSeconds: number; min: number; interval: number; formatter: string }> = {
+  hour: { unitSeconds: 60, min: -60, interval: 20, formatter: '{value} min' },
+  day: { unitSeconds: 3600, min: -24, interval: 8, formatter: '{value} h' },
+  week: { unitSeconds: 86_400, min: -7, interval: 1, formatter: '{value} d' },
+  month: { unitSeconds: 86_400, min: -30, interval: 10, formatter: '{value} d' },
+  year: { unitSeconds: 86_400, min: -360, interval: 90, formatter: '{value} d' },
+}
+
+/** Before Proxmox VE 9, a history goes back further than its name says: that of a day 35 hours, that of a year 490 days. */
+export function keepPeriod<Sample extends { time: number }>(samples: readonly Sample[], period: Timeframe): Sample[] {
+  const { unitSeconds, min } = axes[period]
+  const startSeconds = (samples.at(-1)?.time ?? 0) + min * unitSeconds
+  return samples.filter(({ time }) => time >= startSeconds)
+}
 
 /** The panels as options of ECharts. Times count back from the last sample, so they are the same in every time zone. */
 export function layOutUsageChart(chart: UsageChart) {
@@ -81,7 +96,8 @@ function toLine<Sample extends UsageSample | NodeUsageSample>(
 const hasData = ({ lines }: Panel): boolean =>
   lines.some(({ points }) => points.some(([, value]) => value !== undefined))
 
-function listPanels({ samples, labels, lastHour }: UsageChart): Panel[] {
+function listPanels({ period, samples: history, labels, lastHour }: UsageChart): Panel[] {
+  const samples = keepPeriod(history, period)
   const line = (measure: keyof UsageSample & keyof typeof labels): Line => toLine(labels[measure], samples, measure)
   const panels: Panel[] = [
     { title: labels.cpu, unit: 'share', lines: [line('cpu')] },
@@ -91,7 +107,8 @@ function listPanels({ samples, labels, lastHour }: UsageChart): Panel[] {
   ]
   if (!lastHour) return panels
 
-  const { nodeSamples, labels: hourLabels } = lastHour
+  const hourLabels = lastHour.labels
+  const nodeSamples = keepPeriod(lastHour.nodeSamples, period)
   const pressureLines = [
     toLine(labels.cpu, samples, 'pressurecpusome'),
     toLine(hourLabels.disk, samples, 'pressureiosome'),
@@ -105,16 +122,15 @@ function listPanels({ samples, labels, lastHour }: UsageChart): Panel[] {
   return [...panels, ...optionalPanels.filter(hasData)]
 }
 
-function buildPanel({ samples, labels, lastHour }: UsageChart, panel: Panel, index: number) {
+function buildPanel({ period, samples, labels, lastHour }: UsageChart, panel: Panel, index: number) {
   const left = (index % columnCount) * panelWidth
   const top = Math.floor(index / columnCount) * panelHeight
 
-  const { unitSeconds, min, interval, formatter } = lastHour ? hourAxis : dayAxis
+  const { unitSeconds, min, interval, formatter } = axes[period]
   const endSeconds = samples.at(-1)?.time ?? 0
   const toX = (seconds: number): number => (seconds - endSeconds) / unitSeconds
 
-  // Before Proxmox VE 9, the history of a day goes back 35 hours.
-  const lines = panel.lines.map(({ name, points }) => ({ name, points: points.filter(([time]) => toX(time) >= min) }))
+  const { lines } = panel
   const values = lines.flatMap(({ points }) => points.flatMap(([, value]) => value ?? []))
   const { unit, divisor } = chooseUnit(panel, values)
   const legendNames = lines.length > 1 && values.length > 0 ? lines.map(({ name }) => name) : []

@@ -306,5 +306,5 @@ export function buildChart(facts: GuestFacts, { texts, strings, sees }: RenderCo
     tasks,
     labels: { ...texts.chart, node: interpolate(texts.titles.node, { node: node.node.name }) },
   }
-  return { kind: 'usage', samples: history, labels: strings.guests.chart, lastHour }
+  return { kind: 'usage', period: 'hour', samples: history, labels: strings.guests.chart, lastHour }
 }

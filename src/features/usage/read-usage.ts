@@ -148,12 +148,12 @@ export interface GuestPast {
 }
 
 export async function readGuestPast(
-  proxmox: Pick<Proxmox, 'guestUsageLastHour' | 'tasks'>,
+  proxmox: Pick<Proxmox, 'guestUsage' | 'tasks'>,
   guest: GuestRef,
 ): Promise<GuestPast> {
   const signal = AbortSignal.timeout(timeoutMs)
   const [history, tasks] = await Promise.all([
-    bestEffort(proxmox.guestUsageLastHour(guest, { signal }), 'the card names a missing history', []),
+    bestEffort(proxmox.guestUsage(guest, 'hour', { signal }), 'the card names a missing history', []),
     bestEffort(
       proxmox.tasks(guest.node, { source: 'all', limit: 200 }, { signal }),
       'the tasks of the cluster are used too',

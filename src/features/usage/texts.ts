@@ -101,6 +101,16 @@ const en = {
     tasks: 'Grey: backup, migration or copy',
   },
   picture: 'The load of {guest} in the last hour',
+  history: {
+    title: '{subject}: load in {period}',
+    periods: { day: 'the last 24 hours', week: 'the last week', month: 'the last month', year: 'the last year' },
+    buttons: { day: 'Day', week: 'Week', month: 'Month', year: 'Year' },
+    summary: 'average {average}, highest {most}',
+    steps: 'Each value is the average of {step}, which hides shorter peaks. The last one is of {time}.',
+    gaps: 'A gap is a time without data, as when the guest was stopped. It does not count in the averages.',
+    none: 'Proxmox has no data of it for this period. A new guest shows in a shorter period first.',
+    noChart: 'The chart was not ready in time. Ask again.',
+  },
 } as const
 
 export type UsageTexts = Translation<typeof en>
@@ -214,5 +224,15 @@ export const usageTexts = defineTexts({
       tasks: 'Gris: respaldo, migración o copia',
     },
     picture: 'La carga de {guest} en la última hora',
+    history: {
+      title: '{subject}: carga en {period}',
+      periods: { day: 'las últimas 24 horas', week: 'la última semana', month: 'el último mes', year: 'el último año' },
+      buttons: { day: 'Día', week: 'Semana', month: 'Mes', year: 'Año' },
+      summary: 'promedio {average}, máximo {most}',
+      steps: 'Cada valor es el promedio de {step}, lo que oculta los picos más cortos. El último es del {time}.',
+      gaps: 'Un hueco es un tiempo sin datos, como cuando el guest estuvo detenido. No cuenta en los promedios.',
+      none: 'Proxmox no tiene datos suyos de este período. Un guest nuevo aparece primero en un período más corto.',
+      noChart: 'El gráfico no estuvo listo a tiempo. Pregunta otra vez.',
+    },
   },
 })

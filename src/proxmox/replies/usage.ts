@@ -1,6 +1,12 @@
 import { z } from 'zod'
 import { Num } from './parse.ts'
 
+/**
+ * The periods of `rrddata`. A row of an hour is a minute. From Proxmox VE 9 so is one of a day; one of a week or month is 30
+ * minutes, and one of a year 6 hours. Before, a day to a year have 70 rows, of 30 minutes, 3 hours, 12 hours and 7 days.
+ */
+export type Timeframe = 'hour' | 'day' | 'week' | 'month' | 'year'
+
 const Measured = Num.optional().catch(undefined)
 
 /** From Proxmox VE 9: the percentage of the time in which at least one process waited for the resource. */

@@ -1,12 +1,14 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, onTestFinished, test } from 'vitest'
+import { layOutUsageChart } from '../../../src/cluster/guests/usage-chart.ts'
 import type { Message } from '../../../src/core/message.ts'
-import { timestampsAsText } from '../../../src/core/time.ts'
+import { formatDuration, timestampsAsText } from '../../../src/core/time.ts'
 import { takeReading } from '../../../src/features/usage/counters.ts'
 import { MIB } from '../../../src/simulator/base/sizes.ts'
 import { cutPower } from '../../../src/simulator/endpoints/nodes/node-power.ts'
 import { type Load, setLoad } from '../../../src/simulator/model/load.ts'
 import { addGuest } from '../../../src/simulator/odd/add-guest.ts'
 import { startTask } from '../../../src/simulator/system/tasks.ts'
+import { en } from '../../../src/text/en.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
 import { TestInstallation, until } from '../../fixtures/test-installation.ts'
 import { answerWith } from '../health/healthy-cluster.ts'
@@ -206,6 +208,36 @@ describe.each(['8.4', '9.2'] as const)('top on Proxmox VE %s', (pve) => {
     expect(cluster.text).toContain('Without statistics: 2 guests.')
     expect(JSON.stringify(cluster.table)).not.toContain('web')
     expect(guest).toMatchObject({ title: 'VM 100 (web): load unknown', text: expect.stringContaining('pvestatd') })
+  })
+
+  test.each([
+    ['week', isPve9 ? '30 min' : '3 h'],
+    ['month', isPve9 ? '30 min' : '12 h'],
+    ['year', isPve9 ? '6 h' : '7 d'],
+  ] as const)('a %s has the steps of this version, and fills its axis', async (period, step) => {
+    const samples = await harness.proxmox.guestUsage({ vmid: web, node: 'pve1', kind: 'qemu' }, period)
+    const { option } = layOutUsageChart({ kind: 'usage', period, samples, labels: en.guests.chart })
+    const { min } = option.xAxis[0]!
+    const [firstX, firstValue] = option.series[0]!.data[0]!
+    expect(firstX! / min).toBeGreaterThan(0.98)
+    expect(firstX).toBeGreaterThanOrEqual(min)
+    expect([firstValue, formatDuration(samples[1]!.time - samples[0]!.time)]).toEqual([null, step])
+  })
+
+  test('the history of a guest that is stopped now leaves its gaps out of the averages', async () => {
+    const rows = [{ cpu: 0.2, mem: MIB }, {}, {}, { cpu: 0.6, mem: 3 * MIB }]
+    const history = rows.map((row, index) => ({ time: index * 1800, ...row }))
+    answerWith(harness.sim.cluster, /qemu\/103\/rrddata/, history)
+    const card = await ask('top old period:week')
+
+    expect(card).toMatchObject({ title: 'VM 103 (old): load in the last week', text: expect.stringContaining('gap') })
+    expect(fieldOf(card, 'CPU')).toBe('average 40 %, highest 60 %')
+    expect(fieldOf(card, 'Measured')).toContain('average of 30 min')
+    expect(linesOf(card)).toContain('top 103 period:year')
+
+    delete harness.sim.cluster.intercept
+    const empty = await ask('top old period:week')
+    expect([empty.text, empty.image]).toEqual([expect.stringContaining('no data'), undefined])
   })
 
   test('a guest without a history is not called calm', async () => {

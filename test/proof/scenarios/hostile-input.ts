@@ -84,7 +84,7 @@ export const hostileInput: Scenario = {
     }
 
     // Starting the thread for charts takes processor time, but does not block the process.
-    await draw({ kind: 'usage', samples: [], labels: services.strings.en.guests.chart })
+    await draw({ kind: 'usage', period: 'day', samples: [], labels: services.strings.en.guests.chart })
     // The first sentence builds the resolver's index, which costs the same whatever the sentence is.
     interpret('hello', catalogue)
     // The first lines open connections and compile the code on their way, in the bot and in the simulator.

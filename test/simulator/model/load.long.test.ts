@@ -35,7 +35,7 @@ describe.each(['8.4', '9.2'] as const)('a busy guest on Proxmox VE %s', (pve) =>
     const before = await readBusy()
     await sim.cluster.clock.advance(20)
     const after = await readBusy()
-    const history = await proxmox.guestUsageLastHour(busy)
+    const history = await proxmox.guestUsage(busy, 'hour')
 
     expect(after).toMatchObject({ cpu: 0.9, memory: 3 * GIB })
     expect(after.hostMemory !== undefined).toBe(pve === '9.2')
@@ -47,7 +47,7 @@ describe.each(['8.4', '9.2'] as const)('a busy guest on Proxmox VE %s', (pve) =>
 
   test('makes its own node wait, and its neighbour where Proxmox measures that', async () => {
     const [ofNeighbour, ofNode, ofOtherNode] = await Promise.all([
-      proxmox.guestUsageLastHour(neighbour),
+      proxmox.guestUsage(neighbour, 'hour'),
       proxmox.nodeUsage('pve1', 'hour'),
       proxmox.nodeUsage('pve2', 'hour'),
     ])
@@ -59,7 +59,7 @@ describe.each(['8.4', '9.2'] as const)('a busy guest on Proxmox VE %s', (pve) =>
   })
 
   test('has a row for each minute of a day only from version 9', async () => {
-    const [first, second] = await proxmox.guestUsage(busy)
+    const [first, second] = await proxmox.guestUsage(busy, 'day')
 
     expect(second!.time - first!.time).toBe(pve === '9.2' ? 60 : 1800)
   })

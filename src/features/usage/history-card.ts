@@ -1,0 +1,58 @@
+/**
+ * The answer of `top GUEST period:week`: a chart of what the guest has used, and its average and highest CPU and memory.
+ *
+ * Proxmox keeps only averages of the past, over longer steps for longer periods, and the steps differ between its
+ * versions. So the card names the step that it finds in the history: a short peak disappears in a long one.
+ */
+import { guestTitle } from '../../cluster/guests/guest.ts'
+import { keepPeriod } from '../../cluster/guests/usage-chart.ts'
+import { percentOf } from '../../core/cards/marks.ts'
+import type { Answer } from '../../core/command.ts'
+import { interpolate } from '../../core/language.ts'
+import { commandButton, type Field } from '../../core/message.ts'
+import { formatDuration, timestampMarkup } from '../../core/time.ts'
+import { formatSize } from '../../core/values/args.ts'
+import type { Guest, UsageSample } from '../../proxmox/port.ts'
+import { guestButton, noteField, type RenderContext } from './describe-usage.ts'
+
+/** The last hour is on the card of `top GUEST` itself. */
+export const periods = ['day', 'week', 'month', 'year'] as const
+export type Period = (typeof periods)[number]
+
+export function describeHistory(
+  guest: Guest,
+  period: Period,
+  history: readonly UsageSample[],
+  context: RenderContext,
+): Answer {
+  const { history: texts, resources, labels } = context.texts
+  const title = interpolate(texts.title, { subject: guestTitle(guest), period: texts.periods[period] })
+  const otherPeriods = periods.filter((other) => other !== period)
+  const actions = [
+    ...otherPeriods.map((other) => commandButton(`top ${guest.vmid} period:${other}`, texts.buttons[other])),
+    guestButton(guest, context),
+  ]
+
+  const samples = keepPeriod(history, period)
+  const measured = samples.filter(({ cpu }) => cpu !== undefined)
+  const [previous, last] = samples.slice(-2)
+  if (measured.length === 0 || !previous || !last) return { title, text: texts.none, actions }
+
+  const summarize = (name: string, values: readonly number[], format: (value: number) => string): Field[] => {
+    if (values.length === 0) return []
+    const average = values.reduce((sum, value) => sum + value, 0) / values.length
+    return [
+      { name, value: interpolate(texts.summary, { average: format(average), most: format(Math.max(...values)) }) },
+    ]
+  }
+  const listValues = (measure: 'cpu' | 'mem'): number[] => measured.flatMap((sample) => sample[measure] ?? [])
+  const steps = { step: formatDuration(last.time - previous.time), time: timestampMarkup(last.time * 1000, context) }
+
+  const fields = [
+    ...summarize(resources.cpu, listValues('cpu'), (share) => `${percentOf(share, 1)} %`),
+    ...summarize(resources.memory, listValues('mem'), (bytes) => formatSize(Math.round(bytes))),
+    noteField(labels.measured, interpolate(texts.steps, steps)),
+  ]
+  const hasGap = measured.length < samples.length - 1
+  return hasGap ? { title, text: texts.gaps, fields, actions } : { title, fields, actions }
+}
