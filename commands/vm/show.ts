@@ -85,12 +85,12 @@ const text = defineTexts({
   },
 })
 
-type Context = PlanContext<unknown, typeof text.en>
+type Context = PlanContext<{ guest: string }, typeof text.en>
 type Translate = Context['translate']
 
 export default defineCommand({
   also: ['ct'],
-  aliases: { en: ['console'], es: ['ver', 'mostrar', 'consola'] },
+  aliases: { es: ['ver', 'mostrar'] },
   role: 'viewer',
   risk: 'reads',
   pools: ['guest'],
@@ -107,7 +107,7 @@ export default defineCommand({
   phrases: {
     en: [
       '{guest}',
-      '(where is|is running|ip of|memory of|cores of|disks of|disk space of|load of|uptime of|network of|ok|stopped|ha of|protected|vnc|ssh|os of|connect to|open) {guest}',
+      '(where is|is running|ip of|memory of|cores of|disks of|disk space of|load of|uptime of|network of|ok|stopped|ha of|protected|ssh|os of|connect to|open) {guest}',
     ],
     es: ['(dónde corre|cuánta memoria tiene|está encendida) {guest}'],
   },
@@ -116,33 +116,39 @@ export default defineCommand({
     { input: 'vm show 9000', answers: true },
     { input: 'vm show wbe1', refuses: 'unknown-guest-near' },
   ],
-  async plan(context) {
-    const { args, proxmox, cluster, translate, services, caller, signal } = context
-    const strings = services.strings[caller.language]
-    let stored: GuestFacts
-    try {
-      stored = await readGuest(proxmox, args.guest, cluster, signal)
-    } catch (error) {
-      // `why` needs no answer of the guest's node. It may name other guests, so it is not for roles that are limited to pools.
-      const isNodeOffline = error instanceof UserError && /^(?:node-offline|guest-names-unknown)/.test(error.code)
-      if (!isNodeOffline || caller.pools !== undefined) throw error
-      return answer(await explainGuest(context, await readGuestContext(context), args.guest))
-    }
-    const details = await readDetails(context, stored)
-
-    const { guest } = stored
-    const current = { ...stored, config: withoutPending(stored.config, details.pending) }
-    const fields = [...describeState(context, current, details), ...describeConfig(context, current).map(asDetail)]
-    if (isWorking(toCurrentGuest(stored))) fields.push(...loadFields(guest, translate, strings))
-
-    const card: Answer = { title: buildTitle(context, stored), fields }
-    if (isTroubled(toCurrentGuest(stored))) card.state = 'warning'
-    if (details.chart)
-      card.image = { alt: translate('picture', { guest: guestTitle(guest) }), url: toDataUrl(details.chart) }
-    card.actions = listActions(stored).map((action) => guestButton(action, guest.vmid, strings))
-    return answer(card)
-  },
+  plan: async (context) => answer((await showGuest(context)).card),
 })
+
+/** The card, and its guest if that guest's node answers. */
+export async function showGuest(context: Context): Promise<{ card: Answer; guest?: Guest }> {
+  const { args, proxmox, cluster, translate, services, caller, signal } = context
+  const strings = services.strings[caller.language]
+  let stored: GuestFacts
+  try {
+    stored = await readGuest(proxmox, args.guest, cluster, signal)
+  } catch (error) {
+    // `why` needs no answer of the guest's node. It may name other guests, so it is not for roles that are limited to pools.
+    const isNodeOffline = error instanceof UserError && /^(?:node-offline|guest-names-unknown)/.test(error.code)
+    if (!isNodeOffline || caller.pools !== undefined) throw error
+    return { card: await explainGuest(context, await readGuestContext(context), args.guest) }
+  }
+  const details = await readDetails(context, stored)
+
+  const { guest } = stored
+  const current = { ...stored, config: withoutPending(stored.config, details.pending) }
+  const fields = [
+    ...describeState(context, current, details),
+    ...describeConfig(context, current).map(asDetail),
+  ]
+  if (isWorking(toCurrentGuest(stored))) fields.push(...loadFields(guest, translate, strings))
+
+  const card: Answer = { title: buildTitle(context, stored), fields }
+  if (isTroubled(toCurrentGuest(stored))) card.state = 'warning'
+  if (details.chart)
+    card.image = { alt: translate('picture', { guest: guestTitle(guest) }), url: toDataUrl(details.chart) }
+  card.actions = listActions(stored).map((action) => guestButton(action, guest.vmid, strings))
+  return { card, guest }
+}
 
 const toCurrentGuest = ({ guest, state, config, storages }: GuestFacts): Guest & { isStorageUnavailable: boolean } => ({
   ...guest,
@@ -204,7 +210,7 @@ function listActions(facts: GuestFacts): Parameters<typeof guestButton>[0][] {
  * Opens Proxmox's web interface with the guest selected, where people sign in with their own account. The bare console page
  * has no sign-in form.
  */
-const consoleUrl = (webUrl: string, { kind, vmid }: GuestRef): string => `${webUrl}/#v1:0:=${kind}%2F${vmid}`
+export const guestPageUrl = (webUrl: string, { kind, vmid }: GuestRef): string => `${webUrl}/#v1:0:=${kind}%2F${vmid}`
 
 function buildTitle({ translate, services, caller }: Context, facts: GuestFacts): string {
   const { guest, state } = facts
@@ -250,7 +256,7 @@ function describeState(context: Context, facts: GuestFacts, details: Details): F
 /** The simulator has the API of Proxmox but none of its pages, so a link would lead nowhere. */
 function describeConsole({ proxmox, translate, services }: Context, guest: GuestRef): Field {
   if (services.isSimulated) return { name: translate('console'), value: translate('noConsole') }
-  return { name: translate('console'), value: translate('open'), url: consoleUrl(proxmox.webUrl, guest) }
+  return { name: translate('console'), value: translate('open'), url: guestPageUrl(proxmox.webUrl, guest) }
 }
 
 function describeAddresses({ translate, services, caller }: Context, guest: Guest, { addresses }: Details): string {

@@ -103,7 +103,7 @@ describe('complete', () => {
       ...ask,
       may: ({ command }) => isRoleAtLeast('viewer', command.role),
     })
-    expect(few.map(({ label }) => label)).toEqual(['vm list', 'vm show', 'vm snapshots'])
+    expect(few.map(({ label }) => label)).toEqual(['vm list', 'vm show', 'vm console', 'vm snapshots'])
   })
 
   test('a slash alone offers what people do most, and is kept', async () => {

@@ -1,0 +1,88 @@
+/**
+ * A link to the console of a guest, as the web interface of Proxmox opens it: noVNC for a VM, xterm.js for a container.
+ *
+ * The link holds no ticket, so people need their own Proxmox account. Programs get the whole card of `vm show`, which
+ * this command line has always answered with; people see only the links.
+ */
+import { z } from 'zod'
+import { guestTitle } from '../../src/cluster/guests/guest.ts'
+import { answer, defineCommand } from '../../src/core/command.ts'
+import { createTranslate } from '../../src/core/language.ts'
+import type { Field } from '../../src/core/message.ts'
+import { arg } from '../../src/core/values/args.ts'
+import type { Guest } from '../../src/proxmox/port.ts'
+import show, { guestPageUrl, showGuest } from './show.ts'
+
+/** The query is that of `openVNCViewer` in pve-manager, and of `openXtermJsViewer` in proxmox-widget-toolkit. */
+function consoleUrl(webUrl: string, { kind, vmid, name, node }: Guest): string {
+  const viewer = kind === 'qemu' ? { console: 'kvm', novnc: '1', resize: 'scale' } : { console: 'lxc', xtermjs: '1' }
+  return `${webUrl}/?${new URLSearchParams({ ...viewer, vmid: String(vmid), vmname: name, node })}`
+}
+
+export default defineCommand({
+  also: ['ct'],
+  aliases: { es: ['consola'] },
+  role: 'viewer',
+  risk: 'reads',
+  pools: ['guest'],
+  permissions: show.permissions ?? [],
+  args: z.object({ guest: arg.guest() }),
+  positionals: ['guest'],
+  text: {
+    en: {
+      summary: 'Get a link to the console of a VM or container',
+      args: { guest: 'Name or VMID' },
+      strings: {
+        open: 'Open the console of {guest}',
+        signIn: 'If it says 401',
+        signInFirst: 'Sign in to Proxmox, then open the console again',
+        simulated: 'A simulation has no consoles. On a real cluster, this card links to the console.',
+        template: 'A template does not run, so it has no console. Clone it first.',
+      },
+    },
+    es: {
+      summary: 'Obtener un enlace a la consola de una VM o un contenedor',
+      args: { guest: 'Nombre o VMID' },
+      strings: {
+        open: 'Abrir la consola de {guest}',
+        signIn: 'Si dice 401',
+        signInFirst: 'Inicia sesión en Proxmox y abre la consola otra vez',
+        simulated: 'Una simulación no tiene consolas. En un clúster real, esta tarjeta enlaza a la consola.',
+        template: 'Una plantilla no se ejecuta, así que no tiene consola. Clónala primero.',
+      },
+    },
+  },
+  phrases: {
+    en: ['(|open the) (console|vnc|novnc|xterm|terminal) of {guest}', 'link to the console of {guest}'],
+    es: ['(|abrir la) consola de {guest}'],
+  },
+  examples: [
+    { input: 'vm console web1', answers: true },
+    { input: 'vm console wbe1', refuses: 'unknown-guest-near' },
+  ],
+  async plan(context) {
+    const { proxmox, services, caller, translate } = context
+    const { card, guest } = await showGuest({
+      ...context,
+      translate: createTranslate(show.text[caller.language].strings),
+    })
+    if (!guest) return answer(card)
+    if (guest.template || services.isSimulated) {
+      const text = translate(guest.template ? 'template' : 'simulated')
+      return answer({ ...card, text, abridged: { text } })
+    }
+
+    const link: Field = {
+      name: guest.kind === 'qemu' ? 'noVNC' : 'xterm.js',
+      value: translate('open', { guest: guestTitle(guest) }),
+      url: consoleUrl(proxmox.webUrl, guest),
+    }
+    const signIn: Field = {
+      name: translate('signIn'),
+      value: translate('signInFirst'),
+      url: guestPageUrl(proxmox.webUrl, guest),
+      weight: 'detail',
+    }
+    return answer({ ...card, fields: [...(card.fields ?? []), link], abridged: { fields: [link, signIn] } })
+  },
+})
