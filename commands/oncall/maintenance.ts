@@ -1,88 +1,146 @@
 /**
- * Starts, lists or ends maintenance windows. During a window, expected events of the node send no alerts.
+ * Starts, lists or ends maintenance windows. During a window, expected events of a node, or the failures of one
+ * guest, send no alerts.
  *
  * The window exists only in Quorum. It is unrelated to the maintenance mode of Proxmox, and moves no guests.
  */
 import { z } from 'zod'
-import { answer, defineCommand, planAction } from '../../src/core/command.ts'
-import { spellNodeName } from '../../src/core/guests/find.ts'
+import { guestTitle } from '../../src/cluster/guests/guest.ts'
+import { sidOf } from '../../src/cluster/guests/ha-state.ts'
+import { answer, defineCommand, type Plan, type PlanContext, planAction } from '../../src/core/command.ts'
+import { findGuest, readResources, spellNodeName } from '../../src/core/guests/find.ts'
+import { defineTexts } from '../../src/core/language.ts'
+import { commandButton, type Field, optionalField } from '../../src/core/message.ts'
 import { readPermissions } from '../../src/core/permissions.ts'
 import { timestampMarkup } from '../../src/core/time.ts'
 import { arg } from '../../src/core/values/args.ts'
+import { findDueMoment } from '../../src/core/values/due-moment.ts'
+import { nameWindowSubject } from '../../src/features/incidents/maintenance.ts'
+import type { OncallMaintenanceWindow } from '../../src/features/incidents/oncall/oncall.ts'
+import type { Guest } from '../../src/proxmox/port.ts'
 
-const hoursByChoice = { '30m': 0.5, '1h': 1, '2h': 2, '4h': 4, '8h': 8, '24h': 24 }
+const hoursByChoice = { '30m': 0.5, '1h': 1, '2h': 2, '4h': 4, '8h': 8, '24h': 24, '3d': 72, '7d': 168 }
+/** Nobody would remember a longer window when its guest or node fails. */
+const maxDays = 31
+
+const args = z.object({
+  node: arg.node().optional(),
+  for: arg.choice(['30m', '1h', '2h', '4h', '8h', '24h', '3d', '7d']).prefault('2h'),
+  why: arg.text().optional(),
+  end: arg.text().optional(),
+  guest: arg.guest().optional(),
+  until: arg.time().optional(),
+})
+
+const text = defineTexts({
+  en: {
+    summary: 'Start, list or end a maintenance window of a node, or mute a guest',
+    args: {
+      node: 'Node under maintenance. Default: list the windows',
+      for: 'Duration',
+      why: 'Reason, shown in the incidents of this window',
+      end: 'Id, node or guest of the window to end now',
+      guest: 'VM or container to mute',
+      until: 'End time in place of a duration, such as tomorrow 08:00',
+    },
+    strings: {
+      title: 'Maintenance window for node {node}',
+      until: 'Until',
+      opened: 'Maintenance window {id} for node {node} started',
+      pages:
+        'No alerts are sent when the node goes offline, is fenced or comes back. Lost quorum, guests in error and other nodes still alert.',
+      muting: 'Mute {guest}',
+      muted: '{guest} is muted (maintenance window {id})',
+      mutedPages:
+        'Its failures are still shown, but alert nobody. One that lasts beyond the window alerts then. Its failed backups, its node and other guests still alert.',
+      unmute: 'Unmute',
+      list: 'Maintenance windows: {count}',
+      none: 'No maintenance window. To start one: oncall maintenance NODE for:2h',
+      id: 'Window',
+      node: 'Node',
+      guest: 'Guest',
+      why: 'Reason',
+      unmuting: 'Unmute {guest}',
+      unmuted: '{guest} is no longer muted',
+      ending: 'End maintenance window {id}',
+      ended: 'Maintenance window {id} ended',
+    },
+    errors: {
+      'unknown-window': { says: 'No maintenance window is open for {given}.', hint: 'oncall maintenance' },
+      'no-such-node': { says: '{cluster} has no node {given}. Nodes: {nodes}.', hint: 'oncall maintenance {first}' },
+      'node-and-guest': {
+        says: 'A window is for a node or for a guest, not for both.',
+        hint: 'oncall maintenance guest:{guest}',
+      },
+      'bad-window-end': {
+        says: 'A window cannot end at "{given}". Name a time of day within the next {days} days.',
+        hint: 'Write it like `until:08:00`, `until:"tomorrow 08:00"` or `until:"in 3d"`.',
+      },
+    },
+  },
+  es: {
+    summary: 'Iniciar, listar o terminar una ventana de mantenimiento de un nodo, o silenciar un guest',
+    args: {
+      node: 'Nodo en mantenimiento. Por defecto: listar las ventanas',
+      for: 'Duración',
+      why: 'Motivo, visible en los incidentes de esta ventana',
+      end: 'Id, nodo o guest de la ventana que debe terminar ahora',
+      guest: 'VM o contenedor que se silencia',
+      until: 'Hora de fin en lugar de una duración, como mañana 08:00',
+    },
+    strings: {
+      title: 'Ventana de mantenimiento para el nodo {node}',
+      until: 'Hasta',
+      opened: 'Ventana de mantenimiento {id} para el nodo {node} iniciada',
+      pages:
+        'No se envían alertas cuando el nodo queda fuera de línea, se aísla (fencing) o vuelve. La pérdida de quórum, los guests en error y los otros nodos sí alertan.',
+      muting: 'Silenciar {guest}',
+      muted: 'Alertas de {guest} silenciadas (ventana de mantenimiento {id})',
+      mutedPages:
+        'Sus fallas se siguen mostrando, pero no alertan a nadie. Una que dure más que la ventana alerta entonces. Sus respaldos fallidos, su nodo y los otros guests sí alertan.',
+      unmute: 'Reactivar alertas',
+      list: 'Ventanas de mantenimiento: {count}',
+      none: 'No hay ventanas de mantenimiento. Para iniciar una: oncall maintenance NODE for:2h',
+      id: 'Ventana',
+      node: 'Nodo',
+      guest: 'Guest',
+      why: 'Motivo',
+      unmuting: 'Reactivar las alertas de {guest}',
+      unmuted: 'Alertas de {guest} reactivadas',
+      ending: 'Terminar la ventana de mantenimiento {id}',
+      ended: 'La ventana de mantenimiento {id} terminó',
+    },
+    errors: {
+      'unknown-window': {
+        says: 'No hay una ventana de mantenimiento abierta para {given}.',
+        hint: 'oncall maintenance',
+      },
+      'no-such-node': {
+        says: '{cluster} no tiene el nodo {given}. Nodos: {nodes}.',
+        hint: 'oncall maintenance {first}',
+      },
+      'node-and-guest': {
+        says: 'Una ventana es para un nodo o para un guest, no para ambos.',
+        hint: 'oncall maintenance guest:{guest}',
+      },
+      'bad-window-end': {
+        says: 'Una ventana no puede terminar en «{given}». Indica una hora dentro de los próximos {days} días.',
+        hint: 'Escríbela como `hasta:08:00`, `hasta:"mañana 08:00"` o `hasta:"en 3d"`.',
+      },
+    },
+  },
+})
+
+type Context = PlanContext<z.output<typeof args>, typeof text.en>
 
 export default defineCommand({
   aliases: { es: ['mantenimiento'] },
   role: 'operator',
   risk: 'changes',
   permissions: [readPermissions.nodes, readPermissions.guests],
-  args: z.object({
-    node: arg.node().optional(),
-    for: arg.choice(['30m', '1h', '2h', '4h', '8h', '24h']).prefault('2h'),
-    why: arg.text().optional(),
-    end: arg.text().optional(),
-  }),
+  args,
   positionals: ['node'],
-  text: {
-    en: {
-      summary: 'Start, list or end a maintenance window of a node',
-      args: {
-        node: 'Node under maintenance. Default: list the windows',
-        for: 'Duration',
-        why: 'Reason, shown in the incidents of this window',
-        end: 'Id of the window to end now',
-      },
-      strings: {
-        title: 'Maintenance window for node {node}',
-        until: 'Until',
-        opened: 'Maintenance window {id} for node {node} started',
-        pages:
-          'No alerts are sent when the node goes offline, is fenced or comes back. Lost quorum, guests in error and other nodes still alert.',
-        list: 'Maintenance windows: {count}',
-        none: 'No maintenance window. To start one: oncall maintenance NODE for:2h',
-        id: 'Window',
-        node: 'Node',
-        why: 'Reason',
-        ending: 'End maintenance window {id}',
-        ended: 'Maintenance window {id} ended',
-      },
-      errors: {
-        'unknown-window': { says: 'Unknown maintenance window: {given}.', hint: 'oncall maintenance' },
-        'no-such-node': { says: '{cluster} has no node {given}. Nodes: {nodes}.', hint: 'oncall maintenance {first}' },
-      },
-    },
-    es: {
-      summary: 'Iniciar, listar o terminar una ventana de mantenimiento de un nodo',
-      args: {
-        node: 'Nodo en mantenimiento. Por defecto: listar las ventanas',
-        for: 'Duración',
-        why: 'Motivo, visible en los incidentes de esta ventana',
-        end: 'Id de la ventana que debe terminar ahora',
-      },
-      strings: {
-        title: 'Ventana de mantenimiento para el nodo {node}',
-        until: 'Hasta',
-        opened: 'Ventana de mantenimiento {id} para el nodo {node} iniciada',
-        pages:
-          'No se envían alertas cuando el nodo queda fuera de línea, se aísla (fencing) o vuelve. La pérdida de quórum, los guests en error y los otros nodos sí alertan.',
-        list: 'Ventanas de mantenimiento: {count}',
-        none: 'No hay ventanas de mantenimiento. Para iniciar una: oncall maintenance NODE for:2h',
-        id: 'Ventana',
-        node: 'Nodo',
-        why: 'Motivo',
-        ending: 'Terminar la ventana de mantenimiento {id}',
-        ended: 'La ventana de mantenimiento {id} terminó',
-      },
-      errors: {
-        'unknown-window': { says: 'Ventana de mantenimiento desconocida: {given}.', hint: 'oncall maintenance' },
-        'no-such-node': {
-          says: '{cluster} no tiene el nodo {given}. Nodos: {nodes}.',
-          hint: 'oncall maintenance {first}',
-        },
-      },
-    },
-  },
+  text,
   phrases: {
     en: [
       'mute (|the alerts of) {node}',
@@ -90,67 +148,168 @@ export default defineCommand({
       '{node} maintenance {duration}',
       'maintenance {duration}',
       'show maintenance (|windows)?',
+      'mute (|the alerts of) {guest}',
+      ['mute (|the alerts of) {guest} until {time}', 'until:{time}'],
+      '(|start a) maintenance window {guest}',
+      '(stop the alerts|pause the alerts|stop paging) of {guest}',
+      ['(unmute|unsilence) (|the alerts of) {guest}', 'end:{guest}'],
+      ['(unmute|unsilence) (|the alerts of) {node}', 'end:{node}'],
+      ['resume the alerts of {guest}', 'end:{guest}'],
+      '(list|show|what is|which vms are) muted?',
     ],
-    es: ['silenciar {node}', 'ventana de mantenimiento {node}'],
+    es: [
+      'silenciar {node}',
+      'ventana de mantenimiento {node}',
+      'silenciar (|las alertas de) {guest}',
+      ['silenciar (|las alertas de) {guest} hasta {time}', 'until:{time}'],
+      ['silenciar {guest} hasta las {number}', 'until:{number}'],
+      ['quitar el silencio a {guest}', 'end:{guest}'],
+      ['(reactivar|reactiva|reanudar) las alertas de {guest}', 'end:{guest}'],
+      ['(desilenciar|desilencia|desmutear|desmutea) {guest}', 'end:{guest}'],
+    ],
   },
   examples: [
     { input: 'oncall maintenance pve1 for:2h', answers: true },
     { input: 'oncall maintenance pve1 why:"new memory"', answers: true },
+    { input: 'oncall maintenance guest:web1 until:"tomorrow 08:00"', answers: true },
     { input: 'oncall maintenance', answers: true },
     { input: 'oncall maintenance pve9', refuses: 'no-such-node' },
+    { input: 'oncall maintenance pve1 guest:web1', refuses: 'node-and-guest' },
+    { input: 'oncall maintenance guest:web1 until:tomorrow', refuses: 'bad-window-end' },
     { input: 'oncall maintenance end:w-0', refuses: 'unknown-window' },
   ],
-  async plan({ args, caller, translate, services: { oncall }, cluster, proxmox, signal, userError }) {
-    const from = oncall.now()
-    const formatTime = (at: number) => timestampMarkup(at, caller)
-    const windows = await oncall.windows()
-    const open = windows.filter((window) => window.until > from && window.cluster === cluster)
-    const explain = { shell: [], clicks: [] }
-    const { end, why } = args
+  async plan(context) {
+    const { args, services, cluster, proxmox, signal, userError } = context
+    const now = services.oncall.now()
+    const open = (await services.oncall.windows()).filter((window) => window.until > now && window.cluster === cluster)
+    if (args.end !== undefined) return planEnd(context, open, args.end)
 
-    if (end !== undefined) {
-      const window = open.find(({ id }) => id === end)
-      if (!window) throw userError('unknown-window', { given: end })
-      return planAction({
-        title: translate('ending', { id: end }),
-        fields: [{ name: translate('node'), value: window.node ?? cluster }],
-        explain,
-        async act() {
-          const result = await oncall.endWindow(end, caller.identity)
-          if (result === 'not-open') throw userError('unknown-window', { given: end })
-          return { state: 'ok', title: translate('ended', { id: end }) }
-        },
-      })
+    if (args.guest !== undefined) {
+      if (args.node !== undefined) throw userError('node-and-guest', { guest: args.guest })
+      const { guests } = await readResources(proxmox, signal)
+      return planMute(context, open, findGuest(guests, args.guest, cluster))
     }
-
-    if (args.node === undefined) {
-      const title = translate('list', { count: open.length })
-      if (open.length === 0) return answer({ title, text: translate('none') })
-      const rows = open.map((window) => [window.id, window.node ?? cluster, formatTime(window.until), window.why ?? ''])
-      return answer({
-        title,
-        table: { columns: [translate('id'), translate('node'), translate('until'), translate('why')], rows },
-      })
-    }
+    if (args.node === undefined) return listWindows(context, open)
 
     const resources = await proxmox.resources({ signal })
     const node = spellNodeName(resources.nodes, args.node)
     const nodes = resources.nodes.map(({ name }) => name)
-    if (!nodes.includes(node)) {
-      throw userError('no-such-node', { cluster, given: node, nodes: nodes.join(', '), first: nodes[0] ?? '' })
-    }
+    if (nodes.includes(node)) return planNodeWindow(context, node)
 
-    const until = from + hoursByChoice[args.for] * 3_600_000
-    const fields = [{ name: translate('until'), value: formatTime(until) }]
-    if (why !== undefined) fields.push({ name: translate('why'), value: why })
-    return planAction({
-      title: translate('title', { node }),
-      fields,
-      explain,
-      async act(once) {
-        const { id } = await oncall.openWindow({ cluster, node, why, from, until, by: caller.identity }, once)
-        return { state: 'ok', title: translate('opened', { node, id }), text: translate('pages'), fields }
-      },
-    })
+    if (resources.guests.some((guest) => isNamed(guest, node)))
+      return planMute(context, open, findGuest(resources.guests, node, cluster))
+    throw userError('no-such-node', { cluster, given: node, nodes: nodes.join(', '), first: nodes[0] ?? '' })
   },
 })
+
+const explain = { shell: [], clicks: [] }
+
+const isNamed = (guest: Guest, given: string): boolean =>
+  [guest.name.toLowerCase(), String(guest.vmid), sidOf(guest)].includes(given.toLowerCase())
+
+/** Programs read the column of the node, so guests have one of their own, which only appears with a muted guest. */
+function listWindows({ translate, caller, cluster }: Context, open: readonly OncallMaintenanceWindow[]): Plan {
+  const title = translate('list', { count: open.length })
+  if (open.length === 0) return answer({ title, text: translate('none') })
+
+  const hasGuests = open.some(({ guest }) => guest !== undefined)
+  const columns = [translate('id'), translate('node'), translate('until'), translate('why')]
+  if (hasGuests) columns.push(translate('guest'))
+
+  const rows = open.map(({ id, node, guest, until, why = '' }) => {
+    const row = [id, guest ? '' : (node ?? cluster), timestampMarkup(until, caller), why]
+    return hasGuests ? [...row, guest?.title ?? ''] : row
+  })
+  return answer({ title, table: hasGuests ? { columns, rows, leadingColumns: [0, 4] } : { columns, rows } })
+}
+
+/** The times and the reason of a new window, and the fields that show them. */
+function draftWindow({ args, services, caller, cluster, translate, userError }: Context) {
+  const from = services.oncall.now()
+  let until = from + hoursByChoice[args.for] * 3_600_000
+  if (args.until !== undefined) {
+    const end = findDueMoment(args.until, from, caller)
+    if (end.kind !== 'due' || end.atMs - from > maxDays * 86_400_000)
+      throw userError('bad-window-end', { given: args.until, days: maxDays })
+    until = end.atMs
+  }
+
+  const fields: Field[] = [
+    { name: translate('until'), value: timestampMarkup(until, caller) },
+    ...optionalField(translate('why'), args.why),
+  ]
+  return { window: { cluster, why: args.why, from, until, by: caller.identity }, fields }
+}
+
+function planNodeWindow(context: Context, node: string): Plan {
+  const { translate, services } = context
+  const { window, fields } = draftWindow(context)
+  return planAction({
+    title: translate('title', { node }),
+    fields,
+    explain,
+    async act(once) {
+      const { id } = await services.oncall.openWindow({ ...window, node }, once)
+      return { state: 'ok', title: translate('opened', { node, id }), text: translate('pages'), fields }
+    },
+  })
+}
+
+async function planMute(context: Context, open: readonly OncallMaintenanceWindow[], listed: Guest): Promise<Plan> {
+  const { translate, services, proxmox, caller, signal } = context
+  const { window, fields } = draftWindow(context)
+  const seenAtSeconds = await proxmox.nodeTime('localhost', { signal })
+  const guest = { sid: sidOf(listed), title: guestTitle(listed), seenAtSeconds }
+
+  return planAction({
+    title: translate('muting', { guest: guest.title }),
+    fields,
+    explain,
+    async act(once) {
+      const { id } = await services.oncall.openWindow({ ...window, guest }, once)
+      // An earlier window that lasts longer would make the end on this card untrue.
+      const replaced = open.filter((other) => other.guest?.sid === guest.sid && other.id !== id)
+      for (const other of replaced) await services.oncall.endWindow(other.id, caller.identity)
+
+      const title = translate('muted', { guest: guest.title, id })
+      const actions = [commandButton(`oncall maintenance end:${id}`, translate('unmute'))]
+      return { state: 'ok', title, text: translate('mutedPages'), fields, actions }
+    },
+  })
+}
+
+/** An id or a node is found without Proxmox, so that a window can be ended while the cluster does not answer. */
+async function findWindows(
+  { proxmox, cluster, signal }: Context,
+  open: readonly OncallMaintenanceWindow[],
+  given: string,
+): Promise<OncallMaintenanceWindow[]> {
+  const found = open.filter(({ id, node }) => id === given || node?.toLowerCase() === given.toLowerCase())
+  if (found.length > 0 || !open.some(({ guest }) => guest !== undefined)) return found
+
+  const { guests } = await readResources(proxmox, signal)
+  if (!guests.some((guest) => isNamed(guest, given))) return []
+
+  const sid = sidOf(findGuest(guests, given, cluster))
+  return open.filter(({ guest }) => guest?.sid === sid)
+}
+
+async function planEnd(context: Context, open: readonly OncallMaintenanceWindow[], given: string): Promise<Plan> {
+  const { translate, services, caller, userError } = context
+  const windows = await findWindows(context, open, given)
+  const [first] = windows
+  if (!first) throw userError('unknown-window', { given })
+
+  const id = windows.map((window) => window.id).join(', ')
+  const subject = nameWindowSubject(first)
+  return planAction({
+    title: first.guest ? translate('unmuting', { guest: subject }) : translate('ending', { id }),
+    fields: [first.guest ? { name: translate('id'), value: id } : { name: translate('node'), value: subject }],
+    explain,
+    async act() {
+      const results = await Promise.all(windows.map((window) => services.oncall.endWindow(window.id, caller.identity)))
+      if (!results.includes('ended')) throw userError('unknown-window', { given })
+      return { state: 'ok', title: first.guest ? translate('unmuted', { guest: subject }) : translate('ended', { id }) }
+    },
+  })
+}

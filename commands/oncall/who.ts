@@ -1,6 +1,7 @@
 import { z } from 'zod'
 import { answer, defineCommand } from '../../src/core/command.ts'
 import { timestampMarkup } from '../../src/core/time.ts'
+import { nameWindowSubject } from '../../src/features/incidents/maintenance.ts'
 import { listEscalationOrder, quietUntil, turnAt } from '../../src/features/incidents/oncall/rotation.ts'
 
 /** Shows who is alerted in which order, swapped turns, maintenance windows and quiet hours. */
@@ -68,8 +69,8 @@ export default defineCommand({
     const swapped = swaps.map(({ person, from, until }) =>
       translate('swap', { person, from: formatTime(from), until: formatTime(until) }),
     )
-    const maintenance = windows.map(({ id, node, cluster, until }) =>
-      translate('window', { id, what: node ?? cluster, until: formatTime(until) }),
+    const maintenance = windows.map((window) =>
+      translate('window', { id: window.id, what: nameWindowSubject(window), until: formatTime(window.until) }),
     )
 
     const fields = [

@@ -14,6 +14,7 @@ import { describeLoad, guestStateCell, haTone } from '../../src/cluster/guests/d
 import { parseExpiry } from '../../src/cluster/guests/expiry/expiry.ts'
 import { type GuestFacts, guestTitle, hasAgent, readGuest } from '../../src/cluster/guests/guest.ts'
 import { guestButton } from '../../src/cluster/guests/guest-job.ts'
+import { sidOf } from '../../src/cluster/guests/ha-state.ts'
 import { guestAgentPermission } from '../../src/cluster/guests/network.ts'
 import { listNames } from '../../src/cluster/guests/selection.ts'
 import { isTroubled } from '../../src/cluster/guests/troubles.ts'
@@ -30,6 +31,7 @@ import { formatDuration, timestampMarkup } from '../../src/core/time.ts'
 import { tryWithin } from '../../src/core/try-within.ts'
 import { arg } from '../../src/core/values/args.ts'
 import { draw } from '../../src/features/charts/draw.ts'
+import { readMuteFields } from '../../src/features/incidents/mutes.ts'
 import { explainGuest, readGuestContext } from '../../src/features/incidents/verdicts/explain-guest.ts'
 import { toDataUrl } from '../../src/features/png/data-url.ts'
 import type { Guest, GuestConfig, GuestRef } from '../../src/proxmox/port.ts'
@@ -107,6 +109,7 @@ export default defineCommand({
   phrases: {
     en: [
       '{guest}',
+      'was {guest} muted',
       '(where is|is running|ip of|memory of|cores of|disks of|disk space of|load of|uptime of|network of|ok|stopped|ha of|protected|ssh|os of|connect to|open) {guest}',
     ],
     es: ['(dónde corre|cuánta memoria tiene|está encendida) {guest}'],
@@ -132,12 +135,16 @@ export async function showGuest(context: Context): Promise<{ card: Answer; guest
     if (!isNodeOffline || caller.pools !== undefined) throw error
     return { card: await explainGuest(context, await readGuestContext(context), args.guest) }
   }
-  const details = await readDetails(context, stored)
+  const [details, muteFields] = await Promise.all([
+    readDetails(context, stored),
+    readMuteFields(context, sidOf(stored.guest)),
+  ])
 
   const { guest } = stored
   const current = { ...stored, config: withoutPending(stored.config, details.pending) }
   const fields = [
     ...describeState(context, current, details),
+    ...muteFields,
     ...describeConfig(context, current).map(asDetail),
   ]
   if (isWorking(toCurrentGuest(stored))) fields.push(...loadFields(guest, translate, strings))

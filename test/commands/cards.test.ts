@@ -24,6 +24,26 @@ beforeAll(async () => {
 afterAll(() => harness.close())
 
 describe('while all is well', () => {
+  test('a guest is muted until a time, listed, muted anew for less, and unmuted by its name', async () => {
+    const muted = await harness.say('oncall maintenance guest:web1 until:"in 3d" why:flaky')
+    expect(muted.title).toBe('VM 100 (web1) is muted (maintenance window w-1)')
+    expect(muted.actions).toMatchObject([{ line: 'oncall maintenance end:w-1' }])
+    const [window] = await harness.oncall.windows()
+    expect(window!.until - window!.from).toBe(3 * 86_400_000)
+    expect(fieldNamed(await say('vm show web1'), 'Alerts')?.value).toMatch(/^muted until /)
+    expect(fieldNamed(await say('why db1'), 'Alerts')).toBeUndefined()
+    expect(fieldNamed(await say('oncall who'), 'Maintenance windows')?.value).toMatch(/^w-1: VM 100 \(web1\) until/)
+
+    await harness.say('oncall maintenance 100 for:1h')
+    const { table } = await harness.say('oncall maintenance')
+    expect(table?.rows).toEqual([['w-2', '', expect.any(String), '', 'VM 100 (web1)']])
+
+    expect((await harness.say('oncall maintenance end:db1')).error?.code).toBe('unknown-window')
+    expect((await harness.say('oncall maintenance web1 until:"in 40d"')).error?.code).toBe('bad-window-end')
+    expect((await harness.say('oncall maintenance end:web1')).title).toBe('VM 100 (web1) is no longer muted')
+    expect(fieldNamed(await say('why web1'), 'Alerts')).toBeUndefined()
+  })
+
   test.each([
     ['status', 'en', 'Cluster main is healthy: 3 nodes, 2 guests running'],
     ['vm list', 'en', '4 VMs in main: 2 running, 1 stopped, 1 template'],

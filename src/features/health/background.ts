@@ -6,7 +6,9 @@
  * differing versions are expected. A round that is interrupted before it stores its report is simply lost, and the next
  * one reads again.
  */
+
 import type { DispatchServices } from '../../orders/events.ts'
+import { listNodeWindows } from '../incidents/maintenance.ts'
 import { isPowerJob, isUnfinished } from '../power/planned-outage.ts'
 import { announceFindings, type Channel } from './announce.ts'
 import { afterEachWait } from './gate.ts'
@@ -65,9 +67,7 @@ async function hasUnpostedFinding({ health }: DispatchServices, cluster: string,
 
 /** During such work versions differ, reboots are pending, or HA and Ceph are held. What is left of that is posted afterwards. */
 async function isBeingMaintained({ oncall, jobs, power }: DispatchServices, cluster: string): Promise<boolean> {
-  const nowMs = oncall.now()
-  const windows = await oncall.windows()
-  if (windows.some((window) => window.cluster === cluster && window.from <= nowMs && nowMs < window.until)) return true
+  if (listNodeWindows(await oncall.windows(), cluster, oncall.now()).length > 0) return true
   if (isUnfinished(await power.readShutdown(cluster))) return true
 
   const liveJobs = await jobs.list({ cluster, live: true, limit: 1000 })

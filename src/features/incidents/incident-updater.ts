@@ -52,6 +52,8 @@ interface Options {
   showExpected(expectation: Expectation, event: ClusterEvent): Promise<void>
   /** Maintenance windows. */
   windows(): Promise<readonly OncallMaintenanceWindow[]>
+  /** Ends the windows of guests in these events whose VMID now belongs to another guest. */
+  endMutesOfReplacedGuests?(events: readonly ClusterEvent[]): Promise<void>
   readCluster: ReadCluster
   /** Looks for the cause of guests that died or froze. */
   diagnose?: Diagnose
@@ -167,6 +169,7 @@ export class IncidentUpdater {
 
   async #apply(events: readonly ClusterEvent[]): Promise<{ before: Incident[]; after: Incident[] }> {
     const { store, severities, makeId, windows, startBlockers, power } = this.#options
+    await this.#options.endMutesOfReplacedGuests?.(events)
     const reading = await this.#observer.readFor(events, await this.#readRecent())
 
     // Reading takes a moment, in which people may have changed an incident.

@@ -1,9 +1,11 @@
 /**
  * Decides whether a maintenance window explains an incident, so that nobody is paged for announced work.
  *
- * A window for pve1 covers the loss of pve1, but not a storage that fails on pve2 at the same time. One unexplained
- * problem is enough for the incident to notify people as usual.
+ * A window for pve1 covers the loss of pve1, but not a storage that fails on pve2 at the same time. A window for
+ * a guest covers its own failures, but not the loss of its node. One unexplained problem is enough for
+ * the incident to notify people as usual.
  */
+import { guestsStillDown } from './affected.ts'
 import { type Incident, isActive } from './incidents.ts'
 import type { OncallMaintenanceWindow } from './oncall/oncall.ts'
 import { isPowerCut } from './power-cut.ts'
@@ -21,24 +23,73 @@ const expectedKinds = new Set([
   'quorum.margin',
 ])
 
-/** The maintenance window that explains all open problems of an incident; a window for a whole cluster explains all. */
-export function findMaintenance(
+/** The keys of the problems that muting a guest silences. Its failed backups and replications still alert. */
+const guestProblemPattern = /^(?:died|frozen|halted|guest|task) (\S+)/
+
+export const listOpenWindows = (
+  windows: readonly OncallMaintenanceWindow[],
+  cluster: string,
+  at: number,
+): OncallMaintenanceWindow[] =>
+  windows.filter((window) => window.cluster === cluster && window.from <= at && at < window.until)
+
+/** The open windows that announce work on the cluster itself. A muted guest holds back no health report and no drill. */
+export const listNodeWindows = (
+  windows: readonly OncallMaintenanceWindow[],
+  cluster: string,
+  at: number,
+): OncallMaintenanceWindow[] => listOpenWindows(windows, cluster, at).filter(({ guest }) => guest === undefined)
+
+/** What a window is for, as cards name it. */
+export const nameWindowSubject = ({ guest, node, cluster }: OncallMaintenanceWindow): string =>
+  guest?.title ?? node ?? cluster
+
+/** The windows that together explain all open problems of an incident, or none if a problem remains. */
+export function listMaintenance(
   incident: Incident,
   windows: readonly OncallMaintenanceWindow[],
   at: number,
-): OncallMaintenanceWindow | undefined {
+): OncallMaintenanceWindow[] {
   // The battery runs out whatever work was announced.
-  if (isPowerCut(incident)) return undefined
+  if (isPowerCut(incident)) return []
 
-  return windows.find((window) => {
-    if (window.cluster !== incident.cluster || at < window.from || at >= window.until) return false
-    if (window.node === undefined) return true
+  const open = listOpenWindows(windows, incident.cluster, at)
+  if (open.length === 0) return []
 
-    const isExpected = ({ kind, node }: Pick<Incident, 'kind' | 'node'>) =>
-      expectedKinds.has(kind) && (kind === 'quorum.margin' || node === window.node)
-    const active = incident.problems.filter(isActive)
-    return active.length > 0 ? active.every(isExpected) : isExpected(incident)
-  })
+  const windowsByConcern = listConcerns(incident).map((concern) => open.filter((window) => explains(window, concern)))
+  return windowsByConcern.every(({ length }) => length > 0) ? windowsByConcern.flat() : []
+}
+
+/** The first of the windows that explain an incident. */
+export const findMaintenance = (
+  incident: Incident,
+  windows: readonly OncallMaintenanceWindow[],
+  at: number,
+): OncallMaintenanceWindow | undefined => listMaintenance(incident, windows, at)[0]
+
+/** One reason for which an incident is open. */
+interface Concern {
+  kind: string
+  node?: string | undefined
+  /** Set if it is about this guest alone. */
+  guest?: string | undefined
+}
+
+function listConcerns(incident: Incident): Concern[] {
+  const { kind, node, subject, problems } = incident
+  const findGuest = (key: string): string | undefined => guestProblemPattern.exec(key)?.[1]
+  const active = problems.filter(isActive).map((problem) => ({ ...problem, guest: findGuest(problem.key) }))
+  if (active.length > 0) return active
+
+  // After its problems have ended, an incident stays open for the guests that do not run yet.
+  const down = guestsStillDown(incident).map(({ guest }) => ({ kind, node, guest }))
+  return down.length > 0 ? down : [{ kind, node, guest: findGuest(subject) }]
+}
+
+function explains(window: OncallMaintenanceWindow, { kind, node, guest }: Concern): boolean {
+  if (window.guest) return guest === window.guest.sid
+  if (window.node === undefined) return true
+  return expectedKinds.has(kind) && (kind === 'quorum.margin' || node === window.node)
 }
 
 /** Notes the current maintenance window in an open incident, or removes it. Returns the same object if nothing changed. */

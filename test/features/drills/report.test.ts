@@ -12,9 +12,9 @@ import { canWaitFor } from '../../../src/features/drills/schedules/schedule.ts'
 import {
   extractApprovedEffects,
   findNewEffects,
-  findOpenWindows,
   listSkipReasons,
 } from '../../../src/features/drills/schedules/schedule-approval.ts'
+import { listNodeWindows } from '../../../src/features/incidents/maintenance.ts'
 
 const day = 24 * 3600
 const now = 1_800_000_000
@@ -194,6 +194,8 @@ test('a scheduled drill must not do more than was approved', () => {
   expect(canWaitFor(against(['busy', 'fail']))).toBe(true)
   expect(canWaitFor(against(['busy', 'fail'], ['acpi', 'warn']))).toBe(false)
   const window = { id: 'w', cluster: 'main', from: 10, until: 20, by: 'web:ana' }
-  expect(findOpenWindows([window], 'main', 15)).toEqual([window])
-  expect([findOpenWindows([window], 'main', 20), findOpenWindows([window], 'lab', 15)]).toEqual([[], []])
+  expect(listNodeWindows([window], 'main', 15)).toEqual([window])
+  expect([listNodeWindows([window], 'main', 20), listNodeWindows([window], 'lab', 15)]).toEqual([[], []])
+  const guest = { sid: 'vm:100', title: 'VM 100 (web1)', seenAtSeconds: 0 }
+  expect(listNodeWindows([{ ...window, guest }], 'main', 15)).toEqual([])
 })

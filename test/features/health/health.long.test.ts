@@ -367,12 +367,12 @@ describe('in the background', () => {
     expect(await round()).toEqual([])
   })
 
-  test('posts wait for the end of a maintenance window', async () => {
+  test('posts wait for the end of a maintenance window, but not for a muted guest', async () => {
     const { harness, sim, round } = await open()
     addBareVm(sim, 100)
     harness.oncall.windows = async () => [{ cluster: 'main', from: 0, until: Number.MAX_VALUE } as never]
     expect(await round()).toEqual([])
-    harness.oncall.windows = async () => []
+    harness.oncall.windows = async () => [{ cluster: 'main', guest: {}, from: 0, until: Number.MAX_VALUE } as never]
     expect(await round()).toHaveLength(1)
   })
 

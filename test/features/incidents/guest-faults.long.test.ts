@@ -33,6 +33,8 @@ describe('guests that die or freeze on a watched cluster', () => {
     sim = harness.sim.cluster
     cluster = await WatchedCluster.watch(testRedis, harness.sim)
     harness.services.incidents = cluster.incidents
+    cluster.oncall = harness.oncall
+    harness.oncall.now = () => Math.round(sim.clock.now() * 1000)
 
     await cluster.addVm(100, 'db1', 'pve2')
     await cluster.call('PUT', `${paths.db1}/config`, { onboot: 1 })
@@ -202,6 +204,28 @@ describe('guests that die or freeze on a watched cluster', () => {
     expect(en.title).toBe('VM 110 (new1) stopped: QEMU crashed')
 
     await cluster.run('POST', `/nodes/${incident.problems[0]!.node}/qemu/110/status/start`)
+    await awaitResolved()
+  })
+
+  test('a muted guest is still down for everybody who asks, and the next guest with its VMID is not muted', async () => {
+    const readAlerts = async (line: string) => (await harness.say(line)).fields?.find(({ name }) => name === 'Alerts')
+    const path = '/nodes/pve1/qemu/120'
+    await cluster.addVm(120, 'noisy', 'pve1')
+    await harness.say('oncall maintenance noisy')
+    crashGuest(sim, 120)
+    expect((await awaitIncident()).incident.announced?.id).toBe('w-1')
+    expect((await readAlerts('why noisy'))?.value).toMatch(/^muted until .* w-1/)
+    for (const line of ['down', 'status']) expect((await harness.say(line)).state).toMatch(/warning|failed/)
+
+    await cluster.run('DELETE', path)
+    await awaitResolved()
+    await cluster.addVm(120, 'noisy', 'pve1')
+    expect(await readAlerts('why noisy')).toBeUndefined()
+    crashGuest(sim, 120)
+    expect((await awaitIncident()).incident.announced).toBeUndefined()
+    expect((await harness.say('oncall maintenance')).title).toBe('Maintenance windows: 0')
+
+    await cluster.run('DELETE', path)
     await awaitResolved()
   })
 

@@ -184,6 +184,48 @@ describe('who is woken by a guest that died', () => {
     expect(cluster.listWoken(defaultPlan, windows)).toEqual([])
     expect(new Cluster().report('guest.io-error', 100).listWoken(defaultPlan, windows)).toEqual(['ana', 'pager'])
   })
+
+  const mute = (vmid: number, changes: Partial<OncallMaintenanceWindow> = {}): OncallMaintenanceWindow => ({
+    id: `w-${vmid}`,
+    cluster: 'main',
+    guest: { sid: `vm:${vmid}`, title: `VM ${vmid}`, seenAtSeconds: 0 },
+    from: nightMs,
+    until: nightMs + 3_600_000,
+    by: 'web:ana',
+    ...changes,
+  })
+
+  test.each(['guest.died', 'guest.io-error', 'guest.halted', 'guest.error', 'guest.not-started'] as const)(
+    '%s of a muted guest: nobody until the window ends',
+    async (kind) => {
+      const cluster = new Cluster().report(kind, 100)
+      await cluster.diagnose('yes')
+      expect(cluster.listWoken(eagerPlan, [mute(100)])).toEqual([])
+      expect(cluster.listWoken(eagerPlan, [mute(1000), mute(100, { cluster: 'other' })])).toEqual(['ana', 'pager'])
+      expect(cluster.wait(3600).listWoken(eagerPlan, [mute(100)])).toEqual(['ana', 'pager'])
+    },
+  )
+
+  test("a muted guest's node, and a guest that fails with it unless that is muted too: everybody", () => {
+    expect(new Cluster().report('node.lost', 0).listWoken(defaultPlan, [mute(100)])).toEqual(['ana', 'pager'])
+
+    const cluster = new Cluster().report('guest.io-error', 100, 101)
+    expect(cluster.listWoken(defaultPlan, [mute(100)])).toEqual(['ana', 'pager'])
+    expect(cluster.listWoken(defaultPlan, [mute(100), mute(101)])).toEqual([])
+  })
+
+  test('a guest that is muted after its alert: the pager is acknowledged, and triggered anew after the window', () => {
+    const cluster = new Cluster().report('guest.io-error', 100).wait(60)
+    const windows = [mute(100, { from: cluster.now })]
+    const askPager = (state: Parameters<typeof pagerDue>[1]) =>
+      pagerDue(cluster.all[0]!, state, { now: cluster.now, plan: defaultPlan, swaps: [], windows })
+
+    const update = askPager({ alerts: 1, state: 'triggered' })
+    expect(update).toMatchObject({ action: 'acknowledge', keys: [1] })
+    expect([askPager(update?.leaves), cluster.listWoken(defaultPlan, windows)]).toEqual([undefined, []])
+    cluster.wait(3600)
+    expect(askPager(update?.leaves)).toMatchObject({ action: 'trigger', keys: [2] })
+  })
 })
 
 describe('evidence in the log of a node', () => {

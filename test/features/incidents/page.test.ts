@@ -88,11 +88,16 @@ function openIncident(id: string) {
   incidents.begin(id, { kind: 'node.lost', node: 'pve3' })
 
   return (alerts = 1) =>
-    readIncidentSubject({ id, alerts }, incidents, {
-      renderContextOf: async () => createRenderContext(strings, access, { language: 'en', tz: 'UTC' }),
-      identityOf: (person) => `web:${person}`,
-      mayAcknowledge: (person, cluster) => mayAcknowledgeByReceipt(person, { cluster, channels: [] }, access),
-    })
+    readIncidentSubject(
+      { id, alerts },
+      incidents,
+      {
+        renderContextOf: async () => createRenderContext(strings, access, { language: 'en', tz: 'UTC' }),
+        identityOf: (person) => `web:${person}`,
+        mayAcknowledge: (person, cluster) => mayAcknowledgeByReceipt(person, { cluster, channels: [] }, access),
+      },
+      harness.oncall,
+    )
 }
 
 /** Whom a policy with a second step after ten minutes has notified by then. */
@@ -110,6 +115,16 @@ test('the receipt of an earlier alert does not count for a later one', async () 
   const readAlert = openIncident('i-000001')
   expect(await readAlert(1)).toMatchObject({ isWaiting: true })
   expect(await readAlert(0)).toMatchObject({ isWaiting: false })
+})
+
+test('a phone stops ringing during a maintenance window', async () => {
+  const readAlert = openIncident('i-000009')
+  const window = { cluster: 'main', node: 'pve3', from: 0, until: Date.now() + 60_000, by: 'web:ana' }
+  const { id } = await harness.oncall.openWindow(window)
+  expect(await readAlert()).toMatchObject({ isWaiting: false })
+
+  await harness.oncall.endWindow(id)
+  expect(await readAlert()).toMatchObject({ isWaiting: true })
 })
 
 test("an operator's receipt stops the later steps of the policy", async () => {

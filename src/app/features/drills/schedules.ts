@@ -8,6 +8,7 @@
  * The job's id is derived from the schedule and the due time. After a crash, a job that is stored counts as started. A
  * run that reached the audit trail but not the queue is given up, so that it can never run twice.
  */
+
 import type { Config, Environment } from '../../../config.ts'
 import { CardStage } from '../../../core/cards/outbox.ts'
 import { findNode } from '../../../core/guests/find.ts'
@@ -21,11 +22,12 @@ import { planFields } from '../../../features/drills/plan-card.ts'
 import { findOtherNode, planDrill, readDrillFacts } from '../../../features/drills/predict.ts'
 import { postSchedules } from '../../../features/drills/schedules/post-schedule.ts'
 import { type DrillSchedule, isTooLate, type RunOutcome, skipped } from '../../../features/drills/schedules/schedule.ts'
-import { findOpenWindows, listSkipReasons } from '../../../features/drills/schedules/schedule-approval.ts'
+import { listSkipReasons } from '../../../features/drills/schedules/schedule-approval.ts'
 import { type ScheduleActions, ScheduleManager } from '../../../features/drills/schedules/schedule-manager.ts'
 import type { ScheduleStore } from '../../../features/drills/schedules/schedule-store.ts'
 import { createRenderContext } from '../../../features/incidents/cards/incident-lines.ts'
 import type { Incidents } from '../../../features/incidents/incidents.ts'
+import { listNodeWindows } from '../../../features/incidents/maintenance.ts'
 import { nameClusterInFields } from '../../../orders/name-cluster.ts'
 import { findJobRefusal } from '../../../orders/rights.ts'
 import { describeQueuedJob } from '../../../orders/schedule.ts'
@@ -127,7 +129,7 @@ function openScheduledRuns(
   async function planRun(schedule: DrillSchedule, at: number): Promise<RunOutcome> {
     const { cluster, approved, order, language } = schedule
 
-    const windows = findOpenWindows(await oncall.windows(), cluster, now())
+    const windows = listNodeWindows(await oncall.windows(), cluster, now())
     if (windows.length > 0) {
       const names = windows.map((window) => `${window.node ?? cluster} ${window.why ?? window.id}`)
       return skipped('maintenance', names.join(', '))

@@ -16,6 +16,7 @@ import { createRenderContext } from '../../../features/incidents/cards/incident-
 import type { ReadCluster } from '../../../features/incidents/cluster-observer.ts'
 import { diagnoseFaults } from '../../../features/incidents/faults/diagnose.ts'
 import { IncidentUpdater } from '../../../features/incidents/incident-updater.ts'
+import { endMutesOfReplacedGuests } from '../../../features/incidents/mutes.ts'
 import { readCluster } from '../../../features/incidents/read-cluster.ts'
 import { VerdictPoster } from '../../../features/incidents/verdicts/verdict-poster.ts'
 import { OutageFollower } from '../../../features/power/outage-follower.ts'
@@ -66,6 +67,8 @@ export function startIncidentUpdaters(
         await outbox.put({ ...place, key, order: CardStage.final, message: { ...message, job, thread: place.thread } })
       },
       windows: () => oncall.windows(),
+      endMutesOfReplacedGuests: (applied) =>
+        endMutesOfReplacedGuests(applied, { oncall, proxmox: clusters.get(cluster), cluster }),
       audit: runtime.audit.log.append,
       readCluster: read,
       diagnose: (faults, signal) => diagnoseFaults(clusters.get(cluster), faults, signal),

@@ -105,6 +105,7 @@ export function startOncall(runtime: Runtime, { incidents, posts }: IncidentPart
 function openPushQueue(runtime: Runtime, { incidents, posts }: IncidentParts, pages: PageService): PushQueue {
   const { config, access } = runtime
   const application = config.oncall.pushover
+  const oncall = openOncall(runtime)
   const responders = {
     ...openRecipients(runtime),
     mayAcknowledge(person: string, cluster: string): boolean {
@@ -117,7 +118,7 @@ function openPushQueue(runtime: Runtime, { incidents, posts }: IncidentParts, pa
     ...runtime,
     redis: runtime.queueRedis,
     readSubject: (cause) =>
-      cause.kind === 'page' ? pages.readSubject(cause.id) : readIncidentSubject(cause, incidents, responders),
+      cause.kind === 'page' ? pages.readSubject(cause.id) : readIncidentSubject(cause, incidents, responders, oncall),
     contactsOf: loadPushContacts(config),
     pushover: application?.token && new Pushover({ url: application.url, token: application.token }),
     now: Date.now,

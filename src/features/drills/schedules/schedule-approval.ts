@@ -7,7 +7,6 @@
  */
 import { interpolate } from '../../../core/language.ts'
 import type { Strings } from '../../../core/ports.ts'
-import type { OncallMaintenanceWindow as MaintenanceWindow } from '../../incidents/oncall/oncall.ts'
 import { type CheckCode, describeCheck } from '../check.ts'
 import type { DrillPlan } from '../predict.ts'
 import type { ApprovedEffects, SkipCode, SkipReason } from './schedule.ts'
@@ -71,11 +70,3 @@ export function listSkipReasons(plan: DrillPlan, approved: ApprovedEffects, { ha
  */
 const isAccepted = (code: CheckCode, approved: ApprovedEffects): boolean =>
   code === 'master' || code === 'onboot' || (code !== 'incidents' && approved.warnings.includes(code))
-
-/** The maintenance windows of a cluster that are open now. */
-export const findOpenWindows = (
-  windows: readonly MaintenanceWindow[],
-  cluster: string,
-  now: number,
-): MaintenanceWindow[] =>
-  windows.filter((window) => window.cluster === cluster && window.from <= now && window.until > now)

@@ -86,7 +86,8 @@ export class OncallStore implements Oncall {
 
   async openWindow(window: Omit<OncallMaintenanceWindow, 'id'>, once: string): Promise<OncallMaintenanceWindow> {
     const opened = { ...window, id: `w-${createHash('sha256').update(once).digest('hex').slice(0, 6)}` }
-    await this.#store(this.#windows, opened, `oncall maintenance ${window.node ?? window.cluster}`, window.by)
+    const subject = window.guest ? `guest:${window.guest.sid}` : (window.node ?? window.cluster)
+    await this.#store(this.#windows, opened, `oncall maintenance ${subject}`, window.by)
     return opened
   }
 

@@ -10,12 +10,23 @@ export interface Swap {
   by: Identity
 }
 
+/** The guest of a maintenance window. */
+export interface MutedGuest {
+  /** As HA names it: `vm:100`. */
+  sid: string
+  /** As cards name it: `VM 100 (web1)`. */
+  title: string
+  /** When it was muted, on the cluster's clock. A guest that gets its VMID later is another one. */
+  seenAtSeconds: number
+}
+
 /** A maintenance window: problems that the work is expected to cause are shown but notify nobody. */
 export interface OncallMaintenanceWindow {
   id: string
   cluster: string
-  /** A window without a node covers the whole cluster. */
+  /** A window with neither a node nor a guest covers the whole cluster. */
   node?: string
+  guest?: MutedGuest
   /** The reason that the person gave. */
   why?: string | undefined
   from: number

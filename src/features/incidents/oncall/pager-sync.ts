@@ -24,6 +24,7 @@ import { incidentTitle } from '../cards/incident-card.ts'
 import type { RenderContext } from '../cards/incident-lines.ts'
 import { escalationSeverity } from '../faults/urgency.ts'
 import type { Incident, Incidents } from '../incidents.ts'
+import { findMaintenance } from '../maintenance.ts'
 import { type PagerEvent, PagerRefused, PagerUnavailable, type PagerUserAction } from './pagerduty.ts'
 import { escalationStart, listSteps, type OncallContext } from './paging.ts'
 
@@ -67,6 +68,12 @@ export function pagerDue(
   if (state === 'acknowledged') {
     if (pagerState?.state !== 'triggered') return undefined
     return { action: 'acknowledge', keys: [newestKey], leaves: { ...pagerState, state: 'acknowledged' } }
+  }
+
+  // The pager escalates by itself until it is told to stop. The lower count makes a trigger due again after the window.
+  if (pagerState?.state === 'triggered' && findMaintenance(incident, context.windows, context.now)) {
+    const leaves: PagerState = { ...pagerState, alerts: alerts - 1, state: 'acknowledged' }
+    return { action: 'acknowledge', keys: [newestKey], leaves }
   }
 
   const isTriggered = pagerState !== undefined && pagerState.alerts >= alerts && pagerState.state !== 'resolved'

@@ -9,7 +9,7 @@
 import type { OncallPlan } from '../../../cluster/access/oncall-plan.ts'
 import { escalationSeverity, escalationSteps } from '../faults/urgency.ts'
 import type { Incident } from '../incidents.ts'
-import { findMaintenance } from '../maintenance.ts'
+import { findMaintenance, listMaintenance } from '../maintenance.ts'
 import { isPowerCut, judgePowerCut } from '../power-cut.ts'
 import type { Oncall, OncallMaintenanceWindow, Swap } from './oncall.ts'
 import { listEscalationOrder, quietUntil } from './rotation.ts'
@@ -47,7 +47,7 @@ export function escalationStart(incident: Incident, { now, plan, windows }: Onca
   let start = Date.parse(incident.alertedAt)
   for (const window of windows) {
     const hasHeldBack = window.from <= start && start < window.until && window.until <= now
-    if (hasHeldBack && findMaintenance(incident, [window], window.until - 1)) start = window.until
+    if (hasHeldBack && listMaintenance(incident, windows, window.until - 1).includes(window)) start = window.until
   }
 
   if (escalationSeverity(incident) === 'critical') return start

@@ -35,6 +35,7 @@ import type { Guest } from '../../../proxmox/port.ts'
 import { createRenderContext, type RenderContext } from '../cards/incident-lines.ts'
 import { explainFault } from '../faults/explain-fault.ts'
 import type { Incident } from '../incidents.ts'
+import { readMuteFields } from '../mutes.ts'
 import { findStartRestrictions, outlookCluster, outlookGuest, outlookNode } from '../outlook-facts.ts'
 
 const maxIncidents = 50
@@ -122,10 +123,18 @@ export async function readGuestContext({ proxmox, cluster, services, signal }: C
 
 /** @throws UserError as `findGuest` */
 export async function explainGuest(context: Context, clusterFacts: ClusterFacts, typedGuest: string): Promise<Answer> {
-  const { proxmox, cluster, services, caller, signal } = context
+  const subject = findSubject(clusterFacts, typedGuest.trim().toLowerCase(), context.cluster)
+  const [card, muteFields] = await Promise.all([
+    explainSubject(context, clusterFacts, subject),
+    readMuteFields(context, subject.sid),
+  ])
+  return muteFields.length === 0 ? card : { ...card, fields: [...(card.fields ?? []), ...muteFields] }
+}
+
+async function explainSubject(context: Context, clusterFacts: ClusterFacts, subject: Subject): Promise<Answer> {
+  const { proxmox, services, caller, signal } = context
   const renderContext = createRenderContext(services.strings, services.access, caller)
 
-  const subject = findSubject(clusterFacts, typedGuest.trim().toLowerCase(), cluster)
   const explainError = (error: string) => findErrorText(renderContext.strings.errors, services.explainLine(error)?.code)
   const facts = await readWhyFacts(proxmox, clusterFacts, subject, { signal, explainError })
 

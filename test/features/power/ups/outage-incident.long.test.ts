@@ -122,11 +122,16 @@ describe('the incident of a power cut', () => {
     expect([incident.id, incident.state, pages.size]).toEqual([id, 'open', 2])
 
     const renderContextOf = async () => ({ ...readerIn('en'), tz: 'America/Lima' })
-    const push = await readIncidentSubject(incident, incidents, {
-      renderContextOf,
-      identityOf: String,
-      mayAcknowledge: () => true,
-    })
+    const push = await readIncidentSubject(
+      incident,
+      incidents,
+      {
+        renderContextOf,
+        identityOf: String,
+        mayAcknowledge: () => true,
+      },
+      { windows: async () => [], now: Date.now },
+    )
     expect((await push?.write('Ana'))?.text).toMatch(/22:13:38 GMT-5.*cluster abort/)
   })
 

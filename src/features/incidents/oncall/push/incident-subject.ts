@@ -11,6 +11,8 @@ import { incidentCard } from '../../cards/incident-card.ts'
 import type { RenderContext } from '../../cards/incident-lines.ts'
 import { escalationSeverity } from '../../faults/urgency.ts'
 import type { Incident, Incidents } from '../../incidents.ts'
+import { findMaintenance } from '../../maintenance.ts'
+import type { Oncall } from '../oncall.ts'
 import type { PushMessage } from './push.ts'
 import type { PushSubject } from './push-steps.ts'
 
@@ -34,12 +36,14 @@ export async function readIncidentSubject(
   { id, alerts }: Pick<Incident, 'id' | 'alerts'>,
   incidents: Incidents,
   { renderContextOf, identityOf, mayAcknowledge }: Responders,
+  oncall: Pick<Oncall, 'windows' | 'now'>,
 ): Promise<PushSubject | undefined> {
   const incident = await incidents.get(id)
   if (!incident) return undefined
 
+  const isInMaintenance = findMaintenance(incident, await oncall.windows(), oncall.now()) !== undefined
   return {
-    isWaiting: incident.state === 'open' && incident.alerts === alerts,
+    isWaiting: incident.state === 'open' && incident.alerts === alerts && !isInMaintenance,
     write: async (person) => writeAlert(incident, await renderContextOf(person)),
     record: (notification) => incidents.recordNotification(id, notification),
     acknowledge(person) {
