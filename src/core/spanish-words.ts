@@ -113,6 +113,7 @@ export const spanishKeys = wordsOf({
   part: 'parte',
   path: 'ruta',
   people: 'personas',
+  period: 'período',
   person: 'persona',
   port: 'puerto',
   ports: 'puertos',
@@ -200,6 +201,7 @@ export const spanishValues = wordsOf({
   configure: 'configurar',
   console: 'consola',
   current: 'actual',
+  day: 'día',
   delete: 'eliminar borrar',
   disabled: 'desactivado desactivada deshabilitado deshabilitada',
   disk: 'disco',
@@ -224,6 +226,7 @@ export const spanishValues = wordsOf({
   locked: 'bloqueada bloqueado',
   locks: 'bloqueos',
   migrate: 'migrar migración',
+  month: 'mes',
   moves: 'movimientos',
   network: 'red',
   'no-ha': 'sin-ha',
@@ -261,6 +264,8 @@ export const spanishValues = wordsOf({
   'unused-disks': 'discos-sin-usar',
   versions: 'versiones',
   viewer: 'lector lectora observador observadora',
+  week: 'semana',
+  year: 'año',
 })
 
 /** Words with a fixed meaning in arguments that also take names, by the argument's key: `vm cdrom web1 eject`. */
