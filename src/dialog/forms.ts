@@ -7,6 +7,7 @@
  * `prepare` stores the waiting form just as the event will. The submitted values then arrive through the inbox as an
  * ordinary click.
  */
+
 import type { z } from 'zod'
 import type { Command } from '../core/command.ts'
 import { UserError } from '../core/errors.ts'
@@ -25,6 +26,7 @@ import { findNameFault, nameField } from '../orders/typed-name.ts'
 import { type Choice, choices } from '../syntax/complete.ts'
 import { toMessageError } from '../syntax/error-message.ts'
 import { argumentFaults, listMissingArguments } from '../syntax/parse.ts'
+import { withImpliedGuest } from './conversation/scene.ts'
 import { readLocaleForLine } from './resolver/guess-line.ts'
 
 /** A form for a dialog of the chat platform. */
@@ -72,7 +74,7 @@ export class Forms {
     const locale = await readLocaleForLine(typed, services)
 
     try {
-      const order = await readOrder(typed, locale, services)
+      const order = await withImpliedGuest(await readOrder(typed, locale, services), typed, services)
       if (listMissingArguments(order, services.catalogue.commandAt(order.path)).length === 0) return undefined
 
       await savePending(createPendingOrder('form', order, services), services)

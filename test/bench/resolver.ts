@@ -1,8 +1,9 @@
 import { execFileSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { loadCatalogue } from '../../src/app/runtime.ts'
+import { type Context, completeLine } from '../../src/dialog/conversation/complete-line.ts'
+import { createReader } from '../../src/dialog/conversation/completion.ts'
 import { languageOfLine } from '../../src/dialog/resolver/guess-line.ts'
-import { interpret } from '../../src/dialog/resolver/interpret.ts'
 import type { Catalogue } from '../../src/syntax/catalogue.ts'
 import { inventory as small } from '../dialog/resolver/inventory.ts'
 import { type Figure, median, percentiles, round } from './figures.ts'
@@ -18,6 +19,20 @@ const moreGuests = Array.from({ length: guestCount - small.guests.length }, (_, 
   name: `${prefixes[i % prefixes.length]}${i}`,
 }))
 const inventory = { ...small, guests: [...small.guests, ...moreGuests] }
+
+/** Each line is typed under an open offer, so that it is also tried as a correction and with a subject. */
+const conversation: Context = {
+  subject: {
+    guests: ['db'],
+    nodes: [],
+    list: ['web', 'db'],
+    isGone: false,
+    hasOtherObject: false,
+    isReplaced: async () => false,
+  },
+  previous: { sentence: 'give db 4G of memory', isOpen: true, choices: undefined },
+  offered: [],
+}
 
 const letters = (count: number) =>
   Array.from({ length: count }, () => String.fromCharCode(97 + Math.floor(Math.random() * 26))).join('')
@@ -41,7 +56,8 @@ function nonsense(): string[] {
 function timeLineMs(line: string, catalogue: Catalogue): number {
   const startMs = performance.now()
   languageOfLine(line, catalogue)
-  interpret(line, catalogue, inventory)
+  const reader = createReader(inventory, catalogue, [])
+  reader.interpret(completeLine(line, conversation, reader).sentence)
   return performance.now() - startMs
 }
 

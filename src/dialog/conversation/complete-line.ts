@@ -4,9 +4,11 @@
  * The result goes through the resolver like any typed sentence. So a change that comes from memory must account for every word
  * too, names its target on its card, and waits for consent.
  */
+
 import { blank } from '../../core/conversation.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
 import { isGrammar } from '../resolver/lexicon.ts'
+import { isTooLong } from '../resolver/words.ts'
 import { amend, type Previous } from './amend.ts'
 import { append, type Completion, isName, type Reader } from './completion.ts'
 import { completeName, findByPlace, nameTemplate } from './descriptions.ts'
@@ -30,8 +32,17 @@ export interface CompletedLine extends Completion {
   isRefusal: boolean
 }
 
+export const asTyped = (sentence: string): CompletedLine => ({
+  sentence,
+  source: 'typed',
+  isCorrection: false,
+  isRefusal: false,
+})
+
 /** @param isExactName the line is an exact command whose own refusal names similar guests */
 export function completeLine(text: string, context: Context, reader: Reader, isExactName = false): CompletedLine {
+  if (isTooLong(text)) return asTyped(text)
+
   const completed = fillFromMemory(text.normalize('NFC'), context, reader)
   if (completed.asks || (isExactName && completed.source === 'typed')) return completed
 

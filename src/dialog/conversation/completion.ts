@@ -1,7 +1,10 @@
 /** What the steps that complete a line have in common. They only rewrite text: the resolver then reads it like any sentence. */
+
+import type { Catalogue } from '../../syntax/catalogue.ts'
 import type { Inventory } from '../resolver/entities.ts'
-import type { Interpretation } from '../resolver/interpret.ts'
-import type { Sentence } from '../resolver/sentence.ts'
+import { type Interpretation, interpret, type Reading } from '../resolver/interpret.ts'
+import { emptyInventory, getPhraseIndex } from '../resolver/phrase-index.ts'
+import { readSentence, type Sentence } from '../resolver/sentence.ts'
 import type { Word } from '../resolver/words.ts'
 
 /** The resolver, with the names that the person may see. */
@@ -9,6 +12,28 @@ export interface Reader {
   inventory: Inventory
   read(text: string): Sentence
   interpret(text: string): Interpretation
+}
+
+/** The steps ask about the same few sentences, so each is read once. */
+export function createReader(
+  inventory: Inventory | undefined,
+  catalogue: Catalogue,
+  teamNames: readonly string[],
+): Reader {
+  const names = inventory ?? emptyInventory
+  return {
+    inventory: names,
+    read: withCache((text) => readSentence(text, getPhraseIndex(catalogue).lexicon, names, teamNames)),
+    interpret: withCache((text) => interpret(text, catalogue, inventory, teamNames)),
+  }
+}
+
+function withCache<T>(compute: (text: string) => T): (text: string) => T {
+  const results = new Map<string, T>()
+  return (text) => {
+    if (!results.has(text)) results.set(text, compute(text))
+    return results.get(text)!
+  }
 }
 
 export interface Completion {
@@ -36,17 +61,17 @@ export function replaceWords(text: string, words: readonly Word[], replacement: 
 
 /** Adds words at the end of a sentence, before its punctuation. */
 export const append = (text: string, words: string): string => {
-  const end = text.split('').findLastIndex((character) => !'?!. '.includes(character)) + 1
+  const end = text.split('').findLastIndex((character) => !'?!., '.includes(character)) + 1
   return `${text.slice(0, end)} ${words}${text.slice(end)}`
 }
 
-/** How well a sentence is understood as a command on this guest or node, from 0 to 1. */
-export function scoreWithName(sentence: string, name: string, reader: Reader): number {
+/** The command that a sentence means, if that is one on this guest or node. */
+export function readWithName(sentence: string, name: string, reader: Reader): Reading | undefined {
   const { verdict, readings } = reader.interpret(sentence)
   const [first] = readings
-  if (!first || (verdict !== 'sure' && verdict !== 'partial')) return 0
+  if (!first || (verdict !== 'sure' && verdict !== 'partial')) return undefined
 
   const { name: _newName, text: _freeText, ...values } = first.values
   const isTarget = Object.values(values).some((value) => value.toLowerCase().split(',').includes(name.toLowerCase()))
-  return isTarget || 'vmids' in values ? first.score : 0
+  return isTarget || 'vmids' in values ? first : undefined
 }

@@ -8,7 +8,7 @@ import { normalizeWord } from '../../core/normalize-word.ts'
 import { isGrammar } from '../resolver/lexicon.ts'
 import { isVague } from '../resolver/weights.ts'
 import { isUnknown } from '../resolver/words.ts'
-import { type Completion, type Reader, replaceWords, scoreWithName } from './completion.ts'
+import { type Completion, type Reader, readWithName, replaceWords } from './completion.ts'
 
 const ordinals = [
   'first|1st|former|primer[oa]?',
@@ -94,7 +94,7 @@ export function completeName(text: string, reader: Reader): Completion | undefin
       .filter((name) => beginning.test(name))
     const sentence = replaceWords(text, [word], blank)
     const withFirst = sentence.replace(blank, () => choices[0] ?? '')
-    if (choices.length === 0 || scoreWithName(withFirst, choices[0]!, reader) === 0) continue
+    if (choices.length === 0 || !readWithName(withFirst, choices[0]!, reader)) continue
 
     // What destroys is never offered for a guessed name.
     const isCertain = choices.length === 1 && reader.interpret(withFirst).readings[0]?.entry.command.risk !== 'destroys'

@@ -7,11 +7,12 @@
 
 import { blank } from '../../core/conversation.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
+import type { Reading } from '../resolver/interpret.ts'
 import type { Sentence } from '../resolver/sentence.ts'
 import { isPlural, looksLikeName } from '../resolver/unaccounted.ts'
 import { isSilent } from '../resolver/weights.ts'
 import { isUnknown, type Word } from '../resolver/words.ts'
-import { append, type Completion, isName, type Reader, replaceWords, scoreWithName } from './completion.ts'
+import { append, type Completion, isName, type Reader, readWithName, replaceWords } from './completion.ts'
 import type { Subject } from './subjects.ts'
 
 const singular = String.raw`(?<!(?:call|name) )it(?:['’]?s)?|(?:that|this|the same) one|(?:that|this)(?= ?(?:$|[?!.,]| (?:to|now|up|down|off|on|please)\b))|there(?=[?!.]*$)|ella|sus?|ahi|alli|(?:es[aeo]|est[eo])(?= ?(?:$|[?!.,]| (?:a|al|en|por|porfa)\b))`
@@ -50,37 +51,45 @@ interface Gap {
 export function fillSubject(text: string, subject: Subject, reader: Reader): Completion | undefined {
   const sentence = reader.read(text)
   const gap = findGap(sentence, reader)
-  if (!gap) return undefined
+  const alone = readAlone(sentence, reader)
+  if (!gap || !mayHaveSubject(sentence, gap, alone, reader)) return undefined
 
-  const minScore = findMinScore(sentence, gap, reader)
   const fill = (names: readonly string[]): string => gap.sentence.replaceAll(blank, () => names.join(' and '))
-  const fits = (names: readonly string[]): boolean =>
-    names.length > 0 && scoreWithName(fill(names), names[0]!, reader) >= minScore
+  const fits = (names: readonly string[]): boolean => {
+    const reading = names[0] === undefined ? undefined : readWithName(fill(names), names[0], reader)
+    if (!reading || !alone) return reading !== undefined
+    // "Got it" acknowledges an incident, although "got web1" would show web1.
+    return reading.score >= alone.score - scoreMargin && (reading.isChange || !alone.isChange || alone.score < 1)
+  }
 
-  const isAboutOtherGuests = sentence.words.some((word) => word.thing?.guest || (word.term === 'vm' && isPlural(word) && !gap.isPointedAt))
-  const guests = gap.kind === 'node' || isAboutOtherGuests ? [] : subject.guests
-  const nodes = gap.kind === 'guest' ? [] : subject.nodes
-  // "It" is rather the one node than one of its many guests, but "delete it" fits no node.
-  const groups =
-    nodes.length === 1 && guests.length > 1 && !gap.isPlural && subject.list.length === 0
-      ? [nodes, guests]
-      : [guests, nodes]
-  const names = subject.isGone ? undefined : groups.find((group) => fits(group.slice(0, 1)))
-
+  const names = listCandidates(subject, sentence, gap).find((group) => fits(group.slice(0, 1)))
   if (!names) {
-    const { inventory } = reader
-    const examples = [inventory.guests[0]?.vmid, inventory.nodes[0]?.name].flatMap((name) => name?.toString() ?? [])
-    const needsSubject = gap.isPointedAt && examples.some((name) => fits([name]))
-    if (!needsSubject || isUnderstoodAlone(text, reader)) return undefined
-    return { sentence: gap.sentence, asks: subject.isGone ? { choices: [], cause: 'subject-gone' } : { choices: [] } }
+    const { guests, nodes } = reader.inventory
+    const examples = [guests[0]?.vmid.toString(), nodes[0]?.name].filter((name) => name !== undefined)
+    const needsSubject = gap.isPointedAt && !alone && examples.some((name) => fits([name]))
+    const asks: Completion['asks'] = subject.isGone ? { choices: [], cause: 'subject-gone' } : { choices: [] }
+    return needsSubject ? { sentence: gap.sentence, asks } : undefined
   }
 
   const isOne = names.length === 1 && !(subject.hasOtherObject && mayDeleteOtherObject(sentence, gap))
   const areAll = gap.isPlural && names.length > 1 && names.length <= maxNamesAtOnce && fits(names)
   if (isOne || areAll) return { sentence: fill(names) }
-  return gap.isPointedAt || !isUnderstoodAlone(text, reader)
-    ? { sentence: gap.sentence, asks: { choices: names } }
-    : undefined
+  return gap.isPointedAt || !alone ? { sentence: gap.sentence, asks: { choices: names } } : undefined
+}
+
+/** The guests and the nodes that may be meant, the likelier group first. */
+function listCandidates(subject: Subject, { words }: Sentence, gap: Gap): string[][] {
+  if (subject.isGone) return []
+
+  const isAboutOtherGuests = words.some(
+    (word) => word.thing?.guest || (word.term === 'vm' && isPlural(word) && !gap.isPointedAt),
+  )
+  const guests = gap.kind === 'node' || isAboutOtherGuests ? [] : subject.guests
+  const nodes = gap.kind === 'guest' ? [] : subject.nodes
+
+  // Under the alert that a node has failed, "it" is that node, and "them" are its guests.
+  const isNodeLikelier = nodes.length === 1 && guests.length > 1 && !gap.isPlural && subject.list.length === 0
+  return isNodeLikelier ? [nodes, guests] : [guests, nodes]
 }
 
 /** After a list of snapshots, "delete it" may mean a snapshot and not the guest. */
@@ -89,29 +98,28 @@ const mayDeleteOtherObject = ({ words }: Sentence, { kind }: Gap): boolean =>
   words.some(({ term }) => term === 'delete') &&
   !words.some(({ term }) => ['vm', 'container', 'snapshot', 'ha', 'disk'].includes(term))
 
-/** "Back it up" fits the list of backups, but an order is not answered by a list. */
-function isUnderstoodAlone(text: string, reader: Reader): boolean {
+/** What the line means without a subject, if it is complete so. */
+function readAlone({ text, words }: Sentence, reader: Reader): Reading | undefined {
   const { verdict, readings } = reader.interpret(text)
-  const { words, requested } = reader.read(text)
-  const isOrder = words[0]?.form === 'imperative' && requested.has(words[0]) && /\bit\b|l[ao]$/i.test(text)
-  return verdict === 'sure' && !readings[0]!.isIncomplete && (readings[0]!.isChange || !isOrder)
+  const reading = verdict === 'sure' && !readings[0]!.isIncomplete ? readings[0] : undefined
+
+  // "Back it up" fits the list of backups, but an order is not answered by a list.
+  const isOrder = words[0]?.form === 'imperative' && /\bit\b|l[ao]$/i.test(text)
+  return isOrder && !reading?.isChange ? undefined : reading
 }
 
-/** A line that is complete without a subject keeps its meaning, unless it points at one and is a question. */
-function findMinScore({ text, words }: Sentence, gap: Gap, reader: Reader): number {
-  const { readings, hasUnknownWords } = reader.interpret(text)
-  if (!isUnderstoodAlone(text, reader)) {
-    // Without a pronoun, small talk would be answered with the card of the subject.
-    const hasTopic = readings.length > 0 || words.some(({ form }) => form === 'imperative') || !hasUnknownWords
-    return gap.isPointedAt || (hasTopic && words.some(({ term }) => !isSilent(term))) ? Number.MIN_VALUE : Infinity
+/** Without a pronoun, a complete line keeps its meaning, and small talk is not answered with the card of the subject. */
+function mayHaveSubject({ text, words }: Sentence, gap: Gap, alone: Reading | undefined, reader: Reader): boolean {
+  if (gap.isPointedAt) return true
+
+  if (alone) {
+    const isAboutAll = words.some(({ term }) => ['cluster', 'all', 'node'].includes(term))
+    return !alone.isChange && !isAboutAll && continuationPattern.test(normalizeWord(text))
   }
 
-  const isAboutAll = words.some(({ term }) => !gap.isPointedAt && ['cluster', 'all', 'node'].includes(term))
-  const continues = gap.isPointedAt || continuationPattern.test(normalizeWord(text))
-  const isFreeChange = readings[0]!.isChange && readings[0]!.score === 1 && gap.kind !== 'node'
-  return continues && !isAboutAll && !isFreeChange
-    ? Math.max(Number.MIN_VALUE, readings[0]!.score - scoreMargin)
-    : Infinity
+  const { readings, hasUnknownWords } = reader.interpret(text)
+  const hasTopic = readings.length > 0 || !hasUnknownWords || words.some(({ form }) => form === 'imperative')
+  return hasTopic && words.some(({ term }) => !isSilent(term))
 }
 
 function findGap({ text, words }: Sentence, reader: Reader): Gap | undefined {
@@ -146,7 +154,16 @@ function findGap({ text, words }: Sentence, reader: Reader): Gap | undefined {
 
   // A name that is not found must not be replaced by the subject.
   const hasWrongName = reader.interpret(text).readings[0]?.values.guest !== undefined
-  return hasWrongName || indefinitePattern.test(normalized) ? undefined : { sentence: append(text, blank), kind: 'any', isPlural: false, isPointedAt: false }
+  return hasWrongName || indefinitePattern.test(normalized)
+    ? undefined
+    : { sentence: addToOrder(text, words), kind: 'any', isPlural: false, isPointedAt: false }
+}
+
+/** The subject belongs to the order, and not to a reason after it. */
+function addToOrder(text: string, words: readonly Word[]): string {
+  const clause = words.find(({ form }) => form === 'imperative')?.clause
+  const end = words.findLast((word) => word.clause === clause)?.endIndex ?? text.length
+  return append(text.slice(0, end), blank) + text.slice(end)
 }
 
 /** The pronoun that Spanish writes onto an order: "la" in "apágala". */

@@ -10,12 +10,9 @@ import { chooseCluster } from '../../orders/choose-cluster.ts'
 import type { DispatchServices, TypedLine } from '../../orders/events.ts'
 import { listMissingArguments } from '../../syntax/parse.ts'
 import { findNamed, type Inventory } from '../resolver/entities.ts'
-import { type Interpretation, interpret } from '../resolver/interpret.ts'
-import { emptyInventory, getPhraseIndex } from '../resolver/phrase-index.ts'
 import { type InexactLine, readInventory } from '../resolver/preview.ts'
 import { splitOptions } from '../resolver/resolve-line.ts'
-import { readSentence, type Sentence } from '../resolver/sentence.ts'
-import type { Reader } from './completion.ts'
+import { createReader, type Reader } from './completion.ts'
 import { recall } from './history.ts'
 import { findAlertsAbove, findSubject, type Subject } from './subjects.ts'
 
@@ -65,29 +62,11 @@ export async function openScene(
     inventory,
     subject,
     turns,
-    reader: createReader(inventory, services),
-  }
-}
-
-/** The steps that complete a line ask about the same few sentences, so each is read once. */
-export function createReader(
-  inventory: Inventory | undefined,
-  { catalogue, access }: Pick<DispatchServices, 'catalogue' | 'access'>,
-): Reader {
-  const teamNames = access.people.map(({ name }) => name)
-  const names = inventory ?? emptyInventory
-  return {
-    inventory: names,
-    read: withCache((text): Sentence => readSentence(text, getPhraseIndex(catalogue).lexicon, names, teamNames)),
-    interpret: withCache((text): Interpretation => interpret(text, catalogue, inventory, teamNames)),
-  }
-}
-
-function withCache<T>(compute: (text: string) => T): (text: string) => T {
-  const results = new Map<string, T>()
-  return (text) => {
-    if (!results.has(text)) results.set(text, compute(text))
-    return results.get(text)!
+    reader: createReader(
+      inventory,
+      services.catalogue,
+      services.access.people.map(({ name }) => name),
+    ),
   }
 }
 

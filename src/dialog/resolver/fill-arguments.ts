@@ -13,6 +13,7 @@ import type { z } from 'zod'
 import type { Command } from '../../core/command.ts'
 import { type ArgKind, describeArg } from '../../core/values/args.ts'
 import { parseDurationMs } from '../../core/values/duration.ts'
+import { parseLaterTime } from '../../core/values/later-time.ts'
 import { findPeriodWord } from '../../core/values/period-words.ts'
 import { parseSize } from '../../core/values/size.ts'
 import { findPastDay } from './days.ts'
@@ -66,6 +67,12 @@ const listSeparators: Readonly<Record<string, string>> = { guests: ',', nodes: '
 const unitPattern =
   /^(?:kernel|corosync|pve(?:daemon|proxy|statd|scheduler)|pve-[a-z-]+|ceph-[\w@.-]+|watchdog-mux|qmeventd|chrony|cron|ssh|[\w@.-]+\.service)$/
 
+const periodLengths = [
+  ['day', '1d'],
+  ['week', '7d'],
+  ['month', '31d'],
+] as const
+
 export interface FillContext {
   sentence: Sentence
   lexicon: Lexicon
@@ -88,6 +95,7 @@ export class ArgumentFiller {
   }
 
   fill(): void {
+    this.#fillEndTime()
     for (const pair of this.#pattern.args.split(' ').filter(Boolean)) this.#fillImplied(pair)
 
     // Guests come first, since sizes and nodes are read in the light of the guest.
@@ -101,6 +109,7 @@ export class ArgumentFiller {
     }
 
     this.#fillNewName()
+    this.#widenPeriod()
   }
 
   /** Makes a word the guest or the node of the command, although the cluster has nothing of that name. */
@@ -108,6 +117,24 @@ export class ArgumentFiller {
     const schemas = Object.entries(this.#command.args.shape) as [string, z.ZodType][]
     const [name] = schemas.find(([key, schema]) => describeArg(schema).kind === place && !(key in this.values)) ?? []
     if (name !== undefined) this.values[name] = this.#pool.takeText(word, place)
+  }
+
+  /** All words after "until" are one time: "until tomorrow 8am". */
+  #fillEndTime(): void {
+    const schema = this.#command.args.shape.until as z.ZodType | undefined
+    const { words } = this.#context.sentence
+    const until = words.find(({ text }) => /^(?:until|till|hasta)$/i.test(text))
+    if (!schema || !until || describeArg(schema).kind !== 'time') return
+
+    const timeWords = words
+      .slice(words.indexOf(until) + 1)
+      .filter(({ clause, term }) => clause === until.clause && term !== 'please')
+    const typed = timeWords.map(({ text }) => text).join(' ')
+    const time = typed.replace(/^las? /i, '').replace(/^\d\d?$/, '$&:00')
+    if (!parseLaterTime(time)) return
+
+    for (const word of [until, ...timeWords]) this.#pool.takeText(word, 'time')
+    this.values.until = time
   }
 
   /** Fills an argument that the phrase itself sets, such as `content:iso`, or takes from a place, such as `guest:{node}`. */
@@ -184,14 +211,21 @@ export class ArgumentFiller {
     return word && 'true'
   }
 
-  /** Where only some durations are allowed, this chooses the shortest one that is long enough. */
+  /** Where only some durations are allowed, a question gets the shortest one that is long enough. A change gets no other one. */
   #findDuration(options: readonly string[] | undefined): string | undefined {
     const [word] = this.#pool.listEntities(['duration'])
     if (!word) return undefined
 
-    const value = this.#pool.take(word)
+    const { value } = word.thing!
     const isLongEnough = (option: string): boolean => parseDurationMs(option)! >= parseDurationMs(value)!
-    return options ? (options.find(isLongEnough) ?? options.at(-1)) : value
+    const chosen = options ? (options.find(isLongEnough) ?? options.at(-1)!) : value
+    if (this.#command.risk === 'reads' || parseDurationMs(chosen) === parseDurationMs(value)) {
+      this.#pool.take(word)
+      return chosen
+    }
+
+    if ('until' in this.#command.args.shape) this.values.until ??= `in ${this.#pool.take(word)}`
+    return undefined
   }
 
   /** A word such as "yesterday" may be a word of the phrase too, since it makes the sentence a question about the past. */
@@ -206,6 +240,15 @@ export class ArgumentFiller {
     const times = this.#pool.listEntities(['time'])
     if (times.length > 0) parts.push(this.#pool.takeList(times, ' '))
     return parts.length === 0 ? undefined : parts.join(' ')
+  }
+
+  /** "The graph of the last 7 days" is that of the shortest period which covers them. */
+  #widenPeriod(): void {
+    const [word] = 'period' in this.values ? this.#pool.listEntities(['duration']) : []
+    if (!word) return
+
+    const wantedMs = parseDurationMs(this.#pool.take(word))!
+    this.values.period = periodLengths.find(([, length]) => parseDurationMs(length)! >= wantedMs)?.[0] ?? 'year'
   }
 
   #findDay(): string | undefined {

@@ -187,9 +187,14 @@ function decide(context: MatchContext): Decision {
   const requested = matches.filter((match) => !isChange(match) || isRequested(match, context))
   const allowed = requested.filter((match) => !isChange(match) || listUnaccountedWords(match, context).length === 0)
 
-  // A worse reading that happens to drop nothing is not what was asked either.
+  // A question that fits less well and happens to drop nothing is not what was asked either.
   const [best] = requested
-  if (best && !allowed.includes(best) && (allowed[0]?.score ?? 0) < best.score) {
+  if (
+    best &&
+    !allowed.includes(best) &&
+    !(allowed[0] && isChange(allowed[0])) &&
+    (allowed[0]?.score ?? 0) < best.score
+  ) {
     const unaccounted = listUnaccountedWords(best, context)
     const isSmallTalkLeft = unaccounted.every((word) => mayBeSmallTalk(word, sentence.words))
     return { verdict: 'partial', readings: [toReading(best, context)], unaccounted, isSmallTalkLeft }

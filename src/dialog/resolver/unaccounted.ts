@@ -57,17 +57,26 @@ export function listUnaccountedWords(match: Match, context: MatchContext): Word[
 }
 
 /** The clauses that say why the change is wanted, and nothing about the change itself. */
-export function listReasonWords({ asides, keywords }: Match, { sentence }: MatchContext): Word[] {
+export function listReasonWords({ asides, keywords, pattern }: Match, { sentence, index }: MatchContext): Word[] {
   const isReason = (clause: number): boolean => {
     const words = sentence.words.filter((word) => word.clause === clause)
     const marker = words[0]!.term === 'because' ? normalizeWord(words[0]!.text) : undefined
-    const isStatement = words.some(
-      ({ term, form, text }) =>
-        statementTerms.includes(term) || dutyPattern.test(text) || (form && form !== 'imperative'),
-    )
+    const isStatement = words
+      .filter((word) => !isUnknown(word))
+      .some(
+        ({ term, form, text }) =>
+          statementTerms.includes(term) || dutyPattern.test(text) || (form && form !== 'imperative'),
+      )
     const isBeforeOrder = keywords.every((keyword) => keyword.clause > clause)
     const isInterjection = isBeforeOrder && words.length === 1 && isUnknown(words[0]!) && !looksLikeName(words[0]!)
 
+    // "…, overwriting the original" is a part of the request, as the command's other phrases show.
+    const isOwnWord = ({ term }: Word): boolean =>
+      index.termsOf(pattern.entry).has(term) &&
+      !isVague(term) &&
+      !statementTerms.includes(term) &&
+      !keywords.some((keyword) => keyword.term === term)
+    if (marker === undefined && !isBeforeOrder && words.some(isOwnWord)) return false
     if (marker === undefined) return isInterjection || (isStatement && !words.some(({ term }) => term === 'when'))
     if (conditionPattern.test(marker)) return false
     if (objectionPattern.test(marker)) return isStatement && isBeforeOrder

@@ -173,7 +173,7 @@ export const english: Vocabulary = {
       doesnt boot, doesnt answer, doesnt load, wont start, wont boot, wont respond, wont load, wont come up, wont come back,
       wont turn on, cant ping, cant reach, cant ssh, cant connect, cant access, cant open, cant get to, cant log, cannot ping,
       cannot reach, cannot connect, stopped responding, stopped working, on fire, wont shut down, wont shutdown, wont stop,
-      wont turn off, wont migrate, wont reboot, keeps rebooting, keeps restarting, keeps stopping, keeps dying, no ping,
+      wont turn off, wont migrate, wont reboot, keeps rebooting, keeps restarting, keeps stopping, keeps dying, keeps paging, keeps alerting, no ping,
       no response, not listening, no network, no internet, locked, yellow, degraded, io-error, io error,
       out of memory, oom`,
     down: 'down, offline, dead, died, dies, die, went down, goes down, gone, disappeared, missing, lost, lose, losing, power went out, power outage, power cut, blackout',
