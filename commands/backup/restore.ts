@@ -133,7 +133,7 @@ export default defineCommand({
     es: [
       'restaurar {guest} del respaldo',
       'recuperar {guest} del último respaldo',
-      ['restaurar {guest} (|del respaldo) (sobrescribiendo|sobrescribiendo el original)', 'overwrite:true'],
+      ['restaurar {guest} (|del respaldo) (sobrescribiendo|encima) (|del original)', 'overwrite:true'],
     ],
   },
   examples: [

@@ -110,7 +110,7 @@ export default defineCommand({
     en: [
       '{guest}',
       'was {guest} muted',
-      '(where is|is running|ip of|memory of|cores of|disks of|disk space of|load of|uptime of|network of|ok|stopped|ha of|protected|ssh|os of|connect to|open) {guest}',
+      '(status of|where is|is running|ip of|memory of|cores of|disks of|disk space of|load of|uptime of|network of|ok|stopped|ha of|protected|ssh|os of|connect to|open) {guest}',
     ],
     es: ['(dónde corre|cuánta memoria tiene|está encendida) {guest}'],
   },

@@ -25,6 +25,7 @@ const conversation: Context = {
   subject: {
     guests: ['db'],
     nodes: [],
+    hosts: ['pve2'],
     list: ['web', 'db'],
     isGone: false,
     hasOtherObject: false,

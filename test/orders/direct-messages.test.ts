@@ -69,6 +69,7 @@ describe('the cluster of a direct message', () => {
       incidentOfThread: async () => undefined,
       clusterOfThread: async () => undefined,
       clustersAlerting: async () => alerting,
+      subjectsAbove: async () => [],
       traceChange: async () => {},
     },
   })

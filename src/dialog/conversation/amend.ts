@@ -7,12 +7,12 @@
 import { normalizeWord } from '../../core/normalize-word.ts'
 import { isPastDay } from '../resolver/days.ts'
 import { isGrammar } from '../resolver/lexicon.ts'
+import { symptomTerms } from '../resolver/reasons.ts'
 import type { Sentence } from '../resolver/sentence.ts'
-import { looksLikeName } from '../resolver/unaccounted.ts'
-import { isUnknown, type Word } from '../resolver/words.ts'
+import { isUnknown, looksLikeName, type Word } from '../resolver/words.ts'
 import { amendTime } from './amend-time.ts'
 import { putValues } from './amend-values.ts'
-import type { Reader } from './completion.ts'
+import { isAmount, isName, type Reader } from './completion.ts'
 import { stripValueMarkers } from './markers.ts'
 
 export interface Previous {
@@ -47,7 +47,10 @@ const mannerTerms = ['force', 'gracefully']
 
 export function amend(line: string, { sentence, isOpen }: Previous, reader: Reader): Amendment | undefined {
   const withoutDenied = dropDeniedValue(line, reader.read(sentence))
-  const { rest, relations } = stripValueMarkers(withoutDenied)
+  const unmarked = stripValueMarkers(withoutDenied)
+  const { relations } = unmarked
+  const meant = isOpen ? findMeantValue(unmarked.rest, line, sentence, reader) : undefined
+  const rest = meant ?? dropReason(unmarked.rest, reader)
   const isMarked = relations.size > 0 || withoutDenied !== line
   if (!isMarked && !isOpen) return undefined
 
@@ -76,6 +79,39 @@ export function amend(line: string, { sentence, isOpen }: Previous, reader: Read
   return amended === undefined ? undefined : { sentence: amended, isCorrection }
 }
 
+const meantPattern =
+  /\b(?:meant?|typo|wrong|instead|rather|enough|the one|use|should be|equivoque|dedo|decir|referia|basta|alcanza|suficiente|mejor|(?:la|el) que|era|usa|dejal[oa] en)\b/
+
+/** The only new value of a line that corrects in words of its own: "wrong box, I meant web2", "8 is enough". */
+function findMeantValue(rest: string, line: string, sentence: string, reader: Reader): string | undefined {
+  const { words, doubts, requested } = reader.read(rest)
+  const isOwnSentence =
+    line.includes('?') || doubts.length > 0 || words.some((word) => word.form === 'imperative' && requested.has(word))
+  if (isOwnSentence || !meantPattern.test(normalizeWord(line))) return undefined
+
+  const before = reader.read(sentence).words
+  const [value, second] = words.filter(
+    ({ thing }) => thing && !before.some((word) => word.thing?.value === thing.value),
+  )
+  const isOfSameKind = (word: Word): boolean =>
+    word.thing?.kind === value?.thing?.kind || (isAmount(word) && !isName(value!))
+  const hasOtherValue = second !== undefined || words.some((word) => word.term === 'later' || looksLikeName(word))
+  if (!value || hasOtherValue || value.thing?.kind === 'time' || !before.some(isOfSameKind)) return undefined
+
+  const label = words.find(({ term }) => ['memory', 'cores', 'disk', 'more'].includes(term))
+  return isName(value) ? value.text : `${value.text} ${label?.text ?? ''}`.trim()
+}
+
+/** Drops "it hangs" from "by force, it hangs". */
+function dropReason(text: string, reader: Reader): string {
+  const { words } = reader.read(text)
+  const reason = words.filter(({ clause }) => clause > 0 && clause === words.at(-1)!.clause)
+  const isSymptom =
+    reason.some(({ term }) => symptomTerms.includes(term)) &&
+    !reason.some(({ thing, form, term }) => thing || form || term === 'not')
+  return isSymptom ? text.slice(0, words.at(-reason.length - 1)?.endIndex) : text
+}
+
 /** Drops "not web1" from "web2, not web1", if web1 is a value of the sentence before. */
 function dropDeniedValue(text: string, { words }: Sentence): string {
   const values = words.filter(({ thing }) => thing).map((word) => normalizeWord(word.text).replace(/[^\w -]/g, '\\$&'))
@@ -94,7 +130,7 @@ function dropDeniedValue(text: string, { words }: Sentence): string {
 /** The values of a line that has nothing else. Undefined for a line with a verb, a question or a negation. */
 function listValues(words: readonly Word[], wantsName: boolean): Word[] | undefined {
   const content = words.filter(
-    ({ term, thing, text }) => thing || !(linkingTerms.includes(term) || /^(?:for|para)\b/i.test(text)),
+    ({ term, thing, text }) => thing || !(linkingTerms.includes(term) || /^(?:for|para|but|pero)\b/i.test(text)),
   )
   const isValue = (word: Word): boolean =>
     word.thing !== undefined || isUnknown(word) || isPastDay(word) || mannerTerms.includes(word.term)
@@ -104,7 +140,11 @@ function listValues(words: readonly Word[], wantsName: boolean): Word[] | undefi
   if (!only) return words.filter(({ text }) => /^(?:today|hoy)/i.test(text))
 
   // A new guest may be called "wiki" or "test" as well.
-  const mayBeName = !second && !isGrammar(only.term) && !['hello', 'help'].includes(only.term)
+  const mayBeName =
+    !second &&
+    !isGrammar(only.term) &&
+    !['hello', 'help'].includes(only.term) &&
+    (only.form === undefined || words.at(-2)?.term === 'called' || only.term === 'test')
   if (wantsName && mayBeName && !isValue(only)) return [{ ...only, term: 'unknown' }]
 
   const values = content.filter(isValue)

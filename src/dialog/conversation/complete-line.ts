@@ -70,7 +70,7 @@ function fillFromMemory(typed: string, { subject, previous, offered }: Context, 
     return { ...marks, source: 'subject', sentence: amended, asks: { choices: [...subject.list] } }
   }
 
-  const text = place ? place.sentence.replace(blank, () => place.entry!) : typed
+  const text = place ? place.sentence.replace(blank, () => place.entry!) : nameOnlySnapshot(typed, subject.list)
   const answer = previous?.isOpen && previous.choices && readNames(text, previous.choices, reader)
   if (answer) return { ...replacement, sentence: previous.sentence.replaceAll(blank, () => answer) }
 
@@ -85,6 +85,12 @@ function fillFromMemory(typed: string, { subject, previous, offered }: Context, 
   if (isFilled) return { ...marks, ...filled, source: 'subject' }
   return amended ?? { ...marks, sentence: own, source: place ? 'subject' : 'typed' }
 }
+
+/** "That snapshot" is the only one of the last list. */
+const nameOnlySnapshot = (text: string, [only, second]: readonly string[]): string =>
+  only?.startsWith('snapshot ') && second === undefined
+    ? text.replace(/\b(?:that|this|ese|este) snapshot\b/i, () => only)
+    : text
 
 /** The sentence with a `blank` for its guest or node. */
 function toBlank(sentence: string, reader: Reader): string {
@@ -124,7 +130,7 @@ const measuredTopics: Readonly<Record<string, string>> = { memory: 'ram', cores:
 
 /** "One" after a verb of making: "take one now", "hazle uno". */
 const onePattern =
-  /(?<=\b(?:take|make|do|run|create|start|haz|hacer|saca|toma|crea|lanza|genera)(?:me|le)? )(?:(?:a new|a fresh|another) one|one|another|un[oa](?: nuev[oa])?|otr[oa])(?= ?(?:$|[?!.,]| (?:now|right|please|before|antes|just|first|so|for|of|then|tonight|tomorrow|ahora|ahorita|ya|de|a|para|por|porfa|entonces|manana|esta)\b))/
+  /(?<=\b(?:take|make|do|run|create|start|haz|hacer|saca|toma|crea|lanza|genera)(?:me|le)? )(?:(?:a new|a fresh|another) one|one|another|un[oa](?: nuev[oa])?|otr[oa])(?= ?(?:$|[?!.,]| (?:now|right|please|and|y|que|called|named|llamad[oa]|before|antes|just|first|so|for|of|then|tonight|tomorrow|ahora|ahorita|ya|de|a|para|por|porfa|entonces|manana|esta)\b))/
 
 /** Names what the sentence before was about, where this one only says "one" or has a bare amount: "make it 4" after "how many cores". */
 function withTopic(text: string, previous: string, reader: Reader): string {
@@ -142,11 +148,14 @@ function withTopic(text: string, previous: string, reader: Reader): string {
     ({ thing }) =>
       thing?.kind === (measured === 'cores' ? 'number' : 'size') || (measured === 'ram' && thing?.kind === 'number'),
   )
-  const hasOwnTopic = words.some(({ term, thing }) => Object.hasOwn(measuredTopics, term) || thing?.guest)
+  const hasOwnTopic = words.some(
+    ({ term, thing, clause }) =>
+      (Object.hasOwn(measuredTopics, term) && (term !== 'space' || clause === 0)) || thing?.guest,
+  )
   return measured &&
     hasBareAmount &&
     !hasOwnTopic &&
     words.some(({ form, term }) => form === 'imperative' || term === 'more')
-    ? append(text, measured)
+    ? append(text, measured, reader)
     : text
 }

@@ -5,7 +5,7 @@ import type { Inventory } from '../resolver/entities.ts'
 import { type Interpretation, interpret, type Reading } from '../resolver/interpret.ts'
 import { emptyInventory, getPhraseIndex } from '../resolver/phrase-index.ts'
 import { readSentence, type Sentence } from '../resolver/sentence.ts'
-import type { Word } from '../resolver/words.ts'
+import { isTooLong, type Word } from '../resolver/words.ts'
 
 /** The resolver, with the names that the person may see. */
 export interface Reader {
@@ -44,6 +44,14 @@ export interface Completion {
 
 export const isName = ({ thing }: Word): boolean => thing?.guest !== undefined || thing?.kind === 'node'
 
+export const listNames = (sentence: string, reader: Reader): string[] =>
+  isTooLong(sentence)
+    ? []
+    : reader
+        .read(sentence)
+        .words.filter(isName)
+        .map(({ thing }) => thing!.value)
+
 export const sizeKinds = ['size', 'memory', 'disk']
 
 export const isAmount = ({ thing }: Word): boolean => [...sizeKinds, 'cores'].includes(thing?.kind ?? '')
@@ -59,10 +67,14 @@ export function replaceWords(text: string, words: readonly Word[], replacement: 
   return result.replace(/ +/g, ' ').trim()
 }
 
-/** Adds words at the end of a sentence, before its punctuation. */
-export const append = (text: string, words: string): string => {
-  const end = text.split('').findLastIndex((character) => !'?!., '.includes(character)) + 1
-  return `${text.slice(0, end)} ${words}${text.slice(end)}`
+/** Adds words at the end of the clause that has the request, so that they do not become a part of its reason. */
+export function append(text: string, addition: string, reader: Reader): string {
+  const { words, requested } = reader.read(text)
+  const request = words.find((word) => requested.has(word) && (word.form === 'imperative' || word.term === 'need'))
+  const clause = text.slice(0, words.findLast((word) => word.clause === request?.clause)?.endIndex)
+
+  const end = clause.split('').findLastIndex((character) => !'?!., '.includes(character)) + 1
+  return `${text.slice(0, end)} ${addition}${text.slice(end)}`
 }
 
 /** The command that a sentence means, if that is one on this guest or node. */

@@ -5,28 +5,24 @@
  * resolver answers it, or Quorum asks which guest is meant. See docs/develop/architecture.md, "A conversation".
  */
 
-import { blank, type Turn } from '../../core/conversation.ts'
-import { UserError } from '../../core/errors.ts'
+import type { UserError } from '../../core/errors.ts'
 import { interpolate, type Language, type Locale } from '../../core/language.ts'
-import { type Message, questionCode } from '../../core/message.ts'
-import { decide } from '../../orders/decisions.ts'
+import type { Message } from '../../core/message.ts'
 import type { DispatchServices, TypedLine } from '../../orders/events.ts'
 import { tryReadLine } from '../../orders/read-order.ts'
-import { describeQuestion, withdrawOffer } from '../buttons/offer-buttons.ts'
+import { describeQuestion } from '../buttons/offer-buttons.ts'
 import { questionCard } from '../resolver/cards.ts'
 import { languageOfLine } from '../resolver/guess-line.ts'
-import { type Interpretation, interpretExactLine } from '../resolver/interpret.ts'
+import type { Interpretation } from '../resolver/interpret.ts'
 import { type Resolution, resolveLine, splitOptions } from '../resolver/resolve-line.ts'
 import { resolverTexts } from '../resolver/texts.ts'
-import { looksLikeName } from '../resolver/unaccounted.ts'
-import { isTooLong } from '../resolver/words.ts'
-import { type CompletedLine, type Context, completeLine } from './complete-line.ts'
-import { isName, type Reader, replaceWords } from './completion.ts'
+import { isTooLong, looksLikeName } from '../resolver/words.ts'
+import type { CompletedLine } from './complete-line.ts'
+import { listNames, type Reader } from './completion.ts'
 import { recall, remember } from './history.ts'
-import { findAgreeButton, findOpenQuestion, type OpenQuestion, toRefusal } from './open-question.ts'
+import { findAgreeButton, findOpenQuestion, type OpenQuestion, withdraw } from './open-question.ts'
 import { readReply } from './replies.ts'
-import { openScene, type Scene } from './scene.ts'
-import { findAlertsAbove } from './subjects.ts'
+import { understand } from './understand.ts'
 
 /** After "no, …", the rest of the line is answered only if it is understood this well. Otherwise it explains the no. */
 const minScoreAfterRefusal = 0.8
@@ -44,7 +40,9 @@ export async function converse(
   const { sentence: text, isExplained } = splitOptions(typed.text)
   const reply = readReply(text)
 
-  const { scene, completed } = await complete({ typed, locale: typedLocale, history }, question, refusal, services)
+  const isExactName = /^unknown-(?:guest|node)/.test(refusal.code)
+  const talk = { typed, locale: typedLocale, history, question, isExactName }
+  const { scene, completed, interpretation } = await understand(talk, services)
   const { reader, inventory } = scene
 
   // A line such as "no" or "web2" has no language of its own.
@@ -63,8 +61,8 @@ export async function converse(
     return { kind: 'unresolved', locale, says, remark: remindOf(question, locale.language) }
   }
 
-  const interpretation = interpretCompleted(completed, scene, services)
-  if (reply && interpretation.verdict !== 'sure') return { kind: 'unresolved', locale, says: texts.nothingAsked }
+  if (reply && interpretation.verdict !== 'sure')
+    return { kind: 'unresolved', locale, says: found ? texts.leftBehind : texts.nothingAsked }
 
   const [reading] = interpretation.readings
   const isUnderstood = !completed.asks && ['sure', 'partial'].includes(interpretation.verdict)
@@ -117,88 +115,6 @@ export async function converse(
   return { ...resolution, locale }
 }
 
-/** Memory stays in its cluster: a line that leans on it is read there, and any other where it would be read without memory. */
-async function complete(
-  talk: { typed: TypedLine; locale: Locale; history: Turn[] },
-  question: OpenQuestion | undefined,
-  refusal: UserError,
-  services: DispatchServices,
-): Promise<{ scene: Scene; completed: CompletedLine }> {
-  const { sentence: text } = splitOptions(talk.typed.text)
-  const asTyped: CompletedLine = { sentence: text, source: 'typed', isCorrection: false, isRefusal: false }
-  const offered =
-    question && !findAgreeButton(question)
-      ? (question.card.message.actions?.flatMap(({ line }) => line ?? []) ?? [])
-      : []
-  const isExactName = /^unknown-(?:guest|node)/.test(refusal.code)
-
-  const completeIn = async (scene: Scene): Promise<CompletedLine> => {
-    const { subject, reader } = scene
-    if (!subject || isTooLong(text)) return asTyped
-
-    const reply = readReply(text)
-    // The card has asked whether some words may be left out, and now shows the plan without them.
-    const isYesToRest = reply !== 'no' && question?.card.message.error?.code === questionCode && offered.length === 1
-    if (reply)
-      return isYesToRest ? { ...asTyped, sentence: offered[0]!, source: 'amendment', isCorrection: true } : asTyped
-
-    const previous = await findPrevious(scene.turns, question, services)
-    const completed = completeLine(text, { subject, previous, offered }, reader, isExactName)
-    if (completed.source === 'typed' || completed.asks) return completed
-
-    const typedNames = listNames(text, reader)
-    const remembered = reader
-      .read(completed.sentence)
-      .words.filter(({ thing }) => thing?.guest && !typedNames.includes(thing.value))
-    if (!(await subject.isReplaced(remembered.map(({ thing }) => thing!.guest!.vmid)))) return completed
-    return {
-      ...completed,
-      sentence: replaceWords(completed.sentence, remembered, blank),
-      asks: { choices: [], cause: 'subject-gone' },
-    }
-  }
-
-  const scene = await openScene(talk, await findAlertsAbove(talk.typed, talk.history, services), services)
-  const completed = await completeIn(scene)
-  if (completed.source !== 'typed' || !scene.isClusterFromMemory) return { scene, completed }
-
-  const ownScene = await openScene({ ...talk, history: [] }, [], services)
-  return { scene: ownScene, completed: await completeIn(ownScene) }
-}
-
-async function findPrevious(
-  turns: readonly Turn[],
-  question: OpenQuestion | undefined,
-  { outbox }: DispatchServices,
-): Promise<Context['previous']> {
-  const turn = turns.find(
-    ({ sentence, line, choices }) =>
-      sentence !== undefined && (line !== undefined || choices !== undefined) && !line?.startsWith('hello'),
-  )
-  if (!turn) return undefined
-
-  // The question may be a form or a confirmation that has followed the yes to this turn.
-  const isAsked = question !== undefined && (question.turn === turn || question.turn.sentence === undefined)
-  const isRefused = turn === turns[0] && (await outbox.find(turn.card))?.message.state === 'refused'
-  return { sentence: turn.sentence!, choices: turn.choices, isOpen: isAsked || isRefused }
-}
-
-/** An exact line whose values were replaced stays exact, so that none of its arguments is lost. */
-function interpretCompleted(
-  { sentence, source }: CompletedLine,
-  { reader }: Scene,
-  { catalogue }: DispatchServices,
-): Interpretation {
-  const interpretation = reader.interpret(sentence)
-  const exact = source === 'amendment' ? interpretExactLine(sentence, catalogue) : undefined
-  const [reading] = interpretation.readings
-  const isOtherCommand =
-    interpretation.verdict === 'sure' &&
-    !interpretation.readings.some(({ entry }) => entry.file === exact?.readings[0]?.entry.file)
-  const hasWordAsName = /\bcalled\b/.test(sentence) && reading !== undefined
-  return exact && !isOtherCommand && !hasWordAsName ? exact : interpretation
-}
-
 /** A question in between, such as "wait, is it running?", withdraws nothing. */
 function withdraws(
   { sentence, isCorrection, isRefusal, source }: CompletedLine,
@@ -209,32 +125,6 @@ function withdraws(
     return (isRefusal && !sentence.includes('?')) || (isCorrection && source === 'amendment')
   return isCorrection || (!isTooLong(sentence) && reader.read(sentence).doubts.some(({ term }) => term === 'not'))
 }
-
-async function withdraw(
-  question: OpenQuestion,
-  typed: TypedLine,
-  language: Language,
-  services: DispatchServices,
-): Promise<void> {
-  // A card that has only asked for a word has nothing to withdraw.
-  if (!question.card.message.actions?.length) return
-
-  try {
-    if (question.pending) await decide(toRefusal(question, typed), question.pending, language, services)
-    else await withdrawOffer(question.card, typed.event, services)
-  } catch (error) {
-    // It has been answered or has expired meanwhile, and its card says so.
-    if (!(error instanceof UserError)) throw error
-  }
-}
-
-const listNames = (sentence: string, reader: Reader): string[] =>
-  isTooLong(sentence)
-    ? []
-    : reader
-        .read(sentence)
-        .words.filter(isName)
-        .map(({ thing }) => thing!.value)
 
 /** A line with another name, number or time may be a correction that was not understood, so a yes must not pass it. */
 function namesNothingNew(sentence: string, { turn }: OpenQuestion, reader: Reader): boolean {

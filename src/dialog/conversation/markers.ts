@@ -9,7 +9,7 @@ import { normalizeWord } from '../../core/normalize-word.ts'
 export type Relation = 'refusal' | 'correction' | 'repetition' | 'addition'
 
 const refusals = 'no|nope|nah|wait|hold on|hang on|espera|esperate'
-const corrections = `sorry|oops|whoops|my bad|my mistake|actually|but|i meant?(?: to say)?|meant|rather|better|scratch that|cancel that|never ?mind|on second thought|wrong (?:one|vm|node)|\
+const corrections = `sorry|oops|whoops|my bad|my mistake|actually|but|i meant?(?: to say)?|meant|typo|rather|better|scratch that|cancel that|never ?mind|on second thought|wrong (?:one|vm|node)|\
 perdon(?:a|ame)?|disculpa|uy|pero|mejor|mas bien|en realidad|me (?:equivoque|confundi)|(?:quise|queria) decir|me referia a|digo`
 const agreements = 'yes|yeah|yep|si|ok(?:ay)?|vale|dale|bueno|listo|hmm+|oh|ah|thanks|gracias'
 
@@ -17,8 +17,8 @@ const agreements = 'yes|yeah|yep|si|ok(?:ay)?|vale|dale|bueno|listo|hmm+|oh|ah|t
 const beforeValue: Readonly<Record<Exclude<Relation, 'refusal'>, string>> = {
   correction: `(?:lets )?(?:make|change|set|give|do) (?:it|that)(?: to)?|(?:it )?should be|(?:it|that) was|its|try|use|not now|just|only|\
 era|es|que sean?|ponle|dale|hazl[oa]|(?:cambial[oa]|dejal[oa]|subel[oa]|bajal[oa]) (?:a|en)|ahora no|usa|solo`,
-  repetition: `(?:(?:do|now) )?(?:the )?same(?: thing)?(?: (?:for|with|on|to))?|do (?:it|that) (?:for|on|to)|(?:what|how) about|now|then|next|\
-(?:haz )?lo mismo(?: (?:para|con|en|a))?|igual(?: (?:para|con|en|a))?|que (?:tal|hay de)|ahora`,
+  repetition: `(?:(?:do|now) )?(?:the )?same(?: thing)?(?: (?:for|with|on|to))?|do (?:it|that) (?:for|on|to)|(?:what|how) about|ditto|likewise|now|then|next|after that|\
+(?:haz )?lo mismo(?: (?:para|con|en|a))?|igual(?: (?:para|con|en|a))?|que (?:tal|hay de)|ahora|(?:despues|luego)(?= (?:el|la|a|con) | \\S+$)`,
   addition: 'and|also|plus|y|tambien',
 }
 
@@ -47,7 +47,7 @@ const valueMarkers: readonly Marker[] = [
   [undefined, atStart(agreements)],
   ['addition', /,? (?:too|also|as well|tambien)(?=(?: please| por favor| porfa)?[\s.!?]*$)/],
   ['repetition', /,? (?:the )?(?:same|igual|lo mismo)(?=[\s.!?]*$)/],
-  ['correction', /,? (?:sorry|i meant?|perdon|mejor|digo)(?=[\s.!?]*$)/],
+  ['correction', /,? (?:sorry|rather|i meant?|perdon|mejor|digo)(?=[\s.!?]*$)/],
 ]
 
 export interface Unmarked {

@@ -4,13 +4,18 @@
  * Such a card is an offer, a form or the confirmation of the person's own change. An approval is never among them, and a click
  * that comes from here is checked like any other.
  */
+
 import type { Card } from '../../core/cards/outbox.ts'
 import type { Turn } from '../../core/conversation.ts'
+import { UserError } from '../../core/errors.ts'
+import type { Language } from '../../core/language.ts'
 import { type Action, asksBack, offerCode, questionCode } from '../../core/message.ts'
 import type { PendingOrder } from '../../core/order.ts'
+import { decide } from '../../orders/decisions.ts'
 import type { Click, DispatchServices, TypedLine } from '../../orders/events.ts'
 import { tryReadLine } from '../../orders/read-order.ts'
 import { unwrapLine } from '../../syntax/pasted.ts'
+import { withdrawOffer } from '../buttons/offer-buttons.ts'
 import { isGrammar } from '../resolver/lexicon.ts'
 import { emptyInventory, getPhraseIndex } from '../resolver/phrase-index.ts'
 import { isTooLong, readWords } from '../resolver/words.ts'
@@ -100,11 +105,29 @@ function findNameClick(question: OpenQuestion, typed: TypedLine, { catalogue }: 
   return { ...toClick(submit, question, typed), values: { [form.fields[0].name]: text } }
 }
 
-export const toRefusal = ({ card, pending }: OpenQuestion, typed: TypedLine): Click => ({
+const toRefusal = ({ card, pending }: OpenQuestion, typed: TypedLine): Click => ({
   ...typed,
   card: card.key,
   action: pending?.kind === 'form' ? 'form.cancel' : 'cancel',
 })
+
+export async function withdraw(
+  question: OpenQuestion,
+  typed: TypedLine,
+  language: Language,
+  services: DispatchServices,
+): Promise<void> {
+  // A card that has only asked for a word has nothing to withdraw.
+  if (!question.card.message.actions?.length) return
+
+  try {
+    if (question.pending) await decide(toRefusal(question, typed), question.pending, language, services)
+    else await withdrawOffer(question.card, typed.event, services)
+  } catch (error) {
+    // It has been answered or has expired meanwhile, and its card says so.
+    if (!(error instanceof UserError)) throw error
+  }
+}
 
 /** A card that offers several commands has none. */
 export function findAgreeButton({ card, pending }: OpenQuestion): Action | undefined {

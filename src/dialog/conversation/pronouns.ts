@@ -9,29 +9,31 @@ import { blank } from '../../core/conversation.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
 import type { Reading } from '../resolver/interpret.ts'
 import type { Sentence } from '../resolver/sentence.ts'
-import { isPlural, looksLikeName } from '../resolver/unaccounted.ts'
+import { isPlural } from '../resolver/unaccounted.ts'
 import { isSilent } from '../resolver/weights.ts'
-import { isUnknown, type Word } from '../resolver/words.ts'
+import { isUnknown, looksLikeName, type Word } from '../resolver/words.ts'
 import { append, type Completion, isName, type Reader, readWithName, replaceWords } from './completion.ts'
 import type { Subject } from './subjects.ts'
 
-const singular = String.raw`(?<!(?:call|name) )it(?:['’]?s)?|(?:that|this|the same) one|(?:that|this)(?= ?(?:$|[?!.,]| (?:to|now|up|down|off|on|please)\b))|there(?=[?!.]*$)|ella|sus?|ahi|alli|(?:es[aeo]|est[eo])(?= ?(?:$|[?!.,]| (?:a|al|en|por|porfa)\b))`
+const singular = String.raw`(?<!(?:call|name) )it(?:['’]?s)?|(?:that|this|the same) one|(?:that|this)(?= ?(?:$|[?!.,]| (?:to|now|up|down|off|on|please)\b))|there(?=[?!.]*$)|ella|sus?|(?:para )?(?:ahi|all[ia])|(?:es[aeo]|est[eo])(?= ?(?:$|[?!.,]| (?:a|al|en|por|porfa)\b))`
 const severalGuests =
   '(?:(?:all|both) of )?(?:them|those|these)(?: (?:all|both))?|both|their|amb[oa]s|(?:las|los) dos|ell[oa]s|es[oa]s(?= ?(?:$|[?!.,]))'
 const guestNouns = 'vm|machine|guest|container|maquina|contenedor'
 const nodeNouns = 'node|host|nodo'
-const pointer = 'that|this|the same|es[ae]|est[ae]|(?:el|la) mism[oa]'
+const pointer = 'its|su|that|this|the same|es[ae]|est[ae]|(?:el|la) mism[oa]'
 
 const pronounPattern = new RegExp(
   `\\b(?:(?:${pointer}) (?:(?<guest>${guestNouns})|(?<node>${nodeNouns})|server|servidor|box)|(?<plural>${severalGuests})|${singular})(?![\\w-])`,
   'g',
 )
 
+const placePattern = /(?:there|ahi|all[ia])$/
+
 /** "A vm" and "otra máquina" are not the one that was talked about. */
 const indefinitePattern = new RegExp(`\\b(?:an?|un[ao]?) (?:new )?(?:${guestNouns}|${nodeNouns})\\b`)
 /** These go on with the subject without a pronoun: "and the disk?", "any snapshots?", "cuánta ram tiene". */
 const continuationPattern =
-  /^\W*(?:and|y|what about|how about)\b|\b(?:tiene|esta|corre|sigue|usa|anda|le|snapshots|backups|respaldos|ip)\b/
+  /^\W*(?:and|y|what about|how about)\b|\b(?:tiene|esta|corre|sigue|usa|anda|le|snapshots|backups|respaldos|ip|happened|paso)\b/
 
 /** A bulk change by a pronoun must stay small enough to be read on its card. */
 export const maxNamesAtOnce = 10
@@ -86,6 +88,8 @@ function listCandidates(subject: Subject, { words }: Sentence, gap: Gap): string
   )
   const guests = gap.kind === 'node' || isAboutOtherGuests ? [] : subject.guests
   const nodes = gap.kind === 'guest' ? [] : subject.nodes
+  // "Where is db?" is answered with a node.
+  if (gap.kind === 'node' && nodes.length === 0) return [subject.hosts]
 
   // Under the alert that a node has failed, "it" is that node, and "them" are its guests.
   const isNodeLikelier = nodes.length === 1 && guests.length > 1 && !gap.isPlural && subject.list.length === 0
@@ -134,13 +138,14 @@ function findGap({ text, words }: Sentence, reader: Reader): Gap | undefined {
     word.endIndex <= position &&
     (isName(word) || looksLikeName(word) || (isUnknown(word) && words[index + 1]?.term === 'be'))
   const namesGuest = words.some(({ thing }) => thing?.guest)
-  const isPlace = /^(?:there|ahi|alli)$/.test(pronouns[0]?.[0] ?? '') || pronouns[0]?.groups?.node !== undefined
+  const isPlace = placePattern.test(pronouns[0]?.[0] ?? '') || pronouns[0]?.groups?.node !== undefined
   if ((namesGuest && !isPlace) || (!isPlace && words.some(isOwnSubject))) return undefined
 
   if (pronouns[0]) {
     const { guest, plural } = pronouns[0].groups!
     const sentence = pronouns.reduceRight((result, { 0: pronoun, index }) => {
-      const replacement = /^it['’]s$/.test(pronoun) ? `${blank} is` : blank
+      let replacement = /^it['’]s$/.test(pronoun) ? `${blank} is` : blank
+      if (pronoun.startsWith('para ')) replacement = `a ${blank}`
       return result.slice(0, index) + replacement + result.slice(index + pronoun.length)
     }, text)
     const kind = guest === undefined ? 'any' : 'guest'
@@ -156,14 +161,7 @@ function findGap({ text, words }: Sentence, reader: Reader): Gap | undefined {
   const hasWrongName = reader.interpret(text).readings[0]?.values.guest !== undefined
   return hasWrongName || indefinitePattern.test(normalized)
     ? undefined
-    : { sentence: addToOrder(text, words), kind: 'any', isPlural: false, isPointedAt: false }
-}
-
-/** The subject belongs to the order, and not to a reason after it. */
-function addToOrder(text: string, words: readonly Word[]): string {
-  const clause = words.find(({ form }) => form === 'imperative')?.clause
-  const end = words.findLast((word) => word.clause === clause)?.endIndex ?? text.length
-  return append(text.slice(0, end), blank) + text.slice(end)
+    : { sentence: append(text, blank, reader), kind: 'any', isPlural: false, isPointedAt: false }
 }
 
 /** The pronoun that Spanish writes onto an order: "la" in "apágala". */

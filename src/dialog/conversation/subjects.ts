@@ -21,6 +21,8 @@ export interface Subject {
   /** As a sentence would name them. */
   guests: string[]
   nodes: string[]
+  /** The node of the guest, if there is one guest. */
+  hosts: string[]
   /** What "the second one" counts in. */
   list: string[]
   /** A guest that was talked about cannot be found any more. */
@@ -67,10 +69,12 @@ export async function findSubject(
 
   const newest = mentions.find(({ things, isGone }) => things.length > 0 || isGone)
   const things = newest?.things ?? []
+  const guests = things.filter(({ guest }) => guest)
   const listed = mentions.find(({ list }) => list !== undefined)
 
   return {
-    guests: things.filter(({ guest }) => guest).map((thing) => nameOf(thing, inventory)),
+    hosts: guests.length === 1 ? [guests[0]!.guest!.node] : [],
+    guests: guests.map((thing) => nameOf(thing, inventory)),
     nodes: things.filter(({ kind }) => kind === 'node').map(({ value }) => value),
     list: listed?.list ?? [],
     isGone: newest?.isGone ?? false,
@@ -119,11 +123,18 @@ async function readMention(
   const rows = turn.choices?.length ? [...turn.choices] : listRows(card, path, inventory, catalogue)
   const rowThings = findThings(rows ?? [], inventory).filter(({ kind }) => kind !== 'template')
 
-  // A list is about its rows, and a sentence that has led to no command about whatever it names.
-  const isAboutRows = turn.choices !== undefined || path.endsWith(' list') || guests.length + nodes.length === 0
-  const named = findThings(created === undefined ? [...guests, ...nodes] : [created], inventory)
-  const inSentence = turn.line === undefined ? findThings(turn.sentence?.split(/[^\w.-]+/) ?? [], inventory) : []
-  const things = [...(isAboutRows ? rowThings : []), ...named, ...inSentence]
+  // A sentence may name more than its command has taken: "are web1 and db1 running?"
+  const inSentence = findThings(turn.sentence?.split(/[^\w.-]+/) ?? [], inventory).filter(
+    ({ value }) => !/^\d+$/.test(value),
+  )
+  const named =
+    created === undefined
+      ? [...findThings([...guests, ...nodes], inventory), ...inSentence]
+      : findThings([created], inventory)
+  const isAboutRows =
+    turn.choices !== undefined || named.length === 0 || (path.endsWith(' list') && !named.some(({ guest }) => guest))
+  const all = [...(isAboutRows ? rowThings : []), ...named]
+  const things = [...new Map(all.map((thing) => [thing.guest?.vmid ?? thing.value, thing])).values()]
 
   return {
     path,

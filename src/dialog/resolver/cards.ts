@@ -29,7 +29,7 @@ import type { Inventory } from './entities.ts'
 import type { Interpretation } from './interpret.ts'
 import type { InexactLine, Preview } from './preview.ts'
 import { resolverTexts } from './texts.ts'
-import { looksLikeName } from './unaccounted.ts'
+import { looksLikeName } from './words.ts'
 
 export type Offer = Exclude<Preview, { kind: 'refused' }>
 

@@ -211,20 +211,17 @@ export class ArgumentFiller {
     return word && 'true'
   }
 
-  /** Where only some durations are allowed, a question gets the shortest one that is long enough. A change gets no other one. */
+  /** Where only some durations are allowed, this chooses an end time instead, or else the shortest one that is long enough. */
   #findDuration(options: readonly string[] | undefined): string | undefined {
     const [word] = this.#pool.listEntities(['duration'])
     if (!word) return undefined
 
-    const { value } = word.thing!
+    const value = this.#pool.take(word)
     const isLongEnough = (option: string): boolean => parseDurationMs(option)! >= parseDurationMs(value)!
     const chosen = options ? (options.find(isLongEnough) ?? options.at(-1)!) : value
-    if (this.#command.risk === 'reads' || parseDurationMs(chosen) === parseDurationMs(value)) {
-      this.#pool.take(word)
-      return chosen
-    }
+    if (parseDurationMs(chosen) === parseDurationMs(value) || !('until' in this.#command.args.shape)) return chosen
 
-    if ('until' in this.#command.args.shape) this.values.until ??= `in ${this.#pool.take(word)}`
+    this.values.until ??= `in ${value}`
     return undefined
   }
 
@@ -245,6 +242,11 @@ export class ArgumentFiller {
   /** "The graph of the last 7 days" is that of the shortest period which covers them. */
   #widenPeriod(): void {
     const [word] = 'period' in this.values ? this.#pool.listEntities(['duration']) : []
+    // "Last week" in a phrase stands for any word of the past, such as "changed".
+    const past = this.#pool.words.filter(
+      (one) => this.#pool.used.has(one) && (one.term === 'past' || one.form === 'past'),
+    )
+    if ('period' in this.values && past.some(({ text }) => !findPeriodWord(text))) this.#pool.emptyPlaces.add('period')
     if (!word) return
 
     const wantedMs = parseDurationMs(this.#pool.take(word))!

@@ -24,12 +24,13 @@ import type { Inventory } from './entities.ts'
 import { isGrammar } from './lexicon.ts'
 import { listUnmatchedWords, type Match, type MatchContext, matchPattern } from './match.ts'
 import { emptyInventory, getPhraseIndex } from './phrase-index.ts'
+import { listReasonWords } from './reasons.ts'
 import { isLoneVerb, isRequested } from './requested.ts'
 import { detectSentenceLanguage, readSentence, type Sentence } from './sentence.ts'
 import { findTimeOfChange, type TimeOfChange } from './time-of-change.ts'
-import { listReasonWords, listUnaccountedWords, looksLikeName, mayBeSmallTalk } from './unaccounted.ts'
+import { isRounded, listUnaccountedWords, mayBeSmallTalk } from './unaccounted.ts'
 import { isVague } from './weights.ts'
-import { isTooLong, isUnknown, type Word } from './words.ts'
+import { isTooLong, isUnknown, looksLikeName, type Word } from './words.ts'
 
 /** One thing that a sentence may mean. */
 export interface Reading {
@@ -187,22 +188,26 @@ function decide(context: MatchContext): Decision {
   const requested = matches.filter((match) => !isChange(match) || isRequested(match, context))
   const allowed = requested.filter((match) => !isChange(match) || listUnaccountedWords(match, context).length === 0)
 
-  // A question that fits less well and happens to drop nothing is not what was asked either.
-  const [best] = requested
-  if (
-    best &&
-    !allowed.includes(best) &&
-    !(allowed[0] && isChange(allowed[0])) &&
-    (allowed[0]?.score ?? 0) < best.score
-  ) {
-    const unaccounted = listUnaccountedWords(best, context)
-    const isSmallTalkLeft = unaccounted.every((word) => mayBeSmallTalk(word, sentence.words))
+  const best = requested.find((match) => !allowed.includes(match))
+  const unaccounted = best ? listUnaccountedWords(best, context) : []
+  if (best && !isBetter(allowed[0], best, unaccounted)) {
+    const isSmallTalkLeft = unaccounted.every((word) => mayBeSmallTalk(word, sentence.words) || isRounded(word, best))
     return { verdict: 'partial', readings: [toReading(best, context)], unaccounted, isSmallTalkLeft }
   }
 
   const readings = selectMatches(allowed).map((match) => toReading(match, context))
   const verdict = judge(readings[0], matches, allowed, sentence)
   return verdict === 'refrain' ? { verdict, readings, unaccounted: [...sentence.doubts] } : { verdict, readings }
+}
+
+/**
+ * Whether a match that drops nothing is taken in place of a change that would drop some words. A change that fits no better must
+ * make use of these words, since otherwise it only knows less about them.
+ */
+function isBetter(match: Match | undefined, blocked: Match, dropped: readonly Word[]): boolean {
+  if (!match) return false
+  if (!isChange(match)) return match.score >= blocked.score
+  return match.score > blocked.score || match.entry === blocked.entry || dropped.some((word) => match.used.has(word))
 }
 
 /** @param first the likeliest of the `allowed` matches */

@@ -31,6 +31,12 @@ export function findNewName(words: readonly Word[], used: ReadonlySet<Word>): Wo
     (word) => (isNoun(word) || ['fine', 'new'].includes(word.term)) && follows(word, 'snapshot'),
   ]
 
-  const unused = words.filter((word) => !used.has(word))
+  // In "snapshot db1 and db2" and "db1, db2", the second name is a guest that does not exist.
+  const isListed = (word: Word): boolean => {
+    const before = words.slice(0, words.indexOf(word)).findLast(({ term }) => term !== 'to' && term !== 'filler')
+    return before?.term === 'and' || (before?.thing?.guest !== undefined && before.clause !== word.clause)
+  }
+
+  const unused = words.filter((word) => !used.has(word) && !isListed(word))
   return signsByStrength.flatMap((hasSign) => unused.filter(hasSign))[0]
 }

@@ -40,7 +40,7 @@ const placePattern = /(?<=\{)\w+(?=\})/g
 export class PhraseIndex {
   readonly lexicon = new Lexicon()
   readonly #patterns: Pattern[]
-  readonly #termsByPath = new Map<string, Set<string>>()
+  readonly #termsByKey = new Map<string, Set<string>>()
   readonly #documents: Documents
 
   constructor(catalogue: Catalogue) {
@@ -74,12 +74,18 @@ export class PhraseIndex {
       .map(({ id }) => this.#patterns[id]!)
   }
 
-  /** The terms of all phrases of a command. */
-  termsOf({ path }: Entry): ReadonlySet<string> {
+  /**
+   * The terms of a command's phrases.
+   * @param args leaves out the phrases that imply other arguments than these, such as `overwrite:true`
+   */
+  termsOf({ path }: Entry, args?: string): ReadonlySet<string> {
+    const isCounted = (pattern: Pattern): boolean =>
+      pattern.entry.path === path && (args === undefined || pattern.args === '' || pattern.args === args)
+
+    const key = `${path} ${args}`
     const terms =
-      this.#termsByPath.get(path) ??
-      new Set(this.#patterns.filter(({ entry }) => entry.path === path).flatMap((pattern) => pattern.terms))
-    this.#termsByPath.set(path, terms)
+      this.#termsByKey.get(key) ?? new Set(this.#patterns.filter(isCounted).flatMap((pattern) => pattern.terms))
+    this.#termsByKey.set(key, terms)
     return terms
   }
 

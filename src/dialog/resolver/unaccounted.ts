@@ -5,31 +5,19 @@
  * used by the phrase or an argument, be a known filler, or belong to a reason that the offer quotes. This holds for all commands,
  * whatever their phrases say. Any other word is asked about, and nothing is planned.
  */
+
 import { normalizeWord } from '../../core/normalize-word.ts'
+import { parseDurationMs } from '../../core/values/duration.ts'
 import { isPastDay } from './days.ts'
 import { isGrammar } from './lexicon.ts'
 import { listUnmatchedWords, type Match, type MatchContext } from './match.ts'
+import { conditionPattern, listReasonWords, symptomTerms } from './reasons.ts'
 import { isLooseTimeWord, postpones } from './time-of-change.ts'
 import { isVague } from './weights.ts'
-import { isUnknown, type Word } from './words.ts'
+import { isUnknown, looksLikeName, type Word } from './words.ts'
 
 /** Words that ask to see something. */
 const viewingTerms = ['list', 'show', 'status', 'check']
-
-/** These give the reason for a change also without a comma: "restart web it hangs". */
-const symptomTerms = ['trouble', 'slow', 'down', 'failed', 'stopped', 'load', 'ack', 'help']
-
-/** These make a clause a statement, and no further part of the request. */
-const statementTerms = ['be', 'subject', 'need', 'hello', 'thanks', 'unused', ...symptomTerms]
-
-/** "Drain pve3, hay que cambiar la fuente" tells of work that people will do. */
-const dutyPattern = /^(?:vamos a|hay que|tenemos que|tengo que|toca|gotta|have to)$/i
-
-/** What follows says when the change is wanted, or limits it: "after the backup", "but keep its disks". */
-const conditionPattern = /^(?:after|until|while|despues|hasta|mientras|sin que)$/
-const objectionPattern = /^(?:but|pero)$/
-/** What follows may be a purpose as well as a value: "para el proveedor", "para pve4". */
-const purposePattern = /^(?:for .*|para|before|antes)$/
 
 /** After these stands the name of something: "to zeus", "and mail". */
 const beforeNamePattern = /^(?:to|into|onto|on|in|from|of|and|&|as|with|al?|en|del?|desde|y|con|como)$/
@@ -53,44 +41,18 @@ export function listUnaccountedWords(match: Match, context: MatchContext): Word[
   // In "create test1" the name may be a slip, or a guest that was meant in another way. Proxmox would make a second one.
   const isTakenName = ({ text, thing }: Word): boolean =>
     'vmid' in match.entry.command.args.shape && thing?.guest !== undefined && text === match.values.name
-  return [...dropped, ...[...match.used].filter(isTakenName)]
+  return [...dropped, ...[...match.used].filter((word) => isTakenName(word) || isRounded(word, match))]
 }
 
-/** The clauses that say why the change is wanted, and nothing about the change itself. */
-export function listReasonWords({ asides, keywords, pattern }: Match, { sentence, index }: MatchContext): Word[] {
-  const isReason = (clause: number): boolean => {
-    const words = sentence.words.filter((word) => word.clause === clause)
-    const marker = words[0]!.term === 'because' ? normalizeWord(words[0]!.text) : undefined
-    const isStatement = words
-      .filter((word) => !isUnknown(word))
-      .some(
-        ({ term, form, text }) =>
-          statementTerms.includes(term) || dutyPattern.test(text) || (form && form !== 'imperative'),
-      )
-    const isBeforeOrder = keywords.every((keyword) => keyword.clause > clause)
-    const isInterjection = isBeforeOrder && words.length === 1 && isUnknown(words[0]!) && !looksLikeName(words[0]!)
-
-    // "…, overwriting the original" is a part of the request, as the command's other phrases show.
-    const isOwnWord = ({ term }: Word): boolean =>
-      index.termsOf(pattern.entry).has(term) &&
-      !isVague(term) &&
-      !statementTerms.includes(term) &&
-      !keywords.some((keyword) => keyword.term === term)
-    if (marker === undefined && !isBeforeOrder && words.some(isOwnWord)) return false
-    if (marker === undefined) return isInterjection || (isStatement && !words.some(({ term }) => term === 'when'))
-    if (conditionPattern.test(marker)) return false
-    if (objectionPattern.test(marker)) return isStatement && isBeforeOrder
-    return !purposePattern.test(marker) || !words.some((word) => looksLikeName(word) || isPastDay(word))
-  }
-
-  return [...asides].filter(({ clause }) => isReason(clause))
-}
+/** The command allows only some durations, and would take another one than this. */
+export const isRounded = ({ thing }: Word, { values }: Match): boolean =>
+  thing?.kind === 'duration' && values.for !== undefined && parseDurationMs(values.for) !== parseDurationMs(thing.value)
 
 function canBeLeftOut(word: Word, match: Match, { sentence, index }: MatchContext): boolean {
   const { term, thing, form } = word
   const { command } = match.entry
   const used = [...match.used]
-  const isRelated = index.termsOf(match.pattern.entry).has(term)
+  const isRelated = index.termsOf(match.pattern.entry, match.pattern.args).has(term)
   const before = normalizeWord(sentence.words[sentence.words.indexOf(word) - 1]?.text ?? '')
 
   const hasTarget = used.some((one) => one.thing?.guest || one.thing?.kind === 'node')
@@ -116,9 +78,6 @@ function canBeLeftOut(word: Word, match: Match, { sentence, index }: MatchContex
   // Any other known word asks for something else: "stop the backup of web" does not stop web.
   return isGrammar(term) || isVague(term) || symptomTerms.includes(term) || isRelated
 }
-
-/** No everyday word has digits or hyphens. */
-export const looksLikeName = (word: Word): boolean => isUnknown(word) && !word.thing && /[\d_-]/.test(word.text)
 
 /** Whether a word may well be small talk. One that stands where a name or the verb's object would is none: "restart nginx on web". */
 export function mayBeSmallTalk(word: Word, words: readonly Word[]): boolean {

@@ -18,7 +18,7 @@ export const english: Vocabulary = {
     oh, um, well, actually, basically, exactly, whole, sorry, urgent, urgently, immediately, going, doing, looking like,
     at the moment, right away, for me, for us, for now, using, via, been, be, being, as well, bot, latest, last, newest,
     somewhere else, elsewhere, only, simply, damn, stupid, bloody, effing, main, production, prod, small, big, linux, work, works, yet, says, itself, by itself, possible, proper, without downtime, no downtime,
-    wtf, woke up, hmm, hm, uh, ah, ugh, alright then, cool, great, nice, perfect, yeah, mate, buddy, bro, lol, anyway, anymore,
+    wtf, woke up, hmm, hm, uh, ah, ugh, alright then, cool, great, nice, perfect, yeah, mate, buddy, bro, lol, anyway, for a bit, for a while, for a moment, anymore,
     real fast, first thing, straight away, ahead, total, in total, same, go on, under, around, along, per, kind of,
     sort of, a sec, rn, btw, fyi, tho, though, guy, folks, boss, just in case, to be safe, on the safe side, while youre at it,
     beforehand, manually, manual, completely`,

@@ -53,7 +53,7 @@ export const spanish: Vocabulary = {
     actual, actualmente, todavia, aun, mismo, entre, ultimo, ultima, ultimos, ultimas, ahora mismo,
     a otro lado, maldita, maldito, pinche, dichosa, bendita, aparece, sale, dice, sin downtime, sin caida, en caliente,
     entonces, mmm, eh, uy, vale, perfecto, genial, nomas, no mas, rapidito, de una, de una vez, de inmediato, amigo, jefe, total,
-    en total, misma, por si acaso, por las dudas, manualmente, completamente, compa, parce, wey, po`,
+    en total, misma, un rato, un ratito, un momento, de paso, por si acaso, por las dudas, manualmente, completamente, compa, parce, wey, po`,
   grammar: {
     not: `nunca, jamas, ni, tampoco, nadie, evita, evitar, olvida, olvidalo, espera, esperate, deja, dejar, dejalo, menos mal,
       excepto, salvo, en vez de, en lugar de, prohibido, sin, ningun, ninguna`,
@@ -225,7 +225,8 @@ export const spanish: Vocabulary = {
     first: 'primero',
     unused: `no se usa, no se ocupa, no la usamos, no lo usamos, no la uso, no lo uso, no la ocupamos, no lo ocupamos, no la ocupo,
       no lo ocupo, no la necesito, no lo necesito, no la necesitamos, no lo necesitamos, nadie la usa, nadie lo usa`,
-    gracefully: 'ordenadamente, limpiamente, con cuidado, normalmente',
+    gracefully:
+      'ordenadamente, apagado normal, apagado limpio, apagado ordenado, limpiamente, con cuidado, normalmente',
     force: 'a la fuerza, forzar, forzado, fuerza, de golpe, a la mala',
     ack: `reconocer, reconozco, reconoce, reconocido, enterado, enterada, recibido, visto, yo me encargo, me encargo, yo lo veo,
       lo veo, ya lo vi, ya voy, estoy en eso, estoy en ello, lo estoy viendo, estoy viendo, estoy revisando, lo reviso,

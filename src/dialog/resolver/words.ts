@@ -29,6 +29,9 @@ export interface Word extends Meaning {
 /** A corrected word may be no typo at all, but a name that the cluster does not have yet. */
 export const isUnknown = ({ term, isCorrected }: Word): boolean => term === 'unknown' || isCorrected === true
 
+/** No everyday word has digits or hyphens. */
+export const looksLikeName = (word: Word): boolean => isUnknown(word) && !word.thing && /[\d_-]/.test(word.text)
+
 interface Piece {
   text: string
   /** In lower case, without accents and apostrophes. */
@@ -68,8 +71,8 @@ export function readWords(sentence: string, lexicon: Lexicon, inventory: Invento
     const pieces = unread.splice(0, length)
     const last = pieces.at(-1)!
 
-    // After a name, the Spanish "que" gives a reason. At the start, "para" is the order to stop and no preposition.
-    if (last.key === 'que' && length === 1 && words.at(-1)?.term === 'value') found.term = 'because'
+    // After a name or an amount, the Spanish "que" gives a reason. At the start, "para" is the order to stop and no preposition.
+    if (last.key === 'que' && length === 1 && endsRequest(words)) found.term = 'because'
     // At the start, "porque" is "por qué" without its space.
     if (last.key === 'porque' && words.length === 0) found.term = 'why'
     if (last.key === 'para' && words.length === 0) Object.assign(found, lexicon.find('parar'))
@@ -81,6 +84,10 @@ export function readWords(sentence: string, lexicon: Lexicon, inventory: Invento
 
   return words
 }
+
+const endsRequest = (words: readonly Word[]): boolean =>
+  words.at(-1)?.term === 'value' ||
+  (words[0]?.form === 'imperative' && ['cores', 'memory', 'disk'].includes(words.at(-1)!.term))
 
 function splitIntoPieces(sentence: string): Piece[] {
   return matchPieces(sentence).flatMap(({ 0: typed, index }) => {

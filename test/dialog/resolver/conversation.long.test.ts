@@ -9,6 +9,7 @@ beforeAll(async () => {
 afterAll(() => harness.close())
 beforeEach(() => {
   harness.enqueued.length = 0
+  harness.conversations.forget()
 })
 
 const linesOf = (card: { actions?: { line?: string }[] }) => card.actions?.flatMap(({ line }) => line ?? []) ?? []
@@ -87,10 +88,8 @@ test('an exact command with a wrong name keeps its own refusal', async () => {
   expect((await harness.say('vm reboot wbe')).error?.code).toBe('unknown-guest-near')
 })
 
-test('"sí" takes an offer, and then confirms its plan', async () => {
+test('"sí" confirms the plan of an offer', async () => {
   await harness.say('reinicia web')
-  const question = await harness.say('sí')
-  expect(question.state).toBe('waiting')
   expect(harness.enqueued).toEqual([])
 
   await harness.say('sí')

@@ -1,0 +1,102 @@
+/** Completes a line from the conversation, checks that its guests are still the same ones, and has the resolver read it. */
+import { blank, type Turn } from '../../core/conversation.ts'
+import type { Locale } from '../../core/language.ts'
+import { questionCode } from '../../core/message.ts'
+import type { DispatchServices, TypedLine } from '../../orders/events.ts'
+import { type Interpretation, interpretExactLine } from '../resolver/interpret.ts'
+import { splitOptions } from '../resolver/resolve-line.ts'
+import { asTyped, type CompletedLine, type Context, completeLine } from './complete-line.ts'
+import { listNames, replaceWords } from './completion.ts'
+import { findAgreeButton, type OpenQuestion } from './open-question.ts'
+import { readReply } from './replies.ts'
+import { openScene, type Scene } from './scene.ts'
+import { findAlertsAbove } from './subjects.ts'
+
+interface Talk {
+  typed: TypedLine
+  locale: Locale
+  /** The newest turn first. */
+  history: readonly Turn[]
+  question: OpenQuestion | undefined
+  /** The line is an exact command with a wrong name. */
+  isExactName: boolean
+}
+
+export interface Understood {
+  scene: Scene
+  completed: CompletedLine
+  interpretation: Interpretation
+}
+
+/** Memory stays in its cluster: a line that leans on it is read there, and any other where it would be read without memory. */
+export async function understand(talk: Talk, services: DispatchServices): Promise<Understood> {
+  let scene = await openScene(talk, await findAlertsAbove(talk.typed, talk.history, services), services)
+  let completed = await complete(talk, scene, services)
+
+  if (completed.source === 'typed' && scene.isClusterFromMemory) {
+    scene = await openScene({ ...talk, history: [] }, [], services)
+    completed = await complete(talk, scene, services)
+  }
+  return { scene, completed, interpretation: interpretCompleted(completed, scene, services) }
+}
+
+async function complete(
+  { typed, question, isExactName }: Talk,
+  { subject, reader, turns }: Scene,
+  services: DispatchServices,
+): Promise<CompletedLine> {
+  const { sentence: text } = splitOptions(typed.text)
+  const reply = readReply(text)
+  const { actions = [], error } = question?.card.message ?? {}
+  const offered = question && !findAgreeButton(question) ? actions.flatMap(({ line }) => line ?? []) : []
+
+  // The card has asked whether some words may be left out, and now shows the plan without them.
+  const isYesToRest = reply !== undefined && error?.code === questionCode && offered.length === 1
+  if (isYesToRest) return { ...asTyped(offered[0]!), source: 'amendment', isCorrection: true }
+  if (reply || !subject) return asTyped(text)
+
+  const previous = await findPrevious(turns, question, services)
+  const completed = completeLine(text, { subject, previous, offered }, reader, isExactName)
+  if (completed.source === 'typed' || completed.asks) return completed
+
+  const typedNames = listNames(text, reader)
+  const { words } = reader.read(completed.sentence)
+  const remembered = words.filter(({ thing }) => thing?.guest && !typedNames.includes(thing.value))
+  if (!(await subject.isReplaced(remembered.map(({ thing }) => thing!.guest!.vmid)))) return completed
+
+  const sentence = replaceWords(completed.sentence, remembered, blank)
+  return { ...completed, sentence, asks: { choices: [], cause: 'subject-gone' } }
+}
+
+async function findPrevious(
+  turns: readonly Turn[],
+  question: OpenQuestion | undefined,
+  { outbox }: DispatchServices,
+): Promise<Context['previous']> {
+  const turn = turns.find(
+    ({ sentence, line, choices }) =>
+      sentence !== undefined && (line !== undefined || choices !== undefined) && !line?.startsWith('hello'),
+  )
+  if (!turn) return undefined
+
+  // The question may be a form or a confirmation that has followed the yes to this turn.
+  const isAsked = question !== undefined && (question.turn === turn || question.turn.sentence === undefined)
+  const isRefused = turn === turns[0] && (await outbox.find(turn.card))?.message.state === 'refused'
+  return { sentence: turn.sentence!, choices: turn.choices, isOpen: isAsked || isRefused }
+}
+
+/** An exact line whose values were replaced stays exact, so that none of its arguments is lost. */
+function interpretCompleted(
+  { sentence, source }: CompletedLine,
+  { reader }: Scene,
+  { catalogue }: DispatchServices,
+): Interpretation {
+  const interpretation = reader.interpret(sentence)
+  const hasWords = /\bcalled\b/.test(sentence)
+  const exact = source === 'amendment' && !hasWords ? interpretExactLine(sentence, catalogue) : undefined
+  if (!exact) return interpretation
+
+  // `vm reboot pve2` is the reboot of a node.
+  const isSameCommand = interpretation.readings.some(({ entry }) => entry.file === exact.readings[0]!.entry.file)
+  return isSameCommand || interpretation.verdict !== 'sure' ? exact : interpretation
+}

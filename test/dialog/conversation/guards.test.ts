@@ -1,0 +1,176 @@
+/** What memory and a typed yes must never do. */
+import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
+import { conversationLifetimeMs } from '../../../src/core/conversation.ts'
+import { forPeople } from '../../../src/core/message.ts'
+import { CommandHarness } from '../../commands/fixtures/harness.ts'
+
+let harness: CommandHarness
+
+beforeAll(async () => {
+  harness = await CommandHarness.open()
+  await harness.machine(100, 'web1', { running: true })
+  await harness.machine(101, 'test1')
+})
+afterAll(() => harness.close())
+beforeEach(() => {
+  harness.enqueued.length = 0
+  harness.conversations.forget()
+  Object.assign(harness.services, { now: Date.now, approvals: () => 0, isSoloByName: false, clusterNames: ['main'] })
+})
+
+async function talk(...lines: string[]) {
+  for (const line of lines.slice(0, -1)) await harness.say(line, 'admin')
+  return harness.say(lines.at(-1)!, 'admin')
+}
+
+const asksWhich = { title: 'Which guest or node do you mean?', error: { code: 'unknown-meaning', commands: [] } }
+
+test('an offer shows the plan with its warnings, and one click confirms it', async () => {
+  const exact = await talk('vm delete test1')
+  const offer = await talk('no', 'get rid of test1')
+  expect(offer.fields).toEqual(exact.fields)
+  expect(offer.fields!.some(({ tone }) => tone === 'warning')).toBe(true)
+  expect(forPeople(offer).actions!.map(({ id }) => id)).toEqual(['confirm', 'cancel'])
+
+  await harness.click(offer.key, 'confirm', 'admin')
+  expect(harness.enqueued).toMatchObject([{ path: 'vm delete', isConfirmed: true }])
+})
+
+test('a program presses Run and then Confirm', async () => {
+  const offer = await talk('restart web1')
+  expect(offer).toMatchObject({ state: 'refused', error: { code: 'unknown-command-near', hint: 'vm reboot web1' } })
+  expect(offer.actions![0]).toEqual({
+    id: 'run.vm.reboot.web1',
+    label: 'Run',
+    line: 'vm reboot web1',
+    style: 'primary',
+  })
+
+  const { reply } = await harness.click(offer.key, offer.actions![0]!.id, 'admin')
+  expect([reply?.state, harness.enqueued]).toEqual(['waiting', []])
+
+  await harness.click(harness.outbox.keys.at(-1)!, 'confirm', 'admin')
+  expect(harness.enqueued).toMatchObject([{ path: 'vm reboot' }])
+})
+
+test('a plan that has changed since its offer is asked about again', async () => {
+  const offer = await talk('move test1')
+  const button = harness.outbox.cards.get(offer.key)!.message.actions!.find(({ id }) => id === 'confirm')!
+  button.plan = 'of-another-plan'
+
+  expect(await talk('yes')).toMatchObject({ state: 'waiting', text: expect.stringContaining('changed') })
+  expect(harness.enqueued).toEqual([])
+})
+
+test('two taps at once order one job', async () => {
+  const offer = await talk('restart web1')
+  await Promise.all([harness.click(offer.key, 'confirm', 'admin'), harness.click(offer.key, 'confirm', 'admin')])
+
+  expect(harness.enqueued).toHaveLength(1)
+})
+
+test.each(['no', 'sorry, I meant test1', "wait, don't reboot it"])('"%s" withdraws the offer', async (line) => {
+  const offer = await talk('restart web1')
+  await talk(line)
+  const { message } = await harness.click(offer.key, 'confirm', 'admin')
+
+  expect([message.title, message.actions, harness.enqueued]).toEqual(['Cancelled: Reboot VM 100 (web1)', undefined, []])
+})
+
+test.each(['delete test1', 'vm delete test1', 'reboot pve2', 'shut down pve3', 'turn test1 into a template'])(
+  '"ok" does not confirm "%s", and "yes" still does',
+  async (line) => {
+    expect((await talk(line, 'ok')).error?.says).toContain('a clear "yes"')
+    await talk('dale')
+    expect(harness.enqueued).toEqual([])
+
+    await talk('yes')
+    expect(harness.enqueued).toHaveLength(1)
+  },
+)
+
+test('"ok" counts only directly under the question', async () => {
+  await talk('restart web1', 'blargh', 'ok')
+  await talk('no', 'restart web1')
+  await harness.say('status', 'operator')
+  await talk('ok')
+  expect(harness.enqueued).toEqual([])
+
+  await talk('no', 'restart web1', 'ok')
+  expect(harness.enqueued).toHaveLength(1)
+})
+
+test('a yes counts neither from a colleague, nor in another channel or thread', async () => {
+  const offer = await talk('restart web1')
+  await harness.say('yes', 'operator')
+  await harness.click(offer.key, 'confirm', 'operator')
+  await harness.say('yes', 'admin', 'en', { target: 'web:other' })
+  await harness.say('yes', 'admin', 'en', { thread: 'c-another' })
+  expect(harness.enqueued).toEqual([])
+
+  await harness.say('yes', 'admin', 'en', { thread: offer.key })
+  expect(harness.enqueued).toHaveLength(1)
+})
+
+test('a yes is no approval', async () => {
+  harness.services.approvals = () => 1
+  const card = await talk('delete test1', 'yes')
+  await talk('yes')
+
+  expect(card.actions!.map(({ id }) => id)).toContain('approve')
+  expect(harness.enqueued).toEqual([])
+})
+
+test('neither a yes nor "it" stands for the name that a team of one must type', async () => {
+  Object.assign(harness.services, { approvals: () => 1, isSoloByName: true })
+  await talk('is test1 running?', 'delete it', 'yes', 'yes', 'it', 'that one', 'web1')
+  expect(harness.enqueued).toEqual([])
+
+  await talk('test1')
+  expect(harness.enqueued).toMatchObject([{ path: 'vm delete' }])
+})
+
+test('"it" never comes from a colleague, and gives no rights', async () => {
+  await harness.say('is web1 up?', 'viewer')
+
+  expect(await talk('reboot it')).toMatchObject(asksWhich)
+  expect((await harness.say('reboot it', 'viewer')).error?.code).toBe('not-allowed')
+})
+
+test('"it" expires', async () => {
+  await talk('is web1 up?')
+  harness.services.now = () => Date.now() + conversationLifetimeMs
+
+  expect(await talk('reboot it')).toMatchObject(asksWhich)
+})
+
+test('"it" stays in its cluster', async () => {
+  Object.assign(harness.services, {
+    clusterNames: ['main', 'lab'],
+    channels: { ...harness.services.channels, clusterOf: () => 'main' },
+  })
+
+  expect((await talk('is web1 up? cluster:lab', 'reboot it')).error?.hint).toBe('vm reboot web1 cluster:lab')
+  expect((await talk('no', 'reboot web1')).error?.hint).toBe('vm reboot web1')
+  expect(await talk('no', 'reboot it cluster:lab', 'no')).toMatchObject({ title: expect.stringContaining('Cancelled') })
+  harness.conversations.forget()
+  expect(await talk('is web1 up?', 'reboot it cluster:lab')).toMatchObject(asksWhich)
+})
+
+test.each(['old1', 'new1'])('"it" is not the guest %s that has got the VMID of a deleted one', async (name) => {
+  const guest = { node: 'pve1', kind: 'qemu', vmid: name === 'old1' ? 110 : 111 } as const
+  await harness.machine(guest.vmid, name === 'old1' ? name : 'first1')
+  await talk(`is ${guest.vmid} running?`)
+  await harness.sim.cluster.clock.advance(5)
+  await harness.ended(await harness.proxmox.deleteGuest(guest))
+  await harness.machine(guest.vmid, name)
+
+  const card = await talk('start it')
+  expect(card).toMatchObject(asksWhich)
+  expect(card.error?.says).toContain('VMID belongs to another one')
+})
+
+test('`why` alone opens its form, and "why?" asks about the subject', async () => {
+  expect((await talk('is test1 running?', 'why')).form).toBeDefined()
+  expect((await talk('is test1 running?', 'why?')).title).toContain('test1')
+})
