@@ -16,6 +16,7 @@ import { requireSameGuests } from '../core/guests/guest-identity.ts'
 import type { Locale } from '../core/language.ts'
 import type { Field, Message } from '../core/message.ts'
 import { jobIdOf, type Order, type OrderedJob, type PendingOrder } from '../core/order.ts'
+import { pinDay } from '../core/values/pin-day.ts'
 import { convertArguments, listMissingArguments } from '../syntax/parse.ts'
 import { hashEssentials, isAgreedPlan } from './agreed-plan.ts'
 import { approvalsNeeded, askToConfirm } from './approvals.ts'
@@ -203,7 +204,7 @@ async function prepareJob(
   if (agreement) fields.push(agreementField(agreement, order, services))
 
   const job: OrderedJob = {
-    ...order,
+    ...pinDay(order),
     id: jobIdOf(order),
     worker: services.catalogue.workerName(plan.job.worker),
     payload: plan.job.payload,

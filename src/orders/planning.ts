@@ -21,6 +21,7 @@ import { withField } from '../core/message.ts'
 import { noNode, type Order } from '../core/order.ts'
 import type { ProxmoxPort, Strings } from '../core/ports.ts'
 import { steadyNow } from '../core/time.ts'
+import { pinDay } from '../core/values/pin-day.ts'
 import { convertArguments } from '../syntax/parse.ts'
 import { refuseUnlessItCanWait } from './due-order.ts'
 import type { DispatchServices } from './events.ts'
@@ -48,7 +49,7 @@ export async function planOrder(order: Order, services: DispatchServices): Promi
     // Lists show the requester's pools only. Other commands see all guests, to notice whom they would affect.
     const visibleCluster = proxmox && command.pools === 'shown' ? limitToPools(proxmox, pools) : proxmox
     return command.plan({
-      args: convertArguments(order, command),
+      args: convertArguments(pinDay(order), command),
       // A command that concerns no cluster gets no client, and uses none.
       proxmox: visibleCluster as ProxmoxPort,
       cluster,

@@ -145,6 +145,7 @@ export const en = {
     snapshot: 'a snapshot name: 2 to 40 letters, digits and hyphens, a letter first, without accents',
     lifetime: 'a duration such as 30min, 12h, 7d or 2w',
     time: 'a time such as 02:00, sat 22:00 or in 2h',
+    day: 'a past day such as yesterday, monday, 3d or 2026-12-24',
     newSize: 'a size such as 64G, or an increase such as +10G',
     address: 'dhcp, or an IPv4 address with its prefix such as 192.168.1.50/24',
     ip: 'an IPv4 address such as 192.168.1.1',

@@ -142,6 +142,7 @@ export const es = defineTranslation(en, {
     snapshot: 'un nombre de snapshot: de 2 a 40 letras, dígitos y guiones, con una letra al inicio y sin tildes',
     lifetime: 'una duración como 30min, 12h, 7d o 2w',
     time: 'una hora como 02:00, sáb 22:00 o en 2h',
+    day: 'un día pasado como ayer, lunes, 3d o 2026-12-24',
     newSize: 'un tamaño como 64G, o un aumento como +10G',
     address: 'dhcp, o una dirección IPv4 con su prefijo como 192.168.1.50/24',
     ip: 'una dirección IPv4 como 192.168.1.1',

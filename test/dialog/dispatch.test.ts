@@ -1,4 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { Dispatch } from '../../src/dialog/dispatch.ts'
+import { maxConversationEntries } from '../../src/engine/messaging/conversations.ts'
 import { gate, TestRedis } from '../fixtures/test-redis.ts'
 import { toyDispatch } from '../fixtures/toy-dispatch.ts'
 import { until } from '../until.ts'
@@ -176,5 +178,46 @@ describe.concurrent('a form', () => {
     expect((await click('web:ana', card, 'form.submit', { values: { vmid: '1' } }))?.error?.code).toBe(
       'already-decided',
     )
+  })
+})
+
+describe.concurrent('a conversation', () => {
+  test('goes on in another bot process, and a yes that is delivered twice orders one job', async () => {
+    const { say, message, jobOf, services, recordCrypto } = toyDispatch(testRedis)
+    const offer = await say('web:ana', 'toy chagne 100')
+    const other = new Dispatch(services)
+    const yes = { event: 'yes-1', identity: 'web:ana', target: 'web:room', text: 'yes', locales: [], at: Date.now() }
+    const card = `c-${recordCrypto.name(yes.event)}`
+
+    await other.handleLine(yes)
+    const next = await say('web:ana', 'toy chagne 101', { at: yes.at + 1 })
+    await other.handleLine(yes)
+
+    expect(await jobOf(card)).toMatchObject({ title: 'changes 100' })
+    expect((await message(card))?.state).toBe('queued')
+    expect((await message(offer))?.actions).toBeUndefined()
+    expect((await message(next))?.actions).toBeDefined()
+  })
+
+  test('is bounded in size and in time', async () => {
+    const { say, redis, prefix } = toyDispatch(testRedis)
+    for (let i = 0; i <= maxConversationEntries; i++) await say('web:ana', 'toy read')
+
+    const keys = await redis.keys(`${prefix}:conversation:*`)
+    expect(await Promise.all(keys.map((key) => redis.llen(key)))).toEqual([
+      maxConversationEntries,
+      maxConversationEntries,
+    ])
+    for (const key of keys) expect(await redis.pttl(key)).toBeGreaterThan(0)
+  })
+
+  test('keeps nothing of a line that was not understood', async () => {
+    const { say, redis, prefix } = toyDispatch(testRedis)
+    await say('web:ana', 'hunter2 swordfish')
+
+    const keys = await redis.keys(`${prefix}:conversation:*`)
+    const entries = await Promise.all(keys.map((key) => redis.lrange(key, 0, -1)))
+    expect(entries.join()).toContain('atMs')
+    expect(entries.join()).not.toMatch(/hunter2|swordfish/)
   })
 })

@@ -4,7 +4,9 @@
  * What the new time does not say stays: after "saturday at 10pm", "11pm" keeps the day, and after "a las 10 de la noche",
  * "a las 11" keeps the night.
  */
+
 import { normalizeWord } from '../../core/normalize-word.ts'
+import { likeliestOf } from '../resolver/interpret.ts'
 import { findTimeOfChange } from '../resolver/time-of-change.ts'
 import { append, isAmount, type Reader } from './completion.ts'
 
@@ -26,7 +28,7 @@ export function amendTime(
   sentence: string,
   reader: Reader,
 ): { sentence: string; rest: string } | undefined {
-  if (!reader.interpret(sentence).readings[0]?.isChange) return undefined
+  if (!likeliestOf(reader.interpret(sentence))?.isChange) return undefined
 
   const withTime = (text: string, at: string): string => append(text, `at:"${at}"`, reader)
   const before = reader.read(sentence)

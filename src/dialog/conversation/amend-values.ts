@@ -3,10 +3,12 @@
  *
  * The sentence may be an exact line, so `memory:4G` counts as a size too.
  */
+
 import type { z } from 'zod'
 import { listMissingArguments } from '../../syntax/parse.ts'
 import { isPastDay } from '../resolver/days.ts'
 import type { Reading } from '../resolver/interpret.ts'
+import { likeliestOf } from '../resolver/interpret.ts'
 import { isGrammar } from '../resolver/lexicon.ts'
 import { isAddition } from '../resolver/quantities.ts'
 import { isUnknown, type Word } from '../resolver/words.ts'
@@ -31,8 +33,8 @@ export function putValues(
   manner: Manner,
   reader: Reader,
 ): string | undefined {
-  const { verdict, unaccounted = [], readings } = reader.interpret(sentence)
-  const [reading] = readings
+  const { verdict, unaccounted = [] } = reader.interpret(sentence)
+  const reading = likeliestOf(reader.interpret(sentence))
   if (!reading) return undefined
 
   // The card has asked about some words, so the line may be what they should have been.

@@ -4,8 +4,10 @@
  *
  * The sentence is amended and not its command, because "2 more cores" is another total for another guest.
  */
+
 import { normalizeWord } from '../../core/normalize-word.ts'
 import { isPastDay } from '../resolver/days.ts'
+import { likeliestOf } from '../resolver/interpret.ts'
 import { isGrammar } from '../resolver/lexicon.ts'
 import { symptomTerms } from '../resolver/reasons.ts'
 import type { Sentence } from '../resolver/sentence.ts'
@@ -57,7 +59,7 @@ export function amend(line: string, { sentence, isOpen }: Previous, reader: Read
   const timed = amendTime({ line, rest }, sentence, reader)
   const { words } = reader.read(timed?.rest ?? rest)
   const isNewName = words.some(({ term }) => term === 'called' || term === 'name')
-  const wantsName = isNewName || (isOpen && reader.interpret(sentence).readings[0]?.isIncomplete === true)
+  const wantsName = isNewName || (isOpen && likeliestOf(reader.interpret(sentence))?.isIncomplete === true)
   const values = listValues(words, wantsName)
   if (!values) return undefined
   if (values.length === 0) return timed && { sentence: timed.sentence, isCorrection: true }

@@ -7,6 +7,7 @@
 
 import { blank } from '../../core/conversation.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
+import { likeliestOf } from '../resolver/interpret.ts'
 import { isGrammar } from '../resolver/lexicon.ts'
 import { isTooLong } from '../resolver/words.ts'
 import { amend, type Previous } from './amend.ts'
@@ -81,7 +82,7 @@ function fillFromMemory(typed: string, { subject, previous, offered }: Context, 
   // "Give it 8G" after a reboot amends nothing, but has its subject.
   const own = withTopic(stripSentenceMarkers(text).rest, previous?.sentence ?? '', reader)
   const filled = fillSubject(own, subject, reader)
-  const isFilled = filled && (!amended || reader.interpret(filled.sentence).readings[0]?.isChange)
+  const isFilled = filled && (!amended || likeliestOf(reader.interpret(filled.sentence))?.isChange)
   if (isFilled) return { ...marks, ...filled, source: 'subject' }
   return amended ?? { ...marks, sentence: own, source: place ? 'subject' : 'typed' }
 }

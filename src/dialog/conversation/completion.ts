@@ -79,9 +79,9 @@ export function append(text: string, addition: string, reader: Reader): string {
 
 /** The command that a sentence means, if that is one on this guest or node. */
 export function readWithName(sentence: string, name: string, reader: Reader): Reading | undefined {
-  const { verdict, readings } = reader.interpret(sentence)
-  const [first] = readings
-  if (!first || (verdict !== 'sure' && verdict !== 'partial')) return undefined
+  const { verdict, readings, blocked } = reader.interpret(sentence)
+  const first = verdict === 'sure' ? readings[0] : blocked
+  if (!first) return undefined
 
   const { name: _newName, text: _freeText, ...values } = first.values
   const isTarget = Object.values(values).some((value) => value.toLowerCase().split(',').includes(name.toLowerCase()))

@@ -13,7 +13,7 @@ import { tryReadLine } from '../../orders/read-order.ts'
 import { describeQuestion } from '../buttons/offer-buttons.ts'
 import { questionCard } from '../resolver/cards.ts'
 import { languageOfLine } from '../resolver/guess-line.ts'
-import type { Interpretation } from '../resolver/interpret.ts'
+import { type Interpretation, likeliestOf } from '../resolver/interpret.ts'
 import { type Resolution, resolveLine, splitOptions } from '../resolver/resolve-line.ts'
 import { resolverTexts } from '../resolver/texts.ts'
 import { isTooLong, looksLikeName } from '../resolver/words.ts'
@@ -64,7 +64,7 @@ export async function converse(
   if (reply && interpretation.verdict !== 'sure')
     return { kind: 'unresolved', locale, says: found ? texts.leftBehind : texts.nothingAsked }
 
-  const [reading] = interpretation.readings
+  const reading = likeliestOf(interpretation)
   const isUnderstood = !completed.asks && ['sure', 'partial'].includes(interpretation.verdict)
   const isWithdrawn = question !== undefined && withdraws(completed, interpretation, reader)
   if (isWithdrawn) await withdraw(question, typed, locale.language, services)

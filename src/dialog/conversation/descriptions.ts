@@ -3,8 +3,10 @@
  *
  * Where a description fits several guests, Quorum asks which one is meant.
  */
+
 import { blank } from '../../core/conversation.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
+import { likeliestOf } from '../resolver/interpret.ts'
 import { isGrammar } from '../resolver/lexicon.ts'
 import { isVague } from '../resolver/weights.ts'
 import { isUnknown } from '../resolver/words.ts'
@@ -73,7 +75,7 @@ export function nameTemplate(text: string, reader: Reader): Completion | undefin
   const sentence = text.slice(0, match.index) + blank + text.slice(match.index + match[0].length)
   const choices = reader.inventory.guests.filter(({ template }) => template).map(({ name }) => name)
   if (choices.length === 1) return { sentence: sentence.replace(blank, () => choices[0]!) }
-  if (!reader.interpret(text).readings[0]?.isChange) return undefined
+  if (!likeliestOf(reader.interpret(text))?.isChange) return undefined
   return { sentence, asks: choices.length === 0 ? { choices, cause: 'no-template' } : { choices } }
 }
 
@@ -97,7 +99,8 @@ export function completeName(text: string, reader: Reader): Completion | undefin
     if (choices.length === 0 || !readWithName(withFirst, choices[0]!, reader)) continue
 
     // What destroys is never offered for a guessed name.
-    const isCertain = choices.length === 1 && reader.interpret(withFirst).readings[0]?.entry.command.risk !== 'destroys'
+    const isCertain =
+      choices.length === 1 && likeliestOf(reader.interpret(withFirst))?.entry.command.risk !== 'destroys'
     return isCertain ? { sentence: withFirst } : { sentence, asks: { choices } }
   }
   return undefined

@@ -8,6 +8,7 @@
 import { blank } from '../../core/conversation.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
 import type { Reading } from '../resolver/interpret.ts'
+import { likeliestOf } from '../resolver/interpret.ts'
 import type { Sentence } from '../resolver/sentence.ts'
 import { isPlural } from '../resolver/unaccounted.ts'
 import { isSilent } from '../resolver/weights.ts'
@@ -158,7 +159,7 @@ function findGap({ text, words }: Sentence, reader: Reader): Gap | undefined {
   }
 
   // A name that is not found must not be replaced by the subject.
-  const hasWrongName = reader.interpret(text).readings[0]?.values.guest !== undefined
+  const hasWrongName = likeliestOf(reader.interpret(text))?.values.guest !== undefined
   return hasWrongName || indefinitePattern.test(normalized)
     ? undefined
     : { sentence: append(text, blank, reader), kind: 'any', isPlural: false, isPointedAt: false }

@@ -129,7 +129,7 @@ export const questionCard = (title: string, says: string, hint: string): Message
 
 /** Asks about the words that a change would drop. */
 export function unaccountedCard(
-  { readings: [reading], unaccounted = [], isSmallTalkLeft }: Interpretation,
+  { blocked: reading, unaccounted = [], isSmallTalkLeft }: Interpretation,
   inventory: Inventory | undefined,
   { locale, clusterArgument }: InexactLine,
 ): Message {

@@ -28,7 +28,7 @@ import { listReasonWords } from './reasons.ts'
 import { isLoneVerb, isRequested } from './requested.ts'
 import { detectSentenceLanguage, readSentence, type Sentence } from './sentence.ts'
 import { findTimeOfChange, type TimeOfChange } from './time-of-change.ts'
-import { isRounded, listUnaccountedWords, mayBeSmallTalk } from './unaccounted.ts'
+import { isQuestion, isRounded, listUnaccountedWords, mayBeSmallTalk } from './unaccounted.ts'
 import { isVague } from './weights.ts'
 import { isTooLong, isUnknown, looksLikeName, type Word } from './words.ts'
 
@@ -57,7 +57,7 @@ type Verdict =
   | 'unsure'
   /** The sentence speaks of a change without asking for it, as in "do not stop db". */
   | 'refrain'
-  /** The sentence asks for the first reading, but with words that this change would drop. */
+  /** The sentence asks for a change, but with words that this change would drop. */
   | 'partial'
   | 'nothing'
 
@@ -67,11 +67,15 @@ export interface Interpretation {
   readings: Reading[]
   /** Some word is neither known nor a name in the cluster, such as the number of a guest that does not exist. */
   hasUnknownWords: boolean
+  /** With the verdict `partial`: that change. It is no reading, so that nothing offers it by mistake. */
+  blocked?: Reading
   /** The words that stand in the way of a change: those that it would drop, or the negation. */
   unaccounted?: Word[]
   /** Those words may well be small talk, so the change may still be offered without them. */
   isSmallTalkLeft?: boolean
 }
+
+export const likeliestOf = ({ blocked, readings }: Decision): Reading | undefined => blocked ?? readings[0]
 
 type Decision = Omit<Interpretation, 'hasUnknownWords'>
 
@@ -115,15 +119,13 @@ export function interpret(
   if (!time || (isTimeTaken(result) && !mayHappenOnce(result, sentence))) return result
 
   const rest = readSentence(time.rest, lexicon, names, teamNames)
-  const withoutTime = decide({ ...context, sentence: rest })
-  const readings = listReadingsAt(withoutTime, time)
-  if (readings.length > 0) return { ...withoutTime, readings, hasUnknownWords: rest.words.some(isUnexplained) }
+  const scheduled = orderForTime(decide({ ...context, sentence: rest }), time)
+  if (scheduled) return { ...scheduled, hasUnknownWords: rest.words.some(isUnexplained) }
   if (isTimeTaken(result)) return result
 
   // A change that was asked for with a time is never offered for now.
   const reads = result.readings.filter(({ isChange }) => !isChange)
-  const isAsked = result.verdict === 'partial' && !result.isSmallTalkLeft
-  if (isAsked || reads.length === result.readings.length) return result
+  if (reads.length === result.readings.length) return { ...result, isSmallTalkLeft: false }
   return { verdict: 'refrain', readings: reads, hasUnknownWords: result.hasUnknownWords }
 }
 
@@ -151,8 +153,8 @@ export function interpretExactLine(line: string, catalogue: Catalogue): Interpre
 }
 
 /** Whether the time is an argument of the likeliest change, as in "back up db daily at 3am", or a part of its note. */
-function isTimeTaken({ verdict, readings: [first] }: Decision): boolean {
-  if (!first?.isChange || verdict === 'partial') return false
+function isTimeTaken({ readings: [first] }: Decision): boolean {
+  if (!first?.isChange) return false
 
   const { command } = first.entry
   return !readsAt(command) || ['when', 'until', 'handoff', 'text'].some((name) => name in command.args.shape)
@@ -165,11 +167,14 @@ const mayHappenOnce = ({ readings: [first] }: Decision, { words }: Sentence): bo
   !words.some(({ term }) => term === 'daily' || term === 'regular')
 
 /** The changes that the sentence asks for without its time, each ordered for that time. */
-function listReadingsAt({ readings }: Decision, { at, isInOtherClause }: TimeOfChange): Reading[] {
+function orderForTime(decision: Decision, { at, isInOtherClause }: TimeOfChange): Decision | undefined {
   const canWait = ({ entry }: Reading): boolean => takesAt(entry.command)
-  if (isInOtherClause || !readings[0] || !canWait(readings[0])) return []
+  const withTime = (reading: Reading): Reading => ({ ...reading, line: `${reading.line} at:${quote(at)}` })
 
-  return readings.filter(canWait).map((reading) => ({ ...reading, line: `${reading.line} at:${quote(at)}` }))
+  const first = likeliestOf(decision)
+  if (isInOtherClause || !first || !canWait(first)) return undefined
+  if (decision.blocked) return { ...decision, blocked: withTime(first) }
+  return { verdict: 'sure', readings: decision.readings.filter(canWait).map(withTime) }
 }
 
 function decide(context: MatchContext): Decision {
@@ -188,11 +193,11 @@ function decide(context: MatchContext): Decision {
   const requested = matches.filter((match) => !isChange(match) || isRequested(match, context))
   const allowed = requested.filter((match) => !isChange(match) || listUnaccountedWords(match, context).length === 0)
 
-  const best = requested.find((match) => !allowed.includes(match))
+  const best = requested.find((match) => !allowed.includes(match) && !isQuestion(match))
   const unaccounted = best ? listUnaccountedWords(best, context) : []
   if (best && !isBetter(allowed[0], best, unaccounted)) {
     const isSmallTalkLeft = unaccounted.every((word) => mayBeSmallTalk(word, sentence.words) || isRounded(word, best))
-    return { verdict: 'partial', readings: [toReading(best, context)], unaccounted, isSmallTalkLeft }
+    return { verdict: 'partial', readings: [], blocked: toReading(best, context), unaccounted, isSmallTalkLeft }
   }
 
   const readings = selectMatches(allowed).map((match) => toReading(match, context))

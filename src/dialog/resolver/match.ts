@@ -8,9 +8,11 @@
  * So "restart web" scores 1, and "restart the backup of web" scores less, because "backup" is left over. The phrase's
  * terms may stand in any order.
  */
+
 import { UserError } from '../../core/errors.ts'
 import type { Catalogue, Entry } from '../../syntax/catalogue.ts'
 import { assignArguments, listMissingArguments, tokenize } from '../../syntax/parse.ts'
+import { isPastDay } from './days.ts'
 import { ArgumentFiller, type FillContext } from './fill-arguments.ts'
 import { isGrammar } from './lexicon.ts'
 import type { Pattern, PhraseIndex } from './phrase-index.ts'
@@ -205,8 +207,8 @@ export function listUnmatchedWords({ keywords, used }: UnscoredMatch, { words }:
   const accounted = new Set([...kinds, ...keywords.map(({ term }) => term)])
   const values = [...used].map(({ thing }) => thing?.value)
 
-  const isRepeated = ({ term, thing }: Word): boolean =>
-    term === 'value' ? values.includes(thing?.value) : accounted.has(term)
+  const isRepeated = (word: Word): boolean =>
+    word.term === 'value' ? values.includes(word.thing?.value) : accounted.has(word.term) && !isPastDay(word)
   return words.filter((word) => !used.has(word) && !isRepeated(word))
 }
 

@@ -111,12 +111,12 @@ export async function resolveLine(line: InterpretedLine, inexactLine: InexactLin
 
 /** The readings that may be shown in place of the refusal. */
 function selectReadings(
-  { verdict, readings, hasUnknownWords }: Interpretation,
+  { verdict, readings, blocked, hasUnknownWords }: Interpretation,
   typedCommand: Entry | undefined,
   refusal: UserError,
 ): Reading[] {
   // A line is stored with its button, so one with a secret is not offered.
-  const harmless = readings.filter(({ line }) => redact(line) === line)
+  const harmless = (blocked ? [blocked] : readings).filter(({ line }) => redact(line) === line)
   const [first] = harmless
   if (verdict === 'refrain' || !first) return []
   if (!typedCommand) return harmless

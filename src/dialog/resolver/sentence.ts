@@ -87,7 +87,8 @@ function labelColleagues(words: Word[], teamNames: readonly string[]): void {
 function labelExceptions(words: readonly Word[]): void {
   for (const [index, word] of words.entries()) {
     const next = words.slice(index + 1).find(({ term }) => !['filler', 'to', 'vm', 'node'].includes(term))
-    const isBeforeName = next?.thing?.guest !== undefined || next?.thing?.kind === 'node'
+    const isBeforeName =
+      next?.thing?.guest !== undefined || next?.thing?.kind === 'node' || /^the$/i.test(words[index + 1]?.text ?? '')
     const isStatement = words.some(({ term, clause }) => term === 'be' && clause === word.clause)
     if (/^(?:but|menos)$/i.test(word.text) && isBeforeName && !isStatement) word.term = 'not'
   }

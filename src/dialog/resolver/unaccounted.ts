@@ -41,7 +41,11 @@ export function listUnaccountedWords(match: Match, context: MatchContext): Word[
   // In "create test1" the name may be a slip, or a guest that was meant in another way. Proxmox would make a second one.
   const isTakenName = ({ text, thing }: Word): boolean =>
     'vmid' in match.entry.command.args.shape && thing?.guest !== undefined && text === match.values.name
-  return [...dropped, ...[...match.used].filter((word) => isTakenName(word) || isRounded(word, match))]
+  // All words of the past are one term, so a phrase with "someone" would take "yesterday" for it.
+  const swallowed = match.keywords.filter(
+    (word) => isPastDay(word) && !match.pattern.text.includes(word.text.toLowerCase()),
+  )
+  return [...dropped, ...swallowed, ...[...match.used].filter((word) => isTakenName(word) || isRounded(word, match))]
 }
 
 /** The command allows only some durations, and would take another one than this. */
@@ -62,13 +66,18 @@ function canBeLeftOut(word: Word, match: Match, { sentence, index }: MatchContex
   if (thing?.kind === 'system') return !('template' in command.args.shape) || 'template' in match.values
   if (term === 'value' || isUnknown(word) || isPastDay(word)) return false
   if (term === 'later' || term === 'when' || isLooseTimeWord(word)) return isRelated
-  if (term === 'because') return !conditionPattern.test(normalizeWord(word.text)) || isRelated
+  if (term === 'because')
+    return (
+      !conditionPattern.test(normalizeWord(word.text)) ||
+      normalizeWord(match.pattern.text).includes(normalizeWord(word.text))
+    )
   if (term === 'past') return isRelated
   if (term === 'all') return isRelated || !hasTarget
   if (viewingTerms.includes(term)) return isQuestion(match)
 
   if (term === 'vm' && !isPlural(word)) return true
-  if (term === 'node') return isRelated || used.some((one) => one.thing?.kind === 'node')
+  // "node start web" only has the wrong group, but "reboot the node of web" is about another thing.
+  if (term === 'node') return isRelated || word === sentence.words[0] || used.some((one) => one.thing?.kind === 'node')
   if (term === 'cluster') return isRelated || used.some((one) => one.thing)
   if (term === 'another') return isRelated || command.risk === 'changes'
 

@@ -155,7 +155,7 @@ const isPreposition = (word: string | undefined, next: string | undefined, lexic
 /** Reads "turn web off" as "turn off web". */
 function takeParticle(unread: Piece[], keys: readonly string[], lexicon: Lexicon): Meaning | undefined {
   for (let index = 2; index <= maxParticleGap + 1 && index < keys.length; index++) {
-    for (const length of [2, 1]) {
+    for (const length of [2, 1].filter((count) => index + count <= keys.length)) {
       const meaning = lexicon.find([keys[0], '…', ...keys.slice(index, index + length)].join(' '))
       if (!meaning || isPreposition(keys[index + length - 1], keys[index + length], lexicon)) continue
 

@@ -1,4 +1,6 @@
 import { afterAll, afterEach, beforeAll, expect, test, vi } from 'vitest'
+import { planOrder } from '../../../src/orders/planning.ts'
+import { readOrder } from '../../../src/orders/read-order.ts'
 import { addOddBackups } from '../../../src/simulator/odd/backups.ts'
 import { assignArguments, tokenize } from '../../../src/syntax/parse.ts'
 import { CommandHarness, catalogue } from '../../commands/fixtures/harness.ts'
@@ -52,9 +54,25 @@ test("the day is that of the person's time zone", async () => {
   expect((await harness.say('vm revertir ledger dia:20 de enero de 2026', 'ana')).title).toContain('a late')
 })
 
-test('yesterday is the day before today', async () => {
-  vi.spyOn(Date, 'now').mockReturnValue(Date.parse('2026-01-21T10:00:00Z'))
-  expect((await harness.say('vm rollback ledger day:yesterday')).title).toContain('to noon')
+test('yesterday is the day before the message, also when the order is planned days later', async () => {
+  const at = Date.parse('2026-01-21T23:59:00Z')
+  const typed = { event: 'e', at, identity: 'web:admin', target: 'web:general', locales: [] }
+  const text = 'vm rollback ledger day:yesterday'
+  const order = await readOrder({ ...typed, text }, { language: 'en', tz: 'UTC' }, harness.services)
+  expect(await planOrder(order, harness.services)).toMatchObject({ job: { payload: { snapshot: 'noon' } } })
+})
+
+test('a job with a time keeps the day that was meant', async () => {
+  vi.spyOn(harness.services, 'now').mockReturnValue(Date.parse('2026-01-21T10:00:00Z'))
+  await harness.say('backup restore ledger day:yesterday at:in 3d')
+
+  const job = harness.enqueued.at(-1)!
+  expect(job.values.day).toBe('2026-01-20')
+  expect(await planOrder(job, harness.services)).toMatchObject({ job: { payload: job.payload } })
+})
+
+test('a text that is no day is refused with examples', async () => {
+  expect((await harness.say('vm rollback ledger day:tomorrow')).error?.says).toContain('yesterday, monday, 3d')
 })
 
 test('a day without a snapshot is refused with commands for the nearest ones', async () => {

@@ -1,5 +1,5 @@
 /** What memory and a typed yes must never do. */
-import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest'
 import { conversationLifetimeMs } from '../../../src/core/conversation.ts'
 import { forPeople } from '../../../src/core/message.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
@@ -123,6 +123,9 @@ test('a yes is no approval', async () => {
 
 test('neither a yes nor "it" stands for the name that a team of one must type', async () => {
   Object.assign(harness.services, { approvals: () => 1, isSoloByName: true })
+  const colleagues = harness.grants.splice(1)
+  onTestFinished(() => void harness.grants.push(...colleagues))
+
   await talk('is test1 running?', 'delete it', 'yes', 'yes', 'it', 'that one', 'web1')
   expect(harness.enqueued).toEqual([])
 

@@ -22,6 +22,7 @@ test.each([
   ['drain pve2 on saturday at 22:00', 'node drain pve2 at:"on saturday at 22:00"'],
   ['schedule a reboot of web for tonight', 'vm reboot web at:tonight'],
   ['restart web, do it tonight', 'vm reboot web at:tonight'],
+  ['back up db at 3am', 'backup run db at:3am'],
   ['back up db tonight', 'backup run db at:tonight'],
   ['can you restart web at midnight?', 'vm reboot web at:midnight'],
   // Its preview is refused with the request for a time of day.
@@ -29,7 +30,8 @@ test.each([
 ])('%j is offered for its time', (typed, line) => expect(listChanges(typed)).toEqual([line]))
 
 test.each([
-  ['back up db at 3am', 'backup schedule db 03:00'],
+  ['back up db every day at 3am', 'backup schedule db 03:00'],
+  ['back up db on saturdays at 22:00', 'backup schedule db "sat 22:00"'],
   ['restart web, it crashed at 2am', 'vm reboot web'],
   ['restart web, it will help', 'vm reboot web'],
   ['note we reboot pve2 at 2am', 'incident note we reboot pve2 at 2am'],
