@@ -70,7 +70,7 @@ const broken: Record<string, Project[]> = {
     { 'src/cluster/hosts/quorum.ts': `import type { HaSite } from '../guests/ha-state.ts'` },
     { 'src/app/runtime.ts': `import { openWeb } from './bot/web.ts'` },
     { 'src/app/worker/worker.ts': `const web = await import('../bot/web.ts')` },
-    { 'src/dialog/resolver/replies.ts': `import { Dispatch } from '../dispatch.ts'` },
+    { 'src/dialog/resolver/cards.ts': `import { Dispatch } from '../dispatch.ts'` },
     { 'src/proxmox/calls/task.ts': `import type { Upid } from '../port.ts'` },
     { 'src/core/worker.ts': `export type { Liveness } from './evidence/node-liveness.ts'` },
     { 'src/simulator/model/model.ts': `import type { Routes } from '../requests/router.ts'` },

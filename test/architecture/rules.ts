@@ -63,7 +63,7 @@ const topicOrder: Readonly<Record<string, readonly string[]>> = {
     'watch',
     'png',
   ],
-  dialog: [looseFiles, 'help', 'resolver', 'buttons'],
+  dialog: [looseFiles, 'conversation', 'help', 'resolver', 'buttons'],
   cluster: ['backups', 'nodes', 'ha', 'ceph', 'guests', 'hosts', 'storage', 'access'],
   engine: ['audit', 'jobs', 'messaging', 'store'],
   orders: [looseFiles],

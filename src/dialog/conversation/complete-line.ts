@@ -6,6 +6,7 @@
  */
 
 import { blank } from '../../core/conversation.ts'
+import type { UserError } from '../../core/errors.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
 import { likeliestOf } from '../resolver/interpret.ts'
 import { isGrammar } from '../resolver/lexicon.ts'
@@ -14,7 +15,7 @@ import { amend, type Previous } from './amend.ts'
 import { append, type Completion, isName, type Reader } from './completion.ts'
 import { completeName, findByPlace, nameTemplate } from './descriptions.ts'
 import { stripSentenceMarkers, stripValueMarkers } from './markers.ts'
-import { fillSubject, maxNamesAtOnce } from './pronouns.ts'
+import { fillSubject, hasPronoun, maxNamesAtOnce } from './pronouns.ts'
 import type { Subject } from './subjects.ts'
 
 export interface Context {
@@ -40,15 +41,23 @@ export const asTyped = (sentence: string): CompletedLine => ({
   isRefusal: false,
 })
 
-/** @param isExactName the line is an exact command whose own refusal names similar guests */
-export function completeLine(text: string, context: Context, reader: Reader, isExactName = false): CompletedLine {
+/** @param exact why the line was refused, if it begins with an exact command */
+export function completeLine(text: string, context: Context, reader: Reader, exact?: UserError): CompletedLine {
   if (isTooLong(text)) return asTyped(text)
 
-  const completed = fillFromMemory(text.normalize('NFC'), context, reader)
-  if (completed.asks || (isExactName && completed.source === 'typed')) return completed
+  const completed = exact ? fillPronoun(text, context, reader) : fillFromMemory(text, context, reader)
+  // The refusal of a wrong name suggests similar ones itself.
+  const keepsRefusal = completed.source === 'typed' && /^unknown-(?:guest|node)/.test(exact?.code ?? '')
+  if (completed.asks || keepsRefusal) return completed
 
   const withTemplate = { ...completed, ...nameTemplate(completed.sentence, reader) }
   return withTemplate.asks ? withTemplate : { ...withTemplate, ...completeName(withTemplate.sentence, reader) }
+}
+
+/** An exact command means the same whatever was said before, unless it has a pronoun: "why is it down". */
+function fillPronoun(text: string, { subject }: Context, reader: Reader): CompletedLine {
+  const filled = hasPronoun(text) ? fillSubject(text, subject, reader) : undefined
+  return filled ? { ...asTyped(text), ...filled, source: 'subject' } : asTyped(text)
 }
 
 function fillFromMemory(typed: string, { subject, previous, offered }: Context, reader: Reader): CompletedLine {

@@ -10,7 +10,6 @@ import { interpolate, type Language, type Locale } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
 import type { DispatchServices, TypedLine } from '../../orders/events.ts'
 import { tryReadLine } from '../../orders/read-order.ts'
-import { describeQuestion } from '../buttons/offer-buttons.ts'
 import { questionCard } from '../resolver/cards.ts'
 import { languageOfLine } from '../resolver/guess-line.ts'
 import { type Interpretation, likeliestOf } from '../resolver/interpret.ts'
@@ -20,6 +19,7 @@ import { isTooLong, looksLikeName } from '../resolver/words.ts'
 import type { CompletedLine } from './complete-line.ts'
 import { listNames, type Reader } from './completion.ts'
 import { recall, remember } from './history.ts'
+import { describeQuestion } from './offer-buttons.ts'
 import { findAgreeButton, findOpenQuestion, type OpenQuestion, withdraw } from './open-question.ts'
 import { readReply } from './replies.ts'
 import { understand } from './understand.ts'
@@ -40,8 +40,8 @@ export async function converse(
   const { sentence: text, isExplained } = splitOptions(typed.text)
   const reply = readReply(text)
 
-  const isExactName = /^unknown-(?:guest|node)/.test(refusal.code)
-  const talk = { typed, locale: typedLocale, history, question, isExactName }
+  const exactCommand = tryReadLine(typed.text, services.catalogue)?.entry
+  const talk = { typed, locale: typedLocale, history, question, exact: exactCommand && refusal }
   const { scene, completed, interpretation } = await understand(talk, services)
   const { reader, inventory } = scene
 
@@ -104,7 +104,7 @@ export async function converse(
   )
   if (completed.asks) return { kind: 'card', locale, message: askWhich(completed.asks, locale.language) }
 
-  const typedCommand = completed.sentence === text ? tryReadLine(typed.text, services.catalogue)?.entry : undefined
+  const typedCommand = completed.sentence === text ? exactCommand : undefined
   const resolution = await resolveLine(
     { interpretation, inventory, typedCommand, refusal, isExplained },
     { ...scene.inexactLine, locale },

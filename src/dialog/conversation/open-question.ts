@@ -15,11 +15,11 @@ import { decide } from '../../orders/decisions.ts'
 import type { Click, DispatchServices, TypedLine } from '../../orders/events.ts'
 import { tryReadLine } from '../../orders/read-order.ts'
 import { unwrapLine } from '../../syntax/pasted.ts'
-import { withdrawOffer } from '../buttons/offer-buttons.ts'
 import { isGrammar } from '../resolver/lexicon.ts'
 import { emptyInventory, getPhraseIndex } from '../resolver/phrase-index.ts'
 import { isTooLong, readWords } from '../resolver/words.ts'
 import { isLatestOfAll, recall } from './history.ts'
+import { withdrawOffer } from './offer-buttons.ts'
 import { type Reply, readReply, splitOpeningYes } from './replies.ts'
 
 export interface OpenQuestion {

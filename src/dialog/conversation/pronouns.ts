@@ -51,6 +51,8 @@ interface Gap {
   isPointedAt: boolean
 }
 
+export const hasPronoun = (text: string): boolean => normalizeWord(text).search(pronounPattern) !== -1
+
 export function fillSubject(text: string, subject: Subject, reader: Reader): Completion | undefined {
   const sentence = reader.read(text)
   const gap = findGap(sentence, reader)
@@ -159,7 +161,9 @@ function findGap({ text, words }: Sentence, reader: Reader): Gap | undefined {
   }
 
   // A name that is not found must not be replaced by the subject.
-  const hasWrongName = likeliestOf(reader.interpret(text))?.values.guest !== undefined
+  const { values = {}, isIncomplete } = likeliestOf(reader.interpret(text)) ?? {}
+  const isStrayName = (word: Word): boolean => looksLikeName(word) && !isIncomplete && word.text !== values.name
+  const hasWrongName = values.guest !== undefined || words.some(isStrayName)
   return hasWrongName || indefinitePattern.test(normalized)
     ? undefined
     : { sentence: append(text, blank, reader), kind: 'any', isPlural: false, isPointedAt: false }

@@ -1,5 +1,7 @@
 /** Completes a line from the conversation, checks that its guests are still the same ones, and has the resolver read it. */
+
 import { blank, type Turn } from '../../core/conversation.ts'
+import type { UserError } from '../../core/errors.ts'
 import type { Locale } from '../../core/language.ts'
 import { questionCode } from '../../core/message.ts'
 import type { DispatchServices, TypedLine } from '../../orders/events.ts'
@@ -18,8 +20,8 @@ interface Talk {
   /** The newest turn first. */
   history: readonly Turn[]
   question: OpenQuestion | undefined
-  /** The line is an exact command with a wrong name. */
-  isExactName: boolean
+  /** Why the line was refused, if it begins with an exact command. */
+  exact: UserError | undefined
 }
 
 export interface Understood {
@@ -41,7 +43,7 @@ export async function understand(talk: Talk, services: DispatchServices): Promis
 }
 
 async function complete(
-  { typed, question, isExactName }: Talk,
+  { typed, question, exact }: Talk,
   { subject, reader, turns }: Scene,
   services: DispatchServices,
 ): Promise<CompletedLine> {
@@ -56,7 +58,7 @@ async function complete(
   if (reply || !subject) return asTyped(text)
 
   const previous = await findPrevious(turns, question, services)
-  const completed = completeLine(text, { subject, previous, offered }, reader, isExactName)
+  const completed = completeLine(text, { subject, previous, offered }, reader, exact)
   if (completed.source === 'typed' || completed.asks) return completed
 
   const typedNames = listNames(text, reader)

@@ -9,8 +9,8 @@ const maxWordsOfDay = 4
 const withoutPossessive = (text: string): string => text.replace(/['’]s$/i, '').replace(/(?<=day)s$/i, '')
 
 /** Also a period that is no single day, such as "last week". "Today" is left out, because people say it of any change. */
-export function isPastDay({ text, thing }: Word): boolean {
-  if (thing && thing.kind !== 'time') return false
+export function isPastDay({ text, thing, term }: Word): boolean {
+  if (term === 'regular' || (thing && thing.kind !== 'time')) return false
 
   const period = findPeriodWord(text)
   return period === undefined ? parseDay(withoutPossessive(text)) !== undefined : period !== 'today'

@@ -173,6 +173,15 @@ test.each(['old1', 'new1'])('"it" is not the guest %s that has got the VMID of a
   expect(card.error?.says).toContain('VMID belongs to another one')
 })
 
+test.each(['node reboot pve9', 'vm migrate web9', 'vm set memory:lots'])(
+  '`%s` gets the same answer after any subject',
+  async (line) => {
+    const { title, error } = await talk(line)
+
+    expect(await talk('is web1 up?', line)).toMatchObject({ title, error })
+  },
+)
+
 test('`why` alone opens its form, and "why?" asks about the subject', async () => {
   expect((await talk('is test1 running?', 'why')).form).toBeDefined()
   expect((await talk('is test1 running?', 'why?')).title).toContain('test1')

@@ -14,8 +14,8 @@ import { decide } from '../../orders/decisions.ts'
 import type { CardClicks, Click, DispatchServices } from '../../orders/events.ts'
 import { executeOrder } from '../../orders/execute.ts'
 import { spellLine } from '../../syntax/spell-line.ts'
+import { readButtonOrder, withClusterOf } from '../buttons/command-buttons.ts'
 import { resolverTexts } from '../resolver/texts.ts'
-import { readButtonOrder, withClusterOf } from './command-buttons.ts'
 
 export const offerClicks: CardClicks = async (clicked, locale, services) => {
   const card = await services.outbox.find(clicked.card)
