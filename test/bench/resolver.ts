@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { loadCatalogue } from '../../src/app/runtime.ts'
 import { type Context, completeLine } from '../../src/dialog/conversation/complete-line.ts'
 import { createReader } from '../../src/dialog/conversation/completion.ts'
+import { warmUpResolver } from '../../src/dialog/conversation/warm-up.ts'
 import { languageOfLine } from '../../src/dialog/resolver/guess-line.ts'
 import type { Catalogue } from '../../src/syntax/catalogue.ts'
 import { inventory as small } from '../dialog/resolver/inventory.ts'
@@ -57,19 +58,25 @@ function nonsense(): string[] {
 function timeLineMs(line: string, catalogue: Catalogue): number {
   const startMs = performance.now()
   languageOfLine(line, catalogue)
-  const reader = createReader(inventory, catalogue, [])
+  const reader = createReader({ ...inventory, guests: [...inventory.guests] }, catalogue, [])
   reader.interpret(completeLine(line, conversation, reader).sentence)
   return performance.now() - startMs
 }
 
-/** Prints the milliseconds of the first sentence of this process. */
+/** Prints what the start of a bot spends on the resolver, and then the time of the first sentence, in milliseconds. */
 export async function main(): Promise<void> {
-  console.log(String(timeLineMs(firstSentence, await loadCatalogue())))
+  const catalogue = await loadCatalogue()
+  const startMs = performance.now()
+  warmUpResolver(catalogue)
+  console.log(JSON.stringify([performance.now() - startMs, timeLineMs(firstSentence, catalogue)]))
 }
 
 function measureFirstSentence(): Figure {
   const args = ['dist/test/bench/run.js', '--program', 'first-sentence']
-  const samples = Array.from({ length: startCount }, () => Number(execFileSync(process.execPath, args).toString()))
+  const starts: [number, number][] = Array.from({ length: startCount }, () =>
+    JSON.parse(execFileSync(process.execPath, args).toString()),
+  )
+  const samples = starts.map(([, sentenceMs]) => sentenceMs)
   const p50 = median(samples)
 
   return {
@@ -77,7 +84,7 @@ function measureFirstSentence(): Figure {
     what: `the same for the first sentence of a new process, "${firstSentence}"`,
     unit: 'ms',
     samples: samples.length,
-    measured: { min: round(Math.min(...samples)), p50, max: round(Math.max(...samples)) },
+    measured: { p50, max: round(Math.max(...samples)), warmUpAtStart: median(starts.map(([warmUpMs]) => warmUpMs)) },
     target: 'p50 < 200 ms',
     holds: p50 < 200,
   }

@@ -7,6 +7,7 @@
  * what they receive into the inbox, and the router passes it on to the commands or to a student's lab. Every process
  * puts its cards into the outbox, from which one sender for each platform posts or edits them.
  */
+
 import { join } from 'node:path'
 import { HostMeasurer } from '../../cluster/nodes/host-measurements.ts'
 import { answerMembership } from '../../cluster/nodes/membership/membership-facts.ts'
@@ -15,6 +16,7 @@ import { openVolumeLists } from '../../cluster/storage/volume-lists.ts'
 import type { Config, Environment } from '../../config.ts'
 import { forPeople, type Message } from '../../core/message.ts'
 import type { Membership } from '../../core/roles.ts'
+import { warmUpResolver } from '../../dialog/conversation/warm-up.ts'
 import { Forms } from '../../dialog/forms.ts'
 import { type ChatSender, startDelivery } from '../../engine/messaging/delivery.ts'
 import { HeldMessages } from '../../engine/messaging/held-messages.ts'
@@ -170,6 +172,7 @@ export async function startBot(options: BotOptions): Promise<Running> {
     click: (clicked: Click) =>
       clicked.soloFrom === undefined ? people.click(clicked) : notifyOfWaitEnd(clicked, services),
   }
+  warmUpResolver(services.catalogue)
   const inboxWorker = startInbox({ ...queues, recordCrypto, audit: runtime.audit.log.append, dispatch, log })
   const membershipWorker = answerMembership({ ...runtime, redis: queueRedis, membership, now: Date.now })
   closers.push(

@@ -34,6 +34,9 @@ export interface CompletedLine extends Completion {
   isRefusal: boolean
 }
 
+/** A line is read several times to complete it, and a long one says everything itself. */
+const maxWordsOfFollowUp = 25
+
 export const asTyped = (sentence: string): CompletedLine => ({
   sentence,
   source: 'typed',
@@ -43,9 +46,11 @@ export const asTyped = (sentence: string): CompletedLine => ({
 
 /** @param exact why the line was refused, if it begins with an exact command */
 export function completeLine(text: string, context: Context, reader: Reader, exact?: UserError): CompletedLine {
-  if (isTooLong(text)) return asTyped(text)
+  if (isTooLong(text) || text.split(/\s+/).length > maxWordsOfFollowUp) return asTyped(text)
 
-  const completed = exact ? fillPronoun(text, context, reader) : fillFromMemory(text, context, reader)
+  // `drain` is a command, and "drain the second one" a sentence.
+  const isExact = exact !== undefined && !findByPlace(text, context.subject.list, [], reader)
+  const completed = isExact ? fillPronoun(text, context, reader) : fillFromMemory(text, context, reader)
   // The refusal of a wrong name suggests similar ones itself.
   const keepsRefusal = completed.source === 'typed' && /^unknown-(?:guest|node)/.test(exact?.code ?? '')
   if (completed.asks || keepsRefusal) return completed

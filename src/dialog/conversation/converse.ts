@@ -5,6 +5,7 @@
  * resolver answers it, or Quorum asks which guest is meant. See docs/develop/architecture.md, "A conversation".
  */
 
+import type { Turn } from '../../core/conversation.ts'
 import type { UserError } from '../../core/errors.ts'
 import { interpolate, type Language, type Locale } from '../../core/language.ts'
 import type { Message } from '../../core/message.ts'
@@ -12,7 +13,7 @@ import type { DispatchServices, TypedLine } from '../../orders/events.ts'
 import { tryReadLine } from '../../orders/read-order.ts'
 import { questionCard } from '../resolver/cards.ts'
 import { languageOfLine } from '../resolver/guess-line.ts'
-import { type Interpretation, likeliestOf } from '../resolver/interpret.ts'
+import type { Interpretation, Reading } from '../resolver/interpret.ts'
 import { type Resolution, resolveLine, splitOptions } from '../resolver/resolve-line.ts'
 import { resolverTexts } from '../resolver/texts.ts'
 import { isTooLong, looksLikeName } from '../resolver/words.ts'
@@ -22,10 +23,13 @@ import { recall, remember } from './history.ts'
 import { describeQuestion } from './offer-buttons.ts'
 import { findAgreeButton, findOpenQuestion, type OpenQuestion, withdraw } from './open-question.ts'
 import { readReply } from './replies.ts'
-import { understand } from './understand.ts'
+import { type Understood, understand } from './understand.ts'
 
 /** After "no, …", the rest of the line is answered only if it is understood this well. Otherwise it explains the no. */
 const minScoreAfterRefusal = 0.8
+
+/** A question names this many of the guests that may be meant. */
+const maxChoices = 10
 
 /** @param refusal why the line could not be taken as it was typed */
 export async function converse(
@@ -38,81 +42,72 @@ export async function converse(
   const found = await findOpenQuestion(history, services)
   const question = found?.isLeftBehind ? undefined : found
   const { sentence: text, isExplained } = splitOptions(typed.text)
-  const reply = readReply(text)
+  const isReply = readReply(text) !== undefined
 
   const exactCommand = tryReadLine(typed.text, services.catalogue)?.entry
-  const talk = { typed, locale: typedLocale, history, question, exact: exactCommand && refusal }
-  const { scene, completed, interpretation } = await understand(talk, services)
-  const { reader, inventory } = scene
-
-  // A line such as "no" or "web2" has no language of its own.
-  const goesOn = completed.source !== 'typed' || question !== undefined || reply !== undefined
-  const lastLanguage = goesOn ? history.find(({ language }) => language)?.language : undefined
-  const hasOwnLanguage = languageOfLine(text, services.catalogue) !== undefined
-  const locale = {
-    ...typedLocale,
-    language: hasOwnLanguage ? typedLocale.language : (lastLanguage ?? typedLocale.language),
-  }
-  const texts = resolverTexts[locale.language]
-
-  if (reply && question && completed.source === 'typed') {
-    await remember(typed, { isAside: true }, services)
-    const says = findAgreeButton(question) ? texts.needsYes : texts.needsChoice
-    return { kind: 'unresolved', locale, says, remark: remindOf(question, locale.language) }
-  }
-
-  if (reply && interpretation.verdict !== 'sure')
-    return { kind: 'unresolved', locale, says: found ? texts.leftBehind : texts.nothingAsked }
-
-  const reading = likeliestOf(interpretation)
-  const isUnderstood = !completed.asks && ['sure', 'partial'].includes(interpretation.verdict)
-  const isWithdrawn = question !== undefined && withdraws(completed, interpretation, reader)
-  if (isWithdrawn) await withdraw(question, typed, locale.language, services)
-
-  const isOnlyNo =
-    isWithdrawn &&
-    !completed.asks &&
-    completed.source !== 'amendment' &&
-    !(isUnderstood && (reading!.isChange || reading!.score >= minScoreAfterRefusal))
-  if (isOnlyNo) {
-    const message: Message = {
-      title: interpolate(texts.cancelled, { title: describeQuestion(question.card) }),
-      state: 'info',
-    }
-    return { kind: 'card', locale, message }
-  }
-
-  // A line that was not understood may be anything, such as a password, so only its names are kept.
-  const names = listNames(completed.sentence, reader)
-  const isAside =
-    question !== undefined &&
-    !isWithdrawn &&
-    !completed.asks &&
-    !(isUnderstood && reading!.isChange) &&
-    namesNothingNew(completed.sentence, question, reader)
-  await remember(
-    typed,
-    {
-      sentence: isUnderstood || completed.asks ? completed.sentence : names.join(' ') || undefined,
-      line: isUnderstood ? reading!.line : undefined,
-      cluster: scene.cluster,
-      language: locale.language,
-      choices: completed.asks?.choices.slice(0, maxChoices),
-      isAside,
-    },
+  const understood = await understand(
+    { typed, locale: typedLocale, history, question, exact: exactCommand && refusal },
     services,
   )
-  if (completed.asks) return { kind: 'card', locale, message: askWhich(completed.asks, locale.language) }
+  const { scene, completed, interpretation } = understood
+
+  // A line such as "no" or "web2" has no language of its own, and keeps that of the conversation.
+  const goesOn = completed.source !== 'typed' || question !== undefined || isReply
+  const keepsLanguage = goesOn && languageOfLine(text, services.catalogue) === undefined
+  const language = (keepsLanguage && history.find((turn) => turn.language)?.language) || typedLocale.language
+  const locale = { ...typedLocale, language }
+  const texts = resolverTexts[language]
+
+  // A yes that counts has been taken as a click already.
+  if (isReply && question && completed.source === 'typed') {
+    await remember(typed, { isAside: true }, services)
+    const says = findAgreeButton(question) ? texts.needsYes : texts.needsChoice
+    return { kind: 'unresolved', locale, says, remark: remindOf(question, language) }
+  }
+  if (isReply && interpretation.verdict !== 'sure') {
+    return { kind: 'unresolved', locale, says: found ? texts.leftBehind : texts.nothingAsked }
+  }
+
+  const isWithdrawn = question !== undefined && withdraws(completed, interpretation, scene.reader)
+  if (isWithdrawn) await withdraw(question, typed, language, services)
+  if (isWithdrawn && onlyExplainsNo(understood)) {
+    const title = interpolate(texts.cancelled, { title: describeQuestion(question.card) })
+    return { kind: 'card', locale, message: { title, state: 'info' } }
+  }
+
+  const isAside = question !== undefined && !isWithdrawn && leavesOpen(question, understood)
+  await remember(typed, { ...describeTurn(understood), language, isAside }, services)
+  if (completed.asks) return { kind: 'card', locale, message: askWhich(completed.asks, language) }
 
   const typedCommand = completed.sentence === text ? exactCommand : undefined
-  const resolution = await resolveLine(
-    { interpretation, inventory, typedCommand, refusal, isExplained },
-    { ...scene.inexactLine, locale },
-  )
-  if (resolution.kind !== 'unresolved') return { ...resolution, locale }
-
-  if (isAside) resolution.remark = remindOf(question, locale.language)
+  const line = { interpretation, inventory: scene.inventory, typedCommand, refusal, isExplained }
+  const resolution = await resolveLine(line, { ...scene.inexactLine, locale })
+  if (resolution.kind === 'unresolved' && isAside) resolution.remark = remindOf(question, language)
   return { ...resolution, locale }
+}
+
+const findMeantReading = ({ verdict, readings, blocked }: Interpretation): Reading | undefined =>
+  verdict === 'sure' ? readings[0] : blocked
+
+function describeTurn({
+  scene: { cluster, reader },
+  completed: { sentence, asks },
+  interpretation,
+}: Understood): Partial<Turn> {
+  if (asks) return { cluster, sentence, choices: asks.choices.slice(0, maxChoices) }
+
+  const reading = findMeantReading(interpretation)
+  if (reading) return { cluster, sentence, line: reading.line }
+
+  // A line that was not understood may be anything, such as a password, so only its names are kept.
+  return { cluster, sentence: listNames(sentence, reader).join(' ') || undefined }
+}
+
+/** "No, people are still using it" needs no answer but the cancellation. */
+function onlyExplainsNo({ completed, interpretation }: Understood): boolean {
+  const reading = findMeantReading(interpretation)
+  const isRequest = reading !== undefined && (reading.isChange || reading.score >= minScoreAfterRefusal)
+  return !isRequest && !completed.asks && completed.source !== 'amendment'
 }
 
 /** A question in between, such as "wait, is it running?", withdraws nothing. */
@@ -127,8 +122,11 @@ function withdraws(
 }
 
 /** A line with another name, number or time may be a correction that was not understood, so a yes must not pass it. */
-function namesNothingNew(sentence: string, { turn }: OpenQuestion, reader: Reader): boolean {
-  if (isTooLong(sentence)) return false
+function leavesOpen(
+  { turn }: OpenQuestion,
+  { scene: { reader }, completed: { sentence, asks }, interpretation }: Understood,
+): boolean {
+  if (asks || findMeantReading(interpretation)?.isChange || isTooLong(sentence)) return false
 
   const asked = reader.read(turn.sentence ?? '').words.map(({ thing }) => thing?.value)
   return reader
@@ -140,8 +138,6 @@ function namesNothingNew(sentence: string, { turn }: OpenQuestion, reader: Reade
 
 const remindOf = ({ card }: OpenQuestion, language: Language): string =>
   interpolate(resolverTexts[language].stillOpen, { title: card.message.title })
-
-const maxChoices = 10
 
 function askWhich({ choices, cause }: NonNullable<CompletedLine['asks']>, language: Language): Message {
   const texts = resolverTexts[language]

@@ -6,6 +6,7 @@
 
 import { blank } from '../../core/conversation.ts'
 import { normalizeWord } from '../../core/normalize-word.ts'
+import { type Inventory, listGuestsWithInitial } from '../resolver/entities.ts'
 import { likeliestOf } from '../resolver/interpret.ts'
 import { isGrammar } from '../resolver/lexicon.ts'
 import { isVague } from '../resolver/weights.ts'
@@ -79,24 +80,25 @@ export function nameTemplate(text: string, reader: Reader): Completion | undefin
   return { sentence, asks: choices.length === 0 ? { choices, cause: 'no-template' } : { choices } }
 }
 
+/** Each word searches all names, and a request has its target early. */
+const maxCompletedWords = 12
+
 /** Completes a word that is the beginning of names: "web" for web1 and web2. */
 export function completeName(text: string, reader: Reader): Completion | undefined {
   const { verdict, readings } = reader.interpret(text)
   const understood = verdict === 'sure' && !readings[0]!.isIncomplete ? readings[0] : undefined
   const { guest: _guest, node: _node, ...otherValues } = understood?.values ?? {}
-  const { guests, nodes } = reader.inventory
 
-  for (const word of reader.read(text).words) {
+  for (const word of reader.read(text).words.slice(0, maxCompletedWords)) {
     const isInUse = isUnknown(word) ? Object.values(otherValues).some((value) => value.includes(word.text)) : understood
     if (word.thing || isInUse || isGrammar(word.term) || isVague(word.term) || !/^[a-z]{2,}$/i.test(word.text)) continue
 
-    const beginning = new RegExp(`^${word.text}[\\d_.-]`, 'i')
-    const choices = [...guests.filter(({ template }) => !template), ...nodes]
-      .map(({ name }) => name)
-      .filter((name) => beginning.test(name))
+    const choices = listNamesBeginningWith(word.text.toLowerCase(), reader.inventory)
+    if (choices.length === 0) continue
+
     const sentence = replaceWords(text, [word], blank)
-    const withFirst = sentence.replace(blank, () => choices[0] ?? '')
-    if (choices.length === 0 || !readWithName(withFirst, choices[0]!, reader)) continue
+    const withFirst = sentence.replace(blank, () => choices[0]!)
+    if (!readWithName(withFirst, choices[0]!, reader)) continue
 
     // What destroys is never offered for a guessed name.
     const isCertain =
@@ -104,4 +106,14 @@ export function completeName(text: string, reader: Reader): Completion | undefin
     return isCertain ? { sentence: withFirst } : { sentence, asks: { choices } }
   }
   return undefined
+}
+
+function listNamesBeginningWith(word: string, inventory: Inventory): string[] {
+  const begins = ({ name }: { name: string }): boolean => {
+    // Digits, the hyphen and the dot sort before all letters.
+    const next = name.charAt(word.length)
+    return next !== '' && next <= '9' && name.slice(0, word.length).toLowerCase() === word
+  }
+  const guests = listGuestsWithInitial(word, inventory).filter((guest) => !guest.template && begins(guest))
+  return [...guests, ...inventory.nodes.filter(begins)].map(({ name }) => name)
 }

@@ -60,18 +60,39 @@ export interface Inventory {
   storages: readonly { storage: string }[]
 }
 
+const guestsByInitial = new WeakMap<Inventory['guests'], Map<number, NamedGuest[]>>()
+
+/** Gives an upper-case letter the code of the lower-case one. */
+const lowerCaseBit = 0x20
+
+/** The guests whose names begin like a word. Each line has a new list, for which a full index would take longer than it saves. */
+export function listGuestsWithInitial(word: string, { guests }: Inventory): readonly NamedGuest[] {
+  let groups = guestsByInitial.get(guests)
+  if (!groups) {
+    groups = new Map()
+    for (const guest of guests) {
+      const initial = guest.name.charCodeAt(0) | lowerCaseBit
+      if (groups.get(initial)?.push(guest) === undefined) groups.set(initial, [guest])
+    }
+    guestsByInitial.set(guests, groups)
+  }
+  return groups.get(word.charCodeAt(0) | lowerCaseBit) ?? []
+}
+
 /**
- * The guest, node or storage with this name. A line has few words, so searching the lists is faster than indexing them.
+ * The guest, node or storage with this name.
  * @param word in lower case
  */
-export function findNamed(word: string, { guests, nodes, storages }: Inventory): Entity | undefined {
+export function findNamed(word: string, inventory: Inventory): Entity | undefined {
+  const { guests, nodes, storages } = inventory
   const isCalled = (name: string): boolean => name.length === word.length && name.toLowerCase() === word
 
   const node = nodes.find(({ name }) => isCalled(name))
   if (node) return { kind: 'node', value: node.name }
 
   const number = Number(word)
-  const guest = guests.find(({ name, vmid }) => vmid === number || isCalled(name))
+  const candidates = Number.isNaN(number) ? listGuestsWithInitial(word, inventory) : guests
+  const guest = candidates.find(({ name, vmid }) => vmid === number || isCalled(name))
   if (guest) return toGuestEntity(guest, isCalled(guest.name) ? guest.name : word)
 
   const storage = storages.find((one) => isCalled(one.storage))
@@ -105,7 +126,10 @@ export function findMistypedName(word: string, inventory: Inventory): Entity | u
     return editDistance(known, word) === 1 && (word.length >= minNameLengthForAnyTypo || sorted(known) === sorted(word))
   }
 
-  const [only, second] = [...inventory.nodes.filter(isOneTypoAway), ...inventory.guests.filter(isOneTypoAway)]
+  const [only, second] = [
+    ...inventory.nodes.filter(isOneTypoAway),
+    ...listGuestsWithInitial(word, inventory).filter(isOneTypoAway),
+  ]
   return only && !second ? findNamed(only.name.toLowerCase(), inventory) : undefined
 }
 
