@@ -93,7 +93,7 @@ function findReplaced(words: readonly Word[], word: Word, reading: Reading, mann
 
   switch (word.thing?.kind) {
     case undefined: {
-      if (!isUnknown(word) || isIncomplete) return []
+      if (!isUnknown(word) || (isIncomplete && manner.isCorrection)) return []
       const looksLikeNode = node[0] !== undefined && withoutNumber(node[0].text) === withoutNumber(word.text)
       return firstOf(manner.isCorrection ? newName : [], looksLikeNode ? node : [], ofKind('guest'), wrongName, node)
     }
@@ -122,7 +122,7 @@ function findReplaced(words: readonly Word[], word: Word, reading: Reading, mann
 const takesPeriod = (word: Word, { entry }: Reading): boolean =>
   isPastDay(word) && ['day', 'period', 'since'].some((name) => name in entry.command.args.shape)
 
-const withoutNumber = (name: string): string => name.replace(/\d+$/, '')
+const withoutNumber = (name: string): string => name.replace(/\d/g, '')
 
 const kindsByKey = new Map([
   ['vmids', 'guest'],

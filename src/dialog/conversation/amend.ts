@@ -54,7 +54,9 @@ export function amend(line: string, { sentence, isOpen }: Previous, reader: Read
   const meant = isOpen ? findMeantValue(unmarked.rest, line, sentence, reader) : undefined
   const rest = meant ?? dropReason(unmarked.rest, reader)
   const isMarked = relations.size > 0 || withoutDenied !== line
-  if (!isMarked && !isOpen) return undefined
+  // "web1?" after an answer asks the same about web1.
+  const asksAgain = line.endsWith('?') && likeliestOf(reader.interpret(sentence))?.isChange === false
+  if (!isMarked && !isOpen && !asksAgain) return undefined
 
   const timed = amendTime({ line, rest }, sentence, reader)
   const { words } = reader.read(timed?.rest ?? rest)

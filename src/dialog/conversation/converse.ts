@@ -15,8 +15,9 @@ import { questionCard } from '../resolver/cards.ts'
 import { languageOfLine } from '../resolver/guess-line.ts'
 import type { Interpretation, Reading } from '../resolver/interpret.ts'
 import { type Resolution, resolveLine, splitOptions } from '../resolver/resolve-line.ts'
+import { questionTerms } from '../resolver/sentence.ts'
 import { resolverTexts } from '../resolver/texts.ts'
-import { isTooLong, looksLikeName } from '../resolver/words.ts'
+import { isTooLong, isUnknown, looksLikeName, type Word } from '../resolver/words.ts'
 import type { CompletedLine } from './complete-line.ts'
 import { listNames, type Reader } from './completion.ts'
 import { recall, remember } from './history.ts'
@@ -75,14 +76,17 @@ export async function converse(
     return { kind: 'card', locale, message: { title, state: 'info' } }
   }
 
-  const isAside = question !== undefined && !isWithdrawn && leavesOpen(question, understood)
+  const isAside = question !== undefined && !isWithdrawn && leavesOpen(question, text, understood)
   await remember(typed, { ...describeTurn(understood), language, isAside }, services)
   if (completed.asks) return { kind: 'card', locale, message: askWhich(completed.asks, language) }
 
   const typedCommand = completed.sentence === text ? exactCommand : undefined
   const line = { interpretation, inventory: scene.inventory, typedCommand, refusal, isExplained }
   const resolution = await resolveLine(line, { ...scene.inexactLine, locale })
-  if (resolution.kind === 'unresolved' && isAside) resolution.remark = remindOf(question, language)
+  if (resolution.kind === 'unresolved' && question && !isWithdrawn) {
+    const { title } = question.card.message
+    resolution.remark = isAside ? remindOf(question, language) : interpolate(texts.stillOpenByButton, { title })
+  }
   return { ...resolution, locale }
 }
 
@@ -121,19 +125,27 @@ function withdraws(
   return isCorrection || (!isTooLong(sentence) && reader.read(sentence).doubts.some(({ term }) => term === 'not'))
 }
 
-/** A line with another name, number or time may be a correction that was not understood, so a yes must not pass it. */
+/**
+ * Whether a yes can still answer the question after this line. It can after a question, a courtesy and gibberish. Any statement may
+ * take the request back in words that Quorum does not know, and so may another name, number or time.
+ */
 function leavesOpen(
   { turn }: OpenQuestion,
-  { scene: { reader }, completed: { sentence, asks }, interpretation }: Understood,
+  text: string,
+  { scene: { reader }, completed, interpretation }: Understood,
 ): boolean {
-  if (asks || findMeantReading(interpretation)?.isChange || isTooLong(sentence)) return false
+  if (completed.asks || findMeantReading(interpretation)?.isChange || isTooLong(text)) return false
 
+  const { words } = reader.read(text)
   const asked = reader.read(turn.sentence ?? '').words.map(({ thing }) => thing?.value)
-  return reader
-    .read(sentence)
-    .words.every((word) =>
-      word.thing ? asked.includes(word.thing.value) : !looksLikeName(word) && word.term !== 'later',
-    )
+  const isNew = (word: Word): boolean =>
+    word.thing ? !asked.includes(word.thing.value) : looksLikeName(word) || word.term === 'later'
+  if (words.some(isNew) || reader.read(completed.sentence).words.some(isNew)) return false
+
+  const isQuestion =
+    text.includes('?') || [...questionTerms, 'be', 'show', 'list', 'howto'].includes(words[0]?.term ?? '')
+  const isCourtesy = words.every(({ term }) => ['filler', 'hello', 'thanks'].includes(term))
+  return isQuestion || isCourtesy || words.every(isUnknown)
 }
 
 const remindOf = ({ card }: OpenQuestion, language: Language): string =>

@@ -9,17 +9,18 @@ import { normalizeWord } from '../../core/normalize-word.ts'
 export type Relation = 'refusal' | 'correction' | 'repetition' | 'addition'
 
 const refusals = 'no|nope|nah|wait|hold on|hang on|espera|esperate'
-const corrections = `sorry|oops|whoops|my bad|my mistake|actually|but|i meant?(?: to say)?|meant|typo|rather|better|scratch that|cancel that|never ?mind|on second thought|wrong (?:one|vm|node)|\
-perdon(?:a|ame)?|disculpa|uy|pero|mejor|mas bien|en realidad|me (?:equivoque|confundi)|(?:quise|queria) decir|me referia a|digo`
-const agreements = 'yes|yeah|yep|si|ok(?:ay)?|vale|dale|bueno|listo|hmm+|oh|ah|thanks|gracias'
+const corrections = `sorry|sry|oops|whoops|my bad|my mistake|actually|but|i mea?nt(?: to say)?|i mean|meant|typo|rather|better|scratch that|cancel that|never ?mind|on second thoughts?|wrong (?:one|vm|node)|\
+perdon(?:a|ame)?|disculp[ae]|pensandolo bien|uy|pero|mejor|mas bien|en realidad|me (?:equivoque|confundi)|(?:quise|queria) decir|me referia a|digo`
+const agreements =
+  'yes|yeah|yep|si|ok(?:ay)?|vale|dale|bueno|listo|hmm+|oh|ah|thanks|gracias|great|awesome|perfect|cool|nice|good|genial|perfecto|please|por favor|can you|could you|puedes'
 
 /** These stand before a value only. */
 const beforeValue: Readonly<Record<Exclude<Relation, 'refusal'>, string>> = {
-  correction: `(?:lets )?(?:make|change|set|give|do) (?:it|that)(?: to)?|(?:it )?should be|(?:it|that) was|its|try|use|not now|just|only|\
+  correction: `(?:lets )?(?:make|change|set|give|do|put) (?:it|that)(?: to)?|(?:it )?should be|(?:it|that) was|its|try|use|not now|just|only|\
 era|es|que sean?|ponle|dale|hazl[oa]|(?:cambial[oa]|dejal[oa]|subel[oa]|bajal[oa]) (?:a|en)|ahora no|usa|solo`,
   repetition: `(?:(?:do|now) )?(?:the )?same(?: thing)?(?: (?:for|with|on|to))?|do (?:it|that) (?:for|on|to)|(?:what|how) about|ditto|likewise|now|then|next|after that|\
-(?:haz )?lo mismo(?: (?:para|con|en|a))?|igual(?: (?:para|con|en|a))?|que (?:tal|hay de)|ahora|(?:despues|luego)(?= (?:el|la|a|con) | \\S+$)`,
-  addition: 'and|also|plus|y|tambien',
+(?:haz |haga )?lo mismo(?: (?:para|con|en|a))?|igual(?: (?:para|con|en|a))?|que (?:tal|hay de)|ahora|(?:despues|luego)(?= (?:el|la|a|con) | \\S+$)`,
+  addition: 'and|n|also|plus|y|tambien',
 }
 
 const separator = String.raw`(?![\w'’])[\s,.!:;…-]*`
@@ -35,17 +36,18 @@ const sentenceMarkers: readonly Marker[] = [
   ['refusal', atStart('nope|nah')],
   [undefined, setApart(agreements)],
   ['correction', atStart(corrections)],
-  ['correction', /,? (?:instead|en su lugar)(?=[\s.!?]*$)/],
+  ['correction', /,? (?:instead|rather|en su lugar)(?=[\s.!?]*$)/],
 ]
 
 const valueMarkers: readonly Marker[] = [
   ...sentenceMarkers,
   ['refusal', atStart(refusals)],
+  ['correction', /^\*(?=[^*]+$)/],
   ['repetition', atStart(beforeValue.repetition)],
   ['correction', atStart(beforeValue.correction)],
   ['addition', atStart(beforeValue.addition)],
   [undefined, atStart(agreements)],
-  ['addition', /,? (?:too|also|as well|tambien)(?=(?: please| por favor| porfa)?[\s.!?]*$)/],
+  ['addition', /,? (?:too|also|as well|tambien|tmb)(?=(?: please| por favor| porfa)?[\s.!?]*$)/],
   ['repetition', /,? (?:the )?(?:same|igual|lo mismo)(?=[\s.!?]*$)/],
   ['correction', /,? (?:sorry|rather|i meant?|perdon|mejor|digo)(?=[\s.!?]*$)/],
 ]

@@ -67,7 +67,9 @@ export async function findSubject(
     ),
   )
 
-  const newest = mentions.find(({ things, isGone }) => things.length > 0 || isGone)
+  // The nodes in the answer of `status` do not take the place of an alert's guest.
+  const isOverview = ({ path }: Mention): boolean => alerts.length > 0 && ['status', 'down'].includes(path)
+  const newest = mentions.find((mention) => (mention.things.length > 0 || mention.isGone) && !isOverview(mention))
   const things = newest?.things ?? []
   const guests = things.filter(({ guest }) => guest)
   const listed = mentions.find(({ list }) => list !== undefined)

@@ -23,7 +23,7 @@ export interface Sentence {
   requested: ReadonlySet<Word>
 }
 
-const questionTerms = ['what', 'whatis', 'howmany', 'where', 'when', 'who', 'why']
+export const questionTerms = ['what', 'whatis', 'howmany', 'where', 'when', 'who', 'why']
 
 export function readSentence(
   text: string,
@@ -129,7 +129,10 @@ function findRequested(words: readonly Word[]): Set<Word> {
 
   for (const [index, word] of words.entries()) {
     if (word.clause !== words[index - 1]?.clause) stance = 'opening'
-    stance = stance === 'opening' && beginsWish(word, words[index + 1]) ? 'request' : nextStance(stance, word)
+    stance =
+      stance === 'opening' && (beginsWish(word, words[index + 1]) || isPoliteOrder(word, words[index - 1]))
+        ? 'request'
+        : nextStance(stance, word)
 
     // "web needs restarting" and "quiero que reinicie web" are requests, although their verbs are no imperatives.
     const hasFormOfOrder = word.form !== 'past' && (word.form !== 'present' || stance === 'request')
@@ -142,6 +145,13 @@ function findRequested(words: readonly Word[]): Set<Word> {
 /** "Que web arranque sola" is a wish, and no question. */
 const beginsWish = ({ text }: Word, next: Word | undefined): boolean =>
   text.toLowerCase() === 'que' && next?.term === 'value' && next.thing?.kind === 'guest'
+
+/** "Agregue db" is an order to usted. With its accent, or after "ya", it tells what somebody has done. */
+const isPoliteOrder = ({ form, language, text }: Word, before: Word | undefined): boolean =>
+  form === 'present' &&
+  language === 'es' &&
+  /[ea]$/i.test(text) &&
+  (before === undefined || ['please', 'hello'].includes(before.term))
 
 function nextStance(stance: Stance, { term, form }: Word): Stance {
   if (stance === 'question') return stance

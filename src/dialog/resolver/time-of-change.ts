@@ -41,7 +41,7 @@ const otherUsePattern =
   /(?:^| )(?:until|till|before|after|by|since|from|of|to|last|every|each|hasta|desde|del?|al|cada|los)(?: (?:the|el|las?))?$/
 
 /** "Schedule a reboot" says no more than the time does. */
-const schedulingPattern = /(?<=^|\s)(?:schedule|programa|programar|agenda|agendar)(?=\s)/i
+const schedulingPattern = /(?<=^|\s)(?:schedule|programa|programe|programar|agenda|agendar)(?=\s)/i
 
 /** It begins only at the first mark of a run, so that a long run is read once. */
 const finalPunctuationPattern = /(?<![,.;!?])[,.;!?]*$/

@@ -1,10 +1,11 @@
 import type { VerbForms, Vocabulary } from './vocabulary.ts'
 
 /** Pronouns that are written onto an order: "apágalo", "agrégale". */
-const pronouns = ['', 'lo', 'la', 'le', 'me', 'los', 'las', 'les', 'nos', 'melo', 'mela']
+const pronouns = ['', 'lo', 'la', 'le', 'me', 'los', 'las', 'les', 'nos', 'melo', 'mela', 'selo', 'sela']
 
 /** Without a pronoun, the polite order "pase" is also a past tense. */
-const withObject = (form: string): string[] => ['lo', 'la', 'le', 'los', 'las'].map((pronoun) => form + pronoun)
+const withObject = (form: string): string[] =>
+  ['lo', 'la', 'le', 'los', 'las', 'selo', 'sela'].map((pronoun) => form + pronoun)
 
 const withPronouns = (form: string): string[] => pronouns.map((pronoun) => form + pronoun)
 
@@ -53,7 +54,7 @@ export const spanish: Vocabulary = {
     actual, actualmente, todavia, aun, mismo, entre, ultimo, ultima, ultimos, ultimas, ahora mismo,
     a otro lado, maldita, maldito, pinche, dichosa, bendita, aparece, sale, dice, sin downtime, sin caida, en caliente,
     entonces, mmm, eh, uy, vale, perfecto, genial, nomas, no mas, rapidito, de una, de una vez, de inmediato, amigo, jefe, total,
-    en total, misma, un rato, un ratito, un momento, de paso, por si acaso, por las dudas, manualmente, completamente, compa, parce, wey, po`,
+    en total, misma, un rato, un ratito, un momento, de paso, al tiro, tmb, tb, senor, por si acaso, por las dudas, manualmente, completamente, compa, parce, wey, po`,
   grammar: {
     not: `nunca, jamas, ni, tampoco, nadie, evita, evitar, olvida, olvidalo, espera, esperate, deja, dejar, dejalo, menos mal,
       excepto, salvo, en vez de, en lugar de, prohibido, sin, ningun, ninguna`,
@@ -67,8 +68,8 @@ export const spanish: Vocabulary = {
       comando para, ayudame a, ayuda con, ayuda para, hay forma, hay manera, es posible, ensename a, donde puedo`,
     please: `por favor, porfa, porfavor, porfis, favor de, puedes, podrias, puede, podria, podemos, me puedes, me podrias,
       hay que, toca, tenemos que, tengo que, vamos a, intenta, dale, puedo ver, me ayuda a, me ayudas a,
-      cuando puedas, si puedes, hazme el favor de, xfa, xfavor`,
-    need: 'necesito, necesita, necesitamos, quiero, queremos, quisiera, me gustaria, ocupo, dame, hace falta, le falta',
+      cuando puedas, si puedes, hazme el favor de, hazme el favor, hagame el favor, me colabora con, me colaboras con, me regala, me regalas, xfa, xfavor`,
+    need: 'deseo, necesito, necesita, necesitamos, quiero, queremos, quisiera, me gustaria, ocupo, dame, hace falta, le falta',
     be: 'esta, estan, es, son, hay, tiene, tienen, tenemos, tengo, sigue, siguen, anda, queda, quedan, existe, parece',
     subject: 'yo, se, nosotros, ella, ellos, estoy, estamos, soy',
     because: 'porque, ya que, antes, despues, pero, para, para que, mientras, hasta, asi que, sin que',
@@ -86,19 +87,19 @@ export const spanish: Vocabulary = {
     why: 'por que, xq, pq, causa de, causa del, motivo de, motivo del, razon de, razon del, que causo',
   },
   actions: {
-    start: 'iniciar, arrancar, encender, enciende, enciendo, prender, levantar, despertar, despierta',
+    start: 'iniciar, arrancar, encender, enciende, encienda, enciendo, prender, levantar, despertar, despierta',
     shutdown: 'apagar',
-    stop: 'detener, deten, parar, frenar',
+    stop: 'detener, deten, detenga, parar, frenar',
     kill: 'matar',
     reboot: 'reiniciar, rebootear',
     reset: 'resetear',
     suspend: 'suspender, pausar, congelar, hibernar',
     resume: 'reanudar, despausar, descongelar',
-    migrate: 'migrar, mover, mueve, muevo, trasladar, mudar, migracion',
+    migrate: 'migrar, mover, mueve, mueva, muevo, trasladar, mudar, migracion',
     create: 'crear, armar, generar, desplegar',
     setup: 'instalar, configurar',
     make: 'hacer, haz, hago, hagamos, haga, has un, has una, tomar, convertir, convierte, realizar, lanzar',
-    put: 'poner, pon, pongo, pasar, mandar, llevar, meter, enviar, traer',
+    put: 'poner, pon, ponga, pongo, pasar, mandar, llevar, meter, enviar, traer',
     return: 'regresar, devolver, devuelve',
     add: 'agregar, anadir, sumar, incluir',
     give: 'dar, doy, darle, asignar, otorgar',
@@ -112,7 +113,7 @@ export const spanish: Vocabulary = {
     backup: 'respaldar, respaldo, copia de seguridad, backupear',
     restore: 'restaurar',
     recover: 'recuperar',
-    rollback: 'revertir, revierte, revierto, deshacer, volver, vuelve, retroceder',
+    rollback: 'revertir, revierte, revierta, revierto, deshacer, volver, vuelve, retroceder',
     update: 'actualizar, parchar, parchear',
     drain: 'vaciar, drenar, evacuar, desocupar',
     undrain: 'reactivar',

@@ -70,6 +70,15 @@ test('the whole way: slash, card edited until the end, confirmation, refusal to 
     discord.ephemerals('eva').find((shown) => textOf(shown).includes('needs the role operator')),
   )
   expect(discord.messages('ops')).toHaveLength(3)
+
+  await discord.slash('pve', { line: 'préndela' }, ana)
+  const offer = await discord.until(() =>
+    discord.ephemerals('ana').find((shown) => textOf(shown).includes('Iniciar VM 100 (web1)')),
+  )
+  expect(buttonsIn(offer.components).map(({ customId }) => customId.split(':')[0])).toEqual(['confirm', 'cancel'])
+  await discord.slash('pve', { line: 'dale' }, ana)
+  await discord.until(said('(web1) se inició'), 60_000)
+
   expect(discord.violations).toEqual([])
   await worker.stop()
   await bot.close()

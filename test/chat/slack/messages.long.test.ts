@@ -1,6 +1,6 @@
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest'
 import { TestInstallation } from '../../fixtures/test-installation.ts'
-import type { SlackStandIn } from '../../stand-ins/slack/index.ts'
+import { elementsOf, type SlackStandIn } from '../../stand-ins/slack/index.ts'
 import { cardWith, chatOf, inProcessBot, inProcessWorker, read, workspace } from './installation.ts'
 
 let installation: TestInstallation
@@ -74,6 +74,29 @@ test.each(['file_share', 'thread_broadcast'])('a direct message with the subtype
   const readAnswers = () => cardsIn(channel).slice(countBefore).map(read)
   await slack.until(() => ['operator', 'pve3'].every((word) => readAnswers().join().includes(word)), 60_000)
   expect(readAnswers()).toHaveLength(2)
+})
+
+test('a conversation goes on after a restart and in the thread of an answer, and one click confirms a sentence', async () => {
+  const luis = { user: 'luis', channel: 'still' }
+  const offerOf = (title: string) =>
+    slack.until(() => slack.ephemerals('luis').find((one) => read(one).includes(title)))
+
+  await slack.mention({ ...luis, text: 'create a vm called app1 with a 1G disk' })
+  const offer = await offerOf('Create VM app1')
+  expect(elementsOf(offer).map(({ actionId }) => actionId.split(':')[0])).toEqual(['confirm', 'cancel'])
+  await slack.click({ user: 'luis', target: offer, actionId: 'confirm' })
+  await cardWith(slack, 'still', '(app1) created')
+
+  await slack.mention({ ...luis, text: 'how much ram does app1 have?' })
+  const answer = await cardWith(slack, 'still', 'vm show app1')
+  const threadTs = answer.ts
+  await bot.close()
+  bot = await startBot()
+
+  await slack.mention({ ...luis, threadTs, text: 'make it 1G' })
+  await offerOf('vm set app1 memory:1G')
+  await slack.mention({ ...luis, threadTs, text: 'ok' })
+  await slack.until(() => answer.replies.some((reply) => read(reply).includes('(app1) changed')))
 })
 
 test('a restarted bot sends the result to the person who ordered the job if its channel was archived', async () => {

@@ -5,7 +5,7 @@ import { parse as parseYaml } from 'yaml'
 import { findDueMoment } from '../../../src/core/values/due-moment.ts'
 import type { CommandHarness } from '../../commands/fixtures/harness.ts'
 import { answeredLine, isMeant } from '../resolver/labels.ts'
-import { openOffice, type Played, play } from './office.ts'
+import { openOffice, type Played, play, withNames } from './office.ts'
 
 interface Conversation {
   lines: string[]
@@ -26,7 +26,9 @@ function isMeantChange({ line, dueAtMs = 0 }: Played['changes'][number], labels:
   return labels.split(' | ').some((label) => {
     const at = / at:"?([^"]+)/.exec(label)?.[1]
     const due = at === undefined ? undefined : findDueMoment(at, Date.now(), { language: 'es', tz: 'UTC' })
-    return isMeant(line, [label]) && Math.abs((due?.kind === 'due' ? due.atMs : 0) - dueAtMs) < 120_000
+    return (
+      isMeant(withNames(line), [withNames(label)]) && Math.abs((due?.kind === 'due' ? due.atMs : 0) - dueAtMs) < 120_000
+    )
   })
 }
 
@@ -46,7 +48,8 @@ test.each(['tuned.yaml', 'held-out.yaml'])(
 
       const hasChanges =
         labels.length === changes.length && changes.every((change, i) => isMeantChange(change, labels[i]!))
-      const hasAnswer = answer === undefined || isMeant(answeredLine(lines.at(-1)!, last), answer.split(' | '))
+      const hasAnswer =
+        answer === undefined || isMeant(withNames(answeredLine(lines.at(-1)!, last)), withNames(answer).split(' | '))
       if (!hasChanges || !hasAnswer || (asks && last.state !== 'refused')) {
         failed.push(cards.map(({ title, error }, i) => `${lines[i]} → ${title} ${error?.says ?? ''}`).join('\n'))
       }

@@ -103,6 +103,7 @@ test.each([
   ['reboot web1 / the one I wanted is web2 / yes', 'vm reboot web2'],
   ['give db1 16G of ram / hmm 8 is enough / yes', 'vm set db1 memory:8G'],
   ['snapshot db1 / on second thought back it up instead / yes', 'backup run db1'],
+  ['Elimine la máquina test1. / Sí, proceda.', 'vm delete test1'],
   ['where is files / drain that node / yes', 'node drain pve3'],
   ['create a vm called test1 / test2 / yes', 'vm create test2'],
   ['web1 keeps paging me / mute it for 2 hours / yes', 'oncall maintenance guest:web1 for:2h'],
@@ -176,6 +177,9 @@ test.each([
   'reinicia web1 / no, la otra',
   'are web1 and db1 running? / reboot it / yes',
   'hazle snapshot a db1 y a db2 / sí',
+  'haz un snapshot de web2 / lo mismo para intranet / sí',
+  'reboot db1 / hold that thought, payroll is still running / yes',
+  'elimina test1 / uy, ahí tengo lo de la tesis / sí',
   'crea 5 máquinas / alumno / sí',
   'restore db1 from its latest backup, overwriting the original / yes',
 ])('%s changes nothing', async (conversation) => {

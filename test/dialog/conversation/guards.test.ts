@@ -1,8 +1,10 @@
 /** What memory and a typed yes must never do. */
+
 import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest'
 import { conversationLifetimeMs } from '../../../src/core/conversation.ts'
 import { forPeople } from '../../../src/core/message.ts'
 import { CommandHarness } from '../../commands/fixtures/harness.ts'
+import { alertAbout } from './office.ts'
 
 let harness: CommandHarness
 
@@ -171,6 +173,16 @@ test.each(['old1', 'new1'])('"it" is not the guest %s that has got the VMID of a
   const card = await talk('start it')
   expect(card).toMatchObject(asksWhich)
   expect(card.error?.says).toContain('VMID belongs to another one')
+})
+
+test('in a direct message, "it" is the guest of an alert that has come since the last line', async () => {
+  const place = { target: 'slack:D1' }
+  await harness.say('is web1 up?', 'admin', 'en', place)
+  alertAbout(harness, 101)
+  onTestFinished(() => void delete harness.services.alerts)
+
+  expect((await harness.say('start it', 'admin', 'en', place)).error?.hint).toBe('vm start test1')
+  expect(await harness.say('start it', 'operator', 'en', { target: 'slack:D2' })).toMatchObject(asksWhich)
 })
 
 test.each(['node reboot pve9', 'vm migrate web9', 'vm set memory:lots'])(

@@ -9,6 +9,10 @@ import { freezeCluster } from '../../commands/fixtures/read-each-once.ts'
 
 const vmids = { web1: 100, db1: 101, files: 102, web2: 103, test1: 104, dns: 200 }
 
+/** A guest is the same by its VMID and by its name. */
+export const withNames = (line: string): string =>
+  Object.entries(vmids).reduce((text, [name, vmid]) => text.replace(new RegExp(` ${vmid}\\b`), ` ${name}`), line)
+
 /** web1 has the snapshot `before-update` and db1 a backup, both from today. Only test1 is stopped. Nobody must approve. */
 export async function openOffice(): Promise<CommandHarness> {
   const harness = await CommandHarness.open({ scenario: 'ceph' })
@@ -43,20 +47,20 @@ export async function openOffice(): Promise<CommandHarness> {
   return harness
 }
 
-/** Opens the incident of a crash, and returns the thread below its card. */
-export function alertAbout({ services, sim }: CommandHarness, guest: string): string {
+/** Opens the incident of a crash, pages the admin, and returns the thread below its card. */
+export function alertAbout({ services, sim }: CommandHarness, vmid: number): string {
   const incidents = new MemoryIncidents((a, b) => a === b)
   const at = new Date(sim.cluster.clock.now() * 1000).toISOString()
   incidents.begin('i-crash1', {
     kind: 'guest.died',
-    guest: `vm:${vmids[guest as keyof typeof vmids]}`,
+    guest: `vm:${vmid}`,
     node: 'pve3',
     at,
   })
 
   const threads = new AlertThreads({
     incidents,
-    pageCards: async () => [],
+    pageCards: async () => [{ key: 'page-1', person: 'admin', identity: 'web:admin' }],
     threadBelow: async () => undefined,
     now: Date.now,
   })
@@ -85,7 +89,7 @@ export async function play(harness: CommandHarness, lines: readonly string[], al
   harness.services.observeChange = async ({ path, values, dueAtMs }) =>
     void played.changes.push({ line: writeLine(catalogue.get(path)!, values), dueAtMs })
 
-  const place = alert === undefined ? {} : { thread: alertAbout(harness, alert) }
+  const place = alert === undefined ? {} : { thread: alertAbout(harness, vmids[alert as keyof typeof vmids]) }
   for (const line of lines) played.cards.push(await harness.say(line, 'admin', 'en', place))
   return played
 }
