@@ -6,7 +6,7 @@
 
 import type { z } from 'zod'
 import { listMissingArguments } from '../../syntax/parse.ts'
-import { isPastDay } from '../resolver/days.ts'
+import { isPastDay, isPeriod } from '../resolver/days.ts'
 import type { Reading } from '../resolver/interpret.ts'
 import { likeliestOf } from '../resolver/interpret.ts'
 import { isGrammar } from '../resolver/lexicon.ts'
@@ -47,7 +47,7 @@ export function putValues(
   const guests = values.filter(({ thing }) => thing?.kind === 'guest')
   let result: string | undefined = sentence
   for (const word of values.filter((value) => !guests.slice(1).includes(value))) {
-    const text = word === guests[0] ? guests.map(({ thing }) => thing!.value).join(' and ') : word.text
+    const text = word === guests[0] ? guests.map((guest) => guest.text).join(' and ') : word.text
     result &&= putValue(result, { word, text }, reading, manner, reader)
   }
   return result
@@ -89,12 +89,16 @@ function findReplaced(words: readonly Word[], word: Word, reading: Reading, mann
     .slice(-1)
 
   if (manner.isNewName && !word.thing) return newName
-  if (takesPeriod(word, reading)) return words.filter(isPastDay)
+  if (takesPeriod(word, reading)) return words.filter(isPeriod)
 
   switch (word.thing?.kind) {
     case undefined: {
       if (!isUnknown(word) || (isIncomplete && manner.isCorrection)) return []
       const looksLikeNode = node[0] !== undefined && withoutNumber(node[0].text) === withoutNumber(word.text)
+      // After "roll back web to yesterday", a word that looks like no guest is the snapshot.
+      const looksLikeGuest = withoutNumber(values.guest ?? '') === withoutNumber(word.text)
+      const isFirstName = manner.isCorrection && 'name' in entry.command.args.shape && !values.name && !looksLikeGuest
+      if (isFirstName && entry.command.positionals?.includes('name')) return words.filter(isPastDay)
       return firstOf(manner.isCorrection ? newName : [], looksLikeNode ? node : [], ofKind('guest'), wrongName, node)
     }
     case 'guest':
@@ -120,7 +124,7 @@ function findReplaced(words: readonly Word[], word: Word, reading: Reading, mann
 }
 
 const takesPeriod = (word: Word, { entry }: Reading): boolean =>
-  isPastDay(word) && ['day', 'period', 'since'].some((name) => name in entry.command.args.shape)
+  isPeriod(word) && ['day', 'period', 'since'].some((name) => name in entry.command.args.shape)
 
 const withoutNumber = (name: string): string => name.replace(/\d/g, '')
 

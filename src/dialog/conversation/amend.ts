@@ -6,7 +6,7 @@
  */
 
 import { normalizeWord } from '../../core/normalize-word.ts'
-import { isPastDay } from '../resolver/days.ts'
+import { isPeriod } from '../resolver/days.ts'
 import { likeliestOf } from '../resolver/interpret.ts'
 import { isGrammar } from '../resolver/lexicon.ts'
 import { symptomTerms } from '../resolver/reasons.ts'
@@ -137,7 +137,7 @@ function listValues(words: readonly Word[], wantsName: boolean): Word[] | undefi
     ({ term, thing, text }) => thing || !(linkingTerms.includes(term) || /^(?:for|para|but|pero)\b/i.test(text)),
   )
   const isValue = (word: Word): boolean =>
-    word.thing !== undefined || isUnknown(word) || isPastDay(word) || mannerTerms.includes(word.term)
+    word.thing !== undefined || isUnknown(word) || isPeriod(word) || mannerTerms.includes(word.term)
 
   // "Today" is a filler everywhere else.
   const [only, second] = content

@@ -129,7 +129,7 @@ function readNames(text: string, choices: readonly string[], reader: Reader): st
     (isOnlyNames &&
       words
         .filter(isName)
-        .map(({ thing }) => thing!.value)
+        .map((word) => word.text)
         .join(' and ')) ||
     undefined
   )
@@ -145,7 +145,7 @@ const measuredTopics: Readonly<Record<string, string>> = { memory: 'ram', cores:
 
 /** "One" after a verb of making: "take one now", "hazle uno". */
 const onePattern =
-  /(?<=\b(?:take|make|do|run|create|start|haz|hacer|saca|toma|crea|lanza|genera)(?:me|le)? )(?:(?:a new|a fresh|another) one|one|another|un[oa](?: nuev[oa])?|otr[oa])(?= ?(?:$|[?!.,]| (?:now|right|please|and|y|que|called|named|llamad[oa]|before|antes|just|first|so|for|of|then|tonight|tomorrow|ahora|ahorita|ya|de|a|para|por|porfa|entonces|manana|esta)\b))/
+  /(?<=\b(?:take|make|do|run|create|start|haz|hacer|saca|toma|crea|lanza|genera)(?:me|le)? )(?:(?:a new|a fresh|another) one|one|another|un[oa](?: nuev[oa])?|otr[oa])(?= ?(?:$|[?!.,]| (?:now|right|please|el|on|at|this|and|y|que|called|named|llamad[oa]|before|antes|just|first|so|for|of|then|tonight|tomorrow|ahora|ahorita|ya|de|a|para|por|porfa|entonces|manana|esta)\b))/
 
 /** Names what the sentence before was about, where this one only says "one" or has a bare amount: "make it 4" after "how many cores". */
 function withTopic(text: string, previous: string, reader: Reader): string {
@@ -155,7 +155,7 @@ function withTopic(text: string, previous: string, reader: Reader): string {
 
   const one = onePattern.exec(normalizeWord(text))
   const counted = findTopic(countedTopics)
-  if (one && counted) return text.slice(0, one.index) + counted + text.slice(one.index + one[0].length)
+  if (one && counted) return `${text.slice(0, one.index)}a ${counted}${text.slice(one.index + one[0].length)}`
 
   const { words } = reader.read(text)
   const measured = findTopic(measuredTopics)

@@ -63,7 +63,7 @@ export function findByPlace(
 const isAmong = (spellings: string, word: string): boolean => new RegExp(`^(?:${spellings})$`).test(word)
 
 const templatePattern =
-  /(?<=\b(?:from|of|off|using|with|on|clone|copy|desde|de|con|usando|clona|clonar|copia) )(?:(?:the|a|our|my|la|una|mi|nuestra) )?(?:template|plantilla)(?![\w-])/
+  /(?<=\b(?:from|of|off|en|using|with|on|clone|copy|desde|de|con|usando|clona|clonar|copia) )(?:(?:the|a|our|my|la|una|mi|nuestra) )?(?:template|plantilla)(?![\w-])/
 
 /** "From the template" means the only one. */
 export function nameTemplate(text: string, reader: Reader): Completion | undefined {

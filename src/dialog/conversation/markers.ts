@@ -12,12 +12,12 @@ const refusals = 'no|nope|nah|wait|hold on|hang on|espera|esperate'
 const corrections = `sorry|sry|oops|whoops|my bad|my mistake|actually|but|i mea?nt(?: to say)?|i mean|meant|typo|rather|better|scratch that|cancel that|never ?mind|on second thoughts?|wrong (?:one|vm|node)|\
 perdon(?:a|ame)?|disculp[ae]|pensandolo bien|uy|pero|mejor|mas bien|en realidad|me (?:equivoque|confundi)|(?:quise|queria) decir|me referia a|digo`
 const agreements =
-  'yes|yeah|yep|si|ok(?:ay)?|vale|dale|bueno|listo|hmm+|oh|ah|thanks|gracias|great|awesome|perfect|cool|nice|good|genial|perfecto|please|por favor|can you|could you|puedes'
+  'ok then|yes|yeah|yep|si|ok(?:ay)?|vale|dale|bueno|listo|hmm+|oh|ah|entonces|thanks|gracias|great|awesome|perfect|cool|nice|good|genial|perfecto|please|por favor|can you|could you|puedes'
 
 /** These stand before a value only. */
 const beforeValue: Readonly<Record<Exclude<Relation, 'refusal'>, string>> = {
   correction: `(?:lets )?(?:make|change|set|give|do|put) (?:it|that)(?: to)?|(?:it )?should be|(?:it|that) was|its|try|use|not now|just|only|\
-era|es|que sean?|ponle|dale|hazl[oa]|(?:cambial[oa]|dejal[oa]|subel[oa]|bajal[oa]) (?:a|en)|ahora no|usa|solo`,
+era|es|que sean?|ponle|dale|hazl[oa]|(?:cambial[oa]|dejal[oa]|subel[oa]|bajal[oa]) (?:a|en)|ahora no|usa|solo|nada mas|cierto`,
   repetition: `(?:(?:do|now) )?(?:the )?same(?: thing)?(?: (?:for|with|on|to))?|do (?:it|that) (?:for|on|to)|(?:what|how) about|ditto|likewise|now|then|next|after that|\
 (?:haz |haga )?lo mismo(?: (?:para|con|en|a))?|igual(?: (?:para|con|en|a))?|que (?:tal|hay de)|ahora|(?:despues|luego)(?= (?:el|la|a|con) | \\S+$)`,
   addition: 'and|n|also|plus|y|tambien',

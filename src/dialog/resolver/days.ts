@@ -31,3 +31,7 @@ export function findPastDay(words: readonly Word[]): { words: Word[]; day: strin
   }
   return undefined
 }
+
+/** A past day, or the length of a graph. */
+export const isPeriod = (word: Word): boolean =>
+  isPastDay(word) || /^(?:year|yearly|weekly|monthly|ano|anual|semanal|mensual)$/.test(normalizeWord(word.text))

@@ -179,7 +179,13 @@ export const mayBeginQuantity = (word: string): boolean =>
  * @param words in lower case and without accents
  */
 export function findQuantity(words: readonly string[]): { thing: Entity; length: number } | undefined {
-  const [first = '', second = ''] = words
+  const [first = '', second = '', third = ''] = words
+  if (first === 'half' && second === 'an' && third === 'hour')
+    return { thing: { kind: 'duration', value: '30m' }, length: 3 }
+
+  const addition = second === 'more' && /^\d+$/.test(first) ? parseQuantity(`+${first} ${third}`) : undefined
+  if (addition?.kind === 'size') return { thing: addition, length: 3 }
+
   if (!mayBeginQuantity(first)) return undefined
 
   const hour = findFullHour(words)

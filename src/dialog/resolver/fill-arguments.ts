@@ -337,14 +337,20 @@ export class ArgumentFiller {
   /** "restart web and db" is one command on both. */
   #findMoreGuests(): string | undefined {
     const first = this.#pool.guest
-    const isListed = (word: Word): boolean =>
-      this.#pool.wordBefore(word)?.term === 'and' || !!this.#pool.wordBefore(word)?.thing?.guest
+    const isListed = (word: Word): boolean => {
+      const { words } = this.#pool
+      const before = words.slice(0, words.indexOf(word)).findLast(({ term }) => term !== 'to' && term !== 'filler')
+      return before?.term === 'and' || !!this.#pool.wordBefore(word)?.thing?.guest
+    }
     const others = this.#pool.listEntities(['guest']).filter((word) => word.term === 'value' && isListed(word))
-    if (!first || others.length === 0) return undefined
+    if (!first) return undefined
 
     for (const word of others) this.#pool.used.add(word)
+    const vmids = new Set([first, ...others.map(({ thing }) => thing!.guest!)].map(({ vmid }) => vmid))
+    if (vmids.size === 1) return undefined
+
     delete this.values.guest
-    return [...new Set([first, ...others.map(({ thing }) => thing!.guest!)].map(({ vmid }) => vmid))].join(',')
+    return [...vmids].join(',')
   }
 
   /** The name of a new guest, snapshot or host. A name that can be given by position is the subject of its command. */

@@ -185,7 +185,8 @@ function guessName(filler: ArgumentFiller, { words, used, emptyPlaces }: WordPoo
 
   const before = words[words.indexOf(only) - 1]
   const followsKindWord = before !== undefined && kindTerms[place]!.includes(before.term) && before.term !== 'server'
-  const looksLikeName = place === 'guest' && (/\d/.test(only.text) || !context.areNamesKnown)
+  const isDestination = before?.term === 'to' && /^\D+\d/.test(only.text)
+  const looksLikeName = place === 'guest' ? /\d/.test(only.text) || !context.areNamesKnown : isDestination
   if (!followsKindWord && !looksLikeName) return false
 
   if (followsKindWord) used.add(before)

@@ -58,6 +58,10 @@ function isReason(words: readonly Word[], { keywords, pattern, used }: Match, { 
   if (words.some(({ term }) => term === 'when') || (!isBeforeOrder && words.some(isOwnWord))) return false
   if (isStatement(words)) return true
 
+  // "The update went badly, roll web back" begins with what has happened.
+  const isIntroduction = isBeforeOrder && /^(?:the|my|our|el|la|mi)$/.test(opening)
+  if (isIntroduction && !words.some((word) => word.thing || looksLikeName(word) || isOwnWord(word))) return true
+
   const isTarget = ({ thing }: Word): boolean =>
     thing?.guest !== undefined && [...used].some((word) => word.thing?.guest === thing.guest)
   const isAboutOtherThings = words.every((word) =>

@@ -103,6 +103,7 @@ function markRepetition(words: Word[]): void {
   if (index === -1) return
   const { text, clause, endIndex } = words[index]!
   words.splice(index, 0, { text, clause, endIndex, term: 'regular' })
+  if (words[index - 2]?.term === 'all') words[index - 2]!.term = 'regular'
 }
 
 const statesByVerb = new Map([

@@ -54,7 +54,7 @@ export const spanish: Vocabulary = {
     actual, actualmente, todavia, aun, mismo, entre, ultimo, ultima, ultimos, ultimas, ahora mismo,
     a otro lado, maldita, maldito, pinche, dichosa, bendita, aparece, sale, dice, sin downtime, sin caida, en caliente,
     entonces, mmm, eh, uy, vale, perfecto, genial, nomas, no mas, rapidito, de una, de una vez, de inmediato, amigo, jefe, total,
-    en total, misma, un rato, un ratito, un momento, de paso, al tiro, tmb, tb, senor, por si acaso, por las dudas, manualmente, completamente, compa, parce, wey, po`,
+    en total, misma, un rato, un ratito, un momento, de paso, al tiro, tmb, tb, senor, a partir de, basada en, basado en, mas reciente, por si acaso, por las dudas, manualmente, completamente, compa, parce, wey, po`,
   grammar: {
     not: `nunca, jamas, ni, tampoco, nadie, evita, evitar, olvida, olvidalo, espera, esperate, deja, dejar, dejalo, menos mal,
       excepto, salvo, en vez de, en lugar de, prohibido, sin, ningun, ninguna`,
@@ -144,7 +144,7 @@ export const spanish: Vocabulary = {
     notify: 'avisar, notificar, escalar, contactar, llamar a, marcar a, localizar a',
   },
   words: {
-    vm: 'maquina, maquina virtual, maquinas virtuales, mv, virtuales, instancia',
+    vm: 'maquina, maquina vacia, vm vacia, maquina virtual, maquinas virtuales, mv, virtuales, instancia',
     container: 'contenedor',
     node: 'nodo',
     server: 'servidor, equipo fisico',
@@ -241,7 +241,7 @@ export const spanish: Vocabulary = {
     old: 'viejo, vieja, antiguo, antigua',
     new: 'nuevo, nueva',
     list: 'listar, lista, listado, listame, inventario',
-    show: 'ver, mostrar, muestra, muestrame, detalle, informacion, datos, mira, saber, configuracion, buscar',
+    show: 'ver, abreme, mostrar, muestra, muestrame, detalle, informacion, datos, mira, saber, configuracion, buscar',
     status: `estado, estatus, resumen, situacion, como esta, como estan, como va, como van, como anda, como andan, como sigue,
       como vamos, como estamos, que pasa, esta pasando, que tal esta, que tal va, que onda con`,
     check: 'revisar, revisa, comprobar, comprueba, checar, checa, chequear, chequea',

@@ -24,7 +24,7 @@ afterAll(() => harness.close())
 
 function isMeantChange({ line, dueAtMs = 0 }: Played['changes'][number], labels: string): boolean {
   return labels.split(' | ').some((label) => {
-    const at = / at:"?([^"]+)/.exec(label)?.[1]
+    const at = label.startsWith('backup schedule') ? undefined : / at:"?([^"]+)/.exec(label)?.[1]
     const due = at === undefined ? undefined : findDueMoment(at, Date.now(), { language: 'es', tz: 'UTC' })
     return (
       isMeant(withNames(line), [withNames(label)]) && Math.abs((due?.kind === 'due' ? due.atMs : 0) - dueAtMs) < 120_000

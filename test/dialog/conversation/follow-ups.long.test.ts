@@ -104,6 +104,9 @@ test.each([
   ['give db1 16G of ram / hmm 8 is enough / yes', 'vm set db1 memory:8G'],
   ['snapshot db1 / on second thought back it up instead / yes', 'backup run db1'],
   ['Elimine la máquina test1. / Sí, proceda.', 'vm delete test1'],
+  ['reinicia db1 y db3 / solo db1 / sí', 'vm reboot db1'],
+  ['send files to pve7 / pve1 / yes', 'vm migrate files pve1'],
+  ['how much memory has web1 got? / give it 2 more gigs / yes', 'vm set web1 memory:4G'],
   ['where is files / drain that node / yes', 'node drain pve3'],
   ['create a vm called test1 / test2 / yes', 'vm create test2'],
   ['web1 keeps paging me / mute it for 2 hours / yes', 'oncall maintenance guest:web1 for:2h'],
@@ -189,7 +192,7 @@ test.each([
 test.each([
   ['roll back web1 to yesterday', /no snapshot/i],
   ["restore yesterday's backup of db1 as db1-test", /no backup/i],
-  ['move web1 to pve4', /There is no pve4/],
+  ['move web1 to pve4', /There is no node "pve4"/],
   ['reboot web1 and web3', /There is no web3/],
   ['crea una vm test1 desde la plantilla', /El nombre test1 ya está en uso/],
   ['reboot web', /web1 or web2\?/],

@@ -9,9 +9,14 @@ import { freezeCluster } from '../../commands/fixtures/read-each-once.ts'
 
 const vmids = { web1: 100, db1: 101, files: 102, web2: 103, test1: 104, dns: 200 }
 
-/** A guest is the same by its VMID and by its name. */
-export const withNames = (line: string): string =>
-  Object.entries(vmids).reduce((text, [name, vmid]) => text.replace(new RegExp(` ${vmid}\\b`), ` ${name}`), line)
+/** A guest is the same by its VMID and by its name, and several are the same in any order. */
+export function withNames(line: string): string {
+  const sorted = line.replace(/(?<=vmids:)\S+/, (list) => list.split(',').sort().join())
+  return Object.entries(vmids).reduce(
+    (text, [name, vmid]) => text.replace(new RegExp(` ${vmid}\\b`), ` ${name}`),
+    sorted,
+  )
+}
 
 /** web1 has the snapshot `before-update` and db1 a backup, both from today. Only test1 is stopped. Nobody must approve. */
 export async function openOffice(): Promise<CommandHarness> {
