@@ -151,7 +151,8 @@ const interruptingCommands = [
 
 function takesOk({ card, pending }: OpenQuestion, button: Action, { catalogue }: DispatchServices): boolean {
   const entry = tryReadLine(pending?.order.path ?? card.message.actions?.[0]?.line ?? '', catalogue)?.entry
-  if (!entry || button.style === 'danger') return false
+  // A job that is retried can be anything.
+  if (!entry || button.style === 'danger' || entry.path === 'job retry') return false
   return entry.command.risk === 'changes' || interruptingCommands.includes(entry.file)
 }
 

@@ -16,7 +16,7 @@ import { isUnknown, looksLikeName, type Word } from '../resolver/words.ts'
 import { append, type Completion, isName, type Reader, readWithName, replaceWords } from './completion.ts'
 import type { Subject } from './subjects.ts'
 
-const singular = String.raw`(?<!(?:call|name) )it(?:['’]?s)?|(?:that|this|the same) one|(?:that|this)(?= ?(?:$|[?!.,]| (?:to|for|until|now|up|down|off|on|please)\b))|there(?=[?!.]*$)|ella|sus?|(?:para )?(?:ahi|all[ia])|(?:es[aeo]|est[eo])(?= ?(?:$|[?!.,]| (?:a|al|en|por|porfa)\b))`
+const singular = String.raw`(?<!(?:call|name) )it(?:['’]?s)?|(?:that|this|the same) one|(?:that|this)(?= ?(?:$|[?!.,]| (?:to|for|until|now|up|down|off|on|please)\b))|(?<!(?:are|is) )there(?=[?!.]*$)|ella|sus?|(?:para )?(?:ahi|all[ia])|(?:es[aeo]|est[eo])(?= ?(?:$|[?!.,]| (?:a|al|en|por|porfa)\b))`
 const severalGuests =
   '(?:(?:all|both) of )?(?:them|those|these)(?: (?:all|both))?|both|their|amb[oa]s|(?:las|los) dos|ell[oa]s|es[oa]s(?= ?(?:$|[?!.,]))'
 const guestNouns = 'vm|machine|guest|container|maquina|contenedor'

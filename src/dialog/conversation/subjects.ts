@@ -15,7 +15,7 @@ import type { DispatchServices, TypedLine } from '../../orders/events.ts'
 import { tryReadLine } from '../../orders/read-order.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
 import { readArguments } from '../../syntax/parse.ts'
-import { type Entity, findNamed, type Inventory } from '../resolver/entities.ts'
+import { type Entity, findNamed, type Inventory, listGuestsWithInitial } from '../resolver/entities.ts'
 
 export interface Subject {
   /** As a sentence would name them. */
@@ -59,13 +59,14 @@ export async function findSubject(
   // In a direct message, an alert that has come since is what the person is looking at.
   const isAlertNewer = alerts.length > 0 && typed.thread === undefined && isDirectMessage(typed)
   const turns = isAlertNewer ? [] : history.filter(({ sentence }) => sentence !== undefined)
-  const mentions = await Promise.all(turns.map((turn) => readMention(turn, inventory, services)))
-  mentions.push(
-    toAlertMention(
-      alerts.filter((alert) => alert.cluster === cluster),
-      inventory,
-    ),
-  )
+  const mentions: Mention[] = []
+  for (const turn of turns) {
+    // Looking up the rows of a list takes time in a large cluster, and only the newest list counts.
+    const hasList = mentions.some(({ list, things }) => list !== undefined && things.length > 0)
+    if (!hasList) mentions.push(await readMention(turn, inventory, services))
+  }
+  const ownAlerts = alerts.filter((alert) => alert.cluster === cluster)
+  mentions.push(toAlertMention(ownAlerts, inventory))
 
   // The nodes in the answer of `status` do not take the place of an alert's guest.
   const isOverview = ({ path }: Mention): boolean => alerts.length > 0 && ['status', 'down'].includes(path)
@@ -107,9 +108,12 @@ interface Mention {
   seenAtSeconds: number | undefined
 }
 
+/** A failed node can have a thousand guests, and a question names only a few. */
+const maxAlertReferences = 20
+
 function toAlertMention(alerts: readonly AlertSubject[], inventory: Inventory): Mention {
   const references = alerts.flatMap(({ node, vmids }) => [...(node === undefined ? [] : [node]), ...vmids.map(String)])
-  const things = findThings(references, inventory)
+  const things = findThings(references.slice(0, maxAlertReferences), inventory)
   const seenAtSeconds = Math.min(...alerts.map((alert) => alert.seenAtSeconds))
   const isGone = references.length > 0 && things.length === 0
   return { path: '', things, list: undefined, isGone, vmids: listVmids(things), atMs: 0, seenAtSeconds }
@@ -164,7 +168,7 @@ function listReferences(
   const listValues = (kind: string, listNames: readonly string[]): string[] =>
     Object.entries(values)
       .filter(([name]) => listNames.includes(name) || describeArg(command.args.shape[name] as z.ZodType).kind === kind)
-      .flatMap(([, value]) => value.split(/[,; ]+/))
+      .flatMap(([, value]) => (value === 'all' ? [] : value.split(/[,; ]+/)))
 
   const created = 'vmid' in command.args.shape ? values.name : undefined
   return { path, guests: listValues('guest', ['vmids', 'guests']), nodes: listValues('node', []), created }
@@ -197,9 +201,11 @@ function findThings(references: readonly string[], inventory: Inventory): Entity
 const listVmids = (things: readonly Entity[]): number[] => things.flatMap(({ guest }) => guest?.vmid ?? [])
 
 /** Proxmox lets several guests have the same name, and lists none for the guests of a node that has long been offline. */
-function nameOf({ guest, value }: Entity, { guests }: Inventory): string {
+function nameOf({ guest, value }: Entity, inventory: Inventory): string {
   if (!guest) return value
 
-  const isShared = guests.some(({ name, vmid }) => name === guest.name && vmid !== guest.vmid)
+  const isShared = listGuestsWithInitial(guest.name, inventory).some(
+    ({ name, vmid }) => name === guest.name && vmid !== guest.vmid,
+  )
   return isShared || !/^[a-z][\w.-]*$/i.test(guest.name) ? String(guest.vmid) : guest.name
 }

@@ -147,7 +147,7 @@ export function unaccountedCard(
     const names = [...inventory.nodes, ...inventory.guests].map((named) => named.name)
     const near = closestMatches(name, names).join(', ')
     const hint = near === '' ? texts.sayAgain : interpolate(texts.nearNames, { near })
-    return questionCard(interpolate(texts.noSuchName, { name: redact(name) }), says, hint)
+    return questionCard(interpolate(texts.noSuchName, { name: redact(name) }), texts.unchanged, hint)
   }
 
   const title = interpolate(texts.whatIsMeant, { words })

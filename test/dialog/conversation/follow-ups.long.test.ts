@@ -140,6 +140,7 @@ test.each([
   ['is web1 up / and its backups?', 'backup list web1'],
   ['is web1 up / where is it running', 'vm show web1'],
   ['is web1 up / list vms', 'vm list'],
+  ['is web1 up / which vms are there', 'vm list'],
   ['is web1 up / cómo está el cluster', 'status'],
   ['is web1 up / why is it slow', 'top web1'],
   ['web1 está prendida? / cuánta ram tiene?', 'vm show web1'],
