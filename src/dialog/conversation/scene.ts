@@ -14,7 +14,7 @@ import { type InexactLine, readInventory } from '../resolver/preview.ts'
 import { splitOptions } from '../resolver/resolve-line.ts'
 import { createReader, type Reader } from './completion.ts'
 import { recall } from './history.ts'
-import { findAlertsAbove, findSubject, type Subject } from './subjects.ts'
+import { findAlertsAbove, findSubject, isNewer, type Subject } from './subjects.ts'
 
 export interface Scene {
   inexactLine: InexactLine
@@ -82,7 +82,10 @@ export async function withImpliedGuest(order: Order, typed: TypedLine, services:
   const alerts = await findAlertsAbove(typed, history, services)
   if (alerts.length === 0 && !typed.text.trimEnd().endsWith('?')) return order
 
-  const { subject, inventory, cluster } = await openScene({ typed, locale: order, history }, alerts, services)
+  // Right after an alert, nobody asks "why?" about anything else.
+  const ownTurns =
+    typed.thread === undefined && alerts.some((alert) => isNewer(alert, history, services)) ? [] : history
+  const { subject, inventory, cluster } = await openScene({ typed, locale: order, history: ownTurns }, alerts, services)
   const [only, second] = subject?.guests.length === 1 ? subject.guests : [...(subject?.nodes ?? [])]
   if (!subject || subject.isGone || cluster !== order.cluster || only === undefined || second !== undefined)
     return order

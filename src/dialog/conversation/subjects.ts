@@ -33,7 +33,7 @@ export interface Subject {
   isReplaced(vmids: readonly number[]): Promise<boolean>
 }
 
-/** The alerts that a line stands under. They count in place of the person's own last subject. */
+/** The alerts that a line stands under. In a direct message, only those that have come since the person's last command. */
 export async function findAlertsAbove(
   typed: TypedLine,
   history: readonly Turn[],
@@ -41,11 +41,13 @@ export async function findAlertsAbove(
 ): Promise<AlertSubject[]> {
   const alerts = (await services.alerts?.subjectsAbove(typed)) ?? []
   if (typed.thread !== undefined) return alerts
-  if (!isDirectMessage(typed)) return alerts.filter(({ ageMs }) => ageMs < conversationLifetimeMs)
-
-  const silenceMs = services.now() - (history.find(({ line }) => line !== undefined)?.atMs ?? 0)
-  return alerts.filter(({ ageMs }) => ageMs < silenceMs)
+  if (isDirectMessage(typed)) return alerts.filter((alert) => isNewer(alert, history, services))
+  return alerts.filter(({ ageMs }) => ageMs < conversationLifetimeMs)
 }
+
+/** Whether an alert has come since the person's last command. */
+export const isNewer = ({ ageMs }: AlertSubject, history: readonly Turn[], { now }: DispatchServices): boolean =>
+  ageMs < now() - (history.find(({ line }) => line !== undefined)?.atMs ?? 0)
 
 /** These commands are about things that a guest has. Their tables may begin with a guest, but list no guests. */
 const partsPattern = /snapshot|rollback|backup|disk|nic|cdrom|device|storage|task|job|incident|audit|recap|^ha /
@@ -56,9 +58,9 @@ export async function findSubject(
   { cluster, inventory }: { cluster: string; inventory: Inventory },
   services: DispatchServices,
 ): Promise<Subject> {
-  // In a direct message, an alert that has come since is what the person is looking at.
-  const isAlertNewer = alerts.length > 0 && typed.thread === undefined && isDirectMessage(typed)
-  const turns = isAlertNewer ? [] : history.filter(({ sentence }) => sentence !== undefined)
+  // A new alert is what the person is looking at in a direct message. In a channel it may be as well as their own subject.
+  const hasNewAlert = typed.thread === undefined && alerts.some((alert) => isNewer(alert, history, services))
+  const turns = hasNewAlert && isDirectMessage(typed) ? [] : history.filter(({ sentence }) => sentence !== undefined)
   const mentions: Mention[] = []
   for (const turn of turns) {
     // Looking up the rows of a list takes time in a large cluster, and only the newest list counts.
@@ -66,12 +68,13 @@ export async function findSubject(
     if (!hasList) mentions.push(await readMention(turn, inventory, services))
   }
   const ownAlerts = alerts.filter((alert) => alert.cluster === cluster)
-  mentions.push(toAlertMention(ownAlerts, inventory))
+  const alertMention = toAlertMention(ownAlerts, inventory)
+  mentions.push(alertMention)
 
   // The nodes in the answer of `status` do not take the place of an alert's guest.
   const isOverview = ({ path }: Mention): boolean => alerts.length > 0 && ['status', 'down'].includes(path)
   const newest = mentions.find((mention) => (mention.things.length > 0 || mention.isGone) && !isOverview(mention))
-  const things = newest?.things ?? []
+  const things = withoutRepeats([...(hasNewAlert ? alertMention.things : []), ...(newest?.things ?? [])])
   const guests = things.filter(({ guest }) => guest)
   const listed = mentions.find(({ list }) => list !== undefined)
 
@@ -84,7 +87,7 @@ export async function findSubject(
     hasOtherObject: newest !== mentions[0] || partsPattern.test(newest?.path ?? ''),
     async isReplaced(vmids) {
       const isAbout = (mention: Mention | undefined): boolean => vmids.some((vmid) => mention?.vmids.includes(vmid))
-      const source = [newest, listed].find(isAbout)
+      const source = [newest, listed, alertMention].find(isAbout)
       if (!source) return false
 
       const proxmox = services.clusters.get(cluster)
@@ -139,8 +142,7 @@ async function readMention(
       : findThings([created], inventory)
   const isAboutRows =
     turn.choices !== undefined || named.length === 0 || (path.endsWith(' list') && !named.some(({ guest }) => guest))
-  const all = [...(isAboutRows ? rowThings : []), ...named]
-  const things = [...new Map(all.map((thing) => [thing.guest?.vmid ?? thing.value, thing])).values()]
+  const things = withoutRepeats([...(isAboutRows ? rowThings : []), ...named])
 
   return {
     path,
@@ -197,6 +199,10 @@ function findThings(references: readonly string[], inventory: Inventory): Entity
   const things = [...new Set(names)].flatMap((name) => findNamed(name, inventory) ?? [])
   return things.filter(({ kind }) => kind !== 'storage')
 }
+
+const withoutRepeats = (things: readonly Entity[]): Entity[] => [
+  ...new Map(things.map((thing) => [thing.guest?.vmid ?? thing.value, thing])).values(),
+]
 
 const listVmids = (things: readonly Entity[]): number[] => things.flatMap(({ guest }) => guest?.vmid ?? [])
 

@@ -185,6 +185,20 @@ test('in a direct message, "it" is the guest of an alert that has come since the
   expect(await harness.say('start it', 'operator', 'en', { target: 'slack:D2' })).toMatchObject(asksWhich)
 })
 
+test('in a channel, "it" may be the own subject or that of a new alert, and "why?" is about the alert', async () => {
+  const { channels } = harness.services
+  harness.services.channels = { ...channels, posts: () => ['web:general'] }
+  onTestFinished(() => {
+    harness.services.channels = channels
+    delete harness.services.alerts
+  })
+
+  await talk('is web1 up?')
+  alertAbout(harness, 101)
+  expect((await talk('snapshot it')).title).toBe('Which one do you mean: test1 or web1?')
+  expect((await talk('why?')).title).toContain('test1')
+})
+
 test.each(['node reboot pve9', 'vm migrate web9', 'vm set memory:lots'])(
   '`%s` gets the same answer after any subject',
   async (line) => {
