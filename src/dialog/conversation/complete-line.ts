@@ -12,11 +12,12 @@ import { likeliestOf } from '../resolver/interpret.ts'
 import { isGrammar } from '../resolver/lexicon.ts'
 import { isTooLong } from '../resolver/words.ts'
 import { amend, type Previous } from './amend.ts'
-import { append, type Completion, isName, type Reader } from './completion.ts'
+import { type Completion, isName, type Reader } from './completion.ts'
 import { completeName, findByPlace, nameTemplate } from './descriptions.ts'
 import { stripSentenceMarkers, stripValueMarkers } from './markers.ts'
 import { fillSubject, hasPronoun, maxNamesAtOnce } from './pronouns.ts'
 import type { Subject } from './subjects.ts'
+import { withTopic } from './topics.ts'
 
 export interface Context {
   subject: Subject
@@ -65,20 +66,15 @@ function fillPronoun(text: string, { subject }: Context, reader: Reader): Comple
   return filled ? { ...asTyped(text), ...filled, source: 'subject' } : asTyped(text)
 }
 
-function fillFromMemory(typed: string, { subject, previous, offered }: Context, reader: Reader): CompletedLine {
+function fillFromMemory(typed: string, context: Context, reader: Reader): CompletedLine {
+  const { subject, previous, offered } = context
   const { relations } = stripSentenceMarkers(typed)
   const isRefusal = relations.has('refusal')
   const marks = { isRefusal, isCorrection: isRefusal || relations.has('correction') }
   const replacement = { source: 'amendment', isRefusal, isCorrection: true } as const
 
-  const list = offered.length > 1 ? offered : subject.list
-  const number =
-    previous?.isOpen && (previous.choices || offered.length > 1) ? /^#?(\d\d?)\W*$/.exec(typed)?.[1] : undefined
-  const place =
-    number === undefined
-      ? findByPlace(typed, list, [...subject.guests, ...subject.nodes], reader)
-      : { sentence: blank, entry: list[Number(number) - 1] }
-  if (place && list === offered && place.entry !== undefined) return { ...replacement, sentence: place.entry }
+  const place = findPlace(typed, context, reader)
+  if (place?.entry !== undefined && offered.length > 1) return { ...replacement, sentence: place.entry }
   if (place && place.entry === undefined) {
     const isAlone = reader.read(stripValueMarkers(place.sentence).rest).words.every(({ term }) => isGrammar(term))
     const amended = isAlone && previous ? toBlank(previous.sentence, reader) : stripSentenceMarkers(place.sentence).rest
@@ -99,6 +95,20 @@ function fillFromMemory(typed: string, { subject, previous, offered }: Context, 
   const isFilled = filled && (!amended || likeliestOf(reader.interpret(filled.sentence))?.isChange)
   if (isFilled) return { ...marks, ...filled, source: 'subject' }
   return amended ?? { ...marks, sentence: own, source: place ? 'subject' : 'typed' }
+}
+
+/** The offered command or the entry of a list that the line means by its place. Under a question, "2" is a place too. */
+function findPlace(
+  text: string,
+  { subject, previous, offered }: Context,
+  reader: Reader,
+): ReturnType<typeof findByPlace> {
+  const list = offered.length > 1 ? offered : subject.list
+  const isAsked = previous?.isOpen && (previous.choices !== undefined || offered.length > 1)
+  const number = isAsked ? /^#?(\d\d?)\W*$/.exec(text)?.[1] : undefined
+
+  if (number !== undefined) return { sentence: blank, entry: list[Number(number) - 1] }
+  return findByPlace(text, list, [...subject.guests, ...subject.nodes], reader)
 }
 
 /** "That snapshot" is the only one of the last list. */
@@ -125,52 +135,6 @@ function readNames(text: string, choices: readonly string[], reader: Reader): st
   const isOnlyNames = words.every(
     (word) => isName(word) || ['filler', 'please', 'and', 'to', 'vm', 'container', 'node'].includes(word.term),
   )
-  return (
-    (isOnlyNames &&
-      words
-        .filter(isName)
-        .map((word) => word.text)
-        .join(' and ')) ||
-    undefined
-  )
-}
-
-const countedTopics: Readonly<Record<string, string>> = {
-  backup: 'backup',
-  backups: 'backup',
-  snapshot: 'snapshot',
-  snapshots: 'snapshot',
-}
-const measuredTopics: Readonly<Record<string, string>> = { memory: 'ram', cores: 'cores', disk: 'disk', space: 'disk' }
-
-/** "One" after a verb of making: "take one now", "hazle uno". */
-const onePattern =
-  /(?<=\b(?:take|make|do|run|create|start|haz|hacer|saca|toma|crea|lanza|genera)(?:me|le)? )(?:(?:a new|a fresh|another) one|one|another|un[oa](?: nuev[oa])?|otr[oa])(?= ?(?:$|[?!.,]| (?:now|right|please|el|on|at|this|and|y|que|called|named|llamad[oa]|before|antes|just|first|so|for|of|then|tonight|tomorrow|ahora|ahorita|ya|de|a|para|por|porfa|entonces|manana|esta)\b))/
-
-/** Names what the sentence before was about, where this one only says "one" or has a bare amount: "make it 4" after "how many cores". */
-function withTopic(text: string, previous: string, reader: Reader): string {
-  const terms = reader.read(previous).words.map(({ term }) => term)
-  const findTopic = (topics: Readonly<Record<string, string>>): string | undefined =>
-    terms.flatMap((term) => (Object.hasOwn(topics, term) ? topics[term]! : []))[0]
-
-  const one = onePattern.exec(normalizeWord(text))
-  const counted = findTopic(countedTopics)
-  if (one && counted) return `${text.slice(0, one.index)}a ${counted}${text.slice(one.index + one[0].length)}`
-
-  const { words } = reader.read(text)
-  const measured = findTopic(measuredTopics)
-  const hasBareAmount = words.some(
-    ({ thing }) =>
-      thing?.kind === (measured === 'cores' ? 'number' : 'size') || (measured === 'ram' && thing?.kind === 'number'),
-  )
-  const hasOwnTopic = words.some(
-    ({ term, thing, clause }) =>
-      (Object.hasOwn(measuredTopics, term) && (term !== 'space' || clause === 0)) || thing?.guest,
-  )
-  return measured &&
-    hasBareAmount &&
-    !hasOwnTopic &&
-    words.some(({ form, term }) => form === 'imperative' || term === 'more')
-    ? append(text, measured, reader)
-    : text
+  const names = words.filter(isName).map((word) => word.text)
+  return isOnlyNames && names.length > 0 ? names.join(' and ') : undefined
 }

@@ -56,6 +56,10 @@ export function findByPlace(
   if (isAmong(last, ordinal)) entry = list.at(-1)
   if (isAmong(other, ordinal) && others.length === 1) entry = others[0]
 
+  // "The second node" does not count in a list of guests.
+  const isNode = reader.inventory.nodes.some(({ name }) => name === entry)
+  if (noun !== undefined && !/one|op/.test(noun) && /nod/.test(noun) !== isNode) entry = undefined
+
   const preposition = { 'al ': 'a ', 'del ': 'de ' }[article ?? ''] ?? ''
   return { sentence: before + preposition + blank + after, entry }
 }
@@ -63,7 +67,7 @@ export function findByPlace(
 const isAmong = (spellings: string, word: string): boolean => new RegExp(`^(?:${spellings})$`).test(word)
 
 const templatePattern =
-  /(?<=\b(?:from|of|off|en|using|with|on|clone|copy|desde|de|con|usando|clona|clonar|copia) )(?:(?:the|a|our|my|la|una|mi|nuestra) )?(?:template|plantilla)(?![\w-])/
+  /(?<=\b(?:from|of|off|basad[oa] en|using|with|on|clone|copy|desde|de|con|usando|clona|clonar|copia) )(?:(?:the|a|our|my|la|una|mi|nuestra) )?(?:template|plantilla)(?![\w-])/
 
 /** "From the template" means the only one. */
 export function nameTemplate(text: string, reader: Reader): Completion | undefined {

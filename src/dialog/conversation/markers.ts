@@ -8,22 +8,31 @@ import { normalizeWord } from '../../core/normalize-word.ts'
 
 export type Relation = 'refusal' | 'correction' | 'repetition' | 'addition'
 
-const refusals = 'no|nope|nah|wait|hold on|hang on|espera|esperate'
-const corrections = `sorry|sry|oops|whoops|my bad|my mistake|actually|but|i mea?nt(?: to say)?|i mean|meant|typo|rather|better|scratch that|cancel that|never ?mind|on second thoughts?|wrong (?:one|vm|node)|\
-perdon(?:a|ame)?|disculp[ae]|pensandolo bien|uy|pero|mejor|mas bien|en realidad|me (?:equivoque|confundi)|(?:quise|queria) decir|me referia a|digo`
-const agreements =
-  'ok then|yes|yeah|yep|si|ok(?:ay)?|vale|dale|bueno|listo|hmm+|oh|ah|entonces|thanks|gracias|great|awesome|perfect|cool|nice|good|genial|perfecto|please|por favor|can you|could you|puedes'
+/** Joins expressions that are separated by commas, as in the vocabularies, to the alternatives of a pattern. */
+export const anyOf = (expressions: string): string => expressions.split(/,\s+/).join('|')
+
+const refusals = anyOf(`no, nope, nah, wait, hold on, hang on, espera, esperate`)
+const corrections = anyOf(`sorry, sry, oops, whoops, my bad, my mistake, actually, but, i mea?nt(?: to say)?,
+  i mean, meant, typo, rather, better, scratch that, cancel that, never ?mind, on second thoughts?,
+  wrong (?:one|vm|node), perdon(?:a|ame)?, disculp[ae], pensandolo bien, uy, pero, mejor, mas bien, en realidad,
+  me (?:equivoque|confundi), (?:quise|queria) decir, me referia a, digo`)
+const agreements = anyOf(`ok then, yes, yeah, yep, si, ok(?:ay)?, vale, dale, bueno, listo, hmm+, oh, ah,
+  entonces, thanks, gracias, great, awesome, perfect, cool, nice, good, genial, perfecto, please, por favor,
+  can you, could you, puedes`)
 
 /** These stand before a value only. */
 const beforeValue: Readonly<Record<Exclude<Relation, 'refusal'>, string>> = {
-  correction: `(?:lets )?(?:make|change|set|give|do|put) (?:it|that)(?: to)?|(?:it )?should be|(?:it|that) was|its|try|use|not now|just|only|\
-era|es|que sean?|ponle|dale|hazl[oa]|(?:cambial[oa]|dejal[oa]|subel[oa]|bajal[oa]) (?:a|en)|ahora no|usa|solo|nada mas|cierto`,
-  repetition: `(?:(?:do|now) )?(?:the )?same(?: thing)?(?: (?:for|with|on|to))?|do (?:it|that) (?:for|on|to)|(?:what|how) about|ditto|likewise|now|then|next|after that|\
-(?:haz |haga )?lo mismo(?: (?:para|con|en|a))?|igual(?: (?:para|con|en|a))?|que (?:tal|hay de)|ahora|(?:despues|luego)(?= (?:el|la|a|con) | \\S+$)`,
-  addition: 'and|n|also|plus|y|tambien',
+  correction: anyOf(`(?:lets )?(?:make|change|set|give|do|put) (?:it|that)(?: to)?, (?:it )?should be,
+  (?:it|that) was, its, try, use, not now, just, only, era, es, que sean?, ponle, dale, hazl[oa],
+  (?:cambial[oa]|dejal[oa]|subel[oa]|bajal[oa]) (?:a|en), ahora no, usa, solo, nada mas, cierto`),
+  repetition: anyOf(`(?:(?:do|now) )?(?:the )?same(?: thing)?(?: (?:for|with|on|to))?,
+  do (?:it|that) (?:for|on|to), (?:what|how) about, ditto, likewise, now, then, next, after that,
+  (?:haz |haga )?lo mismo(?: (?:para|con|en|a))?, igual(?: (?:para|con|en|a))?, que (?:tal|hay de), ahora,
+  (?:despues|luego)(?= (?:el|la|a|con) | \\S+$)`),
+  addition: anyOf(`and, n, also, plus, y, tambien`),
 }
 
-const separator = String.raw`(?![\w'’])[\s,.!:;…-]*`
+const separator = String.raw`(?![\w'’]|-\w)[\s,.!:;…-]*`
 const atStart = (words: string): RegExp => new RegExp(`^[¿¡]?(?:${words})${separator}`)
 /** A word that can also be part of the sentence needs a comma, or another marker, after it. */
 const setApart = (words: string): RegExp =>

@@ -14,17 +14,21 @@ import { isPlural } from '../resolver/unaccounted.ts'
 import { isSilent } from '../resolver/weights.ts'
 import { isUnknown, looksLikeName, type Word } from '../resolver/words.ts'
 import { append, type Completion, isName, type Reader, readWithName, replaceWords } from './completion.ts'
+import { anyOf } from './markers.ts'
 import type { Subject } from './subjects.ts'
 
-const singular = String.raw`(?<!(?:call|name) )it(?:['’]?s)?|(?:that|this|the same) one|(?:that|this)(?= ?(?:$|[?!.,]| (?:to|for|until|now|up|down|off|on|please)\b))|(?<!(?:are|is) )there(?=[?!.]*$)|ella|sus?|(?:para )?(?:ahi|all[ia])|(?:es[aeo]|est[eo])(?= ?(?:$|[?!.,]| (?:a|al|en|por|porfa)\b))`
-const severalGuests =
-  '(?:(?:all|both) of )?(?:them|those|these)(?: (?:all|both))?|both|their|amb[oa]s|(?:las|los) dos|ell[oa]s|es[oa]s(?= ?(?:$|[?!.,]))'
+const singular = anyOf(`(?<!(?:call|name) )it(?:['’]?s)?, (?:that|this|the same) one,
+  (?:that|this)(?= ?(?:$|[?!.,]| (?:to|for|until|now|up|down|off|on|please)\\b)),
+  (?<!(?:are|is) )there(?=[?!.]*$), ella, sus?, (?:para )?(?:ahi|all[ia]),
+  (?:es[aeo]|est[eo])(?= ?(?:$|[?!.,]| (?:a|al|en|por|porfa)\\b))`)
+const severalGuests = anyOf(`(?:(?:all|both) of )?(?:them|those|these)(?: (?:all|both))?, both, their, amb[oa]s,
+  (?:las|los) dos, ell[oa]s, es[oa]s(?= ?(?:$|[?!.,]))`)
 const guestNouns = 'vm|machine|guest|container|maquina|contenedor'
 const nodeNouns = 'node|host|nodo'
 const pointer = 'its|su|that|this|the same|es[ae]|est[ae]|(?:el|la) mism[oa]'
 
 const pronounPattern = new RegExp(
-  `\\b(?:(?:${pointer}) (?:(?<guest>${guestNouns})|(?<node>${nodeNouns})|server|servidor|box)|(?<plural>${severalGuests})|${singular})(?![\\w-])`,
+  `(?<![\\w-])(?:(?:${pointer}) (?:(?<guest>${guestNouns})|(?<node>${nodeNouns})|server|servidor|box)|(?<plural>${severalGuests})|${singular})(?![\\w-])`,
   'g',
 )
 

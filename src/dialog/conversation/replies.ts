@@ -1,21 +1,32 @@
 /** Recognizes a line that only agrees or refuses, such as "yes please", "dale" or "no, never mind". */
+
 import { normalizeWord } from '../../core/normalize-word.ts'
 import { unwrapLine } from '../../syntax/pasted.ts'
+import { anyOf } from './markers.ts'
 
 /** People also say `ok` about other things, so it counts for less than `yes`. */
 export type Reply = 'yes' | 'ok' | 'no'
 
-const yes = 'yes+|yep|yeah|yea|yup|si+|sip|confirm(?:ed|ar|ado|a|o)?'
-const ok = `ok(?:ay|ey|is?)?|kk?|y|sure(?: thing)?|absolutely|definitely|of course|please do|right|exactly|great|good|(?:run|ship|schedule|send) it|fine|alright|all right|correct|perfect|proceed|lgtm|do (?:it|that)|go(?: ahead| for it| on)?|(?:sounds|looks) good|thats (?:it|right|fine)|that one|lets (?:go|do it)|\
-vale|dale|claro(?: que si)?|listo|bueno|va|sale|adelante|hazlo|hagale|proced[ae]|correcto|exacto|perfecto|de acuerdo|de una|esta bien|asi(?: es| esta bien)?|es[aeo](?: mism[oa])?|simon|va que va|por supuesto|obvio|ejecutal[oa]|programal[oa]|hagalo|metele|mandale|👍`
-const no = `no+|nope|nel|nah|nop|cancel|abort|stop|wait|hold (?:on|off)|never ?mind|nvm|(?:forget|scratch|leave|skip)(?: about)?|(?:dont|do not)(?: do)?|not (?:now|yet)|\
-cancel(?:ar?|alo|ala)|olvid(?:alo|ate)|me arrepenti|deja(?:lo|la)?|espera(?:te)?|alto|nada|(?:ahora|ya) no|(?:no )?(?:lo )?hagas`
+const yes = anyOf(`yes+, yep, yeah, yea, yup, si+, sip, confirm(?:ed|ar|ado|a|o)?`)
+const ok = anyOf(`ok(?:ay|ey|is?)?, kk?, y, sure(?: thing)?, absolutely, definitely, of course,
+  please do, right, exactly, great, good, (?:run|ship|schedule|send) it, fine, alright, all right, correct,
+  perfect, proceed, lgtm, do (?:it|that), go(?: ahead| for it| on)?, (?:sounds|looks) good,
+  thats (?:it|right|fine), that one, lets (?:go|do it), vale, dale, claro(?: que si)?, listo, bueno, va, sale,
+  adelante, hazlo, hagale, proced[ae], correcto, exacto, perfecto, de acuerdo, de una, esta bien,
+  asi(?: es| esta bien)?, es[aeo](?: mism[oa])?, simon, va que va, por supuesto, obvio, ejecutal[oa],
+  programal[oa], hagalo, metele, mandale, 👍`)
+const no = anyOf(`no+, nope, nel, nah, nop, cancel, abort, stop, wait, hold (?:on|off), never ?mind,
+  nvm, (?:forget|scratch|leave|skip)(?: about)?, (?:dont|do not)(?: do)?, not (?:now|yet), cancel(?:ar?|alo|ala),
+  olvid(?:alo|ate), me arrepenti, deja(?:lo|la)?, espera(?:te)?, alto, nada, (?:ahora|ya) no,
+  (?:no )?(?:lo )?hagas`)
 
-const courtesy = 'please|kindly|sir|senor|po|pls|plz|por favor|porfa|porfis|then|entonces|pues|nomas|oh|ah|hmm+'
+const courtesy = anyOf(`please, kindly, sir, senor, po, pls, plz, por favor, porfa, porfis, then, entonces,
+  pues, nomas, oh, ah, hmm+`)
 /** "No, now" corrects a time, so these only go with a yes. */
 const now = 'now|ahora|ya'
-const thanks = 'thanks|thank you|cheers|thx|gracias'
-const withRefusal = 'it|that|this|actually|sorry|ok|eso|asi|mejor|todavia|aun|por ahora|perdon'
+const thanks = anyOf(`thanks, thank you, cheers, thx, gracias`)
+const withRefusal = anyOf(`it, that, this, actually, sorry, ok, eso, asi, mejor, todavia, aun, por ahora,
+  perdon`)
 
 /** A line of these words, of which at least one is among the first. */
 const createPattern = (main: string, others: string): RegExp =>
