@@ -126,7 +126,7 @@ function findReplaced(words: readonly Word[], word: Word, reading: Reading, mann
 const takesPeriod = (word: Word, { entry }: Reading): boolean =>
   isPeriod(word) && ['day', 'period', 'since'].some((name) => name in entry.command.args.shape)
 
-const withoutNumber = (name: string): string => name.replace(/\d/g, '')
+export const withoutNumber = (name: string): string => name.replace(/\d/g, '')
 
 const kindsByKey = new Map([
   ['vmids', 'guest'],

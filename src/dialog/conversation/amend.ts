@@ -7,13 +7,13 @@
 
 import { normalizeWord } from '../../core/normalize-word.ts'
 import { isPeriod } from '../resolver/days.ts'
-import { likeliestOf } from '../resolver/interpret.ts'
+import { type Interpretation, likeliestOf } from '../resolver/interpret.ts'
 import { isGrammar } from '../resolver/lexicon.ts'
 import { symptomTerms } from '../resolver/reasons.ts'
 import type { Sentence } from '../resolver/sentence.ts'
 import { isUnknown, looksLikeName, type Word } from '../resolver/words.ts'
 import { amendTime } from './amend-time.ts'
-import { putValues } from './amend-values.ts'
+import { putValues, withoutNumber } from './amend-values.ts'
 import { isAmount, isName, type Reader } from './completion.ts'
 import { stripValueMarkers } from './markers.ts'
 
@@ -61,14 +61,15 @@ export function amend(line: string, { sentence, isOpen }: Previous, reader: Read
   const timed = amendTime({ line, rest }, sentence, reader)
   const { words } = reader.read(timed?.rest ?? rest)
   const isNewName = words.some(({ term }) => term === 'called' || term === 'name')
-  const wantsName = isNewName || (isOpen && likeliestOf(reader.interpret(sentence))?.isIncomplete === true)
+  const wantsName = isNewName || (isOpen && asksForName(reader.interpret(sentence)))
   const values = listValues(words, wantsName)
   if (!values) return undefined
   if (values.length === 0) return timed && { sentence: timed.sentence, isCorrection: true }
 
-  // A word that means nothing is small talk, unless a name is expected.
-  const isSmallTalk = values.some((word) => isUnknown(word) && !word.thing && !looksLikeName(word))
-  if (isSmallTalk && !wantsName && !isMarked) return undefined
+  // An unknown word may be small talk or even a password, unless a name is expected or it resembles one: "web3" after web1.
+  const stems = reader.read(sentence).words.map(({ text }) => withoutNumber(text))
+  const isStray = values.some((word) => isUnknown(word) && !word.thing && !stems.includes(withoutNumber(word.text)))
+  if (isStray && !wantsName && !isMarked) return undefined
 
   const isFurtherRequest = relations.has('repetition') || (relations.has('addition') && !isOpen)
   const isCorrection = !isFurtherRequest
@@ -81,6 +82,12 @@ export function amend(line: string, { sentence, isOpen }: Previous, reader: Read
   }
   const amended = putValues(timed?.sentence ?? sentence, values, manner, reader)
   return amended === undefined ? undefined : { sentence: amended, isCorrection }
+}
+
+/** The card has said that a value is missing, or that the name of a new guest is taken. */
+function asksForName({ readings: [reading], blocked, unaccounted = [] }: Interpretation): boolean {
+  if (blocked) return blocked.isIncomplete || unaccounted.some(({ text }) => text === blocked.values.name)
+  return reading?.isIncomplete === true && reading.entry.command.phrases?.defaults === undefined
 }
 
 const meantPattern =

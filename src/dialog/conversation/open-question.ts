@@ -70,7 +70,9 @@ export async function findTypedAnswer(typed: TypedLine, services: DispatchServic
 
   const click = findNameClick(question, { ...typed, text }, services)
   if (click) return { question, click }
-  if (reply === 'no') return { question, click: toRefusal(question, typed) }
+  // Further on, "cancel" and "abort" are rather about a job than about an old question.
+  const mayMeanJob = question.isLeftBehind && /^\W*(?:abort|cancel|stop|alto)/i.test(text)
+  if (reply === 'no' && !mayMeanJob) return { question, click: toRefusal(question, typed) }
   if (question.isLeftBehind) return undefined
 
   const agreement: Reply | undefined =

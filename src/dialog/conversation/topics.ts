@@ -28,7 +28,11 @@ export function withTopic(text: string, previous: string, reader: Reader): strin
   if (match && counted) return `${text.slice(0, match.index)}a ${counted}${text.slice(match.index + match[0].length)}`
 
   const measured = findTopic(measuredTopics)
-  if (measured === undefined) return text
+  const { verdict, readings } = reader.interpret(text)
+  // "Create a vm with 8G" means the same after any question.
+  const standsAlone =
+    verdict === 'sure' && (!readings[0]!.isIncomplete || !('guest' in readings[0]!.entry.command.args.shape))
+  if (measured === undefined || standsAlone) return text
 
   const { words } = reader.read(text)
   const bareKinds = { ram: ['size', 'number'], cores: ['number'] }[measured] ?? ['size']

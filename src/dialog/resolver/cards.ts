@@ -95,19 +95,20 @@ export function offerCard(offers: readonly Offer[], { clusterArgument, locale, s
   }
 }
 
-/** People see the plan with Confirm and Cancel. Programs also find Run, after which the command asks for its confirmation. */
+/** People see the plan with one button that agrees to it. Programs also find the line's own button, after which the command asks for its confirmation. */
 function withPlan(
   card: Message,
   { order, plan, reading }: Extract<Offer, { kind: 'planned' }>,
   services: DispatchServices,
 ): Message {
   const strings = services.strings[order.language]
-  const isDangerous = approvalClasses(reading.entry.command, plan).some(
-    (approvalClass) => approvalClass !== 'endangers',
-  )
+  const classes = approvalClasses(reading.entry.command, plan)
+  const isDangerous = classes.some((approvalClass) => approvalClass !== 'endangers')
+  // Only a risky change is confirmed.
+  const label = classes.length > 0 ? strings.actions.confirm : phraseOffer({ order }, order.language).label
   const style = isDangerous ? 'danger' : 'primary'
   const actions: Action[] = [
-    { id: 'confirm', label: strings.actions.confirm, style, plan: planHash(order, plan, services) },
+    { id: 'confirm', label, style, plan: planHash(order, plan, services) },
     { id: 'cancel', label: strings.actions.cancel },
   ]
 
@@ -163,7 +164,7 @@ export function unaccountedCard(
 
 /** The offer of a change for later says when that is. */
 function phraseOffer(
-  { order }: Offer,
+  { order }: Pick<Offer, 'order'>,
   language: Language,
 ): { question: Template<'title'>; says: string; label: string } {
   const texts = resolverTexts[language]

@@ -107,9 +107,19 @@ export async function openDiscord(): Promise<Chat> {
       .calls('create_thread_from_message')
       .some(({ params, outcome }) => params.message_id === id && outcome === 'ok')
 
+  function isRegistered(path: string): boolean {
+    const [name, subcommand] = path.split(' ')
+    const command = discord.commands().find((one) => one.name === name)
+    return (
+      command !== undefined &&
+      (subcommand === undefined || JSON.stringify(command.options).includes(`"name":"${subcommand}"`))
+    )
+  }
+
   function slash(user: string, line: string, channel: string): Promise<unknown> {
     const exact = tryReadLine(line, catalogue)
-    if (!exact) return discord.slash('pve', { line }, { user, channel })
+    // A new installation registers only the daily commands.
+    if (!exact || !isRegistered(exact.entry.path)) return discord.slash('pve', { line }, { user, channel })
 
     const { entry, rest } = exact
     const { values, cluster } = assignArguments(rest, entry.command)
@@ -135,9 +145,12 @@ export async function openDiscord(): Promise<Chat> {
     direct: (user) => [...discord.messages(`dm-${user}`), ...discord.ephemerals(user)].map(show),
     type: (user, line, channel) => slash(user, line, channel ?? `dm-${user}`),
     async fillIn(user, command, values) {
-      // Discord asks for required options itself, so Quorum's form opens only for one that is left blank.
-      const blank = Object.fromEntries(Object.keys(values).map((name) => [name, '']))
-      await discord.slash(command, blank, { user, channel: `dm-${user}` })
+      // The picker of a new installation lacks most commands, and `/pve` answers with a card whose button opens the form.
+      const hasForm = ({ components }: DiscordMessage) =>
+        buttonsIn(components).some(({ customId }) => customId.startsWith('form.submit:'))
+      await discord.slash('pve', { line: command }, { user, channel: `dm-${user}` })
+      const message = await until(() => discord.messages(`dm-${user}`).find(hasForm), 'the card of the form')
+      await discord.click({ user, message, button: 'form.submit:' })
       await until(() => discord.modal(user), 'the form')
       await discord.submitModal({ user, values })
     },

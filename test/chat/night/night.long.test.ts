@@ -154,7 +154,7 @@ describe.for(platforms)('$platform', ({ platform, open }) => {
     expect(chat.violations).toEqual([])
   })
 
-  test('a sentence is offered as its command, which runs after a click', async () => {
+  test('a sentence is offered as its plan, which runs after one click or yes', async () => {
     const installation = await openInstallation(open, ['main'])
     const { chat } = installation
     await installation.start()
@@ -162,7 +162,7 @@ describe.for(platforms)('$platform', ({ platform, open }) => {
     const inChannel = await installation.answerTo(
       'ana',
       () => chat.type('ana', 'please turn old1 on', 'ops'),
-      /Run\]?$/,
+      /\[Run\]/,
     )
     expect(inChannel.text).toMatch(/^\W*💬.*old1.*vm start/su)
     expect(installation.tasks('main')).toEqual([])
@@ -171,8 +171,7 @@ describe.for(platforms)('$platform', ({ platform, open }) => {
     // The offer was for its reader alone, and its change does not make it public.
     expect(chat.channel('ops').filter(({ text }) => text.includes('vm start'))).toHaveLength(1)
 
-    await installation.ask('ana', 'apaga old1', /Ejecutar\]?$/)
-    await installation.ask('ana', 'sí', /\[Confirmar\]/)
+    await installation.ask('ana', 'apaga old1', /\[Confirmar\]/)
     await chat.type('ana', 'sí')
     await waitFor(() => chat.direct('ana'), /✅.*old1.*se apagó/)
 

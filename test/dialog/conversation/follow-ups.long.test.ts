@@ -108,6 +108,7 @@ test.each([
   ['send files to pve7 / pve1 / yes', 'vm migrate files pve1'],
   ['how much memory has web1 got? / give it 2 more gigs / yes', 'vm set web1 memory:4G'],
   ['convierte test1 en plantilla / sí', 'vm template test1'],
+  ['how big is the disk of files / create a vm called app1 with 8G / yes', 'vm create app1 memory:8G'],
   ['where is files / drain that node / yes', 'node drain pve3'],
   ['create a vm called test1 / test2 / yes', 'vm create test2'],
   ['web1 keeps paging me / mute it for 2 hours / yes', 'oncall maintenance guest:web1 for:2h'],

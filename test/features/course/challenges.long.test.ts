@@ -114,7 +114,7 @@ describe('one challenge', () => {
 
   test('counts a pressed button as a hint, but not the answer to a sentence', async () => {
     const [one, left, two, right] = readDraw(opened, 1)
-    const offer = await eva.attempt(`mover ${one} a ${left}`)
+    const offer = await eva.say(`mover ${one} a ${left}`)
     await eva.click(offer, offer.message.actions![0]!.id)
     await eva.run(`vm migrar ${two} ${right}`)
     expect(challenge().givenLines).toEqual([])
