@@ -55,7 +55,7 @@ interface Attempt {
   locale: Locale
 }
 
-type Answer = Pick<Card, 'message' | 'cluster' | 'seenAtSeconds' | 'dueAtMs' | 'onlyTo'>
+type Answer = Pick<Card, 'message' | 'cluster' | 'seenAtSeconds' | 'dueAtMs' | 'confirmsUntilMs' | 'onlyTo'>
 
 export class Dispatch {
   readonly #services: DispatchServices
@@ -148,7 +148,8 @@ export class Dispatch {
     if (message.error) await this.#auditRefusal(attempt, undefined, message.error.code)
     const seenAtSeconds =
       cluster === undefined ? undefined : await readButtonTimestamp(message, () => services.clusters.get(cluster))
-    await this.#answer(attempt, { message, cluster, seenAtSeconds, dueAtMs, onlyTo: typed.identity })
+    const confirmsUntilMs = services.now() + services.decisionTimeoutMs
+    await this.#answer(attempt, { message, cluster, seenAtSeconds, dueAtMs, confirmsUntilMs, onlyTo: typed.identity })
   }
 
   /** Takes a click on a card. Of several clicks the first counts; the others get a card that says who was faster. */

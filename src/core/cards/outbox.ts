@@ -30,6 +30,8 @@ export interface Card {
   seenAtSeconds?: number | undefined
   /** The time that it shows for the change which it offers. "In 2 hours" would be another one at the click. */
   dueAtMs?: number | undefined
+  /** Until then a click confirms the plan that it offers. Later the command asks again, as every confirmation expires. */
+  confirmsUntilMs?: number
   /** It is changed again at this time, so it is kept until then, with the card whose thread it belongs to. */
   neededAtMs?: number
   /** Without one, the card has the language of its channel. */

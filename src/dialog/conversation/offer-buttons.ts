@@ -1,8 +1,8 @@
 /**
  * Takes the clicks on an offer: the card (chat message) that shows what a sentence would change.
  *
- * Confirm agrees to the plan on the card, so the command does not ask again unless its plan has changed. Run is for programs
- * and for commands that were not planned: it only runs the line, which then asks as if it had been typed.
+ * Its action `confirm` agrees to the plan on the card, so the command does not ask again unless the plan has changed or is old.
+ * Its `run.` action is for programs and for commands that were not planned: it only runs the line, which then asks as if it had been typed.
  *
  * An offer is answered once. A second tap must not add another 10 GB, also when two bot processes get the taps at once.
  */
@@ -91,6 +91,8 @@ async function accept(
     if (card.dueAtMs <= order.askedAt) throw new UserError('expired', { line })
     order.dueAtMs = card.dueAtMs
   }
+  if ((card.confirmsUntilMs ?? 0) < services.now()) return executeOrder(order, services)
+
   await executeOrder(order, services, plan)
 
   // A plan that others must approve has been stored for a confirmation, which this click has given already.

@@ -64,6 +64,14 @@ test('a plan that has changed since its offer is asked about again', async () =>
   expect(harness.enqueued).toEqual([])
 })
 
+test('a risky offer that is as old as an expired confirmation asks again', async () => {
+  const offer = await talk('restart web1')
+  harness.services.now = () => Date.now() + harness.services.decisionTimeoutMs + 1
+  const { reply } = await harness.click(offer.key, 'confirm', 'admin')
+
+  expect([reply?.state, harness.enqueued]).toEqual(['waiting', []])
+})
+
 test('two taps at once order one job', async () => {
   const offer = await talk('restart web1')
   await Promise.all([harness.click(offer.key, 'confirm', 'admin'), harness.click(offer.key, 'confirm', 'admin')])
