@@ -293,7 +293,7 @@ export default defineCommand({
       warnings.push(translate('tight', { node, free: formatSize(freeBytes), memory: formatSize(guest.maxMemory) }))
     warnings.push(...warnOfClosedNode(node, closed, services.strings[caller.language]))
 
-    return planGuestJob(context, facts, guestMigrate.job({ ...toGuestId(guest), ...migration }), {
+    const plan = await planGuestJob(context, facts, guestMigrate.job({ ...toGuestId(guest), ...migration }), {
       values: { node },
       fields: [
         { name: services.strings[caller.language].labels.node, value: `${guest.node} → ${node}` },
@@ -307,6 +307,7 @@ export default defineCommand({
       risk: mode === 'restart' || warnings.length > 0 ? 'endangers' : undefined,
       shell: formatMigrationCommand(guest, migration),
     })
+    return plan.kind === 'run' ? { ...plan, chosenNode: node } : plan
   },
 })
 

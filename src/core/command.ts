@@ -84,6 +84,8 @@ export interface RunPlan {
   explain: Explanation
   /** The node that will do it: its clock dates the job. */
   node: string
+  /** The value that the plan has chosen for the argument `node` by the load of the moment. An offer keeps it until it is answered. */
+  chosenNode?: string
   /** What the plan was computed from; a confirmation or approval holds only while it stays the same. */
   state: unknown
   /** Earlier values of `state` that only had more warnings. People who agreed to one of these are not asked again. */

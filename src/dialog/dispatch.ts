@@ -55,7 +55,7 @@ interface Attempt {
   locale: Locale
 }
 
-type Answer = Pick<Card, 'message' | 'cluster' | 'seenAtSeconds' | 'dueAtMs' | 'confirmsUntilMs' | 'onlyTo'>
+type Answer = Pick<Card, 'message' | 'cluster' | 'seenAtSeconds' | 'offer' | 'onlyTo'>
 
 export class Dispatch {
   readonly #services: DispatchServices
@@ -144,12 +144,11 @@ export class Dispatch {
     if (resolution.kind === 'failed') return this.#answerError(resolution.error, { ...attempt, line: resolution.line })
     if (resolution.kind === 'answered') return
 
-    const { message, cluster, dueAtMs } = resolution
+    const { message, cluster, offer } = resolution
     if (message.error) await this.#auditRefusal(attempt, undefined, message.error.code)
     const seenAtSeconds =
       cluster === undefined ? undefined : await readButtonTimestamp(message, () => services.clusters.get(cluster))
-    const confirmsUntilMs = services.now() + services.decisionTimeoutMs
-    await this.#answer(attempt, { message, cluster, seenAtSeconds, dueAtMs, confirmsUntilMs, onlyTo: typed.identity })
+    await this.#answer(attempt, { message, cluster, seenAtSeconds, offer, onlyTo: typed.identity })
   }
 
   /** Takes a click on a card. Of several clicks the first counts; the others get a card that says who was faster. */

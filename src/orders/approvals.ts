@@ -59,16 +59,13 @@ export async function askToConfirm(
   const pending = { ...createPendingOrder('confirm', order, services, after), plan: hash }
   if (question) pending.expiresAt = question.expiresAt
 
-  const classes = approvalClasses(services.catalogue.commandAt(order.path), plan)
-  const isDangerous = classes.some((approvalClass) => approvalClass !== 'endangers')
-
   const caller = describeRequest(order).by
   const hasCountdown = services.countdowns?.paths.includes(order.path) && approvalsNeeded(order, plan, services) === 0
   const usualText = hasCountdown
     ? describeCountdown(pending)
     : interpolate(common.confirmText, { asker: caller, minutes: minutesToDecide(services) })
   const text = question?.text ?? usualText
-  const agree: Action = { id: 'confirm', label: actions.confirm, style: isDangerous ? 'danger' : 'primary', plan: hash }
+  const agree = confirmButton(order, plan, services)
   const cancel: Action = { id: 'cancel', label: actions.cancel }
   const message: Message = {
     title: plan.title,
@@ -88,6 +85,14 @@ export async function askToConfirm(
 
   await askOnCard(pending, message, services)
   if (hasCountdown) await startCountdown(pending, services)
+}
+
+/** The button with which the requester agrees to exactly this plan. */
+export function confirmButton(order: Order, plan: ChangePlan, services: DispatchServices): Action {
+  const classes = approvalClasses(services.catalogue.commandAt(order.path), plan)
+  const style = classes.some((approvalClass) => approvalClass !== 'endangers') ? 'danger' : 'primary'
+  const label = services.strings[order.language].actions.confirm
+  return { id: 'confirm', label, style, plan: planHash(order, plan, services) }
 }
 
 /** How many people besides the requester must approve: of several classes the strictest counts. */

@@ -24,7 +24,7 @@ beforeAll(async () => {
 afterAll(() => harness.close())
 
 describe('while all is well', () => {
-  test('a guest is muted until a time, listed, muted anew for less, and unmuted by its name', async () => {
+  test('a guest is muted until a time, listed, muted again for less, and unmuted by its name', async () => {
     const muted = await harness.say('oncall maintenance guest:web1 until:"in 3d" why:flaky')
     expect(muted.title).toBe('VM 100 (web1) is muted (maintenance window w-1)')
     expect(muted.actions).toMatchObject([{ line: 'oncall maintenance end:w-1' }])

@@ -28,10 +28,8 @@ export interface Card {
   cluster?: string | undefined
   /** Its buttons mean the guests and snapshots of this moment, on the cluster's clock. */
   seenAtSeconds?: number | undefined
-  /** The time that it shows for the change which it offers. "In 2 hours" would be another one at the click. */
-  dueAtMs?: number | undefined
-  /** Until then a click confirms the plan that it offers. Later the command asks again, as every confirmation expires. */
-  confirmsUntilMs?: number
+  /** Set if it offers the plan of a sentence. */
+  offer?: OfferTerms | undefined
   /** It is changed again at this time, so it is kept until then, with the card whose thread it belongs to. */
   neededAtMs?: number
   /** Without one, the card has the language of its channel. */
@@ -45,6 +43,16 @@ export interface Card {
   mentions?: readonly Identity[]
   /** If a job waits for this direct message, this is where it was ordered. A person who accepts no direct messages is told there. */
   origin?: { target: Target; thread?: string | undefined }
+}
+
+/** What an offer has shown, and its line would not give again at the click. */
+export interface OfferTerms {
+  /** Until then a click confirms the plan. Later the command asks again, as every confirmation expires. */
+  expiresAtMs: number
+  /** The time of the change. "In 2 hours" would be another one. */
+  dueAtMs: number | undefined
+  /** The node that the plan has chosen. Between nodes of nearly equal load, that changes every few seconds. */
+  node: string | undefined
 }
 
 /** The states of a card in their order. */

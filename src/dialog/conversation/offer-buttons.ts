@@ -85,14 +85,14 @@ async function accept(
   services: DispatchServices,
 ): Promise<void> {
   const order = await readButtonOrder(card, line, clicked, locale, services)
-  if (plan === undefined) return executeOrder(order, services)
+  if (plan === undefined || !card.offer) return executeOrder(order, services)
 
-  if (card.dueAtMs !== undefined) {
-    if (card.dueAtMs <= order.askedAt) throw new UserError('expired', { line })
-    order.dueAtMs = card.dueAtMs
-  }
-  if ((card.confirmsUntilMs ?? 0) < services.now()) return executeOrder(order, services)
+  const { expiresAtMs, dueAtMs, node } = card.offer
+  if (dueAtMs !== undefined && dueAtMs <= order.askedAt) throw new UserError('expired', { line })
+  if (dueAtMs !== undefined) order.dueAtMs = dueAtMs
+  if (expiresAtMs < services.now()) return executeOrder(order, services)
 
+  if (node !== undefined) order.values = { node, ...order.values }
   await executeOrder(order, services, plan)
 
   // A plan that others must approve has been stored for a confirmation, which this click has given already.

@@ -61,8 +61,8 @@ export async function findTypedAnswer(typed: TypedLine, services: DispatchServic
   const text = unwrapLine(typed.text)
   const reply = readReply(text)
   const opening = splitOpeningYes(text)
-  const isOneWord = /^\S+$/.test(text)
-  if (!reply && !opening && !isOneWord) return undefined
+  const mayBeName = services.isSoloByName === true && /^\S+$/.test(text)
+  if (!reply && !opening && !mayBeName) return undefined
 
   const history = await recall(typed, services)
   const question = await findOpenQuestion(history, services)

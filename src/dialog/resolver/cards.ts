@@ -19,10 +19,10 @@ import {
 } from '../../core/message.ts'
 import type { Template } from '../../core/placeholders.ts'
 import { redact } from '../../core/redact.ts'
+import { confirmButton } from '../../orders/approvals.ts'
 import type { DispatchServices } from '../../orders/events.ts'
 import { describeMissing } from '../../orders/form.ts'
 import { planFields, shortTitle } from '../../orders/order-card.ts'
-import { planHash } from '../../orders/planning.ts'
 import { formatDueTime } from '../../orders/schedule.ts'
 import { listMissingArguments } from '../../syntax/parse.ts'
 import type { Inventory } from './entities.ts'
@@ -102,15 +102,11 @@ function withPlan(
   services: DispatchServices,
 ): Message {
   const strings = services.strings[order.language]
-  const classes = approvalClasses(reading.entry.command, plan)
-  const isDangerous = classes.some((approvalClass) => approvalClass !== 'endangers')
-  // Only a risky change is confirmed.
-  const label = classes.length > 0 ? strings.actions.confirm : phraseOffer({ order }, order.language).label
-  const style = isDangerous ? 'danger' : 'primary'
-  const actions: Action[] = [
-    { id: 'confirm', label, style, plan: planHash(order, plan, services) },
-    { id: 'cancel', label: strings.actions.cancel },
-  ]
+  const confirm = confirmButton(order, plan, services)
+  // Only a risky change is confirmed. Any other is run or scheduled.
+  if (approvalClasses(reading.entry.command, plan).length === 0)
+    confirm.label = phraseOffer({ order }, order.language).label
+  const actions: Action[] = [confirm, { id: 'cancel', label: strings.actions.cancel }]
 
   const fields = [...planFields(plan, strings), ...optionalField(resolverTexts[order.language].reason, reading.reason)]
   return {

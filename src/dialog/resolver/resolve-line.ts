@@ -8,6 +8,7 @@
  * See docs/develop/architecture.md, "From a sentence to a command".
  */
 
+import type { OfferTerms } from '../../core/cards/outbox.ts'
 import type { Answer } from '../../core/command.ts'
 import { UserError } from '../../core/errors.ts'
 import { interpolate } from '../../core/language.ts'
@@ -29,8 +30,8 @@ import { resolverTexts } from './texts.ts'
 
 export type Resolution =
   | { kind: 'answered' }
-  /** Nothing was done. If the card offers commands, they mean the guests of this cluster, and this time. */
-  | { kind: 'card'; message: Message; cluster?: string | undefined; dueAtMs?: number | undefined }
+  /** Nothing was done. If the card offers commands, they mean the guests of this cluster. */
+  | { kind: 'card'; message: Message; cluster?: string | undefined; offer?: OfferTerms | undefined }
   /** The line was understood as `line`, which failed. */
   | { kind: 'failed'; line: string; error: unknown }
   | Unresolved
@@ -199,7 +200,15 @@ async function offer(
 
   if (offers.length === 0) return explainUnresolved(interpretation, inexactLine)
   const cluster = offers.find(({ order }) => order.cluster !== '')?.order.cluster
-  return { kind: 'card', message: offerCard(offers, inexactLine), cluster, dueAtMs: offers[0]!.order.dueAtMs }
+  return { kind: 'card', message: offerCard(offers, inexactLine), cluster, offer: findTerms(offers[0]!, inexactLine) }
+}
+
+function findTerms(first: Offer, { services }: InexactLine): OfferTerms | undefined {
+  if (first.kind !== 'planned') return undefined
+
+  const { order, plan } = first
+  const node = plan.kind === 'run' ? plan.chosenNode : undefined
+  return { expiresAtMs: services.now() + services.decisionTimeoutMs, dueAtMs: order.dueAtMs, node }
 }
 
 /** An unknown line during an outage is most likely about it. */

@@ -81,7 +81,7 @@ test('a conversation goes on after a restart and in the thread of an answer, and
   const offerOf = (title: string) =>
     slack.until(() => slack.ephemerals('luis').find((one) => read(one).includes(title)))
 
-  await slack.mention({ ...luis, text: 'create a vm called app1 on pve1 with a 1G disk' })
+  await slack.mention({ ...luis, text: 'create a vm called app1 with a 1G disk' })
   const offer = await offerOf('Create VM app1')
   expect(elementsOf(offer).map(({ actionId }) => actionId.split(':')[0])).toEqual(['confirm', 'cancel'])
   await slack.click({ user: 'luis', target: offer, actionId: 'confirm' })

@@ -72,6 +72,16 @@ test('a risky offer that is as old as an expired confirmation asks again', async
   expect([reply?.state, harness.enqueued]).toEqual(['waiting', []])
 })
 
+test.each(['create a vm called app1 with a 1G disk', 'move test1'])(
+  'the yes to "%s" keeps the node that was shown',
+  async (line) => {
+    const [shown] = /pve\d/.exec((await talk(line)).title)!
+    await talk('yes')
+
+    expect(harness.enqueued).toMatchObject([{ values: { node: shown } }])
+  },
+)
+
 test('two taps at once order one job', async () => {
   const offer = await talk('restart web1')
   await Promise.all([harness.click(offer.key, 'confirm', 'admin'), harness.click(offer.key, 'confirm', 'admin')])

@@ -214,7 +214,7 @@ describe('who is woken by a guest that died', () => {
     expect(cluster.listWoken(defaultPlan, [mute(100), mute(101)])).toEqual([])
   })
 
-  test('a guest that is muted after its alert: the pager is acknowledged, and triggered anew after the window', () => {
+  test('a guest that is muted after its alert: the pager is acknowledged, and triggered again after the window', () => {
     const cluster = new Cluster().report('guest.io-error', 100).wait(60)
     const windows = [mute(100, { from: cluster.now })]
     const askPager = (state: Parameters<typeof pagerDue>[1]) =>

@@ -138,6 +138,7 @@ export async function planFromTemplate(
       shell: [clone.shellLine, ...listShellLinesAfterClone(order, template)],
       clicks: [translate('clickTemplate', values)],
     },
+    chosenNode: node,
   })
 }
 

@@ -76,7 +76,7 @@ export interface PlannedGuest extends GuestLayout {
   /** All storages of the cluster. */
   storages: StorageOnNode[]
   /** The part of the card that all new guests have. */
-  plan: Pick<RunPlan, 'title' | 'running' | 'node' | 'fields' | 'warnings' | 'risk'>
+  plan: Pick<RunPlan, 'chosenNode' | 'title' | 'running' | 'node' | 'fields' | 'warnings' | 'risk'>
 }
 
 /**
@@ -132,6 +132,7 @@ export async function planNewGuest(
     title: translate('title', { name, node }),
     running: translate('running', { name, node }),
     node,
+    chosenNode: node,
     fields: describeLayout(layout, args, strings),
     warnings,
   }
