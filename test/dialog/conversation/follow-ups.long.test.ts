@@ -20,7 +20,7 @@ test.each([
   ["restore today's backup of db1 as db1-test / yes", 'backup restore db1 day:today name:db1-test'],
   ['move web1 to pve4 / pve3 / yes', 'vm migrate web1 pve3'],
   ['reboot web1 and web3 / web2 / yes', 'vm reboot vmids:100,103'],
-  ['create a vm called app1 from the template / yes', 'vm create app1 template:debian-12-template'],
+  ['create a vm called app1 from the template / yes', 'vm create app1 node:SHOWN template:debian-12-template'],
   ['back up web1 every friday at 10pm / yes', 'backup schedule web1 "fri 22:00"'],
   ['reboot web1 / sorry, I meant web2 / yes', 'vm reboot web2'],
   ['is web1 up? / reboot it / yes', 'vm reboot web1'],
@@ -82,9 +82,9 @@ test.each([
   ['vm set web1 memory:4G / same for web2 / yes', 'vm set web1 memory:4G; vm set web2 memory:4G'],
   ['vm reboot web1 / sorry, web2 / yes', 'vm reboot web2'],
   ['vm clone web1 / web9 / yes', 'vm clone web1 web9'],
-  ['create a vm / app1 / with 4 cores / yes', 'vm create app1 cores:4'],
-  ['create a vm / call it wiki / yes', 'vm create wiki'],
-  ['create a vm called app1 / no, app2 / yes', 'vm create app2'],
+  ['create a vm / app1 / with 4 cores / yes', 'vm create app1 node:SHOWN cores:4'],
+  ['create a vm / call it wiki / yes', 'vm create wiki node:SHOWN'],
+  ['create a vm called app1 / no, app2 / yes', 'vm create app2 node:SHOWN'],
   ['snapshot web1 / call it pre-patch / yes', 'vm snapshot web1 pre-patch'],
   ['restart web1 tomorrow at 6am / no, now / yes', 'vm reboot web1'],
   ['reboot web1 because it hangs / yes', 'vm reboot web1'],
@@ -108,15 +108,16 @@ test.each([
   ['send files to pve7 / pve1 / yes', 'vm migrate files pve1'],
   ['how much memory has web1 got? / give it 2 more gigs / yes', 'vm set web1 memory:4G'],
   ['convierte test1 en plantilla / sí', 'vm template test1'],
-  ['how big is the disk of files / create a vm called app1 with 8G / yes', 'vm create app1 memory:8G'],
+  ['how big is the disk of files / create a vm called app1 with 8G / yes', 'vm create app1 node:SHOWN memory:8G'],
   ['where is files / drain that node / yes', 'node drain pve3'],
-  ['create a vm called test1 / test2 / yes', 'vm create test2'],
+  ['create a vm called test1 / test2 / yes', 'vm create test2 node:SHOWN'],
   ['web1 keeps paging me / mute it for 2 hours / yes', 'oncall maintenance guest:web1 for:2h'],
   ['how big is the disk of files / grow it by 20G, accounting filled it again / yes', 'vm disk resize files +20G'],
 ])('%s: %s', async (conversation, meant) => {
-  const { changes } = await talk(conversation)
+  const { changes, cards } = await talk(conversation)
+  const [shownNode = ''] = /pve\d/.exec(cards.at(-2)!.title) ?? []
 
-  expect(changes.map(({ line }) => line.replace(/ snap-\S+/, '')).join('; ')).toBe(meant)
+  expect(changes.map(({ line }) => line.replace(/ snap-\S+/, '')).join('; ')).toBe(meant.replace('SHOWN', shownNode))
   expect(changes.filter(({ dueAtMs }) => dueAtMs !== undefined)).toEqual([])
 })
 
