@@ -9,9 +9,11 @@ import {
   freezeOnFullStorage,
   freezeVm,
   haltVm,
+  hangGuest,
   killGuestForMemory,
   rebootFromInside,
   shutDownFromInside,
+  stopGuestAgent,
   vanishGuest,
 } from './faults/guest-faults.ts'
 import { exhaustMemory, hangNetworkCard } from './faults/node-faults.ts'
@@ -30,6 +32,8 @@ const GUEST_FAULTS: Record<string, (sim: SimCluster, vmid: number) => void> = {
   'io-error': freezeVm,
   'internal-error': haltVm,
   'full-storage': freezeOnFullStorage,
+  hang: hangGuest,
+  'agent-stopped': stopGuestAgent,
 }
 
 const NODE_FAULTS: Record<string, (sim: SimCluster, node: SimNode) => void> = {

@@ -8,7 +8,7 @@
  */
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { bootTimeOf } from './model/guests.ts'
+import { getSystemState } from './model/guest-system.ts'
 import { isRunning, type SimCluster } from './model/model.ts'
 import { isBlockedByStorage } from './model/storages.ts'
 
@@ -72,7 +72,7 @@ export class GuestListeners {
       const isNodeReachable = isRunning(node) && node.network === 'up'
       if (!isNodeReachable || process?.qmpstatus !== 'running') return false
 
-      const hasBooted = clock.now() >= bootTimeOf(process) + BOOT_SECONDS
+      const hasBooted = getSystemState(process, clock.now(), BOOT_SECONDS) === 'up'
       return hasBooted && !isBlockedByStorage({ sim: this.#sim, node }, process)
     })
   }

@@ -5,6 +5,7 @@
  * They differ mainly in what they leave in the node's journal, which is all that a client has for telling a crash from
  * an out-of-memory kill or a `poweroff` inside the guest.
  */
+
 import { findGuestOnNode } from '../endpoints/guests/guest-configs.ts'
 import { kill, launch, removeProcess, setQmpStatus } from '../endpoints/qemu/qemu-process.ts'
 import { guestEndMessages, guestUnit } from '../logs/guest-messages.ts'
@@ -12,6 +13,7 @@ import { type LogMessage, writeLog } from '../logs/journal.ts'
 import { oomKill, segfault } from '../logs/kernel-messages.ts'
 import { unitOutOfMemory } from '../logs/system-messages.ts'
 import { listUsedStorages } from '../model/drives.ts'
+import { bootAgain } from '../model/guest-system.ts'
 import type { GuestProcess } from '../model/guests.ts'
 import type { NodeContext, SimCluster } from '../model/model.ts'
 import { getMemoryBytes } from '../model/stats.ts'
@@ -75,7 +77,10 @@ const CONTAINER_RESTART_SECONDS = 4
 /** Somebody types `reboot` in the guest. A VM keeps its process. A container stops, and systemd starts it without a task. */
 export function rebootFromInside(sim: SimCluster, vmid: number): void {
   const { place, process } = findRunning(sim, vmid)
-  if (process.type === 'qemu') return
+  if (process.type === 'qemu') {
+    bootAgain(process, sim.clock.now())
+    return
+  }
 
   const { node } = place
   kill(place, vmid, 'shut-down')
@@ -83,6 +88,16 @@ export function rebootFromInside(sim: SimCluster, vmid: number): void {
     const guest = findGuestOnNode(place, vmid)
     if (guest && node.power === 'on' && !node.processes.has(vmid)) launch(place, guest)
   })
+}
+
+/** The guest's kernel panics. Its process goes on, so nothing that Proxmox lists or logs changes. */
+export function hangGuest(sim: SimCluster, vmid: number): void {
+  findRunning(sim, vmid).process.trouble = 'panic'
+}
+
+/** The guest agent ends, and the rest of the VM goes on. */
+export function stopGuestAgent(sim: SimCluster, vmid: number): void {
+  findRunningVm(sim, vmid).process.trouble = 'agent-stopped'
 }
 
 /** The process ends, and the log has no line about it. */
@@ -113,6 +128,6 @@ export function freezeOnFullStorage(sim: SimCluster, vmid: number): string {
 
 function findRunningVm(sim: SimCluster, vmid: number): RunningGuest {
   const running = findRunning(sim, vmid)
-  if (running.process.type === 'lxc') throw new RangeError(`${vmid} is a container, and only VMs freeze on an error.`)
+  if (running.process.type === 'lxc') throw new RangeError(`${vmid} is a container, and only a VM can have this fault.`)
   return running
 }

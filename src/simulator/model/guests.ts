@@ -54,8 +54,10 @@ export interface GuestProcess {
   type: GuestType
   pid: number
   startedAt: number
-  /** When its system booted, if that was in an earlier process from which a live migration has brought it. */
+  /** When its system booted, if that was before a live migration, or after a reset. */
   bootedAt?: number | undefined
+  /** What has gone wrong inside it: the kernel has stopped, or only the guest agent. See guest-system.ts. */
+  trouble?: 'panic' | 'agent-stopped' | undefined
   /** QEMU hangs before the boot: it answers nobody and moves no data. */
   isOpeningDisk?: true | undefined
   qmpstatus: 'running' | 'paused' | 'prelaunch' | 'suspended' | 'io-error' | 'internal-error'

@@ -8,13 +8,15 @@
  * The answers are invented and name Debian 13 as the system. Commands such as `shutdown` and `fsfreeze-freeze` are
  * accepted but have no effect.
  */
+
 import { fail } from '../../base/fault.ts'
 import { parseProperties } from '../../base/properties.ts'
 import type { Json } from '../../base/reply.ts'
 import { MIB } from '../../base/sizes.ts'
 import { isNetKey, parseNet } from '../../model/drives.ts'
 import { type GuestFileSystem, listFileSystems } from '../../model/file-systems.ts'
-import { bootTimeOf, type GuestProcess, hasAgent } from '../../model/guests.ts'
+import { getSystemState } from '../../model/guest-system.ts'
+import { type GuestProcess, hasAgent } from '../../model/guests.ts'
 import { countCores, getMemoryBytes, guestFigures } from '../../model/stats.ts'
 import { isBlockedByStorage } from '../../model/storages.ts'
 import type { Context, Routes } from '../../requests/router.ts'
@@ -113,8 +115,9 @@ async function requireAgent(ctx: Context): Promise<GuestProcess> {
   if (!process) throw fail(`VM ${vmid} is not running`)
 
   const hasOperatingSystem = process.shutdownSeconds !== undefined
-  const hasBooted = hasOperatingSystem && ctx.now - bootTimeOf(process) > BOOT_SECONDS
-  if (hasBooted && process.qmpstatus === 'running' && !isBlockedByStorage(ctx, process)) return process
+  const hasBooted = hasOperatingSystem && getSystemState(process, ctx.now, BOOT_SECONDS) === 'up'
+  const isAgentRunning = hasBooted && process.trouble !== 'agent-stopped'
+  if (isAgentRunning && process.qmpstatus === 'running' && !isBlockedByStorage(ctx, process)) return process
 
   await ctx.sim.clock.pause(3)
   throw fail('QEMU guest agent is not running')

@@ -244,7 +244,7 @@ async function moveConfig(migration: Migration, disks: LocalDisk[]) {
     moveGuest(place.sim, place.node.config, guest, target.name)
     if (!running) return
     place.node.processes.delete(vmid)
-    launch({ sim: place.sim, node: target }, guest, { paused, bootedAt })
+    launch({ sim: place.sim, node: target }, guest, { paused, bootedAt, trouble: source?.trouble })
   })
 }
 

@@ -9,6 +9,7 @@
 
 import { fail } from '../../base/fault.ts'
 import type { Json } from '../../base/reply.ts'
+import { bootAgain } from '../../model/guest-system.ts'
 import { isRunning, type NodeContext } from '../../model/model.ts'
 import { type Context, checkQuorum, type Routes } from '../../requests/router.ts'
 import { startTask, type TaskHandle, type TaskRun } from '../../system/tasks.ts'
@@ -190,8 +191,11 @@ const withRunningVm = (ctx: Context, type: string, run: (task: TaskHandle) => Pr
 
 function reset(ctx: Context): Json {
   checkRootOnly(ctx, 'skiplock')
-  requireRunning(ctx, ctx.vmid)
-  return withRunningVm(ctx, 'qmreset', (task) => task.sleep(0.2))
+  const process = requireRunning(ctx, ctx.vmid)
+  return withRunningVm(ctx, 'qmreset', async (task) => {
+    await task.sleep(0.2)
+    bootAgain(process, ctx.sim.clock.now())
+  })
 }
 
 function suspend(ctx: Context): Json {

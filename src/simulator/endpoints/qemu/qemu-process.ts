@@ -14,6 +14,7 @@ import { MIB } from '../../base/sizes.ts'
 import { guestEndMessages, logGuestStart } from '../../logs/guest-messages.ts'
 import { writeLog } from '../../logs/journal.ts'
 import { isCloudinit, isNetKey, isVolume, listDrives, listUsedStorages, parseNet } from '../../model/drives.ts'
+import { getSystemState } from '../../model/guest-system.ts'
 import type { ConfigKeys, GuestConfig, GuestProcess } from '../../model/guests.ts'
 import { unmappedDevicesOn } from '../../model/mappings.ts'
 import { emit, getVisibleConfig, isQuorate, type NodeContext, takePid } from '../../model/model.ts'
@@ -30,7 +31,7 @@ function shutdownSeconds(vmid: number, keys: ConfigKeys): number | undefined {
   return 5 + ((vmid * 7) % 11)
 }
 
-interface LaunchOptions extends Pick<GuestProcess, 'bootedAt' | 'isOpeningDisk'> {
+interface LaunchOptions extends Pick<GuestProcess, 'bootedAt' | 'isOpeningDisk' | 'trouble'> {
   paused?: boolean
 }
 
@@ -45,6 +46,7 @@ export function launch(place: NodeContext, guest: GuestConfig, options: LaunchOp
     startedAt: sim.clock.now(),
     bootedAt: options.bootedAt,
     isOpeningDisk: options.isOpeningDisk,
+    trouble: options.trouble,
     qmpstatus: options.paused ? 'paused' : 'running',
     keys: { ...guest.keys },
     shutdownSeconds: shutdownSeconds(guest.vmid, guest.keys),
@@ -245,7 +247,8 @@ export async function powerDown(place: NodeContext, vmid: number, worker: Worker
   const process = place.node.processes.get(vmid)
   if (!process) return
 
-  const reacts = process.qmpstatus === 'running' && !isBlockedByStorage(place, process)
+  const isSystemUp = getSystemState(process, place.sim.clock.now(), 0) === 'up'
+  const reacts = isSystemUp && process.qmpstatus === 'running' && !isBlockedByStorage(place, process)
   const neededSeconds = reacts ? process.shutdownSeconds : undefined
   const deadline = place.sim.clock.now() + Math.min(neededSeconds ?? timeoutSeconds, timeoutSeconds)
   while (place.sim.clock.now() < deadline && place.node.processes.get(vmid) === process) {
