@@ -21,6 +21,8 @@ const parts: Record<string, () => Promise<Part>> = {
   pager: () => import('./pager.ts'),
   'ceph-watch': () => import('./ceph-watch.ts'),
   health: () => import('./health.ts'),
+  'guest-signals': () => import('./guest-signals.ts'),
+  screen: () => import('./screen.ts'),
   'on-call': () => import('./on-call.ts'),
   'cluster-shutdown': () => import('./cluster-shutdown.ts'),
   'scheduled-jobs': () => import('./scheduled-jobs.ts'),

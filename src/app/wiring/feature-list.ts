@@ -6,6 +6,7 @@ import { incidentsFeature } from '../features/incidents/feature.ts'
 import { oncallFeature } from '../features/oncall/feature.ts'
 import { powerFeature } from '../features/power/feature.ts'
 import { recapFeature } from '../features/recap.ts'
+import { restoreTestsFeature } from '../features/restore-tests/feature.ts'
 import { updatesFeature } from '../features/updates.ts'
 import { usageFeature } from '../features/usage.ts'
 import { watchFeature } from '../features/watch/feature.ts'
@@ -21,6 +22,7 @@ export const featureList = [
   healthFeature,
   watchFeature,
   drillsFeature,
+  restoreTestsFeature,
   recapFeature,
   updatesFeature,
   powerFeature,

@@ -9,6 +9,8 @@ import { locks } from './checks/locks.ts'
 import { reboots } from './checks/reboots.ts'
 import { replication } from './checks/replication.ts'
 import { repositories } from './checks/repositories.ts'
+import { restoreTests } from './checks/restore-tests.ts'
+import { silentGuests } from './checks/silent-guests.ts'
 import { snapshots } from './checks/snapshots.ts'
 import { storage } from './checks/storage.ts'
 import { tokens } from './checks/tokens.ts'
@@ -26,7 +28,9 @@ export const checks: readonly Check[] = [
   disks,
   storage,
   fileSystems,
+  silentGuests,
   backups,
+  restoreTests,
   replication,
   ha,
   locks,

@@ -1,0 +1,3 @@
+import type { Feature } from '../types.ts'
+
+export const restoreTestsFeature = {} satisfies Feature
