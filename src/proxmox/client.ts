@@ -19,6 +19,7 @@ import { haReads, haWrites } from './calls/ha.ts'
 import { healthReads, healthWrites } from './calls/health.ts'
 import { hostReads, hostWrites } from './calls/host.ts'
 import { rootWrites } from './calls/root.ts'
+import { screenWrites } from './calls/screen.ts'
 import { storageReads, storageWrites } from './calls/storage.ts'
 import { taskReads, taskWrites } from './calls/task.ts'
 import { usageReads } from './calls/usage.ts'
@@ -115,6 +116,7 @@ const commonWrites = (client: Client) => ({
   ...haWrites(client),
   ...healthWrites(client),
   ...hostWrites(client),
+  ...screenWrites(client),
   ...storageWrites(client),
   ...taskWrites(client),
 })
@@ -146,7 +148,7 @@ function openClient(options: ProxmoxOptions): { client: Client; reads: Proxmox &
 
   const client: Client = {
     api: (callOptions) => proxmoxApi(engine.with(callOptions)) as unknown as Api,
-    openSocket: (endpoint, pathWithQuery) => engine.openSocket(endpoint, pathWithQuery),
+    openSocket: (endpoint, pathWithQuery, signal) => engine.openSocket(endpoint, pathWithQuery, signal),
     async read(schema, call, select) {
       try {
         const reply = await call

@@ -17,6 +17,7 @@ import type { haReads, haWrites } from './calls/ha.ts'
 import type { healthReads, healthWrites } from './calls/health.ts'
 import type { hostReads, hostWrites } from './calls/host.ts'
 import type { rootWrites } from './calls/root.ts'
+import type { screenWrites } from './calls/screen.ts'
 import type { storageReads, storageWrites } from './calls/storage.ts'
 import type { taskReads, taskWrites } from './calls/task.ts'
 import type { usageReads } from './calls/usage.ts'
@@ -34,6 +35,7 @@ export type * from './replies/ha-config.ts'
 export type * from './replies/host.ts'
 export type * from './replies/network.ts'
 export type * from './replies/resources.ts'
+export type * from './replies/screen.ts'
 export type * from './replies/storage.ts'
 export type * from './replies/task.ts'
 export type * from './replies/usage.ts'
@@ -80,6 +82,7 @@ export interface ProxmoxWriter
     ReturnType<typeof haWrites>,
     ReturnType<typeof healthWrites>,
     ReturnType<typeof hostWrites>,
+    ReturnType<typeof screenWrites>,
     ReturnType<typeof storageWrites>,
     ReturnType<typeof taskWrites> {
   /** Another client of this cluster, with root's password of a node, which a person has entered. The caller closes it. */

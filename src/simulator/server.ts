@@ -13,14 +13,14 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { createServer, Server } from 'node:https'
 import { type AddressInfo, createServer as createTcpServer, type Server as TcpServer } from 'node:net'
 import type { Duplex } from 'node:stream'
-import { WebSocketServer } from 'ws'
+import { type WebSocket, WebSocketServer } from 'ws'
 import { PveFault } from './base/fault.ts'
 import { isRunning, lacksProxy, type NodeCertificate, type SimNode } from './model/model.ts'
 import { openPipe } from './pipe.ts'
 import { type Api, dispatch, identify } from './requests/dispatch.ts'
 import type { Credentials } from './requests/login.ts'
 import { checkMethod, type Format, parseTarget, readParams, sendFault, sendReply } from './requests/wire.ts'
-import { connectTerminal } from './terminal/termproxy.ts'
+import { findWaitingConsole } from './terminal/waiting-consoles.ts'
 
 /** pveproxy closes idle connections after this long. */
 const IDLE_MS = 5000
@@ -207,7 +207,13 @@ async function answer(api: Api, node: SimNode, request: IncomingMessage, respons
   }
 }
 
+/** pveproxy tries the port of a console for this long, and then drops the client without an answer. */
+const CONSOLE_PORT_SECONDS = 5
+
 const webSockets = new WebSocketServer({ noServer: true, clientTracking: false })
+
+/** Only consoles are served by WebSocket. */
+const hangUp = (client: WebSocket): void => client.terminate()
 
 async function acceptWebSocket(
   api: Api,
@@ -221,9 +227,13 @@ async function acceptWebSocket(
     const { path, query } = parseTarget(request)
     const call = { method: 'GET' as const, path: cleanPath(path), credentials: readCredentials(request) }
     await dispatch(api, node, call, await identify(api, node, call), await readParams(request, 'GET', query))
-    webSockets.handleUpgrade(request, socket, head, (client) =>
-      connectTerminal(node, query.get('vncticket') ?? '', client),
-    )
+
+    const ticket = query.get('vncticket')
+    const accept = ticket === null ? hangUp : findWaitingConsole(node, ticket)
+    if (accept) return webSockets.handleUpgrade(request, socket, head, accept)
+
+    await api.sim.clock.pause(CONSOLE_PORT_SECONDS)
+    socket.destroy()
   } catch (error) {
     socket.end(`HTTP/1.1 ${error instanceof PveFault ? error.status : 500} Refused\r\n\r\n`)
   }

@@ -2,12 +2,10 @@
  * Encodes an image as a PNG with a palette of at most 256 colours.
  *
  * resvg, which renders Quorum's pictures, only writes PNGs in full colour. With one byte per pixel, a drawing in flat
- * colours takes far fewer bytes. A PNG is a signature followed by chunks, each with its length, type, data and
- * checksum. Four are enough: the header (IHDR), the palette (PLTE), the deflated rows (IDAT) and the end (IEND).
+ * colours takes far fewer bytes.
  */
 import { setImmediate } from 'node:timers/promises'
-import { promisify } from 'node:util'
-import { crc32, deflate } from 'node:zlib'
+import { rowsPerTurn, writePng } from './png-file.ts'
 
 /** An opaque image, with a byte each for the red, green, blue and alpha of every pixel. */
 interface Bitmap {
@@ -18,34 +16,20 @@ interface Bitmap {
 
 type Rgb = [red: number, green: number, blue: number]
 
-const signature = Buffer.from('89504e470d0a1a0a', 'hex')
-const bitsPerPixel = 8
-const indexedColorType = 3
-const maxColors = 2 ** bitsPerPixel
+const maxColors = 256
+const compressionLevel = 9
 
 /** A shade on a smoothed edge that is this near to a colour of the palette looks the same. */
 const sameColorDistance = 20
-
-/** After so many rows, the process gets a turn for its other work. */
-const rowsPerTurn = 50
 
 /** @param flatColors those of the areas, as `#rrggbb`. They stay exact, and the shades between them are rounded. */
 export async function encodeWithPalette(bitmap: Bitmap, flatColors: readonly string[]): Promise<Buffer> {
   const palette = flatColors.map((color) => readRgb(Buffer.from(color.slice(1), 'hex'), 0))
   const rows = await toIndexedRows(bitmap, palette)
-
-  const header = Buffer.alloc(13)
-  header.writeUInt32BE(bitmap.width, 0)
-  header.writeUInt32BE(bitmap.height, 4)
-  header.set([bitsPerPixel, indexedColorType], 8)
-
-  return Buffer.concat([
-    signature,
-    toChunk('IHDR', header),
-    toChunk('PLTE', Buffer.from(palette.flat())),
-    toChunk('IDAT', await promisify(deflate)(rows, { level: 9 })),
-    toChunk('IEND', Buffer.alloc(0)),
-  ])
+  return writePng(
+    { width: bitmap.width, height: bitmap.height, rows, palette: Buffer.from(palette.flat()) },
+    compressionLevel,
+  )
 }
 
 const readRgb = (bytes: Buffer, offset: number): Rgb => [bytes[offset]!, bytes[offset + 1]!, bytes[offset + 2]!]
@@ -81,13 +65,4 @@ function findOrAddColor(palette: Rgb[], color: Rgb): number {
 
   palette.push(color)
   return palette.length - 1
-}
-
-function toChunk(type: string, data: Buffer): Buffer {
-  const body = Buffer.concat([Buffer.from(type), data])
-  const chunk = Buffer.alloc(4 + body.length + 4)
-  chunk.writeUInt32BE(data.length, 0)
-  body.copy(chunk, 4)
-  chunk.writeUInt32BE(crc32(body), 4 + body.length)
-  return chunk
 }

@@ -51,7 +51,8 @@ export const guestAt = (api: Api, { node, kind, vmid }: GuestRef): Vm => api.nod
 export interface Client {
   /** The API for one call. */
   api(options?: RequestOptions): Api
-  openSocket(endpoint: string, pathWithQuery: string): Promise<WebSocket>
+  /** `signal` destroys the connection. */
+  openSocket(endpoint: string, pathWithQuery: string, signal?: AbortSignal): Promise<WebSocket>
   /** Parses the answer to a call that changes nothing. `select` also gives access to what Proxmox sends in addition to the data. */
   read<T>(schema: z.ZodType<T>, call: Promise<Reply>, select?: (reply: Reply) => unknown): Promise<T>
 }

@@ -98,9 +98,9 @@ export class Engine {
     }
   }
 
-  async openSocket(endpoint: string, pathWithQuery: string): Promise<WebSocket> {
+  async openSocket(endpoint: string, pathWithQuery: string, signal?: AbortSignal): Promise<WebSocket> {
     const session = await this.#credentials.session()
-    return this.#transport.openSocket(`${endpoint}${apiPath}${pathWithQuery}`, session.headers('GET'))
+    return this.#transport.openSocket(`${endpoint}${apiPath}${pathWithQuery}`, session.headers('GET'), signal)
   }
 
   close(): Promise<void> {

@@ -43,14 +43,16 @@ export interface Transport {
    * caller's signal.
    */
   send(outgoing: OutgoingRequest, deadline: Deadline, preference?: Preference): Promise<HttpResponse>
-  /** Its certificate is verified like that of any request. */
-  openSocket(url: string, headers: Record<string, string>): WebSocket
+  /** Its certificate is verified like that of any request. `signal` destroys the connection. */
+  openSocket(url: string, headers: Record<string, string>, signal?: AbortSignal): WebSocket
   close(): Promise<void>
 }
 
 /** pveproxy closes idle connections after 5 s. Closing them earlier avoids requests on a connection that is just ending. */
 const keepAliveMs = 3_000
 const maxConnections = 24
+/** pveproxy sends WebSocket messages of at most 128 KiB. A much larger one ends the connection before it is stored. */
+const webSocket = { maxPayloadSize: 1024 * 1024, maxFragments: 1024 }
 
 interface TransportOptions {
   cluster: string
@@ -71,7 +73,7 @@ export function createTransport(settings: TransportOptions): Transport {
   const readAgent = new Agent({ ...agentOptions, keepAliveTimeout: keepAliveMs, keepAliveMaxTimeout: keepAliveMs })
   // If the server closes a reused connection, nobody knows whether it received the write. So each write gets a new
   // connection (`pipelining: 0` switches keep-alive off).
-  const writeAgent = new Agent({ ...agentOptions, pipelining: 0 })
+  const writeAgent = new Agent({ ...agentOptions, pipelining: 0, webSocket })
 
   function attempt(outgoing: OutgoingRequest, endpoint: string, deadline: Deadline): Promise<HttpResponse> {
     const options = {
@@ -132,9 +134,26 @@ export function createTransport(settings: TransportOptions): Transport {
     throw chooseError(outgoing, settings, attempts)
   }
 
+  /** A WebSocket's own `close` waits for the server's answer without a limit, and undici does not hand out its socket. */
+  function createAbortableAgent(signal: AbortSignal): Agent {
+    signal.throwIfAborted()
+    const connect: buildConnector.connector = (options, callback) =>
+      agentOptions.connect(options, (...result) => {
+        signal.addEventListener('abort', () => result[1]?.destroy(), { once: true })
+        callback(...result)
+      })
+
+    const agent = new Agent({ ...agentOptions, connect, pipelining: 0, webSocket })
+    signal.addEventListener('abort', () => void agent.destroy(), { once: true })
+    return agent
+  }
+
   return {
     send,
-    openSocket: (url, headers) => new WebSocket(url, { protocols: ['binary'], headers, dispatcher: writeAgent }),
+    openSocket(url, headers, signal) {
+      const dispatcher = signal ? createAbortableAgent(signal) : writeAgent
+      return new WebSocket(url, { protocols: ['binary'], headers, dispatcher })
+    },
     async close() {
       await Promise.all([readAgent.destroy(), writeAgent.destroy()])
     },

@@ -9,42 +9,23 @@ import { on, once } from 'node:events'
 import type { WebSocket } from 'ws'
 import { fail, PveFault } from '../base/fault.ts'
 import type { Json } from '../base/reply.ts'
-import { canReach, clusterNodes, type SimNode } from '../model/model.ts'
+import { canReach, clusterNodes } from '../model/model.ts'
 import { authId } from '../requests/permissions.ts'
 import type { Context, Routes } from '../requests/router.ts'
-import { isTaskRunning, type TaskHandle } from '../system/tasks.ts'
+import { isTaskRunning } from '../system/tasks.ts'
 import { type Console, runCephInstall, runShell, runUpgrade } from './programs.ts'
+import { findWaitingConsole, waitForClient } from './waiting-consoles.ts'
 
 export const routes: Routes = {
   'POST /nodes/{node}/termproxy': openTerminal,
   'GET /nodes/{node}/vncwebsocket': (ctx) => {
-    if (!getWaitingTerminals(ctx.entry).has(ctx.str('vncticket')))
+    if (!findWaitingConsole(ctx.entry, ctx.str('vncticket')))
       throw new PveFault(401, 'permission denied - invalid PVEVNC ticket')
     return { port: ctx.str('port') }
   },
 }
 
 const FIRST_PORT = 5900
-/** This is real time, since a client does not connect faster when the simulation runs faster. */
-const CONNECT_TIMEOUT_MS = 10_000
-
-/** The terminals that wait for their client, by ticket. */
-type Waiting = Map<string, (socket: WebSocket) => void>
-const waitingByNode = new WeakMap<SimNode, Waiting>()
-
-function getWaitingTerminals(node: SimNode): Waiting {
-  const waiting: Waiting = waitingByNode.get(node) ?? new Map()
-  waitingByNode.set(node, waiting)
-  return waiting
-}
-
-export function connectTerminal(node: SimNode, ticket: string, socket: WebSocket): void {
-  socket.on('error', () => socket.terminate())
-
-  const accept = getWaitingTerminals(node).get(ticket)
-  if (accept) accept(socket)
-  else socket.terminate()
-}
 
 function openTerminal(ctx: Context): Json {
   const user = authId(ctx.auth)
@@ -52,7 +33,12 @@ function openTerminal(ctx: Context): Json {
   const port = FIRST_PORT + ctx.entry.tasks.filter((task) => task.type === 'vncshell' && isTaskRunning(task)).length
 
   const upid = ctx.task('vncshell', '', async (task) => {
-    const socket = await waitForClient(task, ticket, port)
+    const socket = await waitForClient(task, ticket)
+    if (!socket) {
+      task.log('failed waiting for client: timed out')
+      const command = `/usr/bin/termproxy ${port} --path /nodes/${task.node.name} --perm Sys.Console`
+      throw fail(`command '${command}' failed: exit code 1`)
+    }
     task.log('client connection: 127.0.0.1:42522')
 
     serve(ctx, socket, `${user}:${ticket}\n`).catch(() => socket.terminate())
@@ -60,25 +46,6 @@ function openTerminal(ctx: Context): Json {
   })
 
   return { user, ticket, port: String(port), upid }
-}
-
-function waitForClient(task: TaskHandle, ticket: string, port: number): Promise<WebSocket> {
-  const waiting = getWaitingTerminals(task.node)
-  return new Promise<WebSocket>((resolve, reject) => {
-    const timer = setTimeout(() => {
-      task.log('failed waiting for client: timed out')
-      reject(
-        fail(
-          `command '/usr/bin/termproxy ${port} --path /nodes/${task.node.name} --perm Sys.Console' failed: exit code 1`,
-        ),
-      )
-    }, CONNECT_TIMEOUT_MS).unref()
-
-    waiting.set(ticket, (socket) => {
-      clearTimeout(timer)
-      resolve(socket)
-    })
-  }).finally(() => waiting.delete(ticket))
 }
 
 /** The socket stays open after the program has ended. */

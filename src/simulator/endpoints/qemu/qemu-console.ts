@@ -1,18 +1,29 @@
 /**
- * Monitor, keys and consoles of a VM. Nobody connects to a console, so its task ends with a timeout. Recorded in
- * test/recordings/guest.jsonl.gz.
+ * Monitor, keys and consoles of a VM. Recorded in test/recordings/guest.jsonl.gz and power/screen.jsonl.gz.
+ *
+ * `vncproxy` is not forwarded: its task runs on the node that was asked, which reaches the VM's node by ssh. The call
+ * succeeds even for a stopped VM, because the task turns to QEMU only when a client has connected. Only the screen can
+ * be connected to, and only by WebSocket. The task of any other console ends with a timeout.
  */
-import { fail } from '../../base/fault.ts'
+import type { WebSocket } from 'ws'
+import { fail, PveFault } from '../../base/fault.ts'
+import { parseProperties } from '../../base/properties.ts'
 import type { Json } from '../../base/reply.ts'
+import type { ConfigKeys, GuestProcess } from '../../model/guests.ts'
+import { canReach, clusterNodes, isPve9, type SimNode } from '../../model/model.ts'
 import { authId } from '../../requests/permissions.ts'
 import type { Context, Routes } from '../../requests/router.ts'
-import { isTaskRunning } from '../../system/tasks.ts'
+import { isTaskRunning, type TaskHandle } from '../../system/tasks.ts'
+import { drawScreen, drawSerialTerminal, measureScreen, pressKey } from '../../terminal/guest-screen.ts'
+import { QEMU_PIXEL_FORMAT, serveVnc, VNCTERM_PIXEL_FORMAT, type VncDisplay } from '../../terminal/vnc-server.ts'
+import { waitForClient } from '../../terminal/waiting-consoles.ts'
 import { findGuest, requireRunning } from '../guests/guest-configs.ts'
 
 export const routes: Routes = {
   'POST /nodes/{node}/qemu/{vmid}/monitor': runMonitorCommand,
-  'PUT /nodes/{node}/qemu/{vmid}/sendkey': (ctx) => void requireRunning(ctx, ctx.vmid),
+  'PUT /nodes/{node}/qemu/{vmid}/sendkey': sendKey,
   'POST /nodes/{node}/qemu/{vmid}/vncproxy': openVncConsole,
+  'GET /nodes/{node}/qemu/{vmid}/vncwebsocket': (ctx) => ({ port: ctx.str('port') }),
   'POST /nodes/{node}/qemu/{vmid}/termproxy': openSerialConsole,
 }
 
@@ -26,6 +37,26 @@ function runMonitorCommand(ctx: Context): Json {
 
   const [word = ''] = command.split(/\s+/)
   return word === 'info' ? 'Unknown info topic\r\n' : `unknown command: '${word}'\r\n`
+}
+
+/** QEMU's names for the keys of an ordinary keyboard. */
+const KEY_NAMES = new Set([
+  ...'abcdefghijklmnopqrstuvwxyz0123456789',
+  ...Array.from({ length: 12 }, (_, index) => `f${index + 1}`),
+  ...'shift shift_r ctrl ctrl_r alt alt_r meta_l meta_r menu caps_lock num_lock scroll_lock sysrq print pause'.split(
+    ' ',
+  ),
+  ...'ret esc spc tab backspace insert delete home end pgup pgdn up down left right'.split(' '),
+  ...'minus equal comma dot slash backslash semicolon apostrophe grave_accent bracket_left bracket_right'.split(' '),
+])
+
+function sendKey(ctx: Context): void {
+  const process = requireRunning(ctx, ctx.vmid)
+  const key = ctx.str('key')
+  // QEMU's refusal has a carriage return, for which Proxmox's HTTP server drops the whole text.
+  if (!key.split('-').every((name) => KEY_NAMES.has(name))) throw new PveFault(400, 'Bad Request', { bare: true })
+
+  if (process.qmpstatus === 'running' && !process.isOpeningDisk) pressKey(process, key, ctx.now)
 }
 
 const FIRST_PORT = 5900
@@ -42,19 +73,82 @@ function issueConsoleTicket({ auth, node, now, sim }: Context) {
   }
 }
 
+const getDisplayType = ({ vga }: ConfigKeys): string => parseProperties(String(vga ?? 'std'), 'type').type ?? 'std'
+
 function openVncConsole(ctx: Context): Json {
-  findGuest(ctx, ctx.vmid)
+  const node = findVmNode(ctx)
+  const isSerial = getDisplayType(findGuest({ node }, ctx.vmid).keys).startsWith('serial')
   const access = issueConsoleTicket(ctx)
 
+  // Proxmox VE 9 also puts the password in front of the ticket. Without one, the ticket serves as the password.
+  const password = ctx.flag('generate-password') || isPve9(ctx.sim) ? ctx.sim.random.password(8) : undefined
+  const ticket = isPve9(ctx.sim) ? `${password}:${access.ticket}` : access.ticket
+
   const upid = ctx.task('vncproxy', ctx.vmid, async (task) => {
-    task.log(`starting vnc proxy ${task.upid}`)
-    task.log(`launch command: /usr/bin/vncterm -port ${access.port}`)
-    await task.sleep(10)
-    throw fail('connection timed out')
+    const socket = ctx.flag('websocket') ? await waitForClient(task, ticket) : await task.sleep(10)
+    if (!socket) throw fail('connection timed out')
+
+    task.signal.addEventListener('abort', () => socket.terminate(), { once: true })
+    try {
+      const display = isSerial ? openSerialDisplay() : findDisplay(ctx, node, task)
+      display.password = password ?? ticket
+      await serveVnc(socket, display)
+      task.signal.throwIfAborted()
+    } finally {
+      socket.terminate()
+    }
   })
 
-  const password = ctx.flag('generate-password') ? ctx.sim.random.password(8) : undefined
-  return { ...access, upid, cert: ctx.node.certificate.pem, password }
+  return { ...access, ticket, upid, cert: ctx.node.certificate.pem, password }
+}
+
+function findVmNode(ctx: Context): SimNode {
+  const name = ctx.str('node')
+  const node = name === 'localhost' ? ctx.node : clusterNodes(ctx.sim, ctx.node).find((member) => member.name === name)
+  if (!node) throw fail(`Configuration file 'nodes/${name}/qemu-server/${ctx.vmid}.conf' does not exist`)
+  return node
+}
+
+/** With a serial display, QEMU has no VNC server. Proxmox starts the terminal vncterm for each viewer instead. */
+const openSerialDisplay = (): VncDisplay => ({
+  name: 'VNC Command Terminal',
+  password: '',
+  viewers: new Set<WebSocket>(),
+  pixelFormat: VNCTERM_PIXEL_FORMAT,
+  draw: drawSerialTerminal,
+  measure: drawSerialTerminal,
+})
+
+const displays = new WeakMap<GuestProcess, VncDisplay>()
+
+function findDisplay({ sim, vmid }: Context, node: SimNode, task: TaskHandle): VncDisplay {
+  function refuse(reason: string): PveFault {
+    task.log(reason)
+    return fail('Failed to run vncproxy.')
+  }
+
+  const isReachable = node === task.node || canReach(task.node, node)
+  if (!isReachable) throw refuse(`ssh: connect to host ${node.ip} port 22: No route to host`)
+
+  const process = node.processes.get(vmid)
+  if (!process) throw refuse(`VM ${vmid} not running`)
+
+  const qmpFailure = `VM ${vmid} qmp command 'set_password' failed`
+  if (process.isOpeningDisk) {
+    throw refuse(`${qmpFailure} - unable to connect to VM ${vmid} qmp socket - timeout after 51 retries`)
+  }
+  if (getDisplayType(process.keys) === 'none') throw refuse(`${qmpFailure} - Could not set password`)
+
+  const display = displays.get(process) ?? {
+    name: `QEMU (${process.keys.name ?? `vm${vmid}`})`,
+    password: '',
+    viewers: new Set<WebSocket>(),
+    pixelFormat: QEMU_PIXEL_FORMAT,
+    draw: () => drawScreen(process, sim.clock.now()),
+    measure: () => measureScreen(process),
+  }
+  displays.set(process, display)
+  return display
 }
 
 /** A terminal needs a serial port in the configuration. */

@@ -1,0 +1,163 @@
+/**
+ * The VNC server of a VM, as far as a viewer needs it for pictures: RFB 3.8 (RFC 6143) with a password and raw pixels.
+ * Recorded in test/recordings/power/screen.jsonl.gz.
+ *
+ * It answers each request with the whole screen as one rectangle. Keys arrive through the API's `sendkey` instead.
+ */
+import { createDecipheriv, randomBytes } from 'node:crypto'
+import { on } from 'node:events'
+import type { WebSocket } from 'ws'
+import type { Picture } from './pictures.ts'
+
+/** What the viewers of one VM share. */
+export interface VncDisplay {
+  name: string
+  /** QEMU has only one, which each new console replaces. */
+  password: string
+  viewers: Set<WebSocket>
+  /** What a viewer gets unless it asks for another. */
+  pixelFormat: Buffer
+  /** Undefined while the display sends no pixels. */
+  draw(): Picture | undefined
+  measure(): Pick<Picture, 'width' | 'height'>
+}
+
+/** 32 bits, with red, green and blue shifted by 16, 8 and 0. */
+export const QEMU_PIXEL_FORMAT = Buffer.from('2018000100ff00ff00ff100800000000', 'hex')
+/** 8 bits: three each for red and green, and two for blue. */
+export const VNCTERM_PIXEL_FORMAT = Buffer.from('08080000000700070003000306000000', 'hex')
+
+const VERSION = 'RFB 003.008\n'
+const PASSWORD_SECURITY = 2
+/** pveproxy cuts the stream into WebSocket messages of at most this size. */
+const MAX_MESSAGE_BYTES = 131_072
+
+const MESSAGES = { setPixelFormat: 0, setEncodings: 2, updateRequest: 3 }
+const ENCODINGS = { raw: 0, desktopSize: -223 }
+
+interface Connection {
+  read(byteCount: number): Promise<Buffer>
+  write(...parts: Buffer[]): void
+}
+
+/** Resolves when the viewer has left, was refused, or has sent something that is not simulated. */
+export async function serveVnc(socket: WebSocket, display: VncDisplay): Promise<void> {
+  const connection = openConnection(socket)
+  try {
+    if (!(await checkPassword(connection, display))) return
+
+    const [isShared] = await connection.read(1)
+    if (!isShared) for (const viewer of display.viewers) viewer.terminate()
+    display.viewers.add(socket)
+    await sendPictures(connection, display)
+  } catch (error) {
+    if (!(error instanceof ViewerLeft)) throw error
+  } finally {
+    display.viewers.delete(socket)
+  }
+}
+
+class ViewerLeft extends Error {}
+
+function openConnection(socket: WebSocket): Connection {
+  const messages = on(socket, 'message', { close: ['close'] })
+  let unread = Buffer.alloc(0)
+
+  return {
+    async read(byteCount) {
+      while (unread.length < byteCount) {
+        const { done, value } = await messages.next()
+        if (done) throw new ViewerLeft()
+        unread = Buffer.concat([unread, value[0]])
+      }
+      const bytes = unread.subarray(0, byteCount)
+      unread = unread.subarray(byteCount)
+      return bytes
+    },
+    write(...parts) {
+      const bytes = Buffer.concat(parts)
+      for (let start = 0; start < bytes.length; start += MAX_MESSAGE_BYTES) {
+        socket.send(bytes.subarray(start, start + MAX_MESSAGE_BYTES))
+      }
+    },
+  }
+}
+
+async function checkPassword({ read, write }: Connection, display: VncDisplay): Promise<boolean> {
+  write(Buffer.from(VERSION))
+  if (String(await read(VERSION.length)) !== VERSION) return false
+
+  write(Buffer.of(1, PASSWORD_SECURITY))
+  if ((await read(1))[0] !== PASSWORD_SECURITY) return false
+
+  const challenge = randomBytes(16)
+  write(challenge)
+  const isRight = decryptResponse(await read(challenge.length), display.password).equals(challenge)
+  if (isRight) write(int32(0))
+  else write(int32(1), withLength('Authentication failed\0'))
+  return isRight
+}
+
+/** The key of DES is the first eight characters, each with its bits mirrored. Triple DES with one key is DES. */
+function decryptResponse(response: Buffer, password: string): Buffer {
+  const mirror = (byte: number): number => Number.parseInt([...byte.toString(2).padStart(8, '0')].reverse().join(''), 2)
+  const key = Buffer.from(password.padEnd(8, '\0').slice(0, 8), 'latin1').map(mirror)
+  return createDecipheriv('des-ede3', Buffer.alloc(24, key), null).setAutoPadding(false).update(response)
+}
+
+async function sendPictures({ read, write }: Connection, display: VncDisplay): Promise<void> {
+  let { pixelFormat } = display
+  let size = display.measure()
+  let canResize = false
+  write(uint16s(size.width, size.height), pixelFormat, withLength(display.name))
+
+  function sendUpdate(picture: Picture): void {
+    const header = (encoding: number): Buffer[] => [uint16s(0, 1, 0, 0, picture.width, picture.height), int32(encoding)]
+    const hasResized = picture.width !== size.width || picture.height !== size.height
+    if (hasResized && canResize) write(...header(ENCODINGS.desktopSize))
+    size = picture
+    write(...header(ENCODINGS.raw), encodePixels(picture, pixelFormat))
+  }
+
+  for (;;) {
+    const [type] = await read(1)
+    if (type === MESSAGES.setPixelFormat) pixelFormat = (await read(19)).subarray(3)
+    else if (type === MESSAGES.setEncodings) {
+      const count = (await read(3)).readUInt16BE(1)
+      canResize = (await read(4 * count)).includes(int32(ENCODINGS.desktopSize))
+    } else if (type === MESSAGES.updateRequest) {
+      const [wantsOnlyChanges] = await read(9)
+      const picture = wantsOnlyChanges ? undefined : display.draw()
+      if (picture) sendUpdate(picture)
+    } else return
+  }
+}
+
+function encodePixels({ colors }: Picture, format: Buffer): Buffer {
+  const bytesPerPixel = format.readUInt8(0) / 8
+  const isBigEndian = format.readUInt8(2) !== 0
+  const [redMax, greenMax, blueMax] = [format.readUInt16BE(4), format.readUInt16BE(6), format.readUInt16BE(8)]
+  const [redShift = 0, greenShift = 0, blueShift = 0] = format.subarray(10)
+  const scale = (channel: number, max: number): number => Math.round(((channel & 0xff) * max) / 0xff)
+
+  const bytes = Buffer.alloc(colors.length * bytesPerPixel)
+  colors.forEach((color, index) => {
+    const red = scale(color >> 16, redMax) << redShift
+    const green = scale(color >> 8, greenMax) << greenShift
+    const pixel = red | green | (scale(color, blueMax) << blueShift)
+    for (let byte = 0; byte < bytesPerPixel; byte++) {
+      bytes[index * bytesPerPixel + byte] = pixel >> (8 * (isBigEndian ? bytesPerPixel - 1 - byte : byte))
+    }
+  })
+  return bytes
+}
+
+const uint16s = (...values: number[]): Buffer => Buffer.from(values.flatMap((value) => [value >> 8, value & 0xff]))
+
+function int32(value: number): Buffer {
+  const bytes = Buffer.alloc(4)
+  bytes.writeInt32BE(value)
+  return bytes
+}
+
+const withLength = (text: string): Buffer => Buffer.concat([int32(Buffer.byteLength(text)), Buffer.from(text)])
