@@ -28,6 +28,7 @@ import { Locks } from '../engine/jobs/locks.ts'
 import { Runs } from '../engine/jobs/runs.ts'
 import { SecretBox } from '../engine/jobs/secret-box.ts'
 import { BullOutbox, CardStore } from '../engine/messaging/outbox.ts'
+import { PrivatePictures } from '../engine/messaging/private-pictures.ts'
 import { readLossTime } from '../engine/store/data-loss.ts'
 import { showPresence } from '../engine/store/presence.ts'
 import { RecordCrypto } from '../engine/store/record-crypto.ts'
@@ -104,6 +105,7 @@ export interface Runtime {
   access: Access
   team: Team
   cards: CardStore
+  pictures: PrivatePictures
   outbox: BullOutbox
   runs: Runs
   locks: Locks
@@ -225,6 +227,7 @@ export function createRuntime(
     access,
     team,
     cards: new CardStore(queueRedis, prefix, recordCrypto),
+    pictures: new PrivatePictures(queueRedis, prefix, recordCrypto),
     outbox,
     runs: new Runs(queueRedis, prefix, recordCrypto),
     locks: new Locks(queueRedis, prefix),

@@ -104,7 +104,7 @@ export interface RunPlan {
   isCumulative?: boolean | undefined
 }
 
-/** A small change that Quorum makes itself, at once: no job, and nothing is sent to a cluster. */
+/** Something small that is done at once, without a job: a change of Quorum's own data, or a use of a VM's console. */
 export interface ActPlan {
   kind: 'act'
   title: string
@@ -117,6 +117,8 @@ export interface ActPlan {
   approval?: 'access' | undefined
   /** What the plan was computed from, if it waits for people. See `RunPlan`. */
   state?: unknown
+  /** Only the requester sees the result. If people have confirmed it, their card keeps all but the picture and the buttons. */
+  isPrivate?: true
   /**
    * Makes the change and returns the card, which must name its state. If the bot is killed meanwhile, this is called
    * again with the same `once`.

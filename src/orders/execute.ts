@@ -81,8 +81,7 @@ export async function followPlan(
   const order = { ...planned, requesterName: services.access.nameOf(planned.requester) }
   if (plan.kind === 'answer') {
     const { isPrivate, ...message } = plan.answer
-    const isForRequesterOnly = isPrivate && !isDirectMessage({ identity: order.requester, target: order.target })
-    const addressed = isForRequesterOnly ? { ...order, onlyTo: order.requester } : order
+    const addressed = isPrivate ? toRequesterOnly(order) : order
     return showAnswer(addressed, await withLead({ state: 'info', ...message }, order, services), services, form)
   }
   if (order.explain)
@@ -92,9 +91,10 @@ export async function followPlan(
 
   const submission: Partial<AuditEntry> = form ? { action: 'form.submit' } : {}
   await auditOrder('asked', order, services, { changePlan: plan, ...submission })
-  await services.alerts?.traceChange(order)
+  const command = services.catalogue.commandAt(order.path)
+  if (command.risk !== 'reads') await services.alerts?.traceChange(order)
 
-  const needsConfirmation = approvalClasses(services.catalogue.commandAt(order.path), plan).length > 0
+  const needsConfirmation = approvalClasses(command, plan).length > 0
   const isAgreed = agreedPlan !== undefined && isAgreedPlan(plan, agreedPlan, order, services)
   const isChanged = agreedPlan !== undefined && !isAgreed && (needsConfirmation || plan.kind === 'run')
 
@@ -108,6 +108,11 @@ export async function followPlan(
   if (agreement) await auditOrder('confirmed', order, services, { action: 'confirm', changePlan: plan, approvals: [] })
   if (plan.kind === 'act') await actNow(order, plan, services, agreement)
   else await startJob(order, plan, services, agreement)
+}
+
+function toRequesterOnly(order: Order): Order & Pick<Card, 'onlyTo'> {
+  const isAlone = isDirectMessage({ identity: order.requester, target: order.target })
+  return isAlone ? order : { ...order, onlyTo: order.requester }
 }
 
 async function showAnswer(
@@ -163,7 +168,16 @@ export async function actNow(
     const message = { ...(await plan.act(order.card)) }
     if (agreement) message.fields = [...(message.fields ?? []), agreementField(agreement, order, services)]
 
-    await showChange(order, message, CardStage.decided, services)
+    const addressed = plan.isPrivate ? toRequesterOnly(order) : order
+    if (addressed === order || !agreement) {
+      await showChange(addressed, message, CardStage.decided, services)
+      return
+    }
+
+    // The channel has seen the question, so it is told the outcome.
+    const { image, actions: _actions, ...outcome } = message
+    await showChange(order, outcome, CardStage.decided, services)
+    if (image) await showOnCard({ ...addressed, card: `${card}-private` }, message, CardStage.decided, services)
   })
 }
 

@@ -11,7 +11,7 @@
  */
 import { z } from 'zod'
 import { findSameGuest, guestTitle } from '../../src/cluster/guests/guest.ts'
-import { describeGuestNow, GuestId, listGuestLocks, taskType } from '../../src/cluster/guests/guest-job.ts'
+import { describeGuestNow, GuestId, guestButton, listGuestLocks, taskType } from '../../src/cluster/guests/guest-job.ts'
 import { type PowerAction, stateAfter } from '../../src/cluster/guests/power-command.ts'
 import {
   type ConditionReading,
@@ -161,7 +161,11 @@ export default defineWorker({
       const warnings = wantedState === 'running' ? warnOfCondition({ job, strings }, payload, reading) : []
       const now = warnings.length > 0 ? translate('notWorking') : translate(`did-${action}`, { node: finalNode })
       const fields = finalNode === node ? [] : [{ name: strings.labels.node, value: finalNode }]
-      return { verified: known(reading), values: { guest, now }, fields, warnings }
+
+      // Proxmox cannot tell whether a system boots, so people can look.
+      const isBooting = kind === 'qemu' && (action === 'start' || action === 'reset')
+      const actions = isBooting ? [guestButton('vm screen', vmid, strings)] : []
+      return { verified: known(reading), values: { guest, now }, fields, warnings, actions }
     }
 
     async function waitForHa(): Promise<PowerOutcome> {

@@ -127,11 +127,12 @@ export default defineWorker({
       const lacksDrivers = wantsDrivers(payload.preset) && !drivers
       if (lacksDrivers) warnings.push(translate('noDrivers', { node, vmid, url: driversUrl }))
 
+      const nextCommands = payload.start ? (['vm screen', 'vm show'] as const) : (['vm start'] as const)
       return {
         verified,
         values: { name, vmid, node },
         fields,
-        actions: [guestButton(payload.start ? 'vm show' : 'vm start', vmid, strings)],
+        actions: nextCommands.map((command) => guestButton(command, vmid, strings)),
         warnings,
       }
     }

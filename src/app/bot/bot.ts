@@ -183,7 +183,11 @@ export async function startBot(options: BotOptions): Promise<Running> {
 
   const deliver = (sender: ChatSender): void => {
     const { cards, outbox } = runtime
-    const present = (card: StoredCard): Message => presentCard(card, sender.platform, services)
+    const present = async (card: StoredCard): Promise<Message> => {
+      const message = presentCard(card, sender.platform, services)
+      // The web chat stores what it is sent, so it inserts a private picture when that is read.
+      return sender.platform === 'web' ? message : runtime.pictures.insertInto(message)
+    }
     const wrapped = extensions.wrapSender(registry?.chats.follow(sender) ?? sender)
     const worker = startDelivery({ ...queues, cards, outbox, sender: wrapped, present, tempo, log })
     closers.push(() => worker.close(true))

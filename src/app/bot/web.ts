@@ -138,6 +138,7 @@ function createPorts({
     },
     cardOf: (message) => `c-${recordCrypto.name(message)}`,
     nameOf: (identity) => access.person(identity)?.name,
+    insertPicture: (message) => runtime.pictures.insertInto(message),
     channelOf: async (card) => {
       const stored = await cards.get(card)
       return stored?.target.startsWith('web:') ? stored.target.slice('web:'.length) : undefined

@@ -115,7 +115,9 @@ function createStudentRuntime(
     { config, environment, key, labTime, membership: localMembership(false) },
     { log, catalogue, queueRedis, requestRedis, subscriber, disconnect: () => subscriber.disconnect() },
   )
-  return Object.assign(runtime, { outbox, nodes: new Map([[practiceCluster, new SimulatedNodes(sim)]]) })
+  // The host delivers the cards, so it must find their pictures.
+  const { pictures } = host.runtime
+  return Object.assign(runtime, { outbox, pictures, nodes: new Map([[practiceCluster, new SimulatedNodes(sim)]]) })
 }
 
 const simulatedDrillPollMs = 5000

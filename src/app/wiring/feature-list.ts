@@ -7,6 +7,7 @@ import { oncallFeature } from '../features/oncall/feature.ts'
 import { powerFeature } from '../features/power/feature.ts'
 import { recapFeature } from '../features/recap.ts'
 import { restoreTestsFeature } from '../features/restore-tests/feature.ts'
+import { screenFeature } from '../features/screen.ts'
 import { updatesFeature } from '../features/updates.ts'
 import { usageFeature } from '../features/usage.ts'
 import { watchFeature } from '../features/watch/feature.ts'
@@ -28,5 +29,6 @@ export const featureList = [
   powerFeature,
   doctorFeature,
   usageFeature,
+  screenFeature,
   blueprintsFeature,
 ] as const

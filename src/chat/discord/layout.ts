@@ -35,6 +35,7 @@ const dailyCommands = [
   ...[
     'vm create',
     'vm migrate',
+    'vm screen',
     'vm snapshot',
     'node list',
     'node status',

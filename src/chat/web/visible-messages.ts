@@ -3,7 +3,7 @@
  * a message with `onlyTo` is for that person alone, and the others need a role in the channel, except a person's own
  * lines and their answers. Without sign-in, all are visible.
  */
-import type { ListedMessage } from '../../core/message.ts'
+import type { ListedMessage, Message } from '../../core/message.ts'
 import { ApiFault } from './api-fault.ts'
 import type { ChatMessage } from './page/wire.ts'
 import { withPlainTimes } from './plain-times.ts'
@@ -16,6 +16,8 @@ export interface ReadPorts {
   cardOf(message: string): string
   /** The name that the configuration gives this person. */
   nameOf?(identity: string): string | undefined
+  /** A private picture is stored apart from its message. */
+  insertPicture?(message: Message): Promise<Message>
 }
 
 interface Visible {
@@ -33,7 +35,7 @@ export async function readVisible(
   identity: string | undefined,
   channel: string,
   seq: number,
-  { channels, mayRead, cardOf, nameOf }: ReadPorts,
+  { channels, mayRead, cardOf, nameOf, insertPicture }: ReadPorts,
 ): Promise<Visible> {
   const changed = await channels.after(channel, seq)
 
@@ -49,6 +51,9 @@ export async function readVisible(
     })
     .map(({ onlyTo: _, ...message }) => withAuthorName(withPlainTimes(message), nameOf?.(message.author)))
 
+  for (const listed of messages) {
+    if (insertPicture && listed.message.image) listed.message = await insertPicture(listed.message)
+  }
   return { messages, seq: changed.at(-1)?.seq ?? seq }
 }
 

@@ -139,9 +139,10 @@ const boolean = () =>
     { kind: 'boolean', options: ['true', 'false'] },
   )
 
-const choice = <const O extends readonly [string, ...string[]]>(options: O) =>
+/** @param normalize turns other spellings into those of the options */
+const choice = <const O extends readonly [string, ...string[]]>(options: O, normalize = (typed: string) => typed) =>
   withMeta(
-    token().transform((value, context): O[number] => parseChoice(options, value) ?? refuse(context)),
+    token().transform((value, context): O[number] => parseChoice(options, normalize(value)) ?? refuse(context)),
     { kind: 'choice', options },
   )
 

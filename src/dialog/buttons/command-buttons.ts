@@ -44,11 +44,15 @@ export const threadOfAnswer = ({ key, thread, onlyTo }: Card): string | undefine
 export async function readButtonOrder(
   card: Card,
   buttonLine: string,
-  { event, at, identity, target, locales }: Click,
+  { event, at, identity, target: clickTarget, locales }: Click,
   locale: Locale,
   services: DispatchServices,
 ): Promise<Order> {
   const text = `/pve ${spellLine(withClusterOf(card, buttonLine, services), locale.language, services.catalogue)}`
+
+  // A private picture can arrive as a direct message. Its buttons act where it was asked for, or Share would reach nobody.
+  const isOwnPicture = card.onlyTo === identity && card.message.image !== undefined
+  const target = isOwnPicture ? card.target : clickTarget
   const typed: TypedLine = { event, at: at ?? services.now(), identity, target, locales, text }
   const thread = threadOfAnswer(card)
   if (thread) typed.thread = thread

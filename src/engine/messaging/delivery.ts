@@ -69,7 +69,7 @@ export interface DeliveryOptions {
   outbox: BullOutbox
   sender: ChatSender
   /** The message of a card as its reader gets it. Absent: as it is stored. */
-  present?(card: StoredCard): Message
+  present?(card: StoredCard): Promise<Message>
   /** Waits are so many times shorter, for tests that play hours. @default 1 */
   tempo?: number
   log: { warn(about: object, text: string): void; error(about: object, text: string): void }
@@ -201,7 +201,7 @@ async function handleGoneMessage(card: StoredCard, error: Gone, options: Deliver
 }
 
 async function deliverCard(stored: StoredCard, { cards, sender, outbox, present }: DeliveryOptions): Promise<void> {
-  const card = { ...stored, message: present?.(stored) ?? stored.message }
+  const card = { ...stored, message: (await present?.(stored)) ?? stored.message }
   const root = card.thread === undefined ? undefined : (await cards.get(card.thread))?.posted
 
   let posted: string
@@ -227,7 +227,8 @@ async function deliverCard(stored: StoredCard, { cards, sender, outbox, present 
 const hasFiles = ({ message: { image, files } }: StoredCard): boolean =>
   image?.url.startsWith('data:') === true || (files?.length ?? 0) > 0
 
-async function deliverFiles(key: string, again: boolean, { cards, sender, log }: DeliveryOptions): Promise<void> {
+async function deliverFiles(key: string, again: boolean, options: DeliveryOptions): Promise<void> {
+  const { cards, sender, present, log } = options
   const card = await cards.get(key)
   if (!card || card.attached) return
   if (card.posted === undefined) {
@@ -236,7 +237,7 @@ async function deliverFiles(key: string, again: boolean, { cards, sender, log }:
     return
   }
   try {
-    await sender.attach?.(card, card.posted, again)
+    await sender.attach?.({ ...card, message: (await present?.(card)) ?? card.message }, card.posted, again)
   } catch (error) {
     if (!(error instanceof Gone)) throw error
     log.warn({ card: key, target: card.target, reason: error.message }, 'the files of a card cannot be shown')

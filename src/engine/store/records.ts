@@ -222,6 +222,7 @@ export const recordDefinitions: Readonly<Record<string, RecordDefinition>> = {
   membership: { schema: remoteAnswer },
   'host-looks': { schema: remoteAnswer },
   'root-checks': { schema: remoteAnswer },
+  screens: { schema: z.union([remoteAnswer, z.object({ cluster: text })]) },
   'volume-lists': { schema: z.union([remoteAnswer, z.object({ cluster: text })]) },
 }
 

@@ -1,0 +1,68 @@
+/**
+ * Keeps pictures that only one person may see, such as the screen of a VM, encrypted and for an hour.
+ *
+ * Cards are stored readable and for weeks. So a card holds only a reference, `picture:ID`, which `insertInto` replaces
+ * when the card is sent to Slack or Discord, or read in the web chat.
+ */
+import { randomBytes } from 'node:crypto'
+import type { Message } from '../../core/message.ts'
+import type { Identity } from '../../core/roles.ts'
+import type { RecordCrypto } from '../store/record-crypto.ts'
+import type { Redis } from '../store/redis.ts'
+
+export interface PrivatePicture {
+  /** A `data:` URL. */
+  url: string
+  owner: Identity
+  /** What it shows, such as `main/100`. */
+  subject: string
+  takenAtMs: number
+}
+
+const keepForSeconds = 3600
+const purpose = 'private picture'
+const referencePrefix = 'picture:'
+const idBytes = 6
+
+/** The `url` of a card's image that stands for this picture. */
+export const referenceTo = (id: string): string => `${referencePrefix}${id}`
+
+export class PrivatePictures {
+  readonly #redis: Pick<Redis, 'get' | 'setex'>
+  readonly #prefix: string
+  readonly #recordCrypto: RecordCrypto
+
+  constructor(redis: Pick<Redis, 'get' | 'setex'>, prefix: string, recordCrypto: RecordCrypto) {
+    this.#redis = redis
+    this.#prefix = prefix
+    this.#recordCrypto = recordCrypto
+  }
+
+  #key = (id: string): string => `${this.#prefix}:picture:${id}`
+
+  /** Returns the picture's id. */
+  async save(picture: PrivatePicture): Promise<string> {
+    const id = `p-${randomBytes(idBytes).toString('hex')}`
+    await this.#redis.setex(
+      this.#key(id),
+      keepForSeconds,
+      this.#recordCrypto.encrypt(purpose, id, JSON.stringify(picture)),
+    )
+    return id
+  }
+
+  /** Finds nothing once the hour is over. */
+  async find(id: string): Promise<PrivatePicture | undefined> {
+    const json = this.#recordCrypto.decrypt(purpose, id, await this.#redis.get(this.#key(id)))
+    return json === undefined ? undefined : JSON.parse(json)
+  }
+
+  /** Of a picture that has expired, only the description is left. */
+  async insertInto(message: Message): Promise<Message> {
+    const { image } = message
+    if (!image?.url.startsWith(referencePrefix)) return message
+
+    const picture = await this.find(image.url.slice(referencePrefix.length))
+    return { ...message, image: { ...image, url: picture?.url ?? '' } }
+  }
+}

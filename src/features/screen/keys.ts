@@ -1,0 +1,30 @@
+/**
+ * The keys that `vm key` can press. There are no letters or digits, so that nobody types a password through a chat.
+ */
+const functionKeys = ['f1', 'f2', 'f3', 'f4', 'f5', 'f6', 'f7', 'f8', 'f9', 'f10', 'f11', 'f12'] as const
+
+/** Discord offers at most 25 choices. */
+export const keys = [
+  ...['enter', 'esc', 'space', 'tab', 'backspace', 'up', 'down', 'left', 'right', 'shift'],
+  ...functionKeys,
+  ...['ctrl-c', 'ctrl-alt-delete'],
+] as const
+export type Key = (typeof keys)[number]
+
+const keysByOtherName: ReadonlyMap<string, Key> = new Map([
+  ['ret', 'enter'],
+  ['return', 'enter'],
+  ['escape', 'esc'],
+  ['spc', 'space'],
+  ['ctrl-alt-del', 'ctrl-alt-delete'],
+])
+
+/** Reads `Ctrl+Alt+Del` as `ctrl-alt-delete`. */
+export function normalizeKey(typed: string): string {
+  const name = typed.toLowerCase().replace(/[+ ]/g, '-')
+  return keysByOtherName.get(name) ?? name
+}
+
+const qemuNames: Partial<Record<Key, string>> = { enter: 'ret', space: 'spc' }
+
+export const toQemuName = (key: Key): string => qemuNames[key] ?? key
