@@ -12,6 +12,7 @@ import {
   hangGuest,
   killGuestForMemory,
   rebootFromInside,
+  setScreenFault,
   shutDownFromInside,
   stopGuestAgent,
   vanishGuest,
@@ -34,6 +35,10 @@ const GUEST_FAULTS: Record<string, (sim: SimCluster, vmid: number) => void> = {
   'full-storage': freezeOnFullStorage,
   hang: hangGuest,
   'agent-stopped': stopGuestAgent,
+  'screen-asleep': (sim, vmid) => setScreenFault(sim, vmid, 'asleep'),
+  'screen-stalled': (sim, vmid) => setScreenFault(sim, vmid, 'stalled'),
+  'screen-huge': (sim, vmid) => setScreenFault(sim, vmid, 'huge'),
+  'screen-desktop': (sim, vmid) => setScreenFault(sim, vmid, 'desktop'),
 }
 
 const NODE_FAULTS: Record<string, (sim: SimCluster, node: SimNode) => void> = {

@@ -14,7 +14,7 @@ import { oomKill, segfault } from '../logs/kernel-messages.ts'
 import { unitOutOfMemory } from '../logs/system-messages.ts'
 import { listUsedStorages } from '../model/drives.ts'
 import { bootAgain } from '../model/guest-system.ts'
-import type { GuestProcess } from '../model/guests.ts'
+import type { GuestProcess, ScreenFault } from '../model/guests.ts'
 import type { NodeContext, SimCluster } from '../model/model.ts'
 import { getMemoryBytes } from '../model/stats.ts'
 import { fillStorage } from './storage-faults.ts'
@@ -98,6 +98,11 @@ export function hangGuest(sim: SimCluster, vmid: number): void {
 /** The guest agent ends, and the rest of the VM goes on. */
 export function stopGuestAgent(sim: SimCluster, vmid: number): void {
   findRunningVm(sim, vmid).process.trouble = 'agent-stopped'
+}
+
+/** Lasts until the VM boots again. */
+export function setScreenFault(sim: SimCluster, vmid: number, fault: ScreenFault): void {
+  findRunningVm(sim, vmid).process.screenFault = fault
 }
 
 /** The process ends, and the log has no line about it. */

@@ -21,4 +21,6 @@ export function getSystemState(process: GuestProcess, now: number, bootSeconds: 
 export function bootAgain(process: GuestProcess, now: number): void {
   process.bootedAt = now
   process.trouble = undefined
+  process.screenFault = undefined
+  process.enterCount = undefined
 }

@@ -48,6 +48,9 @@ export interface GuestSnapshot {
   keys: ConfigKeys
 }
 
+/** The screen is black until a key is pressed, sends no pixels, announces an absurd size, or shows a large desktop. */
+export type ScreenFault = 'asleep' | 'stalled' | 'huge' | 'desktop'
+
 /** A running guest. It ends when its node loses power. */
 export interface GuestProcess {
   vmid: number
@@ -58,6 +61,11 @@ export interface GuestProcess {
   bootedAt?: number | undefined
   /** What has gone wrong inside it: the kernel has stopped, or only the guest agent. See guest-system.ts. */
   trouble?: 'panic' | 'agent-stopped' | undefined
+  screenFault?: ScreenFault | undefined
+  /** How often Enter was pressed since its system came up. */
+  enterCount?: number | undefined
+  /** Since when it is paused or halted. Its screen keeps the picture of that moment. */
+  pausedAt?: number | undefined
   /** QEMU hangs before the boot: it answers nobody and moves no data. */
   isOpeningDisk?: true | undefined
   qmpstatus: 'running' | 'paused' | 'prelaunch' | 'suspended' | 'io-error' | 'internal-error'

@@ -1,18 +1,107 @@
-/** What the screen of a running VM shows, and how its system reacts to keys. */
-import { bootAgain, getSystemState } from '../model/guest-system.ts'
+/**
+ * What the screen of a running VM shows, and how its system reacts to keys. The texts are invented.
+ *
+ * The picture follows the state of the system (model/guest-system.ts). A VM that has booted shows its login, or an
+ * installer if it has an ISO image and nothing on its disks. Enter brings a new prompt or the installer's next page.
+ */
+import { MIB } from '../base/sizes.ts'
+import { isCdrom, isDisk, isVolume, listDrives } from '../model/drives.ts'
+import { bootAgain, getSystemState, type SystemState } from '../model/guest-system.ts'
 import type { GuestProcess } from '../model/guests.ts'
-import { fillPicture, type Picture } from './pictures.ts'
+import type { NodeContext } from '../model/model.ts'
+import { COLORS, DESKTOP_SIZE, drawConsole, drawDesktop, type Picture, type Size, TEXT_SIZE } from './pictures.ts'
 
 const BOOT_SECONDS = 8
-const COLORS = { booting: 0x202020, 'no-boot-device': 0x404040, panic: 0x800000, up: 0x000080 }
+const HUGE_SIZE: Size = { width: 16_384, height: 16_384 }
+const SERIAL_TERMINAL_SIZE: Size = { width: 744, height: 400 }
 
-export const measureScreen = (_process: GuestProcess) => ({ width: 720, height: 400 })
+const FIRMWARE_LINES = ['Firmware of a simulated VM', '']
 
-export const drawScreen = (process: GuestProcess, now: number): Picture | undefined =>
-  fillPicture(720, 400, COLORS[getSystemState(process, now, BOOT_SECONDS)])
+const LINES_BY_STATE: Record<Exclude<SystemState, 'up'>, string[]> = {
+  booting: [...FIRMWARE_LINES, 'Booting...', 'Loading the kernel...', 'Starting services...'],
+  'no-boot-device': [
+    ...FIRMWARE_LINES,
+    'Booting from Hard Disk...',
+    'Boot failed: not a bootable disk',
+    '',
+    'No bootable device.',
+  ],
+  panic: [
+    'BUG: kernel NULL pointer dereference, address: 00000008',
+    'Oops: 0002 [#1] SMP',
+    'CPU: 0 PID: 0 Comm: swapper/0',
+    'Call Trace:',
+    ' <IRQ>',
+    '  handle_irq_event+0x38/0x80',
+    '  common_interrupt+0x42/0xa0',
+    ' </IRQ>',
+    '',
+    'Kernel panic - not syncing: Fatal exception in interrupt',
+    '---[ end Kernel panic ]---',
+  ],
+}
 
-export const drawSerialTerminal = (): Picture => fillPicture(744, 400, 0)
+const INSTALLER_PAGES = [
+  ['Select a language', '', '> English', '  Spanish'],
+  ['Select a keyboard', '', '> American English', '  Spanish'],
+  ['Select a disk', '', '> Use the entire disk', '  Partition it yourself'],
+  ['This VM is simulated, so nothing is installed.', '', '> Start again'],
+]
+
+export function measureScreen({ screenFault }: GuestProcess): Size {
+  if (screenFault === 'huge') return HUGE_SIZE
+  return screenFault === 'desktop' ? DESKTOP_SIZE : TEXT_SIZE
+}
+
+/** Undefined if the console sends no pixels. */
+export function drawScreen(place: NodeContext, process: GuestProcess): Picture | undefined {
+  const { screenFault, enterCount = 0 } = process
+  if (screenFault === 'stalled' || screenFault === 'huge') return undefined
+
+  const state = getSystemState(process, process.pausedAt ?? place.sim.clock.now(), BOOT_SECONDS)
+  if (state !== 'up') return drawConsole(LINES_BY_STATE[state])
+  if (screenFault === 'asleep') return drawConsole([])
+
+  const name = String(process.keys.name ?? `vm${process.vmid}`)
+  if (screenFault === 'desktop') return drawDesktop(name, listLoginLines(name, enterCount))
+
+  const image = findBootImage(place, process)
+  if (image === undefined) return drawConsole(listLoginLines(name, enterCount))
+
+  const page = INSTALLER_PAGES[enterCount % INSTALLER_PAGES.length]!
+  const lines = ['', `Installer of ${image}`, '', '', ...page, '', '', 'Press Enter to continue.']
+  return drawConsole(lines.map(indent), COLORS.blue)
+}
+
+const indent = (line: string): string => `  ${line}`
+
+function listLoginLines(name: string, enterCount: number): string[] {
+  const prompt = `${name} login:`
+  const oldPrompts = Array.from({ length: enterCount }, () => prompt)
+  return [`Simulated Linux ${name} tty1`, '', ...oldPrompts, `${prompt} _`]
+}
+
+/** The file name of the VM's ISO image, unless a disk has something to boot. */
+function findBootImage({ sim, node }: NodeContext, { keys, vmid }: GuestProcess): string | undefined {
+  const drives = listDrives(keys).map(({ drive }) => drive)
+  const image = drives.find((drive) => isCdrom(drive) && isVolume(drive) && !isDisk(drive))
+  if (!image) return undefined
+
+  const volumes = [...node.local.values(), ...sim.shared.values()].flatMap((backing) => backing.volumes)
+  const disks = volumes.filter((volume) => volume.vmid === vmid && volume.content === 'images')
+  // An empty qcow2 file already has its tables.
+  const hasSystem = disks.some(({ parent, used = 0 }) => parent !== undefined || used > MIB)
+  return hasSystem ? undefined : image.file.split('/').at(-1)
+}
+
+/** Each viewer gets a new terminal, which is still empty for its first picture. */
+export const drawSerialTerminal = (): Picture => drawConsole(['_'], COLORS.black, SERIAL_TERMINAL_SIZE)
 
 export function pressKey(process: GuestProcess, key: string, now: number): void {
-  if (key === 'ctrl-alt-delete' && process.trouble !== 'panic') bootAgain(process, now)
+  const state = getSystemState(process, now, BOOT_SECONDS)
+  if (state === 'panic') return
+
+  if (process.screenFault === 'asleep') process.screenFault = undefined
+  if (key === 'ctrl-alt-delete') bootAgain(process, now)
+  if (key === 'ret' && state === 'up') process.enterCount = (process.enterCount ?? 0) + 1
 }

@@ -7,7 +7,7 @@
 import { createDecipheriv, randomBytes } from 'node:crypto'
 import { on } from 'node:events'
 import type { WebSocket } from 'ws'
-import type { Picture } from './pictures.ts'
+import type { Picture, Size } from './pictures.ts'
 
 /** What the viewers of one VM share. */
 export interface VncDisplay {
@@ -19,7 +19,7 @@ export interface VncDisplay {
   pixelFormat: Buffer
   /** Undefined while the display sends no pixels. */
   draw(): Picture | undefined
-  measure(): Pick<Picture, 'width' | 'height'>
+  measure(): Size
 }
 
 /** 32 bits, with red, green and blue shifted by 16, 8 and 0. */

@@ -144,7 +144,7 @@ function findDisplay({ sim, vmid }: Context, node: SimNode, task: TaskHandle): V
     password: '',
     viewers: new Set<WebSocket>(),
     pixelFormat: QEMU_PIXEL_FORMAT,
-    draw: () => drawScreen(process, sim.clock.now()),
+    draw: () => drawScreen({ sim, node }, process),
     measure: () => measureScreen(process),
   }
   displays.set(process, display)

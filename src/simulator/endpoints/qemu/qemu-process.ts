@@ -48,6 +48,7 @@ export function launch(place: NodeContext, guest: GuestConfig, options: LaunchOp
     isOpeningDisk: options.isOpeningDisk,
     trouble: options.trouble,
     qmpstatus: options.paused ? 'paused' : 'running',
+    pausedAt: options.paused ? sim.clock.now() : undefined,
     keys: { ...guest.keys },
     shutdownSeconds: shutdownSeconds(guest.vmid, guest.keys),
   }
@@ -65,6 +66,7 @@ export function setQmpStatus(place: NodeContext, vmid: number, qmpstatus: GuestP
   const guest = findGuestOnNode(place, vmid)
   if (guest) saveReportedFigures(place, guest)
   process.qmpstatus = qmpstatus
+  process.pausedAt = qmpstatus === 'running' ? undefined : (process.pausedAt ?? place.sim.clock.now())
 }
 
 const WRITE_RETRY_SECONDS = 1
