@@ -116,6 +116,8 @@ const rooms: Record<string, string[]> = {
     'src/cluster/nodes/membership/start-join',
   ],
   'commands/status': ['src/features/health/status-lines', 'src/features/health/status-texts'],
+  'commands/vm/screen': filesBelow('src/features/screen'),
+  'commands/vm/key': [...filesBelow('src/features/screen'), 'src/syntax/parse'],
   'commands/vm/set': ['src/cluster/guests/settings', 'src/cluster/guests/config/start-order'],
   'workers/nodes/node-power': ['src/cluster/ceph/loss'],
   'commands/node/reboot': ['src/cluster/ceph/loss'],

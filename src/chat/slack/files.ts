@@ -38,17 +38,18 @@ function decodePicture(image: NonNullable<Message['image']>): Upload | undefined
   return { bytes: Buffer.from(base64, 'base64'), filename, title: alt.slice(0, 200), alt }
 }
 
-/** All files in one message of a thread. */
+/** Shares all files in one message. */
 export async function uploadFiles(
   client: webApi.WebClient,
   uploads: readonly Upload[],
-  { channel, thread }: { channel: string; thread: string },
+  { channel, thread }: { channel: string; thread: string | undefined },
 ): Promise<void> {
   const files = uploads.map(({ bytes, filename, title, alt }) => {
     const file = { file: bytes, filename, title }
     return alt === undefined ? file : { ...file, alt_text: alt }
   })
-  await client.filesUploadV2({ channel_id: channel, thread_ts: thread, file_uploads: files })
+  const place = thread === undefined ? { channel_id: channel } : { channel_id: channel, thread_ts: thread }
+  await client.filesUploadV2({ ...place, file_uploads: files })
 }
 
 /** The same as text, where Slack accepts no files: what the picture shows, and the beginning of each attached text. */

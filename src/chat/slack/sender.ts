@@ -122,21 +122,23 @@ export class SlackSender {
     const { channel, ts, root, isPrivate } = parsePlace(posted)
     const { health, final } = this.#options.clients
     const uploads = isPrivate ? [] : listUploads(message)
-    const thread = root ?? ts
+    // In direct messages a picture is in nobody's way, and a thread would hide it behind a tap.
+    const isDirectPicture = channel.startsWith('D') && message.image !== undefined
+    const thread = isDirectPicture ? root : (root ?? ts)
     if (uploads.length === 0) return
 
     // Files are queued before the new place of their card is stored, so `posted` may still be its public interim message.
     if (card.onlyTo !== undefined && !channel.startsWith('D')) throw new Error('the private card has not moved yet')
 
     try {
-      const isUploaded = isRetry && (await this.#hasFile(channel, thread, uploads[0]!.title))
+      const isUploaded = isRetry && (await this.#hasFile({ channel, thread, afterTs: ts }, uploads[0]!.title))
       if (isUploaded) return
       await health.watch('files.uploadV2', channel, () => uploadFiles(final, uploads, { channel, thread }))
     } catch (error) {
       const { kind, code } = classifyFailure(error)
       if (kind === 'throttled' || kind === 'unavailable' || kind === 'revoked') throw this.#toDeliveryError(error)
 
-      const reply = { channel, thread_ts: thread, ...filesAsText(message) }
+      const reply = { channel, thread_ts: root ?? ts, ...filesAsText(message) }
       const isOutsideChannel = code === 'not_in_channel' || code === 'channel_not_found'
       if (isOutsideChannel)
         reply.text = `${translate('noFilesInSlack', [this.#options.lookOf(card).language])}\n${reply.text}`
@@ -292,9 +294,13 @@ export class SlackSender {
     }
   }
 
-  async #hasFile(channel: string, thread: string, title: string): Promise<boolean> {
-    const messages = await this.#readMessages(channel, thread)
-    return messages.some(({ files }) => files?.some((file) => file.title === title))
+  /** An earlier picture of the same screen has the same title, so only what follows the card counts. */
+  async #hasFile(
+    { channel, thread, afterTs }: { channel: string; thread: string | undefined; afterTs: string },
+    title: string,
+  ): Promise<boolean> {
+    const messages = await this.#readMessages(channel, thread, afterTs)
+    return messages.some(({ ts, files }) => Number(ts) > Number(afterTs) && files?.some((file) => file.title === title))
   }
 
   /** The newest messages of a channel, or the first replies in one of its threads after `afterTs`. */

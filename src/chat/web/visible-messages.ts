@@ -49,7 +49,9 @@ export async function readVisible(
       if (onlyTo !== undefined && identity !== undefined) return onlyTo === identity
       return mayReadAll || ownIds.has(id)
     })
-    .map(({ onlyTo: _, ...message }) => withAuthorName(withPlainTimes(message), nameOf?.(message.author)))
+    // Without sign-in only the page knows who is reading, so it is told whose a private picture is.
+    .map(({ onlyTo, ...listed }) => (onlyTo !== undefined && listed.message.image ? { ...listed, onlyTo } : listed))
+    .map((listed) => withAuthorName(withPlainTimes(listed), nameOf?.(listed.author)))
 
   for (const listed of messages) {
     if (insertPicture && listed.message.image) listed.message = await insertPicture(listed.message)

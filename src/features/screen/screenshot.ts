@@ -26,13 +26,6 @@ export interface Screenshot {
 const maxPngBytes = 4 * 1024 ** 2
 const bytesPerPixel = 3
 
-const codeByFailure = {
-  closed: 'screen-closed',
-  timeout: 'screen-stalled',
-  'password-refused': 'screen-taken-over',
-  protocol: 'screen-unreadable',
-} as const
-
 /** @throws UserError with a code of `screenErrors`, and the other errors of the client */
 export async function takeScreenshot(
   proxmox: ProxmoxWriter,
@@ -69,17 +62,28 @@ export async function requireDisplay(proxmox: Proxmox, guest: GuestRef, signal?:
 
 /** Explains what only a console can fail with. Other errors are left to the caller. */
 export function explainConsoleError(error: unknown, { identity }: Proxmox, { vmid }: GuestRef): UserError | undefined {
-  if (error instanceof ScreenError) {
-    const { reason, width = 0, height = 0 } = error
-    if (reason === 'too-large') return screenError('screen-too-large', { vmid, width, height })
-    return screenError(codeByFailure[reason], { vmid })
-  }
+  if (error instanceof ScreenError) return explainScreenError(error, vmid)
 
   const lacksPrivilege = error instanceof PveError && error.status === 403 && error.text.includes(consolePrivilege)
   if (!lacksPrivilege) return undefined
 
   const lines = describeConsoleGrant(identity).split('\n')
   return screenError('screen-privilege', { vmid, grant: `\`${lines.join(' && ')}\`` })
+}
+
+function explainScreenError({ reason, width = 0, height = 0 }: ScreenError, vmid: number): UserError {
+  switch (reason) {
+    case 'closed':
+      return screenError('screen-closed', { vmid })
+    case 'timeout':
+      return screenError('screen-stalled', { vmid })
+    case 'too-large':
+      return screenError('screen-too-large', { vmid, width, height })
+    case 'password-refused':
+      return screenError('screen-taken-over', { vmid })
+    case 'protocol':
+      return screenError('screen-unreadable', { vmid })
+  }
 }
 
 async function encodeForChat(screen: Screen): Promise<Buffer> {

@@ -80,6 +80,7 @@ function Card({ listed, replies, isEcho }: EntryProps): VNode {
       <h2>${message.title}</h2>
       <span class="aside"><span class=${labelledStates.has(message.state) ? 'state' : 'unseen'}>${state}</span><${Time} listed=${listed} /></span>
     </header>
+    ${listed.onlyTo && html`<p class="marks">${strings.onlyYou}</p>`}
     <${Parts} message=${message} />
     <${CardActions} listed=${listed} clicks=${clicks} />
     <${Footer} message=${message} />

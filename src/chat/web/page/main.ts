@@ -28,7 +28,7 @@ import { hrefOf, type Route, useRoute } from './route.ts'
 import { remember, useSettings } from './settings.ts'
 import { Sidebar } from './sidebar.ts'
 import { type Strings, stringsByLanguage } from './texts.ts'
-import { findThread, groupIntoThreads } from './timeline.ts'
+import { findThread, groupIntoThreads, withoutPicturesOfOthers } from './timeline.ts'
 
 const usesSignIn = document.documentElement.dataset.signIn === 'link'
 const sessionParts = usesSignIn ? await import('./session-parts.ts') : undefined
@@ -78,7 +78,10 @@ function App(): VNode {
   )
   const { strings } = page
 
-  const allThreads = useMemo(() => groupIntoThreads(withLocalTimes(chat.timeline, language)), [chat.timeline, language])
+  const allThreads = useMemo(
+    () => groupIntoThreads(withLocalTimes(withoutPicturesOfOthers(chat.timeline, speaker.user), language)),
+    [chat.timeline, speaker.user, language],
+  )
   const thread = route.thread === undefined ? undefined : findThread(allThreads, route.thread)
 
   const postAndShow = (text: string, to = channel) => {

@@ -69,3 +69,11 @@ function findRootCard(entry: ChatMessage, timeline: Timeline): ChatMessage {
   }
   return entry
 }
+
+/** @param user the name that was chosen on a page without sign-in. With sign-in, the server has left those pictures out. */
+export function withoutPicturesOfOthers(timeline: Timeline, user: string | undefined): Timeline {
+  if (user === undefined) return timeline
+
+  const identity = `web:${user.trim().normalize('NFC').replace(/^web:/, '')}`
+  return new Map([...timeline].filter(([, { onlyTo = identity }]) => onlyTo === identity))
+}
