@@ -53,6 +53,7 @@ const KEPT_TASKS = 1000
 export function startTask(sim: SimCluster, node: SimNode, spec: TaskSpec, run: TaskRun): TaskRecord {
   const record = newRecord(sim, node, spec)
   node.tasks.push(record)
+  cutActiveTasks(node.tasks)
   forgetOldTasks(node)
 
   logTask(sim, node, record, `starting task ${record.upid}`)
@@ -151,21 +152,33 @@ export const canCleanUp = (task: TaskHandle) => !task.signal.aborted || isInterr
 export const isTaskRunning = (record: TaskRecord) => record.endtime === undefined
 
 const BROADCAST_TASKS = 25
+const BROADCAST_BYTES = 32 * 1024
+/** The keys, times and punctuation of a task in the JSON that a node sends. */
+const TASK_OVERHEAD_BYTES = 150
 
-/**
- * The tasks that a node sends to the others: all that run, filled up with those that started last. So a long task can leave the
- * list in the moment in which it ends.
- */
+/** Proxmox writes the cut list back to its file `active`, so a task that has left the list never returns. */
+const droppedTasks = new WeakSet<TaskRecord>()
+
+/** All tasks that run, filled up with the ended ones that started last: `active_workers` in PVE/RESTEnvironment.pm. */
+function cutActiveTasks(tasks: readonly TaskRecord[]): TaskRecord[] {
+  const active = tasks.filter((task) => !droppedTasks.has(task))
+  const excess = Math.max(0, active.length - BROADCAST_TASKS)
+  for (const task of active.filter((task) => !isTaskRunning(task)).slice(0, excess)) droppedTasks.add(task)
+  return active.filter((task) => !droppedTasks.has(task))
+}
+
+/** The tasks that a node sends to the others, oldest first. `broadcast_tasklist` in PVE/Cluster.pm limits their size. */
 export function selectBroadcastTasks(tasks: readonly TaskRecord[]): TaskRecord[] {
-  const runningTasks = tasks.filter(isTaskRunning)
-  const room = BROADCAST_TASKS - runningTasks.length
-  if (room <= 0) return runningTasks
+  const active = cutActiveTasks(tasks)
+  const byPriority = [...active.filter(isTaskRunning), ...active.filter((task) => !isTaskRunning(task)).reverse()]
 
-  // A node keeps about a thousand tasks, of which only the last few can fill the list.
-  const newest = tasks.slice(-BROADCAST_TASKS)
-  const olderRunning = runningTasks.filter((task) => !newest.includes(task))
-  const finished = new Set(newest.filter((task) => !isTaskRunning(task)).slice(-room))
-  return [...olderRunning, ...newest.filter((task) => isTaskRunning(task) || finished.has(task))]
+  const sent = new Set<TaskRecord>()
+  let bytes = 0
+  for (const task of byPriority) {
+    bytes += TASK_OVERHEAD_BYTES + task.upid.length + (task.exitstatus?.length ?? 0)
+    if (bytes < BROADCAST_BYTES) sent.add(task)
+  }
+  return active.filter((task) => sent.has(task))
 }
 
 /** `root@pam` or `root@pam!bot`. */

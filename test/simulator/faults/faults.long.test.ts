@@ -120,7 +120,7 @@ test('a backup in stop mode keeps a container off, and one of a VM that is off s
   expect(tasks).toHaveLength(taskCount + 1)
 })
 
-test('the cluster lists a long task while it runs, and not after it if 25 have started since', async () => {
+test('the cluster lists a long task behind 25 newer ones, until a task starts after its end', async () => {
   const { node } = lab.place('pve1')
   const long = startTask(lab.cluster, node, { type: 'vzdump', user: 'root@pam' }, (task) => task.sleep(60))
   for (let count = 0; count < 25; count++)
@@ -129,6 +129,8 @@ test('the cluster lists a long task while it runs, and not after it if 25 have s
 
   expect(await listTasks()).toContain(long.upid)
   await lab.pass(61)
+  expect(await listTasks()).toContain(long.upid)
+  startTask(lab.cluster, node, { type: 'vncproxy', user: 'root@pam' }, () => {})
   expect(await listTasks()).not.toContain(long.upid)
 })
 
