@@ -25,6 +25,8 @@ export function configure(command: Command): void {
     .option('--tfa <code>', 'second factor: TOTP code, recovery key or Yubico OTP')
     .option('--token-id <id>', 'use this API token instead of a login: USER@REALM!NAME')
     .addOption(new Option('--token-secret <secret>', 'of that token').env('PVE_TOKEN_SECRET'))
+    .option('--screens', 'give VM.Console to the acting token: it allows typing as well as looking')
+    .option('--no-screens', 'do not give it, and do not ask; a token that has it keeps it')
     .optionsGroup('Chat:')
     .addOption(new Option('--chat <platform>', 'by default the one whose token is given').choices(platforms))
     .option('--admin <person>', 'name or ID of the admin')

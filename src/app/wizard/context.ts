@@ -24,6 +24,7 @@ export interface SetupFlags {
   tfa?: string
   tokenId?: string
   tokenSecret?: string
+  screens?: boolean
   chat?: Platform
   slackBotToken?: string
   slackAppToken?: string

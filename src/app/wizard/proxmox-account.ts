@@ -8,6 +8,7 @@
  * and the new one gets the next free name, such as `read-2`. Each change is tracked with its undo, in case a later step
  * fails.
  */
+import { consolePrivilege, setupUser as user } from '../../cluster/access/console.ts'
 import { logPrivilege, logRole } from '../../cluster/access/log-access.ts'
 import { keepKnownPrivileges } from '../../cluster/access/rights.ts'
 import { shellOptions } from '../../core/shell.ts'
@@ -18,8 +19,6 @@ import { loadCatalogue } from '../runtime.ts'
 import { findFreeName } from './context.ts'
 import type { Tokens } from './proxmox-access.ts'
 import type { Rollback } from './rollback.ts'
-
-const user = 'quorum@pve'
 
 /** Lists the privileges that the commands need on the token `act` on this version of Proxmox VE. */
 export async function readNeededPrivileges(client: SetupClient): Promise<string[]> {
@@ -87,6 +86,10 @@ async function isLogRoleUnchanged(client: SetupClient): Promise<boolean> {
   const roles = await client.accessRoles()
   return roles.some(({ name, privileges }) => name === logRole && privileges.join() === logPrivilege)
 }
+
+/** Only the token `act` has this role, so the token `read` gains nothing. */
+export const provideConsolePrivilege = (client: SetupClient, rollback: Rollback): Promise<void> =>
+  provideRole(client, roleFor.act, [consolePrivilege], rollback)
 
 async function provideRole(
   client: SetupClient,

@@ -28,6 +28,7 @@ import { askForAccess, type ProxmoxAccess, requireReadAccess } from './proxmox-a
 import { provideAccount, readNeededPrivileges } from './proxmox-account.ts'
 import { Rollback } from './rollback.ts'
 import { saveDraft } from './save.ts'
+import { askForScreens, provideScreens } from './screens.ts'
 import { type Translate, textsIn } from './texts.ts'
 import { chooseTrust, confirmCertificate } from './trust.ts'
 
@@ -37,6 +38,7 @@ interface Plan {
   cluster: ClusterNodes
   node: TrustedNode
   access: ProxmoxAccess
+  wantsScreens: boolean
   chat: ChatAnswers | 'keep'
   draft: Draft
 }
@@ -77,8 +79,10 @@ async function askForPlan(context: SetupContext): Promise<Plan> {
   if (installation.configText.trim() === '') draftFirstSettings(draft, await askForSolo(chat, context), context)
   else if (flags.solo) draft.set(['approvals', 'solo'], flags.solo)
 
+  const wantsScreens = await askForScreens(node, access, context)
+
   await dialog.confirmChanges(translate(access.method === 'login' ? 'confirmAccountAndFiles' : 'confirmFiles'))
-  return { context, cluster, node, access, chat, draft }
+  return { context, cluster, node, access, wantsScreens, chat, draft }
 }
 
 async function requireSupportedVersion(
@@ -91,7 +95,7 @@ async function requireSupportedVersion(
   dialog.success(translate('proxmoxConnected', { version: version.version }))
 }
 
-function applyPlan({ context, cluster, node, access, draft }: Plan): Promise<void> {
+function applyPlan({ context, cluster, node, access, wantsScreens, draft }: Plan): Promise<void> {
   const { dialog, translate, installation } = context
   return withSetupClient(node, access.auth, async (client) => {
     const rollback = new Rollback()
@@ -99,6 +103,7 @@ function applyPlan({ context, cluster, node, access, draft }: Plan): Promise<voi
       const tokens =
         access.method === 'login' ? await provideAccount(client, access.validTokens, rollback) : access.tokens
       await requireReadAccess(node, tokens.read, translate)
+      if (wantsScreens) await provideScreens({ node, access, tokens, client, rollback }, context)
       await warnOfMissingPrivileges(node, tokens.act, context)
       await warnOfUnreadableLogs(node, tokens.read, context)
 

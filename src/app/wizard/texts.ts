@@ -54,6 +54,17 @@ const en = {
   proxmoxFailed: 'The request to Proxmox failed: {why}',
   versionOld: 'Proxmox VE {version} is too old. Upgrade it to 7.2 or newer.',
   proxmoxConnected: 'Connected to Proxmox VE {version}',
+  screens:
+    'Show the screens of VMs in the chat?\nThe acting token then gets VM.Console, which allows typing as well as looking.',
+  screensNo: 'No',
+  screensYes: 'Yes, give it VM.Console',
+  screensOn: 'Screens are on: {token} has VM.Console.',
+  screensNeedLogin:
+    'Screens stay off: {token} lacks VM.Console. Run quorum setup --screens and log in, or run as root on a node:\n{lines}',
+  screensNeedTwoTokens:
+    'Screens stay off: the bot uses {token} too, and must not have VM.Console. Run quorum setup --screens and log in to get two tokens.',
+  screensReachBot:
+    "The bot's token {token} would have VM.Console too. Give it privilege separation and only the roles PVEAuditor and QuorumLogs, or leave screens off.",
   logsMissing:
     '{token} lacks Sys.Syslog, so Quorum cannot tell why a node went down. Run quorum setup again and log in, or run as root on a node:\n{lines}',
   privilegesMissing:
@@ -188,6 +199,17 @@ const es = defineTranslation(en, {
   proxmoxFailed: 'La solicitud a Proxmox falló: {why}',
   versionOld: 'Proxmox VE {version} es muy antiguo. Actualízalo a 7.2 o posterior.',
   proxmoxConnected: 'Conectado a Proxmox VE {version}',
+  screens:
+    '¿Mostrar las pantallas de las VM en el chat?\nEl token que actúa recibe VM.Console, que permite escribir además de mirar.',
+  screensNo: 'No',
+  screensYes: 'Sí, darle VM.Console',
+  screensOn: 'Las pantallas están activadas: {token} tiene VM.Console.',
+  screensNeedLogin:
+    'Las pantallas siguen desactivadas: a {token} le falta VM.Console. Ejecuta quorum setup --screens e inicia sesión, o ejecuta como root en un nodo:\n{lines}',
+  screensNeedTwoTokens:
+    'Las pantallas siguen desactivadas: el bot también usa {token}, y no debe tener VM.Console. Ejecuta quorum setup --screens e inicia sesión para obtener dos tokens.',
+  screensReachBot:
+    'El token {token} del bot también tendría VM.Console. Dale separación de privilegios y solo los roles PVEAuditor y QuorumLogs, o deja las pantallas desactivadas.',
   logsMissing:
     'A {token} le falta Sys.Syslog, así que Quorum no puede decir por qué se cayó un nodo. Ejecuta quorum setup otra vez e inicia sesión, o ejecuta como root en un nodo:\n{lines}',
   privilegesMissing:

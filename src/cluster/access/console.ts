@@ -6,10 +6,14 @@
  */
 import type { Permission } from '../../core/permissions.ts'
 import { shellOptions } from '../../core/shell.ts'
-import { tokenIdOf } from './rights.ts'
+import { getPrivilegeCoverage, type TokenRights } from './rights.ts'
 
 export const consolePrivilege = 'VM.Console'
 export const consolePermission = { path: '/vms/{vmid}', privileges: [consolePrivilege] } as const satisfies Permission
+
+/** Whether a token has the privilege on at least one guest. */
+export const hasConsolePrivilege = (permissions: TokenRights['permissions']): boolean =>
+  getPrivilegeCoverage(permissions, consolePermission.path, consolePrivilege) !== 'nowhere'
 
 /** The user that `quorum setup` creates. Its token `act` has the role Quorum, and its token `read` does not. */
 export const setupUser = 'quorum@pve'
@@ -27,9 +31,15 @@ export function describeConsoleGrant(identity: { user: string; tokenid?: string 
   const { user, tokenid } = identity
   if (user === setupUser) return extendRoleWithConsoleLine
 
-  const tokens = tokenid === undefined ? undefined : tokenIdOf({ identity: { user, tokenid } })
+  const tokens = tokenid === undefined ? undefined : `${user}!${tokenid}`
   return [
     `pveum role add ${consoleRole} --privs "${consolePrivilege}"`,
     `pveum acl modify / ${shellOptions({ users: user, tokens, roles: consoleRole })}`,
   ].join('\n')
+}
+
+/** The same for a token's id, such as `quorum@pve!act`. */
+export function describeConsoleGrantTo(token: string): string {
+  const [user = '', tokenid] = token.split('!')
+  return describeConsoleGrant({ user, tokenid })
 }

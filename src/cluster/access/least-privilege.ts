@@ -10,6 +10,7 @@ import { defineTexts } from '../../core/language.ts'
 import { privilegesByPath } from '../../core/permissions.ts'
 import type { Catalogue } from '../../syntax/catalogue.ts'
 import { listAllPrivileges, permissionsOf } from '../../syntax/command-permissions.ts'
+import { extendRoleWithConsoleLine } from './console.ts'
 import { addLogRoleLine, logRole } from './log-access.ts'
 
 /** The newest major version of Proxmox VE. */
@@ -71,6 +72,8 @@ const pageTexts = defineTexts({
       'Give the secret of `read` to the bot and the secret of `act` to the workers. The token `act` has all permissions of its user; the token `read` only those of its own line. `QuorumLogs` lets both read the logs of the nodes, for `node log` and to tell why a node went down; everything else works without it.',
     check:
       'Then run `quorum doctor` (or `/pve doctor`). It checks the permissions of every command and prints the line to add what is missing.',
+    screens:
+      'Screens and keys (`vm screen`, `vm key`) are optional. They need `VM.Console`, which allows typing as well as looking, so never give it to the token `read`. `quorum setup --screens` gives it to the token `act`, and so does this line:',
     why: '## Which command needs which privilege',
     columns: ['Privilege of the token `act`', 'On', 'Commands'],
     narrow:
@@ -88,6 +91,8 @@ const pageTexts = defineTexts({
       'Da el secreto de `read` al bot y el de `act` a los workers. El token `act` tiene todos los permisos de su usuario; el token `read`, solo los de su propia línea. `QuorumLogs` permite a ambos leer los registros de los nodos, para `node log` y para decir por qué se cayó un nodo; todo lo demás funciona sin él.',
     check:
       'Después ejecuta `quorum doctor` (o `/pve doctor`). Revisa los permisos de cada comando y muestra la línea para agregar lo que falta.',
+    screens:
+      'Las pantallas y las teclas (`vm screen`, `vm key`) son opcionales. Necesitan `VM.Console`, que permite escribir además de mirar, así que nunca se lo des al token `read`. `quorum setup --screens` se lo da al token `act`, igual que esta línea:',
     why: '## Qué comando necesita qué privilegio',
     columns: ['Privilegio del token `act`', 'En', 'Comandos'],
     narrow:
@@ -119,6 +124,8 @@ export function renderLeastPrivilegePage(catalogue: Catalogue): string {
       configExample,
       texts.check,
       texts.narrow,
+      texts.screens,
+      ['```sh', extendRoleWithConsoleLine, '```'].join('\n'),
       texts.access,
       ['```sh', ...accessScript(catalogue), '```'].join('\n'),
       texts.why,

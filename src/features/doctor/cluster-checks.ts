@@ -7,6 +7,7 @@
  * for watching and planning, and the token `act` for changes. Only workers have the latter, so its check may rest on a
  * worker's report.
  */
+import { describeConsoleGrantTo, hasConsolePrivilege } from '../../cluster/access/console.ts'
 import { getPrivilegeCoverage, type TokenInspection, type TokenRights } from '../../cluster/access/rights.ts'
 import { extendTokenLine, warnBeforeExpirySeconds } from '../../cluster/access/token-faults.ts'
 import { hostOf } from '../../config/address.ts'
@@ -191,7 +192,7 @@ export const missingAudits = (permissions: TokenRights['permissions']): typeof a
 /** Like `tokenCheck`, and checks that the token can see everything: Proxmox omits what a token may not see. */
 export function readTokenCheck(report: TokenReport, translate: Translate): CheckResult {
   const check = tokenCheck('read', report, translate)
-  if (typeof report === 'string' || !('permissions' in report)) return check
+  if (!isRead(report)) return check
 
   const missing = missingAudits(report.permissions)
   if (missing.length === 0) return check
@@ -202,6 +203,26 @@ export function readTokenCheck(report: TokenReport, translate: Translate): Check
   const names = missing.map(({ path, privilege }) => `${privilege} ${path}`).join(', ')
   return result('fail', check.what, translate('tokenLow', { token: report.token, missing: names }), ...new Set(lines))
 }
+
+/** Screens are optional, so both on and off pass. The bot faces the chat, and its token must not be able to type into a VM. */
+export function screenChecks(read: TokenReport, act: TokenReport, translate: Translate): CheckResult[] {
+  const what = translate('screens')
+  if (isRead(read) && hasConsolePrivilege(read.permissions)) {
+    return [result('warn', what, translate('screensOnBot', { token: read.token }), translate('screensOnBotFix'))]
+  }
+
+  // The check of the token `act` already says why its rights are unknown.
+  if (!isRead(act)) return []
+
+  const { token } = act
+  if (hasConsolePrivilege(act.permissions)) return [result('pass', what, translate('screensOn', { token }))]
+
+  const isSharedWithBot = isRead(read) && read.token === token
+  const lines = isSharedWithBot ? [] : describeConsoleGrantTo(token).split('\n')
+  return [result('pass', what, translate('screensOff', { token }), ...lines)]
+}
+
+const isRead = (report: TokenReport): report is TokenRights => typeof report !== 'string' && 'permissions' in report
 
 /** Some calls are allowed only to root@pam, which needs a worker that was started with `--root`. */
 export function rootCheck({ hasRoot }: { hasRoot: boolean }, translate: Translate): CheckResult {

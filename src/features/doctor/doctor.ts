@@ -26,6 +26,7 @@ import {
   quorumCheck,
   readTokenCheck,
   rootCheck,
+  screenChecks,
   type TokenReport,
   tokenCheck,
 } from './cluster-checks.ts'
@@ -147,6 +148,7 @@ async function examineCluster(
   const clusterChecks = [...endpoints, quorumCheck(status, translate)]
   if (read && online.length > 1) clusterChecks.push(await clockCheck(read, online, { now, signal }, translate))
   clusterChecks.push(readTokenCheck(readReport, translate), tokenCheck('act', actReport, translate))
+  clusterChecks.push(...screenChecks(readReport, actReport, translate))
   if (hasRoot || needsRoot(catalogue)) clusterChecks.push(rootCheck({ hasRoot }, translate))
   clusterChecks.push(...ups)
 

@@ -10,9 +10,11 @@ import { runSetup } from '../../../src/app/wizard/run-setup.ts'
 import { openTerminalDialog } from '../../../src/app/wizard/terminal-dialog.ts'
 import { textsIn } from '../../../src/app/wizard/texts.ts'
 import { botScopes } from '../../../src/chat/slack/manifest.ts'
+import { describeConsoleGrant } from '../../../src/cluster/access/console.ts'
 import { type Env, loadConfig, loadKey } from '../../../src/config.ts'
 import { fail } from '../../../src/simulator/base/fault.ts'
 import { type SimOptions, startSim } from '../../../src/simulator/sim.ts'
+import { Shell } from '../../fixtures/pveum.ts'
 import { forwardTo, listenAndHangUp } from '../../fixtures/tcp.ts'
 import { startDiscord } from '../../stand-ins/discord/index.ts'
 import { startSlack } from '../../stand-ins/slack/index.ts'
@@ -306,6 +308,45 @@ describe('running it again', () => {
   })
 })
 
+describe('screens', () => {
+  const screensOn = 'Screens are on: quorum@pve!act has VM.Console'
+
+  test('are off without the flag, can be added later, and are never taken away', async () => {
+    const site = await openSite()
+    await site.setupFirst()
+    expect(site.access.roles.get('Quorum')).not.toContain('VM.Console')
+
+    expect(await site.setup({ ...site.login, screens: true })).toContain(screensOn)
+    const before = site.state()
+    await site.setup(site.login)
+    await site.setup({ ...site.login, screens: false })
+    expect(site.state()).toEqual(before)
+  })
+
+  test('without a login get a line that turns them on for the acting token alone', async () => {
+    const site = await openSite()
+    await site.setupFirst()
+    const line = describeConsoleGrant({ user: 'quorum@pve', tokenid: 'act' })
+    expect(await site.setup({ screens: true })).toContain(line)
+
+    const shell = new Shell(site.sim)
+    onTestFinished(() => shell.close())
+    await shell.run(line)
+    expect(await site.setup({ screens: true })).toContain(screensOn)
+    // With a login, the setup fails if the token of the bot has the privilege.
+    expect(await site.setup({ ...site.login, screens: true })).toContain(screensOn)
+  })
+
+  test("are refused and undone if the bot's token would get the privilege", async () => {
+    const site = await openSite()
+    await site.setupFirst()
+    site.access.users.get('quorum@pve')!.tokens.get('read')!.privsep = false
+    const before = site.state()
+    await expect(site.setup({ ...site.login, screens: true })).rejects.toThrow('would have VM.Console too')
+    expect(site.state()).toEqual(before)
+  })
+})
+
 describe('in a terminal', () => {
   /** Answers in Spanish, with one wrong password, and presses `lastKey` at the last question. */
   async function converse(site: Awaited<ReturnType<typeof openSite>>, lastKey: string) {
@@ -331,6 +372,7 @@ describe('in a terminal', () => {
       '¿Quién es admin': 'ana\r',
       'Canal para alertas': 'ops\r',
       'tiempo de cancelar': '\x1b[B\r',
+      'escribir además de mirar': '\r',
       '¿Preparar en Proxmox': lastKey,
     }
     for (const [question, keys] of Object.entries(answers)) {
@@ -348,6 +390,7 @@ describe('in a terminal', () => {
     for (const secret of [site.sim.root.password, slack.botToken]) expect(screen).not.toContain(secret)
     expect(site.config().channels[0]!.language).toBe('es')
     expect(site.config().approvals.isSoloByName).toBe(true)
+    expect(site.access.roles.get('Quorum')).not.toContain('VM.Console')
   })
 
   test('Ctrl-C at the last question changes nothing', async () => {

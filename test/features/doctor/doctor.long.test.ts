@@ -2,6 +2,7 @@ import { execFile } from 'node:child_process'
 import { beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { tableLines } from '../../../src/app/cli/doctor.ts'
 import { reportRights } from '../../../src/app/features/doctor/doctor.ts'
+import { describeConsoleGrant } from '../../../src/cluster/access/console.ts'
 import { olderRoleLines, privilegeScript } from '../../../src/cluster/access/least-privilege.ts'
 import { loadConfig, parseRedisUrl } from '../../../src/config.ts'
 import { RecordCrypto } from '../../../src/engine/store/record-crypto.ts'
@@ -46,6 +47,24 @@ describe('a token with all rights', () => {
     const lines = tableLines(spanish, 'es')
     expect(lines.some((line) => line.startsWith('✓ bien') && line.includes('main / vm clone'))).toBe(true)
     expect(JSON.stringify([...lines, ...tableLines(english, 'en')])).not.toContain(sim.token.secret)
+  })
+})
+
+describe('screens', () => {
+  test.each([0, 1] as const)('pass when off, and the lines turn them on (privsep %i)', async (privsep) => {
+    const act = await tokenWith('PVEAuditor', privsep)
+    const off = findCheck(await examine({ act }), 'Screens')
+    expect(off).toMatchObject({ verdict: 'pass', found: expect.stringMatching(/^off/) })
+    expect(off.next.join('\n')).toBe(describeConsoleGrant({ user: 'ops@pve', tokenid: 'act' }))
+
+    for (const line of off.next) await shell.run(line)
+    const on = findCheck(await examine({ act }), 'Screens')
+    expect(on).toMatchObject({ verdict: 'pass', found: 'on: ops@pve!act has VM.Console', next: [] })
+  })
+
+  test("warn if the bot's token has the privilege", async () => {
+    await shell.run("pveum acl modify / --tokens 'quorum@pve!read' --roles PVEVMUser")
+    expect(findCheck(await examine(), 'Screens').verdict).toBe('warn')
   })
 })
 
