@@ -17,6 +17,7 @@ import { CephPoller, type CephRequests } from './ceph/poller.ts'
 import { isAnswerFromNonMember, needsSecondWitness } from './freshness.ts'
 import { answeredBy, type ClusterSnapshot, isQuorate, type PollTime } from './snapshot.ts'
 import type { WatchState } from './state.ts'
+import { findReadUntil } from './tasks.ts'
 
 type Requests = Pick<
   Proxmox,
@@ -79,7 +80,10 @@ export class ClusterPoller {
           resources: { ...(await proxmox.resources(requestOptions)), watchedMs },
         }),
       },
-      { intervalMs: 6_000, send: (requestOptions, _, state) => this.#requestTasks(requestOptions, state) },
+      {
+        intervalMs: 6_000,
+        send: (requestOptions, snapshot, state) => this.#requestTasks(requestOptions, snapshot, state),
+      },
       { intervalMs: 15_000, send: async (requestOptions) => ({ qdevice: await proxmox.qdevice(requestOptions) }) },
       { intervalMs: 15_000, send: (requestOptions, snapshot) => this.#requestReplication(requestOptions, snapshot) },
       { intervalMs: 60_000, send: async (requestOptions) => ({ votes: await proxmox.votes(requestOptions) }) },
@@ -229,10 +233,21 @@ export class ClusterPoller {
     }
   }
 
-  async #requestTasks(requestOptions: CallOptions, state: WatchState | undefined): Promise<Partial<ClusterSnapshot>> {
+  async #requestTasks(
+    requestOptions: CallOptions,
+    snapshot: ClusterSnapshot,
+    state: WatchState | undefined,
+  ): Promise<Partial<ClusterSnapshot>> {
     const { proxmox } = this.#options
-    const tasks = await proxmox.clusterTasks(requestOptions)
-    return state ? { tasks, backups: await readBackupResults(proxmox, tasks, state, requestOptions) } : { tasks }
+    if (!state) return { tasks: await proxmox.clusterTasks(requestOptions) }
+
+    // The position is part of the stored state, so an answer that is lost with its process is requested again.
+    const follow = {
+      endedSince: (node: string) => findReadUntil(state, node),
+      onlineNodes: listUpNodes(snapshot.status?.members ?? []),
+    }
+    const tasks = await proxmox.clusterTasks({ ...requestOptions, follow })
+    return { tasks, backups: await readBackupResults(proxmox, tasks, state, requestOptions) }
   }
 
   /** A node knows the jobs of its own guests only, so the online nodes are asked in turn. */

@@ -2,21 +2,34 @@
  * Tells whether a guest that Proxmox lists as running has really started.
  *
  * A VM whose start hangs is listed as `running`, and only its start task says otherwise. The lists of guests and of
- * tasks arrive in different polls, so the "open" starts, which still run or have failed, are remembered in between.
+ * tasks arrive in different polls, so the "open" starts, which still run or have failed, are remembered in between. A
+ * failed one is also remembered after newer tasks have pushed it out of the list.
  */
 import { findOpenStarts, type GuestCondition, judgeGuest, markOpenStarts } from '../../core/evidence/guest-condition.ts'
 import { withoutQemuArguments } from '../../core/evidence/task-exit.ts'
 import type { Task } from '../../proxmox/port.ts'
+import { isConsoleTask } from '../../proxmox/tasks/recent-tasks.ts'
+import { emptyTable, TableDraft } from './copy-on-write.ts'
 import type { ClusterSnapshot, ListedGuest } from './snapshot.ts'
-import type { WatchState } from './state.ts'
+import type { KnownGuest, WatchState } from './state.ts'
 
 /** Returns the same object if nothing changed. */
-export function rememberOpenStarts({ openStarts }: WatchState, { tasks }: ClusterSnapshot): WatchState['openStarts'] {
+export function rememberOpenStarts(state: WatchState, { tasks }: ClusterSnapshot): WatchState['openStarts'] {
+  const { openStarts } = state
   if (!tasks) return openStarts
 
   const shorten = (task: Task): Task => (task.exit ? { ...task, exit: withoutQemuArguments(task.exit) } : task)
-  const current = findOpenStarts(tasks).map(shorten)
+  const current = [...findOpenStarts(tasks).map(shorten), ...keepUnlistedFailures(state, tasks)]
   return JSON.stringify(current) === JSON.stringify(openStarts ?? []) ? openStarts : current
+}
+
+/** A failed start stands until another task works on its guest, or the guest leaves the node. */
+function keepUnlistedFailures({ openStarts = [], inventory }: WatchState, tasks: readonly Task[]): Task[] {
+  const guests = new TableDraft<KnownGuest>(inventory ?? emptyTable)
+  return openStarts.filter(({ type, id, node, starttime, exit }) => {
+    if (exit === undefined || guests.get(`${type === 'vzstart' ? 'ct' : 'vm'}:${id}`)?.node !== node) return false
+    return !tasks.some((task) => task.id === id && task.starttime >= starttime && !isConsoleTask(task))
+  })
 }
 
 const clockToleranceSeconds = 30

@@ -42,7 +42,7 @@ export interface WatchState {
   inventory?: Table<KnownGuest>
   /** Guests that have stopped or frozen. Absent until a list of guests has been read. */
   faults?: FaultsState | undefined
-  /** The start tasks that still run or have failed, as the last list of tasks had them. */
+  /** The start tasks that still run or have failed. */
   openStarts?: readonly Task[] | undefined
   /** By `storage/node`. */
   storages: Readonly<Record<string, StorageState>>
@@ -227,6 +227,8 @@ export interface TaskState {
   migrating: readonly string[]
   /** VMIDs that HA could not start lately because a rollback, restore, reboot or backup had locked them. */
   busy?: readonly string[]
+  /** By node, seconds on its clock: every task that ended before has been seen. Absent until a list has been read. */
+  readUntil?: Readonly<Record<string, number>>
 }
 
 export interface ReplicationState {

@@ -4,17 +4,19 @@
  * Proxmox records each requested operation as a task: `qmshutdown` for a VM, `vzstop` for a container, `stopall` for a
  * whole node, `vzdump` for a backup. A stop that no task explains is a death.
  *
- * But each node lists only about its 25 newest tasks. If that list is full and does not reach back to the stop, the
- * explaining task may have dropped out. The stop then counts as explained, to avoid a false alarm.
+ * But the list has only about 25 tasks of each node, not counting consoles. If it is full and does not reach back to the
+ * stop, the explaining task may have dropped out. The stop then counts as explained, to avoid a false alarm. If the
+ * node's history could not be read, the verdict waits for it.
  */
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
 import type { Task } from '../../proxmox/port.ts'
+import { listedTasksPerNode, type RecentTask } from '../../proxmox/tasks/recent-tasks.ts'
 import { Draft } from './copy-on-write.ts'
 import type { PendingStop } from './state.ts'
 
 /**
  * - `explained`: a task stopped the guest, or may have.
- * - `backing-up`: a backup has stopped it and will start it again.
+ * - `backing-up`: it is too early to tell. A backup has stopped it and will start it again, or tasks are still unread.
  * - `unexplained`: the list covers the time of the stop, and has no such task.
  */
 type StopVerdict = 'explained' | 'backing-up' | 'unexplained'
@@ -33,8 +35,6 @@ export const staleListMs = 6 * 60_000
 const slowShutdownMs = 30 * 60_000
 /** The start time of a guest follows from an uptime, which is listed late. */
 const startToleranceMs = 30_000
-/** A node lists its running tasks, and fills the list up to this length with the ended ones that began last. */
-const listedTasksPerNode = 25
 
 type TasksByUpid = Readonly<Record<string, Task>>
 
@@ -83,7 +83,7 @@ export function rememberLongTasks(previous: TasksByUpid, listedTasks: readonly T
 export class StopReasons {
   readonly #byVmid: ReadonlyMap<string, readonly Task[]>
   readonly #byNode: ReadonlyMap<string, readonly Task[]>
-  readonly #listedByNode: ReadonlyMap<string, readonly Task[]>
+  readonly #listedByNode: ReadonlyMap<string, readonly RecentTask[]>
   readonly #clusterWide: readonly Task[]
 
   constructor(listedTasks: readonly Task[], longTasks: TasksByUpid) {
@@ -126,6 +126,10 @@ export class StopReasons {
     if (mayBeBackupProcess && backups.some((backup) => hasStartedProcess(backup, stop))) return 'explained'
     if (backups.some((backup) => isBackingUp(backup, stop))) return 'backing-up'
 
+    const lists = [stop.node, stop.formerNode ?? stop.node].map((node) => this.#listedByNode.get(node) ?? [])
+    const shortLists = lists.filter((listedTasks) => mayHaveDroppedTasks(listedTasks, stop))
+    if (shortLists.flat().some(({ followsGap }) => followsGap)) return 'backing-up'
+
     // Once a list has covered the time of the stop, it does not matter that later ones no longer do.
     if (stop.isCovered) return 'unexplained'
 
@@ -136,8 +140,7 @@ export class StopReasons {
     const hasMovedUnseen = stop.formerNode !== undefined && !guestTasks.some(({ type }) => migrations.test(type))
     if (hasMovedUnseen) return 'explained'
 
-    const lists = [stop.node, stop.formerNode ?? stop.node].map((node) => this.#listedByNode.get(node) ?? [])
-    return lists.some((listedTasks) => mayHaveDroppedTasks(listedTasks, stop)) ? 'explained' : 'unexplained'
+    return shortLists.length > 0 ? 'explained' : 'unexplained'
   }
 }
 
@@ -188,8 +191,7 @@ const isBackingUp = ({ id, endtime }: Task, { isLockedByBackup }: PendingStop): 
   endtime === undefined && (id !== '' || isLockedByBackup === true)
 
 function mayHaveDroppedTasks(nodeTasks: readonly Task[], { notBeforeMs }: PendingStop): boolean {
-  const reachesBack = nodeTasks.some(
-    ({ starttime, endtime }) => endtime !== undefined && starttime * 1000 <= notBeforeMs,
-  )
+  // The start proves nothing, because a long task is in the list for its late end.
+  const reachesBack = nodeTasks.some((task) => getEndMs(task) <= notBeforeMs)
   return nodeTasks.length >= listedTasksPerNode && !reachesBack
 }

@@ -5,9 +5,13 @@
  * Proxmox lists an ended task in many polls, so the ids (UPIDs) of handled failures are stored with the watcher's
  * state. HA also retries: three starts of VM 100 that fail with the same error are three tasks, but one `task.failed`.
  * Tasks that ended before watching began are ignored.
+ *
+ * A node lists only 25 tasks. So the state also has the time up to which each node's tasks were seen, and the poller
+ * asks for all that have ended since (proxmox/tasks/recent-tasks.ts).
  */
 import { hasSucceeded, withoutQemuArguments } from '../../core/evidence/task-exit.ts'
 import type { Task } from '../../proxmox/port.ts'
+import type { RecentTask } from '../../proxmox/tasks/recent-tasks.ts'
 import type { BackupResult } from './backup-results.ts'
 import { findBusyGuests, hasFailedOnBusyGuest } from './busy-guests.ts'
 import { isCephUnavailable } from './ceph/compare.ts'
@@ -77,7 +81,7 @@ export function compareTasks(
     if (!isBackup && guest === undefined) continue
 
     if (!hasSucceeded(task) || task.upid in backups) handled.set(task.upid, task.node)
-    if (task.endtime < before.startedAt) continue
+    if (task.endtime < before.startedAt || wasSeenBefore(task, before)) continue
 
     if (isBackup) compareBackup(task, backups[task.upid] ?? [], context)
     else if (hasSucceeded(task)) reportSuccess(task, guest!, context)
@@ -88,8 +92,30 @@ export function compareTasks(
   const migrating = listMigratingGuests(tasks, services)
   const busy = findBusyGuests(tasks, collector.now / 1000)
   const hasSameGuests = migrating.join() === old.migrating.join() && busy.join() === (old.busy ?? []).join()
-  const isUnchanged = handled.value === old.handled && failing.value === old.failing && hasSameGuests
-  return isUnchanged ? old : { handled: handled.value, failing: failing.value, migrating, busy }
+  const readUntil = advanceReadUntil(old, tasks)
+  const hasSameTasks = handled.value === old.handled && failing.value === old.failing && readUntil === old.readUntil
+  return hasSameTasks && hasSameGuests
+    ? old
+    : { handled: handled.value, failing: failing.value, migrating, busy, readUntil }
+}
+
+/** Seconds on the node's clock. A state of an earlier release does not say what it has seen, so it begins with the list. */
+export function findReadUntil({ tasks: { readUntil }, startedAt }: WatchState, node: string): number {
+  return readUntil ? (readUntil[node] ?? startedAt) : Number.POSITIVE_INFINITY
+}
+
+/** A node's history can bring back a failure that was reported and has left `handled` since. */
+const wasSeenBefore = ({ isUnlisted, endtime = 0, node }: RecentTask, state: WatchState): boolean =>
+  isUnlisted === true && endtime < findReadUntil(state, node)
+
+/** A gap keeps the time of its node back until it is read. Returns the same object if nothing changed. */
+function advanceReadUntil({ readUntil }: TaskState, tasks: readonly RecentTask[]): Readonly<Record<string, number>> {
+  const next = new Draft(readUntil ?? {})
+  for (const { node, endtime = 0, followsGap } of tasks) {
+    const isHeldBack = followsGap && readUntil !== undefined
+    if (!isHeldBack && endtime > (next.get(node) ?? 0)) next.set(node, endtime)
+  }
+  return next.value
 }
 
 interface Context {
@@ -178,11 +204,11 @@ const findHaGuest = ({ id }: Task, services: ServiceLookup): string | undefined 
 
 /**
  * A node lists only its newest 25 or so tasks. A failure is forgotten when its node lists others but not this one; while
- * the node is offline it is kept, since the node lists it again when it returns.
+ * the node is offline or has a gap it is kept, since the node's list or history brings it again.
  */
-function forgetUnlisted(handled: Draft<string>, tasks: readonly Task[]): void {
+function forgetUnlisted(handled: Draft<string>, tasks: readonly RecentTask[]): void {
   const listed = new Set(tasks.map(({ upid }) => upid))
-  const nodes = new Set(tasks.map(({ node }) => node))
+  const nodes = new Set(tasks.filter(({ followsGap }) => !followsGap).map(({ node }) => node))
   const nodeByUpid = handled.value
   handled.keepOnly((upid) => listed.has(upid) || !nodes.has(nodeByUpid[upid] ?? ''))
 }

@@ -6,6 +6,7 @@ import type { CallOptions } from '../http/call-options.ts'
 import type { Upid } from '../replies/task.ts'
 import { TaskLogReply, TaskReply, TasksReply } from '../replies/task.ts'
 import { parseUpid } from '../replies/upid.ts'
+import { maxHistoryTasks, type RecentTask, type RecentTaskOptions, RecentTasks } from '../tasks/recent-tasks.ts'
 import { type Client, send } from './api.ts'
 
 export const taskReads = ({ api, read }: Client) => ({
@@ -16,13 +17,25 @@ export const taskReads = ({ api, read }: Client) => ({
         .nodes.$(node)
         .tasks.$get({ ...filter }),
     ),
-  /** The last tasks of the whole cluster, about 25 per node. */
-  clusterTasks: (options?: CallOptions) => read(TasksReply, api(options).cluster.tasks.$get()),
+  /** The last tasks of the whole cluster, about 25 per node. Consoles are left out, as tasks/recent-tasks.ts describes. */
+  clusterTasks: createRecentTaskReader({ api, read }),
   task: (upid: Upid, options?: CallOptions) => read(TaskReply, taskAt({ api }, upid, options).status.$get()),
   /** `start` counts from 0; `limit` 0 = all. */
   taskLog: (upid: Upid, page: { start: number; limit: number }, options?: CallOptions) =>
     read(TaskLogReply, taskAt({ api }, upid, options).log.$get(page), ({ data, total }) => ({ lines: data, total })),
 })
+
+function createRecentTaskReader({
+  api,
+  read,
+}: Pick<Client, 'api' | 'read'>): (options?: RecentTaskOptions) => Promise<RecentTask[]> {
+  const recentTasks = new RecentTasks({
+    readList: (options) => read(TasksReply, api(options).cluster.tasks.$get()),
+    readHistory: (node, since, options) =>
+      read(TasksReply, api(options).nodes.$(node).tasks.$get({ since, limit: maxHistoryTasks })),
+  })
+  return (options) => recentTasks.read(options)
+}
 
 export const taskWrites = ({ api }: Client) => ({
   stopTask: (upid: Upid, options?: CallOptions) => send(taskAt({ api }, upid, options).$delete()),

@@ -17,12 +17,14 @@ import type { Strings } from '../../core/ports.ts'
 import { redact } from '../../core/redact.ts'
 import type { Node, Proxmox, Resources, Task } from '../port.ts'
 import { isUpid, parseUpid } from '../replies/upid.ts'
+import { isConsoleTask, maxHistoryTasks } from './recent-tasks.ts'
 
 type Filter = NonNullable<Parameters<Proxmox['tasks']>[1]>
 
 const nodeTimeoutMs = 4000
+/** What Proxmox returns without a `limit`. */
+const defaultPageLength = 50
 const shownIdPattern = /^t-[\da-f]{6}$/i
-const maxSearchedPerNode = 5000
 const shortIdPattern = /^(.+)-([\da-f]{8})-([\da-f]{1,8})$/i
 
 /** Node, start time and process id, such as `pve1-6b2e238d-107b`. A UPID is too long for a table, and chats take `:100:` for an emoji. */
@@ -72,6 +74,31 @@ export async function readTasks(
   }
 }
 
+/**
+ * Like `readTasks`, but without consoles unless the filter names their type. Proxmox cannot leave out a type, so a node
+ * whose page they have helped to fill is asked once more, for its whole history.
+ */
+export async function readTasksWithoutConsoles(
+  proxmox: Proxmox,
+  nodes: readonly Node[],
+  filter: Filter,
+): ReturnType<typeof readTasks> {
+  const first = await readTasks(proxmox, nodes, filter)
+  if (filter.typefilter !== undefined) return first
+
+  const crowdedNodes = nodes.filter(({ name }) => {
+    const page = first.tasks.filter(({ node }) => node === name)
+    return page.length >= (filter.limit ?? defaultPageLength) && page.some(isConsoleTask)
+  })
+  const second = await readTasks(proxmox, crowdedNodes, { ...filter, limit: maxHistoryTasks })
+
+  const tasksByUpid = new Map([...first.tasks, ...second.tasks].map((task) => [task.upid, task]))
+  return {
+    tasks: [...tasksByUpid.values()].filter((task) => !isConsoleTask(task)).sort((a, b) => b.starttime - a.starttime),
+    unreadNodes: [...first.unreadNodes, ...second.unreadNodes],
+  }
+}
+
 /** For the `errors` of each command that calls `findTask`. */
 export const taskErrors = defineTexts({
   en: {
@@ -107,7 +134,7 @@ export async function findTask(proxmox: Proxmox, nodes: readonly Node[], input: 
 }
 
 async function findByShownId(proxmox: Proxmox, nodes: readonly Node[], input: string): Promise<Task> {
-  const { tasks, unreadNodes } = await readTasks(proxmox, nodes, { limit: maxSearchedPerNode })
+  const { tasks, unreadNodes } = await readTasks(proxmox, nodes, { limit: maxHistoryTasks })
   const matches = tasks.filter(({ upid }) => shownTaskId(upid) === input.toLowerCase())
 
   const [task] = matches

@@ -13,6 +13,7 @@ import { Turns } from '../http/turns.ts'
 import type { Proxmox, Upid } from '../port.ts'
 import { isUpid } from '../replies/upid.ts'
 import { FollowedTask, type TaskState } from './followed-task.ts'
+import { maxHistoryTasks } from './recent-tasks.ts'
 
 export type { TaskState }
 
@@ -189,7 +190,9 @@ export class TaskPoller {
     const since = Math.min(...tasks.map((task) => task.parsed.starttime))
     this.#busyNodes.add(node)
     try {
-      const filter = { source: 'all', since, limit: tasks.length + extraListRows } as const
+      // Many short tasks, such as consoles, can push an ended one off the first page.
+      const limit = tasks.some((task) => task.isUnlisted) ? maxHistoryTasks : tasks.length + extraListRows
+      const filter = { source: 'all', since, limit } as const
       const list = await this.#options.proxmox.tasks(node, filter, { timeoutMs })
       const tasksByUpid = new Map(list.map((task) => [task.upid, task]))
       for (const task of tasks) {

@@ -1,0 +1,42 @@
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { startTask } from '../../src/simulator/system/tasks.ts'
+import { CommandHarness } from './fixtures/harness.ts'
+
+let harness: CommandHarness
+const say = async (line: string): Promise<string> => JSON.stringify(await harness.say(line, 'viewer'))
+
+beforeAll(async () => {
+  harness = await CommandHarness.open()
+  const { cluster } = harness.sim
+  await harness.ended(await harness.proxmox.createGuest('pve1', 'qemu', { vmid: 100, name: 'spare' }))
+  cluster.clock.setSpeed(0)
+  await cluster.clock.advance(5)
+
+  const pve1 = cluster.nodes[0]!
+  startTask(cluster, pve1, { type: 'qmstop', id: '100', user: 'ana@pve' }, () => {})
+  await cluster.clock.advance(5)
+  const vncproxy = { type: 'vncproxy', id: '100', user: 'root@pam' }
+  for (let i = 0; i < 200; i++)
+    startTask(cluster, pve1, vncproxy, () => Promise.reject(new Error('Failed to run vncproxy.')))
+  startTask(cluster, pve1, vncproxy, (task) => task.sleep(3600))
+  await cluster.clock.advance(20)
+})
+afterAll(() => harness.close())
+
+test('`why` names who stopped a guest before 200 consoles', async () => {
+  expect(await say('why spare')).toContain('ana@pve stopped it')
+})
+
+test.each(['why spare', 'status', 'recap', 'task list', 'task list failed:true', 'task log spare'])(
+  '`%s` shows no console',
+  async (line) => {
+    const answer = await say(line)
+    expect(answer).not.toMatch(/vncproxy|Console/)
+    expect(answer).not.toContain('"error"')
+  },
+)
+
+test('`task list` reaches behind the consoles, and shows them when asked for their type', async () => {
+  expect(await say('task list')).toContain('qmstop 100')
+  expect(await say('task list type:vncproxy')).toContain('Failed to run vncproxy.')
+})
