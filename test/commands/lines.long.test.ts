@@ -146,6 +146,7 @@ const outsideOfChat: Record<string, string[]> = {
     'unauthorized',
     'forbidden',
     'token-refused',
+    'src/cluster/access/console.ts',
     'src/cluster/access/least-privilege.ts',
     'src/cluster/access/log-access.ts',
     'src/config/',

@@ -7,8 +7,8 @@
  */
 import { findOpenStarts, type GuestCondition, judgeGuest, markOpenStarts } from '../../core/evidence/guest-condition.ts'
 import { withoutQemuArguments } from '../../core/evidence/task-exit.ts'
+import { isConsoleTask } from '../../proxmox/calls/recent-tasks.ts'
 import type { Task } from '../../proxmox/port.ts'
-import { isConsoleTask } from '../../proxmox/tasks/recent-tasks.ts'
 import { emptyTable, TableDraft } from './copy-on-write.ts'
 import type { ClusterSnapshot, ListedGuest } from './snapshot.ts'
 import type { KnownGuest, WatchState } from './state.ts'

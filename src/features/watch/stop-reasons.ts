@@ -9,8 +9,8 @@
  * node's history could not be read, the verdict waits for it.
  */
 import { hasSucceeded } from '../../core/evidence/task-exit.ts'
+import { listedTasksPerNode, type RecentTask } from '../../proxmox/calls/recent-tasks.ts'
 import type { Task } from '../../proxmox/port.ts'
-import { listedTasksPerNode, type RecentTask } from '../../proxmox/tasks/recent-tasks.ts'
 import { Draft } from './copy-on-write.ts'
 import type { PendingStop } from './state.ts'
 

@@ -7,11 +7,11 @@
  * Tasks that ended before watching began are ignored.
  *
  * A node lists only 25 tasks. So the state also has the time up to which each node's tasks were seen, and the poller
- * asks for all that have ended since (proxmox/tasks/recent-tasks.ts).
+ * asks for all that have ended since (proxmox/calls/recent-tasks.ts).
  */
 import { hasSucceeded, withoutQemuArguments } from '../../core/evidence/task-exit.ts'
+import type { RecentTask } from '../../proxmox/calls/recent-tasks.ts'
 import type { Task } from '../../proxmox/port.ts'
-import type { RecentTask } from '../../proxmox/tasks/recent-tasks.ts'
 import type { BackupResult } from './backup-results.ts'
 import { findBusyGuests, hasFailedOnBusyGuest } from './busy-guests.ts'
 import { isCephUnavailable } from './ceph/compare.ts'

@@ -6,8 +6,8 @@ import type { CallOptions } from '../http/call-options.ts'
 import type { Upid } from '../replies/task.ts'
 import { TaskLogReply, TaskReply, TasksReply } from '../replies/task.ts'
 import { parseUpid } from '../replies/upid.ts'
-import { maxHistoryTasks, type RecentTask, type RecentTaskOptions, RecentTasks } from '../tasks/recent-tasks.ts'
 import { type Client, send } from './api.ts'
+import { maxHistoryTasks, type RecentTask, type RecentTaskOptions, RecentTasks } from './recent-tasks.ts'
 
 export const taskReads = ({ api, read }: Client) => ({
   tasks: (node: string, filter?: TaskFilter & { until?: number; errors?: boolean }, options?: CallOptions) =>
@@ -17,7 +17,7 @@ export const taskReads = ({ api, read }: Client) => ({
         .nodes.$(node)
         .tasks.$get({ ...filter }),
     ),
-  /** The last tasks of the whole cluster, about 25 per node. Consoles are left out, as tasks/recent-tasks.ts describes. */
+  /** The last tasks of the whole cluster, about 25 per node. Consoles are left out, as recent-tasks.ts describes. */
   clusterTasks: createRecentTaskReader({ api, read }),
   task: (upid: Upid, options?: CallOptions) => read(TaskReply, taskAt({ api }, upid, options).status.$get()),
   /** `start` counts from 0; `limit` 0 = all. */

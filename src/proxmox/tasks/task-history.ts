@@ -15,9 +15,9 @@ import { observe } from '../../core/observed.ts'
 import { requestEach } from '../../core/parallel.ts'
 import type { Strings } from '../../core/ports.ts'
 import { redact } from '../../core/redact.ts'
+import { isConsoleTask, maxHistoryTasks } from '../calls/recent-tasks.ts'
 import type { Node, Proxmox, Resources, Task } from '../port.ts'
 import { isUpid, parseUpid } from '../replies/upid.ts'
-import { isConsoleTask, maxHistoryTasks } from './recent-tasks.ts'
 
 type Filter = NonNullable<Parameters<Proxmox['tasks']>[1]>
 

@@ -8,12 +8,13 @@
  * The poller only reads and keeps nothing durable. If its process dies, another one takes the lease within about 5 s
  * and rebuilds the states from the board and from Proxmox.
  */
+
+import { maxHistoryTasks } from '../calls/recent-tasks.ts'
 import { PveError } from '../errors/errors.ts'
 import { Turns } from '../http/turns.ts'
 import type { Proxmox, Upid } from '../port.ts'
 import { isUpid } from '../replies/upid.ts'
 import { FollowedTask, type TaskState } from './followed-task.ts'
-import { maxHistoryTasks } from './recent-tasks.ts'
 
 export type { TaskState }
 

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { startTask } from '../../src/simulator/system/tasks.ts'
-import { CommandHarness } from './fixtures/harness.ts'
+import { startTask } from '../../../src/simulator/system/tasks.ts'
+import { CommandHarness } from '../../commands/fixtures/harness.ts'
 
 let harness: CommandHarness
 const say = async (line: string): Promise<string> => JSON.stringify(await harness.say(line, 'viewer'))
