@@ -8,6 +8,8 @@
  * The poller only reads and keeps nothing durable. If its process dies, another one takes the lease within about 5 s
  * and rebuilds the states from the board and from Proxmox.
  */
+
+import { maxHistoryTasks } from '../calls/recent-tasks.ts'
 import { PveError } from '../errors/errors.ts'
 import { Turns } from '../http/turns.ts'
 import type { Proxmox, Upid } from '../port.ts'
@@ -189,7 +191,9 @@ export class TaskPoller {
     const since = Math.min(...tasks.map((task) => task.parsed.starttime))
     this.#busyNodes.add(node)
     try {
-      const filter = { source: 'all', since, limit: tasks.length + extraListRows } as const
+      // Many short tasks, such as consoles, can push an ended one off the first page.
+      const limit = tasks.some((task) => task.isUnlisted) ? maxHistoryTasks : tasks.length + extraListRows
+      const filter = { source: 'all', since, limit } as const
       const list = await this.#options.proxmox.tasks(node, filter, { timeoutMs })
       const tasksByUpid = new Map(list.map((task) => [task.upid, task]))
       for (const task of tasks) {
